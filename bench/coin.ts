@@ -1,7 +1,7 @@
 /** Switches the coin on, and signs payments from many coin accounts to the three institutions. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { SAMPLE_SETTINGS } from '../cli/demo/features.ts'
+import { coin as coinAddOn } from '../add-ons/coin/index.ts'
 import type { Account } from '../client/account.ts'
 import { chainFromGenesis } from '../client/chain.ts'
 import { createClient } from '../client/create-client.ts'
@@ -29,7 +29,7 @@ export async function fundPayers(
   const { genesis, chain, accounts } = institutions
   // A vote reads the state, and a chain with no final block can prove nothing.
   await measureLatency(network, enrolments(institutions, 3), 'final')
-  const settings = SAMPLE_SETTINGS.find(({ kind }) => kind === 'coin')!
+  const settings = coinAddOn.sampleFeature!.settings
   for (const [i, { name }] of genesis.members.entries()) {
     const folder = join(network.directory, name)
     const passphrase = readFileSync(join(folder, 'passphrase'), 'utf8').trim()

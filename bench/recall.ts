@@ -1,6 +1,6 @@
 /** A recall in a long history, on the contract with its state in memory: no node, disk or proof. */
 import { deepEqual, equal } from 'node:assert/strict'
-import { SAMPLE_SETTINGS } from '../cli/demo/features.ts'
+import { drugs as drugsAddOn } from '../add-ons/drugs/index.ts'
 import { features } from '../contracts/features/tables.ts'
 import { readerOf, writerOf } from '../contracts/runtime/table.ts'
 import { holdersOf } from '../add-ons/drugs/gateway/recalls.ts'
@@ -20,7 +20,7 @@ const LOT_CASES = 40
 /** Each lot has 10,000 units, whose cases go to three members. The last case is in transit. */
 export function measureRecall({ growth, runs }: Sizes): Row[] {
   const world = new ContractWorld(4, DEFAULT_PARAMETERS, 2)
-  const settings = SAMPLE_SETTINGS.find(({ kind }) => kind === 'drugs')!
+  const settings = drugsAddOn.sampleFeature!.settings
   writerOf(world.state).put(features, ['drugs'], { revision: 1, on: true, settings })
   const senders = [0, 1, 2, 3, 4].map((member) => world.institution(member))
   let events = 0

@@ -9,7 +9,7 @@ import {
   volunteersOf,
 } from '../add-ons/studies/cli/volunteers.ts'
 import { createClient, type Client } from '../client/create-client.ts'
-import * as api from '../client/portal/index.ts'
+import * as api from '../main/sdk/portal.ts'
 import { parseStudy } from '../add-ons/studies/datasets/study-file.ts'
 import { openWallet } from '../keystore/wallet-store.ts'
 import { poll } from '../primitives/retry.ts'

@@ -1,6 +1,6 @@
 import { Command, CommanderError } from 'commander'
 import { errorCode, SteleError } from '../primitives/error.ts'
-import { SUMMARIES } from '../main/command-summaries.ts'
+import { loadErrorTables, type AddOn, type TopCommand } from './support/add-on.ts'
 import { EXIT, explain, printJson, say } from './support/output.ts'
 import { translateUncaught } from '../host/source-stacks.ts'
 import { STELE_VERSION } from '../host/version.ts'
@@ -8,7 +8,7 @@ import { STELE_VERSION } from '../host/version.ts'
 translateUncaught()
 
 /**
- * Every command, under its heading in `stele --help`. Each is the path of a module in `commands/`,
+ * Every command of the core, under its heading in `stele --help`. Each is the path of a module in `commands/`,
  * and ends in the command's name. Run `npm run docs` after adding one or changing its description.
  */
 const GROUPS: Readonly<Record<string, readonly string[]>> = {
@@ -19,21 +19,17 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
   'Researchers and data stewards:': ['search/search', 'credential/credential', 'dataset/dataset', 'deidentify/deidentify', 'anonymize'],
   'Node operators:': ['setup', 'network/network', 'run', 'keygen', 'backup/key', 'init', 'start', 'status/status', 'doctor/doctor', 'member/member', 'policy/policy', 'feature/feature', 'backup/backup', 'backup/restore', 'vault/vault', 'snapshot', 'archive', 'hold', 'recovery'],
   'Auditors and developers:': ['alerts', 'verify/verify', 'proof', 'tx/tx'],
-  'Add-ons:': ['claim/claim', 'coin/coin', 'device/device', 'drug/drug', 'genome/genome', 'prove/prove', 'study/study', 'trial/trial'],
 }
-export const COMMANDS = Object.entries(GROUPS).flatMap(([group, paths]) =>
-  paths.map((path) => ({ name: path.split('/').at(-1)!, path, group })),
-)
 
-type CommandModule = { readonly register: (program: Command) => void }
-
-export async function registerCommand(program: Command, path: string): Promise<void> {
-  const { register } = (await import(`./commands/${path}.ts`)) as CommandModule
-  register(program)
-}
+export const listCommands = (addOns: readonly AddOn[]): (TopCommand & { readonly group: string })[] => [
+  ...Object.entries(GROUPS).flatMap(([group, paths]) =>
+    paths.map((path) => ({ name: path.split('/').at(-1)!, load: () => import(`./commands/${path}.ts`), group })),
+  ),
+  ...addOns.map(({ command }) => ({ ...command, group: 'Add-ons:' })),
+]
 
 /** Runs the command line; returns the exit code. 0 ok, 1 failure, 2 usage, 3 not ready or no quorum, 4 verification failed. */
-export async function runCli(argv: readonly string[]): Promise<number> {
+export async function runProgram(argv: readonly string[], addOns: readonly AddOn[], summaries: Readonly<Record<string, string>>): Promise<number> {
   const program = new Command('stele')
   program
     .description('Permissioned ledger node for sharing medical data between institutions')
@@ -58,17 +54,17 @@ Exit codes: 0 ok, 1 failure, 2 usage, 3 not ready or no quorum, 4 verification f
   program.commandsGroup('Help:').helpCommand(true)
   // Only the named command is loaded. The overview and suggestions need just the others' summaries.
   const [first, second] = argv.slice(2).filter((argument) => argument !== '--')
-  for (const { name, path, group } of COMMANDS) {
+  for (const { name, load, group } of listCommands(addOns)) {
     program.commandsGroup(group)
-    if (name === (first === 'help' ? second : first)) await registerCommand(program, path)
-    else program.command(name).description(SUMMARIES[name]!)
+    if (name === (first === 'help' ? second : first)) (await load()).register(program, addOns)
+    else program.command(name).description(summaries[name]!)
   }
   try {
     refuseEmpty(argv.slice(2))
     await program.parseAsync(argv)
     return Number(process.exitCode ?? EXIT.ok)
   } catch (error) {
-    return await report(error, argv.includes('--json'))
+    return await report(error, argv.includes('--json'), addOns)
   }
 }
 
@@ -78,14 +74,14 @@ function refuseEmpty(args: readonly string[]): void {
   if (at >= 0) throw new SteleError({ code: 'USAGE_EMPTY', message: 'an argument is empty', details: { place: at + 1, after: args[at] === '' ? args[at - 1] : args[at] } })
 }
 
-async function report(thrown: unknown, json: boolean): Promise<number> {
+async function report(thrown: unknown, json: boolean, addOns: readonly AddOn[]): Promise<number> {
   if (thrown instanceof CommanderError) return thrown.exitCode === 0 ? EXIT.ok : EXIT.usage
   const error = fromSystem(thrown)
   if (json && error instanceof SteleError) printJson({ error: { code: error.code, message: error.message, details: error.details, retryable: error.retryable } })
   else {
     const { nextStep } = await import('./support/next-step.ts')
     const text = explain(error)
-    const next = error instanceof SteleError ? nextStep(error.code, error.details) : undefined
+    const next = error instanceof SteleError ? nextStep(error.code, error.details, await loadErrorTables(addOns)) : undefined
     say(`stele: ${text}${next === undefined || text.includes(next) ? '' : `\n→ ${next}`}`)
   }
   return exitCodeOf(error)

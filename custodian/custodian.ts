@@ -21,6 +21,7 @@ import type { CustodianConfig } from '../custodian-api/config/config.ts'
 import { CustodianCursor } from './release/cursor.ts'
 import type { HealthCheck } from '../institution/core/health-checks.ts'
 import { createCustodianMetrics } from './health/metrics.ts'
+import type { CustodianAddOn } from './server/add-on.ts'
 import { dispatcher } from './server/dispatch.ts'
 import { HANDLERS } from './server/handlers.ts'
 import { CustodianDoor } from './server/socket-server.ts'
@@ -62,7 +63,7 @@ export class Custodian {
   readonly #tasks: Tasks
   #unlock: (() => Promise<void>) | undefined
 
-  constructor(settings: CustodianSettings, { logger, metrics = noMetrics, transport = nodeTransports([settings.config.rpc], settings.config)[0]! }: { readonly logger: Logger; readonly metrics?: MetricsRegister; readonly transport?: Transport }) {
+  constructor(settings: CustodianSettings, { logger, addOns = [], metrics = noMetrics, transport = nodeTransports([settings.config.rpc], settings.config)[0]! }: { readonly logger: Logger; readonly addOns?: readonly CustodianAddOn[]; readonly metrics?: MetricsRegister; readonly transport?: Transport }) {
     const { config, genesis, operator, masterKey } = settings
     const chain = chainFromGenesis(genesis)
     const account = institutionAccount(chain.id, config.member, operator.sign, operator.seal)
@@ -75,7 +76,7 @@ export class Custodian {
     this.#keys = new CustodianKeys({ directory: config.dataDir, signal }, masterKey)
     this.#client = client
     this.#show = createCustodianMetrics(metrics)
-    const services = this.#services = createServices({ config, masterKey, client, keys: this.#keys, logger, signal }, (request) => this.#door.respond(request))
+    const services = this.#services = createServices({ config, masterKey, client, keys: this.#keys, addOns, logger, signal }, (request) => this.#door.respond(request))
     const dispatch = dispatcher(HANDLERS, { ...services, isRegistered: (record, version) => isRegistered(client, record, version) })
     this.#door = new CustodianDoor({ socket: config.socket, access: config.socketAccess, listen: config.listen }, { dispatch, logger })
     this.#follower = new CustodianFollower({ waitMs: config.waitMs, retryMs: config.retryMs }, {

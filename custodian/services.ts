@@ -9,6 +9,7 @@ import type { Client } from '../client/create-client.ts'
 import { Changes } from '../host/changes.ts'
 import type { Task } from '../host/tasks.ts'
 import { readLog } from '../institution/charts/row-rounds.ts'
+import { createAddOnServices, type CustodianAddOn } from './server/add-on.ts'
 import { announceTask } from './server/announcer.ts'
 import { Backups } from './backup/backups.ts'
 import { CandidateIndex } from './candidates/candidate-index.ts'
@@ -19,7 +20,6 @@ import { dueErasuresTask } from './erasure/due-erasures.ts'
 import { withoutMergedDuplicates } from './patients/duplicates.ts'
 import { erasesOnlyCopies, ErasureFollower } from './erasure/erasure-follower.ts'
 import { foreignDealingsTask } from './repair/foreign-dealings.ts'
-import { Genomes } from '../add-ons/genomics/custodian/genomes.ts'
 import { KeyCheck } from './health/key-check.ts'
 import { PatientGuard } from './health/lost-patients.ts'
 import type { ReadEntry } from '../institution/charts/read-entries.ts'
@@ -47,6 +47,7 @@ interface ServiceParts {
   readonly masterKey: Uint8Array
   readonly client: Client
   readonly keys: CustodianKeys
+  readonly addOns: readonly CustodianAddOn[]
   readonly logger: Logger
   readonly signal: AbortSignal
 }
@@ -55,7 +56,7 @@ export type Services = ReturnType<typeof createServices>
 
 /** `respond` answers a request inside this process. Updates send theirs through it. */
 export function createServices(
-  { config, masterKey, client, keys, logger, signal }: ServiceParts,
+  { config, masterKey, client, keys, addOns, logger, signal }: ServiceParts,
   respond: (request: Uint8Array) => Promise<Uint8Array>,
 ) {
   const { dataDir: directory, member } = config
@@ -74,7 +75,7 @@ export function createServices(
   const backups = new Backups({ member }, { client, keys, logger, signal })
   keys.patients.restoreFile = (account, isListed) => backups.restoreFile(account, isListed)
   keys.patients.settleEnrolment = (account) => backups.settleEnrolment(account)
-  const genomes = new Genomes({ member }, { client, packs, logger, signal })
+  const addOnServices = createAddOnServices(addOns, { member, client, keys, logger, signal })
   const erasures = new ErasureFollower(
     { ...options, pollMs: ERASURE_POLL_MS },
     {
@@ -88,7 +89,7 @@ export function createServices(
       eraseLinked: (subject) => linker.eraseLinked(subject),
       onApplied(subject) {
         backups.changed(subject)
-        genomes.forget(subject)
+        for (const service of addOnServices) service.erasureApplied?.(subject)
         tombstones.changes.notify()
       },
     },
@@ -150,7 +151,7 @@ export function createServices(
     keyCheck,
     patients,
     backups,
-    genomes,
+    addOns: addOnServices,
     erasures,
     tombstones,
     indexer,

@@ -3,7 +3,7 @@ import type { FastifyInstance } from 'fastify'
 import { Connections } from './apps/connections.ts'
 import { Tokens } from './auth/tokens.ts'
 import { serveCors } from './clients/cors.ts'
-import { serveBeacon } from '../add-ons/genomics/gateway/routes.ts'
+import type { GatewayAddOn, FhirPart } from './core/add-on.ts'
 import type { GatewayContext } from './core/context.ts'
 import { notFound, refusalOf } from './core/refusal.ts'
 import { serveExport } from './fhir/export/routes.ts'
@@ -15,10 +15,8 @@ import { serveWrites } from './fhir/write/routes.ts'
 import { serveSubscriptions } from './fhir/subscriptions/routes.ts'
 import { serveOAuth } from './oauth/routes.ts'
 
-type Part = (app: FastifyInstance, context: GatewayContext) => void | Promise<void>
-
 /** Each adds its routes. They load their heavy modules on first use. */
-const PARTS: readonly Part[] = [
+const PARTS: readonly FhirPart[] = [
   (app, context) => serveOAuth(app, context, context.service(Connections)),
   serveMetadata,
   serveReads,
@@ -31,11 +29,14 @@ const PARTS: readonly Part[] = [
     }),
   serveImportJobs,
   serveExport,
-  serveBeacon,
   serveSubscriptions,
 ]
 
-export async function serveFhir(app: FastifyInstance, context: GatewayContext): Promise<void> {
+export async function serveFhir(
+  app: FastifyInstance,
+  context: GatewayContext,
+  addOns: readonly GatewayAddOn[],
+): Promise<void> {
   context.service(Tokens)
   // Bodies stay bytes, because `JSON.parse` would turn 1.50 into 1.5.
   app.removeAllContentTypeParsers()
@@ -49,4 +50,5 @@ export async function serveFhir(app: FastifyInstance, context: GatewayContext): 
   await serveCors(app, context)
   app.addHook('onRequest', requireJson)
   for (const part of PARTS) await part(app, context)
+  for (const addOn of addOns) await addOn.fhir?.(app, context)
 }

@@ -9,6 +9,7 @@ import { SteleError } from '../primitives/error.ts'
 import { noMetrics, type Logger, type MetricsRegister } from '../primitives/ports.ts'
 import { retry } from '../primitives/retry.ts'
 import type { GatewayConfig } from './config/config.ts'
+import type { GatewayAddOn } from './core/add-on.ts'
 import { GatewayContext } from './core/context.ts'
 import { createListener, listen } from './core/listener.ts'
 import { gatewayKeyOf } from './database/key.ts'
@@ -29,6 +30,7 @@ export interface GatewayParts {
   readonly passphrase: string
   readonly logger: Logger
   readonly metrics?: MetricsRegister
+  readonly addOns: readonly GatewayAddOn[]
 }
 
 /** Waits for a database that is not running yet. */
@@ -45,7 +47,7 @@ const awaitKey = (config: GatewayConfig, passphrase: string, logger: Logger): Pr
 /** Resolves once it listens. The node and the custodian need not be running yet. */
 export async function startGateway(
   config: GatewayConfig,
-  { passphrase, logger, metrics = noMetrics }: GatewayParts,
+  { passphrase, logger, metrics = noMetrics, addOns }: GatewayParts,
 ): Promise<Gateway> {
   const undo = new AsyncDisposableStack()
   const stop = (): Promise<void> => undo.disposeAsync()
@@ -62,14 +64,14 @@ export async function startGateway(
     undo.defer(() => context.stop())
     const own = { client: institution.client, logger, signal: context.signal }
     context.repeat(operatorKeyTask({ config: custodian, passphrase }, own))
-    const options = { metrics }
+    const options = { metrics, addOns }
     if (config.database) {
       const { serveShared } = await import('./shared.ts')
       return { context, health: await serveShared(context, parts, options, undo), stop }
     }
     const health = await startWork(context, options, undo)
     const measure = createGatewayMetrics(metrics)
-    for (const { name, listener, errors, serve } of servicesOf(config)) {
+    for (const { name, listener, errors, serve } of servicesOf(config, addOns)) {
       const app = createListener(config, listener, errors)
       undo.defer(() => app.close())
       measure(app, name)

@@ -2,19 +2,12 @@
 import rateLimit from '@fastify/rate-limit'
 import type { FastifyInstance } from 'fastify'
 import { serveApps } from './apps/routes.ts'
-import { serveGenomeChoices } from '../add-ons/genomics/gateway/choices.ts'
-import { serveCoin } from '../add-ons/coin/gateway/routes.ts'
-import { serveClaims } from '../add-ons/claims/gateway/routes.ts'
+import type { GatewayAddOn, PortalPart } from './core/add-on.ts'
 import type { GatewayContext } from './core/context.ts'
 import { serveCredentials } from './credentials/routes.ts'
-import { serveDevices } from '../add-ons/devices/gateway/routes.ts'
 import { serveFeed } from './feed/routes.ts'
 import { serveHealthLinks } from './health-links/routes.ts'
-import { serveProofs } from '../add-ons/record-proofs/gateway/routes.ts'
-import { serveDrugs } from '../add-ons/drugs/gateway/routes.ts'
 import { notFound, refusalOf } from './core/refusal.ts'
-import { serveStudies } from '../add-ons/studies/gateway/routes.ts'
-import { serveTrials } from '../add-ons/trials/gateway/routes.ts'
 import { serveAccessRequests } from './portal/staff/access-requests.ts'
 import { PortalApi } from './core/api.ts'
 import { serveClients } from './portal/staff/clients.ts'
@@ -33,30 +26,19 @@ import { serveStaffPeople } from './portal/staff/staff-people.ts'
 import { serveVotes } from './portal/staff/votes.ts'
 import { serveWalletCopies } from './portal/invitations/wallet-copies.ts'
 
-type Part = (api: PortalApi, context: GatewayContext) => void | Promise<void>
-
 /** Each adds its methods. They load their heavy modules on first use. */
-export const PARTS: readonly Part[] = [
+export const PARTS: readonly PortalPart[] = [
   serveAccessRequests,
   serveInvitations,
   serveHealthLinks,
   serveApps,
-  serveCoin,
-  serveTrials,
-  serveClaims,
-  serveDevices,
-  serveGenomeChoices,
-  serveProofs,
-  serveDrugs,
   serveWalletCopies,
-  //
   serveImports,
   serveDocuments,
   serveReports,
   serveFeed,
   serveMerges,
   servePatientDetails,
-  serveStudies,
   serveCredentials,
   serveStaff,
   serveStaffPeople,
@@ -68,7 +50,11 @@ export const PARTS: readonly Part[] = [
 /** For one address, which a whole hospital may share. */
 const REQUESTS_PER_MINUTE = 6_000
 
-export async function servePortal(app: FastifyInstance, context: GatewayContext): Promise<void> {
+export async function servePortal(
+  app: FastifyInstance,
+  context: GatewayContext,
+  addOns: readonly GatewayAddOn[],
+): Promise<void> {
   await app.register(rateLimit, { max: REQUESTS_PER_MINUTE, timeWindow: 60_000 })
   app.setErrorHandler((error, _request, reply) => {
     const { status, code, message, details, retryable } = refusalOf(error, context.logger)
@@ -80,4 +66,5 @@ export async function servePortal(app: FastifyInstance, context: GatewayContext)
   serveSamples(app, context)
   const api = new PortalApi(app, context)
   for (const part of PARTS) await part(api, context)
+  for (const addOn of addOns) await addOn.portal(api, context)
 }

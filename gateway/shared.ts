@@ -22,7 +22,11 @@ const nothing = async (): Promise<undefined> => {}
 const EMPTY: Table = { get: nothing, put: nothing, delete: nothing, async *entries() {} }
 
 /** Finds mistakes in the configuration and loads the large modules, before a takeover needs them. */
-async function prepare({ config }: GatewayContext, parts: ContextParts): Promise<void> {
+async function prepare(
+  { config }: GatewayContext,
+  parts: ContextParts,
+  { addOns }: WorkOptions,
+): Promise<void> {
   // A rehearsal, with no data and in a term that is over, so that it has no effect.
   const institution = fencedInstitution(parts.institution, new Term('', BigInt64Array.of(0n)))
   const storage = { has: async () => false, open: async () => EMPTY }
@@ -30,7 +34,7 @@ async function prepare({ config }: GatewayContext, parts: ContextParts): Promise
   await context.stop()
   await followAddresses(context)
   labellerOf(context)
-  for (const { listener, errors, serve } of servicesOf(config))
+  for (const { listener, errors, serve } of servicesOf(config, addOns))
     await serve(createRelayedApp(listener, errors), context)
   if (config.mllp) await import('./feed/pipeline.ts')
   if (config.fhir === undefined) return
@@ -45,7 +49,7 @@ export async function serveShared(
   undo: AsyncDisposableStack,
 ): Promise<() => Promise<HealthCheck[]>> {
   const { config } = local
-  const { metrics } = options
+  const { metrics, addOns } = options
   const activate: Activate = async ({ term, storage }, ending) => {
     const institution = fencedInstitution(parts.institution, term)
     const context = new GatewayContext(config, { ...parts, institution, term, storage })
@@ -60,7 +64,7 @@ export async function serveShared(
       health: (_request, response) =>
         context.spawn('a probe', async () => void response.end(JSON.stringify(await health()))),
     }
-    for (const { name, listener, errors, serve } of servicesOf(config)) {
+    for (const { name, listener, errors, serve } of servicesOf(config, addOns)) {
       const app = createRelayedApp(listener, errors)
       ending.defer(() => app.close())
       await serve(app, context)
@@ -69,7 +73,7 @@ export async function serveShared(
     }
     return handlers
   }
-  await prepare(local, parts)
+  await prepare(local, parts, options)
   const { lease, relay, health } = await startFailover(local, activate, undo)
   const show = createLeaseMetrics(metrics)
   local.service(Availability).start(undefined)
@@ -80,7 +84,7 @@ export async function serveShared(
     show({ isActive: lease.view.deadline !== undefined, isHealthy: lease.isHealthy })
   })
   const measure = createGatewayMetrics(metrics)
-  for (const { name, listener, errors } of servicesOf(config)) {
+  for (const { name, listener, errors } of servicesOf(config, addOns)) {
     const app = createListener(config, listener, errors)
     undo.defer(() => app.close())
     measure(app, name)

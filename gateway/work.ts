@@ -1,10 +1,12 @@
 /** What only one of an institution's gateways does at a time: the services and the background jobs. */
+import type { FastifyInstance } from 'fastify'
 import type { HealthCheck } from '../institution/core/health-checks.ts'
 import type { MetricsRegister } from '../primitives/ports.ts'
 import { NewKeys } from './auth/new-keys.ts'
 import { Clients } from './clients/clients.ts'
 import { GatewayMark } from './clients/mark.ts'
 import type { GatewayConfig } from './config/config.ts'
+import type { GatewayAddOn } from './core/add-on.ts'
 import { followAddresses } from './core/addresses.ts'
 import { Availability } from './core/availability.ts'
 import type { GatewayContext } from './core/context.ts'
@@ -27,18 +29,19 @@ const SERVICES = [
   { name: 'fhir', serve: serveFhir, errors: EARLY_ERRORS },
 ] as const
 
-export const servicesOf = (config: GatewayConfig) =>
+export const servicesOf = (config: GatewayConfig, addOns: readonly GatewayAddOn[]) =>
   SERVICES.flatMap((service) => {
     const listener = config[service.name]
-    const serve: typeof serveFhir = (app, context) => {
+    const serve = (app: FastifyInstance, context: GatewayContext): Promise<void> => {
       app.addHook('preHandler', async () => context.service(GatewayMark).requireData())
-      return service.serve(app, context)
+      return service.serve(app, context, addOns)
     }
     return listener ? { ...service, serve, listener } : []
   })
 
 export interface WorkOptions {
   readonly metrics: MetricsRegister
+  readonly addOns: readonly GatewayAddOn[]
 }
 
 /** Each step also runs when a request needs it. The gateway is not ready until all are done. */

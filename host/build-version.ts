@@ -9,7 +9,7 @@ import { STELE_VERSION } from './version.ts'
 
 /** What the program is made of. Changes to tests and docs do not make another build. */
 export const SOURCES: readonly string[] =
-  'package.json cedar cli client clinical consensus contracts custodian custodian-api datasets gateway host institution interop keystore node p2p portal primitives privacy rpc scripts state storage vault'.split(
+  'package.json add-ons cedar cli client clinical consensus contracts custodian custodian-api datasets gateway host institution interop keystore main node p2p portal primitives privacy rpc scripts state storage vault'.split(
     ' ',
   )
 

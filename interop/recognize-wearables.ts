@@ -2,7 +2,8 @@
 import { SteleError } from '../primitives/error.ts'
 import { withHead } from './fhir/json-values.ts'
 import { encodingOf } from './fhir/text.ts'
-import type { WearableFormat } from '../add-ons/devices/interop/report.ts'
+
+export type WearableFormat = 'open-mhealth' | 'apple-health' | 'fitbit'
 
 export const HEAD_BYTES = 16 * 1024
 

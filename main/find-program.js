@@ -8,7 +8,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 
 /** The checkout, or the package's dist/. An old Node must get as far as the launcher's message. */
 const ROOT = fileURLToPath(new URL('..', import.meta.url))
-const SOURCE = join(ROOT, 'cli/main.ts')
+const SOURCE = join(ROOT, 'main/cli.ts')
 export const BUNDLES = join(ROOT, '.bundles')
 /** Names a checkout's newest bundle, and the files that it was made from. */
 export const CURRENT = join(BUNDLES, 'newest.json')

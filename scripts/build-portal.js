@@ -2,15 +2,17 @@
 // same bytes. It is plain JavaScript, because npm runs it on install with whatever Node the user has.
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, relative } from 'node:path'
 import { CATALOGUE, translated, TRANSLATIONS } from './portal-language.js'
 
 const root = join(import.meta.dirname, '..')
 const target = join(root, 'dist/portal')
 const STAMP = 'SOURCES'
+const FOLDERS = ['main', 'add-ons', 'portal', 'client', 'clinical', 'privacy', 'primitives']
+const SCREENS = /^(?:main\/|add-ons\/[^/]+\/)?portal\//
 
 const hash = createHash('sha256')
-const files = ['portal', 'client', 'clinical', 'privacy', 'primitives'].flatMap((folder) =>
+const files = FOLDERS.filter((folder) => existsSync(join(root, folder))).flatMap((folder) =>
   readdirSync(join(root, folder), { recursive: true }).map((name) => `${folder}/${name}`),
 )
 for (const path of [
@@ -51,8 +53,7 @@ if (!isBuilt()) {
         input: ['index.html', 'viewer.html'].map((page) => join(root, 'portal', page)),
         // The SDK has no side effects on import, so a page loads only the functions that it uses.
         treeshake: {
-          moduleSideEffects: (id) =>
-            id.startsWith(join(root, 'portal/')) && !id.startsWith(CATALOGUE),
+          moduleSideEffects: (id) => SCREENS.test(relative(root, id)) && !id.startsWith(CATALOGUE),
         },
       },
     },

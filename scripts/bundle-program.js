@@ -7,7 +7,8 @@ import { licenceNotices } from './licence-notices.js'
 import { followLinks } from './source-links.js'
 
 const ROOT = join(import.meta.dirname, '..')
-const MAIN = 'cli/main.ts'
+const MAIN = 'main/cli.ts'
+const COMMAND_LIST = 'cli/main.ts'
 /**
  * These packages have native code, WebAssembly or data beside their own files. Each must be among
  * the `dependencies` of package.json, or an installation would lack it.
@@ -20,7 +21,8 @@ const COMMAND_IMPORT = 'import(`./commands/${path}.ts`)'
 
 /** A bundler cannot follow a computed import, so each listed command gets an import of its own. */
 function withCommandImports(text) {
-  if (!text.includes(COMMAND_IMPORT)) throw new Error(`${MAIN} must contain ${COMMAND_IMPORT}`)
+  if (!text.includes(COMMAND_IMPORT))
+    throw new Error(`${COMMAND_LIST} must contain ${COMMAND_IMPORT}`)
   const imports = [...text.matchAll(/'([a-z/-]+)'/g)]
     .filter(([, path]) => existsSync(join(ROOT, `cli/commands/${path}.ts`)))
     .map(([, path]) => `'${path}': () => import('./commands/${path}.ts')`)
@@ -49,7 +51,7 @@ function ownSources(onInput) {
       onInput(path)
       const text = readFileSync(id, 'utf8')
       const linked = followLinks(path, text, (kind, target) => emit(this, kind, target))
-      return path === MAIN ? withCommandImports(linked) : linked
+      return path === COMMAND_LIST ? withCommandImports(linked) : linked
     },
   }
 }

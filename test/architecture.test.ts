@@ -4,7 +4,7 @@ import t from 'tap'
 import { ROOT, readSources } from '../docs/generate/sources.ts'
 import type { Source } from '../docs/generate/sources.ts'
 import { importsOf, type Import } from './imports.ts'
-import { PUBLIC_PATHS, folderOf, hasRules, isUpdateFallback, mayImport } from './layout.ts'
+import { PUBLIC_PATHS, folderOf, hasRules, mayImport } from './layout.ts'
 
 /** Users of the house, not rooms of it: they may import everything, and nobody imports them. */
 const USERS = ['examples', 'bench', 'test']
@@ -51,14 +51,14 @@ t.test('a new arrow is noticed, also inside contracts/ and for types', async (t)
 })
 
 t.test('nobody imports node, cli, examples, bench or test; no path leaves the project', async (t) => {
-  const wrong = imports.filter(({ from, target }) => target !== undefined && !USERS.includes(from.room) && (target.startsWith('..') || ['examples', 'bench', 'test'].some((room) => inRoom(target, room)) || (!['node', 'cli'].includes(from.room) && (inRoom(target, 'node') || inRoom(target, 'cli')))))
+  const wrong = imports.filter(({ from, target }) => target !== undefined && !USERS.includes(from.room) && (target.startsWith('..') || ['examples', 'bench', 'test'].some((room) => inRoom(target, room)) || (!['node', 'cli', 'main'].includes(from.room) && (inRoom(target, 'node') || inRoom(target, 'cli')))))
   t.strictSame(wrong.map(place), [])
 })
 
 t.test('the folders form no cycle, type imports counted or not', async (t) => {
   const arrows = new Map<string, Set<string>>()
   for (const { from, target } of imports) {
-    if (target === undefined || PUBLIC_PATHS.includes(from.path) || isUpdateFallback(from.path, target)) continue
+    if (target === undefined || PUBLIC_PATHS.includes(from.path)) continue
     const [own, room] = [folderOf(from.path), folderOf(target)]
     if (room !== own) arrows.set(own, (arrows.get(own) ?? new Set()).add(room))
   }

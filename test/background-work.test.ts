@@ -41,7 +41,10 @@ t.test('the scan finds each sign of a private lifecycle', async (t) => {
 
 t.test('no service newer than release 0.1.0 has a lifecycle of its own', async (t) => {
   const released = new Set(textOf('.prettierignore').split('\n'))
-  const found = globSync('{custodian,node}/**/*.ts', { cwd: ROOT })
+  const found = globSync(
+    '{custodian,node,add-ons/*/custodian,institution/{charts,updates},main/sdk}/**/*.ts',
+    { cwd: ROOT },
+  )
     .filter((file) => !released.has(`/${file}`))
     .flatMap((file) => signsIn(textOf(file)).map((sign) => `${file}: ${sign}`))
   t.same(found.sort(), ALLOWED, "take the owner's signal, and describe the work as a `Task`")

@@ -1,23 +1,23 @@
 // Features keep to their folders: the rules on add-ons, on the gateway and on cli/support/.
 // Each check runs on the source, and on the source with one wrong file added.
-import { readFile } from 'node:fs/promises'
+import { readdir, readFile } from 'node:fs/promises'
 import { posix } from 'node:path'
 import t from 'tap'
+import { pathInLayer } from '../docs/generate/layers.ts'
 import { readSources, ROOT } from '../docs/generate/sources.ts'
 import { importsOf } from './imports.ts'
-import { isUpdateFallback, keepsAddOnsApart, keepsRowOrder, mayImport, rowOf } from './layout.ts'
+import { ADD_ONS, keepsAddOnsApart, keepsRowOrder, mayImport, rowOf } from './layout.ts'
 
 const sources = (await readSources()).filter(({ room }) => !['examples', 'bench'].includes(room))
 const codeOf = new Map(sources.map(({ path, code }) => [path, code]))
 const manifest = JSON.parse(await readFile(new URL('package.json', ROOT), 'utf8'))
 
-/** `stele/portal` → `client/portal/index.ts`, and so on. */
+/** `stele/portal` → `main/sdk/portal.ts`, and so on. */
 const ENTRIES = new Map(
   Object.entries(manifest.exports)
     .filter(([, paths]) => paths['stele-source'])
     .map(([name, paths]) => [posix.join('stele', name), posix.normalize(paths['stele-source'])]),
 )
-const isEntry = (path) => [...ENTRIES.values()].includes(path)
 
 function linksOf(path, code) {
   return importsOf({ path, code })
@@ -54,9 +54,9 @@ function originsOf(path) {
   return found
 }
 
-/** An entry exports add-ons too, so an import through it counts for the file behind each name. */
+/** The portal imports the package by name. That counts for the file behind each imported name. */
 function throughEntries(link) {
-  if (!isEntry(link.target)) return [link]
+  if (!ENTRIES.has(link.specifier)) return [link]
   const exported = originsOf(link.target)
   const names =
     namesOf(link) ?? [...exported.keys()].map((name) => ({ name, typeOnly: link.typeOnly }))
@@ -74,9 +74,8 @@ const place = ({ from, target }) => `${from} imports ${target}`
 const addOnFaults = (list) =>
   distinct(
     list
-      .filter(({ from }) => !isEntry(from))
       .flatMap(throughEntries)
-      .filter(({ from, target, typeOnly }) => !keepsAddOnsApart(from, target, typeOnly))
+      .filter(({ from, target }) => !keepsAddOnsApart(from, target))
       .map(place),
   )
 
@@ -90,12 +89,21 @@ function reach(start, next) {
   return reached
 }
 
-/** The folders that lie on a cycle. A subfolder is a folder of its own. */
+/** The folders of the services that lie on a cycle. A subfolder is a folder of its own. */
 function cyclicFolders(list) {
-  const arrows = list
-    .filter(({ from }) => /^(gateway|custodian|custodian-api|institution)\//.test(from))
-    .filter(({ from, target }) => !isUpdateFallback(from, target))
-    .map(({ from, target }) => [posix.dirname(from), posix.dirname(target)])
+  const services = /^(gateway|custodian|custodian-api|institution)\//
+  return onCycles(
+    list.filter(({ from }) => services.test(pathInLayer(from))),
+    posix.dirname,
+  )
+}
+
+const cyclicTopFolders = (list) =>
+  onCycles(list.flatMap(throughEntries), (path) => path.split('/')[0])
+
+function onCycles(list, folderOf) {
+  const arrows = distinct(list.map(({ from, target }) => `${folderOf(from)} ${folderOf(target)}`))
+    .map((arrow) => arrow.split(' '))
     .filter(([own, other]) => own !== other)
   const next = (folder) => arrows.filter(([own]) => own === folder).map(([, other]) => other)
   const folders = distinct(arrows.map(([own]) => own))
@@ -107,8 +115,8 @@ function unshared(files, list) {
   const byFile = Map.groupBy(list, ({ from }) => from)
   const next = (path) => (byFile.get(path) ?? []).map(({ target }) => target)
   const commands = Map.groupBy(
-    files.filter((path) => path.startsWith('cli/commands/')),
-    (path) => path.split('/')[2],
+    files.filter((path) => pathInLayer(path).startsWith('cli/commands/')),
+    (path) => pathInLayer(path).split('/')[2],
   )
   const used = [...commands.values()].map((own) => reach([...own, 'cli/main.ts'], next))
   return files.filter(
@@ -126,29 +134,47 @@ t.test('add-ons and the core keep apart', async (t) => {
 
 t.test('an add-on may import no other, except coin if it pays', async (t) => {
   for (const [from, target] of [
-    ['gateway/drugs/x.ts', 'add-ons/trials/gateway/trials-contract.ts'],
-    ['gateway/coin/x.ts', 'add-ons/studies/gateway/stores.ts'],
+    ['add-ons/drugs/gateway/x.ts', 'add-ons/trials/gateway/trials-contract.ts'],
+    ['add-ons/coin/gateway/x.ts', 'add-ons/studies/gateway/stores.ts'],
+    ['add-ons/studies/custodian/x.ts', 'add-ons/genomics/custodian/genomes.ts'],
     ['contracts/trials/x.ts', 'contracts/coin/contract.ts'],
-    ['datasets/studies/x.ts', 'add-ons/trials/client/types.ts'],
-    ['cli/commands/drug/x.ts', 'add-ons/devices/cli/options.ts'],
+    ['add-ons/studies/datasets/x.ts', 'add-ons/trials/client/types.ts'],
+    ['add-ons/drugs/cli/x.ts', 'add-ons/devices/cli/options.ts'],
   ])
     t.strictSame(addOnFaults(link(from, target)), [place({ from, target })])
-  t.strictSame(addOnFaults(link('cli/commands/claim/x.ts', 'add-ons/coin/client/payments.ts')), [])
+  t.strictSame(addOnFaults(link('add-ons/claims/cli/x.ts', 'add-ons/coin/client/payments.ts')), [])
 })
 
-t.test('the core may import an add-on only in its lists', async (t) => {
+t.test('only the list of protocols may import the contract of an add-on', async (t) => {
   const target = 'contracts/coin/contract.ts'
   for (const from of ['contracts/access/x.ts', 'node/api/x.ts', 'cli/support/x.ts'])
     t.strictSame(addOnFaults(link(from, target, 'type { X }')), [place({ from, target })])
   t.strictSame(addOnFaults(link('contracts/protocols.ts', target)), [])
 })
 
-t.test('the core may import the types of a study, and nothing else of it', async (t) => {
-  const from = 'client/portal/x.ts'
-  const target = 'add-ons/studies/client/study-types.ts'
-  t.strictSame(addOnFaults(link(from, target, 'type { Study }')), [])
-  t.strictSame(addOnFaults(link(from, target)), [place({ from, target })])
-  t.equal(addOnFaults(link(from, 'add-ons/studies/client/studies.ts', 'type { X }')).length, 1)
+t.test('only main/ may import add-ons/, even for types', async (t) => {
+  const target = 'add-ons/coin/client/payments.ts'
+  const core = paths.filter((path) => !/^(add-ons|main)\//.test(path))
+  t.strictSame(
+    core.filter((from) => addOnFaults(link(from, target, 'type { X }')).length === 0),
+    [],
+  )
+  t.strictSame(addOnFaults(link('main/x.ts', target)), [])
+})
+
+t.test('the top-level folders form no cycle', async (t) => {
+  t.strictSame(cyclicTopFolders(links), [])
+  const back = link('institution/updates/x.ts', 'custodian/updates/updates.ts', 'type { X }')
+  t.strictSame(cyclicTopFolders([...links, ...back]), ['custodian', 'institution'])
+})
+
+t.test('each add-on has a README, and stands in the lists of main/', async (t) => {
+  t.strictSame(await readdir(new URL('add-ons/', ROOT)), ADD_ONS)
+  for (const name of ADD_ONS) {
+    t.match(await readFile(new URL(`add-ons/${name}/README.md`, ROOT), 'utf8'), /^# /)
+    for (const list of ['main/add-ons.ts', 'main/portal/add-ons.ts', 'main/sdk/portal.ts'])
+      t.ok(codeOf.get(list).includes(`/add-ons/${name}/`), `${list} has ${name}`)
+  }
 })
 
 t.test('an entry of the package hides no add-on', async (t) => {
@@ -157,14 +183,14 @@ t.test('an entry of the package hides no add-on', async (t) => {
   t.strictSame(faultsOf('portal/home/x.ts', '{ callPortal, requestStudy as ask }'), [
     'portal/home/x.ts imports add-ons/studies/client/studies.ts',
   ])
-  t.strictSame(faultsOf('portal/drugs/x.ts', 'type { Bill }'), [
-    'portal/drugs/x.ts imports add-ons/claims/client/types.ts',
+  t.strictSame(faultsOf('add-ons/drugs/portal/x.ts', 'type { Bill }'), [
+    'add-ons/drugs/portal/x.ts imports add-ons/claims/client/types.ts',
   ])
   t.ok(faultsOf('portal/home/x.ts', '* as all').length > 0)
-  t.strictSame(faultsOf('portal/home/x.ts', '{ callPortal, type Study }'), [])
-  t.strictSame(faultsOf('portal/studies/x.ts', '{ requestStudy }'), [])
-  const byPath = link('cli/support/x.ts', 'client/credentials/index.ts', '{ anonymousStudyClient }')
-  t.strictSame(addOnFaults(byPath), ['cli/support/x.ts imports add-ons/studies/client/anonymous.ts'])
+  t.strictSame(faultsOf('portal/home/x.ts', '{ callPortal, type Standing }'), [])
+  t.strictSame(faultsOf('add-ons/studies/portal/x.ts', '{ requestStudy }'), [])
+  const byPath = link('cli/support/x.ts', 'main/sdk/credentials.ts', '{ anonymousClient }')
+  t.strictSame(addOnFaults(byPath), ['cli/support/x.ts imports main/sdk/credentials.ts'])
 })
 
 t.test(
@@ -180,9 +206,9 @@ t.test(
       ['gateway/core/x.ts', 'gateway/auth/tokens.ts'],
       ['gateway/config/x.ts', 'gateway/core/schemas.ts'],
       ['gateway/portal/x.ts', 'gateway/fhir/http.ts'],
-      ['gateway/drugs/x.ts', 'gateway/portal-routes.ts'],
+      ['add-ons/drugs/gateway/x.ts', 'gateway/portal-routes.ts'],
       ['custodian/keys/x.ts', 'custodian/stores/master-key.ts'],
-      ['custodian/search/x.ts', 'institution/updates/serve.ts'],
+      ['custodian/search/x.ts', 'custodian/updates/updates.ts'],
       ['institution/writes/x.ts', 'institution/ingest/fhir-import.ts'],
     ])
       t.strictSame(orderFaults(link(from, target)), [place({ from, target })])

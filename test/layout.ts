@@ -1,4 +1,5 @@
 /** The folders of the project and the imports allowed between them (docs/contributors/source-layout.md). */
+import { pathInLayer } from '../docs/generate/layers.ts'
 
 const BELOW_NODE = 'host keystore consensus contracts p2p privacy state/* vault/* storage rpc'
 const RUNTIME_PARTS = `config signatures chain transactions snapshot archive sync membership
@@ -81,6 +82,7 @@ const ALLOWED: Record<string, string> = {
   'cli/setup': `${OUTSIDE_CLI} cli/support cli/devnet`,
   'cli/commands': `${OUTSIDE_CLI} cli/support cli/devnet cli/demo cli/setup`,
   cli: `${OUTSIDE_CLI} cli/*`,
+  main: `${OUTSIDE_CLI} cli/*`,
 }
 
 /** Imports for types alone: an interface belongs to its user, and its implementation names it. */
@@ -95,19 +97,11 @@ const ALLOWED_TYPES: Record<string, string> = {
 /** Any folder that stores files may use the durable writes. */
 const DURABLE_WRITES = 'host/durable-file.ts'
 
-/**
- * The one import that runs upwards. A custodian of release 0.2.0 applies no updates, so its writers
- * load that code themselves (ADR 0111).
- */
-export const isUpdateFallback = (from: string, target: string): boolean =>
-  from === 'institution/updates/in-custodian.ts' && target === 'custodian/updates/serve.ts'
-
-/** The entry `stele/node` and the paths that programs for 0.1.0 import. They only re-export. */
+/** The paths that programs for 0.1.0 import. They only re-export. */
 export const PUBLIC_PATHS = [
   'custodian-config',
   'custodian-keys',
   'genesis-file',
-  'index',
   'institution',
   'keys',
   'record-import',
@@ -116,7 +110,7 @@ export const PUBLIC_PATHS = [
 
 /** The folder whose rules apply to a file: the second level where the project has one. */
 export function folderOf(path: string): string {
-  const [top = '', second, rest] = path.split('/')
+  const [top = '', second, rest] = pathInLayer(path).split('/')
   const hasLevels = ['node', 'cli', 'state', 'vault'].includes(top)
   return hasLevels && rest !== undefined ? `${top}/${second}` : top
 }
@@ -127,54 +121,33 @@ export function mayImport(from: string, target: string, typeOnly: boolean): bool
   const own = folderOf(from)
   const other = folderOf(target)
   if (PUBLIC_PATHS.includes(target)) return false
-  if (isUpdateFallback(from, target)) return true
   if (own === 'portal') return other === own
   if (own === other || other === 'primitives' || PUBLIC_PATHS.includes(from)) return true
   if (target === DURABLE_WRITES && /^(state\/|vault\/|storage$)/.test(own)) return true
   const allowed = `${ALLOWED[own] ?? ''} ${typeOnly ? (ALLOWED_TYPES[own] ?? '') : ''}`.split(/\s+/)
-  return allowed.includes(other) || allowed.includes(`${target.split('/')[0]}/*`)
+  return allowed.includes(other) || allowed.includes(`${other.split('/')[0]}/*`)
 }
 
-/** Each add-on, and its folder in `cli/commands/`. Everything else is the core. */
-const ADD_ONS: Record<string, string> = {
-  claims: 'claim',
-  coin: 'coin',
-  devices: 'device',
-  drugs: 'drug',
-  genomics: 'genome',
-  'record-proofs': 'prove',
-  studies: 'study',
-  trials: 'trial',
-}
+/** The folders of `add-ons/`. */
+export const ADD_ONS = 'claims coin devices drugs genomics record-proofs studies trials'.split(' ')
 const PAID_IN_COINS = ['claims', 'drugs', 'studies']
-const GUARDED = /^(?:contracts|client|gateway|portal|cli\/commands)\/[^/]+\//
 
-/** Besides the package's entries, only these files of the core may import an add-on. */
-const LISTS_OF_ADD_ONS = [
-  'contracts/protocols.ts',
-  'gateway/portal-routes.ts',
-  'gateway/fhir-routes.ts',
-  'cli/main.ts',
-  'cli/support/error-tables.ts',
-  'portal/home/decisions.tsx',
-]
-const STUDY_FORMAT = 'client/studies/study-types.ts'
-
-/** A file belongs to the add-on that names its folder. A screen's words are named by their file. */
+/** An add-on's contract lies in `contracts/`, because every node must run it. */
 function addOnOf(path: string): string | undefined {
-  const [, command] = /^cli\/commands\/([^/]+)\//.exec(path) ?? []
-  const [, words] = /^portal\/text\/(?:\w+\/)?([^/]+)\.ts$/.exec(path) ?? []
-  const folder = words?.replace(/^proofs$/, 'record-proofs') ?? path.split('/').slice(0, -1)[1]
-  return Object.keys(ADD_ONS).find((name) => name === folder || ADD_ONS[name] === command)
+  const [top, name] = path.split('/')
+  return top === 'add-ons' || (top === 'contracts' && ADD_ONS.includes(name!)) ? name : undefined
 }
 
-/** For any file but an entry of the package. `target` is the file that defines what it imports. */
-export function keepsAddOnsApart(from: string, target: string, typeOnly: boolean): boolean {
+/** Checks one import. `target` is the file that defines what is imported. */
+export function keepsAddOnsApart(from: string, target: string): boolean {
+  if (from.startsWith('main/')) return true
+  if (target.startsWith('main/')) return false
+  if (target.startsWith('add-ons/') && !from.startsWith('add-ons/')) return false
   const own = addOnOf(from)
-  const other = GUARDED.test(target) ? addOnOf(target) : undefined
+  const other = addOnOf(target)
   if (other === undefined || other === own) return true
-  if (own !== undefined) return other === 'coin' && PAID_IN_COINS.includes(own)
-  return LISTS_OF_ADD_ONS.includes(from) || (target === STUDY_FORMAT && typeOnly)
+  if (own === undefined) return from === 'contracts/protocols.ts'
+  return other === 'coin' && PAID_IN_COINS.includes(own)
 }
 
 const GATEWAY_ROWS = [
@@ -182,7 +155,7 @@ const GATEWAY_ROWS = [
   ['shared.ts'],
   ['work.ts', 'start-afresh.ts', 'failover'],
   ['portal-routes.ts', 'fhir-routes.ts', 'health.ts', 'metrics.ts'],
-  Object.keys(ADD_ONS),
+  ADD_ONS,
   ['apps', 'credentials', 'health-links', 'mllp'],
   ['feed'],
   ['portal', 'fhir', 'oauth'],
@@ -198,10 +171,10 @@ const CUSTODIAN_ROWS = [
   ['custodian.ts'],
   ['readiness.ts'],
   ['services.ts'],
+  ADD_ONS,
   ['server'],
   ['health'],
-  ['claims', 'record-proofs', 'studies'],
-  ['genomics', 'candidates', 'timeline'],
+  ['candidates', 'timeline'],
   ['search', 'updates', 'links', 'compaction', 'erasure', 'release', 'tombstones', 'repack'],
   ['backup', 'repair'],
   ['stores'],
@@ -211,7 +184,7 @@ const CUSTODIAN_ROWS = [
 ]
 
 const INSTITUTION_ROWS = [
-  ['load', 'genomics', 'claims'],
+  ['load', ...ADD_ONS],
   ['ingest'],
   ['identity'],
   ['updates'],
@@ -230,14 +203,14 @@ const ROWS: Record<string, string[][]> = {
 
 /** Undefined if the file's top-level folder has no rows, and -1 if the file lies in none of them. */
 export function rowOf(path: string): number | undefined {
-  const [top, second] = path.split('/')
+  const [top, second] = pathInLayer(path).split('/')
   return ROWS[top!]?.findIndex((row) => row.includes(second!))
 }
 
 /** Imports between two add-ons of the gateway are left to `keepsAddOnsApart`. */
 export function keepsRowOrder(from: string, target: string): boolean {
-  const [top, own] = from.split('/')
-  const [otherTop, other] = target.split('/')
+  const [top, own] = pathInLayer(from).split('/')
+  const [otherTop, other] = pathInLayer(target).split('/')
   if (top !== otherTop || own === other || rowOf(from) === undefined) return true
   if (top === 'gateway' && addOnOf(from) && addOnOf(target)) return true
   return rowOf(from)! < rowOf(target)!

@@ -1,8 +1,9 @@
 import type { Command } from 'commander'
 import { print, printJson } from '../support/output.ts'
 import { usage } from '../support/usage.ts'
+import { loadCustodianAddOns, type AddOn } from '../support/add-on.ts'
 
-export function register(program: Command): void {
+export function register(program: Command, addOns: readonly AddOn[]): void {
   program.command('custodian')
     .description('run the service that stores the institution\'s record keys and releases them to permitted readers')
     .requiredOption('--config <file>', 'custodian configuration file (custodian.yaml)')
@@ -41,7 +42,7 @@ optionally passphraseFile. In production, give the master key its own passphrase
       const running = await startMonitored({ name: 'custodian', admin, path, statusTokenFile, logger, standby }, async (metrics) => {
         let custodian: InstanceType<typeof Custodian> | undefined
         const start = async (): Promise<InstanceType<typeof Custodian>> => {
-          custodian ??= new Custodian({ config: { ...config, ...(listen && { listen }) }, genesis, operator, masterKey: await masterKeyOf(config, passphrase) }, { logger, metrics })
+          custodian ??= new Custodian({ config: { ...config, ...(listen && { listen }) }, genesis, operator, masterKey: await masterKeyOf(config, passphrase) }, { logger, metrics, addOns: await loadCustodianAddOns(addOns) })
           await custodian.start()
           return custodian
         }

@@ -1,6 +1,7 @@
 // `stele gateway`: serves an institution's portal and FHIR API.
 import { Argument, type Command } from 'commander'
 import { print, printJson, say } from '../support/output.ts'
+import { loadGatewayAddOns, type AddOn } from '../support/add-on.ts'
 
 const HELP = `
 Examples:
@@ -13,7 +14,7 @@ custodian. See docs/operators/gateway.md.
 Before a move, stop the gateway. The database must be empty. If the move is interrupted, run it
 again. Afterwards no gateway starts on the folder. See docs/operators/high-availability.md.`
 
-export function register(program: Command): void {
+export function register(program: Command, addOns: readonly AddOn[]): void {
   program
     .command('gateway')
     .description("serve the institution's portal and its FHIR API")
@@ -24,7 +25,9 @@ export function register(program: Command): void {
     .option('--start-afresh', 'accept the loss of its data, and exit; callers get new accounts')
     .option('--json', 'print one line of JSON when the gateway listens')
     .addHelpText('after', HELP)
-    .action((action: 'move' | undefined, options: Options) => (action ? move : run)(options))
+    .action((action: 'move' | undefined, options: Options) =>
+      action ? move(options) : run(options, addOns),
+    )
 }
 
 async function move({ config: path, json }: Options): Promise<void> {
@@ -50,7 +53,10 @@ async function move({ config: path, json }: Options): Promise<void> {
 
 type Options = { config: string; json?: boolean; startAfresh?: boolean }
 
-async function run({ config: path, json, startAfresh }: Options): Promise<void> {
+async function run(
+  { config: path, json, startAfresh }: Options,
+  addOns: readonly AddOn[],
+): Promise<void> {
   const { loadGatewayConfig } = await import('../../gateway/config/config.ts')
   const config = loadGatewayConfig(path)
   const [{ startGateway }, { loadCustodianConfig }, { keyPassphrase }, { createLogger }, life] =
@@ -74,9 +80,10 @@ async function run({ config: path, json, startAfresh }: Options): Promise<void> 
   process.on('unhandledRejection', fatal).on('uncaughtException', fatal)
   const { startMonitored } = await import('../support/admin-listener.ts')
   const { statusTokenFile } = custodian
+  const parts = { passphrase, logger, addOns: await loadGatewayAddOns(addOns) }
   const running = await startMonitored(
     { name: 'gateway', admin: config.admin, path, statusTokenFile, logger },
-    (metrics) => startGateway(config, { passphrase, logger, metrics }),
+    (metrics) => startGateway(config, { ...parts, metrics }),
   )
   life.stopOnSignal(running, logger)
   const { metrics } = running

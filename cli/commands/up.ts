@@ -2,8 +2,9 @@
 import type { Command } from 'commander'
 import type { UpOptions } from '../demo/up.ts'
 import { integer } from '../support/command-options.ts'
+import type { AddOn } from '../support/add-on.ts'
 
-export function register(program: Command): void {
+export function register(program: Command, addOns: readonly AddOn[]): void {
   program
     .command('up')
     .description(
@@ -39,6 +40,6 @@ The passphrases are stored next to the keys. Never use this network for real dat
     .action(async (options: UpOptions) => {
       const { runUp } = await import('../demo/up.ts')
       // Ends what an interrupted setup still waits for, once an error has been reported.
-      await runUp(options).finally(() => setTimeout(() => process.exit(), 2_000).unref())
+      await runUp(options, addOns).finally(() => setTimeout(() => process.exit(), 2_000).unref())
     })
 }

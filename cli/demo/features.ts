@@ -10,40 +10,10 @@ import { toHex } from '../../primitives/bytes.ts'
 import type { FeatureRow } from '../../primitives/calls/features.ts'
 import { createSigner } from '../../primitives/signature.ts'
 import { dealOpeningKey } from '../../privacy/credentials/opening.ts'
-import { allowPayers } from '../../add-ons/claims/cli/payer-policy.ts'
+import type { AddOn } from '../support/add-on.ts'
 import { INSTITUTIONS } from './people.ts'
 
 type Settings = FeatureRow['settings']
-
-/** The same as in `examples/features/`. */
-export const SAMPLE_SETTINGS: readonly Settings[] = [
-  {
-    kind: 'coin',
-    value: {
-      confirmers: [1],
-      coinsPerMonth: 10_000,
-      poolPercent: 20,
-      purchasesPerMonth: 10_000_000,
-      approvers: [1],
-      poolPerCost: 5000,
-      poolPerYear: 20_000,
-      rewardPerPerson: 100,
-    },
-  },
-  { kind: 'claims', value: { payers: [4] } },
-  {
-    kind: 'drugs',
-    value: {
-      manufacturers: [{ member: 4, prefixes: ['9521004'] }],
-      wholesalers: [{ member: 3, prefixes: ['9521003'] }],
-      pharmacies: [
-        { member: 1, prefixes: ['9521001'] },
-        { member: 2, prefixes: ['9521002'] },
-      ],
-      regulators: [3],
-    },
-  },
-]
 
 /** Puts each member's share of the opening key in its folder. */
 async function dealShares(directory: string): Promise<Settings> {
@@ -56,11 +26,13 @@ async function dealShares(directory: string): Promise<Settings> {
   return { kind: 'credentials', value: settings }
 }
 
-/** Leaves a feature alone once the members have decided on it. */
+/** Leaves a feature alone once the members have decided on it, or if its add-on is not listed. */
 export async function switchOnFeatures(
   directory: string,
   features: readonly Feature[],
+  addOns: readonly AddOn[],
 ): Promise<void> {
+  const samples = addOns.flatMap((addOn) => addOn.sampleFeature ?? [])
   const voters = await Promise.all(
     INSTITUTIONS.slice(0, 3).map(async ({ slug }) => {
       const config = loadCustodianConfig(join(directory, slug, 'custodian.yaml'))
@@ -72,9 +44,10 @@ export async function switchOnFeatures(
   )
   async function switchOn(feature: Feature): Promise<void> {
     if ((await getFeature(voters[0]!.institution.client, feature)) !== undefined) return
-    if (feature === 'claims') await allowPayers(voters)
-    const settings =
-      SAMPLE_SETTINGS.find(({ kind }) => kind === feature) ?? (await dealShares(directory))
+    const sample = samples.find(({ settings }) => settings.kind === feature)
+    await sample?.prepare?.(voters)
+    const settings = feature === 'credentials' ? await dealShares(directory) : sample?.settings
+    if (settings === undefined) return
     await Promise.all(
       voters.map(({ institution, governanceKey }) =>
         voteOnFeature(institution.client, { on: true, settings }, governanceKey),

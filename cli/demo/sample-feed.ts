@@ -43,7 +43,11 @@ export async function deliverFeed(
   passphrase: string,
 ): Promise<void> {
   const grant = senderGrant(config, { client: 'development' })
-  const { context, stop } = await startGateway(config, { passphrase, logger: silentLogger })
+  const { context, stop } = await startGateway(config, {
+    passphrase,
+    logger: silentLogger,
+    addOns: [],
+  })
   const frame = { bytes: utf8Bytes(batch), isTooLarge: false }
   try {
     for await (const bytes of receive(context, grant, frame)) {

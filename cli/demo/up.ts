@@ -2,6 +2,7 @@
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { FEATURES } from '../../primitives/calls/features.ts'
+import type { AddOn } from '../support/add-on.ts'
 import { contextsPath } from '../support/context-file.ts'
 import { explain, print, printJson, say } from '../support/output.ts'
 import { saveContext } from './sample-context.ts'
@@ -19,13 +20,10 @@ export interface UpOptions {
   readonly json?: boolean
 }
 
-export async function runUp({
-  data,
-  portBase,
-  volunteers = 0,
-  features = false,
-  json = false,
-}: UpOptions): Promise<void> {
+export async function runUp(
+  { data, portBase, volunteers = 0, features = false, json = false }: UpOptions,
+  addOns: readonly AddOn[],
+): Promise<void> {
   const network = new SampleNetwork(data)
   const stopping = new AbortController()
   const { signal } = stopping
@@ -38,12 +36,12 @@ export async function runUp({
     if (features) {
       onProgress('switching on the optional features')
       const { switchOnFeatures } = await import('./features.ts')
-      await Promise.race([switchOnFeatures(network.directory, FEATURES), stopped])
+      await Promise.race([switchOnFeatures(network.directory, FEATURES, addOns), stopped])
       signal.throwIfAborted()
     }
-    if (volunteers > 0) {
+    for (const { addVolunteers } of addOns) {
+      if (addVolunteers === undefined || volunteers === 0) continue
       onProgress(`importing ${volunteers} volunteers for studies at each of three hospitals`)
-      const { addVolunteers } = await import('../../add-ons/studies/cli/volunteers.ts')
       await Promise.race([addVolunteers(network.directory, volunteers), stopped])
       signal.throwIfAborted()
     }

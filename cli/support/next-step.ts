@@ -28,9 +28,9 @@ function reviewHint({ review, reason, status }: Readonly<Record<string, unknown>
 }
 
 /** What an error code means and what to do next, from the code tables; of a transaction that had no effect, what its result means. Undefined for a code that stands in none of them. */
-export function nextStep(code: string, details: Readonly<Record<string, unknown>> = {}): string | undefined {
+export function nextStep(code: string, details: Readonly<Record<string, unknown>> = {}, addOnErrors: readonly Table[] = []): string | undefined {
   const { result } = details
   if (code === 'CLIENT_UNREACHABLE' && tlsHint(details) !== undefined) return tlsHint(details)
   if (code === 'PATIENT_MISMATCH' && details['review'] !== undefined) return reviewHint(details)
-  return code === 'CLIENT_TX_FAILED' && typeof result === 'string' ? textOf(RESULTS, result) : textOf(ERRORS, code)
+  return code === 'CLIENT_TX_FAILED' && typeof result === 'string' ? textOf(RESULTS, result) : textOf([...ERRORS, ...addOnErrors], code)
 }

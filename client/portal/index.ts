@@ -1,4 +1,4 @@
-/** The entry `stele/portal`: the API that an institution serves beside its portal. */
+/** The core's part of `stele/portal`: the API that an institution serves beside its portal. */
 export { callPortal, callPortalSigned, type PortalAddress } from '../gateway/call.ts'
 export type { PortalInstitution, PortalSettings, SamplePerson } from '../gateway/settings.ts'
 export { provenStanding, type Standing } from './standing.ts'
@@ -21,14 +21,12 @@ export { parsePortalLink, portalLink, type PortalLink } from './links.ts'
 export { qrBlocks } from './qr.ts'
 export { attributeValues } from '../../primitives/calls/attributes.ts'
 export { openGovernanceKey } from './governance-key.ts'
-export * from '../../add-ons/genomics/client/genomics.ts'
 export * from './clients.ts'
 export * from './feed.ts'
 export * from '../health-links/index.ts'
 export * from './imports.ts'
 export * from './writing-terms.ts'
 export * from './writing.ts'
-export * from '../../add-ons/record-proofs/client/index.ts'
 export * from './patient-merges.ts'
 export * from './proposals.ts'
 export * from './staff.ts'
@@ -39,14 +37,10 @@ export { identityConflictOf } from '../emergency/identity-conflict.ts'
 export * from './access-request-terms.ts'
 export * from './access-requests.ts'
 export * from './sharing/index.ts'
-export * from '../../add-ons/coin/client/index.ts'
-export * from '../../add-ons/trials/client/index.ts'
 export * from '../apps/index.ts'
-export * from '../../add-ons/claims/client/index.ts'
 export * from '../features/index.ts'
 export { MONITOR, NetworkMonitor, type NetworkView } from './network-monitor.ts'
 export { listOwnNotices, type OwnNotice } from './own-notices.ts'
-export * from '../../add-ons/devices/client/index.ts'
 export { lockBox, openBox } from './box.ts'
 export { addNewestKey, removeOtherKeys, startRotation } from './key-rotation.ts'
 export { getAccountRow } from '../actions/check-account.ts'
@@ -64,15 +58,14 @@ export {
   type CopyOwner,
   type WalletCopy,
 } from './wallet-copies.ts'
-export * from '../../add-ons/studies/client/studies.ts'
-export { codeFaults } from '../../add-ons/studies/client/code-checks.ts'
-export { readCodeSet } from '../../add-ons/studies/client/code-set.ts'
-export { readStudyTable, type ReleasedTable } from '../../add-ons/studies/client/released-table.ts'
-export type * from '../../add-ons/studies/client/model-types.ts'
-export type * from '../../add-ons/studies/client/study-types.ts'
-export * from '../../add-ons/drugs/client/index.ts'
 export { watchNetwork, type NetworkState } from './network-watch.ts'
 export { eraseConfirmed } from '../links/erase-confirmed.ts'
 export { hasLinks } from '../links/has-links.ts'
 export { explainErasures, type ExplainedErasure } from '../links/follow-ups.ts'
 export { previewErasure, type ErasurePreview, type LinkedRecord } from '../links/preview-erasure.ts'
+export {
+  describeStatement,
+  KNOWN_TESTS,
+  KNOWN_VACCINES,
+  parseStatement,
+} from './statement-words.ts'

@@ -15,7 +15,11 @@ import { readMark } from './recovery-mark.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import { decodePatientFile } from '../../custodian-api/patients/patient-file.ts'
 import { mergeIdentities, NO_IDENTITY } from '../../custodian-api/patients/patient-identity.ts'
-import { findEntries, unlessDamaged, type ReadParts } from '../../institution/charts/read-entries.ts'
+import {
+  findEntries,
+  unlessDamaged,
+  type ReadParts,
+} from '../../institution/charts/read-entries.ts'
 
 export interface LostFileParts extends Omit<ReadParts, 'packs'> {
   readonly keys: Pick<

@@ -7,7 +7,7 @@ import type { RemoteState } from '../../datasets/remote-state.ts'
 import { originsBySlot } from '../../primitives/calls/compactions.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import type { Reader } from '../../contracts/runtime/table.ts'
-import type { PackKeyStore } from './pack-key-store.ts'
+import type { ReadParts } from '../../institution/charts/read-entries.ts'
 
 /** `needless`: the pack is unknown, erased or retired. `missing`: the folder lacks one of its keys. */
 export type KeysToDeal = PackKeys | 'needless' | 'missing'
@@ -33,7 +33,7 @@ function placesOf(reader: Reader, pack: Uint8Array, slots: readonly number[]) {
  */
 export async function keysToDeal(
   state: RemoteState,
-  store: Pick<PackKeyStore, 'getIntact'>,
+  store: ReadParts['packs'],
   ids: readonly Uint8Array[],
 ): Promise<KeysToDeal[]> {
   const proven = await state.read((reader) => {

@@ -5,7 +5,11 @@ import type { OpenPack, Plaintext } from '../../custodian-api/messages/pack-keys
 import { FULL_SPEED, gently } from '../../host/gently.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
-import { readEntries, type ReadEntry, type ReadParts } from '../../institution/charts/read-entries.ts'
+import {
+  readEntries,
+  type ReadEntry,
+  type ReadParts,
+} from '../../institution/charts/read-entries.ts'
 
 const BYTES = { all: 32 * 1024 * 1024, overhead: 512 } as const
 /** The entries of a pack that is never registered stay in memory this long. */

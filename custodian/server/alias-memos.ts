@@ -2,7 +2,11 @@
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { isInternalOf, tagsOf } from '../../primitives/calls/chart-log.ts'
-import { findEntries, unlessDamaged, type ReadParts } from '../../institution/charts/read-entries.ts'
+import {
+  findEntries,
+  unlessDamaged,
+  type ReadParts,
+} from '../../institution/charts/read-entries.ts'
 import {
   MEMOS_PER_PAGE,
   type MemosRequest,

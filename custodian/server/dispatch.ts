@@ -5,15 +5,25 @@
 import { BaseError } from '../../client/errors.ts'
 import { ROWS, type DoorAnswer, type DoorRequest, type Refusal } from '../../custodian-api/wire.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
+import type { AddOnService } from './add-on.ts'
 import type { HandlerParts, Handlers } from './handlers.ts'
 
 export type Dispatch = (request: Exclude<DoorRequest, { kind: 'round' }>) => Promise<DoorAnswer>
 
-export function dispatcher(handlers: Handlers, parts: HandlerParts): Dispatch {
-  const { backups, keys } = parts
+export function dispatcher(core: Handlers, parts: HandlerParts): Dispatch {
+  const { backups, keys, addOns } = parts
+  const handlers: Handlers & AddOnService['handlers'] = Object.assign(
+    {},
+    core,
+    ...addOns.map((addOn) => addOn.handlers),
+  )
   return async ({ kind, value }) => {
+    if (handlers[kind] === undefined) {
+      const message = 'this custodian was built without the add-on that answers the request'
+      throw new SteleError({ code: 'FEATURE_OFF', message })
+    }
     const { answer, admission, needsBackup = true, ...policy } = ROWS[kind]
-    const handle = (): Promise<unknown> => handlers[kind](value as never, parts)
+    const handle = (): Promise<unknown> => handlers[kind]!(value as never, parts)
     if (admission === 'immediate') return answer.wrap(await handle())
 
     if (admission !== 'storeOnly') await parts.mayAnswer()

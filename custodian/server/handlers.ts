@@ -1,6 +1,6 @@
 /**
  * The work behind each row of `custodian-api/requests.ts`. When a handler runs, `dispatch.ts` has
- * already applied the row's checks. The code of an add-on is loaded at its first request.
+ * already applied the row's checks. Add-ons bring their own handlers (`add-on.ts`).
  */
 import type { Client } from '../../client/create-client.ts'
 import type { CustodianConfig } from '../../custodian-api/config/config.ts'
@@ -15,7 +15,6 @@ import { inspectTransaction } from '../../primitives/transaction.ts'
 import { freeBytesOf } from '../../storage/disk-space.ts'
 import type { Backups } from '../backup/backups.ts'
 import type { CandidateIndex } from '../candidates/candidate-index.ts'
-import type { Genomes } from '../../add-ons/genomics/custodian/genomes.ts'
 import { findDuplicates } from '../patients/duplicates.ts'
 import { findLikelyDuplicates } from '../patients/likely-duplicates.ts'
 import type { PackRepair } from '../repair/pack-repair.ts'
@@ -24,6 +23,7 @@ import type { CustodianKeys } from '../stores/master-key.ts'
 import type { Timeline } from '../timeline/timeline.ts'
 import type { Tombstones } from '../tombstones/tombstones.ts'
 import type { Updates } from '../updates/updates.ts'
+import type { AddOnRequest, AddOnService } from './add-on.ts'
 import { readAliasMemos } from './alias-memos.ts'
 import { answerMark } from './gateway-marks.ts'
 import { readHeld } from './held-messages.ts'
@@ -38,7 +38,7 @@ export interface HandlerParts {
   readonly indexer: Indexer
   readonly candidates: CandidateIndex
   readonly timeline: Timeline
-  readonly genomes: Genomes
+  readonly addOns: readonly AddOnService[]
   readonly updates: Updates
   readonly repair: PackRepair
   /** Resolves when the ledger's erasures are applied and no patient is missing, or throws. */
@@ -51,7 +51,7 @@ export interface HandlerParts {
 }
 
 export type Handlers = {
-  readonly [Name in Exclude<RequestName, 'round'>]: (
+  readonly [Name in Exclude<RequestName, 'round' | AddOnRequest>]: (
     request: RequestValue<Name>,
     parts: HandlerParts,
   ) => Promise<RequestResult<Name>>
@@ -89,9 +89,9 @@ export const HANDLERS: Handlers = {
   enrolment: async ({ card }, { keys }) => ({
     transaction: (await keys.enrolments.get(card)) ?? null,
   }),
-  async keepPack(pack, { keys, genomes, indexer }) {
+  async keepPack(pack, { keys, addOns, indexer }) {
     await keys.packs.put(pack, Date.now())
-    genomes.packKept(pack)
+    for (const addOn of addOns) addOn.packKept?.(pack)
     indexer.packKept(pack.subject, pack.entries.length)
   },
   async keepOpenPack(pack, parts) {
@@ -184,32 +184,9 @@ export const HANDLERS: Handlers = {
   update: ({ subject, request }, { updates }) => updates.run(subject, request),
   readHeld: (request, { client, keys }) => readHeld({ client, packs: keys.packs }, request),
   aliasMemos: (request, { client, keys }) => readAliasMemos({ client, packs: keys.packs }, request),
-  async readFact(request, { client, keys }) {
-    const { readFact } = await import('../../add-ons/record-proofs/custodian/read-fact.ts')
-    return readFact({ client, packs: keys.packs }, request)
-  },
-  async findVisits(request, { client, keys }) {
-    const { findVisits } = await import('../../add-ons/claims/custodian/find-visits.ts')
-    return findVisits({ client, packs: keys.packs }, request)
-  },
   proposeRecords: (request, { candidates }) => candidates.propose(request.subject, request),
   proposeVersions: (request, { timeline }) => timeline.propose(request),
   searchTokens: (request, { indexer }) => indexer.tokens(request),
-  async studyRows(request, parts) {
-    const { consenting, unreadable, cohort } = await this.studyOutcomes(request, parts)
-    return { consenting, unreadable, cohort }
-  },
-  async studyOutcomes(request, { client, keys, config, genomes }) {
-    const { studyRows } = await import('../../add-ons/studies/custodian/rows.ts')
-    const { labels } = keys.patients
-    const tagKeyOf = (account: Uint8Array) => keys.tagKey(account)
-    return studyRows(
-      { client, packs: keys.packs, labels, tagKeyOf, member: config.member, genomes },
-      request,
-    )
-  },
-  countGenomes: (request, { genomes }) => genomes.count(request),
-  genomeStatus: ({ subject }, { genomes }) => genomes.status(subject),
 
   // The custodian's own state
 

@@ -3,7 +3,11 @@ import { followChartLog } from '../../client/charts/log-cache.ts'
 import { entryContent } from '../../client/packs/open-entries.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { historyOf, isInternalOf } from '../../primitives/calls/chart-log.ts'
-import { findEntries, unlessDamaged, type ReadParts } from '../../institution/charts/read-entries.ts'
+import {
+  findEntries,
+  unlessDamaged,
+  type ReadParts,
+} from '../../institution/charts/read-entries.ts'
 import {
   HELD_LIMITS,
   type HeldRequest,

@@ -36,7 +36,11 @@ export class Updates {
       this.#running.add(reject)
       void this.#locks
         .run(toHex(subject), async () =>
-          (await import('../../institution/updates/serve.ts')).serveUpdate(this.#parts, subject, request),
+          (await import('../../institution/updates/serve.ts')).serveUpdate(
+            this.#parts,
+            subject,
+            request,
+          ),
         )
         .then(resolve, reject)
         .finally(() => this.#running.delete(reject))

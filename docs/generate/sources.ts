@@ -1,10 +1,11 @@
 import { readFile, readdir } from 'node:fs/promises'
+import { pathInLayer } from './layers.ts'
 
 /** Root of the project. */
 export const ROOT = new URL('../../', import.meta.url)
 
 /** The rooms of the house that hold code (DESIGN §4); a room that does not exist yet is passed over. */
-export const ROOMS = ['primitives', 'consensus', 'contracts', 'cedar', 'privacy', 'p2p', 'state', 'vault', 'rpc', 'host', 'storage', 'keystore', 'custodian-api', 'custodian', 'institution', 'datasets', 'node', 'cli', 'client', 'clinical', 'interop', 'gateway', 'portal', 'examples', 'bench'] as const
+export const ROOMS = ['primitives', 'consensus', 'contracts', 'cedar', 'privacy', 'p2p', 'state', 'vault', 'rpc', 'host', 'storage', 'keystore', 'custodian-api', 'custodian', 'institution', 'datasets', 'node', 'cli', 'client', 'clinical', 'interop', 'gateway', 'portal', 'add-ons', 'main', 'examples', 'bench'] as const
 export type Room = (typeof ROOMS)[number]
 
 export interface Source {
@@ -31,7 +32,7 @@ async function readFolder(folder: string): Promise<Source[]> {
   return Promise.all(wanted.map(async (name) => {
     const path = `${folder}/${name.replaceAll('\\', '/')}`
     const text = await readFile(new URL(path, ROOT), 'utf8')
-    return { path, room: folder.split('/')[0]!, text, code: withoutComments(text) }
+    return { path, room: pathInLayer(path).split('/')[0]!, text, code: withoutComments(text) }
   }))
 }
 

@@ -6,8 +6,8 @@ import { INSTITUTIONS } from '../../cli/demo/people.ts'
 import type { SampleNetwork } from '../../cli/demo/sample-network.ts'
 import { createClient, type Client } from '../../client/create-client.ts'
 import { chainFromGenesis, fallback, http, listSearches, search } from '../../client/index.ts'
-import { anonymousClient, renewCredentials } from '../../client/credentials/index.ts'
-import { certifyStaff, type PortalAddress } from '../../client/portal/index.ts'
+import { anonymousClient, renewCredentials } from '../../main/sdk/credentials.ts'
+import { certifyStaff, type PortalAddress } from '../../main/sdk/portal.ts'
 import { readGenesis } from '../../host/genesis-file.ts'
 import { openWallet } from '../../keystore/wallet-store.ts'
 import { toHex } from '../../primitives/bytes.ts'
@@ -16,6 +16,7 @@ import { DAY_MS } from '../../primitives/time.ts'
 import { commandsOn, type NetworkScene } from '../shared/sample-scene.ts'
 import type { Say, Step } from '../shared/run-demo.ts'
 import { PROOF_STEPS } from './proof-steps.ts'
+import { ADD_ONS } from '../../main/add-ons.ts'
 
 const RESEARCH = ['--purpose', 'HRESCH']
 const ANONYMOUSLY = [...RESEARCH, '--anonymous', '--as', 'lindqvist']
@@ -27,7 +28,7 @@ export interface Scene extends NetworkScene {
 }
 
 export async function setScene(network: SampleNetwork, say: Say): Promise<Scene> {
-  await switchOnFeatures(network.directory, ['credentials'])
+  await switchOnFeatures(network.directory, ['credentials'], ADD_ONS)
   const chain = chainFromGenesis(readGenesis(network.genesis))
   const transport = fallback(network.nodes.map(({ rpc }) => http(rpc)))
   return {

@@ -14,6 +14,7 @@ import { fromHex } from '../../primitives/bytes.ts'
 import { textHash } from '../../primitives/calls/drugs.ts'
 import { commandsOn, type NetworkScene } from '../shared/sample-scene.ts'
 import type { Say, Step } from '../shared/run-demo.ts'
+import { ADD_ONS } from '../../main/add-ons.ts'
 
 const PHARMACY = 1
 const CLINIC = 2
@@ -59,7 +60,7 @@ async function run(
 }
 
 export async function setScene(network: SampleNetwork, say: Say): Promise<NetworkScene> {
-  await switchOnFeatures(network.directory, ['drugs', 'coin'])
+  await switchOnFeatures(network.directory, ['drugs', 'coin'], ADD_ONS)
   const scene = { network, stele: await commandsOn(network, import.meta.dirname, say) }
   const args = { buyer: PHARMACY, amount: 100n, reference: textHash('bank transfer 1') }
   await sdk(scene, PHARMACY, (client) =>

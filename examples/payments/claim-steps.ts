@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Bill, Submission } from '../../client/portal/index.ts'
+import type { Bill, Submission } from '../../main/sdk/portal.ts'
 import { readClaimFile } from '../../add-ons/claims/interop/read.ts'
 import { utf8Bytes } from '../../primitives/bytes.ts'
 import type { Step } from '../shared/run-demo.ts'

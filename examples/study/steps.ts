@@ -13,11 +13,7 @@ import {
 } from '../../add-ons/studies/cli/volunteers.ts'
 import { listConsents, revokeConsent } from '../../client/actions/consent.ts'
 import type { Client } from '../../client/create-client.ts'
-import {
-  listOfferedStudies,
-  listPatientStudies,
-  type StudyStatus,
-} from '../../client/portal/index.ts'
+import { listOfferedStudies, listPatientStudies, type StudyStatus } from '../../main/sdk/portal.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import { poll } from '../../primitives/retry.ts'
 import { commandsOn, type NetworkScene } from '../shared/sample-scene.ts'

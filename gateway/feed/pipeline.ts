@@ -1,7 +1,7 @@
 /** The way of a message from MLLP or `$ingest`: convert it, then chart or hold each patient's part. */
 import { mergedAccounts } from '../../client/actions/merges.ts'
 import type { MessageHeading } from '../../client/portal/feed.ts'
-import { recordNumbersOf } from '../../institution/identity/claim.ts'
+import { recordNumbersOf } from '../../institution/enrolment/claim.ts'
 import type { Conversion } from '../../interop/conversion.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { sha256 } from '../../primitives/hash.ts'

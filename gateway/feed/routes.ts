@@ -49,7 +49,7 @@ export function serveFeed(api: PortalApi, context: GatewayContext): void {
     const { message, part } = await queue()
       .open(held)
       .catch((error: unknown) => Promise.reject(asRefusal(error) ?? error))
-    const { claimOf } = await import('../../institution/identity/claim.ts')
+    const { claimOf } = await import('../../institution/enrolment/claim.ts')
     return { message, claim: claimOf(part) }
   }
 

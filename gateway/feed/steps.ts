@@ -1,7 +1,7 @@
 /** The two steps that a live message and a held one share: converting it, and charting a part. */
 import type { Authorship } from '../../client/packs/descriptor.ts'
 import type { HeldDecision } from '../../client/portal/feed.ts'
-import { recordNumbersOf } from '../../institution/identity/claim.ts'
+import { recordNumbersOf } from '../../institution/enrolment/claim.ts'
 import { resolvePatient } from '../../institution/identity/resolve.ts'
 import { storeUpdate, type StoredUpdate } from '../../institution/ingest/store-update.ts'
 import { looksLikeCcda } from '../../interop/ccda/detect.ts'

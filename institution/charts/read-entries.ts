@@ -1,8 +1,9 @@
-/** Decrypts a chart's entries with the custodian's own keys. */
+/** Decrypts a chart's entries with the keys in `packs`, which only the custodian has. */
 import { LRUCache } from 'lru-cache'
 import { fetchChunks } from '../../client/blob-fetch.ts'
 import type { Client } from '../../client/create-client.ts'
 import { bytesOf } from '../../client/hex.ts'
+import type { PackKeys } from '../../client/packs/deal-keys.ts'
 import { parseDescriptor, type Descriptor } from '../../client/packs/descriptor.ts'
 import { entryContent, type OpenedEntry } from '../../client/packs/open-entries.ts'
 import { FULL_SPEED, gently } from '../../host/gently.ts'
@@ -19,7 +20,6 @@ import {
   openEntry,
   type ServedEntry,
 } from '../../privacy/packs/pack-format.ts'
-import type { PackKeyStore } from '../../custodian/keys/pack-key-store.ts'
 
 /** Of a larger resource, only the descriptor is read. */
 const RESOURCE_BYTES_MAX = 16 * 1024 * 1024
@@ -28,7 +28,7 @@ const DOWNLOADS_AT_ONCE = 8
 
 export interface ReadParts {
   readonly client: Client
-  readonly packs: Pick<PackKeyStore, 'getIntact'>
+  readonly packs: { getIntact(pack: Uint8Array): Promise<PackKeys | undefined> }
   readonly signal: AbortSignal
 }
 

@@ -3,7 +3,7 @@ import { differences, holds, mainNumber } from '../../custodian-api/patients/pat
 import type { VisitMove } from '../../interop/conversion.ts'
 import { canPack } from '../charts/stored-chart.ts'
 import type { Institution } from '../core/institution.ts'
-import { sourceOf } from './claim.ts'
+import { sourceOf } from '../enrolment/claim.ts'
 import type { PatientDoubt } from './doubt.ts'
 
 /** The moves with their accounts, or why none of them may be made. */

@@ -13,7 +13,7 @@ import { isShortFor } from '../../custodian-api/patients/similar-names.ts'
 import type { Conversion } from '../../interop/conversion.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { Institution } from '../core/institution.ts'
-import { patientOf, withPatient } from './claim.ts'
+import { patientOf, withPatient } from '../enrolment/claim.ts'
 
 type Parts = Pick<Institution, 'client' | 'door'>
 

@@ -16,7 +16,7 @@ import {
   type UnroutedPatient,
 } from '../identity/import-routing.ts'
 import { PATIENTS_AT_ONCE, type ImportRun } from '../writes/import-run.ts'
-import { recordNumbersOf } from '../identity/claim.ts'
+import { recordNumbersOf } from '../enrolment/claim.ts'
 import { errorOf } from '../identity/doubt.ts'
 import { resolvePatient } from '../identity/resolve.ts'
 import { retry } from '../core/retry.ts'

@@ -13,13 +13,7 @@ import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
 import type { RecordScope } from '../charts/record-lookup.ts'
 import { instanceOf, typeAndCodes } from '../charts/resource-entry.ts'
 import { type StoredChart } from '../charts/stored-chart.ts'
-import {
-  keyed,
-  keyTagsOf,
-  newest,
-  TaggedChart,
-  typed,
-} from '../charts/tagged-chart.ts'
+import { keyed, keyTagsOf, newest, TaggedChart, typed } from '../charts/tagged-chart.ts'
 import { readBodies, type BodyParts } from './bodies.ts'
 
 const READ_AT_ONCE = 512

@@ -2,7 +2,7 @@
  * Judges a message that its sender's scopes keep a document by the records that it would have made.
  * Otherwise fewer rights would let a sender store what the patient has closed.
  */
-import { resourcesOf } from '../identity/claim.ts'
+import { resourcesOf } from '../enrolment/claim.ts'
 import { findBarred } from '../tombstones/consult.ts'
 import type { SentConversion } from './messages.ts'
 import { collectable } from '../writes/collection.ts'

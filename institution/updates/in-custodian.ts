@@ -42,10 +42,7 @@ export async function inCustodian<Name extends keyof Operations>(
     const response = await retry(parts.client, () => parts.door.update(subject, request))
     // With a custodian of an earlier release it runs here, where no stored record can be opened.
     return decodeMessage(
-      response ??
-        (await (
-          await import('./serve.ts')
-        ).serveUpdate(parts, subject, request)),
+      response ?? (await (await import('./serve.ts')).serveUpdate(parts, subject, request)),
     )
   }
   if (!digests.has(labelling)) digests.set(labelling, sha256Hex(encodeMessage(labelling)))

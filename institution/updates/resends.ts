@@ -2,7 +2,7 @@
 import { newestOf } from '../../primitives/calls/chart-log.ts'
 import type { ImportRun } from '../writes/import-run.ts'
 import { everTagged, hasClosedRecords } from '../charts/log-index.ts'
-import { resourcesOf } from '../identity/claim.ts'
+import { resourcesOf } from '../enrolment/claim.ts'
 import { instanceOf } from '../charts/resource-entry.ts'
 import { draftDocumentOnly } from './document-only.ts'
 import { draftUpdate } from './drafts.ts'

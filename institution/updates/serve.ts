@@ -10,12 +10,7 @@ import { verify } from '../../primitives/signature.ts'
 import { ImportRun } from '../writes/import-run.ts'
 import { isOutdated, type Update } from './apply-updates.ts'
 import { findLate, joinPatient, storeJoined } from './fhir-rules.ts'
-import {
-  decodeMessage,
-  encodeMessage,
-  passBytes,
-  UNKNOWN_LABELLER,
-} from './messages.ts'
+import { decodeMessage, encodeMessage, passBytes, UNKNOWN_LABELLER } from './messages.ts'
 import type { Outline, UpdateRequest, UpdateResponse } from './messages.ts'
 import { applyConversionsAfterMoves, applyMessageAfterMoves } from './late-messages.ts'
 import { moveVisit } from './move-visit.ts'

@@ -3,7 +3,11 @@
 export * from '../../custodian-api/config/config.ts'
 export * from '../../custodian/stores/master-key.ts'
 export * from '../../host/genesis-file.ts'
-export { connectionOptions, type ConnectionOptions, type NodeAccess } from '../../host/node-access.ts'
+export {
+  connectionOptions,
+  type ConnectionOptions,
+  type NodeAccess,
+} from '../../host/node-access.ts'
 export * from '../../institution/ingest/fhir-import.ts'
 export * from '../../institution/ingest/fhir-import-plan.ts'
 export { flushIndex } from '../../institution/ingest/flush-index.ts'

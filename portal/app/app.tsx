@@ -11,7 +11,7 @@ import { Frame } from './frame.tsx'
 import { isEnglish } from './language.tsx'
 import { connect, type Network } from './network.ts'
 import { currentPath, navigate, usePath, type Route } from './router.ts'
-import { menuOf, ROUTES } from './screens.ts'
+import { menuOf, useRoutes } from './screens.ts'
 import { openSession, PortalContext, usePortal, type Portal, type Session } from './session.ts'
 
 export function App(): JSX.Element {
@@ -61,11 +61,12 @@ const isForStaff = ({ path, isFor }: Route, session: Session | undefined): boole
 function Current({ path }: { readonly path: string }): JSX.Element {
   const { session } = usePortal()
   const isOpen = ({ isFor }: Route): boolean => !isFor || (session !== undefined && isFor(session))
-  const route = ROUTES.find((each) => each.path === path && isOpen(each))
+  const routes = useRoutes()
+  const route = routes.find((each) => each.path === path && isOpen(each))
   if (route !== undefined)
     return <Screen route={isEnglish() || !isForStaff(route, session) ? route : ENGLISH_ONLY} />
   if (session === undefined) return <SignIn />
-  return <Redirect from={path} to={menuOf(session)[0]?.path ?? '/more'} />
+  return <Redirect from={path} to={menuOf(routes, session)[0]?.path ?? '/more'} />
 }
 
 function Screen({ route }: { readonly route: Route }): JSX.Element {

@@ -7,7 +7,7 @@ import { useOnline } from '../ui/load.tsx'
 import { useNetworkDown, watchOutages } from '../ui/outage.ts'
 import { LanguageButtons } from './language.tsx'
 import { href } from './router.ts'
-import { BAR_ITEMS, menuOf } from './screens.ts'
+import { BAR_ITEMS, menuOf, useRoutes } from './screens.ts'
 import { usePortal, type Session } from './session.ts'
 
 interface Props {
@@ -63,7 +63,7 @@ function Menu({
   readonly session: Session
   readonly path: string
 }): JSX.Element {
-  const items = menuOf(session)
+  const items = menuOf(useRoutes(), session)
   const current = items
     .filter((each) => path === each.path || path.startsWith(`${each.path}/`))
     .sort((a, b) => b.path.length - a.path.length)[0]

@@ -6,13 +6,13 @@ import { List, Row } from '../ui/list.tsx'
 import { Card, Page } from '../ui/page.tsx'
 import { LanguageCard } from './language-card.tsx'
 import { isPatient } from './router.ts'
-import { BAR_ITEMS, menuOf } from './screens.ts'
+import { BAR_ITEMS, menuOf, useRoutes } from './screens.ts'
 import { usePortal, useSession } from './session.ts'
 
 export default function More(): JSX.Element {
   const { signOut } = usePortal()
   const session = useSession()
-  const rest = menuOf(session).slice(BAR_ITEMS)
+  const rest = menuOf(useRoutes(), session).slice(BAR_ITEMS)
   return (
     <Page title={text.more}>
       {rest.length > 0 && (

@@ -2,8 +2,8 @@
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { describeNotices, listNotices, watchNotices, type DescribedNotice } from 'stele/emergency'
-import { useSession } from '../app/session.ts'
-import { useOwnRecalls } from '../../add-ons/drugs/portal/recalls.ts'
+import { useAddOns, type Warnings } from '../app/add-on.ts'
+import { useNetwork, useSession } from '../app/session.ts'
 import { useInbox } from '../requests/inbox.ts'
 import { namedPerson } from '../sharing/names.ts'
 import { usePlaces } from '../sharing/sharer.ts'
@@ -80,30 +80,50 @@ function useNotices(): Load<{ newest: Map<Topic, number>; isPartial: boolean }> 
   return { ...load, reload }
 }
 
+function useAddOnWarnings(): Load<Warnings> {
+  const addOns = useAddOns()
+  const network = useNetwork()
+  const session = useSession()
+  return useLoad(async () => {
+    const found = await Promise.all(
+      addOns.flatMap((addOn) => addOn.loadWarnings?.(network, session) ?? []),
+    )
+    return {
+      rows: found.flatMap(({ rows }) => rows),
+      isPartial: found.some(({ isPartial }) => isPartial),
+    }
+  }, [session.patientAccounts])
+}
+
 export function Decisions(): JSX.Element {
   const inbox = useInbox()
   const notices = useNotices()
-  const medicines = useOwnRecalls()
+  const warnings = useAddOnWarnings()
   const places = usePlaces()
   const { patientAccounts } = useSession()
   const requests = inbox.value?.requests ?? []
   const topics = [...(notices.value?.newest ?? [])]
-  const isRecalled = Boolean(medicines.value?.recalls.length)
-  const isPartial = notices.value?.isPartial === true || Boolean(medicines.value?.unread.length)
+  const warningRows = warnings.value?.rows ?? []
+  const isPartial =
+    notices.value?.isPartial === true ||
+    warnings.value?.isPartial === true ||
+    warnings.error !== undefined
   const unread = inbox.error
     ? patientAccounts.map(({ member }) => member)
     : (inbox.value?.unread ?? [])
   const retry = (): void => {
     inbox.reload()
     notices.reload()
-    medicines.reload()
+    warnings.reload()
   }
   return (
     <>
-      {(isRecalled || requests.length + topics.length > 0) && (
+      {warningRows.length + requests.length + topics.length > 0 && (
         <Card title={text.decisions} tone="warning">
           <List>
-            {isRecalled && <Row icon="pill" tone="danger" title={text.recalled} to="/medicines" />}
+            {warningRows.map((row) => (
+              <Row key={row.to} tone="danger" {...row} />
+            ))}
             {topics.map(([topic, timeMs]) => (
               <Row
                 key={topic}

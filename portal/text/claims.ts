@@ -1,5 +1,4 @@
 /** Bills, for the patient, and claims, for the staff of providers and payers. */
-import type { Bill, DisputeReason } from 'stele/portal'
 
 /** Broad groups of CPT and HCPCS codes. */
 const SERVICES = [
@@ -28,7 +27,7 @@ export const text = {
     paid: 'Paid',
     settled: 'Paid',
     cancelled: 'Cancelled',
-  } satisfies Record<Bill['state'], string>,
+  },
   service: (code: string): string => SERVICES.find(([codes]) => codes.test(code))?.[1] ?? 'Service',
   /** The payer's sentences about a line. */
   decision: (reason: string): string => reason,
@@ -47,7 +46,7 @@ export const text = {
     'not-mine': 'This bill is for someone else',
     'wrong-amount': 'The amount is wrong',
     'paid-before': 'This was already paid',
-  } satisfies Record<DisputeReason, string>,
+  },
   chooseFirst: 'Choose what is wrong first.',
   send: 'Send my report',
   keep: 'Go back',

@@ -1,11 +1,10 @@
 /** The words of the device screens. */
-import type { Measure } from 'stele/portal'
 
 const readings = (count: number): string =>
   `${count.toLocaleString('en-GB')} ${count === 1 ? 'reading' : 'readings'}`
 
 /** The name and the unit of each measure. */
-export const measures: Readonly<Record<Measure, readonly [string, string]>> = {
+export const measures = {
   'heart-rate': ['Heart rate', 'beats a minute'],
   'resting-heart-rate': ['Resting heart rate', 'beats a minute'],
   'heart-rate-variability': ['Heart rate variability', 'ms'],
@@ -26,7 +25,7 @@ export const measures: Readonly<Record<Measure, readonly [string, string]>> = {
   'active-energy': ['Energy used by moving', 'kcal'],
   'sleep-duration': ['Time asleep', 'minutes'],
   'time-in-bed': ['Time in bed', 'minutes'],
-}
+} satisfies Record<string, [string, string]>
 
 export const text = {
   title: 'Devices',

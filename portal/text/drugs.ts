@@ -1,5 +1,4 @@
 /** The patient's page on medicines, and the staff's page on drug tracing. */
-import type { Trace, Verdict, Verification } from 'stele/portal'
 
 export const text = {
   title: 'Check a medicine',
@@ -20,7 +19,7 @@ export const text = {
       'A box with this code was already given out. If it was not for you or your family, ask your pharmacy.',
     expired: 'This medicine is too old. Ask your pharmacy for a new box.',
     recalled: 'This medicine is recalled. Call your pharmacy before your next dose.',
-  } satisfies Record<Verdict, string>,
+  },
   noSerial: 'That code is the same on every box. Use the square code, which has a part (21).',
   noSeparator: 'The scan may be incomplete. Type the code as it is printed, with its brackets.',
   yours: 'Your pharmacy gave this box to you.',
@@ -51,7 +50,7 @@ export const staff = {
     'already dispensed': 'Already dispensed.',
     expired: 'Expired.',
     recalled: 'Recalled.',
-  } satisfies Record<Verdict, string>,
+  },
   reasons: {
     'no serial': 'The code has no serial number.',
     'no separator': 'The scanner may have dropped a separator. Type the code with its brackets.',
@@ -60,14 +59,14 @@ export const staff = {
     reported: 'A copy of this code has been reported.',
     destroyed: 'The pack with this code was destroyed.',
     elsewhere: 'Another institution has the pack with this code.',
-  } satisfies Record<NonNullable<Verification['reason']>, string>,
+  },
   flagged: 'It was stored or shipped outside its temperature range.',
   states: {
     held: 'It is in stock.',
     shipped: 'It is in transit.',
     dispensed: 'It was dispensed.',
     destroyed: 'It was destroyed.',
-  } satisfies Record<Trace['state'], string>,
+  },
   trace: 'Events of the pack',
   traceColumns: ['Time', 'Step', 'Parties'],
   step: (step: string, isContainer: boolean): string =>

@@ -1,5 +1,27 @@
 /** Clinical trials, for the patient who takes part and the researcher who checks them. */
-import type { EntryFinding, OutcomeChange, Participation } from 'stele/portal'
+
+/** The parts of a trial's report that the sentences below mention. */
+interface EntryFinding {
+  readonly participant: number
+  readonly form: string | null
+  readonly revision: number
+  readonly committedMs: number
+  readonly visitMs?: number
+  readonly fields?: readonly string[]
+  readonly reason?: string
+}
+
+interface Outcome {
+  readonly rank: string
+  readonly timeFrame?: string
+  readonly description?: string
+}
+
+interface OutcomeChange {
+  readonly kind: string
+  readonly before?: Outcome
+  readonly after?: Outcome
+}
 
 export const text = {
   title: 'Trials',
@@ -13,7 +35,7 @@ export const text = {
     enrolled: 'You are taking part',
     'consent-due': 'The plan has changed',
     withdrawn: 'You have left',
-  } satisfies Record<Participation, string>,
+  },
   ended: 'The trial has ended',
   paused: 'The team cannot record anything new about you until you agree.',
   waiting: 'We cannot get the newest plan just now. Try again later.',
@@ -80,7 +102,7 @@ export const staff = {
     edited: 'Edited',
     missing: 'Missing',
     mismatch: 'Altered',
-  } satisfies Record<EntryFinding['kind'], string>,
+  },
   entry: ({ participant, form }: EntryFinding): string =>
     `Participant ${participant}${form === null ? '' : `, ${form}`}`,
   entryDetail(finding: EntryFinding, site: string, when: (ms: number) => string): string {
@@ -102,7 +124,7 @@ export const staff = {
     demoted: 'Demoted',
     'time-frame': 'Time frame',
     redefined: 'Redefined',
-  } satisfies Record<OutcomeChange['kind'], string>,
+  },
   changeDetail({ kind, before, after }: OutcomeChange): string {
     if (before === undefined || after === undefined) {
       const { rank, timeFrame } = (before ?? after)!

@@ -8,7 +8,7 @@ import { switchOnFeatures } from '../../cli/demo/features.ts'
 import { freePorts } from '../../cli/devnet/free-ports.ts'
 import { anonymousClient } from '../../client/credentials/anonymous.ts'
 import * as stele from '../../client/index.ts'
-import * as api from '../../client/portal/index.ts'
+import * as api from '../../main/sdk/portal.ts'
 import { studyId } from '../../add-ons/studies/datasets/definition.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { readKeys } from '../../keystore/keys.ts'
@@ -19,6 +19,7 @@ import { ruleOf, tagged, termsOf } from '../helpers/consent-world.ts'
 import { eventually } from '../helpers/dev.ts'
 import { startOwnNetwork } from '../helpers/sample-network.ts'
 import { ServiceHosts } from '../helpers/service-hosts.ts'
+import { ADD_ONS } from '../../main/add-ons.ts'
 
 const ISSUER = 'https://login.hospital.example'
 export const DETAILS = { who: 'Dr Osei', device: 'desk 2', reason: 'a visit' }
@@ -72,7 +73,7 @@ export async function startScene(t) {
   const net = await startOwnNetwork(t, { hosts: new ServiceHosts(['gateway 1']) })
   const [fhir] = await Promise.all([
     configureFhir(net),
-    switchOnFeatures(net.network.directory, ['coin', 'claims', 'drugs', 'credentials']),
+    switchOnFeatures(net.network.directory, ['coin', 'claims', 'drugs', 'credentials'], ADD_ONS),
   ])
   const { chain } = net
   const url = net.network.nodes[0].rpc

@@ -5,7 +5,7 @@ import { parseTrialFile, protocolOf, reportedOf } from '../../add-ons/trials/cli
 import { anonymousClient } from '../../client/credentials/anonymous.ts'
 import { postToPortal, signedMethod } from '../../client/gateway/call.ts'
 import * as stele from '../../client/index.ts'
-import * as api from '../../client/portal/index.ts'
+import * as api from '../../main/sdk/portal.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { textHash } from '../../primitives/calls/drugs.ts'
 import { createSigner } from '../../primitives/signature.ts'

@@ -14,7 +14,7 @@ import { buildTransaction } from '../../client/transaction.ts'
 import { createWallet } from '../../client/wallet.ts'
 import { readCard } from '../../institution/enrolment/card-file.ts'
 import { COMMAND_ERRORS } from '../../cli/support/errors.ts'
-import { runCli } from '../../cli/main.ts'
+import { runCli } from '../../main/cli.ts'
 import { accessInput, askOptions } from '../../cli/commands/access/access.ts'
 import type { AskOptions } from '../../cli/commands/access/access.ts'
 import { importArchive } from '../../node/archive/store.ts'
@@ -57,6 +57,7 @@ import { takeLock } from '../../host/lock.ts'
 import { ContractNode } from '../client/contract-node.ts'
 import { FakeNode, refused, seed } from '../client/fake-node.ts'
 import { serveNode } from '../helpers/served-node.ts'
+import { commandFiles } from '../helpers/command-files.ts'
 import '../helpers/home.ts'
 
 process.env['NO_COLOR'] = '1'
@@ -152,8 +153,8 @@ t.test('a data folder is opened by its owner alone, who is named with the comman
 
 t.test('every command shows an example, itself or in its group', async (t) => {
   const program = new Command('stele')
-  for (const name of readdirSync(new URL('../../cli/commands/', import.meta.url), { recursive: true, encoding: 'utf8' }).filter((path) => path.endsWith('.ts'))) {
-    const { register } = (await import(`../../cli/commands/${name}`)) as { readonly register?: (program: Command) => void }
+  for (const file of commandFiles()) {
+    const { register } = (await import(file)) as { readonly register?: (program: Command) => void }
     register?.(program)
   }
   const helpOf = (command: Command): string => {

@@ -86,7 +86,7 @@ t.test('an installed launcher finds a hoisted Node, takes none from other parent
     symlinkSync(process.execPath, node)
     return node
   }
-  write('dist/cli/launch.js', 'console.log(process.argv0)')
+  write('dist/main/launch.js', 'console.log(process.argv0)')
   mkdirSync(join(nested, 'node'))
   copyFileSync(STELE, join(nested, 'node/stele'))
   symlinkSync(join(nested, 'node/stele'), join(outer, 'link'))

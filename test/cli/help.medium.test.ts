@@ -1,20 +1,20 @@
 // Checks what `stele --help` lists and loads, and the advice printed with results and errors.
 import { spawnSync } from 'node:child_process'
-import { readdirSync } from 'node:fs'
 import { Command } from 'commander'
 import t from 'tap'
+import { loadErrorTables } from '../../cli/support/add-on.ts'
 import { nextStep } from '../../cli/support/next-step.ts'
 import { explain, suggest } from '../../cli/support/output.ts'
 import { clientError } from '../../client/errors.ts'
 import { readCodeTables } from '../../docs/generate/tables.ts'
+import { ADD_ONS } from '../../main/add-ons.ts'
+import { commandFiles } from '../helpers/command-files.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 
 t.test('every command is listed once, under a heading that says who uses it', async (t) => {
   const program = new Command('stele')
-  const folder = new URL('../../cli/commands/', import.meta.url)
-  const files = readdirSync(folder, { recursive: true, encoding: 'utf8' })
-  for (const file of files.filter((name) => name.endsWith('.ts'))) {
-    const { register } = await import(`../../cli/commands/${file}`)
+  for (const file of commandFiles()) {
+    const { register } = await import(file)
     register?.(program)
   }
   const commandLine = new CommandLine(import.meta.dirname)
@@ -64,11 +64,15 @@ registerHooks({ load: (url, context, next) => (console.error('loaded ' + url), n
 /** Runs the command line from its sources. `modules` are the files that it loaded. */
 function runAndList(...args) {
   const hook = `--import=data:text/javascript,${encodeURIComponent(LIST_MODULES)}`
-  const { status, stdout, stderr } = spawnSync(process.execPath, [hook, 'main/launch.js', ...args], {
-    cwd: new URL(ROOT),
-    env: { ...process.env, NODE_OPTIONS: '', STELE_FROM_SOURCES: '1' },
-    encoding: 'utf8',
-  })
+  const { status, stdout, stderr } = spawnSync(
+    process.execPath,
+    [hook, 'main/launch.js', ...args],
+    {
+      cwd: new URL(ROOT),
+      env: { ...process.env, NODE_OPTIONS: '', STELE_FROM_SOURCES: '1' },
+      encoding: 'utf8',
+    },
+  )
   const modules = [...stderr.matchAll(/^loaded (file:.*)/gm)].map(([, url]) =>
     url.replace(ROOT, ''),
   )
@@ -99,7 +103,7 @@ t.test('the help of one command loads no other', async (t) => {
     const { modules, ...result } = runAndList(...args)
     t.match(result, { status: 0, output: /Usage: stele keygen[^]*--address/ })
     t.strictSame(
-      modules.filter((path) => path.startsWith('cli/commands/')),
+      modules.filter((path) => /^(cli\/commands|add-ons\/[^/]+\/cli)\//.test(path)),
       ['cli/commands/keygen.ts'],
     )
   }
@@ -123,8 +127,9 @@ t.test('every code of every error table has advice', async (t) => {
   const tables = (await readCodeTables()).filter(({ name }) => name.endsWith('_ERRORS'))
   const codes = tables.flatMap(({ codes }) => Object.keys(codes))
   t.ok(codes.includes('STUDY_UNKNOWN'))
+  const addOnErrors = await loadErrorTables(ADD_ONS)
   t.strictSame(
-    codes.filter((code) => nextStep(code) === undefined),
+    codes.filter((code) => nextStep(code, {}, addOnErrors) === undefined),
     [],
   )
 })

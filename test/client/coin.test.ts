@@ -1,8 +1,8 @@
 // A coin account follows from the wallet, and its address survives copying but no typo.
 import fc from 'fast-check'
 import t from 'tap'
-import { coinAddress, coinClient, parseCoinAddress } from '../../client/portal/index.ts'
-import { statementCsv } from '../../client/portal/index.ts'
+import { coinAddress, coinClient, parseCoinAddress } from '../../main/sdk/portal.ts'
+import { statementCsv } from '../../main/sdk/portal.ts'
 import { exportBackup, importWallet } from '../../client/wallet-file.ts'
 import { createWallet } from '../../client/wallet.ts'
 import { parseStudy } from '../../add-ons/studies/datasets/study-file.ts'

@@ -13,7 +13,7 @@ import { appointRepresentative } from '../../client/actions/guardians.ts'
 import { listWithdrawals, reopenRecords } from '../../client/actions/reopen-records.ts'
 import { skipErasureDelay } from '../../client/actions/waiting-erasures.ts'
 import * as stele from '../../client/index.ts'
-import { withdrawDocument } from '../../client/portal/index.ts'
+import { withdrawDocument } from '../../main/sdk/portal.ts'
 import { collectionOf, FACT_IDS, KINDS, RESTRICTED } from './facts.ts'
 
 const HOSPITAL_2 = ['system', 'hospital']

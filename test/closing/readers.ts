@@ -5,7 +5,7 @@ import { breakGlass, extendBreakGlass } from '../../client/actions/break-glass.t
 import { fetchHits, search } from '../../client/actions/search.ts'
 import { openHealthLink, parseHealthLink } from '../../client/health-links/open.ts'
 import * as stele from '../../client/index.ts'
-import { createHealthLink, findOwnPatients, ordinaryResources } from '../../client/portal/index.ts'
+import { createHealthLink, findOwnPatients, ordinaryResources } from '../../main/sdk/portal.ts'
 import { ipsOfChart, partOfChart } from '../../client/summary/index.ts'
 import { flushIndex } from '../../institution/ingest/flush-index.ts'
 import { eventually } from '../helpers/dev.ts'

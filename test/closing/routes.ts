@@ -5,7 +5,7 @@
 // or a sensitive `topic`.
 import assert from 'node:assert/strict'
 import { grantConsent, publishDirectory } from '../../client/index.ts'
-import * as portal from '../../client/portal/index.ts'
+import * as portal from '../../main/sdk/portal.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { eventually } from '../helpers/dev.ts'
 import { exchange, framed } from '../helpers/mllp.ts'

@@ -1,7 +1,8 @@
 // A new call, method, route or command must get a row in the marker test, or a reason to have none.
 import { Command } from 'commander'
 import t from 'tap'
-import { COMMANDS, registerCommand } from '../../cli/main.ts'
+import { listCommands } from '../../cli/main.ts'
+import { ADD_ONS } from '../../main/add-ons.ts'
 import { AUTHORITY } from '../../primitives/authority.ts'
 import { planCases } from './cases.ts'
 import { CLOSINGS } from './closings.ts'
@@ -22,7 +23,7 @@ function commandsOf(parent: Command, path: string): string[] {
 /** test/authority/table.test.ts holds the table of authority to what the product registers. */
 async function productEntries(): Promise<string[]> {
   const program = new Command('stele')
-  for (const { path } of COMMANDS) await registerCommand(program, path)
+  for (const { load } of listCommands(ADD_ONS)) (await load()).register(program, ADD_ONS)
   const rows = Object.values(AUTHORITY).flatMap((section) => Object.keys(section))
   const names = rows.map((row) => (row.includes(' /') ? row : row.split(' ')[0]))
   return [...new Set(names), ...commandsOf(program, 'stele')]

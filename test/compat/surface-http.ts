@@ -15,7 +15,8 @@ import { createLogger } from '../../host/logger.ts'
 import { systemClock } from '../../host/system.ts'
 import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
 import { noMetrics } from '../../primitives/ports.ts'
-import { importFrom } from './release.ts'
+import { gatewayAddOns } from '../helpers/add-ons.ts'
+import { importFrom, THIS_CHECKOUT } from './release.ts'
 import { input, path, present, schemaEntries, type Entry } from './surface-items.ts'
 
 const logger = createLogger('error')
@@ -100,7 +101,9 @@ async function gatewayEntries(
     writeFileSync(join(config.file(config.portal.samples), 'people.json'), '[]')
     const passphrase = readFileSync(passphraseFile, 'utf8').trim()
     await gatewayKeyOf(config, passphrase, KEYSTORE_TEST_COST)
-    const gateway = await startGateway(config, { passphrase, logger })
+    // The gateways of releases up to 0.4.0 import their add-ons themselves.
+    const addOns = checkout === THIS_CHECKOUT ? await gatewayAddOns() : []
+    const gateway = await startGateway(config, { passphrase, logger, addOns })
     const routes = ['portal', 'fhir'].flatMap((name) => routesAt(name, config[name].port))
     const methods: Entry[] = []
     try {

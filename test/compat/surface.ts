@@ -84,6 +84,7 @@ async function loadProgram(checkout: string, ...args: string[]): Promise<Command
   const { Command } = (await import(pathToFileURL(commander).href)) as typeof Commander
   const { runCli } = await importFrom<{ runCli(argv: string[]): Promise<number> }>(
     checkout,
+    'main/cli.ts',
     'cli/main.ts',
     'node/cli.ts',
   )

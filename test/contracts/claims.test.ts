@@ -1,7 +1,7 @@
 // A claim goes from submission to one payment, and each step belongs to one party.
 import fc from 'fast-check'
 import t from 'tap'
-import { SAMPLE_SETTINGS } from '../../cli/demo/features.ts'
+import { coin as coinAddOn } from '../../add-ons/coin/index.ts'
 import { claims, fingerprints, memberClaims, memberCounts } from '../../contracts/claims/tables.ts'
 import { balanceOf } from '../../contracts/coin/movements.ts'
 import { counted } from '../../add-ons/claims/gateway/disputes.ts'
@@ -26,7 +26,7 @@ function setUp(coins = 1000n, genesis = {}) {
   const world = new ChartWorld(genesis)
   setFeature(world, 'claims', { payers: [PAYER, 9] })
   setFeature(world, 'coin', {
-    ...SAMPLE_SETTINGS.find(({ kind }) => kind === 'coin').value,
+    ...coinAddOn.sampleFeature!.settings.value,
     confirmers: [3],
   })
   const bought = { buyer: PAYER, amount: coins, reference: bytes32('invoice') }

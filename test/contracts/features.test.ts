@@ -2,7 +2,6 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { SAMPLE_SETTINGS } from '../../cli/demo/features.ts'
 import { readFeatureFile } from '../../cli/commands/feature/feature-file.ts'
 import { features, settingsOf, votes } from '../../contracts/features/tables.ts'
 import {
@@ -16,6 +15,7 @@ import { periodRows } from '../../node/chain/trail-periods.ts'
 import { PERIOD_MS, periodEnd } from '../../state/db/trail-catalog.ts'
 import { ChartWorld } from '../helpers/chart-world.ts'
 import { ballotBy, setFeature, voteBy } from '../helpers/features.ts'
+import { SAMPLE_SETTINGS } from '../helpers/add-ons.ts'
 
 const sample = SAMPLE_SETTINGS.find(({ kind }) => kind === 'claims').value
 const paidBy = (payer) => ({ ...sample, payers: [payer] })

@@ -1,15 +1,9 @@
 // Goal: the README of a contract names what the contract has. Method: every call, code, event and table key must occur in it.
-import { readFileSync } from 'node:fs'
+import { globSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import t from 'tap'
 import { EVENTS } from '../../primitives/calls/index.ts'
 import { builtInRegistry } from '../../contracts/index.ts'
-import * as anonymizationTables from '../../contracts/anonymization/tables.ts'
-import * as chartsTables from '../../contracts/charts/tables.ts'
-import * as consentTables from '../../contracts/consent/tables.ts'
-import * as identityTables from '../../contracts/identity/accounts.ts'
-import * as membershipTables from '../../contracts/membership/tables.ts'
-import * as recordsTables from '../../contracts/records/tables.ts'
 import { replayMinutes } from '../../contracts/runtime/tables.ts'
 
 const folder = resolve(import.meta.dirname, '../../contracts')
@@ -28,9 +22,12 @@ t.test('every call, code and event of a contract stands in its README', async (t
 t.test('every table\'s key prefix stands in the README, and no two tables share one', async (t) => {
   const seen = new Map<number, string>([[replayMinutes.id, 'runtime']])
   t.ok(readme().includes(`\`${prefixOf(replayMinutes.id)}\``))
-  for (const [name, tables] of Object.entries({ membership: membershipTables, identity: identityTables, consent: consentTables, records: recordsTables, anonymization: anonymizationTables, charts: chartsTables })) {
+  for (const name of new Set(builtInRegistry().contracts().map((contract) => contract.name))) {
+    const modules = await Promise.all(globSync(join(folder, name, '**/*.ts')).map((file) => import(file)))
+    const tables = new Set(modules.flatMap((module) => Object.values(module)).filter(isTable))
+    t.equal(tables.size === 0, name === 'access', `only access has no table of its own: ${name}`)
     const text = readme(name)
-    for (const table of Object.values(tables).filter(isTable)) {
+    for (const table of tables) {
       t.ok(text.includes(`\`${prefixOf(table.id)}\``), `${name}.${table.name}`)
       t.notOk(seen.has(table.id), `${prefixOf(table.id)} is used once`)
       seen.set(table.id, table.name)

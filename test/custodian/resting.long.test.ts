@@ -8,6 +8,7 @@ import { SteleError } from '../../primitives/error.ts'
 import { silentLogger as logger } from '../../primitives/ports.ts'
 import { seed, testGenesis } from '../client/fake-node.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
+import { custodianAddOns } from '../helpers/add-ons.ts'
 
 const failure = (code) => new SteleError({ code, message: code })
 
@@ -37,7 +38,11 @@ t.test('a new cursor makes a custodian look for erasures, repairs and tag keys',
   const operator = { sign: seed(1), seal: seed(1) }
   const custodian = new Custodian(
     { config, genesis: testGenesis(), operator, masterKey: seed(4) },
-    { logger, transport: { name: 'the node', request, close: async () => {} } },
+    {
+      logger,
+      addOns: await custodianAddOns(),
+      transport: { name: 'the node', request, close: async () => {} },
+    },
   )
   t.teardown(() => custodian.stop())
   await custodian.start()

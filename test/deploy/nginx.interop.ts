@@ -25,6 +25,7 @@ import { testDirectory } from '../helpers/directory.ts'
 import { deployTool } from '../outside/deploy-tools.ts'
 import { fakePorts } from '../rpc/support.ts'
 import { ROOT } from './image.ts'
+import { gatewayAddOns } from '../helpers/add-ons.ts'
 
 t.setTimeout(0)
 const read = (...path) => readFileSync(join(...path), 'utf8')
@@ -56,7 +57,9 @@ async function startStele(t, folder, ports) {
   const config = loadGatewayConfig(path)
   const passphrase = read(member.passphraseFile).trim()
   await Promise.all([buildPortalIfChanged(), gatewayKeyOf(config, passphrase, cost)])
-  t.teardown((await startGateway(config, { passphrase, logger })).stop)
+  t.teardown(
+    (await startGateway(config, { passphrase, logger, addOns: await gatewayAddOns() })).stop,
+  )
 }
 
 async function startNginx(t, folder, ports, { certificate, key }) {

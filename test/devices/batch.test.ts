@@ -2,7 +2,12 @@
 import { createHash, createPublicKey, verify } from 'node:crypto'
 import fc from 'fast-check'
 import t from 'tap'
-import { isBatchSigned, pointFault, provePoint, signBatch } from '../../add-ons/devices/client/batch.ts'
+import {
+  isBatchSigned,
+  pointFault,
+  provePoint,
+  signBatch,
+} from '../../add-ons/devices/client/batch.ts'
 import { verifyPointProof } from '../../add-ons/devices/client/batch.ts'
 import { createSigner } from '../../primitives/signature.ts'
 

@@ -4,7 +4,12 @@ import { inflateSync } from 'node:zlib'
 import fc from 'fast-check'
 import t from 'tap'
 import { parseDeviceEntry } from '../../add-ons/devices/client/entries.ts'
-import { dailyValues, downsample, mergeBatches, theftsIn } from '../../add-ons/devices/client/series.ts'
+import {
+  dailyValues,
+  downsample,
+  mergeBatches,
+  theftsIn,
+} from '../../add-ons/devices/client/series.ts'
 import { noticeObservation, seriesObservation } from '../../add-ons/devices/gateway/observations.ts'
 import { judgeSensitivity } from '../../interop/fhir/sensitivity.ts'
 import { loadValidator } from '../../interop/validation/validate.ts'

@@ -3,7 +3,8 @@
 import { readFileSync } from 'node:fs'
 import { Command } from 'commander'
 import t from 'tap'
-import { COMMANDS, registerCommand } from '../../cli/main.ts'
+import { listCommands } from '../../cli/main.ts'
+import { ADD_ONS } from '../../main/add-ons.ts'
 import { ROOT } from '../../docs/generate/sources.ts'
 import { FURTHER, USUAL } from './guides/followed.ts'
 import { NOT_RUN, RUN_ELSEWHERE } from './guides/not-followed.ts'
@@ -17,7 +18,7 @@ const read = (path: string) => readFileSync(new URL(path, ROOT), 'utf8')
 const { scripts } = JSON.parse(read('package.json'))
 const pages = pagesWithCommands()
 const followed = [...USUAL, ...FURTHER, ...TOURS.flatMap(({ guides }) => guides)]
-const paths = new Map(COMMANDS.map(({ name, path }) => [name, path]))
+const loaders = new Map(listCommands(ADD_ONS).map(({ name, load }) => [name, load]))
 /** What may stand before a program's name. */
 const PREFIX = /^(?:\w+=\S* |(?:npx|sudo(?: -u \S+)?|do|then|\{|docker compose exec \S+) )*/
 
@@ -31,10 +32,11 @@ function disarm(command: Command) {
 }
 
 async function steleProblem(args: string[]) {
-  if (!paths.has(args[0])) return `unknown command '${args[0]}'`
+  if (!loaders.has(args[0])) return `unknown command '${args[0]}'`
   const program = new Command('stele').exitOverride().enablePositionalOptions()
   program.configureOutput({ writeOut() {}, writeErr() {} })
-  await registerCommand(program, paths.get(args[0])!)
+  const { register } = await loaders.get(args[0])!()
+  register(program, ADD_ONS)
   disarm(program)
   return program.parseAsync(args, { from: 'user' }).then(
     () => undefined,

@@ -10,14 +10,14 @@ const dockerfile = await text('Dockerfile')
 
 t.test('every folder that the node reaches by imports is copied, and the builder may see it', async (t) => {
   const sources = await readSources()
-  const reached = new Set(['node'])
+  const reached = new Set(['node', 'main'])
   for (let size = 0; size !== reached.size;) {
     size = reached.size
-    for (const { room, path, code } of sources) {
-      if (!reached.has(room)) continue
+    for (const { path, code } of sources) {
+      if (!reached.has(path.split('/')[0]!)) continue
       for (const [, target] of code.matchAll(/(?:from|import\()\s*['"](\.\.\/[^'"]+)/g)) {
         const [other] = posix.join(path, '..', target!).split('/')
-        if (sources.some((source) => source.room === other)) reached.add(other!)
+        if (sources.some((source) => source.path.startsWith(`${other}/`))) reached.add(other!)
       }
     }
   }

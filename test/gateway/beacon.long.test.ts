@@ -34,6 +34,7 @@ import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
 import { startServingNodes } from '../helpers/serving-nodes.ts'
 import { bySize } from '../helpers/size.ts'
+import { custodianAddOns } from '../helpers/add-ons.ts'
 
 const corpus = corpusPath('genomics')
 const HMB = 'DUO:0000006'
@@ -129,7 +130,7 @@ async function startScene(t) {
   })
   scene.restart = async (beacon) => {
     await stop()
-    scene.custodian = new Custodian(settings, { logger })
+    scene.custodian = new Custodian(settings, { addOns: await custodianAddOns(), logger })
     await scene.custodian.start()
     const path = join(folder, 'gateway.yaml')
     writeFileSync(

@@ -3,7 +3,11 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { BeaconBudget, thresholdOf } from '../../add-ons/genomics/gateway/budget.ts'
-import { questionOf, requestOfBody, requestOfQuery } from '../../add-ons/genomics/gateway/question.ts'
+import {
+  questionOf,
+  requestOfBody,
+  requestOfQuery,
+} from '../../add-ons/genomics/gateway/question.ts'
 import { serveBeacon } from '../../add-ons/genomics/gateway/routes.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'

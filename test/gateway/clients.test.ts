@@ -25,6 +25,7 @@ import { cardId } from '../../institution/enrolment/enrolment.ts'
 import { gatewayFiles } from '../../cli/commands/backup/gateway-data.ts'
 import { testDirectory } from '../helpers/directory.ts'
 import { newClientKeys } from '../helpers/fhir-clients.ts'
+import { gatewayAddOns } from '../helpers/add-ons.ts'
 
 t.setTimeout(120_000)
 const ORIGIN = 'http://127.0.0.1:8600'
@@ -68,7 +69,7 @@ async function gatewayIn(t, folder = testDirectory(t), clients = [EHR]) {
     list: async () => (await methods.client_list({})).clients,
     async listener() {
       const app = createListener(context.config, context.config.fhir)
-      await serveFhir(app, context)
+      await serveFhir(app, context, await gatewayAddOns())
       return app
     },
   }

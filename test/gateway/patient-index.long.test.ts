@@ -2,7 +2,7 @@
 import { randomBytes, randomUUID } from 'node:crypto'
 import t from 'tap'
 import { mergedAccounts, unmergeAccounts } from '../../client/actions/merges.ts'
-import { createInvitation } from '../../client/portal/index.ts'
+import { createInvitation } from '../../main/sdk/portal.ts'
 import { resolvePatient } from '../../institution/identity/resolve.ts'
 import { claimAccount } from '../../institution/enrolment/unclaimed.ts'
 import { convertMessage } from '../../interop/hl7v2/convert.ts'

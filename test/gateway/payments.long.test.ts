@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { volunteerClient, volunteersOf } from '../../add-ons/studies/cli/volunteers.ts'
-import * as api from '../../client/portal/index.ts'
+import * as api from '../../main/sdk/portal.ts'
 import { createWallet } from '../../client/wallet.ts'
 import { parseStudy } from '../../add-ons/studies/datasets/study-file.ts'
 import { setScene } from '../../examples/payments/scene.ts'

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { createClient } from '../../client/create-client.ts'
 import { callPortalSigned } from '../../client/gateway/call.ts'
-import * as portal from '../../client/portal/index.ts'
+import * as portal from '../../main/sdk/portal.ts'
 import { createWallet, exportWallet, fromHex } from '../../client/index.ts'
 import { eventually } from '../helpers/dev.ts'
 import { registerClient } from '../helpers/fhir-clients.ts'

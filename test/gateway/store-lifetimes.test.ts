@@ -20,6 +20,7 @@ import { ChartWorld } from '../helpers/chart-world.ts'
 import { bytes32 } from '../helpers/contract-world.ts'
 import { testDirectory } from '../helpers/directory.ts'
 import { eventually } from '../helpers/dev.ts'
+import { gatewayAddOns } from '../helpers/add-ons.ts'
 
 const SLOW = { timeout: 300_000 }
 const SEED = Number(process.env.STELE_TEST_SEED ?? 1)
@@ -155,7 +156,7 @@ t.test(
     const docs = readFileSync(join(ROOT, 'docs/reference/records/erasure.md'), 'utf8')
     const rawTables = []
     let count = 0
-    for (const path of globSync('gateway/**/*.ts', { cwd: ROOT })) {
+    for (const path of globSync('{gateway,add-ons/*/gateway}/**/*.ts', { cwd: ROOT })) {
       const source = readFileSync(join(ROOT, path), 'utf8')
       if (source.includes('storage.open(')) rawTables.push(path)
       for (const call of source.split(/(?:ontext|\])\s*\.store(?:<[^(]*>)?\(/).slice(1)) {
@@ -201,7 +202,9 @@ t.test('an erased patient leaves every store, and the others stay', SLOW, async 
   t.teardown(() => context.stop())
   const api = new PortalApi(Fastify(), context)
   for (const serve of PARTS) await serve(api, context)
-  await serveFhir(Fastify(), context)
+  const addOns = await gatewayAddOns()
+  for (const { portal } of addOns) await portal(api, context)
+  await serveFhir(Fastify(), context, addOns)
   // The start deletes the body of an import that has ended, so the jobs get theirs only now.
   for (const job of context.service(ImportJobs).table.all.values()) job.pages = 1
   // Its parent opens it when that is needed.

@@ -1,6 +1,6 @@
 // Cohort counts and a table's findings, on the network of studies.long.test.ts after its demo.
 import { join } from 'node:path'
-import * as api from '../../client/portal/index.ts'
+import * as api from '../../main/sdk/portal.ts'
 import { toHex } from '../../primitives/bytes.ts'
 
 const LONG = { timeout: 600_000 }

@@ -23,6 +23,7 @@ import { bytes32 } from '../helpers/contract-world.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 import { openDoor, shortFolder } from '../helpers/custodian-door.ts'
 import { startServingNodes } from '../helpers/serving-nodes.ts'
+import { gatewayAddOns } from '../helpers/add-ons.ts'
 
 t.setTimeout(0)
 const SLOW = { timeout: 600_000 }
@@ -62,7 +63,7 @@ async function startGateways(t) {
     const start = async () => {
       const context = new GatewayContext(config, parts)
       const app = createListener(config, portal)
-      await servePortal(app, context)
+      await servePortal(app, context, await gatewayAddOns())
       await listen(app, portal)
       const stop = () => app.close().then(() => context.stop())
       gateways[member] = { context, door, start, stop }

@@ -1,7 +1,7 @@
 // Registers a SMART application at a gateway of the sample network, and gets its tokens.
 import assert from 'node:assert/strict'
 import { hash, randomUUID } from 'node:crypto'
-import { approveAppAsClinician, approveAppAsPatient } from '../../client/portal/index.ts'
+import { approveAppAsClinician, approveAppAsPatient } from '../../main/sdk/portal.ts'
 import { registerClient } from './fhir-clients.ts'
 
 const BACK = 'http://127.0.0.1/never-opened'

@@ -9,6 +9,7 @@ import { readGenesis } from '../../host/genesis-file.ts'
 import { readKeys } from '../../keystore/keys.ts'
 import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
 import { warningLogger } from './warning-logger.ts'
+import { custodianAddOns } from './add-ons.ts'
 
 /** `folder` is the member's. The result's `stop` is safe to call twice. */
 export async function startCustodianHere(folder) {
@@ -26,7 +27,11 @@ export async function startCustodianHere(folder) {
   const running = await startMonitored(
     { name: 'custodian', admin, path, statusTokenFile, logger },
     async (metrics) => {
-      const custodian = new Custodian(settings, { logger, metrics })
+      const custodian = new Custodian(settings, {
+        addOns: await custodianAddOns(),
+        logger,
+        metrics,
+      })
       await custodian.start()
       return custodian
     },

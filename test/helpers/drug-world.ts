@@ -1,5 +1,4 @@
 // A contract world with drug tracing on, which captures events as a gateway does.
-import { SAMPLE_SETTINGS } from '../../cli/demo/features.ts'
 import { readerOf } from '../../contracts/index.ts'
 import { protocolAt } from '../../contracts/membership/protocol.ts'
 import { RemoteState } from '../../datasets/remote-state.ts'
@@ -15,6 +14,7 @@ import { DEFAULT_PARAMETERS } from '../../primitives/genesis.ts'
 import { NEWEST_PROTOCOL } from '../../primitives/protocol.ts'
 import { bytes32, ContractWorld, signerOf } from './contract-world.ts'
 import { setFeature } from './features.ts'
+import { SAMPLE_SETTINGS } from './add-ons.ts'
 
 export const PHARMACY = 1
 export const CLINIC = 2

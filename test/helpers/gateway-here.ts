@@ -6,6 +6,7 @@ import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { startGateway } from '../../gateway/gateway.ts'
 import { warningLogger } from './warning-logger.ts'
+import { gatewayAddOns } from './add-ons.ts'
 
 /** `folder` is the member's. The result's `stop` is safe to call twice. */
 export async function startGatewayHere(folder) {
@@ -16,7 +17,8 @@ export async function startGatewayHere(folder) {
   const logger = warningLogger(folder, 'gateway')
   const running = await startMonitored(
     { name: 'gateway', admin: config.admin, path, statusTokenFile, logger },
-    (metrics) => startGateway(config, { passphrase, logger, metrics }),
+    async (metrics) =>
+      startGateway(config, { passphrase, logger, metrics, addOns: await gatewayAddOns() }),
   )
   let stopping
   return { stop: () => (stopping ??= running.stop()) }

@@ -17,6 +17,7 @@ import { saveWallet } from '../../keystore/wallet-store.ts'
 import { CommandLine } from './command-lines.ts'
 import { shortFolder } from './custodian-door.ts'
 import { fileLogger, startServingNodes } from './serving-nodes.ts'
+import { custodianAddOns } from './add-ons.ts'
 
 const PASSPHRASE = 'a passphrase for tests'
 
@@ -65,6 +66,7 @@ export async function startSearchScene(t, { members = 4 } = {}) {
         masterKey: await masterKeyOf(config, passphrase, KEYSTORE_TEST_COST),
       }
       const custodian = new Custodian(settings, {
+        addOns: await custodianAddOns(),
         logger: fileLogger(folder),
       })
       custodians.push(custodian)

@@ -31,7 +31,7 @@ const IDLE_PARTS = {
     packKept() {},
     written() {},
   },
-  genomes: { packKept() {} },
+  addOns: [],
   tombstones: { answer: () => [] },
   mayAnswer() {},
   isRegistered: async () => false,

@@ -15,7 +15,7 @@ import {
   sealBlocks,
 } from '../../custodian-api/patients/tombstone-blocks.ts'
 import { entryMakerOf, planVersions } from '../../institution/writes/pack-import.ts'
-import { resourcesOf } from '../../institution/identity/claim.ts'
+import { resourcesOf } from '../../institution/enrolment/claim.ts'
 import { resourceEntry } from '../../institution/charts/resource-entry.ts'
 import { readStoredChart } from '../../institution/charts/stored-chart.ts'
 import { ageOf } from '../../institution/tombstones/arrival.ts'

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { runImport } from '../../client/portal/index.ts'
+import { runImport } from '../../main/sdk/portal.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 
 const ndjson = (resources) => resources.map((each) => JSON.stringify(each)).join('\r\n')

@@ -44,6 +44,7 @@ function checkout(t) {
     cpSync(join(ROOT, path), join(root, path), { recursive: true })
   mkdirSync(join(root, 'node_modules'))
   symlinkSync(join(ROOT, 'node_modules/rolldown'), join(root, 'node_modules/rolldown'))
+  write('main/cli.ts', "export { runCli } from '../cli/main.ts'")
   write('cli/main.ts', MAIN)
   write('cli/commands/where.ts', "console.log('one')")
   write('cli/commands/fail.ts', FAIL)

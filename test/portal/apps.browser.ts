@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto'
 import t from 'tap'
 import { appointRepresentative } from '../../client/actions/guardians.ts'
 import { fromHex, grantConsentEverywhere, listAudit, sendAndWait } from '../../client/index.ts'
-import { createInvitation, listSharing, saveSharing } from '../../client/portal/index.ts'
+import { createInvitation, listSharing, saveSharing } from '../../main/sdk/portal.ts'
 import {
   checkScreen,
   DESKTOP,

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { readSources } from '../../docs/generate/sources.ts'
 
-const sources = await readSources(['portal'])
+const sources = (await readSources()).filter(({ room }) => room === 'portal')
 const found = (pattern, files) =>
   files.flatMap(({ path, code }) =>
     [...code.matchAll(pattern)].map(([hit]) => `${path}: ${hit.trim()}`),

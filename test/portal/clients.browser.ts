@@ -1,7 +1,7 @@
 // An administrator adds, changes and removes a client of the FHIR API, in Chromium.
 import { createHash } from 'node:crypto'
 import t from 'tap'
-import { listFhirClients } from '../../client/portal/index.ts'
+import { listFhirClients } from '../../main/sdk/portal.ts'
 import { checkScreen, DESKTOP, handOn, see, signInAs, startBrowser } from '../helpers/browser.ts'
 import { newClientKeys, signInSystem } from '../helpers/fhir-clients.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'

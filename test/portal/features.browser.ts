@@ -14,6 +14,7 @@ import { claimRules } from './features/claims-rules.ts'
 import { claimSteps } from './features/claims-steps.ts'
 import { visitRules } from './features/claims-visits.ts'
 import { proofsSteps } from './features/proofs-steps.ts'
+import { ADD_ONS } from '../../main/add-ons.ts'
 
 t.setTimeout(0)
 /** tap writes into the options of a case, so cases that run at once cannot share them. */
@@ -21,7 +22,7 @@ const long = () => ({ timeout: 600_000 })
 const withSynthea = bySize({ usual: false, full: true })
 
 const network = await startSampleNetwork(t)
-await switchOnFeatures(network.network.directory, FEATURES)
+await switchOnFeatures(network.network.directory, FEATURES, ADD_ONS)
 const openDevice = await startBrowser(t)
 
 await t.test('the portal in Spanish', long(), (t) => spanishSteps(t, network, openDevice))

@@ -17,7 +17,7 @@ import { exportWallet, listDirectives, revokeConsent } from '../../client/index.
 import { sendAndWait, setDirective } from '../../client/index.ts'
 import { sendUntilAccepted } from '../../client/consent-sequence.ts'
 import { getKeyChange } from '../../client/family/index.ts'
-import * as sdk from '../../client/portal/index.ts'
+import * as sdk from '../../main/sdk/portal.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 import { checkScreen, goTo, handOn, see, signInAs, startBrowser } from '../helpers/browser.ts'

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import t from 'tap'
 import { mergeAccounts, mergedAccounts } from '../../client/index.ts'
-import { createInvitation } from '../../client/portal/index.ts'
+import { createInvitation } from '../../main/sdk/portal.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import { checkScreen, goTo, handOn, see, startBrowser } from '../helpers/browser.ts'
 import { addPasskeyDevice, identify, joinWithPasskey, press } from '../helpers/portal-join.ts'

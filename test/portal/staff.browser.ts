@@ -18,7 +18,7 @@ import {
 } from '../../client/actions/policy.ts'
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import { postToPortal, signedMethod } from '../../client/gateway/call.ts'
-import * as portal from '../../client/portal/index.ts'
+import * as portal from '../../main/sdk/portal.ts'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { NO_IDENTITY } from '../../custodian-api/patients/patient-identity.ts'
 import { enrolPatient } from '../../institution/enrolment/enrolment.ts'

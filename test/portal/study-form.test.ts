@@ -1,6 +1,6 @@
 // The portal's study form, the words that stewards approve, and the survival curve.
 import t from 'tap'
-import { readStudyTable } from '../../client/portal/index.ts'
+import { readStudyTable } from '../../main/sdk/portal.ts'
 import { parseStudy } from '../../add-ons/studies/datasets/study-file.ts'
 import { emptyColumn, emptyCriterion } from '../../add-ons/studies/portal/criterion-draft.ts'
 import { codeSetName, draftOf, emptyDraft } from '../../add-ons/studies/portal/draft.ts'

@@ -2,7 +2,11 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { withLibrary } from '#bbs'
-import { newChallenge, readChallenge, readProof } from '../../add-ons/record-proofs/client/format.ts'
+import {
+  newChallenge,
+  readChallenge,
+  readProof,
+} from '../../add-ons/record-proofs/client/format.ts'
 import { describeStatement, parseStatement } from '../../client/portal/statement-words.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import {

@@ -1,15 +1,14 @@
 /** A patient's claim commands: see the bills, let a payer check them, and dispute one. */
 import { Option, type Command } from 'commander'
 import type { PatientAccount } from '../../../client/directives/stored.ts'
-import {
-  allowPayer,
-  DISPUTE_REASONS,
-  disputeBill,
-  listOwnBills,
-} from '../client/index.ts'
+import { allowPayer, DISPUTE_REASONS, disputeBill, listOwnBills } from '../client/index.ts'
 import type { DisputeReason } from '../client/index.ts'
 import { accountsOf } from '../../../client/portal/sharing/accounts.ts'
-import { withPortal, type OpenPortal, type PortalOptions } from '../../../cli/support/open-portal.ts'
+import {
+  withPortal,
+  type OpenPortal,
+  type PortalOptions,
+} from '../../../cli/support/open-portal.ts'
 import { EXIT, print, printJson, say } from '../../../cli/support/output.ts'
 import { hospitalName } from '../../../cli/support/patient-accounts.ts'
 import { memberNumber } from '../../../cli/support/references.ts'

@@ -1,7 +1,6 @@
 /** Votes in the policy rule that claims need: payers may ask to read for payment. */
 import { getPolicy, proposePolicy, votePolicy } from '../../../client/actions/policy.ts'
-import type { Institution } from '../../../institution/core/institution.ts'
-import type { Signer } from '../../../primitives/signature.ts'
+import type { SampleVoter } from '../../../cli/support/add-on.ts'
 
 const RULE = `
 @id("payers")
@@ -9,9 +8,7 @@ permit (principal, action, resource)
 when { context.purpose in Purpose::"HPAYMT" && principal.role == Role::"payer" };
 `
 
-export async function allowPayers(
-  voters: readonly { readonly institution: Institution; readonly governanceKey: Signer }[],
-): Promise<void> {
+export async function allowPayers(voters: readonly SampleVoter[]): Promise<void> {
   const { client } = voters[0]!.institution
   const { source } = await getPolicy(client)
   if (source.includes(RULE.trim())) return

@@ -5,7 +5,11 @@ import { readPages } from '../../../client/packs/read-pages.ts'
 import type { ChartDecision, ChartRequestInput } from '../../../client/packs/request-types.ts'
 import { parseResource } from '../../../client/charts/bundle.ts'
 import { parseDescriptor } from '../../../client/packs/descriptor.ts'
-import { entryContent, type OpenedEntry, type OpenedPage } from '../../../client/packs/open-entries.ts'
+import {
+  entryContent,
+  type OpenedEntry,
+  type OpenedPage,
+} from '../../../client/packs/open-entries.ts'
 import { provenAccounts } from '../../../client/proven-rows.ts'
 import type { Claim, Facts } from '../interop/model.ts'
 import { readClaimFile } from '../interop/read.ts'

@@ -1,13 +1,7 @@
 /** Reads a payer's plan file, which is YAML or JSON. */
 import { Compile } from 'typebox/compile'
 import { parseYaml } from '../../../host/yaml.ts'
-import {
-  invalidPlan,
-  planFileSchema,
-  planOf,
-  type Plan,
-  type PlanFile,
-} from '../interop/plan.ts'
+import { invalidPlan, planFileSchema, planOf, type Plan, type PlanFile } from '../interop/plan.ts'
 import { SteleError } from '../../../primitives/error.ts'
 
 export const PLAN_LENGTH_MAX: number = 1024 * 1024

@@ -3,7 +3,12 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { allowPayer, DISPUTE_REASONS, disputeBill, isDisputable, listOwnBills } from 'stele/portal'
 import type { Bill, DisputeReason } from 'stele/portal'
-import { useNetwork, useSession, type OwnAccount, type Session } from '../../../portal/app/session.ts'
+import {
+  useNetwork,
+  useSession,
+  type OwnAccount,
+  type Session,
+} from '../../../portal/app/session.ts'
 import { text } from '../../../portal/text/claims.ts'
 import { text as common } from '../../../portal/text/common.ts'
 import { Button } from '../../../portal/ui/button.tsx'

@@ -16,7 +16,11 @@ import { readTextFile } from '../../../host/text.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { PURPOSES, type Purpose } from '../../../primitives/calls/purposes.ts'
 import { MEASURES, type Measure } from '../../../primitives/measures.ts'
-import { detailsOf, detailsOptions, type DetailsOptions } from '../../../cli/support/audit-details-file.ts'
+import {
+  detailsOf,
+  detailsOptions,
+  type DetailsOptions,
+} from '../../../cli/support/audit-details-file.ts'
 import { hexBytes, integer, openPerson } from '../../../cli/support/command-options.ts'
 import { personOptions } from '../../../cli/support/network-options.ts'
 import { measureOption } from './options.ts'

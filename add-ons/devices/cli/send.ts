@@ -1,18 +1,8 @@
 /** `stele device send` and `import`: the points of wearable files, as signed batches. */
 import { statSync } from 'node:fs'
 import type { Command } from 'commander'
-import {
-  flushDevices,
-  listDevices,
-  registerDevice,
-  sendBatch,
-} from '../client/api.ts'
-import {
-  BATCH_LIMITS,
-  pointFault,
-  secretOfSigner,
-  signBatch,
-} from '../client/batch.ts'
+import { flushDevices, listDevices, registerDevice, sendBatch } from '../client/api.ts'
+import { BATCH_LIMITS, pointFault, secretOfSigner, signBatch } from '../client/batch.ts'
 import type { Batch, Destination, Reading } from '../client/batch.ts'
 import { listInputFiles, type ListedFile } from '../../../host/input-files.ts'
 import type { WearableOptions } from '../interop/options.ts'

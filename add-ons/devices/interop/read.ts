@@ -8,8 +8,13 @@ import { wearableError, type WEARABLE_ERRORS } from './errors.ts'
 import { readFitbit } from './fitbit.ts'
 import { readOpenMHealth } from './omh.ts'
 import type { WearableOptions } from './options.ts'
-import { HEAD_BYTES, headText, recognizeWearable } from '../../../interop/recognize-wearables.ts'
-import { Tally, type WearableFormat, type WearableReport } from './report.ts'
+import {
+  HEAD_BYTES,
+  headText,
+  recognizeWearable,
+  type WearableFormat,
+} from '../../../interop/recognize-wearables.ts'
+import { Tally, type WearableReport } from './report.ts'
 import { TimeZone } from './times.ts'
 
 export const BATCH_POINTS_MAX = 4096

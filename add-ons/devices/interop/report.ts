@@ -2,8 +2,7 @@
 import { isPlausible, MEASURES, type Measure, type Point } from '../../../primitives/measures.ts'
 import { wearableError } from './errors.ts'
 import { tidy } from './units.ts'
-
-export type WearableFormat = 'open-mhealth' | 'apple-health' | 'fitbit'
+import type { WearableFormat } from '../../../interop/recognize-wearables.ts'
 
 export interface Totals {
   readonly count: number

@@ -2,6 +2,7 @@
 import { hasDrugRole } from 'stele/portal'
 import { isPatient, type Route } from '../../../portal/app/router.ts'
 import { text } from '../../../portal/text/drug-menu.ts'
+import type { PortalAddOn } from '../../../portal/app/add-on.ts'
 
 export const routes: readonly Route[] = [
   {
@@ -19,3 +20,6 @@ export const routes: readonly Route[] = [
     load: () => import('./staff.tsx'),
   },
 ]
+
+export const loadWarnings: NonNullable<PortalAddOn['loadWarnings']> = async (network, session) =>
+  (await import('./recalls.ts')).loadRecallWarnings(network, session)

@@ -2,7 +2,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Client } from '../../../client/create-client.ts'
 import { clientError } from '../../../client/errors.ts'
-import { directivesAsOf, refusesExport } from '../../../contracts/anonymization/person-directives.ts'
+import {
+  directivesAsOf,
+  refusesExport,
+} from '../../../contracts/anonymization/person-directives.ts'
 import { inheritedRefusals, isBinderInDoubt } from '../../../contracts/consent/inherited.ts'
 import { keyChanges } from '../../../contracts/guardians/tables.ts'
 import { accounts, readAccount } from '../../../contracts/identity/accounts.ts'

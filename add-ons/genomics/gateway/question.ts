@@ -2,7 +2,12 @@
 import { BASES_MAX, type VariantQuery } from '../../../custodian-api/messages/genomics.ts'
 import { assemblyNamed, contigOf, trimAllele } from '../../../interop/genomes/alleles.ts'
 import { VARIANT_TYPES } from '../../../interop/genomes/alleles.ts'
-import { DISEASE, duoTermOf, RESEARCH_USES, type DataUse } from '../../../interop/genomes/data-use.ts'
+import {
+  DISEASE,
+  duoTermOf,
+  RESEARCH_USES,
+  type DataUse,
+} from '../../../interop/genomes/data-use.ts'
 import { quote } from '../../../interop/genomes/errors.ts'
 import { badRequest } from '../../../gateway/core/refusal.ts'
 

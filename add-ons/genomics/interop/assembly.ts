@@ -1,5 +1,10 @@
 /** Decides a VCF file's assembly from the lengths of its chromosomes, or else from names. */
-import { ASSEMBLIES, assembliesNamed, contigOf, type Assembly } from '../../../interop/genomes/alleles.ts'
+import {
+  ASSEMBLIES,
+  assembliesNamed,
+  contigOf,
+  type Assembly,
+} from '../../../interop/genomes/alleles.ts'
 import { fail, quote } from '../../../interop/genomes/errors.ts'
 
 const CHROMOSOMES = [...Array.from({ length: 22 }, (_, at) => String(at + 1)), 'X', 'Y']

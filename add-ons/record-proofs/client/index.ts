@@ -4,4 +4,9 @@ export type { Statement } from '../../../privacy/record-proofs/statement.ts'
 export { challengeLink, newChallenge, PROOF_TEXT_MAX, proofLink, readChallenge } from './format.ts'
 export { makeRecordProof, prepareRecordProofs } from './make.ts'
 export { verifyRecordProof, type RecordProofReport } from './verify.ts'
-export { describeStatement, KNOWN_TESTS, KNOWN_VACCINES, parseStatement } from '../../../client/portal/statement-words.ts'
+export {
+  describeStatement,
+  KNOWN_TESTS,
+  KNOWN_VACCINES,
+  parseStatement,
+} from '../../../client/portal/statement-words.ts'

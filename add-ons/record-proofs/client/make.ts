@@ -5,7 +5,11 @@ import { toJson } from '../../../primitives/codec.ts'
 import { decodeProofText } from '../../../primitives/proof-bundle.ts'
 import { blindRequest, holderSecret } from '../../../privacy/record-proofs/attestation.ts'
 import { factError } from '../../../privacy/record-proofs/errors.ts'
-import { prepareRanges, present, type Challenge } from '../../../privacy/record-proofs/presentation.ts'
+import {
+  prepareRanges,
+  present,
+  type Challenge,
+} from '../../../privacy/record-proofs/presentation.ts'
 import { dayOf, topicOf, topicSchema } from '../../../privacy/record-proofs/statement.ts'
 import type { Client } from '../../../client/create-client.ts'
 import { callPortalSigned, type PortalAddress } from '../../../client/gateway/call.ts'

@@ -13,7 +13,11 @@ import {
   verifyPresentation,
   type Challenge,
 } from '../../../privacy/record-proofs/presentation.ts'
-import { expiryOf, keyProofSince, type Statement } from '../../../privacy/record-proofs/statement.ts'
+import {
+  expiryOf,
+  keyProofSince,
+  type Statement,
+} from '../../../privacy/record-proofs/statement.ts'
 import { readProof, type RecordProof } from './format.ts'
 
 export interface RecordProofReport {

@@ -1,9 +1,5 @@
 /** A patient's studies, at every institution of the wallet. */
-import {
-  listPatientStudies,
-  setEarlyStudyOptOut,
-  setStudyOptOut,
-} from '../client/studies.ts'
+import { listPatientStudies, setEarlyStudyOptOut, setStudyOptOut } from '../client/studies.ts'
 import type { PatientStudy } from '../client/study-types.ts'
 import { studyError } from '../datasets/errors.ts'
 import {

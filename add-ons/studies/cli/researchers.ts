@@ -1,18 +1,17 @@
 /** The commands with which a researcher requests a study, follows it and fetches its result. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { anonymousStudyClient, requestStudyAnonymously } from '../../../client/credentials/index.ts'
-import {
-  cancelStudy,
-  fetchStudy,
-  getStudyStatus,
-  requestStudy,
-} from '../client/studies.ts'
+import { anonymousStudyClient, requestStudyAnonymously } from '../client/anonymous.ts'
+import { cancelStudy, fetchStudy, getStudyStatus, requestStudy } from '../client/studies.ts'
 import type { StudyStatus } from '../client/study-types.ts'
 import { studyError } from '../datasets/errors.ts'
 import { weekOf, weeksPaid } from '../datasets/series.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
 import { anonymousOptionsOf } from '../../../cli/support/anonymous.ts'
-import { withPortal, type OpenPortal, type PortalOptions } from '../../../cli/support/open-portal.ts'
+import {
+  withPortal,
+  type OpenPortal,
+  type PortalOptions,
+} from '../../../cli/support/open-portal.ts'
 import { EXIT, print, printJson, say } from '../../../cli/support/output.ts'
 import { readStudy, warnOfCodes } from './check.ts'
 import { vocabularyFor, type VocabularyOption } from './code-set-files.ts'

@@ -1,10 +1,5 @@
 /** Studies in words, for the terminal. */
-import type {
-  Study,
-  StudyCodeSet,
-  StudyStatus,
-  StudyWait,
-} from '../client/study-types.ts'
+import type { Study, StudyCodeSet, StudyStatus, StudyWait } from '../client/study-types.ts'
 import { modelWords } from '../datasets/models/words.ts'
 import { stepsOf } from '../datasets/criteria.ts'
 import { columnText, stepText } from '../datasets/words.ts'

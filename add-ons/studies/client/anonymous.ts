@@ -4,7 +4,11 @@ import type { Purpose } from '../../../primitives/calls/purposes.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { hash } from '../../../primitives/hash.ts'
 import type { Client } from '../../../client/create-client.ts'
-import { authorise, oneTimeClient, type AnonymousOptions } from '../../../client/credentials/anonymous.ts'
+import {
+  authorise,
+  oneTimeClient,
+  type AnonymousOptions,
+} from '../../../client/credentials/anonymous.ts'
 import { holderSecret } from '../../../client/credentials/credentials.ts'
 import { callPortal } from '../../../client/gateway/call.ts'
 import { requestStudy, type StudyRequest } from './studies.ts'

@@ -12,10 +12,7 @@ import { factsOf, isRead } from '../datasets/facts.ts'
 import type { StoredResource } from '../datasets/facts.ts'
 import type { Engine, Outcome } from '../datasets/outcome.ts'
 import { loadEngine } from '../datasets/row.ts'
-import {
-  sensitiveCodingFilter,
-  type CodingFilter,
-} from '../datasets/sensitive-codings.ts'
+import { sensitiveCodingFilter, type CodingFilter } from '../datasets/sensitive-codings.ts'
 import { parseStudy } from '../datasets/study-file.ts'
 import { flagsOfOutcome } from '../datasets/tallies.ts'
 import { parseVariant } from '../datasets/variant.ts'
@@ -23,7 +20,7 @@ import { forEachBounded } from '../../../primitives/bounded.ts'
 import { flagsOf, type ChartEntry } from '../../../primitives/calls/chart-log.ts'
 import { isWithinConfidentiality } from '../../../primitives/calls/labels.ts'
 import { decodeFlags } from '../../../primitives/calls/pack-labels.ts'
-import type { Genomes } from '../../genomics/custodian/genomes.ts'
+import type { VariantLookup } from '../../../custodian/server/add-on.ts'
 import { readEntries } from '../../../institution/charts/read-entries.ts'
 import { resourceIn } from '../../../custodian/search/item-terms.ts'
 import { currentEntries } from '../../../custodian/search/read-items.ts'
@@ -32,7 +29,7 @@ import { readStayCopies, type StayParts } from './closed-stays.ts'
 
 interface Parts extends Omit<StayParts, 'signal'> {
   readonly member: number
-  readonly genomes: Pick<Genomes, 'carries'>
+  readonly carriesVariants: VariantLookup
 }
 
 const TIMEOUT_MS = { chart: 120_000, perEntry: 5 } as const
@@ -51,7 +48,7 @@ const GENOME_USE = {
 
 /** Undefined if the study asks about variants, and may not or cannot read this patient's genome. */
 async function variantsOf(
-  { genomes }: Parts,
+  { carriesVariants }: Parts,
   account: Uint8Array,
   group: string[],
   { columns }: Study,
@@ -59,7 +56,7 @@ async function variantsOf(
   const variants = columns.flatMap((column) => (column.kind === 'variant' ? [column.variant] : []))
   if (variants.length === 0) return []
   const queries = variants.map((each) => ({ ...parseVariant(each)!, end: null, type: null }))
-  const answers = await genomes.carries(account, group, queries, GENOME_USE)
+  const answers = await carriesVariants(account, group, queries, GENOME_USE)
   return answers && variants.filter((_, at) => answers[at])
 }
 

@@ -1,11 +1,6 @@
 /** Checks the codes of a study, and the exceptions of its code sets. */
 import { codeFaults } from '../client/code-checks.ts'
-import {
-  lineageOf,
-  studySystemUri,
-  termOf,
-  unpaddedIcd,
-} from '../client/code-spelling.ts'
+import { lineageOf, studySystemUri, termOf, unpaddedIcd } from '../client/code-spelling.ts'
 import type { Study, StudyCodeSet } from '../client/study-types.ts'
 import { codeSystemUri } from '../../../primitives/code-systems.ts'
 import { CODES_MAX, demand, isPlain } from './check-criteria.ts'

@@ -13,7 +13,10 @@ import { withContained } from '../../../clinical/summary/summarize.ts'
 import { conceptWords } from '../../../clinical/values.ts'
 import { readCoding, SYSTEM, type Coding } from '../../../interop/fhir/codings.ts'
 import { drugOf } from '../../../clinical/terminology/drugs.ts'
-import { INGREDIENT_SYSTEM, ingredientCode } from '../../../clinical/terminology/ingredient-codes.ts'
+import {
+  INGREDIENT_SYSTEM,
+  ingredientCode,
+} from '../../../clinical/terminology/ingredient-codes.ts'
 import { dayNumber, spanOf } from './days.ts'
 import { daysOf, type EventDays } from './event-days.ts'
 import { denialDay, replacements } from './later-records.ts'

@@ -5,7 +5,10 @@ import type { Json } from '../../../clinical/json.ts'
 import type { Labeller } from '../../../interop/labels/labeller.ts'
 import { compareConfidentiality, type Confidentiality } from '../../../interop/labels/verdict.ts'
 import { drugIndex } from '../../../clinical/terminology/drugs.ts'
-import { INGREDIENT_SYSTEM, ingredientCode } from '../../../clinical/terminology/ingredient-codes.ts'
+import {
+  INGREDIENT_SYSTEM,
+  ingredientCode,
+} from '../../../clinical/terminology/ingredient-codes.ts'
 import { codeSystemUri } from '../../../primitives/code-systems.ts'
 import { memoize } from '../../../primitives/memoize.ts'
 import { leavesOf } from './criteria.ts'

@@ -1,10 +1,5 @@
 /** Decides whether a patient is in a study's cohort, and builds the patient's row. */
-import type {
-  Study,
-  StudyColumn,
-  StudyCriterion,
-  StudyEvents,
-} from '../client/study-types.ts'
+import type { Study, StudyColumn, StudyCriterion, StudyEvents } from '../client/study-types.ts'
 import { loadUnits } from '../../../clinical/units/load.ts'
 import { asObject, asText, valuesAt, type JsonObject } from '../../../interop/fhir/json.ts'
 import { categoryCell, daysCell, measurementCell, type Cell } from './cells.ts'

@@ -1,5 +1,10 @@
 /** The variant that a study's column asks about, written as `GRCh38:17:43071077:T:C`. */
-import { contigOf, trimAllele, type Allele, type Assembly } from '../../../interop/genomes/alleles.ts'
+import {
+  contigOf,
+  trimAllele,
+  type Allele,
+  type Assembly,
+} from '../../../interop/genomes/alleles.ts'
 
 /** Assembly, chromosome, and then POS, REF and ALT as in a VCF file. */
 const VARIANT = /^(GRCh3[78]):([\w.]{1,32}):([1-9]\d{0,8}):([ACGT]{1,200}):([ACGT]{1,200})$/

@@ -19,12 +19,7 @@ import type { KeptFile } from '../../../datasets/federated/selection.ts'
 import { closeSelections } from '../../../datasets/federated/steps.ts'
 import { definitionOf } from '../datasets/definition.ts'
 import { studyError } from '../datasets/errors.ts'
-import {
-  floorOf,
-  noisyMatches,
-  siteFindings,
-  smallCohortText,
-} from '../datasets/findings.ts'
+import { floorOf, noisyMatches, siteFindings, smallCohortText } from '../datasets/findings.ts'
 import { systemRandom } from '../../../host/system.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { errorCode } from '../../../primitives/error.ts'

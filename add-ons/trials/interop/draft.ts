@@ -3,7 +3,11 @@ import type { Static, TSchema } from 'typebox'
 import { Value } from 'typebox/value'
 import { utf8Bytes } from '../../../primitives/bytes.ts'
 import { maybeDayNumber } from '../../../primitives/calendar.ts'
-import { OUTCOME_RANKS, type Outcome, type TrialProtocol } from '../../../primitives/trial-protocol.ts'
+import {
+  OUTCOME_RANKS,
+  type Outcome,
+  type TrialProtocol,
+} from '../../../primitives/trial-protocol.ts'
 import { invalidFile } from './errors.ts'
 import { DOCUMENT_BYTES_MAX, outcomesSchema, protocolSchema, type TrialFile } from './schema.ts'
 

@@ -3,9 +3,10 @@ import { grantConsent, revokeConsent } from '../../actions/consent.ts'
 import { isCurrent, storedConsents, type StoredConsent } from '../../directives/stored.ts'
 import { equalBytes } from '../../../primitives/bytes.ts'
 import { createTagDictionary } from '../../../privacy/tags.ts'
-import type { Study } from '../../../add-ons/studies/client/study-types.ts'
 import { accountsOf, atEach, hasChart } from './accounts.ts'
 import type { HospitalOutcome, Sharer, SharerAccount } from './accounts.ts'
+
+type ResearchPurpose = 'HRESCH' | 'PUBHLTH'
 
 export const RESEARCH_CONSENT_DAYS = 5 * 365
 const DAY_MS = 86_400_000
@@ -67,7 +68,7 @@ function lastDayOf(ordinary: readonly StoredConsent[], nowMs: number): string {
 async function currentAt(
   { client }: Sharer,
   at: SharerAccount,
-  purpose: Study['purpose'],
+  purpose: ResearchPurpose,
 ): Promise<StoredConsent[]> {
   return (await storedConsents(client, at)).filter(
     (each) =>
@@ -80,7 +81,7 @@ async function currentAt(
 /** The hospitals at which the patient consents. */
 export async function researchConsentAt(
   sharer: Sharer,
-  purpose: Study['purpose'],
+  purpose: ResearchPurpose,
   { sensitive = false }: ResearchScope = {},
 ): Promise<number[]> {
   const accounts = accountsOf(sharer)
@@ -95,7 +96,7 @@ export async function researchConsentAt(
  */
 export function setResearchConsent(
   sharer: Sharer,
-  purpose: Study['purpose'],
+  purpose: ResearchPurpose,
   consents: boolean,
   { sensitive = false }: ResearchScope = {},
 ): Promise<HospitalOutcome[]> {

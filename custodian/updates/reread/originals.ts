@@ -1,7 +1,7 @@
 /** Converts a stored original again, with the settings that its sender had. */
 import type { Authorship } from '../../../client/packs/descriptor.ts'
 import { textAt, textsAt } from '../../../clinical/json.ts'
-import { resourcesOf } from '../../../institution/identity/claim.ts'
+import { resourcesOf } from '../../../institution/enrolment/claim.ts'
 import { convertCcda } from '../../../interop/ccda/convert.ts'
 import type { Conversion } from '../../../interop/conversion.ts'
 import { isDocumentOnly } from '../../../interop/fhir/originals.ts'

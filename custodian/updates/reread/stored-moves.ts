@@ -1,6 +1,6 @@
 /** Carries out an A45 that an earlier release kept only as a document. */
 import { otherAccounts } from '../../../institution/charts/merged-charts.ts'
-import { recordNumbersOf } from '../../../institution/identity/claim.ts'
+import { recordNumbersOf } from '../../../institution/enrolment/claim.ts'
 import { findSources } from '../../../institution/identity/move-sources.ts'
 import { isRegistration } from '../../../institution/identity/resolve.ts'
 import { moveVisits } from '../../../institution/updates/move-visits.ts'
@@ -9,7 +9,12 @@ import { optionsOf } from '../../../interop/labels/labeller.ts'
 import { typeOf } from '../../../interop/updates/elements.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { VisitRecords } from '../../../institution/updates/visit-records.ts'
-import { findNewHome, isSameVisit, readMoves, visitName } from '../../../institution/updates/move-notes.ts'
+import {
+  findNewHome,
+  isSameVisit,
+  readMoves,
+  visitName,
+} from '../../../institution/updates/move-notes.ts'
 import { statusOf } from './corrections.ts'
 import { rereadPatient, type Rereading } from './reread.ts'
 

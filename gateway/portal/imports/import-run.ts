@@ -9,7 +9,7 @@ import type {
 } from '../../../client/portal/imports.ts'
 import { importFhir } from '../../../institution/ingest/fhir-import.ts'
 import type { Institution } from '../../../institution/core/institution.ts'
-import { recordNumbersOf } from '../../../institution/identity/claim.ts'
+import { recordNumbersOf } from '../../../institution/enrolment/claim.ts'
 import { resolvePatient } from '../../../institution/identity/resolve.ts'
 import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
 import { waitingCustodian } from '../../../institution/core/retry.ts'

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parquetMetadata, parquetReadObjects } from 'hyparquet'
 import t from 'tap'
-import { runCli } from '../../../cli/main.ts'
+import { runCli } from '../../../main/cli.ts'
 import { formatSummary } from '../../../cli/support/summary-text.ts'
 import {
   definitionForm,

@@ -2,9 +2,13 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parse } from 'csv-parse/sync'
-import { addVolunteers, volunteerClient, volunteersOf } from '../../../add-ons/studies/cli/volunteers.ts'
+import {
+  addVolunteers,
+  volunteerClient,
+  volunteersOf,
+} from '../../../add-ons/studies/cli/volunteers.ts'
 import { listConsents, revokeConsent } from '../../../client/actions/consent.ts'
-import * as api from '../../../client/portal/index.ts'
+import * as api from '../../../main/sdk/portal.ts'
 import { requestedStudies } from '../../../add-ons/studies/gateway/stores.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
 import { eventually } from '../../helpers/dev.ts'

@@ -1,7 +1,11 @@
 // Stores generated patients at three hospitals, and compares the custodians' rows with SQL.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { addVolunteers, volunteerClient, volunteersOf } from '../../../add-ons/studies/cli/volunteers.ts'
+import {
+  addVolunteers,
+  volunteerClient,
+  volunteersOf,
+} from '../../../add-ons/studies/cli/volunteers.ts'
 import { ACCOUNTS_AT_ONCE } from '../../../custodian-api/messages/studies.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { generatedBundle } from './generated-charts.ts'

@@ -8,7 +8,10 @@ import t from 'tap'
 import { readCodeSetFile } from '../../../add-ons/studies/client/code-set.ts'
 import { parseStudy } from '../../../add-ons/studies/datasets/study-file.ts'
 import { codeMatcher, recordTerms } from '../../../add-ons/studies/datasets/terms.ts'
-import { expandConceptSet, expandConceptSets } from '../../../add-ons/studies/datasets/vocabulary/expand.ts'
+import {
+  expandConceptSet,
+  expandConceptSets,
+} from '../../../add-ons/studies/datasets/vocabulary/expand.ts'
 import { athenaFiles, mappedTo } from './athena-files.ts'
 
 t.setTimeout(300_000)

@@ -2,7 +2,11 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { readPlan } from '../../../add-ons/claims/institution/plan.ts'
-import { adjudicate, claimFingerprint, lineKeys } from '../../../add-ons/claims/interop/adjudicate.ts'
+import {
+  adjudicate,
+  claimFingerprint,
+  lineKeys,
+} from '../../../add-ons/claims/interop/adjudicate.ts'
 import type { Claim, Facts } from '../../../add-ons/claims/interop/model.ts'
 import { write835 } from '../../../add-ons/claims/interop/write-835.ts'
 import { example, FACTS, PAYMENT, PLAN, read, VISIT, withLines } from '../../helpers/claim-files.ts'

@@ -2,7 +2,11 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { readPlan } from '../../../add-ons/claims/institution/plan.ts'
-import { adjudicate, claimFingerprint, lineKeys } from '../../../add-ons/claims/interop/adjudicate.ts'
+import {
+  adjudicate,
+  claimFingerprint,
+  lineKeys,
+} from '../../../add-ons/claims/interop/adjudicate.ts'
 import type { Claim, LineKey } from '../../../add-ons/claims/interop/model.ts'
 import { toFhirClaim } from '../../../add-ons/claims/interop/write-fhir.ts'
 import { PAYMENT, PLAN, read, uncited837 } from '../../helpers/claim-files.ts'

@@ -6,7 +6,11 @@ import { build } from 'esbuild'
 import fc from 'fast-check'
 import t from 'tap'
 import { parseGs1Code } from '../../../add-ons/drugs/interop/gs1/code.ts'
-import { isLotOrSerial, leadingAi, predefinedLength } from '../../../add-ons/drugs/interop/gs1/elements.ts'
+import {
+  isLotOrSerial,
+  leadingAi,
+  predefinedLength,
+} from '../../../add-ons/drugs/interop/gs1/elements.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { CORPUS_ABSENT, corpusPath } from '../../helpers/corpus.ts'
 import { keyOf, lotOrSerial, percentEncode, SET_82 } from '../../helpers/epcis.ts'

@@ -1,7 +1,7 @@
 // A patient prints, saves and links her summary, and a doctor without an account opens it.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { parseHealthLink } from '../../../client/portal/index.ts'
+import { parseHealthLink } from '../../../main/sdk/portal.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/browser.ts'
 import { CORPUS_ABSENT, corpusPath } from '../../helpers/corpus.ts'

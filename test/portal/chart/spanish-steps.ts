@@ -1,7 +1,7 @@
 // A patient whose phone is in Spanish joins, shares, and opens each of her screens.
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { createInvitation } from '../../../client/portal/index.ts'
+import { createInvitation } from '../../../main/sdk/portal.ts'
 import { CATALOGUE } from '../../../scripts/portal-language.js'
 import { checkScreen, goTo, PHONE, see, signInAs } from '../../helpers/browser.ts'
 import { addPasskeyDevice, press } from '../../helpers/portal-join.ts'

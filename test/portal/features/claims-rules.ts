@@ -16,7 +16,7 @@ import {
   disputeBill,
   listOwnBills,
   runImport,
-} from '../../../client/portal/index.ts'
+} from '../../../main/sdk/portal.ts'
 import { enrol } from '../../../institution/enrolment/enrolment.ts'
 import { toHex, utf8Bytes } from '../../../primitives/bytes.ts'
 import { eventually } from '../../helpers/dev.ts'

@@ -2,7 +2,7 @@
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createClient, createWallet, publicKeysOf } from '../../../client/index.ts'
-import { allowPayer, claimsOffice, runImport } from '../../../client/portal/index.ts'
+import { allowPayer, claimsOffice, runImport } from '../../../main/sdk/portal.ts'
 import { enrol } from '../../../institution/enrolment/enrolment.ts'
 import { toHex, utf8Bytes } from '../../../primitives/bytes.ts'
 import { example, encounter, uncited837 } from '../../helpers/claim-files.ts'

@@ -1,7 +1,7 @@
 // Drug tracing on the sample network: systems use the SDK, the patient and the pharmacy the portal.
 import { readFileSync } from 'node:fs'
-import { captureEvents, dispenseDrug, recallLot } from '../../../client/portal/index.ts'
-import { registerProduct, setReorderLevel } from '../../../client/portal/index.ts'
+import { captureEvents, dispenseDrug, recallLot } from '../../../main/sdk/portal.ts'
+import { registerProduct, setReorderLevel } from '../../../main/sdk/portal.ts'
 import {
   checkScreen,
   DESKTOP,

@@ -10,7 +10,7 @@ import {
   newChallenge,
   parseStatement,
   verifyRecordProof,
-} from '../../../client/portal/index.ts'
+} from '../../../main/sdk/portal.ts'
 import { addRecentResult } from '../../../examples/anonymous/proof-steps.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { checkScreen, DESKTOP, goTo, handOn, signInAs } from '../../helpers/browser.ts'

@@ -9,7 +9,15 @@
  * - A message is encrypted for the other sites, so only they can add up the masked shares.
  */
 import { equalBytes, u32Bytes } from '../../../../primitives/bytes.ts'
-import { array, bytes, decode, encode, fixedBytes, struct, u64 } from '../../../../primitives/codec.ts'
+import {
+  array,
+  bytes,
+  decode,
+  encode,
+  fixedBytes,
+  struct,
+  u64,
+} from '../../../../primitives/codec.ts'
 import type { Schema } from '../../../../primitives/codec.ts'
 import { errorCode, SteleError } from '../../../../primitives/error.ts'
 import { hash, sha256 } from '../../../../primitives/hash.ts'
@@ -19,7 +27,11 @@ import { fromFixedPoint, toFixedPoint } from '../../../../privacy/dp/fixed-point
 import { maskCells, sumShares, type MaskParties } from '../../../../privacy/dp/masks.ts'
 import { sharedSecret, veilBytes } from '../../../../privacy/masks.ts'
 import { createSealKeyPair } from '../../../../privacy/seal.ts'
-import { openMessage, sealMessage, type JointPlace } from '../../../../datasets/federated/joint-messages.ts'
+import {
+  openMessage,
+  sealMessage,
+  type JointPlace,
+} from '../../../../datasets/federated/joint-messages.ts'
 
 /** A body, and its hash as a signed message of a joint session. */
 export interface Message {
