@@ -62,7 +62,7 @@ t.test('the launcher takes the Node that lies beside it, or the one on the PATH 
     writeFileSync(node, Buffer.concat([Buffer.from('\x7fELF'), Buffer.alloc(60)]), { mode: 0o755 })
   }
   mkdirSync(join(root, 'node'))
-  mkdirSync(join(root, 'cli'))
+  mkdirSync(join(root, 'main'))
   copyFileSync(STELE, join(root, 'node/stele'))
   writeFileSync(join(root, 'main/launch.js'), 'console.log(process.argv0)')
   const started = (): string => execFileSync(join(root, 'node/stele'), { encoding: 'utf8', env: { PATH: `${dirname(process.execPath)}:/usr/bin:/bin` } }).trim()

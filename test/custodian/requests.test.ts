@@ -125,6 +125,7 @@ async function stepsOf(request) {
   const step = (name) => (account) =>
     void steps.push(account ? `${name}(${Buffer.from(account).toString('utf8', 0, 7)})` : name)
   const parts = {
+    addOns: [],
     mayAnswer: step('wait'),
     keys: { requireNotErased: step('notErased') },
     backups: { giveWay: step('giveWay'), busy: step('busy'), changed: step('changed') },

@@ -1,5 +1,6 @@
 // A gateway and a custodian of different releases still exchange the rows of a study.
 import t from 'tap'
+import { createService } from '../../add-ons/studies/custodian/service.ts'
 import { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
 import { CustodianDoor } from '../../custodian/server/socket-server.ts'
 import { doorAnswer, doorRequest } from '../../custodian-api/wire.ts'
@@ -11,7 +12,10 @@ const ASKED = { study: '{}', request: null, since: null, until: '2026-01-01', ac
 const ROWS = { consenting: 1, unreadable: 0, cohort: [] }
 const outcomes = [{ patient: 'ana', removedBy: 'cohort.age', matched: [], flags: [] }]
 
-const handlers = { studyOutcomes: async () => ({ ...ROWS, outcomes }) }
+const handlers = {
+  ...createService({}).handlers,
+  studyOutcomes: async () => ({ ...ROWS, outcomes }),
+}
 const door = new CustodianDoor(SOCKET, withoutLedger({ handlers }))
 
 t.test('a gateway gets the outcomes, and one of release 0.2.0 only the rows', async (t) => {

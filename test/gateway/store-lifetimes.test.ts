@@ -172,16 +172,12 @@ t.test(
     }
     t.ok(count > 50)
     const known = [
-      'core/store',
-      'portal/imports/imports',
-      'studies/earlier-tables',
-      'studies/site-series',
+      'add-ons/studies/gateway/earlier-tables.ts',
+      'add-ons/studies/gateway/site-series.ts',
+      'gateway/core/store.ts',
+      'gateway/portal/imports/imports.ts',
     ]
-    t.same(
-      rawTables.sort(),
-      known.map((name) => `gateway/${name}.ts`),
-      'a table without a store has no lifetime',
-    )
+    t.same(rawTables.sort(), known, 'a table without a store has no lifetime')
   },
 )
 

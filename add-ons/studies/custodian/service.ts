@@ -14,7 +14,7 @@ export function createService({ member, client, keys, carriesVariants }: AddOnPa
     handlers: {
       studyOutcomes,
       async studyRows(request) {
-        const { consenting, unreadable, cohort } = await studyOutcomes(request)
+        const { consenting, unreadable, cohort } = await this.studyOutcomes!(request)
         return { consenting, unreadable, cohort }
       },
     },

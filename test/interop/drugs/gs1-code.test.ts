@@ -139,7 +139,7 @@ t.test(
 )
 
 t.test('the parser runs without Node', async (t) => {
-  const entryPoints = [`${import.meta.dirname}/../../../interop/gs1/code.ts`]
+  const entryPoints = [`${import.meta.dirname}/../../../add-ons/drugs/interop/gs1/code.ts`]
   const { outputFiles } = await build({
     entryPoints,
     bundle: true,
