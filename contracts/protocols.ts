@@ -8,6 +8,7 @@ import { accessV3 } from './access/version-3.ts'
 import { charts } from './charts/contract.ts'
 import { chartsV2 } from './charts/version-2.ts'
 import { chartsV3 } from './charts/version-3.ts'
+import { chartsV4 } from './charts/version-4.ts'
 import { claims } from './claims/contract.ts'
 import { claimsV2 } from './claims/version-2.ts'
 import { coin } from './coin/contract.ts'
@@ -28,8 +29,10 @@ import { identityV2 } from './identity/version-2.ts'
 import { identityV3 } from './identity/version-3.ts'
 import { identityV4 } from './identity/version-4.ts'
 import { announce } from './membership/announce.ts'
+import { MEMBERSHIP_V5_CODES } from './membership/codes.ts'
 import { membership } from './membership/contract.ts'
 import { addresses, parameters, rosterTable } from './membership/tables.ts'
+import { fifthCalls } from './membership/version-5.ts'
 import { policy } from './policy/contract.ts'
 import { recordsV2 } from './records/version-2.ts'
 import type { Contract, ProofRight } from './runtime/contract.ts'
@@ -81,6 +84,9 @@ const THIRD: readonly Contract[] = [
 /** The versions that protocol 4 adds. */
 const FOURTH: readonly Contract[] = [chartsV3, consentV4, identityV4]
 
+/** The versions that protocol 5 adds. */
+const FIFTH: readonly Contract[] = [chartsV4]
+
 /** A network may skip a protocol, so each brings the newest version of every changed contract. */
 const over = (older: readonly Contract[], newer: readonly Contract[]): Contract[] => [
   ...older.filter(({ name }) => newer.every((each) => each.name !== name)),
@@ -100,8 +106,19 @@ const third = {
   begin: adoptConfirmedAccounts,
 } satisfies Contract
 
+const fourth = { ...third, version: 4, brings: over(third.brings, FOURTH) } satisfies Contract
+
+const fifth = {
+  ...fourth,
+  version: 5,
+  codes: { ...fourth.codes, ...MEMBERSHIP_V5_CODES },
+  calls: { ...fourth.calls, ...fifthCalls },
+  brings: over(fourth.brings, FIFTH),
+} satisfies Contract
+
 export const PROTOCOLS: readonly Contract[] = [
   { ...membership, version: 2, proofRights, brings: SECOND },
   third,
-  { ...third, version: 4, brings: over(third.brings, FOURTH) },
+  fourth,
+  fifth,
 ]

@@ -28,6 +28,7 @@ import { lookupsTask } from './lookup/build.ts'
 import { CustodianDoorClient } from '../custodian-api/socket-client.ts'
 import { Updates } from './updates/updates.ts'
 import { PackRepair } from './repair/pack-repair.ts'
+import { PlanConfirmation } from './repair/plan-confirmation.ts'
 import { Indexer } from './search/indexer.ts'
 import { tagKeysTask } from './release/tag-key-giver.ts'
 import { Timeline } from './timeline/timeline.ts'
@@ -127,6 +128,7 @@ export function createServices(
   const repair = new PackRepair({ ...options, packsPerSecond: config.repairPacksPerSecond }, parts)
   const compactor = new Compactor({ ...options, masterKey }, parts)
   const linker = new Linker({ directory, masterKey }, parts)
+  const confirmation = new PlanConfirmation(options, { ...parts, repair, checks: [] })
 
   function onUndone(): void {
     backups.rescan()
@@ -139,6 +141,7 @@ export function createServices(
     ...withTasks.flatMap((service) => service.background),
     ...candidates.background,
     ...timeline.background,
+    ...confirmation.background,
     dueErasuresTask(config, { ...parts, onUndone }),
     foreignDealingsTask(options, { ...parts, repair }),
     tagKeysTask(config, parts),
@@ -159,6 +162,7 @@ export function createServices(
     timeline,
     updates,
     repair,
+    confirmation,
     compactor,
     linker,
     /** Start it before `open`, which takes long in an upgraded folder. */

@@ -79,6 +79,8 @@ const contracts: Rows = {
   'charts.endRecovery': ['institution'],
   'charts.endRecoveryDelay': ['institution', "(after the members' vote for this recovery)"],
   'charts.voteSuccessor': ['governance'],
+  'charts.nameSuccessionKey': ['governance'],
+  'charts.endSuccession': ['institution', '(the successor)'],
 
   'emergency.declare': ['anyClinician'],
   'emergency.extend': ['author', '(each read is still judged by the policy)'],
@@ -115,8 +117,11 @@ const contracts: Rows = {
   'search.answer': ['patient', 'anyRepresentative'],
 
   'membership.propose': ['member'],
+  'membership.proposeWithTerms': ['member'],
+  'membership.confirmDealt': ['member'],
+  'membership.acceptRisk': ['governance'],
   'membership.vote': ['governance'],
-  'membership.withdraw': ['institution', '(the proposer)'],
+  'membership.withdraw': ['institution', '(the proposer, or a quorum for a planned change)'],
   'membership.announce': ['member'],
   'policy.propose': ['member'],
   'policy.vote': ['governance'],

@@ -9,6 +9,8 @@ export interface PackHolding {
   readonly live: readonly number[]
   /** The custodian has accepted the loss of its keys. */
   readonly isGivenUp?: boolean
+  /** A node has got new keys since the dealing, and its former keys could open its share. */
+  readonly predatesRekey?: boolean
 }
 
 /** The custodian's word counts only while the holders confirm it. */
@@ -16,7 +18,10 @@ export const isLost = ({ isGivenUp, live, threshold }: PackHolding): boolean =>
   isGivenUp === true && live.length < threshold
 
 export interface VoterSet {
+  /** While a planned change waits, these are the voters as they will be. */
   readonly voters: readonly number[]
+  /** The node that will replace one of them. */
+  readonly incoming?: number | undefined
   /** The voters that can take shares now. */
   readonly answering: readonly number[]
   /** Whether a dealing leaves boxes for the other voters, as it does from protocol 4 on. */
@@ -26,16 +31,18 @@ export interface VoterSet {
 /** Whether a new dealing among the voters that answer is possible, and better than this one. */
 export function isRepairable(
   pack: PackHolding,
-  { voters, answering, hasHandoff }: VoterSet,
+  { voters, incoming, answering, hasHandoff }: VoterSet,
 ): boolean {
   const threshold = releaseQuorum(voters.length)
   return (
     !isLost(pack) &&
     answering.length >= threshold &&
     (pack.threshold !== threshold ||
+      pack.predatesRekey === true ||
+      (incoming !== undefined && !pack.holders.includes(incoming)) ||
       answering.some((node) => !pack.live.includes(node)) ||
       (hasHandoff === true && voters.some((node) => !pack.holders.includes(node))) ||
-      pack.holders.some((node) => !voters.includes(node)))
+      pack.holders.some((node) => node !== incoming && !voters.includes(node)))
   )
 }
 
@@ -44,4 +51,15 @@ export function isAtRisk(pack: PackHolding, { voters, answering }: VoterSet): bo
   const spare = pack.live.length - pack.threshold
   const possible = answering.length - releaseQuorum(voters.length)
   return !isLost(pack) && spare <= 0 && possible >= 0 && possible > spare
+}
+
+/**
+ * Whether the pack needs every holder that still votes, in a network that could spare one. No
+ * returning node ends this, so no node may be stopped until the pack is dealt again.
+ */
+export function needsEveryHolder(pack: PackHolding, voters: readonly number[]): boolean {
+  const left = pack.holders.filter((node) => voters.includes(node))
+  return (
+    !isLost(pack) && left.length <= pack.threshold && voters.length > releaseQuorum(voters.length)
+  )
 }

@@ -1,7 +1,7 @@
 /** Protocol versions: the sets of contract versions that a network runs (contracts/protocols.ts). */
 
 /** The protocol that a new network starts with. It is the `v` of the genesis. */
-export const NEWEST_PROTOCOL = 4
+export const NEWEST_PROTOCOL = 5
 
 /** The first protocol with packs, chart requests and key shares. */
 export const CHARTS_PROTOCOL = 2
@@ -38,6 +38,12 @@ export const LINKS_PROTOCOL = 4
 
 /** The first protocol in which the packs of several patients share a dealing and a transaction. */
 export const ROUNDS_PROTOCOL = 4
+
+/** The first protocol in which a change of members waits for its dealing, and names a successor. */
+export const PLANS_PROTOCOL = 5
+
+/** From protocol 5, a proposal of a protocol with this height switches after its deciding vote. */
+export const AFTER_DECIDING_VOTE = 0n
 
 /** An `activate` proposal for this contract, with a protocol's number, activates the protocol. */
 export const PROTOCOL_CONTRACT = 'membership'

@@ -336,6 +336,8 @@ export interface RpcStagedPack {
 export interface RpcStagedPacks {
   /** the current voters */
   readonly voters: readonly number[]
+  /** the proposal of the planned change for which shares should be dealt */
+  readonly plan?: string
   /** one for each pack */
   readonly items: readonly RpcStagedPack[]
 }
@@ -345,6 +347,8 @@ export interface RpcStagedRound {
   readonly member: number
   /** the current voters */
   readonly voters: readonly number[]
+  /** the proposal of the planned change for which shares should be dealt */
+  readonly plan?: string
   /** none if too few members have stored the ciphertext */
   readonly receipts: readonly {
     /** node, from 1; never reused */
@@ -458,6 +462,8 @@ export interface RpcServedPacks {
 export interface RpcShareHolders {
   /** how many voters there are */
   readonly voters: number
+  /** the proposal of the planned change for which shares should be dealt */
+  readonly plan?: string
   readonly items: readonly {
     /** node, from 1; never reused */
     readonly node: number
@@ -603,6 +609,9 @@ export interface RpcMembership {
     /** JSON form of `membershipChange` (primitives/calls/membership.ts) */
     readonly change: unknown
   } | null
+  readonly plan?: RpcPlannedChange
+  /** departed members whose charts have no successor, or one that still recovers the keys */
+  readonly successions?: readonly RpcOpenSuccession[]
   readonly proposals: readonly RpcProposal[]
   /** the committed block whose state the response shows */
   readonly asOf: AsOf
@@ -684,6 +693,7 @@ export interface RpcProposal {
   readonly height: number
   /** JSON form of `membershipChange` (primitives/calls/membership.ts) */
   readonly change: unknown
+  readonly terms?: RpcChangeTerms
   readonly ballots: ReadonlyArray<{
     /** member institution, from 1 */
     readonly member: number
@@ -774,6 +784,8 @@ export interface RpcCustodyStatus {
     readonly lost?: boolean
     /** no holder can be spared, although a new dealing would help */
     readonly atRisk: boolean
+    /** a member that has left enrolled their subjects */
+    readonly inherited?: boolean
   }[]
   readonly members: ReadonlyArray<{
     /** member number; departed members are listed too */
@@ -795,6 +807,22 @@ export interface RpcCustodyStatus {
       readonly until: number
     } | null
   }>
+  /** packs that need every remaining holder; if any, no node may be stopped */
+  readonly needingEveryHolder?: number
+  readonly plan?: {
+    /** the planned change that waits */
+    readonly proposal: string
+    /** the block since which the change has been as it is now */
+    readonly since: number
+    /** the counts cover this block; null while the node lists its packs */
+    readonly height: number | null
+    /** the caller's packs whose shares have not reached the future voters */
+    readonly undealt: number
+    /** the future voters that do not answer, unless their risk is accepted */
+    readonly silent: readonly number[]
+    /** the nodes that still copy data for the change, unless their risk is accepted */
+    readonly copying: readonly number[]
+  }
   /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }
@@ -822,7 +850,11 @@ export interface RpcPackRepairs {
     readonly holders: readonly number[]
     /** the holders that vote, answer and still have their shares */
     readonly live: readonly number[]
+    /** a node has got new keys since this dealing */
+    readonly predatesRekey?: boolean
   }[]
+  /** a planned change of members waits */
+  readonly hasPlan?: boolean
 }
 
 export interface RpcReadableCharts {
@@ -1104,6 +1136,56 @@ export interface RpcNotices {
   readonly more: boolean
   /** the committed block whose state the response shows */
   readonly asOf: AsOf
+}
+
+export interface RpcChangeTerms {
+  /** the change waits until the key shares are dealt */
+  readonly isPlanned: boolean
+  /** member institution, from 1 */
+  readonly successor: number | null
+}
+
+export interface RpcOpenSuccession {
+  /** member institution, from 1 */
+  readonly departed: number
+  /** member institution, from 1 */
+  readonly successor: number | null
+  /** the successor's recovery key */
+  readonly key: string | null
+}
+
+export interface RpcPlannedChange {
+  /** transaction id */
+  readonly proposal: string
+  /** member institution, from 1 */
+  readonly member: number
+  /** node, from 1; never reused */
+  readonly node: number
+  /** node, from 1; never reused */
+  readonly incoming: number | null
+  /** member institution, from 1 */
+  readonly successor: number | null
+  readonly stage: 'dealing' | 'succession' | 'leaving'
+  /** block height; 0 is genesis */
+  readonly since: number
+  /** the members that have asked to cancel the change */
+  readonly cancelling: readonly number[]
+  /** the members whose risk the voters have accepted */
+  readonly waived: readonly number[]
+  /** the members whose custodians have yet to confirm */
+  readonly awaited: readonly number[]
+  /** the members that keep charts */
+  readonly keepers: ReadonlyArray<{
+    /** member institution, from 1 */
+    readonly member: number
+    readonly percentDealt: number | null
+  }>
+  readonly riskVotes: readonly {
+    /** member institution, from 1 */
+    readonly member: number
+    /** the members that accept its risk */
+    readonly voters: readonly number[]
+  }[]
 }
 
 export interface RpcReadBackAccount {

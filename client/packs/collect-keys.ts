@@ -6,8 +6,8 @@
  *
  * - The dealings that the node reports must have the hashes in the permit.
  * - An answer counts only if its holder signed it for this request and this reader key.
- * - A share counts only if it matches that holder's root in the dealing, and each holder counts
- *   once.
+ * - A share counts only if it matches that holder's root in the dealing, and each root counts
+ *   once. A node and its replacement have the same.
  *
  * A holder is blamed for wrong shares only under its own signature. A refusal is unsigned, so its
  * code in `faults` is only what the relaying node says.
@@ -53,8 +53,8 @@ export interface Permit {
 /** Gathers valid shares over several attempts, which may go through different nodes. */
 export class ShareCollection {
   readonly #permit: Permit
-  /** For each pack, the valid shares by holder. */
-  readonly #valid: Map<number, ReleasedShares>[]
+  /** For each pack, the valid shares by their root. */
+  readonly #valid: Map<string, ReleasedShares>[]
   readonly #faults = new Map<number, string>()
   /** Holders whose answer is final, valid or not. */
   readonly #done = new Set<number>()
@@ -173,11 +173,11 @@ export class ShareCollection {
     opened.packs.forEach((pack, i) => {
       const shares = released[i]
       const dealing = this.#dealings[i]!
+      const root = dealing.holders.find((holder) => holder.node === node)?.root
       if (shares === undefined || shares === null) {
-        const isHolder = dealing.holders.some((holder) => holder.node === node)
-        if (isHolder && !this.#faults.has(node)) this.#faults.set(node, 'SHARE_MISSING')
+        if (root !== undefined && !this.#faults.has(node)) this.#faults.set(node, 'SHARE_MISSING')
       } else if (areSharesValid(pack, dealing, node, part, shares))
-        this.#valid[i]!.set(node, shares)
+        this.#valid[i]!.set(toHex(root!), shares)
       else this.#faults.set(node, 'SHARE_WRONG')
     })
   }

@@ -6,12 +6,13 @@
  * The threshold comes from the verified member set, and each sealing key and receipt must carry its
  * voter's signature. That node is trusted only for its count of the nodes that keep a box.
  *
- * 1. `findHolders` gets the sealing keys of the voters that can be reached.
+ * 1. `findHolders` gets the sealing keys of the voters that can be reached. While a planned change
+ *    waits, these are the voters as they will be, by a proof of the plan.
  * 2. `sealShares` splits the keys for all voters, including the absent ones.
  * 3. The shares are delivered, and `checkReceipts` verifies the answers. The caller must stop
  *    unless at least the threshold have signed.
  * 4. From protocol 4 on, `completeDealing` leaves each absent voter's shares with the signers, in a
- *    box that only this voter can open.
+ *    box that only this voter can open. A node that will replace a voter gets that voter's shares.
  *
  * `dealKeys` runs steps 2 to 4 for one pack. No share is released until the caller has put the
  * dealing on the ledger.
@@ -19,7 +20,9 @@
 import { toBase64, toHex } from '../../primitives/bytes.ts'
 import { shareReceiptBytes } from '../../primitives/calls/charts.ts'
 import type { SignedDealing } from '../../primitives/calls/charts.ts'
-import { encode } from '../../primitives/codec.ts'
+import { PLAN_STATE_KEY, planRow } from '../../primitives/calls/planned-change.ts'
+import { decode, encode } from '../../primitives/codec.ts'
+import { dealingTarget, type IncomingNode } from '../../primitives/dealing-target.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { GROUP_LIMITS } from '../../primitives/group-limits.ts'
 import type { RpcKeptBox, RpcShareHolders, RpcShareReceipts } from '../../primitives/rpc-types.ts'
@@ -30,6 +33,7 @@ import type { ShareSet } from '../../privacy/packs/key-shares.ts'
 import { boxOffer, canTakeBox, sealBox } from '../../privacy/packs/share-box.ts'
 import { holderKeyBytes, sealShareSet } from '../../privacy/packs/share-messages.ts'
 import { followMembers } from '../actions/follow-members.ts'
+import { getStateProof } from '../actions/get-state-proof.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 import { bytesOf } from '../hex.ts'
@@ -60,6 +64,21 @@ export interface Holders {
   readonly voters: readonly Voter[]
   /** The voters that can take shares now, with their sealing keys. */
   readonly nodes: readonly (Voter & { readonly key: Uint8Array })[]
+  /** Set while a planned change waits. */
+  readonly planned?: {
+    readonly proposal: string
+    readonly presentVoters: readonly number[]
+    readonly incoming: IncomingNode | undefined
+  }
+}
+
+/** Whether a node's answer names other voters, or another planned change, than `holders` are for. */
+export function areHoldersOutdated(
+  { voters, planned }: Holders,
+  told: { readonly voters: readonly number[]; readonly plan?: string },
+): boolean {
+  const present = planned?.presentVoters ?? voters.map(({ node }) => node)
+  return String(told.voters) !== String(present) || told.plan !== planned?.proposal
 }
 
 /**
@@ -76,9 +95,41 @@ export async function findHolders(client: Client, signed: SignedOptions = {}): P
     await followMembers(client, signed)
     holders = verifiedHolders(client, told)
   }
+  if (told.plan !== undefined) holders = await underPlan(client, holders, signed)
   if (holders.nodes.length < holders.threshold)
     throw tooFew(holders.nodes.length, holders.threshold, told.refusals)
   return holders
+}
+
+/** Returns the holders as they will be, or the present ones if the proof shows no plan. */
+async function underPlan(
+  client: Client,
+  present: Holders,
+  signed: SignedOptions,
+): Promise<Holders> {
+  const { value } = await getStateProof(client, { key: PLAN_STATE_KEY }, signed)
+  if (value === undefined) return present
+  const plan = decode(planRow, value)
+  const presentVoters = present.voters.map(({ node }) => node)
+  const { threshold, voters, incoming } = dealingTarget(presentVoters, plan)
+  const stays = ({ node }: Voter): boolean => voters.includes(node)
+  return {
+    threshold,
+    voters: present.voters.filter(stays),
+    nodes: present.nodes.filter(stays),
+    planned: { proposal: toHex(plan.proposal), presentVoters, incoming },
+  }
+}
+
+/** Adds the node that will replace a voter, with the same shares as that voter. */
+export function withIncoming<Part extends Voter>(
+  dealt: Part[],
+  planned: Holders['planned'],
+): Part[] {
+  if (planned?.incoming === undefined) return dealt
+  const { replaces, ...incoming } = planned.incoming
+  const copy = { ...dealt.find(({ node }) => node === replaces)!, ...incoming }
+  return [...dealt, copy].sort((a, b) => a.node - b.node)
 }
 
 function verifiedHolders({ chain }: Client, { items }: RpcShareHolders): Holders {
@@ -105,7 +156,7 @@ export async function sealShares(
   { chain, random }: Client,
   { pack, entries }: PackKeys,
   number: number,
-  { threshold, voters, nodes }: Holders,
+  { threshold, voters, nodes, planned }: Holders,
 ): Promise<{ dealt: DealtShares[]; deliveries: { node: number; sealed: Uint8Array }[] }> {
   const sets = await splitKeys({ pack, number, threshold }, entries, voters.length, random)
   const dealt = voters.map((voter, i) => ({ ...voter, set: sets[i]! }))
@@ -113,7 +164,7 @@ export async function sealShares(
     const { set } = dealt.find((each) => each.node === node)!
     return { node, sealed: await sealShareSet(chain.id, key, set) }
   })
-  return { dealt, deliveries: await Promise.all(sealing) }
+  return { dealt: withIncoming(dealt, planned), deliveries: await Promise.all(sealing) }
 }
 
 /** The holders whose receipts verify, and the reasons of the others. */

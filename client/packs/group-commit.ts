@@ -13,6 +13,7 @@ import type {
   RpcKeptBox,
   RpcParams,
   RpcStagedPack,
+  RpcStagedPacks,
   RpcTxStatus,
 } from '../../primitives/rpc-types.ts'
 import type { Transaction } from '../../primitives/transaction.ts'
@@ -23,6 +24,7 @@ import { clientError } from '../errors.ts'
 import { bytesOf } from '../hex.ts'
 import { buildTransaction } from '../transaction.ts'
 import {
+  areHoldersOutdated,
   checkReceipts,
   completeDealing,
   findHolders,
@@ -77,7 +79,7 @@ interface Seat {
 }
 
 type Offer = RpcParams<'chart_stage'>['packs'][number]
-type Staged = RpcStagedPack & { readonly voters: readonly number[] }
+type Staged = RpcStagedPack & Omit<RpcStagedPacks, 'items'>
 
 const groups = new WeakMap<Client, WeakMap<Account, GroupCommit>>()
 
@@ -137,10 +139,11 @@ export class GroupCommit {
    */
   async register(
     registration: Registration,
-    { voters }: Holders,
+    { voters, planned }: Holders,
     attempt: <T>(step: () => Promise<T>) => Promise<T>,
   ): Promise<Registered | undefined> {
-    const share = shareOfRound(registration, voters.length, LIMITS.bytesMax)
+    const named = voters.length + (planned?.incoming ? 1 : 0)
+    const share = shareOfRound(registration, named, LIMITS.bytesMax)
     if (share > 1 || this.#client.nowMs() < this.#noRoundsUntilMs) return undefined
     const { signal } = registration
     const bytes = Math.ceil(share * LIMITS.bytesMax)
@@ -191,9 +194,8 @@ export class GroupCommit {
     }
     const { signers, refusals } = checkReceipts(this.#client, dealt, staged.shares)
     const isOutdated =
-      String(staged.voters) !== String(holders.voters.map(({ node }) => node)) ||
-      refusals.some(({ code }) => KEY_CHANGED.includes(code))
-    if (isOutdated || signers.length < dealt.length) this.#holders = undefined
+      areHoldersOutdated(holders, staged) || refusals.some(({ code }) => KEY_CHANGED.includes(code))
+    if (isOutdated || signers.length < holders.voters.length) this.#holders = undefined
     const receipts = staged.copies.map(({ node, signature }) => ({
       node,
       signature: bytesOf('copies.signature', signature, 64),
@@ -275,10 +277,10 @@ export class GroupCommit {
   async #stageAll(packs: readonly Offer[], signal: AbortSignal): Promise<Staged[]> {
     const options = { timeoutMs: GROUP_LIMITS.stageMsMax, ...this.#signed, signal }
     try {
-      const { items, voters } = await atOwnNode(this.#client, (node) =>
+      const { items, ...holders } = await atOwnNode(this.#client, (node) =>
         node.callSigned('chart_stage', { packs: [...packs] }, options),
       )
-      return items.map((item) => ({ ...item, voters }))
+      return items.map((item) => ({ ...item, ...holders }))
     } catch (error) {
       const code = errorCode(error)
       if (code === 'RPC_METHOD_UNKNOWN') this.#oldUntilMs = this.#client.nowMs() + OLD_NODE_MS

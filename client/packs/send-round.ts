@@ -23,7 +23,14 @@ import { sendRawTransaction } from '../actions/send-transaction.ts'
 import { waitForReceipt } from '../actions/wait-for-receipt.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { bytesOf } from '../hex.ts'
-import { completeDealing, type Holders, type PackKeys, type SendBox } from './deal-keys.ts'
+import {
+  areHoldersOutdated,
+  completeDealing,
+  withIncoming,
+  type Holders,
+  type PackKeys,
+  type SendBox,
+} from './deal-keys.ts'
 import { atOwnNode } from './own-node.ts'
 
 export interface RoundOffer {
@@ -75,17 +82,19 @@ export interface StagedRound {
 export async function stageRound(
   client: Client,
   offers: readonly RoundOffer[],
-  { holders: { threshold, voters, nodes }, sendBox }: { holders: Holders; sendBox: SendBox },
+  { holders: to, sendBox }: { holders: Holders; sendBox: SendBox },
   signed: SignedOptions,
 ): Promise<StagedRound> {
   const { chain, random } = client
+  const { threshold, voters, nodes, planned } = to
   const items = offers.map(({ item }) => item)
   const sets = await Promise.all(
     offers.map(({ keys: { pack, entries } }) =>
       splitKeys({ pack, number: 1, threshold }, entries, voters.length, random),
     ),
   )
-  const dealt = voters.map((voter, v) => ({ ...voter, sets: sets.map((each) => each[v]!) }))
+  const ofVoters = voters.map((voter, v) => ({ ...voter, sets: sets.map((each) => each[v]!) }))
+  const dealt = withIncoming(ofVoters, planned)
   const sealing = nodes.map(async ({ node, key }) => {
     const own = dealt.find((each) => each.node === node)!
     return { node, sealed: toBase64(await sealRound(chain.id, key, own.sets)) }
@@ -112,17 +121,16 @@ export async function stageRound(
     return { holder: { node, keepsBlobs, roots, signature }, isSigned }
   })
   const signers = all.filter(({ isSigned }) => isSigned).map(({ holder }) => holder)
-  const isOutdated = String(told.voters) !== String(voters.map(({ node }) => node))
-  if (isOutdated || signers.length < Math.max(threshold, told.receipts.length))
+  if (areHoldersOutdated(to, told) || signers.length < Math.max(threshold, told.receipts.length))
     return { refused: told.refused }
   // Holders keep a box only for an account that exists.
   const newcomers = items.flatMap((item, at) => (item.newcomer ? at : []))
-  if (signers.length < voters.length && newcomers.length > 0) return { refused: newcomers }
+  if (signers.length < dealt.length && newcomers.length > 0) return { refused: newcomers }
 
   // With every voter among the signers, this sends nothing.
-  const completing = sets.map((own, at) => {
+  const completing = items.map((_, at) => {
     const dealing = {
-      dealt: voters.map((voter, v) => ({ ...voter, set: own[v]! })),
+      dealt: dealt.map(({ sets: own, ...holder }) => ({ ...holder, set: own[at]! })),
       signers: signers.map(({ node, roots, signature }) => ({ node, root: roots[at]!, signature })),
     }
     return completeDealing(client, dealing, sendBox, signed)

@@ -23,8 +23,10 @@ import type { Capacity, ChartRequest } from '../../primitives/calls/chart-reques
 import type { Labelled } from '../../primitives/calls/condition-bits.ts'
 import { OPENING_ACTIONS } from '../../primitives/calls/labels.ts'
 import { isInternal } from '../../primitives/calls/pack-labels.ts'
-import { LINKS_PROTOCOL } from '../../primitives/protocol.ts'
+import { LINKS_PROTOCOL, PLANS_PROTOCOL } from '../../primitives/protocol.ts'
 import { custodianMember, hasChart, isChartClosed } from '../charts/read.ts'
+import { RECOVERY_TIMES } from '../charts/custody.ts'
+import { successionKeyFor } from '../charts/succession.ts'
 import { heads, recoveries } from '../charts/tables.ts'
 import { isErased } from '../charts/volumes/entries.ts'
 import { accounts } from '../identity/accounts.ts'
@@ -185,7 +187,7 @@ function judgementFor(
     return asClinician(sources, { ...asked, isAnonymous: true }, only)
   }
   if (requester.kind === 'anonymous') return deny('no-capacity')
-  if (capacity === 'recovery') return inRecovery(sources, asked, requester)
+  if (capacity === 'recovery') return inRecovery(sources, asked, requester, subject)
   // A stolen wallet must not keep a clinician out in an emergency.
   if (capacity === 'emergency') return inEmergency(sources, asked, subject.suspended, only)
   if (capacity === 'anonymous') return deny('no-capacity')
@@ -209,13 +211,21 @@ function judgementFor(
   return asClinician(sources, asked, only)
 }
 
-/** A recovery opens every version that is not erased, but only to the key that was announced. */
+/** A recovery opens every version that is not erased, but only to a key that the ledger names. */
 function inRecovery(
-  { reader, timeMs }: UseSources,
+  { reader, timeMs, protocol }: UseSources,
   use: ChartUse & { readonly custodian: number },
   requester: Account,
+  subject: Account,
 ): Judgement | Denial {
   const isCustodian = requester.kind === 'institution' && use.custodian === requester.member
+  if (isCustodian && protocol >= PLANS_PROTOCOL) {
+    const named = successionKeyFor(reader, subject.member, requester.member)
+    if (named !== undefined && equalBytes(named.key, use.readerKey)) {
+      const ground = { id: named.transaction, until: timeMs + RECOVERY_TIMES.openMs }
+      return onOneGround({ cause: 'custodian-recovery', ground })
+    }
+  }
   const recovery = isCustodian ? reader.get(recoveries, requester.member) : undefined
   if (recovery === undefined || !equalBytes(recovery.key, use.readerKey)) return deny('no-capacity')
   if (timeMs < recovery.from || timeMs >= recovery.until) return deny('no-capacity')

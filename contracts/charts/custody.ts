@@ -34,7 +34,7 @@ export function byGovernance(
   return { publicKey: reader.get(members, member)!.governanceKey, message, signature }
 }
 
-function isVotingMember(context: CheckContext): boolean {
+export function isVotingMember(context: CheckContext): boolean {
   const { kind, member } = context.caller
   return kind === 'institution' && context.get(rosterTable)!.members.includes(member)
 }

@@ -3,8 +3,8 @@ import { bytesToText } from '../../primitives/bytes.ts'
 import { chartsCalls, chartsEvents, shareReceiptBytes } from '../../primitives/calls/charts.ts'
 import type { Dealing, SignedDealing } from '../../primitives/calls/charts.ts'
 import type { SignatureItem } from '../../primitives/signature.ts'
-import { releaseQuorum } from '../../primitives/signed-head.ts'
-import { nodes, rosterTable } from '../membership/tables.ts'
+import { validTargets } from '../membership/plan.ts'
+import { nodes } from '../membership/tables.ts'
 import { call, pass } from '../runtime/contract.ts'
 import type { CheckContext } from '../runtime/contract.ts'
 import type { Reader } from '../runtime/table.ts'
@@ -30,18 +30,18 @@ export function dealingProofs(
   })
 }
 
-/** Whether the threshold fits today's members, and at least that many have stored their shares. */
+/** Whether the threshold fits the present or planned voters, and that many have stored their shares. */
 export function isDealingValid(
   context: CheckContext,
   pack: Uint8Array,
   dealing: SignedDealing,
 ): boolean {
-  const voters = context.get(rosterTable)!.nodes
+  const target = validTargets(context).find(({ threshold }) => threshold === dealing.threshold)
   return (
     isAscending(dealing) &&
-    dealing.threshold === releaseQuorum(voters.length) &&
+    target !== undefined &&
     dealing.holders.length >= dealing.threshold &&
-    dealing.holders.every(({ node }) => voters.includes(node)) &&
+    dealing.holders.every(({ node }) => target.voters.includes(node)) &&
     dealingProofs(context, context.block.chainId, pack, dealing).every((item) =>
       context.verified(item),
     )

@@ -114,3 +114,14 @@ export const redeals = table(
   [u32Part, u32Part],
   array(struct({ pack: id, dealing: id }), { max: CHART_LIMITS.dealingsPerCallMax }),
 )
+/** member → the height of its last dealing that did not go to the voters of the planned change. */
+export const lateDealings = table('lateDealings', 64, [u32Part], u64)
+/** (departed member, successor) → the key to which that member's charts are released. */
+export const successionKeys = table(
+  'successionKeys',
+  65,
+  [u32Part, u32Part],
+  struct({ transaction: id, number: u32, key: id }),
+)
+/** departed member → the block time since which its successor is recovering the keys. */
+export const openSuccessions = table('openSuccessions', 66, [u32Part], u64)

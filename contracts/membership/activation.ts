@@ -9,6 +9,7 @@ import type { Reader, Writer } from '../runtime/table.ts'
 import { readMemberSet } from './members.ts'
 import { governanceTable, members, memberSets, nodes, proposals, rosterTable } from './tables.ts'
 import type { Governance, Roster, Stage } from './tables.ts'
+import { afterActivation, afterRecovery } from './resume.ts'
 
 type UnderWay = NonNullable<Governance['change']>
 
@@ -51,6 +52,7 @@ export function activate(writer: Writer, chain: Uint8Array, height: bigint): { r
   const grown = String(memberSetHash(chain, set)) !== String(before)
   if (grown) writer.put(memberSets, [after.sets], { from: height + 1n, set })
   writer.put(governanceTable, [], { ...after, sets: after.sets + Number(grown), change: next === undefined ? null : { ...change!, ...next, since: height } })
+  afterActivation(writer, height)
   return { set, change: voterChange }
 }
 
@@ -75,6 +77,7 @@ export function openEpoch(writer: Writer, chain: Uint8Array, height: bigint, set
   writer.put(rosterTable, [], { epoch: set.epoch, members: set.voters.map(({ member }) => member).sort((a, b) => a - b), nodes: kept, learners: [], outgoing: [] })
   writer.put(memberSets, [governance.sets], { from: height, set })
   writer.put(governanceTable, [], { ...governance, sets: governance.sets + 1, open: null, change: null })
+  afterRecovery(writer)
   return [...(roster.outgoing.length > 0 ? [LEAVE_JOINT] : []), ...dropped.map((node) => simply('remove', node)), ...kept.map((node) => simply('voter', node))]
 }
 

@@ -24,3 +24,9 @@ export const MEMBERSHIP_CODES = {
   ACTIVATION_UNKNOWN: 'this contract version is not scheduled for activation, or is already active and cannot be deactivated',
   ADDRESSES_INVALID: 'an address record needs version 1, https origins in their shortest form, and DER certificates',
 } as const
+
+export const MEMBERSHIP_V5_CODES = {
+  TERMS_INVALID: 'only a removal or a replacement can be planned, and only a removal names a successor, which must be another member that stays',
+  SUCCESSOR_KEY_MISSING: 'the ballot of the successor must name its recovery key; vote with `stele member vote` while your custodian runs',
+  PLAN_CHANGED: 'this proposal is no planned change that waits, or the confirmation is out of date; see `stele member list`',
+} as const

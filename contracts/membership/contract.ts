@@ -9,14 +9,15 @@ import { mustWait, pauseAfter } from './pause.ts'
 import { activations, ballots, governanceTable, members, parameters, pauses, proposalList, proposals, rosterTable } from './tables.ts'
 import type { Governance, Proposal } from './tables.ts'
 import { changeFault, changeProofs, openProposal } from './validity.ts'
+import type { Infer } from '../../primitives/codec.ts'
 
 const refuse = refuserOf(MEMBERSHIP_CODES)
 /** Longest life of a proposal, in ms of block time: 30 days. */
 export const PROPOSAL_MS_MAX = 30n * 86_400_000n
 /** How long the new node of an accepted change may take to catch up before every member may give it up, in ms of block time: till then no other change can be voted on, not even against stolen keys. */
-const CATCH_UP_MS = 86_400_000n
+export const CATCH_UP_MS = 86_400_000n
 
-function isActiveMember(context: CheckContext): boolean {
+export function isActiveMember(context: CheckContext): boolean {
   return context.caller.kind === 'institution' && context.get(rosterTable)!.members.includes(context.caller.member)
 }
 
@@ -43,7 +44,7 @@ const propose = call({
   },
 })
 
-function close(context: ApplyContext, id: Uint8Array, state: Exclude<Proposal['state'], 'open'>, changes: Partial<Proposal> = {}): void {
+export function close(context: ApplyContext, id: Uint8Array, state: Exclude<Proposal['state'], 'open'>, changes: Partial<Proposal> = {}): void {
   const proposal = context.get(proposals, id)!
   // What had been accepted and is given up was not in the others' way.
   if (proposal.state === 'open' && state !== 'passed') context.put(pauses, [proposal.member], pauseAfter(context, proposal, state))
@@ -67,11 +68,7 @@ const vote = call({
     return pass({ governance, proposal: open.proposal })
   },
   apply(context, { ballot, signature }, { governance, proposal }) {
-    const { member } = context.caller
-    const yes = ballot.vote === 'yes' ? [...proposal.yes, member] : proposal.yes
-    const no = ballot.vote === 'no' ? [...proposal.no, member] : proposal.no
-    context.put(ballots, [ballot.proposal, member], { yes: ballot.vote === 'yes', reason: ballot.reason, text: ballot.text, signature, height: context.block.height })
-    context.emit('voted', membershipEvents.voted, { proposal: ballot.proposal, member, vote: ballot.vote, reason: ballot.reason })
+    const { yes, no } = castBallot(context, { ballot, signature }, proposal)
     const active = context.get(rosterTable)!.members.length
     const needed = certificateQuorum(active)
     if (yes.length >= needed) {
@@ -84,8 +81,17 @@ const vote = call({
   },
 })
 
+export function castBallot(context: ApplyContext, { ballot, signature }: Infer<typeof membershipCalls.vote>, proposal: Proposal): Pick<Proposal, 'yes' | 'no'> {
+  const { member } = context.caller
+  const yes = ballot.vote === 'yes' ? [...proposal.yes, member] : proposal.yes
+  const no = ballot.vote === 'no' ? [...proposal.no, member] : proposal.no
+  context.put(ballots, [ballot.proposal, member], { yes: ballot.vote === 'yes', reason: ballot.reason, text: ballot.text, signature, height: context.block.height })
+  context.emit('voted', membershipEvents.voted, { proposal: ballot.proposal, member, vote: ballot.vote, reason: ballot.reason })
+  return { yes, no }
+}
+
 /** Parameters and contract versions are in force from the next block on; everything about voters waits for its activation block. */
-function decide(context: ApplyContext, governance: Governance, proposal: Uint8Array, change: MembershipChange): void {
+export function decide(context: ApplyContext, governance: Governance, proposal: Uint8Array, change: MembershipChange): void {
   if (change.kind === 'parameters') context.put(parameters, [], change.value)
   else if (change.kind === 'activate') context.put(activations, [], [...(context.get(activations) ?? []), change.value])
   else if (change.kind === 'deactivate') {

@@ -21,11 +21,14 @@ export type Roster = Infer<typeof roster>
 export const STAGES = ['learn', 'promote', 'demote', 'swap', 'leave', 'rekey', 'drop'] as const
 export type Stage = (typeof STAGES)[number]
 
+export const changeUnderWay = struct({ proposal: fixedBytes(32), change: membershipChange, stage: oneOf(...STAGES), node: u32, since: u64 })
+export type ChangeUnderWay = Infer<typeof changeUnderWay>
+
 const governance = struct({
   /** Numbers that are given next; none is given twice. */
   nextMember: u32, nextNode: u32, proposals: u32, sets: u32,
   open: optional(fixedBytes(32)),
-  change: optional(struct({ proposal: fixedBytes(32), change: membershipChange, stage: oneOf(...STAGES), node: u32, since: u64 })),
+  change: optional(changeUnderWay),
 })
 export type Governance = Infer<typeof governance>
 

@@ -9,6 +9,7 @@ import type { MEMBERSHIP_CODES } from './codes.ts'
 import { unknownPolicyWord } from './genesis.ts'
 import { activations, governanceTable, members, nodes, parameters, proposals, rosterTable } from './tables.ts'
 import type { Proposal } from './tables.ts'
+import { AFTER_DECIDING_VOTE } from '../../primitives/protocol.ts'
 
 export type Fault = keyof typeof MEMBERSHIP_CODES
 
@@ -110,7 +111,7 @@ export function openProposal(reader: Reader, block: { readonly height: bigint; r
  * the blocks behind it ran; a `deactivate` would take back what runs.
  */
 function isLate(reader: Reader, height: bigint, change: MembershipChange): boolean {
-  if (change.kind === 'activate') return change.value.height < height + ACTIVATION_NOTICE_BLOCKS
+  if (change.kind === 'activate') return change.value.height !== AFTER_DECIDING_VOTE && change.value.height < height + ACTIVATION_NOTICE_BLOCKS
   return change.kind === 'deactivate' && !isPending(reader, height, change.value)
 }
 

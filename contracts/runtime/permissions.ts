@@ -51,6 +51,7 @@ export const PERMISSIONS = {
     'charts.heads': 'read', 'charts.marks': 'read',
   },
   access: {
+    'charts.successionKeys': 'read', 'charts.openSuccessions': 'read',
     'guardians.approvalHeights': 'read',
     'charts.citations': 'read', 'charts.olderCitations': 'read',
     'charts.progress': 'read', 'charts.newestVersions': 'read', 'charts.olderVersions': 'read', 'charts.newLabels': 'read', 'charts.closings': 'read',
@@ -63,6 +64,7 @@ export const PERMISSIONS = {
     'charts.heads': 'read', 'charts.rows': 'read', 'charts.dealings': 'read', 'charts.marks': 'read', 'charts.recoveries': 'read', 'charts.successors': 'read', 'charts.auditors': 'read',
   },
   charts: {
+    'membership.plan': 'read', 'membership.governance': 'read', 'charts.lateDealings': 'write', 'charts.successionKeys': 'write', 'charts.openSuccessions': 'write',
     'identity.keyHandovers': 'read', 'charts.announced': 'write', 'charts.announcedQueue': 'write', 'charts.announcedList': 'write', 'charts.closedCharts': 'write',
     'charts.compactions': 'write', 'charts.origins': 'write', 'charts.moves': 'write', 'charts.compactionQueues': 'write', 'charts.compactionList': 'write',
     'charts.progress': 'write', 'charts.newestVersions': 'write', 'charts.olderVersions': 'write', 'charts.newLabels': 'write', 'charts.closings': 'write',
@@ -90,6 +92,7 @@ export const PERMISSIONS = {
     'identity.accounts': 'write', 'identity.sequences': 'write', 'guardians.families': 'write', 'guardians.petitions': 'write',
   },
   search: {
+    'membership.plan': 'read',
     ...POLICY_READS, 'membership.nodes': 'read', 'membership.roster': 'read', 'charts.heads': 'read', 'charts.successors': 'read', 'emergency.unreviewed': 'read', 'guardians.families': 'read',
     'search.indexes': 'write', 'search.segments': 'write', 'search.handleKeys': 'write', 'search.open': 'write',
     'search.accountSpending': 'write', 'search.memberSpending': 'write', 'search.claims': 'write', 'search.newestClaims': 'write',
@@ -133,6 +136,10 @@ export const PERMISSIONS = {
     'policy.current': 'write', 'policy.versions': 'write', 'policy.certified': 'write', 'policy.proposals': 'write',
   },
   membership: {
+    'membership.plan': 'write', 'membership.terms': 'write', 'membership.confirmations': 'write', 'membership.riskVotes': 'write',
+    'membership.overtaken': 'write', 'membership.lastRekey': 'write', 'charts.subjectCounts': 'read', 'charts.lateDealings': 'read',
+    // Only to pass custody to the successor that a removal names.
+    'charts.successors': 'write', 'charts.successionKeys': 'write', 'charts.openSuccessions': 'write', 'charts.recoveries': 'write',
     'membership.members': 'write', 'membership.nodes': 'write', 'membership.roster': 'write', 'membership.parameters': 'write', 'membership.governance': 'write',
     'membership.proposals': 'write', 'membership.proposalList': 'write', 'membership.ballots': 'write', 'membership.activations': 'write', 'membership.pauses': 'write', 'membership.addresses': 'write', 'identity.accounts': 'write',
   },

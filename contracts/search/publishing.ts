@@ -11,7 +11,8 @@ import {
 import type { KeyDealing, SearchIndex, StoredSegment } from '../../primitives/calls/search.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import type { SignatureItem } from '../../primitives/signature.ts'
-import { releaseQuorum } from '../../primitives/signed-head.ts'
+import type { DealingTarget } from '../../primitives/dealing-target.ts'
+import { validTargets } from '../membership/plan.ts'
 import { nodes, rosterTable } from '../membership/tables.ts'
 import { receiptFault, receiptProofs } from '../records/receipts.ts'
 import type { Stored } from '../records/receipts.ts'
@@ -60,9 +61,12 @@ export const deal = call({
     const before = context.get(indexes, member)
     const { number, threshold, commitments } = args.dealing
     const proofs = holderProofs(context, { chainId: context.block.chainId, member }, args)
+    const fits = (target: DealingTarget): boolean =>
+      threshold === target.threshold &&
+      args.receipts.every(({ node }) => target.voters.includes(node))
     const isValid =
       number === (before?.dealing.number ?? 0) + 1 &&
-      threshold === releaseQuorum(context.get(rosterTable)!.nodes.length) &&
+      validTargets(context).some(fits) &&
       commitments.every(({ length }) => length === threshold) &&
       proofs.length >= threshold &&
       proofs.every((item) => context.verified(item))

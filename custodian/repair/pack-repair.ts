@@ -86,6 +86,8 @@ const groupOf = ({ number, threshold, holders, live }: Repair): string =>
 export class PackRepair {
   readonly background: readonly Task[]
   readonly journal: RepairJournal
+  /** Whether the node said at the last pass that a planned change of members waits. */
+  hasPlan = false
   readonly #options: RepairOptions
   readonly #parts: RepairParts
   readonly #time: typeof TIME
@@ -135,6 +137,7 @@ export class PackRepair {
     const unless = isWaiting ? { unless: this.#stuck!.state } : {}
     let page = await client.callSigned('custody_repairs', unless, { signal, retries: 0 })
     const { state } = page
+    this.hasPlan = page.hasPlan === true
     this.#hadPacks = page.items.length > 0
     if (page.items.length === 0) return state === unless.unless ? undefined : this.#finish(state, 0)
     await erasuresApplied()
@@ -192,10 +195,11 @@ export class PackRepair {
     holders: PassHolders,
     counts: { dealt: number; left: number },
   ): Promise<void> {
+    const named = holders.now.voters.length + (holders.now.planned?.incoming ? 1 : 0)
     const size = Math.min(
       this.#options.packsPerSecond,
       CHART_LIMITS.dealingsPerCallMax,
-      Math.floor(BYTES.call / (BYTES.dealing + BYTES.holder * holders.now.voters.length)),
+      Math.floor(BYTES.call / (BYTES.dealing + BYTES.holder * named)),
     )
     const untilMs = this.#time.nowMs() + SCHEDULE.intervalMs
     for (let at = 0; at < items.length && this.#time.nowMs() < untilMs; at += size) {
@@ -278,10 +282,11 @@ export class PackRepair {
   /** Deals what it can of the batch in one transaction. */
   async #repair(batch: readonly Repair[], holders: PassHolders) {
     const { client, signal } = this.#parts
-    const voters = client.chain.members.voters.map(({ node }) => node)
+    const voters = holders.now.voters.map(({ node }) => node)
     const helps = (item: Repair, nodes: readonly { readonly node: number }[]): boolean =>
       isRepairable(item, {
         voters,
+        incoming: holders.now.planned?.incoming?.node,
         answering: nodes.map(({ node }) => node),
         hasHandoff: holders.hasHandoff,
       })

@@ -150,6 +150,7 @@ export class NodeChart implements ChartPort {
     const { answers, refusals } = await this.#service.network.keys()
     return {
       voters: this.#node.parts.rules.members.voters.length,
+      ...this.#plan,
       items: answers.map(({ node, value }) => ({
         node,
         key: toHex(value.key),
@@ -178,7 +179,11 @@ export class NodeChart implements ChartPort {
   async stage(offered: readonly OfferedPack[], caller: Caller): Promise<StagedPacks> {
     this.#requireOwnInstitution(caller)
     const items = await stageGroup(this.#service.stager, offered)
-    return { voters: this.#node.parts.rules.members.voters.map(({ node }) => node), items }
+    return {
+      voters: this.#node.parts.rules.members.voters.map(({ node }) => node),
+      items,
+      ...this.#plan,
+    }
   }
 
   async round(offered: OfferedRound, caller: Caller): Promise<StagedRound> {
@@ -187,7 +192,7 @@ export class NodeChart implements ChartPort {
     requireProtocol(parts, ROUNDS_PROTOCOL, 'rounds of writes')
     const staged = await stageRound(this.#service.rounds, offered)
     const voters = parts.rules.members.voters.map(({ node }) => node)
-    return { member: caller.member, voters, ...staged }
+    return { member: caller.member, voters, ...staged, ...this.#plan }
   }
 
   async keep(offers: readonly string[], caller: Caller): Promise<KeptBoxes> {
@@ -213,7 +218,8 @@ export class NodeChart implements ChartPort {
       return found
     })
     const holders = new Set(dealings.flatMap((each) => each.holders.map(({ node }) => node)))
-    const asked = [...holders].filter((node) => !without.includes(node))
+    const incoming = this.#node.parts.rules.plan?.incoming?.node
+    const asked = [...holders].filter((node) => node !== incoming && !without.includes(node))
     const isEnough = (answers: readonly ShareAnswer[]): boolean =>
       dealings.every(
         ({ threshold }, i) => answers.filter(({ held }) => held[i]).length >= threshold,
@@ -287,6 +293,12 @@ export class NodeChart implements ChartPort {
     const { answers, refusals } = await this.#service.network.erasureReceipts(id, asked)
     const receipts = answers.map(({ node, value }) => ({ node, signature: toHex(value) }))
     return { receipts, refusals: [...refusals], custodians }
+  }
+
+  /** Tells a writer that a planned change waits. The writer then asks for its proof. */
+  get #plan(): { readonly plan?: string } {
+    const { plan } = this.#node.parts.rules
+    return plan === undefined ? {} : { plan: toHex(plan.proposal) }
   }
 
   #mayList(subject: Uint8Array, caller: Caller): boolean {

@@ -24,6 +24,7 @@ import type { Head } from './head.ts'
 import type { ReleaseChecker } from '../../rpc/methods/access.ts'
 import type { AccountMonitor } from '../alerts/account-monitor.ts'
 import type { NodeView } from './node-view.ts'
+import type { PackMonitor } from '../charts/pack-monitor.ts'
 
 type ClusterNode = NodeView<'clock' | 'clocks' | 'config' | 'contradictions' | 'driver' | 'evidence' | 'executor' | 'finality' | 'ledger' | 'maker' | 'mempool' | 'network' | 'ownKeys' | 'presence' | 'registry' | 'rules' | 'store' | 'versions' | 'world', 'databaseBytes' | 'finalityLagMs' | 'freeBytes' | 'isHeld' | 'leaderChanges' | 'ledgerBytes' | 'mode' | 'repairReason' | 'startedAtMs'>
 
@@ -39,12 +40,12 @@ export class NodeCluster implements ClusterPort, ReleaseChecker, ReadingsPort {
   readonly #release: ReleaseCheck
   readonly #head: Head
   readonly #refusedBy: RefusedBy
-  readonly #keyProblems: () => readonly string[]
+  readonly #packs: Pick<PackMonitor, 'lastSurvey' | 'problems'> | undefined
   readonly #accounts: AccountMonitor | undefined
 
-  constructor(node: ClusterNode, release: ReleaseCheck, head: Head, logger: Logger, keyProblems: () => readonly string[] = () => [], accounts?: AccountMonitor) {
+  constructor(node: ClusterNode, release: ReleaseCheck, head: Head, logger: Logger, packs?: Pick<PackMonitor, 'lastSurvey' | 'problems'>, accounts?: AccountMonitor) {
     this.#accounts = accounts
-    this.#keyProblems = keyProblems
+    this.#packs = packs
     this.#node = node
     this.#release = release
     this.#head = head
@@ -103,7 +104,7 @@ export class NodeCluster implements ClusterPort, ReleaseChecker, ReadingsPort {
   }
 
   membership(): Membership {
-    return membershipOf(this.#node.parts, this.#head.asOf, this.#refusedBy.nodes)
+    return membershipOf(this.#node.parts, this.#head.asOf, this.#refusedBy.nodes, this.#packs?.lastSurvey)
   }
 
   evidence(): EvidenceList {
@@ -161,7 +162,7 @@ export class NodeCluster implements ClusterPort, ReleaseChecker, ReadingsPort {
       const reason = presence.refused(node)
       return reason === undefined ? [] : [{ node, reason }]
     })
-    const problems = [...(fence === undefined ? [] : [`fenced: nodes ${fence.refusals.map(({ peer }) => peer).join(', ')} refused its blocks, and without them there is no majority`]), ...(ledger.failure() === undefined ? [] : ['ledger failed']), ...(ownKeys.standing === 'ahead' ? ['its ledger names other keys for it: it has no vote'] : []), ...versions.problems(store.height), ...this.#keyProblems(), ...(this.#accounts?.problems ?? []), ...(clocks.isSound ? [] : [`clock ${Math.round(-clocks.offsetMs)} ms off the members' median: it does not lead`]), ...(this.#refusedBy.nodes.length === 0 ? [] : [`has no vote: nodes ${this.#refusedBy.nodes.join(', ')} refuse it`]), ...refuses.slice(0, 8).map(({ node, reason }) => `node ${node} is refused: ${reason}`), ...contradictions.list.slice(0, 8).map(({ node, height }) => `node ${node} attests to another block than the one here at height ${height}`), ...evidence.accused.slice(0, 8).map((node) => `evidence against node ${node}: see cluster_evidence`)]
+    const problems = [...(fence === undefined ? [] : [`fenced: nodes ${fence.refusals.map(({ peer }) => peer).join(', ')} refused its blocks, and without them there is no majority`]), ...(ledger.failure() === undefined ? [] : ['ledger failed']), ...(ownKeys.standing === 'ahead' ? ['its ledger names other keys for it: it has no vote'] : []), ...versions.problems(store.height), ...(this.#packs?.problems ?? []), ...(this.#accounts?.problems ?? []), ...(clocks.isSound ? [] : [`clock ${Math.round(-clocks.offsetMs)} ms off the members' median: it does not lead`]), ...(this.#refusedBy.nodes.length === 0 ? [] : [`has no vote: nodes ${this.#refusedBy.nodes.join(', ')} refuse it`]), ...refuses.slice(0, 8).map(({ node, reason }) => `node ${node} is refused: ${reason}`), ...contradictions.list.slice(0, 8).map(({ node, height }) => `node ${node} attests to another block than the one here at height ${height}`), ...evidence.accused.slice(0, 8).map((node) => `evidence against node ${node}: see cluster_evidence`)]
     const newestProtocol = this.#node.parts.registry.newest().find(({ name }) => name === PROTOCOL_CONTRACT)?.version ?? 1
     return { role: this.#role(), term, height: store.height, finalHeight: finality.finalHeight, version: STELE_VERSION, newestProtocol, uptimeMs: clock.nowMs() - this.#node.startedAtMs, problems, refuses }
   }

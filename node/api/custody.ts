@@ -35,19 +35,20 @@ import type { DamagedPacks } from '../../rpc/shapes/damage.ts'
 import type { DamageScan } from '../charts/damage-scan.ts'
 import { pageOf } from '../records/pack-index.ts'
 import { allMembers, type PackInventory } from '../records/pack-inventory.ts'
-import type { PackMonitor, Survey } from '../charts/pack-monitor.ts'
+import type { PackMonitor } from '../charts/pack-monitor.ts'
+import { countNeedingEveryHolder, type SurveyedGroup as Group } from '../charts/survey.ts'
 import { changedCharts, readableCharts } from '../charts/readable-charts.ts'
 import { grantorsOf } from '../search/candidates.ts'
 import { presentSources } from './chart-reader.ts'
 import { requireCharts } from './chart.ts'
 import type { Head } from './head.ts'
 import type { NodeView } from './node-view.ts'
+import { findObstacles } from './planned-change.ts'
 import { Turns } from './turns.ts'
 
 type CustodyNode = NodeView<
   'clock' | 'config' | 'driver' | 'executor' | 'rules' | 'store' | 'world'
 > & { readonly changes: Changes }
-type Group = Survey['groups'][number]
 
 const REPAIRS_PER_PAGE = 512
 const SUBJECTS_PER_PAGE = 1_000
@@ -57,8 +58,15 @@ const holdingOf = ({ threshold, holders, live }: Group) => ({
   holders: [...holders],
   live: [...live],
 })
+const isInherited = ({ custodian, enroller }: Group): boolean => custodian !== enroller
 const kindOf = (group: Group): string =>
-  JSON.stringify([group.custodian, holdingOf(group), isLost(group)])
+  JSON.stringify([
+    group.custodian,
+    holdingOf(group),
+    isLost(group),
+    isInherited(group),
+    group.predatesRekey,
+  ])
 
 export class NodeCustody implements CustodyPort {
   readonly #node: CustodyNode
@@ -91,7 +99,8 @@ export class NodeCustody implements CustodyPort {
   async status(caller: Caller): Promise<CustodyStatus> {
     this.#requireInstitution(caller)
     await this.#monitor.askVoters()
-    const { voters, answering, checking, custodians, groups } = await this.#monitor.survey()
+    const survey = await this.#monitor.survey()
+    const { voters, answering, checking, custodians, groups } = survey
     const copying = await this.#monitor.copying(answering)
     const reader = this.#reader
     return {
@@ -103,7 +112,16 @@ export class NodeCustody implements CustodyPort {
         const { custodian, repairable, atRisk } = alike[0]!
         const count = alike.reduce((sum, each) => sum + each.count, 0)
         const lost = isLost(alike[0]!) && { lost: true }
-        return { custodian, packs: count, ...holdingOf(alike[0]!), repairable, atRisk, ...lost }
+        const inherited = isInherited(alike[0]!) && { inherited: true }
+        return {
+          custodian,
+          packs: count,
+          ...holdingOf(alike[0]!),
+          repairable,
+          atRisk,
+          ...lost,
+          ...inherited,
+        }
       }),
       members: allMembers(reader).map((member) => {
         const found = reader.get(recoveries, member)
@@ -121,6 +139,8 @@ export class NodeCustody implements CustodyPort {
           recovery: recovery ?? null,
         }
       }),
+      needingEveryHolder: countNeedingEveryHolder(survey),
+      ...findObstacles(reader, caller.member, { survey, copying }),
       asOf: this.#head.asOf,
     }
   }
@@ -144,17 +164,23 @@ export class NodeCustody implements CustodyPort {
   async repairs(skip: number, unless: string | undefined, caller: Caller): Promise<PackRepairs> {
     this.#requireOwnInstitution(caller)
     this.#monitor.custodianSeen()
-    const { voters, answering, groups } = await this.#monitor.survey()
-    const due = groups.filter((each) => each.repairable && each.custodian === caller.member)
+    const { voters, answering, target, groups } = await this.#monitor.survey()
+    // A departed member's packs have been without a custodian, so they come before any other.
+    const due = groups
+      .filter((each) => each.repairable && each.custodian === caller.member)
+      .sort((a, b) => Number(isInherited(b)) - Number(isInherited(a)))
     const kinds = [...new Set(due.map(kindOf))].sort()
-    const state = toHex(sha256(utf8Bytes(JSON.stringify([voters, answering, kinds]))))
-    if (state === unless) return { state, items: [] }
+    const situation = [voters, answering, target.voters, target.incoming?.node, kinds]
+    const state = toHex(sha256(utf8Bytes(JSON.stringify(situation))))
+    const planned = this.#node.parts.rules.plan && { hasPlan: true }
+    if (state === unless) return { state, items: [], ...planned }
     const reader = this.#reader
     const items = pageOf(due, skip, REPAIRS_PER_PAGE).map(({ pack, group }) => {
       const subject = toHex(reader.get(packs, fromHex(pack))!.subject)
-      return { subject, pack, number: group.number, ...holdingOf(group) }
+      const rekeyed = group.predatesRekey && { predatesRekey: true }
+      return { subject, pack, number: group.number, ...holdingOf(group), ...rekeyed }
     })
-    return { state, items }
+    return { state, items, ...planned }
   }
 
   async subjects(from: SubjectPlace | undefined, caller: Caller): Promise<CustodySubjects> {

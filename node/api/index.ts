@@ -44,7 +44,7 @@ export function createRpcPorts(node: SteleNode, vault: VaultService, release: Re
   cancel.start()
   const chain = new NodeChain(node, head)
   const audit = new NodeAudit(node, vault, head, logger)
-  const cluster = new NodeCluster(node, release, head, logger, () => monitor.problems, accounts)
+  const cluster = new NodeCluster(node, release, head, logger, monitor, accounts)
   const ports: RpcPorts = {
     requests, reads: new NodeReads(node), transactions, cancellations: cancel, chain, identity: readers, records: readers, audit, cluster,
     consents: { list: (patient, page, caller) => readers.consents(patient, page, caller), directives: (patient, page, caller) => readers.directives(patient, page, caller) },

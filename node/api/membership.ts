@@ -8,11 +8,14 @@ import type { Reader } from '../../contracts/index.ts'
 import type { AsOf } from '../../rpc/schema.ts'
 import type { Membership } from '../../rpc/shapes/cluster.ts'
 import type { NodeParts } from '../runtime/node-parts.ts'
+import { proposalTerms } from '../../contracts/membership/plan-tables.ts'
+import type { Survey } from '../charts/survey.ts'
+import { describePlan, listOpenSuccessions } from './planned-change.ts'
 
 const PROPOSALS_SHOWN = 20
 
 /** Who takes part by the newest durable state, with what this node sees of each. `refusedBy`: the nodes that refuse this one. */
-export function membershipOf({ world, driver, network, config, executor, presence, clock }: Pick<NodeParts, 'clock' | 'config' | 'driver' | 'executor' | 'network' | 'presence' | 'world'>, asOf: AsOf, refusedBy: readonly number[]): Membership {
+export function membershipOf({ world, driver, network, config, executor, presence, clock }: Pick<NodeParts, 'clock' | 'config' | 'driver' | 'executor' | 'network' | 'presence' | 'world'>, asOf: AsOf, refusedBy: readonly number[], survey?: Survey): Membership {
   const reader = readerOf(world.view())
   const roster = readRoster(reader)
   const { nextMember, nextNode, open: newest, change } = readGovernance(reader)
@@ -43,6 +46,8 @@ export function membershipOf({ world, driver, network, config, executor, presenc
     parameters: toJson(chainParameters, readParameters(reader)),
     open: open === null ? null : toHex(open),
     underWay: change === null ? null : { proposal: toHex(change.proposal), stage: change.stage, node: change.node, since: Number(change.since), change: toJson(membershipChange, change.change) },
+    ...describePlan(reader, survey),
+    successions: listOpenSuccessions(reader),
     proposals: listProposals(reader, PROPOSALS_SHOWN).map((id) => proposalJson(reader, id, open === null && String(id) === String(newest))),
     asOf,
   }
@@ -50,7 +55,9 @@ export function membershipOf({ world, driver, network, config, executor, presenc
 
 function proposalJson(reader: Reader, id: Uint8Array, isOver: boolean): Membership['proposals'][number] {
   const { member, state, until, height, change, ballots } = readProposal(reader, id)!
+  const terms = reader.get(proposalTerms, id)
   return {
+    ...(terms && { terms }),
     proposal: toHex(id), member, state: isOver ? 'expired' : state, until: Number(until), height: Number(height), change: toJson(membershipChange, change),
     ballots: ballots.map(({ member: voter, yes, reason, text, height: at }) => ({ member: voter, vote: yes ? 'yes' : 'no', reason, text: text === null ? null : toHex(text), height: Number(at) })),
   }

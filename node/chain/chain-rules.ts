@@ -8,6 +8,8 @@ import type { Reader } from '../../contracts/index.ts'
 import type { ExecutedBlock } from './executed-block.ts'
 import { pendingStep, readActivations, readerOf, readMemberSet, readMemberSets, readParameters } from '../../contracts/index.ts'
 import type { PendingStep, VotedVersion } from '../../contracts/index.ts'
+import { planTable } from '../../contracts/membership/plan-tables.ts'
+import type { Plan } from '../../primitives/calls/planned-change.ts'
 
 /** What the state under a header fixes for it. */
 export interface HeaderRules {
@@ -47,6 +49,7 @@ export class ChainRules implements HeaderRules {
   #changeHeights: readonly number[] = []
   #limits: ChainParameters
   #parameters: Uint8Array
+  #plan: Plan | undefined
 
   constructor(chain: Uint8Array, genesis: MemberSet, limits: ChainParameters) {
     this.chain = chain
@@ -59,12 +62,15 @@ export class ChainRules implements HeaderRules {
   get memberSet(): Uint8Array { return this.#periods.at(-1)!.hash }
   get parameters(): Uint8Array { return this.#parameters }
   get limits(): ChainParameters { return this.#limits }
+  /** The planned change of members that waits. */
+  get plan(): Plan | undefined { return this.#plan }
   /** Every set with its first height; the newest last. */
   get periods(): readonly MemberPeriod[] { return this.#periods }
 
   /** Takes over what a state says: at the start, and after a change was committed. */
   load(reader: Reader): void {
     this.know(readMemberSets(reader))
+    this.#plan = reader.get(planTable)
     const limits = readParameters(reader)
     if (limits === this.#limits) return
     this.#limits = limits
@@ -83,6 +89,7 @@ export class ChainRules implements HeaderRules {
   follow({ rules: { limits }, changes, layer }: Pick<ExecutedBlock, 'rules' | 'changes' | 'layer'>): boolean {
     const moved = changes.length > 0 || limits !== this.#limits
     if (moved) this.load(readerOf(layer))
+    else this.#plan = readerOf(layer).get(planTable)
     return moved
   }
 

@@ -99,9 +99,11 @@ export class BoxKeeper {
     return isNamed && !isRetired(reader, pack) && this.#isForVoter(box) ? 'due' : 'void'
   }
 
+  /** The node that a planned change brings in counts as a voter. */
   #isForVoter({ node, attestationKey }: ShareBox): boolean {
-    return this.#parts.rules.members.voters.some(
-      (voter) => voter.node === node && equalBytes(voter.attestationKey, attestationKey),
+    const { members, plan } = this.#parts.rules
+    return [...members.voters, plan?.incoming].some(
+      (voter) => voter?.node === node && equalBytes(voter.attestationKey, attestationKey),
     )
   }
 }

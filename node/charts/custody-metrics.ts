@@ -7,6 +7,10 @@ export function createCustodyMetrics(register: MetricsRegister) {
       'stele_packs_at_risk',
       'Packs of this institution, or of a departed one without a successor, that cannot spare a holder although a new dealing would help',
     ),
+    needingEveryHolder: register.gauge(
+      'stele_network_packs_needing_every_holder',
+      'Packs of any member that need every remaining holder. While there are any, no node may be stopped',
+    ),
     total: register.gauge(
       'stele_packs',
       'Packs of this institution, or of a departed one without a successor',

@@ -88,8 +88,10 @@ export class Handoff {
   async pass(): Promise<void> {
     const { parts, store } = this.#with
     const connected = parts.network.peers.connectedNodes()
-    for (const node of store.index.awaitedNodes())
-      if (connected.includes(node) || !this.#isVoter(node)) await this.#turnOf(node)
+    for (const node of store.index.awaitedNodes()) {
+      const hasLeft = !this.#isVoter(node) && parts.rules.plan?.incoming?.node !== node
+      if (connected.includes(node) || hasLeft) await this.#turnOf(node)
+    }
   }
 
   /** Asks the other voters to hand over these packs' boxes now, until `isDone` or all have tried. */

@@ -7,6 +7,7 @@ import { custodianMember } from '../../contracts/charts/read.ts'
 import { alarmCounts, recoveries } from '../../contracts/charts/tables.ts'
 import { readerOf } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
+import { lastRekey } from '../../contracts/membership/plan-tables.ts'
 import { protocolAt } from '../../contracts/membership/protocol.ts'
 import { nodes } from '../../contracts/membership/tables.ts'
 import type { Task } from '../../host/tasks.ts'
@@ -25,18 +26,19 @@ import {
 import type { Infer } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { isAtRisk, isLost, isRepairable } from '../../primitives/pack-health.ts'
-import type { VoterSet } from '../../primitives/pack-health.ts'
 import type { Logger, MetricsRegister } from '../../primitives/ports.ts'
 import { HANDOFF_PROTOCOL } from '../../primitives/protocol.ts'
 import type { ShareStore } from '../../vault/shares/share-store.ts'
+import { currentTarget } from '../chain/dealing-target.ts'
 import type { SteleNode } from '../runtime/stele-node.ts'
 import { createCustodyMetrics } from './custody-metrics.ts'
 import { answerRenewals, nodesStillCopying } from '../records/copy-renewal.ts'
 import { spareOf } from '../records/pack-index.ts'
-import type { LostShares, PackGroup } from '../records/pack-index.ts'
+import type { LostShares } from '../records/pack-index.ts'
 import { allMembers } from '../records/pack-inventory.ts'
 import type { PackInventory } from '../records/pack-inventory.ts'
 import { ShareCheck } from './share-check.ts'
+import { countNeedingEveryHolder, countPacks, type Survey } from './survey.ts'
 import type { DuePacks } from '../records/small-packs.ts'
 
 const METHOD = 'lost-shares'
@@ -61,19 +63,6 @@ const report = struct({
 type Report = Infer<typeof report>
 type KnownReport = Omit<Report, 'lost'> & { readonly lost: LostShares }
 
-export interface Survey extends VoterSet {
-  /** The voters that have not finished checking their shares, or reporting their losses. */
-  readonly checking: readonly number[]
-  /** The members whose custodian is running. */
-  readonly custodians: readonly number[]
-  /** The most endangered first. */
-  readonly groups: readonly (PackGroup & {
-    readonly custodian: number
-    readonly repairable: boolean
-    readonly atRisk: boolean
-  })[]
-}
-
 interface MonitorParts {
   readonly inventory: PackInventory
   readonly store: ShareStore
@@ -86,6 +75,8 @@ export class PackMonitor {
   readonly background: readonly Task[]
   /** What an operator must look at, for the node's status. */
   problems: readonly string[] = []
+  /** The result of the last round. */
+  lastSurvey: Survey | undefined
   readonly #node: Pick<SteleNode, 'changes' | 'parts'>
   readonly #inventory: PackInventory
   readonly #store: ShareStore
@@ -145,17 +136,31 @@ export class PackMonitor {
     const answering = answered.map(({ node }) => node)
     const hasHandoff =
       protocolAt(reader, BigInt(this.#node.parts.world.height + 1)) >= HANDOFF_PROTOCOL
-    const set = { voters: present.map(({ node }) => node), answering, hasHandoff }
+    const target = currentTarget(this.#node.parts.rules)
+    const set = {
+      voters: target.voters,
+      incoming: target.incoming?.node,
+      answering: answering.filter((node) => target.voters.includes(node)),
+      hasHandoff,
+    }
     const lost = new Map(answering.map((node) => [node, this.#lackingAt(node)]))
+    const rekeyMs = reader.get(lastRekey)
+    const groups = this.#inventory.map.index.groups(lost).map((group) => ({
+      ...group,
+      predatesRekey: rekeyMs !== undefined && group.afterRekeyMs !== Number(rekeyMs),
+    }))
     return {
-      ...set,
+      voters: present.map(({ node }) => node),
+      answering,
+      target,
+      height: this.#inventory.isBuilt ? this.#inventory.db.cursor('followed') : undefined,
       checking: answering.filter(
         (node) => !reportOf(node).isComplete || lost.get(node)!.size >= LOST_MAX,
       ),
       custodians: answered.flatMap(({ node, member }) =>
         reportOf(node).hasCustodian ? [member] : [],
       ),
-      groups: this.#inventory.map.index.groups(lost).map((group) => ({
+      groups: groups.map((group) => ({
         ...group,
         custodian: custodianMember(reader, group.enroller),
         repairable: isRepairable(group, set),
@@ -251,19 +256,20 @@ export class PackMonitor {
     const own = this.#reader.get(nodes, config.node)?.member
     const isPresent = (member: number): boolean =>
       rules.members.voters.some((voter) => voter.member === member)
-    const all = this.#survey().groups
+    const survey = this.#survey()
+    this.lastSurvey = survey
+    const all = survey.groups
     const kept = all.filter(({ custodian }) => custodian === own || !isPresent(custodian))
     const groups = kept.filter((each) => !isLost(each))
-    // Every round does this, so the custodian cannot miss packs that need repair.
-    if (groups.some((each) => each.repairable && each.custodian === own))
-      this.#node.changes.notify()
-    const packsIn = (some: typeof groups): number => some.reduce((sum, { count }) => sum + count, 0)
-    const atRisk = packsIn(groups.filter((each) => each.atRisk))
+    // Every round does this, so the custodian cannot miss a repair or a planned change.
+    const isRepairDue = groups.some((each) => each.repairable && each.custodian === own)
+    if (isRepairDue || rules.plan !== undefined) this.#node.changes.notify()
+    const atRisk = countPacks(groups.filter((each) => each.atRisk))
     const spares = new Set(groups.map(spareOf))
-    this.#metrics.givenUp.set(packsIn(kept.filter((each) => each.isGivenUp)))
-    this.#metrics.total.set(packsIn(groups))
-    this.#metrics.unreadable.set(packsIn(groups.filter((each) => spareOf(each) < 0)))
-    this.#metrics.withoutSpare.set(packsIn(groups.filter((each) => spareOf(each) <= 0)))
+    this.#metrics.givenUp.set(countPacks(kept.filter((each) => each.isGivenUp)))
+    this.#metrics.total.set(countPacks(groups))
+    this.#metrics.unreadable.set(countPacks(groups.filter((each) => spareOf(each) < 0)))
+    this.#metrics.withoutSpare.set(countPacks(groups.filter((each) => spareOf(each) <= 0)))
     this.#metrics.spareHolders.set(spares.size === 0 ? 0 : Math.min(...spares))
     const recovery = own === undefined ? undefined : this.#reader.get(recoveries, own)
     const isOpen = recovery !== undefined && BigInt(clock.nowMs()) < recovery.until
@@ -272,10 +278,16 @@ export class PackMonitor {
       (each) =>
         isLost(each) && each.holders.includes(config.node) && !each.live.includes(config.node),
     )
-    this.#metrics.lost.set(Math.max(0, this.#check.lostCount - packsIn(lostHere)))
+    this.#metrics.lost.set(Math.max(0, this.#check.lostCount - countPacks(lostHere)))
     this.#metrics.recoveryOpen.set(isOpen ? 1 : 0)
     const problems: string[] = []
     if (atRisk > 0) problems.push(`${atRisk} packs cannot spare a holder: see stele custody status`)
+    const fragile = countNeedingEveryHolder(survey)
+    this.#metrics.needingEveryHolder.set(fragile)
+    if (fragile > 0)
+      problems.push(
+        `no node may be stopped: ${fragile} packs of the network need every holder: see stele custody status --all`,
+      )
     if (isOpen) {
       const from = new Date(Number(recovery.from)).toISOString()
       problems.push(

@@ -15,9 +15,9 @@ import type { Infer } from '../../primitives/codec.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import { GROUP_LIMITS } from '../../primitives/group-limits.ts'
 import type { Logger } from '../../primitives/ports.ts'
-import { releaseQuorum } from '../../primitives/signed-head.ts'
 import { sealedSetBytes } from '../../privacy/packs/share-messages.ts'
 import { putSmallBlob, smallBlobRef } from '../../vault/blobs/put-small-blob.ts'
+import { currentTarget } from '../chain/dealing-target.ts'
 import type { VaultService } from '../records/vault-service.ts'
 import type { NodeParts } from '../runtime/node-parts.ts'
 import { answer as holderAnswer, TIMEOUT_MS } from './share-network.ts'
@@ -92,7 +92,7 @@ export class PackStager {
     const nodes = [...new Set(plans.flatMap((plan) => [...plan.keys()]))]
     const parcelsFor = (node: number): Parcel[] => plans.flatMap((plan) => plan.get(node) ?? [])
     const peers = nodes.filter((node) => node !== config.node)
-    const quorum = releaseQuorum(rules.members.voters.length)
+    const quorum = currentTarget(rules).threshold
     const [own, answers] = await Promise.all([
       this.#take(config.node, parcelsFor(config.node)),
       this.#shares.stragglers.gather(peers, quorum - 1, (node) =>

@@ -7,10 +7,10 @@ import { optional, struct, u32, type Infer } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { GROUP_LIMITS } from '../../primitives/group-limits.ts'
 import type { Logger } from '../../primitives/ports.ts'
-import { releaseQuorum } from '../../primitives/signed-head.ts'
 import type { BlobRef } from '../../privacy/blob.ts'
 import { SEALED_ROUND_BYTES_MAX } from '../../privacy/packs/share-messages.ts'
 import { putSmallBlob } from '../../vault/blobs/put-small-blob.ts'
+import { currentTarget } from '../chain/dealing-target.ts'
 import type { VaultService } from '../records/vault-service.ts'
 import type { NodeParts } from '../runtime/node-parts.ts'
 import type { ShareHolder } from './share-holder.ts'
@@ -87,7 +87,7 @@ export class RoundStager {
       blobs: keepers.includes(node) ? blobs : [],
     })
     const [answers, own] = await Promise.all([
-      shares.stragglers.gather(peers, releaseQuorum(voters.length) - 1, (node) =>
+      shares.stragglers.gather(peers, currentTarget(rules).threshold - 1, (node) =>
         this.#send(node, parcelFor(node)),
       ),
       this.#take(config.node, parcelFor(config.node)),

@@ -13,7 +13,8 @@
  * 2. It requires the audit details, addressed to every recipient in the permit, and keeps a copy.
  * 3. It seals the shares to the reader's key in the permit. A node that relays them cannot read
  *    them, so it does not matter who asks.
- * 4. It checks the permit again at the newest block, and signs. Nothing may be awaited in between.
+ * 4. It checks the permit again at the newest block, and that this node votes, and signs. Nothing
+ *    may be awaited in between.
  */
 import { partOf } from '../../contracts/access/chart-decision.ts'
 import { keptFinder } from '../../contracts/charts/kept-packs.ts'
@@ -280,6 +281,9 @@ export class ShareHolder {
     const sealed = await sealRelease(place, packs)
     // The check comes last, so that a revocation during the work above still counts.
     await requireInForce(this.#parts, permit)
+    // A node that waits to replace another has that node's shares, and attests to no revocation.
+    if (!rules.members.voters.some((voter) => voter.node === node))
+      throw releaseRefused(request, 'SHARES_NODE_BEHIND', true)
     const signature = this.#signer.sign(shareAnswerBytes(place, sealed))
     return { node, held: packs.map((each) => each !== null), sealed, signature }
   }

@@ -18,6 +18,7 @@ import { boxOffer } from '../../privacy/packs/share-box.ts'
 import type { BoxOffer } from '../../privacy/packs/share-box.ts'
 import { sealedSetBytes, shareAnswer } from '../../privacy/packs/share-messages.ts'
 import type { ShareAnswer } from '../../privacy/packs/share-messages.ts'
+import { currentTarget } from '../chain/dealing-target.ts'
 import type { NodeParts } from '../runtime/node-parts.ts'
 import type { BoxKeeper } from './box-keeper.ts'
 import type { ErasureWorker } from './erasure-worker.ts'
@@ -117,7 +118,10 @@ export class ShareNetwork {
     questions: ReadonlyMap<number, Question>,
   ): Promise<Gathered<ValueOf<K>>> {
     const nodes = [...questions.keys()]
-    const quorum = releaseQuorum(this.#parts.rules.members.voters.length)
+    const { rules } = this.#parts
+    // A question to all voters may be for a writer that does not know the planned change.
+    const voters = rules.members.voters.length
+    const quorum = nodes.length < voters ? currentTarget(rules).threshold : releaseQuorum(voters)
     const codes = new Map<number, string>()
     const answers = await this.stragglers.gather<Answer>(nodes, quorum, async (node) => {
       const got = await this.#request(node, questions.get(node)!)

@@ -7,6 +7,7 @@ import { isMovable, isRetired } from '../../contracts/charts/placement.ts'
 import { dealings, heads, packs } from '../../contracts/charts/tables.ts'
 import { readAccount } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
+import { lastRekey } from '../../contracts/membership/plan-tables.ts'
 import { concatBytes, equalBytes, toHex, u32Bytes } from '../../primitives/bytes.ts'
 import { chartsCalls, chartsEvents } from '../../primitives/calls/charts.ts'
 import { consentEvents } from '../../primitives/calls/consent.ts'
@@ -158,7 +159,9 @@ export class PackChanges {
   }
 
   #place(pack: Uint8Array, reader: Reader = this.#state()): void {
-    const { number, threshold, holders } = reader.get(dealings, pack)!.current
+    const { current, timeMs } = reader.get(dealings, pack)!
+    const { number, threshold, holders } = current
+    const rekeyMs = reader.get(lastRekey)
     const nodes = holders.map(({ node }) => node)
     this.index.set(toHex(pack), {
       enroller: enrollerOf(reader, pack),
@@ -166,6 +169,7 @@ export class PackChanges {
       threshold,
       holders: nodes,
       ...(areKeysLost(reader, pack) && { isGivenUp: true }),
+      ...(rekeyMs !== undefined && timeMs > rekeyMs && { afterRekeyMs: Number(rekeyMs) }),
     })
     this.queueCheck(pack)
   }

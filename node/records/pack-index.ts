@@ -3,11 +3,13 @@ import { groupBy } from '../../primitives/group-by.ts'
 import type { PackHolding } from '../../primitives/pack-health.ts'
 import type { PackDatabase } from './pack-database.ts'
 
-export interface Placement extends Omit<PackHolding, 'live'> {
+export interface Placement extends Omit<PackHolding, 'live' | 'predatesRekey'> {
   /** The member that enrolled the subject. */
   readonly enroller: number
   /** The number of the dealing. */
   readonly number: number
+  /** The time of the last change of a node's keys when the pack was placed, if it was dealt later. */
+  readonly afterRekeyMs?: number
 }
 
 /** The packs whose shares a node has lost: pack id as hex → the number of that dealing. */
@@ -43,13 +45,16 @@ export class PackIndex {
   }
 
   /** Call this and `delete` inside a transaction. */
-  set(pack: string, { enroller, number, threshold, holders, isGivenUp }: Placement): void {
+  set(
+    pack: string,
+    { enroller, number, threshold, holders, isGivenUp, afterRekeyMs }: Placement,
+  ): void {
     const { sql } = this.#db
     this.delete(pack)
     const { id } = sql.get<{ id: number }>(
       `INSERT INTO placements (name, count) VALUES (?, 1)
        ON CONFLICT DO UPDATE SET count = count + 1 RETURNING id`,
-      JSON.stringify({ enroller, number, threshold, holders, isGivenUp }),
+      JSON.stringify({ enroller, number, threshold, holders, isGivenUp, afterRekeyMs }),
     )!
     sql.run('INSERT INTO packs VALUES (unhex(?), ?)', pack, id)
   }

@@ -49,6 +49,8 @@ import { WastedWork } from '../transactions/wasted-work.ts'
 import type { TransactionReader } from '../signatures/transaction-reader.ts'
 import type { VerifierPool } from '../signatures/verifier.ts'
 import { Votes } from '../replication/votes.ts'
+import { PromotionGate } from '../membership/promotion-gate.ts'
+import { readerOf } from '../../contracts/index.ts'
 
 /** A node whose clock is further off the members' median than this does not lead, in ms (DESIGN §5.5). */
 const CLOCK_TOLERANCE_MS = 500
@@ -88,6 +90,11 @@ export async function wireNode(ground: WiringGround, events: NodeEvents): Promis
   const { failed } = events
   const verifyBatch = verifier.verifyBatch.bind(verifier)
   const { tip } = executor
+  const promotions: PromotionGate = new PromotionGate({
+    tip: () => ({ reader: readerOf(executor.tip.layer ?? world.view()), height: executor.tip.height }),
+    silentNodes: () => driver.status.peers.filter(({ id, recentlyActive }) => id !== config.node && !recentlyActive).map(({ id }) => id),
+    clock,
+  })
   const mempool = new Mempool(config.mempool, () => rules.members.voters.length)
   const book = new TransactionBook()
   const throttle = new Throttle(clock)
@@ -111,7 +118,7 @@ export async function wireNode(ground: WiringGround, events: NodeEvents): Promis
       events.onCommitted(block)
     },
     speaksIn: (members) => ownKeys.speaksIn(members), mayCutNow: () => clocks.isSound && clocks.isCompared,
-    maySettle: (step) => maySettle(step, { driver, finality, ledger, clock, rules }, (block) => decodeHeader(decodeBlock(block).header).timeMs),
+    maySettle: (step) => promotions.allows(step) && maySettle(step, { driver, finality, ledger, clock, rules }, (block) => decodeHeader(decodeBlock(block).header).timeMs),
     onLeaderAhead: (aheadMs, node) => {
       logger.warn({ node, aheadMs }, 'the leader\'s clock runs ahead of this node\'s')
       driver.forgetLeader()

@@ -174,6 +174,14 @@ export const chartsCalls = {
   endRecoveryDelay: struct({ proposal: transactionId }),
   /** `signature`: by the voter's governance key, over `successionBytes`. */
   voteSuccessor: struct({ departed: memberId, successor: memberId, signature: signature64 }),
+  /** `signature`: by the successor's governance key, over `successionKeyBytes`. */
+  nameSuccessionKey: struct({
+    departed: memberId,
+    number: u32,
+    key: hash32,
+    signature: signature64,
+  }),
+  endSuccession: struct({ departed: memberId }),
   setAuditors: struct({ auditors: array(accountId, { max: CHART_LIMITS.auditorsMax }) }),
   /** `volumeBytes` sets the size of the chart's next volumes, on a development network only. */
   advanceIndex: struct({ subject: accountId, volumeBytes: optional(u32) }),
@@ -220,6 +228,8 @@ export const chartsEvents = {
     member: memberId,
     decided: boolean,
   }),
+  successionKeyNamed: struct({ departed: memberId, successor: memberId, key: hash32 }),
+  successionEnded: struct({ departed: memberId, successor: memberId }),
   auditorsSet: struct({ member: memberId }),
 } as const
 

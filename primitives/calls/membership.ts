@@ -5,6 +5,7 @@ import { domainBytes } from '../hash.ts'
 import { hash32, memberId, nodeId, signature64, transactionId } from '../ids.ts'
 import { sealKey } from '../seal-key.ts'
 import { slug } from '../transaction.ts'
+import { changeTerms, PLAN_STAGES } from './planned-change.ts'
 
 /** Why a member votes as it does. A word of this list, never a text: what there is to say is said off the ledger, and its hash may stand beside. */
 export const VOTE_REASONS = ['agreed', 'identity-unverified', 'technical', 'security', 'policy', 'timing', 'other'] as const
@@ -64,6 +65,11 @@ export const membershipCalls = {
   withdraw: struct({ proposal: transactionId }),
   /** Null withdraws the record. */
   announce: struct({ record: optional(addressRecord) }),
+  proposeWithTerms: struct({ change: membershipChange, until: u64, terms: changeTerms }),
+  /** `height`: the state in which the custodian found all its packs dealt for the planned change. */
+  confirmDealt: struct({ proposal: transactionId, height: u64 }),
+  /** `signature`: by the voter's governance key, over `riskAcceptanceBytes`. */
+  acceptRisk: struct({ proposal: transactionId, member: memberId, signature: signature64 }),
 } as const
 
 export const PROPOSAL_STATES = ['open', 'passed', 'rejected', 'withdrawn', 'expired'] as const
@@ -73,4 +79,6 @@ export const membershipEvents = {
   voted: struct({ proposal: transactionId, member: memberId, vote: oneOf('yes', 'no'), reason: oneOf(...VOTE_REASONS) }),
   decided: struct({ proposal: transactionId, state: oneOf(...PROPOSAL_STATES) }),
   announced: struct({ member: memberId }),
+  planAdvanced: struct({ proposal: transactionId, stage: oneOf(...PLAN_STAGES) }),
+  riskVoted: struct({ proposal: transactionId, member: memberId, voter: memberId }),
 } as const

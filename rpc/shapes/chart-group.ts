@@ -2,7 +2,7 @@
 import { Type } from 'typebox'
 import type { Static } from 'typebox'
 import { hexBytes, nodeNumber, nullable, record } from '../schema.ts'
-import { shareReceipts } from './chart.ts'
+import { shareHolders, shareReceipts } from './chart.ts'
 import { txStatus } from './transaction.ts'
 
 export const stagedPack = record({
@@ -14,6 +14,7 @@ export const stagedPack = record({
 
 export const stagedPacks = record({
   voters: Type.Array(nodeNumber, { description: 'the current voters' }),
+  plan: shareHolders.properties.plan,
   items: Type.Array(stagedPack, { description: 'one for each pack' }),
 })
 export type StagedPacks = Static<typeof stagedPacks>
@@ -24,6 +25,7 @@ export const stagedRound = record({
     description: 'the member that the receipts name as the sender',
   }),
   voters: stagedPacks.properties.voters,
+  plan: shareHolders.properties.plan,
   receipts: Type.Array(
     record({
       node: nodeNumber,

@@ -61,6 +61,7 @@ export type ChartOriginals = Static<typeof chartOriginals>
 
 export const shareHolders = record({
   voters: Type.Integer({ minimum: 1, description: 'how many voters there are' }),
+  plan: Type.Optional(hash('the proposal of the planned change for which shares should be dealt')),
   items: Type.Array(record({ node: nodeNumber, key: hash('X25519 sealing key'), signature })),
   refusals,
 })

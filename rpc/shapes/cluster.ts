@@ -2,6 +2,7 @@ import { Type } from 'typebox'
 import type { Static } from 'typebox'
 import { asOf, described, hash, height, hexBytes, memberNumber, nodeNumber, nullable, oneOf, record, timeMs, transactionId } from '../schema.ts'
 import { unapprovedReadBack } from './read-back.ts'
+import { changeTerms, openSuccession, plannedChange } from './planned-change.ts'
 
 const count = Type.Integer({ minimum: 0 })
 const text = Type.String({ maxLength: 256 })
@@ -53,6 +54,7 @@ export const membershipNode = record({
 
 export const proposal = record({
   proposal: transactionId, member: memberNumber, state: oneOf(['open', 'passed', 'rejected', 'withdrawn', 'expired']), until: timeMs, height, change,
+  terms: Type.Optional(changeTerms),
   ballots: Type.Array(record({ member: memberNumber, vote: oneOf(['yes', 'no']), reason: Type.String(), text: nullable(hash('hash of a text kept elsewhere')), height })),
 })
 
@@ -65,6 +67,8 @@ export const membership = record({
   parameters: Type.Unknown({ description: 'chain parameters in force, as in a genesis file' }),
   open: nullable(transactionId),
   underWay: nullable(record({ proposal: transactionId, stage: Type.String(), node: Type.Integer({ minimum: 0 }), since: height, change })),
+  plan: Type.Optional(plannedChange),
+  successions: Type.Optional(Type.Array(openSuccession, { description: 'departed members whose charts have no successor, or one that still recovers the keys' })),
   proposals: Type.Array(proposal),
   asOf,
 })

@@ -26,6 +26,7 @@ export const custodyStatus = record({
       repairable: flag('a new dealing is possible and would be better'),
       lost: Type.Optional(flag('they cannot be opened, and the custodian has accepted their loss')),
       atRisk: flag('no holder can be spared, although a new dealing would help'),
+      inherited: Type.Optional(flag('a member that has left enrolled their subjects')),
     }),
   ),
   members: Type.Array(
@@ -44,6 +45,21 @@ export const custodyStatus = record({
       ),
     }),
   ),
+  needingEveryHolder: Type.Optional(
+    whole('packs that need every remaining holder; if any, no node may be stopped'),
+  ),
+  plan: Type.Optional(
+    record({
+      proposal: hash('the planned change that waits'),
+      since: whole('the block since which the change has been as it is now'),
+      height: nullable(whole('the counts cover this block; null while the node lists its packs')),
+      undealt: whole("the caller's packs whose shares have not reached the future voters"),
+      silent: nodes('the future voters that do not answer, unless their risk is accepted'),
+      copying: nodes(
+        'the nodes that still copy data for the change, unless their risk is accepted',
+      ),
+    }),
+  ),
   asOf,
 })
 export type CustodyStatus = Static<typeof custodyStatus>
@@ -56,8 +72,10 @@ export const packRepairs = record({
       pack: hash('pack id'),
       number: whole('number of the present dealing'),
       ...holding,
+      predatesRekey: Type.Optional(flag('a node has got new keys since this dealing')),
     }),
   ),
+  hasPlan: Type.Optional(flag('a planned change of members waits')),
 })
 export type PackRepairs = Static<typeof packRepairs>
 

@@ -1,0 +1,58 @@
+/** Reads the planned change: where dealings must go, and for whom the change still waits. */
+import type { Plan } from '../../primitives/calls/planned-change.ts'
+import { dealingTarget, type DealingTarget } from '../../primitives/dealing-target.ts'
+import { PLANS_PROTOCOL } from '../../primitives/protocol.ts'
+import { custodianMember } from '../charts/read.ts'
+import { lateDealings, openSuccessions, subjectCounts } from '../charts/tables.ts'
+import type { CheckContext } from '../runtime/contract.ts'
+import type { Reader } from '../runtime/table.ts'
+import { confirmations, planTable } from './plan-tables.ts'
+import { governanceTable, rosterTable } from './tables.ts'
+
+/** The nodes to which a new dealing should go. */
+export const readDealingTarget = (reader: Reader): DealingTarget =>
+  dealingTarget(reader.get(rosterTable)!.nodes, reader.get(planTable))
+
+/**
+ * The targets that a new dealing may have. The present voters stay among them while a change waits,
+ * for writers that do not know the plan. Earlier protocols must not pay for the second read.
+ */
+export function validTargets(context: CheckContext): DealingTarget[] {
+  const voters = context.get(rosterTable)!.nodes
+  const plan = context.block.protocol >= PLANS_PROTOCOL ? context.get(planTable) : undefined
+  const planned = dealingTarget(voters, plan)
+  return plan === undefined || plan.stage === 'leaving'
+    ? [planned]
+    : [planned, dealingTarget(voters)]
+}
+
+/** The members that keep charts, in ascending order. One that left without a successor counts too. */
+export function chartKeepers(reader: Reader): number[] {
+  const keepers = new Set<number>()
+  const { nextMember } = reader.get(governanceTable)!
+  for (let enroller = 1; enroller < nextMember; enroller++) {
+    if (reader.get(subjectCounts, enroller) !== undefined)
+      keepers.add(custodianMember(reader, enroller))
+  }
+  return [...keepers].sort((a, b) => a - b)
+}
+
+/** Whether a confirmation about the state at `height` still counts. */
+export function isConfirmationCurrent(
+  reader: Reader,
+  plan: Plan,
+  member: number,
+  height: bigint,
+): boolean {
+  const isRecovering =
+    member === plan.successor && reader.get(openSuccessions, plan.member) !== undefined
+  return !isRecovering && height >= plan.since && height >= (reader.get(lateDealings, member) ?? 0n)
+}
+
+/** The members that have yet to confirm. */
+export function awaitedMembers(reader: Reader, plan: Plan): number[] {
+  return chartKeepers(reader).filter((member) => {
+    if (plan.waived.includes(member)) return false
+    return !isConfirmationCurrent(reader, plan, member, reader.get(confirmations, member) ?? 0n)
+  })
+}

@@ -1,0 +1,105 @@
+/** Tells the ledger when this member's charts are ready for a planned change of members (ADR 0137). */
+import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
+import type { Client } from '../../client/create-client.ts'
+import { resultOf } from '../../client/failed-call.ts'
+import { bytesOf } from '../../client/hex.ts'
+import type { Changes } from '../../host/changes.ts'
+import type { Task } from '../../host/tasks.ts'
+import type { Logger } from '../../primitives/ports.ts'
+import type {
+  RpcCustodyStatus,
+  RpcMembership,
+  RpcPlannedChange,
+} from '../../primitives/rpc-types.ts'
+import type { PackRepair } from './pack-repair.ts'
+
+const SCHEDULE = { firstMs: 0, intervalMs: 1_000, retryMs: 2_000 } as const
+
+/** Returns what the change must still wait for, as a fixed phrase, or undefined if nothing. */
+export type PlanCheck = (plan: RpcPlannedChange) => Promise<string | undefined>
+
+export interface ConfirmationParts {
+  readonly client: Client
+  readonly repair: Pick<PackRepair, 'hasPlan'>
+  /** The conditions of the custodian's other services. */
+  readonly checks: readonly PlanCheck[]
+  readonly logger: Logger
+  readonly changes?: Changes
+  readonly signal: AbortSignal
+}
+
+/** If a vote came between, a departure that all have confirmed needs one more call to move on. */
+function isConfirmationDue({ plan, open, underWay }: RpcMembership, member: number): boolean {
+  if (plan === undefined) return false
+  if (plan.awaited.length > 0) return plan.awaited.includes(member)
+  return plan.incoming === null && open === null && underWay === null
+}
+
+function findPackObstacle({
+  height,
+  undealt,
+  silent,
+  copying,
+}: NonNullable<RpcCustodyStatus['plan']>): string | undefined {
+  if (height === null) return 'the node is still listing its packs'
+  if (silent.length > 0) return 'a node that stays does not answer'
+  if (undealt > 0) return 'packs are still being dealt'
+  return copying.length > 0 ? 'nodes are still copying data' : undefined
+}
+
+export class PlanConfirmation {
+  readonly background: readonly Task[]
+  /** Why this custodian has not confirmed the change that waits for it. */
+  obstacle: string | undefined
+  readonly #member: number
+  readonly #parts: ConfirmationParts
+
+  constructor({ member }: { readonly member: number }, parts: ConfirmationParts) {
+    this.#member = member
+    this.#parts = parts
+    const { changes, repair } = parts
+    const failure = 'the planned change of members could not be confirmed'
+    const hasWorkLeft = (): boolean => repair.hasPlan || this.obstacle !== undefined
+    this.background = [
+      { schedule: SCHEDULE, failure, pass: () => this.pass(), changes, hasWorkLeft },
+    ]
+  }
+
+  async pass(): Promise<void> {
+    const { repair, logger } = this.#parts
+    const obstacle = repair.hasPlan ? await this.#tryToConfirm() : undefined
+    if (obstacle !== undefined && obstacle !== this.obstacle)
+      logger.info({ obstacle }, 'a planned change of members waits for this custodian')
+    this.obstacle = obstacle
+  }
+
+  /** Returns the obstacle, if there is one. */
+  async #tryToConfirm(): Promise<string | undefined> {
+    const { client, checks, logger, signal } = this.#parts
+    const membership = await client.call('cluster_membership', {}, { signal })
+    if (!isConfirmationDue(membership, this.#member)) return undefined
+    const plan = membership.plan!
+    if (membership.successions?.some(({ successor }) => successor === this.#member))
+      return "a departed member's keys are still being recovered"
+    for (const check of checks) {
+      const obstacle = await check(plan)
+      if (obstacle !== undefined) return obstacle
+    }
+    // The packs come last, so that the confirmation rests on the newest answers of the nodes.
+    const { plan: packs } = await client.callSigned('custody_status', {}, { signal })
+    if (packs?.proposal !== plan.proposal || packs.since !== plan.since) return this.obstacle
+    const obstacle = findPackObstacle(packs)
+    if (obstacle !== undefined) return obstacle
+
+    const args = { proposal: bytesOf('proposal', plan.proposal, 32), height: BigInt(packs.height!) }
+    try {
+      const call = { contract: 'membership', call: 'confirmDealt', args } as const
+      await sendAndWait(client, call, { signal, until: 'committed' })
+    } catch (error) {
+      if (resultOf(error) !== 'PLAN_CHANGED') throw error
+      return 'the change or a pack was altered during the confirmation'
+    }
+    logger.info({ stage: plan.stage }, 'the charts are ready for the planned change of members')
+    return undefined
+  }
+}
