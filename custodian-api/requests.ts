@@ -506,6 +506,20 @@ export const REQUESTS = {
     ifUnknown: () => undefined,
     admission: 'immediate',
   }),
+  /** The public key that this member's ballot names, as the successor of `departed`. */
+  successionKey: defineRequest({
+    request: struct({ departed: u32 }),
+    answer: tagged('successionKey', fixedBytes(32)),
+    admission: 'immediate',
+  }),
+  /** Why the custodian has not confirmed the planned change of members that waits for it. */
+  planObstacle: defineRequest({
+    request: empty,
+    answer: maybe('planObstacle', text({ max: 512 })),
+    timeoutMs: TIMEOUT_MS.status,
+    method: () => ({}),
+    admission: 'immediate',
+  }),
   reachesNode: defineRequest({
     request: empty,
     answer: tagged('reachesNode', boolean),

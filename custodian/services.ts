@@ -12,6 +12,7 @@ import { readLog } from '../institution/charts/row-rounds.ts'
 import { createAddOnServices, type CustodianAddOn } from './server/add-on.ts'
 import { announceTask } from './server/announcer.ts'
 import { Backups } from './backup/backups.ts'
+import { deriveSuccessionKeys } from './backup/succession-keys.ts'
 import { CandidateIndex } from './candidates/candidate-index.ts'
 import { FactStore } from './candidates/fact-store.ts'
 import { Compactor } from './compaction/compactor.ts'
@@ -163,6 +164,8 @@ export function createServices(
     updates,
     repair,
     confirmation,
+    successionKeys: (departed: number) =>
+      deriveSuccessionKeys(masterKey, client.chain.id, departed),
     compactor,
     linker,
     /** Start it before `open`, which takes long in an upgraded folder. */

@@ -12,12 +12,14 @@ import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { inspectTransaction } from '../../primitives/transaction.ts'
+import type { SealKeyPair } from '../../privacy/seal.ts'
 import { freeBytesOf } from '../../storage/disk-space.ts'
 import type { Backups } from '../backup/backups.ts'
 import type { CandidateIndex } from '../candidates/candidate-index.ts'
 import { findDuplicates } from '../patients/duplicates.ts'
 import { findLikelyDuplicates } from '../patients/likely-duplicates.ts'
 import type { PackRepair } from '../repair/pack-repair.ts'
+import type { PlanConfirmation } from '../repair/plan-confirmation.ts'
 import type { Indexer } from '../search/indexer.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import type { Timeline } from '../timeline/timeline.ts'
@@ -41,6 +43,8 @@ export interface HandlerParts {
   readonly addOns: readonly AddOnService[]
   readonly updates: Updates
   readonly repair: PackRepair
+  readonly confirmation: PlanConfirmation
+  readonly successionKeys: (departed: number) => SealKeyPair
   /** Resolves when the ledger's erasures are applied and no patient is missing, or throws. */
   readonly mayAnswer: () => Promise<void>
   /** Whether the ledger has a record version. It is proven, because keys are dropped if not. */
@@ -194,6 +198,8 @@ export const HANDLERS: Handlers = {
   gatewayMark: (request, { keys }) => answerMark(keys.gatewayMarks, request),
   freeBytes: (_, { config }) => freeBytesOf(config.dataDir),
   repairPace: async (_, { repair }) => repair.journal.pace(performance.now()),
+  successionKey: async ({ departed }, { successionKeys }) => successionKeys(departed).publicKey,
+  planObstacle: async (_, { confirmation }) => confirmation.obstacle,
   reachesNode: async (_, { client }) => (await checkNode(client)).ok,
 }
 
