@@ -12,7 +12,7 @@ import { call, pass, type ApplyContext, type Call } from '../runtime/contract.ts
 import type { Reader } from '../runtime/table.ts'
 import { refuse } from './codes.ts'
 import { byGovernance, isVotingMember, voteSuccessor as firstVoteSuccessor } from './custody.ts'
-import { openSuccessions, recoveries, successionKeys, successors } from './tables.ts'
+import { lateDealings, openSuccessions, recoveries, successionKeys, successors } from './tables.ts'
 
 /** A successor must stay, and must not have passed on its own charts, or custody could go in a circle. */
 export function canSucceed(reader: Reader, departed: number, successor: number): boolean {
@@ -73,7 +73,10 @@ export const voteSuccessor = call({
     const keptCharts = chartKeepers(context).includes(args.departed)
     first.apply(context, args, prepared)
     const isDecided = context.get(successors, args.departed) !== undefined
-    if (isDecided && keptCharts) context.put(openSuccessions, [args.departed], context.block.timeMs)
+    if (!isDecided || !keptCharts) return
+    context.put(openSuccessions, [args.departed], context.block.timeMs)
+    // If the successor has confirmed a planned change, that was not about these charts.
+    context.put(lateDealings, [args.successor], context.block.height)
   },
 })
 

@@ -114,7 +114,7 @@ export const redeals = table(
   [u32Part, u32Part],
   array(struct({ pack: id, dealing: id }), { max: CHART_LIMITS.dealingsPerCallMax }),
 )
-/** member → the height of its last dealing that did not go to the voters of the planned change. */
+/** member → the last height at which it got a pack that is not dealt for the planned change. */
 export const lateDealings = table('lateDealings', 64, [u32Part], u64)
 /** (departed member, successor) → the key to which that member's charts are released. */
 export const successionKeys = table(

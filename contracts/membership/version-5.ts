@@ -169,8 +169,8 @@ const vote = call({
     if (!isPassed && !isRejected) return context.put(proposals, [id], { ...proposal, yes, no })
     context.put(governanceTable, [], { ...governance, open: null })
     if (isRejected) return close(context, id, 'rejected', { yes, no })
-    close(context, id, 'passed', { yes, no, until: context.block.timeMs + CATCH_UP_MS })
     startChange(context, id, change, terms)
+    close(context, id, 'passed', { yes, no, until: context.block.timeMs + CATCH_UP_MS })
   },
 })
 

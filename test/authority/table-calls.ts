@@ -39,6 +39,7 @@ import { commission, DrugWorld, GTIN, lotOf, MAKER, unit } from '../helpers/drug
 import { ballotBy } from '../helpers/features.ts'
 import { enactIn } from '../helpers/policy.ts'
 import { announceRecovery, voteOnReplacement } from '../helpers/replacement-vote.ts'
+import { plannedChange } from './table-plans.ts'
 
 const orElse = (...codes) => ({ orElse: codes })
 const hash = bytes32('anything')
@@ -514,4 +515,5 @@ export function* contractCases(world) {
     'charts.voteSuccessor',
     (caller) => ({ departed: 4, successor: 2, signature: keyOf(caller).sign(succession) }),
   ]
+  yield* plannedChange(world, keyOf)
 }

@@ -15,8 +15,8 @@ const VARIABLE_BYTES: Readonly<Record<string, { readonly max: number, readonly w
 
 /** Words of members about institutions, machines and rules, never about a person; each is held to a pattern without spaces. */
 const MACHINE_TEXT: ReadonlySet<string> = new Set([
-  'membership.propose.change|add.name', 'membership.propose.change|add.node.addresses[]', 'membership.propose.change|replace.node.addresses[]', 'membership.propose.change|rotateNode.addresses[]',
-  'membership.propose.change|parameters.policy[].purpose', 'membership.propose.change|parameters.policy[].roles[]', 'membership.propose.change|activate.contract', 'membership.propose.change|deactivate.contract',
+  ...['add.name', 'add.node.addresses[]', 'replace.node.addresses[]', 'rotateNode.addresses[]', 'parameters.policy[].purpose', 'parameters.policy[].roles[]', 'activate.contract', 'deactivate.contract']
+    .flatMap((field) => [`membership.propose.change|${field}`, `membership.proposeWithTerms.change|${field}`]),
   'membership.announce.record.node', 'membership.announce.record.portal',
   'features.vote.change.settings|drugs.manufacturers[].prefixes[]',
   'features.vote.change.settings|drugs.wholesalers[].prefixes[]', 'features.vote.change.settings|drugs.pharmacies[].prefixes[]',

@@ -10,6 +10,7 @@ import { compacting } from './moves/compaction.ts'
 import { stopping } from './moves/consent.ts'
 import { drugs } from './moves/drugs.ts'
 import { paying, researching } from './moves/fairness.ts'
+import { planning } from './moves/plans.ts'
 import { FEATURE_SETTINGS, featureVote, restoring, upgrade } from './moves/governance.ts'
 import { enrolment } from './moves/identity.ts'
 import { isCall, MOVES, THEMES } from './moves/index.ts'
@@ -97,6 +98,7 @@ export function planOf(seed) {
   if (seed % 8 === 5) themes.push(merging)
   if (seed % 19 === 17) themes.push(paying, researching)
   if (seed % 23 === 1) themes.push(restoring)
+  if (seed % 29 === 28) themes.push(planning)
   if (seed % 11 === 0) themes.push(stopping)
   if (seed % 17 === 13 || seed % 17 === 7) themes.push(rounds)
   const isDivided = seed % 3 === 0

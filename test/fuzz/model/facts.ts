@@ -7,6 +7,7 @@ import { hashOf } from './hash.ts'
 import { carryOverReadBack, IDENTITY_EFFECTS, newAccount } from './identity.ts'
 import { followMerges } from './merges.ts'
 import { PERSON_EFFECTS } from './persons.ts'
+import { PLAN_EFFECTS } from './plans.ts'
 
 /** The same value with hex in place of bytes. */
 export function plain(value) {
@@ -77,6 +78,7 @@ const propose = (facts, { id, args }) => facts.proposals.set(id, args)
 
 const GOVERNANCE_EFFECTS = {
   'membership.propose': propose,
+  'membership.proposeWithTerms': propose,
   'policy.propose': propose,
   'charts.endRecoveryDelay'(facts, { member, args }) {
     const recovery = facts.recoveries.get(member)
@@ -101,7 +103,7 @@ const GOVERNANCE_EFFECTS = {
   'membership.vote'(facts, { member, args: { ballot }, events: { decided } }) {
     const proposal = facts.proposals.get(ballot.proposal)
     proposal.ballots = [...(proposal.ballots ?? []), { ...ballot, member }]
-    if (decided?.state !== 'passed') return
+    if (decided?.state !== 'passed' || proposal.terms?.isPlanned) return
     const { change } = facts.proposals.get(decided.proposal)
     const height = change.kind === 'activate' ? change.value.height : facts.height + 1n
     facts.changes.push({ ...change, height })
@@ -118,6 +120,7 @@ const EFFECTS = [
   CHART_EFFECTS,
   FAMILY_EFFECTS,
   GOVERNANCE_EFFECTS,
+  PLAN_EFFECTS,
 ]
 
 export class Facts {
@@ -131,6 +134,8 @@ export class Facts {
   /** By member. */
   recoveries = new Map()
   successors = new Map()
+  successionKeys = new Map()
+  endedSuccessions = new Set()
   departed = new Set()
   proposals = new Map()
   /** Decided by the members, and waiting for their height. */

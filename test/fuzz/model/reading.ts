@@ -4,6 +4,7 @@ import { ancestry, covers, inForce, isPaused, rulings } from './directives.ts'
 import { guardianLevel, openEmergency, represents } from './family.ts'
 import { attributeOf, mayReadBack } from './identity.ts'
 import { lendersOf } from './persons.ts'
+import { inSuccession } from './plans.ts'
 
 const ROLES = [undefined, 'physician', 'nurse', 'pharmacist', 'clerk', 'researcher']
 const CLINICAL_ROLES = [1, 2, 3, 6, 7, 8, 10]
@@ -181,7 +182,8 @@ export function opens(facts, asked, version, bound) {
   if (action === 'query' && sections.some((number) => number > 0)) return false
   const emergency = purpose === 'BTG' ? openEmergency(facts, subject, requester) : undefined
   const use = { ...asked, account, patient, emergency }
-  if (asked.capacity === 'recovery') return inRecovery(facts, use)
+  if (asked.capacity === 'recovery')
+    return inRecovery(facts, use) || (bound !== 'must' && inSuccession(facts, use))
   if (isWaiting(chartOf(facts, subject), version)) return false
   if (version.state !== 'live' || sections.some((number) => !version.sections[number])) return false
   if (version.sections[0].isInternal) return false

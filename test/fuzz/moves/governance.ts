@@ -28,14 +28,14 @@ export const FEATURE_SETTINGS = {
   drugs: sampleSettings('drugs'),
 }
 
-const voters = (s) => s.roster.members.map((member) => s.institution(member))
+export const voters = (s) => s.roster.members.map((member) => s.institution(member))
 
 function certified(governance, member, node, keys) {
   const certification = governance.sign(nodeCertificationBytes({ member, node, ...keys }))
   return { node, ...keys, addresses: [], certification }
 }
 
-function changeOf(s, d, replaced) {
+export function changeOf(s, d, replaced) {
   const { nextMember, nextNode } = readGovernance(s.reader)
   const key = (role) => keyOf(`${role} of step ${s.step}`)
   const nodeKeys = {
@@ -90,7 +90,7 @@ const proposal = (s, by, change) => ({
   done: ({ id }) => s.add('proposal', { id, by, change }),
 })
 
-function ballot(s, by, id, vote = 'yes', text = null) {
+export function ballot(s, by, id, vote = 'yes', text = null) {
   const content = { proposal: id, vote, reason: 'agreed', text }
   return {
     ballot: content,

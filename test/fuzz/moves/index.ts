@@ -17,6 +17,7 @@ import { rounds } from './rounds.ts'
 import { credentials, search } from './search.ts'
 import { disputes } from './supply.ts'
 import { volumes } from './volumes.ts'
+import { planning } from './plans.ts'
 
 /** Each theme with the share of the runs that have it. The dear ones are rarer. */
 export const THEMES = [
@@ -49,6 +50,7 @@ export const MOVES = Object.assign(
   disputes,
   merging,
   paying,
+  planning,
   researching,
   restoring,
   rounds,
