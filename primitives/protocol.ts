@@ -1,4 +1,5 @@
 /** Protocol versions: the sets of contract versions that a network runs (contracts/protocols.ts). */
+import type { RpcMembership } from './rpc-types.ts'
 
 /** The protocol that a new network starts with. It is the `v` of the genesis. */
 export const NEWEST_PROTOCOL = 5
@@ -47,3 +48,10 @@ export const AFTER_DECIDING_VOTE = 0n
 
 /** An `activate` proposal for this contract, with a protocol's number, activates the protocol. */
 export const PROTOCOL_CONTRACT = 'membership'
+
+/** Whether the next block runs this protocol or a later one. */
+export const runsProtocol = ({ activations, asOf }: RpcMembership, protocol: number): boolean =>
+  activations.some(
+    ({ contract, version, height }) =>
+      contract === PROTOCOL_CONTRACT && version >= protocol && height <= asOf.height + 1,
+  )

@@ -539,6 +539,7 @@ export interface RpcClusterStatus {
   readonly protocol?: number
   /** From protocol 3 on: the read-back accounts of this node's member that lack an approval. */
   readonly unapprovedReadBack?: RpcUnapprovedReadBack
+  readonly shares?: RpcNetworkShares
   /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }
@@ -809,6 +810,10 @@ export interface RpcCustodyStatus {
   }>
   /** packs that need every remaining holder; if any, no node may be stopped */
   readonly needingEveryHolder?: number
+  /** the departed members whose packs no custodian has taken over and repaired yet */
+  readonly successions?: RpcWaitingSuccessions
+  /** the node is still listing its packs, so groups may be missing */
+  readonly isPartial?: boolean
   readonly plan?: {
     /** the planned change that waits */
     readonly proposal: string
@@ -1145,6 +1150,13 @@ export interface RpcChangeTerms {
   readonly successor: number | null
 }
 
+export interface RpcNetworkShares {
+  /** packs that need every remaining holder; if any, no node may be stopped */
+  readonly needingEveryHolder: number
+  /** the departed members whose packs no custodian has taken over and repaired yet */
+  readonly successions: RpcWaitingSuccessions
+}
+
 export interface RpcOpenSuccession {
   /** member institution, from 1 */
   readonly departed: number
@@ -1187,6 +1199,19 @@ export interface RpcPlannedChange {
     readonly voters: readonly number[]
   }[]
 }
+
+export interface RpcWaitingSuccession {
+  /** member institution, from 1 */
+  readonly departed: number
+  /** member institution, from 1 */
+  readonly successor: number | null
+  readonly waitsFor: 'successor' | 'key' | 'custodian' | 'recovery'
+  /** ms since the epoch, UTC */
+  readonly delayEnds: number | null
+}
+
+/** the departed members whose packs no custodian has taken over and repaired yet */
+export type RpcWaitingSuccessions = readonly RpcWaitingSuccession[]
 
 export interface RpcReadBackAccount {
   /** account id */

@@ -1,23 +1,18 @@
-/** Text about key shares: their state, the result of a recovery, and warnings before a change. */
+/** Text about key shares: their state, and the result of a recovery. */
 import type { RestoreReport } from '../../custodian/backup/restore-custodian.ts'
-import { toHex } from '../../primitives/bytes.ts'
-import type { MembershipChange } from '../../primitives/calls/membership.ts'
-import { groupBy } from '../../primitives/group-by.ts'
-import type { RpcCustodyStatus, RpcMembership } from '../../primitives/rpc-types.ts'
+import type { RpcCustodyStatus } from '../../primitives/rpc-types.ts'
 import { bad, good, table } from './output.ts'
 
 type Group = RpcCustodyStatus['groups'][number]
 
 const LISTED_MAX = 20
-/** A custodian deals so many packs again within seconds. */
-const QUICK_REPAIR_MAX = 500
 
 /** Shown wherever the operator is asked for `accept-loss --yes`. */
 export const SECOND_ACCOUNT_WARNING =
   "A patient's consents and refusals do not apply to the second account that she gets if her tag key is lost. Nor does her opt-out from break-glass, if release 0.3.0 or earlier enrolled her. Hold back her messages before you accept the loss; see docs/operators/lost-records.md#patients-without-a-tag-key"
 
-const packsIn = (groups: readonly Group[]): number =>
-  groups.reduce((sum, { packs }) => sum + packs, 0)
+export const stopNoNodeText = (packs: number): string =>
+  `no node may be stopped: ${packs} packs of the network need every holder`
 
 export const isSound = (group: Group): boolean =>
   group.lost === true || (!group.repairable && group.live.length >= group.threshold)
@@ -51,12 +46,13 @@ export function formatCustody(status: RpcCustodyStatus, member: number, nowMs: n
   if (silent.length > 0) lines.push(bad(`nodes that do not answer: ${silent.join(', ')}`))
   if (checking.length > 0) lines.push(`nodes still checking their shares: ${checking.join(', ')}`)
   if (copying.length > 0) lines.push(`nodes still copying ciphertext: ${copying.join(', ')}`)
+  if (status.needingEveryHolder) lines.push(bad(stopNoNodeText(status.needingEveryHolder)))
   for (const each of members) {
     const kept = groups.filter(({ custodian }) => custodian === each.member)
     const name = `member ${each.member}`
     if (each.successor !== null) lines.push(`member ${each.successor} succeeds ${name}`)
     else if (!each.present && kept.length > 0)
-      lines.push(bad(`${name} has left and needs a successor: see stele custody vote-successor`))
+      lines.push(bad(`${name} has left and needs a successor`))
     else if (!each.custodianRunning && kept.some(({ repairable }) => repairable))
       lines.push(bad(`the custodian of ${name} is not running, so nothing repairs its packs`))
     if (each.recovery === null || nowMs >= each.recovery.until) continue
@@ -109,69 +105,4 @@ export function formatRestored(report: RestoreReport, next: readonly string[] = 
         ),
     ...next.map((command) => `  ${command}`),
   ].join('\n')
-}
-
-/** The node whose shares are gone after the change. A new attestation key opens no old share. */
-function nodeLosingShares(change: MembershipChange, membership: RpcMembership): number | undefined {
-  switch (change.kind) {
-    case 'remove':
-      return (
-        membership.members.find(({ member }) => member === change.value.member)?.node ?? undefined
-      )
-    case 'replace':
-      return change.value.old
-    case 'rotateNode': {
-      const { node, attestationKey } = change.value
-      const before = membership.nodes.find((each) => each.node === node)?.attestationKey
-      return before === toHex(attestationKey) ? undefined : node
-    }
-    default:
-      return undefined
-  }
-}
-
-/** What a change of members would do to packs that no custodian can repair. */
-export function shareWarnings(
-  change: MembershipChange,
-  membership: RpcMembership,
-  { groups, members, checking, copying = [] }: RpcCustodyStatus,
-): string[] {
-  const node = nodeLosingShares(change, membership)
-  if (node === undefined) return []
-  const leaving = change.kind === 'remove' ? change.value.member : undefined
-  const warnings = [...groupBy(groups, ({ custodian }) => custodian)].flatMap(([member, kept]) => {
-    const { present, custodianRunning } = members.find((each) => each.member === member)!
-    const short = kept.filter(
-      ({ live, threshold, lost }) =>
-        !lost && live.filter((each) => each !== node).length < threshold,
-    )
-    // A running custodian that leaves packs unrepaired may not have their keys.
-    const isRepairing = custodianRunning && member !== leaving
-    const lost = packsIn(isRepairing ? short.filter(({ repairable }) => repairable) : short)
-    const why =
-      member === leaving || !present
-        ? 'no custodian would be left to repair them, so they would be lost for good'
-        : custodianRunning
-          ? 'its custodian has not repaired them yet'
-          : 'its custodian is not running to repair them'
-    if (lost > 0)
-      return [`${lost} packs of member ${member} would have too few holders to open, and ${why}`]
-    if (packsIn(short) > QUICK_REPAIR_MAX)
-      return [
-        `${packsIn(short)} packs of member ${member} would not open until its custodian has dealt them again, which can take hours`,
-      ]
-    if (member !== leaving) return []
-    return [
-      `member ${member} keeps ${packsIn(kept)} packs; after it has left, name a successor with stele custody vote-successor`,
-    ]
-  })
-  if (checking.length > 0)
-    warnings.push(
-      `nodes ${checking.join(', ')} are still checking their key shares, so packs may have fewer holders than they report`,
-    )
-  if (copying.length > 0)
-    warnings.push(
-      `nodes ${copying.join(', ')} are still copying ciphertext after the last change, so records may have too few copies`,
-    )
-  return warnings
 }

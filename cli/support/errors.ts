@@ -41,6 +41,7 @@ export const COMMAND_ERRORS = {
   JOIN_PROGRESS_DAMAGED: 'The saved progress is unreadable. Add --start-over to discard it.',
   USAGE_MEMBERSHIP: 'An option is missing or does not match the current members and votes. Check it against `stele member list`.',
   PREFLIGHT_UNSAFE: 'The change could not become final, would leave too few reachable voters, or overlaps another change; the details say which. Start the missing nodes or wait, then try again.',
+  PREFLIGHT_LOSS: 'After the change, packs of the members in the details would have too few key shares, and no custodian could deal them again. Do what the message says first. `stele custody status --all` shows the holders.',
   UPGRADE_NODES_NOT_READY: 'A node that lacks the protocol would stop at its first block, so no vote was sent. Update or start the nodes named, then run the command again. `stele status --cluster` lists them.',
   PROPOSAL_NOT_OPEN: 'The proposal is unknown, decided, withdrawn or expired, or this member has already voted. Nothing was sent. Check `stele member list`.',
   FEATURE_FILE_INVALID: 'No vote was sent. Correct the file; it needs every setting, even with `on: false`. `stele feature list` shows those in force, `examples/features/` has examples, and `stele credential ceremony` writes the file for `credentials`.',

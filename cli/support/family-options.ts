@@ -1,5 +1,4 @@
 /** What the commands for guardians and representatives share: options, and work at each hospital. */
-import { createInterface } from 'node:readline/promises'
 import { InvalidArgumentError } from 'commander'
 import type { Command } from 'commander'
 import type { FamilyOutcome } from '../../client/actions/family-everywhere.ts'
@@ -117,19 +116,4 @@ export async function report<T>(
   if (complete) return
   say('incomplete: run the same command again to finish; it repeats nothing that is done')
   process.exitCode = EXIT.incomplete
-}
-
-/** Asks at the terminal. Without one it throws `USAGE_NOT_CONFIRMED` with `instead`. */
-export async function confirm(question: string, instead: string): Promise<boolean> {
-  if (process.stdin.isTTY !== true || process.stderr.isTTY !== true) {
-    const message = `nothing was approved, because there is no terminal to ask; ${instead}`
-    throw new SteleError({ code: 'USAGE_NOT_CONFIRMED', message })
-  }
-  const lines = createInterface({ input: process.stdin, output: process.stderr })
-  const ended = new Promise<string>((resolve) => lines.once('close', () => resolve('')))
-  // Ctrl-C and Ctrl-D reject the question, and mean no.
-  const asked = lines.question(`${question} Type "yes": `).catch(() => '')
-  const answer = await Promise.race([asked, ended])
-  lines.close()
-  return answer.trim().toLowerCase() === 'yes'
 }

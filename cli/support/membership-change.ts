@@ -53,5 +53,3 @@ export function mustHold(held: RpcNodeInfo['contracts'], { contract, version }: 
   // No node can run such a version by itself, so all would stop at its height.
   if (PROTOCOLS.some(({ brings = [] }) => brings.some((each) => each.name === contract && each.version === version))) throw usage('this version is part of a protocol: activate it with `stele member upgrade`', { contract, version })
 }
-
-export { preflight, type Preflight, type Quorums } from '../../institution/core/preflight.ts'

@@ -75,7 +75,13 @@ export function mustBeVotable(found: RpcProposal | undefined, member: number): a
  * Refuses to withdraw what is decided, unless its new node still catches up, and what is another member's, unless that node has had its time to catch up. `nowMs`: Unix time.
  * Throws `PROPOSAL_NOT_OPEN` or `USAGE_MEMBERSHIP`.
  */
-export function mustBeWithdrawable(found: RpcProposal | undefined, member: number, { underWay }: RpcMembership, nowMs: number): void {
+export function mustBeWithdrawable(found: RpcProposal | undefined, member: number, { underWay, plan, needed }: RpcMembership, nowMs: number): void {
+  if (plan !== undefined && plan.proposal === found?.proposal) {
+    if (plan.stage === 'dealing') return
+    throw usage(`it is too late to cancel: member ${plan.member} ${plan.stage === 'leaving' ? 'is leaving now' : 'has passed its charts to its successor'}`, { proposal: plan.proposal })
+  }
+  // It lacks only the successor's vote, so any member may end it.
+  if (found?.state === 'open' && found.ballots.filter(({ vote }) => vote === 'yes').length >= needed) return
   const waits = underWay !== null && underWay.proposal === found?.proposal && (underWay.stage === 'promote' || underWay.stage === 'swap')
   if (found === undefined || (found.state !== 'open' && !waits)) throw notOpen(found)
   if (found.member === member || (waits && nowMs >= found.until)) return

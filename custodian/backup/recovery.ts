@@ -7,7 +7,7 @@ import { keyRecoveryBytes } from '../../primitives/calls/charts.ts'
 import { recoveryApproval } from '../../primitives/calls/recovery-approval.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { hash } from '../../primitives/hash.ts'
-import { AUTHORITY_PROTOCOL, PROTOCOL_CONTRACT } from '../../primitives/protocol.ts'
+import { AUTHORITY_PROTOCOL, runsProtocol } from '../../primitives/protocol.ts'
 import type { RpcCustodyStatus, RpcMembership } from '../../primitives/rpc-types.ts'
 import { createSigner } from '../../primitives/signature.ts'
 import { sealPublicKey } from '../../privacy/seal.ts'
@@ -63,12 +63,6 @@ async function afterVote(client: Client, member: number, recovery: Recovery): Pr
 
 export const canEndDelay = (membership: RpcMembership): boolean =>
   runsProtocol(membership, AUTHORITY_PROTOCOL)
-
-export const runsProtocol = ({ activations, asOf }: RpcMembership, protocol: number): boolean =>
-  activations.some(
-    ({ contract, version, height }) =>
-      contract === PROTOCOL_CONTRACT && version >= protocol && height <= asOf.height + 1,
-  )
 
 /** Returns the open recovery, or announces one. Throws `CUSTODY_OTHER_RECOVERY`. */
 export async function openRecovery(

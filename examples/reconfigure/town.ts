@@ -94,7 +94,7 @@ export class Town {
     const address = `/ip4/127.0.0.1/tcp/${p2p}`
     await run('member', 'card', '--from', post.folder, '--out', folder, '--renew', 'node', '--member', String(member), '--name', post.name, '--node', String(node), '--address', address, '--passphrase-file', join(post.folder, 'passphrase'))
     copyFileSync(join(post.folder, 'passphrase'), join(folder, 'passphrase'))
-    await this.decide(by, 'replace', '--card', join(folder, 'member.json'))
+    await this.decide(by, 'replace', '--now', '--card', join(folder, 'member.json'))
     await this.#peers(folder)
     const { writeMemberConfigs } = await import('../../keystore/member-keys.ts')
     const { config } = writeMemberConfigs({ folder, member, node, genesis: this.genesis, passphraseFile: 'passphrase', listen: [address], rpc: { host: '127.0.0.1', port: rpc! }, admin: { host: '127.0.0.1', port: admin! }, peers: 'peers.json' })

@@ -2,6 +2,8 @@
 import type { MembershipChange } from '../../primitives/calls/membership.ts'
 import { certificateQuorum, commitQuorum } from '../../primitives/member-set.ts'
 import type { RpcClusterStatus, RpcMembership } from '../../primitives/rpc-types.ts'
+import type { ChangeTerms } from '../../primitives/calls/planned-change.ts'
+import { PLANS_PROTOCOL, runsProtocol } from '../../primitives/protocol.ts'
 
 export interface Reachability {
   readonly finalHeight: number
@@ -33,6 +35,42 @@ export interface Quorums {
   readonly finality: number
 }
 
+export const NO_TERMS: ChangeTerms = { isPlanned: false, successor: null }
+const URGENT_KINDS: readonly string[] = ['remove', 'replace', 'rotateNode', 'rotateMember']
+
+/** The node that loses its vote by the change. */
+export function leavingNode(
+  change: MembershipChange,
+  { members }: RpcMembership,
+): number | undefined {
+  if (change.kind === 'replace') return change.value.old
+  if (change.kind !== 'remove') return undefined
+  return members.find(({ member }) => member === change.value.member)?.node ?? undefined
+}
+
+/** Says which accepted change is in the way. From protocol 5, an urgent change overtakes one that waits. */
+function findEarlierChange(
+  change: MembershipChange,
+  membership: RpcMembership,
+  isPlanned: boolean,
+): string | undefined {
+  const { underWay, plan } = membership
+  const earlier = underWay ?? plan
+  if (earlier === undefined) return undefined
+  const reason = `an earlier change is not complete: ${earlier.stage} of node ${earlier.node}`
+  const isWaiting = underWay === null || underWay.stage === 'promote' || underWay.stage === 'swap'
+  const canOvertake =
+    isWaiting && URGENT_KINDS.includes(change.kind) && runsProtocol(membership, PLANS_PROTOCOL)
+  if (!canOvertake) return reason
+  if (isPlanned) return `${reason}; only an urgent change, with --now, can overtake it`
+  if (plan?.stage !== 'succession') return undefined
+  // A member that has passed its charts on must leave, and so another one must stay.
+  if (change.kind === 'replace' && change.value.member === plan.member)
+    return `member ${plan.member} has passed its charts on, so remove it instead`
+  const removesAnother = change.kind === 'remove' && change.value.member !== plan.member
+  return removesAnother && membership.voters.length <= 2 ? reason : undefined
+}
+
 function quorums(voters: readonly number[], up: ReadonlySet<number>): Quorums {
   return {
     voters,
@@ -51,6 +89,7 @@ export function preflight(
   change: MembershipChange,
   membership: RpcMembership,
   status: Reachability,
+  { isPlanned }: ChangeTerms = NO_TERMS,
 ): Preflight {
   const refused = new Set(
     membership.nodes.filter((node) => node.refused !== null).map(({ node }) => node),
@@ -63,12 +102,7 @@ export function preflight(
   const before = quorums(membership.voters, up)
   const joining =
     change.kind === 'add' || change.kind === 'replace' ? change.value.node.node : undefined
-  const leaving =
-    change.kind === 'remove'
-      ? (membership.members.find(({ member }) => member === change.value.member)?.node ?? undefined)
-      : change.kind === 'replace'
-        ? change.value.old
-        : undefined
+  const leaving = leavingNode(change, membership)
   const voters = [
     ...membership.voters.filter((node) => node !== leaving),
     ...(joining === undefined ? [] : [joining]),
@@ -94,10 +128,8 @@ export function preflight(
     reasons.push(
       `afterwards ${after.reachable} of ${voters.length} voters would answer; commitment needs ${after.commit}, finality ${after.finality}`,
     )
-  if (membership.underWay !== null)
-    reasons.push(
-      `an earlier change is not complete: ${membership.underWay.stage} of node ${membership.underWay.node}`,
-    )
+  const earlier = findEarlierChange(change, membership, isPlanned)
+  if (earlier !== undefined) reasons.push(earlier)
   if (membership.open !== null) reasons.push(`another proposal is open: ${membership.open}`)
   const learners = membership.nodes
     .filter(({ role }) => role === 'learner')

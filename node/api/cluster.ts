@@ -25,6 +25,7 @@ import type { ReleaseChecker } from '../../rpc/methods/access.ts'
 import type { AccountMonitor } from '../alerts/account-monitor.ts'
 import type { NodeView } from './node-view.ts'
 import type { PackMonitor } from '../charts/pack-monitor.ts'
+import { describeShares } from './network-shares.ts'
 
 type ClusterNode = NodeView<'clock' | 'clocks' | 'config' | 'contradictions' | 'driver' | 'evidence' | 'executor' | 'finality' | 'ledger' | 'maker' | 'mempool' | 'network' | 'ownKeys' | 'presence' | 'registry' | 'rules' | 'store' | 'versions' | 'world', 'databaseBytes' | 'finalityLagMs' | 'freeBytes' | 'isHeld' | 'leaderChanges' | 'ledgerBytes' | 'mode' | 'repairReason' | 'startedAtMs'>
 
@@ -88,6 +89,7 @@ export class NodeCluster implements ClusterPort, ReleaseChecker, ReadingsPort {
         ? { node, member, name, role: 'unreachable' as const, reachable: false, term: null, height: null, finalHeight: null, lag: null, version: null, newestProtocol: null, uptimeMs: null, problems: [...foundOut(node), `no answer within ${STATUS_TIMEOUT_MS} ms${network.raft.reachable().includes(node) ? '' : ', not connected'}`] }
         : { node, member, name, reachable: true, lag: Math.max(0, newest - status.height), role: status.role, term: status.term, height: status.height, finalHeight: status.finalHeight, version: status.version, newestProtocol: status.newestProtocol, uptimeMs: status.uptimeMs, problems: [...foundOut(node), ...status.problems] }),
       protocol: this.#protocol(), ...(unapprovedReadBack && { unapprovedReadBack }), asOf: this.#head.asOf,
+      ...(this.#packs?.lastSurvey && { shares: describeShares(readerOf(this.#node.parts.world.view()), this.#packs.lastSurvey, this.#node.parts.clock.nowMs()) }),
     }
   }
 

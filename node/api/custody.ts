@@ -36,7 +36,7 @@ import type { DamageScan } from '../charts/damage-scan.ts'
 import { pageOf } from '../records/pack-index.ts'
 import { allMembers, type PackInventory } from '../records/pack-inventory.ts'
 import type { PackMonitor } from '../charts/pack-monitor.ts'
-import { countNeedingEveryHolder, type SurveyedGroup as Group } from '../charts/survey.ts'
+import type { SurveyedGroup as Group } from '../charts/survey.ts'
 import { changedCharts, readableCharts } from '../charts/readable-charts.ts'
 import { grantorsOf } from '../search/candidates.ts'
 import { presentSources } from './chart-reader.ts'
@@ -45,6 +45,7 @@ import type { Head } from './head.ts'
 import type { NodeView } from './node-view.ts'
 import { findObstacles } from './planned-change.ts'
 import { Turns } from './turns.ts'
+import { describeShares } from './network-shares.ts'
 
 type CustodyNode = NodeView<
   'clock' | 'config' | 'driver' | 'executor' | 'rules' | 'store' | 'world'
@@ -139,7 +140,8 @@ export class NodeCustody implements CustodyPort {
           recovery: recovery ?? null,
         }
       }),
-      needingEveryHolder: countNeedingEveryHolder(survey),
+      ...describeShares(reader, survey, this.#node.parts.clock.nowMs()),
+      ...(survey.height === undefined && { isPartial: true }),
       ...findObstacles(reader, caller.member, { survey, copying }),
       asOf: this.#head.asOf,
     }

@@ -2,7 +2,7 @@ import { Type } from 'typebox'
 import type { Static } from 'typebox'
 import { asOf, described, hash, height, hexBytes, memberNumber, nodeNumber, nullable, oneOf, record, timeMs, transactionId } from '../schema.ts'
 import { unapprovedReadBack } from './read-back.ts'
-import { changeTerms, openSuccession, plannedChange } from './planned-change.ts'
+import { changeTerms, networkShares, openSuccession, plannedChange } from './planned-change.ts'
 
 const count = Type.Integer({ minimum: 0 })
 const text = Type.String({ maxLength: 256 })
@@ -18,7 +18,7 @@ export const clusterNode = record({
 export const clusterStatus = record({
   chain: hash('chain id'), leader: nullable(nodeNumber), term: count, height, finalHeight: height,
   quorum: record({ voters: count, reachable: count, writes: count, finality: count, failuresLeft: count }, 'voters; reachable ones; how many writes and finality need; how many more may fail'),
-  nodes: Type.Array(clusterNode, { maxItems: 64 }), protocol, unapprovedReadBack: Type.Optional(unapprovedReadBack), asOf,
+  nodes: Type.Array(clusterNode, { maxItems: 64 }), protocol, unapprovedReadBack: Type.Optional(unapprovedReadBack), shares: Type.Optional(networkShares), asOf,
 })
 export type ClusterStatus = Static<typeof clusterStatus>
 

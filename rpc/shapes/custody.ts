@@ -2,6 +2,7 @@
 import { Type } from 'typebox'
 import type { Static } from 'typebox'
 import { accountId, asOf, hash, nodeNumber, nullable, record } from '../schema.ts'
+import { waitingSuccessions } from './planned-change.ts'
 
 const whole = (description: string) => Type.Integer({ minimum: 0, description })
 const nodes = (description: string) => Type.Array(nodeNumber, { description })
@@ -48,6 +49,8 @@ export const custodyStatus = record({
   needingEveryHolder: Type.Optional(
     whole('packs that need every remaining holder; if any, no node may be stopped'),
   ),
+  successions: Type.Optional(waitingSuccessions),
+  isPartial: Type.Optional(flag('the node is still listing its packs, so groups may be missing')),
   plan: Type.Optional(
     record({
       proposal: hash('the planned change that waits'),

@@ -8,6 +8,7 @@ import {
   nullable,
   oneOf,
   record,
+  timeMs,
   transactionId,
 } from '../schema.ts'
 
@@ -48,3 +49,26 @@ export const openSuccession = record({
   key: nullable(hash("the successor's recovery key")),
 })
 export type OpenSuccession = Static<typeof openSuccession>
+
+export const waitingSuccession = record({
+  departed: memberNumber,
+  successor: nullable(memberNumber),
+  /** `recovery` is for a successor from before protocol 5, which runs the recovery by hand. */
+  waitsFor: oneOf(['successor', 'key', 'custodian', 'recovery']),
+  /** When the delay of that recovery ends, if it is announced. */
+  delayEnds: nullable(timeMs),
+})
+export type WaitingSuccession = Static<typeof waitingSuccession>
+
+export const waitingSuccessions = Type.Array(waitingSuccession, {
+  description: 'the departed members whose packs no custodian has taken over and repaired yet',
+})
+
+export const networkShares = record({
+  needingEveryHolder: Type.Integer({
+    minimum: 0,
+    description: 'packs that need every remaining holder; if any, no node may be stopped',
+  }),
+  successions: waitingSuccessions,
+})
+export type NetworkShares = Static<typeof networkShares>

@@ -12,6 +12,7 @@ import { urlOf } from '../../support/rpc-connection.ts'
 import { backupOptions, describe, open, progress, summaryOf } from './options.ts'
 import type { BackupOptions } from './options.ts'
 import type { Replacement, ReplacementOptions } from './replacement.ts'
+import { stepsText } from '../../support/steps.ts'
 
 type Options = BackupOptions &
   ReplacementOptions &
@@ -63,7 +64,7 @@ to the ledger. If it is interrupted, repeat it. See docs/operators/backup.md#res
 async function restore(location: string, options: Options): Promise<void> {
   const { extractBackup } = await import('../../../node/backup/extract.ts')
   const { prepareReplacement, writeConfigs } = await import('./replacement.ts')
-  const { stepsText, remainingSteps } = await import('./steps.ts')
+  const { remainingSteps } = await import('./steps.ts')
   const folder = resolve(options.out)
   const { openSite } = await import('./offline.ts')
   const site = options.offline === undefined ? undefined : await openSite(options.offline, options)

@@ -4,19 +4,8 @@ import { canEndDelay } from '../../../custodian/backup/recovery.ts'
 import type { Manifest } from '../../../node/backup/format.ts'
 import { commandText } from '../../support/command-text.ts'
 import type { Replacement } from './replacement.ts'
-
-export interface Step {
-  readonly id: string
-  readonly text: string
-  /** The arguments of `stele`. */
-  readonly command?: readonly string[]
-}
-
-const step = (id: string, text: string, ...command: string[]): Step => ({
-  id,
-  text,
-  ...(command.length > 0 && { command }),
-})
+import { step, type Step } from '../../support/steps.ts'
+import { PLANS_PROTOCOL, runsProtocol } from '../../../primitives/protocol.ts'
 
 export function remainingSteps(
   folder: string,
@@ -37,6 +26,9 @@ export function remainingSteps(
   const recover = ['custody', 'recover', '--config', at(config), '--rpc', rpc, ...governance]
   const foreign = ['--rpc', rpc, '--tls-from', at(config)]
   const endsDelay = !isDevelopment && canEndDelay(membership)
+  const isPlanned =
+    runsProtocol(membership, PLANS_PROTOCOL) &&
+    membership.nodes.some(({ member, connected }) => member === manifest.member && connected)
   const shares = ['custody', 'status', '--all', ...custodian]
   const noShares = 'The new node has no key shares. Change no other node until'
   const byHand = [
@@ -77,6 +69,12 @@ export function remainingSteps(
       ...recover,
     ),
     ...voteSteps(at, manifest, replacement, endsDelay ? ['--end-delay'] : []),
+    isPlanned &&
+      step(
+        'dealt',
+        'Keep the old node and its custodian running until this exits with 0, and then stop them. If that custodian is lost, stop the old node now, and skip this step:',
+        ...['member', 'wait', '--dealt', ...foreign],
+      ),
     step(
       'peers',
       'Once it has passed, list the peers:',
@@ -131,6 +129,7 @@ function voteSteps(
       'propose',
       `Propose node ${node} in place of node ${old.node}${old.connected ? ', which is still running' : ''}. This casts your vote, and prints the ID:`,
       ...['member', 'propose', 'replace', '--card', at('member.json'), ...endDelay],
+      ...(old.connected ? [] : ['--now']),
       ...['--config', at(config), '--rpc', rpc, ...governance],
     ),
     step(
@@ -146,11 +145,3 @@ function voteSteps(
   const text = `The other nodes cannot finalize a vote without node ${old.node}. If it is lost, these steps cannot work: see docs/operators/membership.md#a-lost-majority`
   return [step('majority', text), ...steps]
 }
-
-export const stepsText = (steps: readonly Step[]): string =>
-  steps
-    .map(({ text, command }, i) => {
-      const line = command ? `\n      ${commandText(command)}` : ''
-      return `${String(i + 1).padStart(2)}. ${text}${line}`
-    })
-    .join('\n')

@@ -23,6 +23,21 @@ export async function readStatus({
   return { whole, repair: pace ? progressOf(pace, left) : unknown }
 }
 
+/** The members' state, and why a planned change waits for this member, if it does. */
+export async function readPlan({
+  client,
+  door: custodian,
+  member,
+}: Awaited<ReturnType<typeof openDesk>>) {
+  const membership = await client.call('cluster_membership', {})
+  if (!membership.plan?.awaited.includes(member)) return { membership, obstacle: null }
+  const obstacle = await custodian.planObstacle().catch((error: unknown) => {
+    if (!(error instanceof SteleError)) throw error
+    return `its custodian cannot be asked (${error.code}); start it, with the same software as the node`
+  })
+  return { membership, obstacle: obstacle ?? 'its custodian has not finished its first check' }
+}
+
 export function formatRepair(repair: Repair): string[] {
   if (repair === null) return []
   const { dealt, left, packsPerMinute, remainingSeconds } = repair

@@ -24,13 +24,14 @@ import { SteleError } from '../../../primitives/error.ts'
 import { collect, signingAs } from '../../support/command-options.ts'
 import { personOptions } from '../../support/network-options.ts'
 import type { Person, PersonOptions } from '../../support/command-options.ts'
-import { atWards, confirm, fingerprint, report, withWallet } from '../../support/family-options.ts'
+import { atWards, fingerprint, report, withWallet } from '../../support/family-options.ts'
 import { petitionText, shortId } from '../../support/family-text.ts'
 import { print, printJson, say } from '../../support/output.ts'
 import { hospitalName } from '../../support/patient-accounts.ts'
 import { onlyMatch, prefixOf, Reference } from '../../support/references.ts'
 import { usage } from '../../support/usage.ts'
 import { findWards, forOption } from '../../support/wards.ts'
+import { confirm } from '../../support/confirm.ts'
 
 interface RequestOptions extends PersonOptions {
   readonly for: string

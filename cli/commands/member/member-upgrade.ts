@@ -20,6 +20,7 @@ import { ReadBackConfirmation } from './confirm-read-back.ts'
 import type { ConfirmOptions } from './confirm-read-back.ts'
 import { upgradeProtocol } from './protocol-upgrade.ts'
 import type { UpgradeStatus } from './protocol-upgrade.ts'
+import { timeText } from '../../support/usage.ts'
 
 interface Options extends ConfirmOptions {
   readonly wait?: boolean
@@ -104,11 +105,15 @@ function describe(status: UpgradeStatus): string {
   const { protocol, height } = status
   if (status.state === 'active')
     return `the network runs protocol ${protocol}, since block ${height}`
-  const { yes, no, needed, waitingFor, blocksLeft } = status
+  const { yes, no, needed, waitingFor, blocksLeft, until } = status
+  const limit =
+    blocksLeft === null
+      ? `by ${timeText(until)}; the switch follows the deciding vote`
+      : `within ${blocksLeft} blocks; on a busy network, use --wait`
   return [
     `protocol ${protocol} has ${yes.length} of the ${needed} votes it needs${no.length > 0 ? `, and ${no.length} against` : ''}`,
     `not voted yet: ${waitingFor.map(({ name }) => name).join(', ')}`,
-    `they must run \`stele member upgrade\` within ${blocksLeft} blocks; on a busy network, use --wait`,
+    `they must run \`stele member upgrade\` ${limit}`,
   ].join('\n')
 }
 

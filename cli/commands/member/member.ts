@@ -1,38 +1,44 @@
 import { writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { isDeepStrictEqual } from 'node:util'
 import { Option } from 'commander'
 import type { Command } from 'commander'
-import { getPolicy, sendAndWait } from '../../../client/actions/index.ts'
+import { sendAndWait } from '../../../client/actions/index.ts'
 import { catchUp } from '../../../client/proven-rows.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { ballotBytes, membershipChange, VOTE_REASONS } from '../../../primitives/calls/membership.ts'
 import type { BallotContent, MembershipChange, VoteReason } from '../../../primitives/calls/membership.ts'
 import { fromJson } from '../../../primitives/codec.ts'
-import { errorCode, SteleError } from '../../../primitives/error.ts'
-import { chainParameters } from '../../../primitives/genesis.ts'
-import { believedHeight } from '../../../primitives/member-set.ts'
+import { SteleError } from '../../../primitives/error.ts'
+import { AFTER_DECIDING_VOTE, PLANS_PROTOCOL, runsProtocol } from '../../../primitives/protocol.ts'
 import type { RpcMembership, RpcProposal } from '../../../primitives/rpc-types.ts'
 import { createSigner } from '../../../primitives/signature.ts'
 import { hexBytes, integer, openDesk, passphraseOf } from '../../support/command-options.ts'
 import { institutionOptions } from '../../support/network-options.ts'
 import { keyPassphraseOptions, keyPassphrases, type KeyPassphraseFiles } from '../../support/key-options.ts'
-import { shareWarnings } from '../../support/custody-text.ts'
+import { nextSteps, nextText, stepsAfterProposing } from '../../support/membership-progress.ts'
+import { leavingNode, NO_TERMS } from '../../../institution/core/preflight.ts'
+import { requireReady } from '../../../institution/core/upgrade-readiness.ts'
 import type { Institution } from '../../../institution/core/institution.ts'
 import { mustMatch, networkFingerprint, shortFingerprint, typedFingerprint } from '../../support/fingerprint.ts'
-import { cardHash, changeOfCard, mustHold, preflight } from '../../support/membership-change.ts'
-import type { Preflight } from '../../support/membership-change.ts'
+import { cardHash, changeOfCard, mustHold } from '../../support/membership-change.ts'
 import { mustBeGovernanceKey, mustBePossible, mustBeVotable, mustBeWithdrawable } from '../../support/membership-checks.ts'
 import { describeChange, describeProposal, formatMembership, formatPreflight } from './membership-text.ts'
 import { EXIT, print, printJson, say } from '../../support/output.ts'
 import { connect, withRpcOption } from '../../support/rpc-connection.ts'
-import { reachability } from './reachability.ts'
+import { registerAcceptRisk } from './accept-risk.ts'
+import { lossOption, reportOnChange, requireAcceptable, type LossOptions, type Proposed } from './check-change.ts'
+import { removeMember, type RemovalOptions } from './remove-member.ts'
+import { chooseTerms, describeTerms, successorBallotText, termsOptions, type TermsOptions } from './terms.ts'
+import { waitForChange, type WaitOptions } from './wait.ts'
 import { ballotText, type DelayOptions } from './recovery-vote.ts'
 import { registerUpgrade } from './member-upgrade.ts'
 import { memberNumber, proposalId } from '../../support/references.ts'
+import type { Step } from '../../support/steps.ts'
+import { membershipFrom } from './protocol-upgrade.ts'
 
-interface DeskOptions extends DelayOptions { readonly config: string; readonly rpc: readonly string[]; readonly json?: boolean; readonly dir?: string; readonly offline?: string; readonly governance?: string; readonly governancePassphraseFile?: string }
+interface DeskOptions extends DelayOptions, LossOptions, TermsOptions { readonly config: string; readonly rpc: readonly string[]; readonly json?: boolean; readonly dir?: string; readonly offline?: string; readonly governance?: string; readonly governancePassphraseFile?: string }
 interface ChangeOptions extends DeskOptions { readonly card?: string; readonly member?: number; readonly parameters?: string; readonly contract?: string; readonly version?: number; readonly height?: number; readonly days: number }
+interface VoteOptions extends DeskOptions { readonly fingerprint?: string; readonly network?: string; readonly against?: boolean; readonly reason: VoteReason }
 /** `signer`: the governance key, if it is open already. */
 interface ProposalOptions extends DeskOptions { readonly days: number; readonly signer?: ReturnType<typeof createSigner> }
 
@@ -43,8 +49,6 @@ const CLOCKS_DIFFER_MS = 60_000
 const KINDS = ['add', 'remove', 'replace', 'rotate', 'parameters', 'activate', 'deactivate'] as const
 /** What another member wrote a moment ago may not have come to the own node yet: it is waited for this long, in ms. */
 const ARRIVAL_MS = 3_000
-/** A block that is not final after this long, in ms, waits for voters that do not attest: others take some hundredths of a second. */
-const FINALITY_MS = 10_000
 const TLS_FROM = ['--tls-from <file>', 'take the certificates from this custodian.yaml, and send no status token'] as const
 type Kind = (typeof KINDS)[number]
 
@@ -54,7 +58,7 @@ function governanceOption(command: Command): Command {
 }
 
 function changeOptions(command: Command): Command {
-  return command
+  return termsOptions(command)
     .option('--card <file>', 'for add, replace, rotate: the institution\'s public member.json')
     .option('--member <member>', 'for remove: the member\'s name or number', memberNumber)
     .option('--parameters <file>', 'for parameters: JSON file with all chain parameters, as printed by `stele member parameters`')
@@ -80,16 +84,16 @@ Examples:
   withRpcOption(member.command('peers').description('write the peers file that a joining node uses to find the others').requiredOption('--out <file>', 'file to write; replaces an existing file')).option(...TLS_FROM).addHelpText('after', `
 Examples:
   stele member peers --rpc http://127.0.0.1:8500 --out peers.json`).action(peers)
-  changeOptions(institutionOptions(member.command('preflight').description('check how a change would affect the quorums; exits with 3 if it is unsafe').addOption(kindOption()))).addHelpText('after', `
+  changeOptions(institutionOptions(member.command('preflight').description('check how a change would affect the quorums and the key shares; exits with 3 if it would be refused').addOption(kindOption()))).addHelpText('after', `
 Examples:
   stele member preflight --kind add --card east-clinic/member.json --config city-hospital/custodian.yaml
   stele member preflight --kind remove --member 3 --config city-hospital/custodian.yaml`).action(runPreflight)
-  governanceOption(changeOptions(institutionOptions(member.command('propose').description('propose a change to the members; fails if the preflight check finds it unsafe').argument('<kind>', KINDS.join(', '), oneKind)))
+  governanceOption(changeOptions(institutionOptions(lossOption(member.command('propose')).description('propose a change to the members; fails if the preflight check finds it unsafe').argument('<kind>', KINDS.join(', '), oneKind)))
     .option('--days <n>', 'number of days the proposal stays open', integer(1, 30), 7))
     .option('--end-delay', 'for replace: also ask the members to end the delay of your key recovery')
     .addHelpText('after', EXAMPLES)
     .action(propose)
-  governanceOption(institutionOptions(member.command('vote').description('vote on a proposal with the governance key').argument('<proposal>', 'proposal id or its prefix', proposalId)))
+  governanceOption(institutionOptions(lossOption(member.command('vote')).description('vote on a proposal with the governance key').argument('<proposal>', 'proposal id or its prefix', proposalId)))
     .option('--fingerprint <digits>', 'vote only if the proposal adds a member with this fingerprint', typedFingerprint)
     .option('--network <digits>', 'vote only if this is the network that the newcomer sees', typedFingerprint)
     .option('--against', 'vote no')
@@ -102,15 +106,19 @@ Examples:
   stele member vote 6b1f… --config lake-clinic/custodian.yaml --governance governance.json
   stele member vote 6b1f… --config lake-clinic/custodian.yaml --governance governance.json --against --reason security`)
     .action(vote)
-  institutionOptions(member.command('withdraw').description('withdraw your own proposal, or cancel the addition of a node that does not catch up').argument('<proposal>', 'proposal id or its prefix', proposalId)).addHelpText('after', `
+  institutionOptions(member.command('withdraw').description('withdraw your own proposal, or cancel a planned change or the addition of a node that does not catch up').argument('<proposal>', 'proposal id or its prefix', proposalId)).addHelpText('after', `
 Examples:
   stele member withdraw 6b1f… --config city-hospital/custodian.yaml`).action(withdraw)
-  governanceOption(institutionOptions(member.command('remove').description('propose removing a member, and wait until it is safe to stop its node').requiredOption('--member <member>', 'the member\'s name or number', memberNumber)))
+  governanceOption(institutionOptions(termsOptions(lossOption(member.command('remove'))).description('propose removing a member, wait until it has left, and say whether its node may be stopped').requiredOption('--member <member>', 'the member\'s name or number', memberNumber)))
     .option('--days <n>', 'number of days the proposal stays open', integer(1, 30), 7)
     .addHelpText('after', `
 Examples:
-  stele member remove --member 3 --config city-hospital/custodian.yaml --governance governance.json`)
+  stele member remove --member 3 --successor 1 --config city-hospital/custodian.yaml --governance governance.json
+
+If the member's node answers, it serves on until the key shares are dealt to the others. You can
+interrupt the command, and run it again.`)
     .action(remove)
+  registerAcceptRisk(governanceOption(institutionOptions(member.command('accept-risk'))), governanceSigner)
   governanceOption(institutionOptions(member.command('move').description('propose new addresses for your own node, which keeps its keys and keeps running').requiredOption('--address <multiaddr...>', 'addresses at which other nodes reach the node from now on')))
     .addHelpText('after', `
 Examples:
@@ -134,7 +142,7 @@ Examples:
   stele member card --renew node --from /etc/stele --out new-keys --member 1 --name city-hospital --node 1
   stele member card --renew member --from /etc/stele --out new-keys --member 1 --name city-hospital --node 1`)
     .action(card)
-  withRpcOption(member.command('wait').description('wait until no membership change is in progress')).option(...TLS_FROM).option('--seconds <n>', 'timeout in seconds', integer(1, 86_400), 600).option('--json', 'print JSON').addHelpText('after', `
+  withRpcOption(member.command('wait').description('wait until no membership change is in progress')).option(...TLS_FROM).option('--dealt', 'return as soon as a planned replacement waits only for its new node').option('--seconds <n>', 'timeout in seconds', integer(1, 86_400), 600).option('--json', 'print JSON').addHelpText('after', `
 Examples:
   stele member wait --rpc http://127.0.0.1:8500 --seconds 60`).action(waitSettled)
 }
@@ -145,7 +153,7 @@ Examples:
   stele member propose remove --member 3 --config city-hospital/custodian.yaml
   stele member propose deactivate --contract access --version 2 --config city-hospital/custodian.yaml
   stele member vote 6b1f… --config lake-clinic/custodian.yaml --governance governance.json --reason agreed
-  stele member remove --member 3 --config city-hospital/custodian.yaml --governance governance.json
+  stele member remove --member 3 --successor 1 --config city-hospital/custodian.yaml --governance governance.json
 
 A change needs as many yes votes as finality needs nodes: 2 of 3, 3 of 4, 4 of 5.`
 
@@ -158,9 +166,11 @@ function oneKind(value: string): Kind {
 }
 
 async function list({ rpc, json }: { readonly rpc?: string; readonly json?: boolean }): Promise<void> {
-  const membership = await connect(rpc).call('cluster_membership', {})
-  if (json === true) printJson(membership)
-  else print(formatMembership(membership))
+  const node = connect(rpc)
+  const membership = await node.call('cluster_membership', {})
+  const next = nextSteps(membership, { rpc: node.url })
+  if (json === true) printJson({ ...membership, next })
+  else print([formatMembership(membership), ...nextText(next)].join('\n'))
 }
 
 async function parametersInForce({ rpc }: { readonly rpc?: string }): Promise<void> {
@@ -216,9 +226,10 @@ async function changeOf(kind: Kind, desk: Institution, { card, member, parameter
 }
 
 /** Who votes for a version that its own node lacks would stop that node at its height. */
-async function checkActivation({ client }: Institution, change: unknown): Promise<void> {
-  const { kind, value } = change as { readonly kind?: string; readonly value?: { readonly contract: string; readonly version: number } }
-  if (kind === 'activate' && value !== undefined) mustHold((await client.call('node_info', {})).contracts, value)
+async function checkActivation({ client }: Institution, { kind, value }: MembershipChange): Promise<void> {
+  if (kind !== 'activate') return
+  mustHold((await client.call('node_info', {})).contracts, value)
+  if (value.height === AFTER_DECIDING_VOTE) requireReady(await client.call('cluster_status', {}), value.version)
 }
 
 /** The proposal as the own node lists it, undefined when it knows none of this id. */
@@ -232,54 +243,21 @@ async function proposalAt({ client }: Institution, id: Uint8Array): Promise<{ re
   }
 }
 
-/** What the preflight goes by: the cluster as it is once `height` is final, or will not be. */
-async function statusAt({ client }: Institution, height: number): ReturnType<typeof reachability> {
-  const deadline = Date.now() + FINALITY_MS
-  for (;;) {
-    const status = await reachability(client)
-    const { finalHeight, quorum: { reachable, finality } } = status
-    if (finalHeight >= height || reachable < finality || Date.now() > deadline) return status
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS))
-  }
-}
-
-/** Says what the change would do to key shares, and returns it. A network without charts has none, and a node of release 0.1.0 lacks the method. */
-async function warnOfShares({ client }: Institution, change: MembershipChange, membership: RpcMembership): Promise<string[]> {
-  if (!['remove', 'replace', 'rotateNode'].includes(change.kind)) return []
-  const warnings = await client.callSigned('custody_status', {}).then((status) => shareWarnings(change, membership, status), (error: unknown) => {
-    if (!(error instanceof SteleError)) throw error
-    return ['UPGRADE_VOTE_MISSING', 'RPC_METHOD_UNKNOWN'].includes(error.code) ? [] : [`the key shares could not be checked: ${error.code}`]
-  })
-  for (const warning of warnings) say(`warning: ${warning}`)
-  return warnings
-}
-
-/** A voted Cedar policy replaces the purpose table of the parameters. Says so if the change edits that table. */
-async function warnOfPolicy({ client }: Institution, change: MembershipChange, membership: RpcMembership): Promise<string[]> {
-  if (change.kind !== 'parameters' || isDeepStrictEqual(change.value.policy, fromJson(chainParameters, membership.parameters).policy)) return []
-  const version = await getPolicy(client).then((policy) => policy.version, (error: unknown) => {
-    if (errorCode(error) === 'UPGRADE_VOTE_MISSING') return 0
-    throw error
-  })
-  if (version === 0) return []
-  const warning = `the "policy" table of the parameters has no effect, because Cedar policy version ${version} is in force; use \`stele policy propose\``
-  say(`warning: ${warning}`)
-  return [warning]
-}
-
-async function check(change: MembershipChange, desk: Institution): Promise<{ readonly report: Preflight & { readonly warnings: readonly string[] }; readonly membership: RpcMembership }> {
+async function withTerms(desk: Institution, change: MembershipChange, options: TermsOptions & { readonly awaitsRestart: boolean }): Promise<Proposed> {
   const membership = await desk.client.call('cluster_membership', {})
   mustBePossible(change, membership)
-  return { report: { ...preflight(change, membership, await statusAt(desk, membership.asOf.height)), warnings: [...await warnOfShares(desk, change, membership), ...await warnOfPolicy(desk, change, membership)] }, membership }
+  return { change, membership, terms: await chooseTerms(desk, change, membership, options) }
 }
 
 async function runPreflight({ kind, json, ...options }: ChangeOptions & { readonly kind: Kind }): Promise<void> {
   const desk = await openDesk(options)
   try {
-    const { report } = await check(await changeOf(kind, desk, options), desk)
+    const { change, terms, membership } = await withTerms(desk, await changeOf(kind, desk, options), { ...options, awaitsRestart: false })
+    say(`checking: ${describeChange(change, membership)}${describeTerms(change, terms, membership)}`)
+    const report = await reportOnChange(desk, { change, terms, membership })
     if (json === true) printJson(report)
     else print(formatPreflight(report))
-    if (!report.safe) process.exitCode = EXIT.notReady
+    if (!report.possible) process.exitCode = EXIT.notReady
   } finally {
     await desk.close()
   }
@@ -303,30 +281,29 @@ async function move({ address, ...options }: DeskOptions & { readonly address: r
 async function proposeAndPrint(make: (desk: Institution) => Promise<MembershipChange>, options: ProposalOptions): Promise<void> {
   const desk = await openDesk(options)
   try {
-    const { proposal, state } = await proposeSafely(desk, await make(desk), options)
-    if (options.json === true) return printJson({ proposal: toHex(proposal), state })
+    const { proposal, state, next } = await proposeSafely(desk, await make(desk), options)
+    if (options.json === true) return printJson({ proposal: toHex(proposal), state, next })
     print(toHex(proposal))
     say(state === 'open' ? `proposed; the others vote with: stele member vote ${toHex(proposal)} --config FILE --governance FILE${options.endDelay === true ? ' --end-delay' : ''}` : `the proposal is ${state}`)
+    for (const line of nextText(next)) say(line)
   } finally {
     await desk.close()
   }
 }
 
-function mustBeSafe({ safe, reasons, down }: Preflight): void {
-  if (!safe) throw new SteleError({ code: 'PREFLIGHT_UNSAFE', message: 'the change is not safe now', details: { reasons, down } })
-}
-
-export async function proposeSafely(desk: Institution, change: MembershipChange, options: ProposalOptions): Promise<{ readonly proposal: Uint8Array; readonly state: string }> {
-  const { report, membership } = await check(change, desk)
-  mustBeSafe(report)
+export async function proposeSafely(desk: Institution, change: MembershipChange, options: ProposalOptions): Promise<{ readonly proposal: Uint8Array; readonly state: string; readonly next: readonly Step[] }> {
+  const { terms, membership } = await withTerms(desk, change, { ...options, awaitsRestart: true })
+  await requireAcceptable(desk, { change, terms, membership }, options)
   // The vote needs its key; better to fail before anything stands on the ledger.
   const governance = options.signer ?? ((options.governance ?? options.offline) === undefined && options.endDelay !== true ? undefined : await governanceSigner(options))
   if (governance !== undefined) mustBeGovernanceKey(governance.publicKey, desk.member, membership)
-  const text = await ballotText(desk, change, [], options)
-  say(`proposing: ${describeChange(change, membership)}`)
-  const { id } = await sendAndWait(desk.client, { contract: 'membership', call: 'propose', args: { change, until: BigInt(Date.now() + options.days * DAY_MS - CLOCKS_DIFFER_MS) } })
+  const text = (governance && await successorBallotText(desk, change, terms)) ?? await ballotText(desk, change, [], options)
+  say(`proposing: ${describeChange(change, membership)}${describeTerms(change, terms, membership)}`)
+  const args = { change, until: BigInt(Date.now() + options.days * DAY_MS - CLOCKS_DIFFER_MS) }
+  const hasTerms = leavingNode(change, membership) !== undefined && runsProtocol(membership, PLANS_PROTOCOL)
+  const { id } = await (hasTerms ? sendAndWait(desk.client, { contract: 'membership', call: 'proposeWithTerms', args: { ...args, terms } }) : sendAndWait(desk.client, { contract: 'membership', call: 'propose', args }))
   if (governance !== undefined) await castVote(desk, governance, { proposal: id, vote: 'yes', reason: 'agreed', text })
-  return { proposal: id, state: await stateOf(desk, id) }
+  return { proposal: id, state: await stateOf(desk, id), next: stepsAfterProposing(change, terms, membership) }
 }
 
 async function stateOf(desk: Institution, id: Uint8Array): Promise<string> {
@@ -347,30 +324,30 @@ async function castVote({ client }: Institution, signer: ReturnType<typeof creat
   await sendAndWait(client, { contract: 'membership', call: 'vote', args: { ballot, signature: signer.sign(ballotBytes(client.chain.id, ballot)) } })
 }
 
-async function vote(proposal: Uint8Array, { fingerprint, network, against, reason, textHash, ...options }: DeskOptions & { readonly fingerprint?: string; readonly network?: string; readonly against?: boolean; readonly reason: VoteReason; readonly textHash?: Uint8Array }): Promise<void> {
+async function checkAndVote(desk: Institution, signer: ReturnType<typeof createSigner>, proposal: Uint8Array, { fingerprint, network, against, reason, textHash, ...options }: VoteOptions): Promise<void> {
+  const { found, membership } = await proposalAt(desk, proposal)
+  mustBeVotable(found, desk.member)
+  const change = fromJson(membershipChange, found.change as never)
+  if (network !== undefined) mustMatch(network, networkFingerprint(desk.client.chain.id))
+  if (fingerprint !== undefined) mustMatch(fingerprint, change.kind === 'add' ? shortFingerprint(cardHash(change.value)) : 'no new member')
+  mustBeGovernanceKey(signer.publicKey, desk.member, membership)
+  say(`voting ${against === true ? 'no' : 'yes'} on: ${describeProposal(found, membership)}`)
+  let text = textHash ?? null
+  if (against !== true) {
+    await checkActivation(desk, change)
+    // Up to 30 days after the proposal: it is the last vote that puts the change in force, and nodes may have gone since.
+    const terms = found.terms ?? NO_TERMS
+    await requireAcceptable(desk, { change, terms, membership: { ...membership, open: null } }, options)
+    text = await successorBallotText(desk, change, terms, textHash) ?? await ballotText(desk, change, found.ballots, { ...options, textHash })
+  }
+  await castVote(desk, signer, { proposal, vote: against === true ? 'no' : 'yes', reason, text })
+}
+
+async function vote(proposal: Uint8Array, options: VoteOptions): Promise<void> {
   const signer = await governanceSigner(options)
   const desk = await openDesk(options)
   try {
-    const { found, membership } = await proposalAt(desk, proposal)
-    mustBeVotable(found, desk.member)
-    if (network !== undefined) mustMatch(network, networkFingerprint(desk.client.chain.id))
-    if (fingerprint !== undefined) {
-      const { kind, value } = fromJson(membershipChange, found.change)
-      mustMatch(fingerprint, kind === 'add' ? shortFingerprint(cardHash(value)) : 'no new member')
-    }
-    mustBeGovernanceKey(signer.publicKey, desk.member, membership)
-    let text = textHash ?? null
-    if (against !== true) {
-      await checkActivation(desk, found.change)
-      // Up to 30 days after the proposal: it is the last vote that puts the change in force, and nodes may have gone since.
-      const change = fromJson(membershipChange, found.change as never)
-      mustBeSafe(preflight(change, { ...membership, open: null }, await statusAt(desk, membership.asOf.height)))
-      await warnOfShares(desk, change, membership)
-      await warnOfPolicy(desk, change, membership)
-      text = await ballotText(desk, change, found.ballots, { ...options, textHash })
-    }
-    say(`voting ${against === true ? 'no' : 'yes'} on: ${describeProposal(found, membership)}`)
-    await castVote(desk, signer, { proposal, vote: against === true ? 'no' : 'yes', reason, text })
+    await checkAndVote(desk, signer, proposal, options)
     const state = await stateOf(desk, proposal)
     if (options.json === true) printJson({ proposal: toHex(proposal), state })
     else print(`voted; the proposal is ${state}`)
@@ -385,57 +362,27 @@ async function withdraw(proposal: Uint8Array, options: DeskOptions): Promise<voi
     const { found, membership } = await proposalAt(desk, proposal)
     mustBeWithdrawable(found, desk.member, membership, Date.now())
     const { height } = await sendAndWait(desk.client, { contract: 'membership', call: 'withdraw', args: { proposal } })
-    if (options.json === true) printJson({ proposal: toHex(proposal), height })
-    else print('withdrawn')
+    const { plan, needed } = await membershipFrom(desk.client, height)
+    const withdrawn = plan?.proposal !== toHex(proposal)
+    if (options.json === true) printJson({ proposal: toHex(proposal), height, withdrawn })
+    else print(withdrawn ? 'withdrawn' : `${plan.cancelling.length} of the ${needed} members needed have asked to cancel the change; its proposer can do so alone`)
   } finally {
     await desk.close()
   }
 }
 
-async function remove({ member, ...options }: DeskOptions & { readonly member: number; readonly days: number }): Promise<void> {
+async function remove(options: ProposalOptions & RemovalOptions): Promise<void> {
   const desk = await openDesk(options)
   try {
-    const { members } = await desk.client.call('cluster_membership', {})
-    const node = members.find((each) => each.member === member)?.node ?? undefined
-    const { proposal } = await proposeSafely(desk, { kind: 'remove', value: { member } }, options)
-    say(`proposed ${toHex(proposal)}; waiting for the votes and until node ${node} may be stopped`)
-    for (;;) {
-      const now = await desk.client.call('cluster_membership', {})
-      const state = now.proposals.find((each) => each.proposal === toHex(proposal))?.state
-      if (state !== undefined && state !== 'open' && state !== 'passed') throw new SteleError({ code: 'PROPOSAL_NOT_ACCEPTED', message: 'the members did not accept the proposal', details: { proposal: toHex(proposal), state } })
-      if (state === 'passed' && (now.underWay === null || (await hasLeft(desk, member, now)))) break
-      await new Promise((resolve) => setTimeout(resolve, POLL_MS))
-    }
-    if (options.json === true) printJson({ proposal: toHex(proposal), member, node, stoppable: true })
-    else print(`member ${member} is removed; node ${node} may be stopped`)
+    await removeMember(desk, options, {
+      propose: async () => (await proposeSafely(desk, { kind: 'remove', value: { member: options.member } }, options)).proposal,
+      vote: (options.governance ?? options.offline) === undefined ? undefined : async (proposal) => checkAndVote(desk, await governanceSigner(options), proposal, { ...options, reason: 'agreed' }),
+    })
   } finally {
     await desk.close()
   }
 }
 
-/** Whether the own node heard that the block which took its vote is final. That may be the last it hears: the others close their lines to it as soon as it is forgotten. */
-async function hasLeft({ client, member }: Institution, leaving: number, { underWay }: RpcMembership): Promise<boolean> {
-  return member === leaving && underWay?.stage === 'drop' && (await client.call('cluster_status', {})).finalHeight >= underWay.since
-}
-
-async function waitSettled({ rpc, seconds, json, tlsFrom }: { readonly tlsFrom?: string; readonly rpc?: string; readonly seconds: number; readonly json?: boolean }): Promise<void> {
-  const node = await connectAs(tlsFrom, rpc)
-  const deadline = Date.now() + 1000 * seconds
-  // A node that is still catching up knows of no change that came later than its own state.
-  const { nodes, quorum } = await reachability(node)
-  const newest = believedHeight(nodes.flatMap(({ height }) => height ?? []), quorum.voters)
-  for (let told = ''; ;) {
-    const membership = await node.call('cluster_membership', {})
-    const isBehind = membership.asOf.height < newest
-    if (membership.underWay === null && !isBehind) {
-      if (json === true) printJson({ voters: membership.voters, epoch: membership.epoch })
-      else print(`voters ${membership.voters.join(', ')}`)
-      return
-    }
-    const { stage, node: about } = membership.underWay ?? {}
-    const now = isBehind ? `the node is catching up to block ${newest}` : `${stage} node ${about}, lag ${membership.nodes.find(({ node: id }) => id === about)?.lag ?? 'unknown'}`
-    if (now !== told) say((told = now))
-    if (Date.now() > deadline) throw new SteleError({ code: 'CLIENT_TIMED_OUT', message: isBehind ? 'the node that was asked is still catching up' : 'the change is not complete yet', details: isBehind ? { height: membership.asOf.height, newest } : { stage, node: about }, retryable: true })
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS))
-  }
+async function waitSettled({ rpc, tlsFrom, ...options }: WaitOptions & { readonly tlsFrom?: string; readonly rpc?: string }): Promise<void> {
+  await waitForChange(await connectAs(tlsFrom, rpc), options)
 }

@@ -1,7 +1,8 @@
 /**
- * One member's part in switching a network to the newest protocol: propose or vote, and after the
- * deciding vote fill the blocks up to the activation. Every step starts from the ledger, so the
- * whole can be repeated or interrupted.
+ * One member's part in switching a network to the newest protocol: it proposes or votes. From
+ * protocol 5 on, the switch follows the deciding vote. Before that, the proposal names a block, and
+ * the last voter fills the blocks up to it. Every step starts from the ledger, so the whole can be
+ * repeated or interrupted.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { sendAndWait } from '../../../client/actions/index.ts'
@@ -15,13 +16,20 @@ import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { ballotBytes, membershipChange } from '../../../primitives/calls/membership.ts'
 import { fromJson } from '../../../primitives/codec.ts'
 import { SteleError } from '../../../primitives/error.ts'
-import { NEWEST_PROTOCOL, PROTOCOL_CONTRACT } from '../../../primitives/protocol.ts'
+import {
+  AFTER_DECIDING_VOTE,
+  NEWEST_PROTOCOL,
+  PLANS_PROTOCOL,
+  PROTOCOL_CONTRACT,
+  runsProtocol,
+} from '../../../primitives/protocol.ts'
 import { poll } from '../../../primitives/retry.ts'
-import type { RpcClusterStatus, RpcMembership, RpcProposal } from '../../../primitives/rpc-types.ts'
+import type { RpcMembership, RpcProposal } from '../../../primitives/rpc-types.ts'
 import type { Signer } from '../../../primitives/signature.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import { mustBeGovernanceKey } from '../../support/membership-checks.ts'
 import { describeProposal } from './membership-text.ts'
+import { requireReady } from '../../../institution/core/upgrade-readiness.ts'
 
 /**
  * Blocks that may pass during the vote. Too few, and the proposal lapses. Those that are not used
@@ -44,6 +52,8 @@ export interface Voter {
 export interface UpgradeOptions {
   /** Do not return before the network has switched. */
   readonly wait: boolean
+  /** By default, the newest that this program knows. */
+  readonly protocol?: number
   readonly onProgress: (line: string) => void
 }
 
@@ -52,21 +62,23 @@ export type UpgradeStatus =
   | {
       readonly state: 'voting'
       readonly protocol: number
-      /** The first block of the protocol, if the vote passes. */
-      readonly height: number
+      /** The first block of the protocol, if the vote passes. Null if it follows the deciding vote. */
+      readonly height: number | null
       readonly proposal: string
       readonly needed: number
       readonly yes: readonly number[]
       readonly no: readonly number[]
       readonly waitingFor: readonly { readonly member: number; readonly name: string }[]
-      /** The proposal lapses when this many more blocks have passed. */
-      readonly blocksLeft: number
+      /** The proposal lapses when this many more blocks have passed. Null if it names no block. */
+      readonly blocksLeft: number | null
+      /** When the proposal expires, in ms. */
+      readonly until: number
     }
 
 /** Throws `UPGRADE_NODES_NOT_READY`, `PREFLIGHT_UNSAFE` and `PROPOSAL_NOT_ACCEPTED`. */
 export async function upgradeProtocol(
   voter: Voter,
-  { wait, onProgress }: UpgradeOptions,
+  { wait, onProgress, protocol = NEWEST_PROTOCOL }: UpgradeOptions,
 ): Promise<UpgradeStatus> {
   const { client, member } = voter
   let key: Signer | undefined
@@ -79,23 +91,31 @@ export async function upgradeProtocol(
   }
   for (;;) {
     const membership = await membershipFrom(client, lastSent)
-    const activation = membership.activations.find(isNewestProtocol)
+    const activation = membership.activations.find(
+      ({ contract, version }) => contract === PROTOCOL_CONTRACT && version >= protocol,
+    )
     if (activation !== undefined) {
-      await fillBlocks(client, membership.asOf.height, activation.height, report)
-      await membershipFrom(client, activation.height)
+      // After a deciding vote, the next block runs the new protocol, whoever causes it.
+      const followedVote = membership.proposals.some(
+        (each) => each.state === 'passed' && upgradeHeight(each, protocol) === null,
+      )
+      if (!followedVote) {
+        await fillBlocks(client, membership.asOf.height, activation.height, report)
+        await membershipFrom(client, activation.height)
+      }
       return { state: 'active', protocol: activation.version, height: activation.height }
     }
     requireNotRefused(membership, followed)
-    const open = openUpgrade(membership)
+    const open = openUpgrade(membership, protocol)
     followed = open?.proposal ?? followed
     if (open?.ballots.some((ballot) => ballot.member === member) === true) {
-      const status = votingStatus(open, membership)
+      const status = votingStatus(open, membership, protocol)
       if (!wait) return status
       report(`waiting for votes: ${status.yes.length} of ${status.needed}`)
       await sleep(POLL_MS)
       continue
     }
-    requireReady(await client.call('cluster_status', {}))
+    requireReady(await client.call('cluster_status', {}), protocol)
     key ??= await voter.governanceKey()
     mustBeGovernanceKey(key.publicKey, member, membership)
     if (text === undefined) {
@@ -106,7 +126,7 @@ export async function upgradeProtocol(
     try {
       const sending = open
         ? voteYes(client, key, open.proposal, text)
-        : propose(client, membership, report)
+        : propose(client, membership, protocol, report)
       lastSent = (await sending).height
     } catch (error) {
       const result = resultOf(error)
@@ -121,26 +141,23 @@ export async function upgradeProtocol(
 }
 
 /** A node's state may lag a commit that it has just reported. */
-const membershipFrom = (client: Client, height: number): Promise<RpcMembership> =>
+export const membershipFrom = (client: Client, height: number): Promise<RpcMembership> =>
   poll(() => client.call('cluster_membership', {}), {
     until: ({ asOf }) => asOf.height >= height,
     pauseMs: 50,
   })
 
-function isNewestProtocol(each: { readonly contract: string; readonly version: number }): boolean {
-  return each.contract === PROTOCOL_CONTRACT && each.version >= NEWEST_PROTOCOL
-}
-
-/** The first block of the newest protocol, if that is what the proposal is about. */
-function upgradeHeight({ change }: RpcProposal): number | undefined {
+/** The proposed first block of `protocol`: null if it follows the vote, undefined for another change. */
+function upgradeHeight({ change }: RpcProposal, protocol: number): number | null | undefined {
   const { kind, value } = fromJson(membershipChange, change as never)
   const isUpgrade =
-    kind === 'activate' && value.contract === PROTOCOL_CONTRACT && value.version === NEWEST_PROTOCOL
-  return isUpgrade ? Number(value.height) : undefined
+    kind === 'activate' && value.contract === PROTOCOL_CONTRACT && value.version === protocol
+  if (!isUpgrade) return undefined
+  return value.height === AFTER_DECIDING_VOTE ? null : Number(value.height)
 }
 
 /** The open proposal to upgrade. Throws if another change is in the way. */
-function openUpgrade(membership: RpcMembership): RpcProposal | undefined {
+function openUpgrade(membership: RpcMembership, protocol: number): RpcProposal | undefined {
   const open = membership.proposals.find(({ proposal }) => proposal === membership.open)
   const blocked = (reason: string): SteleError =>
     new SteleError({
@@ -148,10 +165,11 @@ function openUpgrade(membership: RpcMembership): RpcProposal | undefined {
       message: 'another change must end before the upgrade',
       details: { reasons: [reason] },
     })
-  if (membership.underWay !== null) {
-    throw blocked(`the change of node ${membership.underWay.node} is not complete`)
+  const earlier = membership.underWay ?? membership.plan
+  if (earlier !== undefined) {
+    throw blocked(`the change of node ${earlier.node} is not complete`)
   }
-  if (open !== undefined && upgradeHeight(open) === undefined) {
+  if (open !== undefined && upgradeHeight(open, protocol) === undefined) {
     throw blocked(`proposal ${open.proposal} is open: ${describeProposal(open, membership)}`)
   }
   return open
@@ -168,40 +186,17 @@ function requireNotRefused({ proposals }: RpcMembership, followed: string | unde
   })
 }
 
-/** A node that lacks the protocol would stop at its first block. */
-function requireReady({ nodes, protocol }: RpcClusterStatus): void {
-  const refuse = (message: string, details: Record<string, unknown>): SteleError =>
-    new SteleError({ code: 'UPGRADE_NODES_NOT_READY', message, details })
-  // Release 0.1.0 reports no protocol, neither its own nor those of other nodes.
-  if (protocol === undefined) {
-    throw refuse(`this member's own node runs software without protocol ${NEWEST_PROTOCOL}`, {})
-  }
-  const unreachable = nodes.filter(({ reachable }) => !reachable)
-  const outdated = nodes.filter(
-    ({ reachable, newestProtocol }) => reachable && (newestProtocol ?? 1) < NEWEST_PROTOCOL,
-  )
-  const lacks = `runs software without protocol ${NEWEST_PROTOCOL}`
-  const reasons = [
-    ...outdated.map(({ node, name }) => `node ${node} (${name}) ${lacks}`),
-    ...unreachable.map(({ node, name }) => `node ${node} (${name}) does not answer`),
-  ]
-  if (reasons.length === 0) return
-  throw refuse(reasons.join('; '), {
-    outdated: outdated.map(({ node }) => node),
-    unreachable: unreachable.map(({ node }) => node),
-  })
-}
-
 function votingStatus(
   open: RpcProposal,
   { members, needed, asOf }: RpcMembership,
+  protocol: number,
 ): Extract<UpgradeStatus, { state: 'voting' }> {
-  const height = upgradeHeight(open)!
+  const height = upgradeHeight(open, protocol) ?? null
   const who = (vote: string): number[] =>
     open.ballots.filter((ballot) => ballot.vote === vote).map(({ member }) => member)
   return {
     state: 'voting',
-    protocol: NEWEST_PROTOCOL,
+    protocol,
     height,
     proposal: open.proposal,
     needed,
@@ -210,22 +205,28 @@ function votingStatus(
     waitingFor: members
       .filter(({ member, active }) => active && open.ballots.every((it) => it.member !== member))
       .map(({ member, name }) => ({ member, name })),
-    blocksLeft: height - Number(ACTIVATION_NOTICE_BLOCKS) - asOf.height,
+    blocksLeft: height === null ? null : height - Number(ACTIVATION_NOTICE_BLOCKS) - asOf.height,
+    until: open.until,
   }
 }
 
 async function propose(
   client: Client,
-  { proposals: [last] }: RpcMembership,
+  membership: RpcMembership,
+  protocol: number,
   report: (line: string) => void,
 ): Promise<ConfirmedReceipt> {
-  const room = await votingBlocks(client)
-  const height = BigInt((await committedHeight(client)) + room) + ACTIVATION_NOTICE_BLOCKS
-  if (last?.state === 'expired' && upgradeHeight(last) !== undefined) {
+  const height = runsProtocol(membership, PLANS_PROTOCOL)
+    ? AFTER_DECIDING_VOTE
+    : await chooseHeight(client)
+  const [last] = membership.proposals
+  if (last?.state === 'expired' && upgradeHeight(last, protocol) !== undefined) {
     report('the last proposal lapsed, so every member must vote again; --wait does that')
   }
-  report(`proposing protocol ${NEWEST_PROTOCOL} from block ${height}`)
-  const value = { contract: PROTOCOL_CONTRACT, version: NEWEST_PROTOCOL, height }
+  const when =
+    height === AFTER_DECIDING_VOTE ? 'right after the deciding vote' : `from block ${height}`
+  report(`proposing protocol ${protocol} ${when}`)
+  const value = { contract: PROTOCOL_CONTRACT, version: protocol, height }
   // Half the limit, because the leader's clock may be behind this one.
   const until = BigInt(client.nowMs()) + PROPOSAL_MS_MAX / 2n
   const args = { change: { kind: 'activate', value }, until } as const
@@ -245,6 +246,11 @@ function voteYes(
 
 async function committedHeight(client: Client): Promise<number> {
   return (await client.call('node_info', {})).asOf.height
+}
+
+async function chooseHeight(client: Client): Promise<bigint> {
+  const room = await votingBlocks(client)
+  return BigInt((await committedHeight(client)) + room) + ACTIVATION_NOTICE_BLOCKS
 }
 
 /** About the blocks of the last day, or a minute's at the present rate if that is more. */

@@ -3,12 +3,13 @@ import { toJson } from '../../../primitives/codec.ts'
 import { chainParameters, DEFAULT_PARAMETERS } from '../../../primitives/genesis.ts'
 import type { MembershipChange } from '../../../primitives/calls/membership.ts'
 import { membershipChange } from '../../../primitives/calls/membership.ts'
-import { cardHash, changeOfCard, preflight } from '../../../cli/support/membership-change.ts'
+import { cardHash, changeOfCard } from '../../../cli/support/membership-change.ts'
 import { mustBeGovernanceKey, mustBePossible, mustBeVotable, mustBeWithdrawable } from '../../../cli/support/membership-checks.ts'
 import { describeProposal, formatMembership } from '../../../cli/commands/member/membership-text.ts'
 import type { RpcClusterStatus, RpcMembership, RpcProposal } from '../../../primitives/rpc-types.ts'
 import { sampleGenesis } from '../../../docs/reference/spec/sample-chain.ts'
 import { toHex } from '../../../primitives/bytes.ts'
+import { preflight } from '../../../institution/core/preflight.ts'
 
 const genesis = sampleGenesis()
 const membership: RpcMembership = {

@@ -1,0 +1,63 @@
+/** Asks a node about all key shares before a vote. If it cannot tell, every member's packs count as lost. */
+import type { Client } from '../../client/create-client.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { CHARTS_PROTOCOL, runsProtocol } from '../../primitives/protocol.ts'
+import { poll } from '../../primitives/retry.ts'
+import type { RpcMembership } from '../../primitives/rpc-types.ts'
+import { NO_EFFECTS, type Loss, type ShareEffects, type ShareSituation } from './share-effects.ts'
+
+/** A node that has just returned needs a moment to report, and to fetch the boxes kept for it. */
+const SETTLING = { attempts: 15, pauseMs: 1_000 } as const
+
+export interface ShareQuestion {
+  readonly membership: RpcMembership
+  readonly assess: (situation: ShareSituation) => ShareEffects
+  /** The members whose loss the operator accepts. */
+  readonly acceptLoss?: readonly number[] | undefined
+  /** Whether to ask again for a while, if the losses may be temporary. */
+  readonly shouldSettle: boolean
+}
+
+export const lossTexts = (losses: readonly Loss[]): string[] => [
+  ...new Set(losses.map(({ text }) => text)),
+]
+export const losingMembers = (losses: readonly Loss[]): number[] =>
+  [...new Set(losses.map(({ member }) => member))].sort((a, b) => a - b)
+
+function unchecked({ members }: RpcMembership, cause: string, isUncertain: boolean): ShareEffects {
+  const text = `the key shares could not be checked (${cause}), so any member's packs could be lost: first try again, until \`stele custody status --all\` lists them`
+  return { ...NO_EFFECTS, losses: members.map(({ member }) => ({ member, text, isUncertain })) }
+}
+
+async function askOnce(
+  client: Client,
+  { membership, assess }: ShareQuestion,
+): Promise<ShareEffects> {
+  try {
+    const custody = await client.callSigned('custody_status', {})
+    if (custody.isPartial) return unchecked(membership, 'the node is still listing its packs', true)
+    return assess({ membership, custody, nowMs: client.nowMs() })
+  } catch (error) {
+    if (!(error instanceof SteleError)) throw error
+    return unchecked(membership, error.code, false)
+  }
+}
+
+/** A loss that the operator accepts is returned as a risk. */
+export async function checkShares(client: Client, question: ShareQuestion): Promise<ShareEffects> {
+  const { membership, acceptLoss = [], shouldSettle } = question
+  if (!runsProtocol(membership, CHARTS_PROTOCOL)) return NO_EFFECTS
+  const isAccepted = ({ member }: Loss): boolean => acceptLoss.includes(member)
+  const isSettled = ({ losses }: ShareEffects): boolean =>
+    !shouldSettle || losses.every((loss) => isAccepted(loss) || !loss.isUncertain)
+  const { losses, risks, notes } = await poll(() => askOnce(client, question), {
+    ...SETTLING,
+    until: isSettled,
+  })
+  const accepted = lossTexts(losses.filter(isAccepted)).map((text) => `accepted as lost: ${text}`)
+  return {
+    losses: losses.filter((loss) => !isAccepted(loss)),
+    risks: [...accepted, ...risks],
+    notes,
+  }
+}

@@ -1,0 +1,211 @@
+/** Works out what a change of members does to the key shares of every member's packs. */
+import { toHex } from '../../primitives/bytes.ts'
+import type { MembershipChange } from '../../primitives/calls/membership.ts'
+import type { ChangeTerms } from '../../primitives/calls/planned-change.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+import { PLANS_PROTOCOL, runsProtocol } from '../../primitives/protocol.ts'
+import type { RpcCustodyStatus, RpcMembership } from '../../primitives/rpc-types.ts'
+import { releaseQuorum } from '../../primitives/signed-head.ts'
+import { leavingNode } from './preflight.ts'
+
+type Group = RpcCustodyStatus['groups'][number]
+
+export interface Loss {
+  /** The member that keeps the packs. */
+  readonly member: number
+  /** What would be lost, and what to do first. */
+  readonly text: string
+  /** Whether a holder that answers late, or fetches its boxes, could still avert it. */
+  readonly isUncertain: boolean
+}
+
+export interface ShareEffects {
+  /** The change is refused unless the operator accepts each of these. */
+  readonly losses: readonly Loss[]
+  /** With any of these, the change is possible but not safe. */
+  readonly risks: readonly string[]
+  readonly notes: readonly string[]
+}
+
+export interface ShareSituation {
+  readonly membership: RpcMembership
+  readonly custody: RpcCustodyStatus
+  readonly nowMs: number
+}
+
+/** A node whose shares go, and its member if that leaves too. */
+interface Discard {
+  readonly node: number
+  readonly leaver: number | undefined
+}
+
+export const NO_EFFECTS: ShareEffects = { losses: [], risks: [], notes: [] }
+
+export const packsIn = (groups: readonly Group[]): number =>
+  groups.reduce((sum, { packs }) => sum + packs, 0)
+
+const canSpareHolder = (voters: number): boolean => voters > releaseQuorum(voters)
+
+/** The node that leaves or gets a new attestation key, which opens no old share. */
+export function affectedNode(
+  change: MembershipChange,
+  membership: RpcMembership,
+): number | undefined {
+  if (change.kind !== 'rotateNode') return leavingNode(change, membership)
+  const { node, attestationKey } = change.value
+  const before = membership.nodes.find((each) => each.node === node)?.attestationKey
+  return before === toHex(attestationKey) ? undefined : node
+}
+
+/** Says why no custodian could deal these packs again, and what to do about it. */
+function whyUnrepairable(
+  group: Group,
+  { leaver }: Discard,
+  { membership, custody, nowMs }: ShareSituation,
+): string | undefined {
+  const keeper = custody.members.find(({ member }) => member === group.custodian)!
+  if (keeper.member === leaver)
+    return 'no custodian would be left to repair them: first let that member deal them to the nodes that stay, as a planned departure on protocol 5 does'
+  if (!keeper.present)
+    return 'that member has left: first name its successor with `stele custody vote-successor`'
+  const isSucceeding =
+    membership.successions?.some(({ successor }) => successor === keeper.member) === true ||
+    group.holders.some((holder) => membership.nodes.every(({ node }) => node !== holder))
+  // A node of an earlier release reports neither successions nor which packs are inherited.
+  const isInherited = custody.successions
+    ? group.inherited === true
+    : custody.members.some(({ successor }) => successor === keeper.member)
+  if (isInherited && isSucceeding)
+    return "they are a departed member's, whose succession has not finished: first let the successor recover and repair them"
+  if (keeper.recovery !== null && nowMs < keeper.recovery.until)
+    return 'its custodian is still recovering its keys: first finish `stele custody recover` there, or run `stele custody cancel` if it has its keys'
+  // In a small network every pack needs every node, and a custodian is not seen without its node.
+  const isOnlyWay = leaver === undefined && !canSpareHolder(custody.voters.length)
+  if (keeper.custodianRunning || isOnlyWay) return undefined
+  return 'its custodian is not running to repair them: first start it and its node'
+}
+
+/** The effects on `groups` of discarding a node's shares before the packs are dealt again. */
+function discardEffects(
+  groups: readonly Group[],
+  discard: Discard,
+  situation: ShareSituation,
+): ShareEffects {
+  const { voters } = situation.custody
+  const stays = (node: number): boolean => node !== discard.node && voters.includes(node)
+  const spare = ({ live, threshold }: Group): number => live.filter(stays).length - threshold
+  const affected = groups.filter(
+    ({ lost, holders, custodian }) =>
+      !lost && (holders.includes(discard.node) || custodian === discard.leaver),
+  )
+  const short = affected.filter((group) => spare(group) < 0)
+  const obstacle = (group: Group): string | undefined => whyUnrepairable(group, discard, situation)
+  const losses: Loss[] = []
+  const risks: string[] = []
+  for (const alike of groupBy(short, (group) => `${group.custodian} ${obstacle(group)}`).values()) {
+    const member = alike[0]!.custodian
+    const why = obstacle(alike[0]!)
+    const packs = `${packsIn(alike)} packs of member ${member} would have too few holders to open`
+    const isUncertain = alike.every(
+      ({ holders, threshold }) => holders.filter(stays).length >= threshold,
+    )
+    if (why !== undefined) losses.push({ member, text: `${packs}, and ${why}`, isUncertain })
+    else
+      risks.push(
+        `${packs} until its custodian has dealt them again, which can take hours; meanwhile only that custodian's folder has their keys`,
+      )
+  }
+  const withoutSpare = packsIn(affected.filter((group) => spare(group) === 0))
+  const votersAfter = discard.leaver === undefined ? voters.length : voters.length - 1
+  if (withoutSpare > 0 && canSpareHolder(votersAfter))
+    risks.push(
+      `${withoutSpare} packs would need every remaining holder until they are dealt again; meanwhile no node may be stopped, and one lost machine can destroy records`,
+    )
+  return { losses, risks, notes: [] }
+}
+
+function unfinishedWork({ checking, copying = [] }: RpcCustodyStatus): string[] {
+  const risks: string[] = []
+  if (checking.length > 0)
+    risks.push(
+      `nodes ${checking.join(', ')} are still checking their key shares, so packs may have fewer holders than they report`,
+    )
+  if (copying.length > 0)
+    risks.push(
+      `nodes ${copying.join(', ')} are still copying ciphertext after the last change, so records may have too few copies`,
+    )
+  return risks
+}
+
+function missingSuccessor(
+  leaver: number | undefined,
+  { membership, custody }: ShareSituation,
+): string[] {
+  const kept = packsIn(custody.groups.filter(({ custodian }) => custodian === leaver))
+  if (kept === 0) return []
+  const better = runsProtocol(membership, PLANS_PROTOCOL)
+    ? 'in the proposal with --successor, or '
+    : ''
+  return [
+    `member ${leaver} keeps ${kept} packs, which nobody could repair after it has left; name a successor ${better}afterwards with \`stele custody vote-successor\``,
+  ]
+}
+
+function absentCustodians({ groups, members }: RpcCustodyStatus): string[] {
+  return members
+    .filter(
+      ({ member, custodianRunning }) =>
+        !custodianRunning && groups.some(({ custodian }) => custodian === member),
+    )
+    .map(({ member, present }) =>
+      present
+        ? `the change will wait for the custodian of member ${member}, which is not running`
+        : `the change will wait until member ${member}, which has left, has a successor`,
+    )
+}
+
+export function changeEffects(
+  change: MembershipChange,
+  { isPlanned, successor }: ChangeTerms,
+  situation: ShareSituation,
+): ShareEffects {
+  const { membership, custody } = situation
+  const node = affectedNode(change, membership)
+  if (node === undefined) return NO_EFFECTS
+  const isAnswering = custody.answering.includes(node)
+  const hasPlans = runsProtocol(membership, PLANS_PROTOCOL)
+  if (change.kind === 'rotateNode' && hasPlans && isAnswering) return NO_EFFECTS
+
+  const leaver = change.kind === 'remove' ? change.value.member : undefined
+  const orphans = successor === null ? missingSuccessor(leaver, situation) : []
+  // The leader does not wait for the dealing before it replaces a node that has gone silent.
+  if (isPlanned && (isAnswering || change.kind === 'remove'))
+    return { losses: [], risks: orphans, notes: absentCustodians(custody) }
+
+  const { losses, risks } = discardEffects(custody.groups, { node, leaver }, situation)
+  const advice = hasPlans
+    ? `node ${node} answers; unless it is hostile or its key is stolen, a planned change would avoid this risk`
+    : 'unless this is urgent, first switch to protocol 5 with `stele member upgrade`, where the change leaves no such window'
+  const isAvoidable = isAnswering && losses.length + risks.length > 0
+  return {
+    losses,
+    risks: [...risks, ...orphans, ...unfinishedWork(custody)],
+    notes: isAvoidable ? [advice] : [],
+  }
+}
+
+/** The effects of letting the planned change go on without the confirmation of `member`. */
+export function waiverEffects(member: number, situation: ShareSituation): ShareEffects {
+  const { node, incoming, successor, waived, member: owner } = situation.membership.plan!
+  const leaver = incoming === null ? owner : undefined
+  const isExposed = ({ custodian, holders }: Group): boolean => {
+    if (incoming !== null && holders.includes(incoming)) return false
+    if (custodian !== leaver || successor === null) return custodian === member
+    // The node serves until the leaver or its successor has dealt these packs.
+    const dealers = [leaver, successor]
+    return (
+      dealers.includes(member) && dealers.every((each) => each === member || waived.includes(each))
+    )
+  }
+  return discardEffects(situation.custody.groups.filter(isExposed), { node, leaver }, situation)
+}
