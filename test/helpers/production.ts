@@ -202,7 +202,7 @@ class ProductionNetwork {
     const urls = this.sites.map(({ rpc }) => rpc)
     this.#institutions[member - 1] = await openInstitution(custodian, passphrase, urls)
     await masterKeyOf(custodian, passphrase, KEYSTORE_TEST_COST)
-    await this.start(member, 'node')
+    if (!this.child(member, 'node')) await this.start(member, 'node')
     // A lone node need not wait for its election timeout.
     if (this.sites.length === 1) this.child(member, 'node').parts?.driver.campaign()
     // The custodian starts during the election.
@@ -242,7 +242,7 @@ class ProductionNetwork {
 }
 
 /**
- * `t` needs only `teardown`. Members that are not in `serving` run only a node, and a test that needs
+ * `t` needs only `teardown`. With `serving`, the other members run only a node, and a test that needs
  * no such node may ask for fewer `members`. `configure(net)` may change the files before anything
  * starts. This process trusts the network's authority meanwhile. A service for which
  * `isHere(member, role)` holds runs in this process, where it costs less but cannot be killed.
@@ -250,11 +250,11 @@ class ProductionNetwork {
 export async function startProduction(
   t,
   directory,
-  { members = MEMBERS.length, serving = MEMBERS, protocol, configure, isHere = () => false } = {},
+  { members = MEMBERS.length, serving, protocol, configure, isHere = () => false } = {},
 ) {
   const authority = createAuthority(directory)
   const sites = []
-  for (const member of MEMBERS.slice(0, members)) sites.push(await planSite(directory, member))
+  for (let member = 1; member <= members; member++) sites.push(await planSite(directory, member))
   const founders = await Promise.all(sites.map((site) => writeSite(site, sites, authority)))
   const { genesis } = composeGenesis('region', 'production', Date.now(), founders)
   for (const { folder } of sites)
@@ -268,7 +268,7 @@ export async function startProduction(
     setDefaultCACertificates(trusted)
   })
   await configure?.(net)
-  await Promise.all(sites.map(({ member }) => net.open(member, serving.includes(member))))
+  await Promise.all(sites.map(({ member }) => net.open(member, serving?.includes(member) ?? true)))
   const { chain, transport } = net.institution().client
   return Object.assign(net, { chain, transport })
 }

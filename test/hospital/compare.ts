@@ -41,7 +41,7 @@ async function agree(patient) {
   for (const { other } of questions) await agreeToMerge(patient, { other: fromHex(other) })
 }
 
-async function readAll(net, member, first, fault) {
+export async function readAll(net, member, first, fault) {
   const resources = []
   for (let path = first; path !== undefined;) {
     const { status, json, text } = await persist(() => request(net, member, 'GET', path))

@@ -9,7 +9,7 @@ export const PATIENCE_MS = 240_000
 const HL7 = { 'content-type': 'x-application/hl7-v2+er7' }
 
 const temporary = (message) => Object.assign(new Error(message), { retryable: true })
-const isTemporary = (error) =>
+export const isTemporary = (error) =>
   error.retryable || /^(ECONN|EPIPE|UND_ERR_)/.test(error.cause?.code ?? error.code)
 
 /** Repeats `work` while it fails as it may during an outage. */

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { CASES } from './cases.ts'
+import { describeStep, drawLife, SHORT_LIVES } from './life/script.ts'
 import { enterNamespace, whyNoNamespace } from './namespace.ts'
 import { pairsOf } from './pairs.ts'
 
@@ -11,11 +12,17 @@ const HELP = `Kills, freezes and cuts off each process of four production instit
 hospital's feed. It also fills disks, and takes the network down. In a pair of faults, one node is away
 while another institution is killed or destroyed. The pairs come last.
 
+A life is a sequence of joins, departures, removals, replacements and new node keys, under steady writes.
+In one step a machine is lost and restored. Each life has a network of its own.
+
 Usage: npm run sim:outages -- [options] [PATTERN...]
 
   PATTERN       A regular expression for the cases to play, in the order given. Default: all single faults.
-                One that starts with "pair" chooses among the pairs.
+                One that starts with "pair" chooses among the pairs, and one with "life" among the lives of one step.
   --pairs N     Play N of the 48 pairs, chosen by the seed.
+  --lives N     Play N lives of four steps, from the seed on.
+  --without plans
+                Change the members before the shares are dealt. A loss just afterwards must then fail.
   --without handoff
                 Run under protocol 3, which keeps no shares for an absent node. A pair must then fail.
   --list        Print the chosen cases, and start nothing.
@@ -27,6 +34,8 @@ Examples:
   npm run sim:outages -- '^cut' disk
   npm run sim:outages -- --pairs 30 --messages 4
   npm run sim:outages -- pair-freeze-destroy-writes --without handoff
+  npm run sim:outages -- --lives 30
+  npm run sim:outages -- life-leave-after --without plans
 
 Exit code: 0 all held, 1 something did not, 2 wrong options or a missing tool.`
 
@@ -37,20 +46,22 @@ function readOptions() {
       seed: { type: 'string', default: '1' },
       messages: { type: 'string', default: '20' },
       pairs: { type: 'string' },
+      lives: { type: 'string' },
       without: { type: 'string' },
       list: { type: 'boolean' },
       help: { type: 'boolean', short: 'h' },
     },
   })
-  for (const name of ['seed', 'messages', 'pairs'])
+  for (const name of ['seed', 'messages', 'pairs', 'lives'])
     if (name in values && !/^[1-9]\d{0,8}$/.test(values[name]))
       throw new Error(`--${name} needs a positive whole number`)
-  if (![undefined, 'handoff'].includes(values.without))
-    throw new Error('--without takes only "handoff"')
+  if (![undefined, 'handoff', 'plans'].includes(values.without))
+    throw new Error('--without takes only "handoff" or "plans"')
   const pairs = pairsOf(Number(values.seed))
-  const patterns = positionals.length > 0 || values.pairs ? positionals : ['']
+  const patterns = positionals.length > 0 || values.pairs || values.lives ? positionals : ['']
   const chosen = patterns.flatMap((pattern) => {
-    const found = (/^\^?pair/.test(pattern) ? pairs : CASES).filter(({ name }) =>
+    const family = /^\^?(pair|life)/.exec(pattern)?.[1]
+    const found = ({ pair: pairs, life: SHORT_LIVES }[family] ?? CASES).filter(({ name }) =>
       new RegExp(pattern).test(name),
     )
     if (found.length === 0) throw new Error(`no case matches "${pattern}"`)
@@ -61,8 +72,21 @@ function readOptions() {
     ...chosen.filter((each) => pairs.includes(each)),
     ...pairs.slice(0, Number(values.pairs ?? 0)),
   ]
-  const protocol = values.without && 3
-  return { ...values, outages, protocol, seed: Number(values.seed), share: Number(values.messages) }
+  const lives = [
+    ...chosen.filter((each) => SHORT_LIVES.includes(each)),
+    ...Array.from({ length: Number(values.lives ?? 0) }, (_, i) =>
+      drawLife(Number(values.seed) + i),
+    ),
+  ]
+  const protocol = values.without === 'handoff' ? 3 : undefined
+  return {
+    ...values,
+    outages,
+    lives,
+    protocol,
+    seed: Number(values.seed),
+    share: Number(values.messages),
+  }
 }
 
 function exit(code, text) {
@@ -76,8 +100,11 @@ try {
 } catch (error) {
   exit(2, `${error.message}\nSee npm run sim:outages -- --help.`)
 }
-const { outages, help, list } = options
-if (help || list) exit(0, help ? HELP : outages.map(({ name }) => name).join('\n'))
+const { outages, lives, help, list } = options
+const describeLife = ({ name, founders, steps }) =>
+  `${name}: ${founders} founders, ${steps.map(describeStep).join(', ')}`
+if (help || list)
+  exit(0, help ? HELP : [...outages.map(({ name }) => name), ...lives.map(describeLife)].join('\n'))
 const special = outages.find(({ needsNamespace }) => needsNamespace)
 if (special) {
   const reason = whyNoNamespace()
@@ -85,17 +112,35 @@ if (special) {
   enterNamespace()
 }
 
-const { runOutages } = await import('./run.ts')
-const folder = mkdtempSync(join(tmpdir(), 'stele-outages-'))
 const steps = []
-const stop = () => Promise.all(steps.map((step) => step()))
+const stop = () => Promise.all(steps.splice(0).map((step) => step()))
 // A frozen process would not notice that this one has ended.
 for (const event of ['uncaughtException', 'SIGINT', 'SIGTERM'])
   process.on(event, (cause) => stop().finally(() => exit(1, cause)))
-console.error(`Starting four hospitals in ${folder}, where a failed run leaves its logs`)
-const t = { teardown: (step) => steps.push(step) }
-const { sent, charts } = await runOutages(t, { ...options, folder }, console.error)
-await stop()
-rmSync(folder, { recursive: true })
-const seconds = Math.round(process.uptime())
-exit(0, `${outages.length} outages, ${sent} messages and ${charts} true charts in ${seconds} s.`)
+
+async function onNewNetwork(run, settings) {
+  const folder = mkdtempSync(join(tmpdir(), 'stele-outages-'))
+  console.error(`Starting the hospitals in ${folder}, where a failed run leaves its logs`)
+  const t = { teardown: (step) => steps.push(step) }
+  const result = await run(t, { ...settings, folder }, console.error)
+  await stop()
+  rmSync(folder, { recursive: true })
+  return result
+}
+
+const results = []
+if (outages.length > 0) {
+  const { runOutages } = await import('./run.ts')
+  const { sent, charts } = await onNewNetwork(runOutages, options)
+  results.push(`${outages.length} outages, ${sent} messages and ${charts} true charts`)
+}
+if (lives.length > 0) {
+  const { runLife } = await import('./life/run.ts')
+  let writes = 0
+  for (const life of lives) {
+    console.error(describeLife(life))
+    writes += await onNewNetwork(runLife, { life, isImmediate: options.without === 'plans' })
+  }
+  results.push(`${lives.length} lives, and ${writes} acknowledged writes read at another hospital`)
+}
+exit(0, `${results.join('; ')} in ${Math.round(process.uptime())} s.`)

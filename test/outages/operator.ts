@@ -7,7 +7,7 @@ import { eventually } from '../helpers/dev.ts'
 import { MEMBERS } from '../helpers/production.ts'
 import { PATIENCE_MS } from '../hospital/engine.ts'
 
-const OWN_KEYS = ['--config', 'custodian.yaml', '--governance', 'governance.json']
+export const OWN_KEYS = ['--config', 'custodian.yaml', '--governance', 'governance.json']
 /** What a backup does not hold, or a restore moves. */
 const KEPT_SAFE = ['passphrase', 'status-token', 'tls', 'governance.json']
 
@@ -15,12 +15,18 @@ export class Operator {
   #net
   #line
 
+  /** The members whose machines run. */
+  members = []
+
   constructor(net) {
     this.#net = net
-    for (const member of MEMBERS) {
-      for (const name of KEPT_SAFE)
-        cpSync(join(net.folderOf(member), name), this.#safe(member, name), { recursive: true })
-    }
+    for (const { member } of net.sites) this.#register(member)
+  }
+
+  #register(member) {
+    this.members.push(member)
+    for (const name of KEPT_SAFE)
+      cpSync(join(this.#net.folderOf(member), name), this.#safe(member, name), { recursive: true })
   }
 
   #safe = (member, name = '') => join(`${this.#net.folderOf(member)}-safe`, name)
@@ -34,19 +40,21 @@ export class Operator {
     return stdout.trim()
   }
 
-  #at = (member, ...rest) => this.#stele(this.#net.folderOf(member), ...rest)
+  at = (member, ...rest) => this.#stele(this.#net.folderOf(member), ...rest)
+
+  json = async (member, args) => JSON.parse(await this.at(member, [...args, '--json']))
 
   stop = () => this.#line?.stop()
 
-  membership = () => this.#net.institution().client.call('cluster_membership', {})
+  membership = (member) => this.#net.institution(member).client.call('cluster_membership', {})
 
   async #vote(command, members) {
-    for (const member of members) await this.#at(member, command)
+    for (const member of members) await this.at(member, command)
   }
 
   async backUp(member) {
     const to = ['--to', this.#safe(member), '--passphrase-file', 'passphrase']
-    const printed = await this.#at(member, ['backup', '--config', 'config.yaml', ...to, '--json'])
+    const printed = await this.at(member, ['backup', '--config', 'config.yaml', ...to, '--json'])
     return JSON.parse(printed).location
   }
 
@@ -55,40 +63,68 @@ export class Operator {
     for (const disk of Object.values(this.#net.disks ?? {}))
       if (disk.path.startsWith(folder)) disk.unmount()
     rmSync(folder, { recursive: true })
+    this.members = this.members.filter((each) => each !== member)
   }
 
   /** Follows the steps up to the start of the custodian. */
-  async restore(member, backup) {
+  async restore(member, backup, through = this.members[0]) {
     const net = this.#net
-    const others = MEMBERS.filter((each) => each !== member)
+    const others = [...this.members]
+    this.members = [...others, member].sort((a, b) => a - b)
     const secret = this.#safe(member, 'passphrase')
-    const source = ['--rpc', net.site(others[0]).rpc, '--rpc-ca', net.ca]
+    const source = ['--rpc', net.site(through).rpc, '--rpc-ca', net.ca]
     const secrets = ['', 'operator-', 'node-'].flatMap((key) => [`--${key}passphrase-file`, secret])
     const restore = ['restore', backup, '--out', net.folderOf(member), '--json']
     const printed = await this.#stele(this.#safe(member), [...restore, ...source, ...secrets])
     for (const name of KEPT_SAFE)
       cpSync(this.#safe(member, name), join(net.folderOf(member), name), { recursive: true })
-    const { needed } = await this.membership()
+    const { needed } = await this.membership(through)
     let proposal
     for (const { id, command } of JSON.parse(printed).steps.filter((step) => step.command)) {
       if (id === 'custodian') return
       if (id === 'node') await net.start(member, 'node')
-      else if (id === 'propose') proposal = await this.#at(member, command)
+      else if (id === 'propose') proposal = await this.at(member, command)
       else if (id === 'vote')
         await this.#vote(command.with(command.indexOf('ID'), proposal), others.slice(0, needed - 1))
-      else await this.#at(member, command, id === 'recover' ? 3 : 0)
+      else await this.at(member, command, id === 'recover' ? 3 : 0)
     }
   }
 
   /** Passes the vote on a further member, whose node does not run yet. Returns its number. */
   async admit() {
     const { nextMember, nextNode, needed } = await this.membership()
-    const { folder, card } = await this.#net.addSite(nextMember, nextNode)
+    const { card } = await this.#net.addSite(nextMember, nextNode)
     await this.#pass(['add', '--card', card], needed)
-    const from = ['--rpc', this.#net.site(1).rpc, '--tls-from', 'custodian.yaml']
-    await eventually(this.membership, ({ learners }) => learners.includes(nextNode))
-    await this.#at(1, ['member', 'peers', ...from, '--out', join(folder, 'peers.json')])
+    await this.#writePeers(nextMember, 1)
     return nextMember
+  }
+
+  async #writePeers(newcomer, through) {
+    const { folder, node } = this.#net.site(newcomer)
+    const from = ['--rpc', this.#net.site(through).rpc, '--tls-from', 'custodian.yaml']
+    await eventually(
+      () => this.membership(through),
+      ({ learners }) => learners.includes(node),
+    )
+    await this.at(through, ['member', 'peers', ...from, '--out', join(folder, 'peers.json')])
+  }
+
+  async startNewcomer(member, through) {
+    await this.#writePeers(member, through)
+    await this.#net.start(member, 'node')
+    this.#register(member)
+  }
+
+  /** Starts the newcomer's custodian and gateway. */
+  welcome = (member) => this.#net.open(member, true)
+
+  untilSharesAreSound(member) {
+    const status = ['custody', 'status', '--all', '--config', 'custodian.yaml']
+    return eventually(
+      () => this.at(member, status),
+      () => true,
+      PATIENCE_MS,
+    )
   }
 
   async remove(member) {
@@ -103,7 +139,7 @@ export class Operator {
   }
 
   async #pass(change, needed) {
-    const id = await this.#at(1, ['member', 'propose', ...change, ...OWN_KEYS])
+    const id = await this.at(1, ['member', 'propose', ...change, ...OWN_KEYS])
     await this.#vote(['member', 'vote', id, ...OWN_KEYS], MEMBERS.slice(1, needed))
   }
 }

@@ -50,7 +50,7 @@ function startFeed(run) {
   }
 }
 
-function timed(say) {
+export function timed(say) {
   const startMs = performance.now()
   return (what) => say(`  ${((performance.now() - startMs) / 1000).toFixed(1)} s: ${what}`)
 }
