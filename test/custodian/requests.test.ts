@@ -1,6 +1,7 @@
 // Callers and custodians of different releases talk to each other, so no request may change.
 // `requests.json` was recorded from the hand-written client and server that the table replaced.
-// Never record it again from the table. A new request needs no entry.
+// `../compat/bb52f782/requests.json` was recorded from release 0.4.0, for the requests that it added.
+// Never record either again. A new request needs no entry until it is released.
 import { hash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import t from 'tap'
@@ -11,7 +12,9 @@ import { doorAnswer, doorRequest } from '../../custodian-api/wire.ts'
 import { dispatcher } from '../../custodian/server/dispatch.ts'
 import { decode, encode } from '../../primitives/codec.ts'
 
-const PINNED = JSON.parse(readFileSync(new URL('requests.json', import.meta.url), 'utf8'))
+const PINNED = ['requests.json', '../compat/bb52f782/requests.json'].map((file) =>
+  JSON.parse(readFileSync(new URL(file, import.meta.url), 'utf8')),
+)
 const SEEDS = [0, 1, 2, 3, 4, 5, 6]
 
 /** Sorts an object's keys, and spells out the values that JSON lacks. */
@@ -54,9 +57,11 @@ function sample(shape, seed, name = '') {
 const message = (schema, kind, seed) => ({ kind, value: sample(schema.shape.options[kind], seed) })
 
 async function compare(t, section, observe) {
-  const seen = {}
-  for (const name of Object.keys(PINNED[section])) seen[name] = await observe(name)
-  t.strictSame(seen, PINNED[section])
+  for (const pinned of PINNED) {
+    const seen = {}
+    for (const name of Object.keys(pinned[section])) seen[name] = await observe(name)
+    t.strictSame(seen, pinned[section])
+  }
 }
 
 t.test('every request and answer keeps its tag, its bounds and its bytes', async (t) => {
@@ -70,9 +75,8 @@ t.test('every request and answer keeps its tag, its bounds and its bytes', async
 })
 
 const TAKE_THE_REQUEST = `keepEnrolment keepPack findByName tombstones addLabels replaceLabels
-  finishLabels readHeld aliasMemos readFact findVisits studyRows countGenomes gatewayMark`.split(
-  /\s+/,
-)
+  finishLabels readHeld aliasMemos readFact findVisits studyRows countGenomes gatewayMark
+  enrolNewcomer likelyDuplicates proposeVersions searchTokens`.split(/\s+/)
 
 /** The arguments of a client's method. Most take the fields of their request, in order. */
 function argumentsOf(method, seed) {
@@ -83,6 +87,7 @@ function argumentsOf(method, seed) {
   const { value } = message(doorRequest, method, seed)
   if (TAKE_THE_REQUEST.includes(method)) return [value]
   const { subject: first, ...others } = value
+  if (method === 'proposeRecords') return [first, others]
   return [...(first ? [first] : []), ...Object.values(others)]
 }
 
@@ -130,7 +135,12 @@ async function stepsOf(request) {
     keys: { requireNotErased: step('notErased') },
     backups: { giveWay: step('giveWay'), busy: step('busy'), changed: step('changed') },
   }
-  await dispatcher({ [request.kind]: () => steps.push('handle') }, parts)(request)
+  function handle() {
+    steps.push('handle')
+    // The answer of `proposeRecords` groups the items of its result.
+    return []
+  }
+  await dispatcher({ [request.kind]: handle }, parts)(request)
   return steps.join(' ')
 }
 
