@@ -76,13 +76,7 @@ export class Stele {
     if (interrupted) await this.killWhileIndexing('custodian', CUSTODIAN_CONFIG, 'rows')
     await Promise.all([
       this.start('custodian', CUSTODIAN_CONFIG),
-      ...nodes.map(({ metrics }) =>
-        waitUntil(`${metrics}/readyz to return 200`, async () => {
-          const response = await fetch(`${metrics}/readyz`)
-          await response.text()
-          return response.ok
-        }),
-      ),
+      ...nodes.map(({ metrics }) => waitUntilReady(metrics)),
     ])
     return nodes
   }
@@ -172,6 +166,15 @@ export async function waitUntil(what: string, check: () => Promise<boolean>): Pr
     if (performance.now() > deadline) throw new Error(`timed out waiting for ${what}`)
     await sleep(pauseMs)
   }
+}
+
+/** Waits until a service is ready. `metrics` is the URL of its admin listener. */
+export function waitUntilReady(metrics: string): Promise<void> {
+  return waitUntil(`${metrics}/readyz to return 200`, async () => {
+    const response = await fetch(`${metrics}/readyz`)
+    await response.text()
+    return response.ok
+  })
 }
 
 /** Stops a process that `stele up` has started, and waits for its end. */

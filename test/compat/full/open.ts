@@ -1,5 +1,5 @@
 /**
- * Opens the fixture of release 0.2.0 or 0.3.0: four nodes, custodians and gateways with the sample
+ * Opens the fixture of release 0.2.0 or later: four nodes, custodians and gateways with the sample
  * people of `stele up`. It uses only the command line and the package's entries, so any checkout
  * can run it.
  */
@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freePorts } from '../../../cli/devnet/free-ports.ts'
 import { unpackFolder } from '../archive.ts'
-import { Stele } from '../network.ts'
+import { Stele, waitUntilReady } from '../network.ts'
 import { setClock } from '../past-clock.js'
 import { folderOf, importFrom, THIS_CHECKOUT, type Release } from '../release.ts'
 import { SteleInSharedProcesses } from '../shared-processes.ts'
@@ -37,10 +37,12 @@ export class Fixture {
   readonly folder = mkdtempSync(join(tmpdir(), 'stele-compat-'))
   readonly stele: Stele
   notes = {}
-  /** The checkout's `stele`, `stele/portal`, `stele/credentials` and `stele/node`. */
+  /** The checkout's entries: `sdk` is `stele`, `portal` is `stele/portal`, and so on. */
   sdk
   portal
   credentials
+  emergency
+  family
   node
   /** The output of `stele up --json`, while the network runs. */
   running
@@ -59,10 +61,17 @@ export class Fixture {
   static async empty(checkout: string): Promise<Fixture> {
     const { exports } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'))
     const entry = (name: string) => importFrom(checkout, exports[name]['stele-source'])
-    const [sdk, portal, credentials, node] = await Promise.all(
-      ['.', './portal', './credentials', './node'].map(entry),
+    const [sdk, portal, credentials, emergency, family, node] = await Promise.all(
+      ['.', './portal', './credentials', './emergency', './family', './node'].map(entry),
     )
-    return Object.assign(new Fixture(checkout), { sdk, portal, credentials, node })
+    return Object.assign(new Fixture(checkout), {
+      sdk,
+      portal,
+      credentials,
+      emergency,
+      family,
+      node,
+    })
   }
 
   /** Moves every listener to a free port, and starts the twelve services. */
@@ -79,6 +88,22 @@ export class Fixture {
     await loadDatabases(this)
     setClock(this.notes.stoppedMs)
     await this.start(beforeUp)
+  }
+
+  /** Runs `work` while only these members' nodes are up. Call it from `beforeUp`. */
+  async withNodesAlone<T>(members: number[], work: () => Promise<T>): Promise<T> {
+    const configs = members.map((member) => `${MEMBERS[member - 1]}/config.yaml`)
+    const nodes = await Promise.all(configs.map((config) => this.stele.start('start', config)))
+    await Promise.all(nodes.map(({ metrics }) => waitUntilReady(metrics)))
+    this.running = { genesis: join(this.folder, 'genesis.json'), gateways: [] }
+    this.#transport = this.sdk.fallback(nodes.map(({ rpc }) => this.sdk.http(rpc)))
+    try {
+      return await work()
+    } finally {
+      await this.#transport.close()
+      await this.stele.stop(configs)
+      this.running = this.#transport = undefined
+    }
   }
 
   async stop(): Promise<void> {

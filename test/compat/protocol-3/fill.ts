@@ -162,44 +162,55 @@ async function heldMessage(f: Fixture): Promise<void> {
   assert.deepEqual(answers, ['AA', 'AA MESSAGE_HELD', 'AA MESSAGE_HELD'])
 }
 
-/** Does what an application and the patient's browser would, and then refreshes once. */
-async function applications(f: Fixture): Promise<void> {
-  const scope = 'launch/patient offline_access patient/*.rs'
+/** Registers an application with `flags`, and gets its tokens as it and the patient's browser would. */
+export async function approveApplication(
+  f: Fixture,
+  { member, name, relation },
+  scope: string,
+  ...flags: string[]
+) {
   const back = 'http://127.0.0.1/never-opened'
   const verifier = 'v'.repeat(43)
+  const add = `client add diary --name Diary --redirect-uri ${back} --scopes`
+  await f.as(MEMBERS[member - 1], add, scope, ...flags)
+  const { fhir } = f.gateway(member)
+  const query = new URLSearchParams({
+    client_id: 'diary',
+    response_type: 'code',
+    redirect_uri: back,
+    state: 'made-up',
+    scope,
+    aud: fhir,
+    code_challenge_method: 'S256',
+    code_challenge: hash('sha256', verifier, 'base64url'),
+  })
+  const asked = await fetch(new URL(`/auth/authorize?${query}`, fhir), { redirect: 'manual' })
+  const { client, at, wallet } = await f.person(name, relation)
+  const { url } = await f.portal.approveAppAsPatient(client, at, {
+    request: asked.headers.get('location').split('request=')[1],
+    scope,
+    sharer: { client, wallet, relations: [relation] },
+    members: [member],
+    choices: { topics: [], withUnsorted: false, until: '2027-08-31' },
+    saveWallet: async () => {},
+  })
+  const cookies = asked.headers.getSetCookie().map((each) => each.split(';')[0])
+  const sent = await fetch(url, { redirect: 'manual', headers: { cookie: cookies.join('; ') } })
+  return requestToken(f, member, {
+    grant_type: 'authorization_code',
+    code: new URL(sent.headers.get('location')).searchParams.get('code'),
+    redirect_uri: back,
+    code_verifier: verifier,
+  })
+}
+
+/** Each application refreshes its token once. */
+async function applications(f: Fixture): Promise<void> {
+  const scope = 'launch/patient offline_access patient/*.rs'
   f.notes.refreshTokens = {}
-  for (const { member, name, relation } of Object.values(STORES)) {
-    const add = `client add diary --name Diary --redirect-uri ${back} --scopes`
-    await f.as(MEMBERS[member - 1], add, scope)
-    const { fhir } = f.gateway(member)
-    const query = new URLSearchParams({
-      client_id: 'diary',
-      response_type: 'code',
-      redirect_uri: back,
-      state: 'made-up',
-      scope,
-      aud: fhir,
-      code_challenge_method: 'S256',
-      code_challenge: hash('sha256', verifier, 'base64url'),
-    })
-    const asked = await fetch(new URL(`/auth/authorize?${query}`, fhir), { redirect: 'manual' })
-    const { client, at, wallet } = await f.person(name, relation)
-    const { url } = await f.portal.approveAppAsPatient(client, at, {
-      request: asked.headers.get('location').split('request=')[1],
-      scope,
-      sharer: { client, wallet, relations: [relation] },
-      members: [member],
-      choices: { topics: [], withUnsorted: false, until: '2027-08-31' },
-      saveWallet: async () => {},
-    })
-    const cookies = asked.headers.getSetCookie().map((each) => each.split(';')[0])
-    const sent = await fetch(url, { redirect: 'manual', headers: { cookie: cookies.join('; ') } })
-    const { refresh_token: spent } = await requestToken(f, member, {
-      grant_type: 'authorization_code',
-      code: new URL(sent.headers.get('location')).searchParams.get('code'),
-      redirect_uri: back,
-      code_verifier: verifier,
-    })
+  for (const store of Object.values(STORES)) {
+    const { member } = store
+    const { refresh_token: spent } = await approveApplication(f, store, scope)
     const { refresh_token: current } = await refresh(f, member, spent)
     assert.ok(current)
     f.notes.refreshTokens[member] = { spent, current }
