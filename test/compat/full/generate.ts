@@ -1,5 +1,5 @@
 /**
- * Writes the fixture of release 0.2.0 or 0.3.0 and its `expected.json`, with the released code.
+ * Writes the fixture of release 0.2.0 or later and its `expected.json`, with the released code.
  *
  * Usage: node test/compat/full/generate.ts CHECKOUT RELEASE
  */
@@ -13,7 +13,7 @@ import { archiveOf, expectedOf, Fixture, MEMBERS, NOTES, openFixture } from './o
 import { take } from './reading.ts'
 
 /** The folder with each release's `fill.ts` and `readings.ts`. */
-const FOLDERS = { '4deff9f4': '.', '0b3c5777': '../protocol-3' }
+const FOLDERS = { '4deff9f4': '.', '0b3c5777': '../protocol-3', bb52f782: '../protocol-4' }
 
 const release = process.argv[3]
 if (!Object.hasOwn(FOLDERS, release))
