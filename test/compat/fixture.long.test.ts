@@ -23,6 +23,7 @@ import { CUSTODIAN_CONFIG, MEMBERS, shortenVotes, waitUntil } from './network.ts
 import { unpackFolder } from './archive.ts'
 import { RELEASE, RELEASE_FOLDER } from './release.ts'
 import { SteleInSharedProcesses } from './shared-processes.ts'
+import { NEWEST_PROTOCOL } from '../../primitives/protocol.ts'
 
 const TIMEOUT = { timeout: 290_000 }
 const GENESIS = ['--genesis', 'genesis.json']
@@ -190,8 +191,8 @@ t.test(`today's code reads a network of ${RELEASE}`, TIMEOUT, async (t) => {
     t.has(results, [
       { state: 'voting', yes: [1] },
       { state: 'voting', yes: [1, 2] },
-      { state: 'active', protocol: 4 },
-      { state: 'active', protocol: 4 },
+      { state: 'active', protocol: NEWEST_PROTOCOL },
+      { state: 'active', protocol: NEWEST_PROTOCOL },
     ])
     t.match(await stele.run('status', '--rpc', nodes[2]!.rpc), /^protocol +4$/m)
   })

@@ -26,6 +26,7 @@ import { importFrom, THIS_CHECKOUT } from './release.ts'
 import { createReleasedNetwork, openReleasedHospital, PACK_ENTRIES } from './released-hospital.ts'
 import { hasRelease, installRelease, RELEASE_ABSENT } from './released.ts'
 import { SteleInSharedProcesses } from './shared-processes.ts'
+import { NEWEST_PROTOCOL } from '../../primitives/protocol.ts'
 
 /** With two members, each block and each read needs both nodes, whichever release they run. */
 const MEMBERS = ALL_MEMBERS.slice(0, bySize({ usual: 2, full: 4 }))
@@ -177,7 +178,8 @@ t.test('a chart that 4deff9f4 has filled', options, async (t) => {
     const stele = at === 0 ? after : new Stele(THIS_CHECKOUT, folder)
     return stele.json('member', 'upgrade', '--wait', '--confirm-all', ...keys)
   })
-  for (const vote of await Promise.all(votes)) t.has(vote, { state: 'active', protocol: 4 })
+  for (const vote of await Promise.all(votes))
+    t.has(vote, { state: 'active', protocol: NEWEST_PROTOCOL })
 
   async function closeTwo(t, library, institution, patient): Promise<void> {
     const withdrawn = records.shift()

@@ -16,6 +16,7 @@ import { CUSTODIAN_CONFIG, MEMBERS, Stele, waitUntil } from './network.ts'
 import { importFrom, RELEASE, RELEASE_FOLDER, THIS_CHECKOUT } from './release.ts'
 import { hasRelease, installRelease, RELEASE_ABSENT } from './released.ts'
 import { SteleInSharedProcesses } from './shared-processes.ts'
+import { NEWEST_PROTOCOL } from '../../primitives/protocol.ts'
 
 const WRITERS = 3
 const WRITES_PER_STAGE = bySize({ usual: 3, full: 9 })
@@ -154,7 +155,8 @@ t.test(`a network of ${RELEASE} is upgraded under load`, options, async (t) => {
     const stele = at === 0 ? after : new Stele(THIS_CHECKOUT, folder)
     return stele.json('member', 'upgrade', '--wait', ...keys)
   })
-  for (const vote of await Promise.all(votes)) t.has(vote, { state: 'active', protocol: 4 })
+  for (const vote of await Promise.all(votes))
+    t.has(vote, { state: 'active', protocol: NEWEST_PROTOCOL })
   await Promise.all([load.advance(), storeRecord(after)])
   await load.stop()
   t.comment(

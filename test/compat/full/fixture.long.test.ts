@@ -17,7 +17,7 @@ t.test("today's code reads a network of 4deff9f4", TIMEOUT, async (t) => {
     await stele.killWhileIndexing('custodian', `${MEMBERS[0]}/custodian.yaml`, 'rows')
     await stele.killWhileIndexing('custodian', `${MEMBERS[0]}/custodian.yaml`, 'held')
   })
-  await t.test('it switches to protocol 4, and its systems keep working', TIMEOUT, (t) =>
+  await t.test('it switches to the newest protocol, and its systems keep working', TIMEOUT, (t) =>
     switchProtocol(t, fixture),
   )
 })

@@ -1,7 +1,8 @@
-/** Switches the running fixture to protocol 4, with each way in which a member can take part. */
+/** Switches the running fixture to the newest protocol, with each way in which a member can take part. */
 import { waitUntil } from '../network.ts'
 import { MEMBERS, type Fixture } from './open.ts'
 import { requestToken, sendResult, weightOf } from './requests.ts'
+import { NEWEST_PROTOCOL } from '../../../primitives/protocol.ts'
 
 const READ_BACK = 'urn:stele:read-back'
 
@@ -68,7 +69,7 @@ export async function switchProtocol(t, f: Fixture): Promise<void> {
   })()
   const last = await upgrade(3, '--confirm-all').finally(() => switched.abort())
   await reading
-  t.match(last, { state: /^active$/, protocol: 4, readBack: { decided: true } })
+  t.match(last, { state: /^active$/, protocol: NEWEST_PROTOCOL, readBack: { decided: true } })
   t.strictSame([...weights], [62.5], 'no read fails during the switch')
   await waitUntil('every node to switch', async () => {
     const { nodes } = await rao.client.call('cluster_status', {})

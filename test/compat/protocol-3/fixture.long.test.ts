@@ -7,6 +7,7 @@ import { shortenVotes, waitUntil } from '../network.ts'
 import { countSteps } from './counted-steps.ts'
 import * as readings from './readings.ts'
 import { CODES, get, valuesAt } from './requests.ts'
+import { NEWEST_PROTOCOL } from '../../../primitives/protocol.ts'
 
 t.setTimeout(TIMEOUT.timeout)
 shortenVotes(40)
@@ -38,7 +39,7 @@ t.test("today's code reads a network of 0b3c5777", TIMEOUT, async (t) => {
     countSteps(t, f),
   )
 
-  await t.test('it switches to protocol 4, and its approvals stay', TIMEOUT, async (t) => {
+  await t.test('it switches to the newest protocol, and its approvals stay', TIMEOUT, async (t) => {
     const config = (folder) => ['--config', `${folder}/custodian.yaml`]
     const approvals = async () =>
       (await f.stele.json('identity', 'read-back', 'list', ...config(MEMBERS[0]))).accounts
@@ -49,7 +50,7 @@ t.test("today's code reads a network of 0b3c5777", TIMEOUT, async (t) => {
       last = await f.stele.json('member', 'upgrade', ...config(folder), ...key)
       t.equal(last.readBack.decided, true)
     }
-    t.has(last, { state: 'active', protocol: 4 })
+    t.has(last, { state: 'active', protocol: NEWEST_PROTOCOL })
     t.ok(before.length > 0)
     const standings = (accounts) => accounts.map(({ account, standing }) => [account, standing])
     t.same(standings(await approvals()), standings(before))

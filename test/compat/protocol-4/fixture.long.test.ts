@@ -1,10 +1,11 @@
 /** Opens the network that release 0.4.0 wrote, and uses all of it with today's code. */
 import t from 'tap'
+import { NEWEST_PROTOCOL } from '../../../primitives/protocol.ts'
 import { compareReadings, TIMEOUT } from '../full/compare.ts'
-import type { Fixture } from '../full/open.ts'
+import { MEMBERS, type Fixture } from '../full/open.ts'
 import { readChart, valuesIn } from '../protocol-3/requests.ts'
 import * as readings from './readings.ts'
-import { CODES } from './requests.ts'
+import { CODES, EMERGENCY_CHOICES, governanceFlags, importWeight, SUCCESSOR } from './requests.ts'
 
 t.setTimeout(TIMEOUT.timeout)
 
@@ -14,8 +15,31 @@ async function openBox(t, f: Fixture): Promise<void> {
   t.strictSame(valuesIn(resources, CODES.boxed), [68.25])
 }
 
+async function switchProtocol(t, f: Fixture): Promise<void> {
+  const claimed = Object.keys(EMERGENCY_CHOICES).filter((name) => name !== 'unclaimed')
+  const patients = ['ben', 'lea', 'noor', ...claimed]
+  const readAll = async () => ({
+    charts: await Promise.all(
+      patients.map(async (name) => (await readChart(f, name, name)).resources),
+    ),
+    departed: await readings.departedChart(f),
+  })
+  const before = await readAll()
+  let last
+  for (const folder of MEMBERS.slice(0, 3))
+    last = await f.stele.json('member', 'upgrade', ...governanceFlags(folder))
+  t.has(last, { state: 'active', protocol: NEWEST_PROTOCOL })
+  t.ok(before.charts.every(({ length }) => length > 0))
+  t.strictSame(await readAll(), before)
+  await importWeight(f, SUCCESSOR.folder, 54.5)
+  t.strictSame((await readings.departedChart(f)).values, [51.5, 52.5, 53.5, 54.5])
+}
+
 t.test("today's code reads a network of bb52f782", TIMEOUT, async (t) => {
-  await compareReadings(t, 'bb52f782', readings, (f) =>
+  const fixture = await compareReadings(t, 'bb52f782', readings, (f) =>
     t.test('the absent holder opens its box', TIMEOUT, (t) => openBox(t, f)),
+  )
+  await t.test('it switches to the newest protocol, with nothing lost', TIMEOUT, (t) =>
+    switchProtocol(t, fixture),
   )
 })
