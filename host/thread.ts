@@ -1,10 +1,22 @@
-/** Calls the methods of an object that lives on a worker thread. */
+/** Notices the end of a worker thread, and calls the methods of an object that lives on one. */
 import { constants, getPriority, setPriority } from 'node:os'
 import { parentPort, Worker } from 'node:worker_threads'
 import { errorCode, SteleError, type SteleErrorInit } from '../primitives/error.ts'
 
 type Methods<T> = Record<keyof T, (...args: never[]) => unknown>
 type Outcome = { value?: unknown; failure?: SteleErrorInit; error?: unknown; code?: unknown }
+
+/** Calls `ended` once, however the thread ends. A thread can end without an `error` event. */
+export function onThreadEnd(worker: Worker, ended: (cause: unknown) => void): void {
+  let cause: unknown
+  worker.on('error', (error) => (cause ??= error))
+  worker.once('exit', () => ended(cause ?? new Error('the worker thread has ended')))
+}
+
+/** The first message of a thread that has one job. Rejects if the thread ends without one. */
+export function threadAnswer(worker: Worker): Promise<unknown> {
+  return new Promise((resolve, reject) => onThreadEnd(worker.once('message', resolve), reject))
+}
 
 /** A thread that serves `T`. An error reaches the caller with its code. */
 export class Thread<T extends Methods<T>> {
@@ -22,9 +34,10 @@ export class Thread<T extends Methods<T>> {
       for (const settle of this.#waiting.values()) settle({ error })
     }
     this.#worker = new Worker(module, { execArgv, env, workerData })
-      .on('message', (answer: Outcome & { id: number }) => this.#waiting.get(answer.id)?.(answer))
-      .on('error', end)
-      .on('exit', () => end(new Error('the worker thread has ended')))
+    this.#worker.on('message', (answer: Outcome & { id: number }) =>
+      this.#waiting.get(answer.id)?.(answer),
+    )
+    onThreadEnd(this.#worker, end)
   }
 
   /** The number of calls that have no answer yet. */

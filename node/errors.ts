@@ -25,7 +25,7 @@ export const NODE_ERRORS = {
   BLOCK_CERTIFIED_ELSEWHERE: 'The cluster certified a block that this node rejected. The node executes it again and quarantines itself if the result still differs. Fix the cause, then run `stele hold release --config FILE` (docs/operators/runbooks.md#a-quarantined-node).',
   NODE_STOP_STUCK: 'A component did not stop during an internal restart, so the process exits. No acknowledged write is lost. Start the node again, and report the component that the log names (`takes long to stop`).',
   NODE_STOPPING: 'The node is shutting down. Ask another node.',
-  VERIFIER_FAILED: 'A signature verification thread exited, so the node stops. Check the cause, then start the node again.',
+  VERIFIER_FAILED: 'A verification thread exited. The node replaces the thread for credentials. After the loss of a signature thread it stops, and its supervisor starts it again. Check the cause.',
   DEV_FOLDER_TAKEN: 'The folder holds part of a local network but no genesis.json. Choose another `--data`, or delete the folder if an interrupted run left it.',
   DEMO_INPUT: 'The demo cannot use the folder given with `--fhir`. It needs FHIR R4 bundles as `*.json` files, and one of them must have a Patient and an Observation that is not sensitive.',
   DEMO_ACTOR_ENDED: 'A process of the demo ended early. Check that the machine has enough free memory, then run the demo again.',

@@ -2,6 +2,7 @@
 import { once } from 'node:events'
 import { extname } from 'node:path'
 import { Worker } from 'node:worker_threads'
+import { onThreadEnd } from '../../host/thread.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { DatabaseSettings } from './connection.ts'
 
@@ -64,6 +65,7 @@ export class Lease {
   readonly #worker: Worker
   readonly #pulse = setInterval(() => this.#worker.postMessage(this.isHealthy), 500)
   #term: Term | undefined
+  #isStopping = false
 
   constructor(options: LeaseOptions, onTerm: (term: Term) => void) {
     const url = new URL(`./lease-worker${extname(import.meta.filename)}`, import.meta.url)
@@ -76,11 +78,19 @@ export class Lease {
       if (this.#term) onTerm(this.#term)
       for (const watcher of this.watchers) watcher()
     })
+    onThreadEnd(this.#worker, (cause) => {
+      if (this.#isStopping) return
+      clearInterval(this.#pulse)
+      this.#term?.end()
+      // Without the thread, a gateway can neither work nor find the active one. This ends the process.
+      throw new Error('the thread that holds the lease has ended', { cause })
+    })
   }
 
   /** Hands the lease back, so that another gateway need not wait for it. */
   async stop(): Promise<void> {
     if (this.#worker.threadId === -1) return
+    this.#isStopping = true
     clearInterval(this.#pulse)
     this.#term?.end()
     this.#worker.removeAllListeners('message').ref()

@@ -35,6 +35,10 @@ function start() {
   )
   // The message might quote the file.
   worker.on('error', ({ name }: Error) => process.emitWarning(`the PDF reader failed: ${name}`))
+  // The next file starts another thread.
+  worker.once('exit', (): void => {
+    if (thread?.worker === worker) stop()
+  })
   worker.unref()
   return { worker, port, signal, idle: setTimeout(stop, LIMITS.idleMs).unref() }
 }

@@ -1,8 +1,8 @@
 /** Checks a large state in slices, while the node runs. */
-import { once } from 'node:events'
 import { readdirSync, statSync } from 'node:fs'
 import { extname, join } from 'node:path'
 import { Worker } from 'node:worker_threads'
+import { threadAnswer } from '../../host/thread.ts'
 import { concatBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { worldError } from '../../state/db/errors.ts'
 import type { WorldState } from '../../state/world/world-state.ts'
@@ -32,7 +32,7 @@ export async function checkNextTable(
     if (mtimeMs > passStartMs - TABLE_AGE_MS) continue
     const url = new URL(`./table-worker${extname(import.meta.filename)}`, import.meta.url)
     const env = { ...process.env, NODE_OPTIONS: '' }
-    const [intact] = await once(new Worker(url, { execArgv: [], env, workerData: file }), 'message')
+    const intact = await threadAnswer(new Worker(url, { execArgv: [], env, workerData: file }))
     if (intact !== true) throw worldError('STATE_DAMAGED', { file })
     return number
   }

@@ -167,7 +167,7 @@ export class SteleNode {
     const { registry } = ground
     const signer = createSigner(keys.attestation)
     const archives = this.#archives = await ArchiveShelf.open(config.dataDir, rules, logger)
-    const verifier = new VerifierPool({ ...DEFAULT_VERIFIER, threads: config.verifier.threads })
+    const verifier = new VerifierPool({ ...DEFAULT_VERIFIER, threads: config.verifier.threads }, this.#with.fatal)
     const reader = new TransactionReader(rules.chain, (items, atDoor) => verifier.verifyUnseen(items, atDoor))
     // Until the node takes part, damage is what opening itself looks for.
     const onDamaged = (error: unknown): void => {

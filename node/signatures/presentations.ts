@@ -1,9 +1,10 @@
 /**
  * Verifies presentations of credentials. Each takes as long as a thousand signatures, so they have
- * a thread of their own, which starts with the first one.
+ * a thread of their own, which starts with the first one. If it dies, the next one starts another.
  */
 import { extname } from 'node:path'
 import { Worker } from 'node:worker_threads'
+import { onThreadEnd } from '../../host/thread.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { SignatureItem } from '../../primitives/signature.ts'
 
@@ -50,7 +51,7 @@ export class PresentationVerifier {
       this.#running?.resolve(isValid)
       this.#next()
     })
-    worker.on('error', (cause) => {
+    onThreadEnd(worker, (cause) => {
       const message = 'the thread that verifies presentations ended'
       this.#fail(new SteleError({ code: 'VERIFIER_FAILED', message, cause }))
     })

@@ -1,6 +1,7 @@
 import { extname } from 'node:path'
 import { MessageChannel, Worker } from 'node:worker_threads'
 import type { MessagePort } from 'node:worker_threads'
+import { onThreadEnd } from '../../host/thread.ts'
 import { borrowJoined } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { sha256Hex } from '../../primitives/hash.ts'
@@ -38,8 +39,11 @@ export class VerifierPool {
   readonly #presentations = new PresentationVerifier()
   #next = 0
   #stopped = false
+  readonly #fatal: ((error: unknown) => void) | undefined
 
-  constructor(options: VerifierOptions = DEFAULT_VERIFIER) {
+  /** If a signature thread dies, the waiting calls fail and `fatal` is told. The next batch starts a new thread. */
+  constructor(options: VerifierOptions = DEFAULT_VERIFIER, fatal?: (error: unknown) => void) {
+    this.#fatal = fatal
     this.#options = options
     this.#verdicts = new RecentCache(options.verdictsMax, () => 1)
   }
@@ -54,7 +58,13 @@ export class VerifierPool {
         this.#waiting.delete(id)
         if (this.#waiting.size === 0) for (const each of this.#workers) each.worker.unref()
       })
-      worker.on('error', (cause) => this.#fail(new SteleError({ code: 'VERIFIER_FAILED', message: 'a verification thread ended', cause })))
+      onThreadEnd(worker, (cause) => {
+        if (this.#stopped) return
+        const error = new SteleError({ code: 'VERIFIER_FAILED', message: 'a verification thread ended', cause })
+        this.#workers.splice(this.#workers.findIndex((each) => each.worker === worker), 1)
+        this.#fail(error)
+        this.#fatal?.(error)
+      })
       worker.unref()
       this.#workers.push({ worker, urgent })
     }

@@ -1,4 +1,5 @@
 // The PostgreSQL driver, the move into it, the lease and the relay, on a real server.
+import { spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
@@ -177,6 +178,15 @@ t.test('the lease outlasts a busy thread, leaves an unhealthy gateway, and fence
   t.equal(await (await contextOf(key, terms.at(-1)).store('things')).get('a'), 'first')
   await second.stop()
   await until(() => first.view.deadline)
+})
+
+t.test("the death of the lease's thread ends the process", async (t) => {
+  const options = { database: postgres.database, host: HOST, port: 0, leaseMs: 3_000 }
+  const script = `import { Lease } from '${import.meta.resolve('../../gateway/database/lease.ts')}'
+    process.on('worker', (worker) => worker.terminate())
+    new Lease(${JSON.stringify(options)}, () => {})`
+  const ended = spawnSync(process.execPath, ['-e', script], { encoding: 'utf8', timeout: 120_000 })
+  t.match(ended, { status: 1, stderr: /the thread that holds the lease has ended/ })
 })
 
 t.test('a write whose wait for the standby is cancelled is not acknowledged', async (t) => {

@@ -1,6 +1,7 @@
 // Calls to a real worker thread.
+import { Worker } from 'node:worker_threads'
 import t from 'tap'
-import { Thread } from '../../host/thread.ts'
+import { Thread, threadAnswer } from '../../host/thread.ts'
 import { SteleError } from '../../primitives/error.ts'
 
 t.setTimeout(0)
@@ -25,4 +26,11 @@ t.test('an error keeps its code, and the end of the thread fails every call', as
   await t.rejects(thread.call('failOddly'), /could not be passed/)
   await Promise.all([t.rejects(thread.call('hang'), /has ended/), thread.close()])
   await t.rejects(thread.call('hang'), /has ended/)
+})
+
+t.test('a thread with one job answers or fails, however it ends', async (t) => {
+  const run = (source) => threadAnswer(new Worker(source, { eval: true, execArgv: [], env: {} }))
+  t.equal(await run("require('node:worker_threads').parentPort.postMessage(7)"), 7)
+  await t.rejects(run("throw new Error('broken')"), /broken/)
+  await t.rejects(run('process.exit(0)'), /has ended/)
 })

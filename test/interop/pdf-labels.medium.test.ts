@@ -1,9 +1,11 @@
 // A PDF is labelled by its text, and stays closed if it shows anything that was not read.
 import { createHash } from 'node:crypto'
+import { once } from 'node:events'
 import { deflateSync } from 'node:zlib'
 import t from 'tap'
 import { judgePdf } from '../../cli/commands/record/file-level.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
+import { readPdf } from '../../interop/labels/pdf-text.ts'
 import { planOf } from '../helpers/fhir-files.ts'
 import { lines, pdfOf, picture, stream } from '../helpers/pdf.ts'
 
@@ -15,6 +17,14 @@ const judge = (bytes, contentType = 'application/pdf') =>
   labelOf(labeller.judge('Binary', { contentType, data: bytes.toString('base64') }))
 const annotated = (more) =>
   pdfOf([KNEE], { page: `/Annots[<</Type/Annot/Rect[50 50 300 90]${more}>>]` })
+
+t.test('a reader that has died is replaced before the next file', async (t) => {
+  const started = once(process, 'worker')
+  readPdf(pdfOf([lines('The knee is swollen.')]))
+  const [worker] = await started
+  await worker.terminate()
+  t.match(readPdf(pdfOf([lines('The knee has healed.')])), { complete: true, text: /healed/ })
+})
 
 t.test('the text decides, wherever it stands', async (t) => {
   t.equal(judge(pdfOf([KNEE, ''])), 'N')

@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import t from 'tap'
 import { VerifierPool } from '../../../node/signatures/verifier.ts'
 import type { SignatureItem } from '../../../primitives/signature.ts'
@@ -35,4 +36,15 @@ t.test('what waits when it stops is refused', async (t) => {
   const refused = [waiting, pool.verifyUnseen(items(1))].map((asked) => t.rejects(asked, { code: 'NODE_STOPPING' }))
   await pool.stop()
   await Promise.all(refused)
+})
+
+t.test('the death of a thread is reported, and no call waits for it', async (t) => {
+  const failures = []
+  const pool = new VerifierPool(undefined, (error) => failures.push(error.code))
+  const refused = t.rejects(pool.verifyUnseen(items(7)), { code: 'VERIFIER_FAILED' })
+  const [worker] = await once(process, 'worker')
+  await Promise.all([worker.terminate(), refused])
+  t.same(await pool.verifyUnseen(items(3)), [true, true, true])
+  await pool.stop()
+  t.same(failures, ['VERIFIER_FAILED'], 'a stop is no failure')
 })

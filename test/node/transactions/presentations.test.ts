@@ -1,4 +1,5 @@
 // Presentations are verified on a thread of their own, and under a quota for each member.
+import { once } from 'node:events'
 import t from 'tap'
 import { VerifierPool } from '../../../node/signatures/verifier.ts'
 import { PRESENTATION_QUOTA } from '../../../node/transactions/presentation-quota.ts'
@@ -17,6 +18,10 @@ t.test('a flood of bad proofs holds up neither signatures nor the proofs in a bl
   const signed = { publicKey: signer.publicKey, message, signature: signer.sign(message) }
   const pool = new VerifierPool()
   t.teardown(() => pool.stop())
+  const refused = t.rejects(pool.verifyUnseen([good]), { code: 'VERIFIER_FAILED' })
+  const [worker] = await once(process, 'worker')
+  // The rest runs on the thread that replaces this one.
+  await Promise.all([worker.terminate(), refused])
   const order = []
   const ask = async (name, verdicts) => order.push(`${name} ${await verdicts}`)
   await Promise.all([
