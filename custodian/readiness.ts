@@ -33,6 +33,7 @@ export async function checkReadiness(
   show({
     repair: services.repair.progress,
     unlinked: services.linker.unlinked,
+    identity: services.identity.readings,
     lookupsBuilt: builtPart(services.keys.stores),
     foreignCompactions: services.compactor.foreign,
     keysMissing: isLacking === true || keyCheck.isMissing === true,

@@ -19,6 +19,7 @@ import { Compactor } from './compaction/compactor.ts'
 import type { CustodianConfig } from '../custodian-api/config/config.ts'
 import { dueErasuresTask } from './erasure/due-erasures.ts'
 import { withoutMergedDuplicates } from './patients/duplicates.ts'
+import { IdentityChecker } from './patients/identity-checker.ts'
 import { erasesOnlyCopies, ErasureFollower } from './erasure/erasure-follower.ts'
 import { foreignDealingsTask } from './repair/foreign-dealings.ts'
 import { KeyCheck } from './health/key-check.ts'
@@ -125,6 +126,7 @@ export function createServices(
     updates.requireRunning()
     return respond(request)
   })
+  const identity = new IdentityChecker({ ...parts, member, door: custodian }, keys.reviews)
   const updates = new Updates({ client, door: custodian, member, packs }, signal)
   const repair = new PackRepair({ ...options, packsPerSecond: config.repairPacksPerSecond }, parts)
   const compactor = new Compactor({ ...options, masterKey }, parts)
@@ -140,6 +142,7 @@ export function createServices(
   const background: readonly Task[] = [
     watchNodeTask(WATCH_PAUSE_MS, parts),
     ...withTasks.flatMap((service) => service.background),
+    ...identity.background,
     ...candidates.background,
     ...timeline.background,
     ...confirmation.background,
@@ -158,6 +161,7 @@ export function createServices(
     addOns: addOnServices,
     erasures,
     tombstones,
+    identity,
     indexer,
     candidates,
     timeline,

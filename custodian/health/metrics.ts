@@ -1,6 +1,7 @@
 /** Metrics of the custodian. */
 import type { MetricsRegister } from '../../primitives/ports.ts'
 import type { UnlinkedCharts } from '../links/linker.ts'
+import type { IdentityReadings } from '../patients/identity-checker.ts'
 import type { FollowerCounts } from '../release/permit-follower.ts'
 import type { RepairProgress } from '../../custodian-api/messages/repair-pace.ts'
 
@@ -11,6 +12,7 @@ export interface CustodianReadings {
   readonly repair: RepairProgress
   readonly lookupsBuilt: number
   readonly unlinked: UnlinkedCharts
+  readonly identity: IdentityReadings
 }
 
 /** Returns the function to call before each scrape. */
@@ -53,6 +55,14 @@ export function createCustodianMetrics(register: MetricsRegister) {
     'Charts whose records may lack links or the flag of the emergency summary: `waiting` for the scan, or `failed` and to be tried again',
     ['state'],
   )
+  const reviews = register.gauge(
+    'stele_custodian_identity_reviews_pending',
+    'Doubtful patient identities that wait for a decision',
+  )
+  const checkFailing = register.gauge(
+    'stele_custodian_identity_check_failing',
+    '1 if the last attempt to check identifiers at other institutions, or to collect disputes, failed',
+  )
   let shown: FollowerCounts = { released: 0, ended: 0, waiting: 0, faults: 0 }
   return (readings: CustodianReadings): void => {
     const { counts, foreignCompactions, keysMissing: isMissing, repair } = readings
@@ -61,6 +71,8 @@ export function createCustodianMetrics(register: MetricsRegister) {
     remaining.set(repair.remainingSeconds ?? -1)
     built.set(readings.lookupsBuilt)
     for (const [state, count] of Object.entries(readings.unlinked)) unlinked.set(count, { state })
+    reviews.set(readings.identity.pendingReviews)
+    checkFailing.set(Number(readings.identity.isFailing))
     foreign.set(foreignCompactions)
     keysMissing.set(Number(isMissing))
     for (const outcome of ['released', 'ended', 'waiting'] as const)

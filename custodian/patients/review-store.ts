@@ -46,6 +46,8 @@ export class ReviewStore {
   readonly #reviews: IndexedFiles
   readonly #checks: IndexedFiles
   readonly #lock = new KeyedLock()
+  /** Grows with every change of the queue. */
+  revision = 0
 
   constructor(folder: Folder, masterKey: Uint8Array) {
     this.#reviews = new IndexedFiles(folder, REVIEWS, masterKey)
@@ -107,13 +109,16 @@ export class ReviewStore {
   async erase(accounts: readonly Uint8Array[], onDamaged: (error: unknown) => void): Promise<void> {
     for (const account of accounts) await this.#checks.delete(account)
     await this.#lock.run('reviews', async () => {
-      for await (const { id } of this.#reviews.find(accounts.map(toHex), onDamaged))
+      for await (const { id } of this.#reviews.find(accounts.map(toHex), onDamaged)) {
         await this.#reviews.delete(id)
+        this.revision++
+      }
     })
   }
 
   async #put(value: Review): Promise<Review> {
     await this.#reviews.put(keyOf(value), encode(review, value))
+    this.revision++
     return value
   }
 }

@@ -13,7 +13,7 @@ import type { SearchHandle } from '../../client/search/types.ts'
 import { buildTransaction } from '../../client/transaction.ts'
 import { identityTerms } from '../../custodian-api/patients/patient-identity.ts'
 import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
-import type { Doubt, Review } from '../../custodian-api/patients/identity-reviews.ts'
+import type { Doubt, IdentityCheck, Review } from '../../custodian-api/patients/identity-reviews.ts'
 import type { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { SEARCH_LIMITS } from '../../primitives/calls/search.ts'
@@ -24,6 +24,8 @@ export interface CheckParts {
   readonly member: number
   readonly client: Client
   readonly door: Pick<CustodianDoorClient, 'reviews' | 'identity'>
+  /** Ends the work early, which leaves the check due. */
+  readonly signal?: AbortSignal
 }
 
 /** Somebody is waiting at the desk, and the check can be done later. */
@@ -48,7 +50,7 @@ const searches = new WeakMap<Client, SharedSearch>()
 
 /** Searches for the identifiers that were not checked for her account, if she has one. A failure only defers. */
 export async function lookElsewhere(
-  { member: own, client, door: custodian }: CheckParts,
+  { member: own, client, door: custodian, signal }: CheckParts,
   account: Uint8Array | undefined,
   identity: PatientIdentity,
 ): Promise<Lookup> {
@@ -58,7 +60,10 @@ export async function lookElsewhere(
   const shared =
     searches.get(client) ?? new SharedSearch((...asked) => searchOthers(client, own, ...asked))
   searches.set(client, shared)
-  return { terms, ...(await shared.find(terms, AbortSignal.timeout(LOOKUP_MS))) }
+  const late = new AbortController()
+  const timer = setTimeout(() => late.abort(), LOOKUP_MS)
+  const limit = signal === undefined ? late.signal : AbortSignal.any([late.signal, signal])
+  return { terms, ...(await shared.find(terms, limit).finally(() => clearTimeout(timer))) }
 }
 
 async function searchOthers(
@@ -71,6 +76,7 @@ async function searchOthers(
   const handles: SearchHandle[] = []
   const failedAt: number[] = []
   let isRefused = false
+  let lookupsLeft: number | undefined
 
   async function look(): Promise<string | undefined> {
     signal.throwIfAborted()
@@ -87,7 +93,9 @@ async function searchOthers(
     for (let at = 0; at < terms.length; at += SEARCH_LIMITS.termsMax) {
       const where = [{ identifier: terms.slice(at, at + SEARCH_LIMITS.termsMax) }]
       const asked = { kind: 'enrolment', purpose: 'TREAT', where, hospitals } as const
-      const found = await allHandles(await runSteps(client, asked, { signal }, others))
+      const opened = await runSteps(client, asked, { signal }, others)
+      lookupsLeft = opened.remaining ?? undefined
+      const found = await allHandles(opened)
       handles.push(...found.handles)
       failedAt.push(...found.failed.map(({ member }) => member))
       failure ??= found.failed[0]?.code
@@ -103,20 +111,22 @@ async function searchOthers(
   const deferred = await look().catch(onFailure)
   const living = handles.filter(({ flagged }) => !flagged)
   const deadAt = handles.filter(({ flagged }) => flagged).map(({ member }) => member)
-  return { living, isDead: deadAt.length > 0, deferred, isRefused, deadAt, failedAt }
+  return { living, isDead: deadAt.length > 0, deferred, isRefused, deadAt, failedAt, lookupsLeft }
 }
 
 /** Sends a claim for each living match, and records the identifiers as checked if nothing failed. */
 export async function tellPatients(
-  { client, door: custodian }: CheckParts,
+  { client, door: custodian, signal }: CheckParts,
   account: Uint8Array,
   { terms, living, deferred: unsearched }: Lookup,
 ): Promise<CheckResult> {
   if (living.length === 0 && (unsearched !== undefined || terms.length === 0))
     return { claims: 0, deferred: unsearched }
-  let check = await custodian.reviews('check', { account })
-  const keep = async (changed: typeof check): Promise<void> => {
-    await custodian.reviews('keepCheck', { account, check: (check = changed) })
+  /** Reads before each write, because the custodian and a desk may check one account together. */
+  async function update(change: (stored: IdentityCheck) => IdentityCheck): Promise<IdentityCheck> {
+    const check = change(await custodian.reviews('check', { account }))
+    await custodian.reviews('keepCheck', { account, check })
+    return check
   }
   let claims = 0
   let deferred = unsearched
@@ -124,23 +134,36 @@ export async function tellPatients(
     const call = { contract: 'search', call: 'claim', args: { search, member, handle } } as const
     const sender = { chain: client.chain.id, account: client.signer() }
     const transaction = buildTransaction({ ...sender, ...call }, client)
-    const before = check
+    const sent = { claim: transaction.id, member }
+    const remove = (check: IdentityCheck): IdentityCheck => ({
+      ...check,
+      claims: check.claims.filter(({ claim }) => !equalBytes(claim, sent.claim)),
+    })
+    const add = (check: IdentityCheck): IdentityCheck => ({
+      ...check,
+      claims: [...remove(check).claims, sent],
+    })
     // First, so that a dispute finds the account even if this process dies.
-    await keep({ ...check, claims: [...check.claims, { claim: transaction.id, member }] })
+    const before = remove(await update(add))
     try {
-      await sendRawTransaction(client, transaction)
-      await waitForReceipt(client, transaction.id, { resend: transaction })
+      await sendRawTransaction(client, transaction, signal && { signal })
+      await waitForReceipt(client, transaction.id, {
+        resend: transaction,
+        ...(signal && { signal }),
+      })
+      // Again, because a check that began at the same moment may have overwritten it.
+      await update(add)
       claims++
     } catch (error) {
       if (!(error instanceof SteleError)) throw error
-      if (resultOf(error) !== undefined) await keep(before)
+      if (resultOf(error) !== undefined) await update(remove)
       const wasTold =
         causeOf(error) === 'CLAIM_PENDING' && before.claims.some((each) => each.member === member)
       if (!wasTold) deferred ??= causeOf(error)
     }
   }
   if (deferred === undefined && terms.length > 0)
-    await keep({ ...check, terms: [...check.terms, ...terms] })
+    await update((check) => ({ ...check, terms: [...new Set([...check.terms, ...terms])] }))
   return { claims, deferred }
 }
 
@@ -154,7 +177,7 @@ export const deathElsewhere = (
 export async function checkElsewhere(
   parts: CheckParts & { readonly door: Pick<CustodianDoorClient, 'patient'> },
   account: Uint8Array,
-): Promise<CheckResult & { readonly review: Review | undefined }> {
+): Promise<CheckResult & Pick<Matches, 'lookupsLeft'> & { readonly review: Review | undefined }> {
   const { identity } = await parts.door.patient(account)
   const lookup = await lookElsewhere(parts, account, identity)
   const covers = (review: Review): boolean =>
@@ -166,7 +189,11 @@ export async function checkElsewhere(
     ? ((await parts.door.reviews('list', {})).find(covers) ??
       (await parts.door.reviews('open', deathElsewhere(account, account, identity))))
     : undefined
-  return { ...(await tellPatients(parts, account, lookup)), review }
+  return {
+    ...(await tellPatients(parts, account, lookup)),
+    review,
+    lookupsLeft: lookup.lookupsLeft,
+  }
 }
 
 /**
@@ -177,9 +204,10 @@ export async function collectDisputes({
   member,
   client,
   door: custodian,
+  signal,
 }: CheckParts): Promise<Uint8Array[]> {
-  const answers = (await listNotices(client)).notices.flatMap(({ kind, event }) =>
-    kind === 'search.answered' && event.claimant === member ? [event] : [],
+  const answers = (await listNotices(client, signal && { signal })).notices.flatMap(
+    ({ kind, event }) => (kind === 'search.answered' && event.claimant === member ? [event] : []),
   )
   const newest = new Map(answers.map((event) => [toHex(event.claim), event]))
   for (const { about } of await custodian.reviews('list', {})) newest.delete(toHex(about))

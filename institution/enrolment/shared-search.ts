@@ -15,6 +15,8 @@ export interface Matches {
   readonly isDead: boolean
   /** Why some institution was not searched, as an error code. */
   readonly deferred: string | undefined
+  /** What is left of the day's budget, if a search was made. */
+  readonly lookupsLeft?: number | undefined
 }
 
 export interface Searched extends Matches {

@@ -200,21 +200,26 @@ t.test('a network that a lost machine can harm is told why', async (t) => {
   t.match(of(4, 3), [{ status: /^warn$/, text: /fewer than four members/ }])
 })
 
-t.test('it warns while the custodian has charts left to link', async (t) => {
-  const { custodianPort: port, all } = await institution(t)
-  const readings = {
-    counts: { released: 0, ended: 0, waiting: 0, faults: 0 },
-    repair: { dealt: 0, left: 0 },
-    lookupsBuilt: 1,
-    foreignCompactions: 0,
-    keysMissing: false,
-    unlinked: { waiting: 1_000_000, failed: 0 },
-  }
-  const settings = { name: 'custodian', admin: { host: '127.0.0.1', port }, logger: silentLogger }
-  const running = await startMonitored(settings, async (metrics) => {
-    createCustodianMetrics(metrics)(readings)
-    return { health: async () => [], stop: async () => {} }
-  })
-  t.teardown(() => running.stop())
-  t.match((await all('links')).join('\n'), /^warn: charts left to link: 1000000;.*$/)
-})
+t.test(
+  'it warns while the custodian has charts left to link, or identities to review',
+  async (t) => {
+    const { custodianPort: port, all } = await institution(t)
+    const readings = {
+      counts: { released: 0, ended: 0, waiting: 0, faults: 0 },
+      repair: { dealt: 0, left: 0 },
+      lookupsBuilt: 1,
+      foreignCompactions: 0,
+      keysMissing: false,
+      unlinked: { waiting: 1_000_000, failed: 0 },
+      identity: { pendingReviews: 2, isFailing: true },
+    }
+    const settings = { name: 'custodian', admin: { host: '127.0.0.1', port }, logger: silentLogger }
+    const running = await startMonitored(settings, async (metrics) => {
+      createCustodianMetrics(metrics)(readings)
+      return { health: async () => [], stop: async () => {} }
+    })
+    t.teardown(() => running.stop())
+    t.match((await all('links')).join('\n'), /^warn: charts left to link: 1000000;.*$/)
+    t.match(await all('identity'), [/^warn: .*wait for a review: 2/, /^warn: .*check failed/])
+  },
+)

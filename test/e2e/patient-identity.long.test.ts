@@ -3,14 +3,17 @@ import { createHash } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { examine } from '../../cli/commands/doctor/examine.ts'
 import { MEMBER_NAMES } from '../../cli/devnet/dev-network.ts'
+import { freePorts } from '../../cli/devnet/free-ports.ts'
 import * as stele from '../../client/index.ts'
 import { withTransport } from '../../client/create-client.ts'
 import { listNotices } from '../../client/emergency/index.ts'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { identityTerms, toIdentity } from '../../custodian-api/patients/patient-identity.ts'
+import { IDENTITY_CHECKS } from '../../custodian/patients/identity-checker.ts'
 import { cardOf } from '../../institution/enrolment/card-file.ts'
-import { lookElsewhere } from '../../institution/enrolment/identity-elsewhere.ts'
+import { checkElsewhere, lookElsewhere } from '../../institution/enrolment/identity-elsewhere.ts'
 import { enrolUnclaimed } from '../../institution/enrolment/unclaimed.ts'
 import { openInstitution } from '../../institution/core/institution.ts'
 import { saveWallet } from '../../keystore/wallet-store.ts'
@@ -20,6 +23,7 @@ import { shortFolder } from '../helpers/custodian-door.ts'
 import { startCustodianHere } from '../helpers/custodian-here.ts'
 import { eventually } from '../helpers/dev.ts'
 import { startServingNodes } from '../helpers/serving-nodes.ts'
+import { override } from '../helpers/short-waits.ts'
 
 t.setTimeout(290_000)
 const SSN = 'http://hl7.org/fhir/sid/us-ssn'
@@ -52,6 +56,7 @@ async function startHospital({ folder }) {
   return { ...institution, custodian, identity, reviews, indexed }
 }
 const [city, lake] = await Promise.all(network.nodes.slice(0, 2).map(startHospital))
+t.teardown(() => lake.custodian.stop())
 const { chain, transport } = city.client
 
 /** Somebody with a card for this hospital. */
@@ -209,6 +214,67 @@ t.test('a death elsewhere stops an enrolment, and an outage defers the check', a
 
   t.match(await lake.identity('review', 'approve', review.id), { code: 0 })
   t.match(await mal.enrol('--identifier', ssn('ben')), { code: 0 })
+})
+
+t.test('the custodian checks by itself, and the doctor shows what it finds', async (t) => {
+  const { folder } = network.nodes[1]
+  // The doctor asks only a fixed port.
+  const config = join(folder, 'custodian.yaml')
+  const [port] = await freePorts(1)
+  writeFileSync(config, readFileSync(config, 'utf8').replace('port: 0', `port: ${port}`))
+  async function restartCustodian() {
+    await lake.custodian.stop()
+    lake.custodian = await startCustodianHere(folder)
+  }
+  const identityOf = (value, deceased) =>
+    toIdentity({ identifiers: [{ system: SSN, value }], deceased })
+  /** Adds the identifier as an import does, without a check. */
+  async function addUnchecked(value) {
+    const person = newPerson(value, lake)
+    await person.enrol()
+    await lake.door.claimIdentity(fromHex(person.id), identityOf(value), 'confirm')
+    return fromHex(person.id)
+  }
+  const decideAll = async () => {
+    for (const { id } of await lake.reviews()) await lake.identity('review', 'reject', id)
+  }
+  const untilDoctorSays = (pattern) =>
+    eventually(
+      async () => (await examine([config])).filter(({ check }) => check === 'identity'),
+      (findings) => pattern.test(findings.map(({ text }) => text).join()),
+    )
+  await decideAll()
+  const ida = newPerson('ida', city)
+  await ida.enrol('--identifier', `${SSN}|999-29-5183`)
+  const dead = ['999-30-6294', '999-31-7305']
+  for (const value of dead) await enrolUnclaimed(city, identityOf(value, true), false)
+  await city.indexed()
+
+  // Two checks at once must not lose the claim by which a dispute finds the account.
+  const impostor = await addUnchecked('999-29-5183')
+  await Promise.all([checkElsewhere(lake, impostor), checkElsewhere(lake, impostor)])
+  const [{ event }] = await claimsOf(ida)
+  await stele.answerClaim(ida.client, { claim: event.claim, answer: 'disputed' })
+  for (const value of dead) await addUnchecked(value)
+
+  await t.test('with all lookups reserved for enrolments', async (t) => {
+    const schedule = { firstMs: 0, intervalMs: 200, retryMs: 200 }
+    override(t, IDENTITY_CHECKS, { schedule, countSchedule: schedule, reservedLookups: 5_000 })
+    await network.stopNode(2)
+    await restartCustodian()
+    await eventually(
+      () => readFileSync(join(folder, 'custodian.log'), 'utf8'),
+      (log) => log.includes('identity-check'),
+    )
+    await network.restart(2)
+    await untilDoctorSays(/review: 2$/)
+    const reasons = (await lake.reviews()).map(({ reason }) => reason)
+    t.same(reasons.sort(), ['deceased-elsewhere', 'disputed'], 'it tried again after the outage')
+    await decideAll()
+    await untilDoctorSays(/^$/)
+    t.equal((await lake.door.reviews('unchecked', {})).length, 1, 'the other waits for tomorrow')
+  })
+  await restartCustodian()
 })
 
 t.test('among newcomers who arrive together, a death stops only its own', async (t) => {

@@ -4,6 +4,7 @@ import { connect } from 'node:net'
 import { dirname, resolve } from 'node:path'
 import { ASK_MS, askLocal, attempt, type Answer, type Listener } from './ask.ts'
 import { findingsOf, type Finding } from './finding.ts'
+import { checkIdentity } from './identity.ts'
 import { checkLinks } from './links.ts'
 import type { Part, Site } from './site.ts'
 
@@ -63,12 +64,25 @@ async function checkProcess(
   }
   const { status, body } = answer.value
   if (status === 200 && body === 'ready\n') {
-    const links = part === 'custodian' ? await checkLinks(site, { ...admin, tls }) : []
-    return [found.ok('is ready'), ...links]
+    const work = part === 'custodian' ? await checkCustodianWork(site, { ...admin, tls }) : []
+    return [found.ok('is ready'), ...work]
   }
   const failed = [...body.matchAll(/^\[-\](\S+) (.*)$/gm)]
   if (failed.length === 0)
     return [found.fail(`another program answers at ${where}`, 'Find it with: ss -ltnp')]
   const next = 'Look the check up in docs/operators/runbooks.md#probes.'
   return failed.map(([, name, text]) => found.fail(`is not ready: ${name}: ${text}`, next))
+}
+
+/** Reads from the custodian's metrics what its background work has left open. */
+async function checkCustodianWork(site: Site, admin: Listener): Promise<Finding[]> {
+  const tokenFile = site.custodian?.statusTokenFile
+  const answer = await attempt(() => askLocal(site, admin, '/metrics', { tokenFile }))
+  if ('reason' in answer || answer.value.status !== 200) {
+    const reason = 'reason' in answer ? answer.reason : `HTTP ${answer.value.status}`
+    const text = `the custodian gives no metrics (${reason})`
+    return ['links', 'identity'].map((check) => findingsOf(check).skipped(text, 'Read its log.'))
+  }
+  const { body } = answer.value
+  return [...checkLinks(body), ...checkIdentity(body, site.paths.custodian!)]
 }

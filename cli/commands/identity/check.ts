@@ -1,6 +1,6 @@
 /** `stele identity check`: looks up at other institutions the identifiers that are still due. */
 import type { Command } from 'commander'
-import { checkElsewhere } from '../../../institution/enrolment/identity-elsewhere.ts'
+import { checkDueAccounts } from '../../../institution/enrolment/due-checks.ts'
 import type { Institution } from '../../../institution/core/institution.ts'
 import { counted } from '../../support/chart-text.ts'
 import { openDesk } from '../../support/command-options.ts'
@@ -20,11 +20,10 @@ Examples:
 
 It covers identifiers that came with an import, and enrolments whose check could not run. A living
 patient who has one of them at another institution is asked to confirm. A dead one opens a review,
-as does a dispute. Run it daily. It continues where it stopped, and exits with 5 if work is left.`
+as does a dispute. The custodian does this daily, so run the command only to check at once.
+It continues where it stopped, and exits with 5 if work is left.`
 
 const PROGRESS_STEP = 50
-/** These concern one account. Any other cause would fail for the next ones too. */
-const OF_ONE_ACCOUNT = new Set(['CLAIM_PENDING', 'HANDLE_INVALID', 'CLIENT_SEARCH_TOO_LARGE'])
 
 export function registerCheck(identity: Command): void {
   institutionOptions(identity.command('check'))
@@ -37,29 +36,21 @@ export function registerCheck(identity: Command): void {
 }
 
 async function run(institution: Institution, { json }: Options): Promise<void> {
-  const due = await institution.door.reviews('unchecked', {})
-  const causes = new Set<string>()
-  let checked = 0
-  let claims = 0
-  for (const account of due) {
-    const result = await checkElsewhere(institution, account)
-    claims += result.claims
-    if (result.deferred !== undefined) {
-      causes.add(result.deferred)
-      if (!OF_ONE_ACCOUNT.has(result.deferred)) break
-    } else if (++checked % PROGRESS_STEP === 0) say(`checked ${checked} of ${due.length}`)
-  }
+  const { checked, left, claims, causes } = await checkDueAccounts(institution, {
+    onProgress(done, due) {
+      if (done % PROGRESS_STEP === 0) say(`checked ${done} of ${due}`)
+    },
+  })
   const hasDisputes = await collectDisputesOrWarn(institution)
   const all = await institution.door.reviews('list', {})
   const reviews = all.filter(({ status }) => status === 'pending').length
-  const left = due.length - checked
-  if (json === true) printJson({ checked, left, claims, reviews, causes: [...causes] })
+  if (json === true) printJson({ checked, left, claims, reviews, causes })
   else {
     print(
       `${counted(checked, 'account')} checked, ${counted(claims, 'patient')} asked to confirm, ${counted(reviews, 'review')} waiting`,
     )
   }
   if (left > 0)
-    say(`incomplete: ${counted(left, 'account')} left (${[...causes].map(causeText).join('; ')})`)
+    say(`incomplete: ${counted(left, 'account')} left (${causes.map(causeText).join('; ')})`)
   if (left > 0 || !hasDisputes) process.exitCode = EXIT.incomplete
 }

@@ -28,7 +28,7 @@ export function sayCheck(result: CheckResult & { readonly review?: Review | unde
     say(`warning: ${REASON_TEXT[review.reason]}; see review ${toHex(review.id)}`)
   if (deferred !== undefined && deferred !== NO_OTHER_INDEX) {
     say(
-      `warning: the identifiers are not yet checked at other institutions (${causeText(deferred)}); run \`stele identity check\` later`,
+      `warning: the identifiers are not yet checked at other institutions (${causeText(deferred)}); the custodian will check them later`,
     )
   }
 }
