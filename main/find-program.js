@@ -1,7 +1,15 @@
 // Finds the module that runs the command line. The package has one bundle. A checkout bundles its
 // sources again after an edit. Like launch.js, this is plain JavaScript.
 import { spawnSync } from 'node:child_process'
-import { accessSync, constants, existsSync, openSync, readFileSync, statSync } from 'node:fs'
+import {
+  accessSync,
+  constants,
+  existsSync,
+  fstatSync,
+  openSync,
+  readFileSync,
+  statSync,
+} from 'node:fs'
 import * as modules from 'node:module'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
@@ -70,14 +78,33 @@ export function findProgram() {
 }
 
 /**
+ * Returns a check that ends the process if another package has been installed over this one. The
+ * parts of two bundles have the same file names but other exports, so they must never be mixed.
+ */
+function guardAgainstReplacement(entry) {
+  // While the file is open, no other file can get its number.
+  const opened = openSync(entry, 'r')
+  const checked = new Set()
+  return (part) => {
+    if (checked.has(part)) return
+    checked.add(part)
+    if (statSync(entry, { throwIfNoEntry: false })?.ino === fstatSync(opened).ino) return
+    process.stderr.write('stele: another version was installed, so this process must restart\n')
+    process.exit(1)
+  }
+}
+
+/**
  * Imports the module that `findProgram` named. The parts of a bundle lie in one folder and import
  * each other thousands of times, so Node is spared its search for links and package scopes.
  */
 export function importProgram(url) {
   const folder = new URL('./', url).href
+  const requireSameBundle = guardAgainstReplacement(new URL(url))
   function resolve(specifier, context, next) {
     const isPart = context.parentURL?.startsWith(folder) && /^\.\/[\w.-]+\.js$/.test(specifier)
     if (!isPart) return next(specifier, context)
+    requireSameBundle(specifier)
     return { url: folder + specifier.slice(2), format: 'module', shortCircuit: true }
   }
   if (url.endsWith('.js')) modules.registerHooks({ resolve })

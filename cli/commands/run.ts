@@ -28,8 +28,11 @@ Examples:
   stele run --dir /srv/stele --systemd
   stele run --dir trial/city --json
 
-In the foreground, all services run as you, and log to the folder logs. One that ends is started
-again. SIGHUP reloads the certificates, and Ctrl-C stops all. See docs/operators/installation.md.`
+In the foreground, all services run as you, and log to the folder logs. One that ends or freezes
+is started again. SIGHUP reloads the certificates, and Ctrl-C stops all.
+
+With --systemd, repeat the command after you install a new version. It restarts the services that
+run the old one. See docs/operators/installation.md.`
 
 export function register(program: Command): void {
   const root = new Option(

@@ -11,9 +11,14 @@ import { servicesOf, type Configs } from './services.ts'
 import { sitePaths, type Site } from './site.ts'
 import { accountOf, foldersOf, groupOf, unitOf, writeUnits } from './units.ts'
 
-function system(call: string, ...args: string[]): void {
-  const { status, stderr, error } = spawnSync(call, args, { encoding: 'utf8' })
-  if (status === 0) return
+/** A running service may delete files while `chown -R` walks its folder. */
+const ONLY_VANISHED = /^(chown: .*: No such file or directory\n)+$/
+
+/** Runs a system command, and returns its output. */
+function system(call: string, ...args: string[]): string {
+  const env = { ...process.env, LC_ALL: 'C' }
+  const { status, stdout, stderr, error } = spawnSync(call, args, { encoding: 'utf8', env })
+  if (status === 0 || (status === 1 && ONLY_VANISHED.test(stderr))) return stdout
   const details = { call, reason: error?.message ?? stderr.trim() }
   throw new SteleError({ code: 'SYSTEM_REFUSED', message: 'a system command failed', details })
 }
@@ -77,6 +82,27 @@ function assignFiles(dir: string, site: Site, configs: Configs, root: string): v
   }
 }
 
+/** Whether the unit's process started before the package was installed, or the unit was written. */
+function isOutdated(unit: string): boolean {
+  const show = (name: string): number =>
+    Number(system('systemctl', 'show', '--value', `--property=${name}`, unit))
+  if (show('MainPID') === 0) return false
+  const ageMs =
+    Number(process.hrtime.bigint()) / 1e6 - show('ExecMainStartTimestampMonotonic') / 1e3
+  const files = [LAUNCHER, join('/etc/systemd/system', unit)]
+  return files.some((path) => statSync(path).ctimeMs > Date.now() - ageMs)
+}
+
+/** Leaves alone the services that are up to date, so that a repeated command causes no outage. */
+function startUnits(units: readonly string[]): void {
+  const outdated = units.filter(isOutdated)
+  if (outdated.length > 0) {
+    say(`the program or the units have changed; restarting ${outdated.join(', ')}`)
+    system('systemctl', 'restart', ...outdated)
+  }
+  system('systemctl', 'start', ...units)
+}
+
 /** With `root`, users and units go into that tree, and nothing starts. Safe to repeat. */
 export async function installUnits(dir: string, site: Site, configs: Configs, root?: string) {
   if (process.getuid?.() !== 0) throw usage('--systemd creates users, so run it as root')
@@ -92,7 +118,9 @@ export async function installUnits(dir: string, site: Site, configs: Configs, ro
   for (const [name, text] of await writeUnits(dir, site, configs)) {
     const folder = join(tree, name.endsWith('.conf') ? 'etc/sysusers.d' : 'etc/systemd/system')
     mkdirSync(folder, { recursive: true })
-    writeFileSync(join(folder, name), text, { mode: 0o644 })
+    const path = join(folder, name)
+    const isCurrent = exists(path) && readFileSync(path, 'utf8') === text
+    if (!isCurrent) writeFileSync(path, text, { mode: 0o644 })
   }
   system('systemd-sysusers', ...within, `stele-${site.name}.conf`)
   // A unit can hide only a folder that exists when it starts.
@@ -100,6 +128,6 @@ export async function installUnits(dir: string, site: Site, configs: Configs, ro
   assignFiles(dir, site, configs, tree)
   const units = servicesOf(configs).map((service) => unitOf(site, service))
   system('systemctl', ...within, 'enable', ...units)
-  if (root === undefined) system('systemctl', 'start', ...units)
+  if (root === undefined) startUnits(units)
   return units
 }

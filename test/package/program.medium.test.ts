@@ -80,6 +80,28 @@ t.test('an edit takes effect at once, and a running process keeps its own bundle
   t.equal(run('later').stdout, 'second thread\n', 'the build found the thread and its data')
 })
 
+t.test('a running process loads no part of a package that was installed over it', async (t) => {
+  const { root, write, start } = checkout(t)
+  rmSync(join(root, 'main/cli.ts'))
+  function install(version) {
+    rmSync(join(root, 'program'), { recursive: true, force: true })
+    write('program/part.js', `console.log('${version}')`)
+    const wait =
+      "console.log('waiting'); process.stdin.resume().on('end', () => import('./part.js'))"
+    write('program/main.js', `export function runCli() { ${wait} }`)
+  }
+  install('old')
+  const old = start('later')
+  await once(old.stdout, 'data')
+  install('new')
+  old.stdin.end()
+  const [said, [code]] = await Promise.all([text(old.stderr), once(old, 'exit')])
+  t.match({ code, said }, { code: 1, said: /another version was installed/ })
+  const restarted = start('later')
+  restarted.stdin.end()
+  t.equal(await text(restarted.stdout), 'waiting\nnew\n')
+})
+
 t.test('a torn record of the build, or a new installation, leads to a new bundle', async (t) => {
   const { write, run, bundles } = checkout(t)
   run('where')
