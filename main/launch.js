@@ -19,7 +19,8 @@ process.stdout.on('error', (error) => {
   process.exit(0)
 })
 // A child of `stele up` must not outlive it. However the parent ends, the kernel closes this pipe.
-if (process.env.STELE_EXIT_WITH_STDIN === '1') process.stdin.on('close', () => process.exit(1)).resume().unref()
+// The echo tells `stele run` that the event loop still turns.
+if (process.env.STELE_EXIT_WITH_STDIN === '1') process.stdin.on('close', () => process.exit(1)).on('data', (ping) => process.stdout.write(ping)).unref()
 async function loadProgram() {
   const { url, name } = findProgram()
   // Compiled code is kept in a folder of the user's own: later starts take less time and memory. Where there is none nothing is kept.

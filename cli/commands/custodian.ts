@@ -21,7 +21,7 @@ The file sets member, genesis, rpc (the institution's own node), operator (key f
 optionally passphraseFile. In production, give the master key its own passphrase
 (masterPassphraseFile), because staff who import records know the operator's passphrase.`)
     .action(async ({ config: path, json, standby }: { config: string; json?: boolean; standby?: boolean }) => {
-      const [{ loadCustodianConfig }, { createLogger }, { readGenesis }, { readKeys }, { keyPassphrase }, { Custodian }, { masterKeyOf }, { createFatal, reloadOnHangup, stopOnSignal }] = await Promise.all([
+      const [{ loadCustodianConfig }, { createLogger }, { readGenesis }, { readKeys }, { keyPassphrase }, { Custodian }, { masterKeyOf }, { createFatal, reloadOnHangup, startSystemdWatchdog, stopOnSignal }] = await Promise.all([
         import('../../custodian-api/config/config.ts'), import('../../host/logger.ts'), import('../../host/genesis-file.ts'), import('../../keystore/keys.ts'), import('../../keystore/key-passphrase.ts'), import('../../custodian/custodian.ts'), import('../../custodian/stores/master-key.ts'), import('../support/lifecycle.ts'),
       ])
       const config = loadCustodianConfig(path)
@@ -52,6 +52,7 @@ optionally passphraseFile. In production, give the master key its own passphrase
       const tasks = new Tasks(logger)
       tasks.repeat(operatorKeyTask({ config, passphrase }, { client: running.service.client, logger, signal: tasks.signal }))
       stopOnSignal(running, logger)
+      startSystemdWatchdog(logger)
       const { metrics } = running
       const problems = (await running.service.health()).flatMap(({ ok, name, text }) => (ok ? [] : `${name}: ${text}`))
       const ready = problems.length === 0

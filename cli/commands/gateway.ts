@@ -86,6 +86,7 @@ async function run(
     (metrics) => startGateway(config, { ...parts, metrics }),
   )
   life.stopOnSignal(running, logger)
+  life.startSystemdWatchdog(logger)
   const { metrics } = running
   const portal = config.portal?.url
   const fhir = config.fhir && `${config.fhir.url}/fhir`

@@ -14,7 +14,7 @@ Examples:
 The passphrase comes from passphraseFile or passphraseCommand in the configuration, the systemd
 credential node-passphrase, STELE_PASSPHRASE, or a prompt.`)
     .action(async ({ config: path, json }: { config: string; json?: boolean }) => {
-      const [{ loadConfig }, { createLogger }, { readGenesis }, { readKeys }, { keyPassphrase }, { NodeProcess }, { createFatal, reloadOnHangup, stopOnSignal }, { settleAfterStart }] = await Promise.all([
+      const [{ loadConfig }, { createLogger }, { readGenesis }, { readKeys }, { keyPassphrase }, { NodeProcess }, { createFatal, reloadOnHangup, startSystemdWatchdog, stopOnSignal }, { settleAfterStart }] = await Promise.all([
         import('../../node/config/config.ts'), import('../../host/logger.ts'), import('../../host/genesis-file.ts'), import('../../keystore/keys.ts'), import('../../keystore/key-passphrase.ts'), import('../../node/node-process.ts'), import('../support/lifecycle.ts'), import('../../node/tune-v8.ts'),
       ])
       const config = loadConfig(path)
@@ -30,6 +30,7 @@ credential node-passphrase, STELE_PASSPHRASE, or a prompt.`)
       stopOnSignal(node, logger)
       const { rpc, metrics } = await node.start()
       settleAfterStart()
+      startSystemdWatchdog(logger)
       if (node.heldFor !== undefined) {
         if (json === true) printJson({ node: config.node, rpc, metrics, held: node.heldFor, pid: process.pid })
         else print(`node ${config.node} serves nothing: ${node.heldFor}\nsee      stele hold show --config ${path}`)

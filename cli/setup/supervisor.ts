@@ -1,4 +1,4 @@
-/** Keeps one service running in a child process. */
+/** Keeps one service running in a child process, and replaces one that ends or freezes. */
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, openSync } from 'node:fs'
@@ -7,6 +7,7 @@ import { STOP_MS_MAX } from '../../host/shutdown.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { LAUNCHER } from '../devnet/children.ts'
 import { explain } from '../support/output.ts'
+import { FREEZE_LIMITS, FreezeWatch } from './freeze-watch.ts'
 
 const PAUSE_MS = { min: 500, max: 30_000 }
 /** After a run of this length, the back-off begins again. */
@@ -83,10 +84,19 @@ export class Supervisor {
     closeSync(log)
     this.#child = child
     await once(child, 'spawn')
-    let refusal: string | undefined
-    createInterface(child.stdout!).once('line', (line) => {
+    let cause: string | undefined
+    // A ping fails only if the service has just ended, which `close` reports.
+    const input = child.stdin!
+    input.on('error', () => input.destroy())
+    const watch = new FreezeWatch(child.pid!, () => input.write('\n'))
+    const ticker = setInterval(() => {
+      cause ??= watch.tick()
+      if (cause !== undefined) child.kill('SIGKILL')
+    }, FREEZE_LIMITS.tickMs)
+    const lines = createInterface(child.stdout!).on('line', () => watch.heard())
+    lines.once('line', (line) => {
       if (line.startsWith('{"error"')) {
-        refusal = explain(new SteleError(JSON.parse(line).error))
+        cause = explain(new SteleError(JSON.parse(line).error))
         // A listener that it had already opened would keep it alive.
         child.kill('SIGKILL')
         return
@@ -95,7 +105,7 @@ export class Supervisor {
       this.#observer.started(child.pid!)
       this.#tried.resolve()
     })
-    await once(child, 'close')
-    return refusal ?? child.signalCode ?? `exit code ${child.exitCode}`
+    await once(child, 'close').finally(() => clearInterval(ticker))
+    return cause ?? child.signalCode ?? `exit code ${child.exitCode}`
   }
 }

@@ -89,7 +89,10 @@ export async function writeUnits(dir: string, site: Site, configs?: Configs) {
   const manual = await readFile(join(PACKAGE_ROOT, 'ops/systemd/stele.service'), 'utf8')
   const shared = manual
     .slice(manual.indexOf('Restart='))
-    .replaceAll(/^(StateDirectory\w*|CacheDirectory|Environment|CapabilityBoundingSet)=.*\n/gm, '')
+    .replaceAll(
+      /^(StateDirectory\w*|CacheDirectory|Environment=NODE_COMPILE_CACHE|CapabilityBoundingSet)=.*\n/gm,
+      '',
+    )
   const files = new Map<string, string>()
   let users = `g ${accountOf(site, 'all')} -\ng ${accountOf(site, 'import')} -\n`
   for (const service of configs === undefined ? SERVICES : servicesOf(configs)) {

@@ -1,10 +1,14 @@
 // systemd's own checker reads the units. No systemd runs them.
-import { spawnSync } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import t from 'tap'
+import { startChild } from '../../cli/devnet/children.ts'
+import { argumentsOf, SERVICES } from '../../cli/setup/services.ts'
 import { testDirectory } from '../helpers/directory.ts'
-import { loneSite, siteParent, stele } from '../helpers/site.ts'
+import { freePortBase, loneSite, siteParent, stele } from '../helpers/site.ts'
 import { ROOT } from './image.ts'
 
 t.setTimeout(600_000)
@@ -23,6 +27,7 @@ function checkUnits(t, units) {
   t.equal(status, 0, said)
   t.notMatch(said, 'stele', 'no warning either')
   for (const unit of units) {
+    t.match(readFileSync(unit, 'utf8'), /^Environment=STELE_WATCHDOG_SEC=300\nNotifyAccess=all$/m)
     const { status, said } = analyze('security', '--offline=true', '--threshold=20', unit)
     t.equal(status, 0, said.trim().split('\n').at(-1))
   }
@@ -38,6 +43,32 @@ t.test('the units are valid, and their exposure is at most 2 of 10', async (t) =
     return path
   })
   checkUnits(t, units)
+})
+
+/** Prints the first two beats that reach a datagram socket, which Node cannot open. */
+const RECEIVER = `import socket, sys
+receiver = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+receiver.bind(sys.argv[1])
+print('listening', file=sys.stderr, flush=True)
+messages = iter(lambda: receiver.recv(999).decode(), None)
+beats = (each for each in messages if each != 'BARRIER=1')
+print(next(beats), next(beats))`
+
+t.test('each service arms the watchdog, and keeps feeding it', async (t) => {
+  const dir = join(siteParent(t), 'city')
+  await loneSite(dir, { portBase: String(await freePortBase(10)) })
+  const received = []
+  for (const service of SERVICES) {
+    const env = { NOTIFY_SOCKET: join(dir, `${service}.notify`), STELE_WATCHDOG_SEC: '5' }
+    const receiver = spawn('python3', ['-c', RECEIVER, env.NOTIFY_SOCKET])
+    t.teardown(() => receiver.kill())
+    received.push(text(receiver.stdout))
+    await once(receiver.stderr, 'data')
+    const child = await startChild(service, [...argumentsOf(dir, service), '--json'], dir, { env })
+    t.teardown(() => child.stop())
+  }
+  for (const beats of await Promise.all(received))
+    t.match(beats, /^(WATCHDOG_USEC=5000000\nWATCHDOG=1\s){2}$/)
 })
 
 const skip = process.getuid() !== 0 && 'only root can give files to other users'

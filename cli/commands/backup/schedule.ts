@@ -16,7 +16,7 @@ import { ON_OWN_DISK, readLastRun, stateDirOf, writeState } from '../../../node/
 import { surveyBackups, surveyIntervalMs } from '../../../node/backup/survey.ts'
 import { loadConfig } from '../../../node/config/config.ts'
 import { errorCode } from '../../../primitives/error.ts'
-import { reloadOnHangup, stopOnSignal } from '../../support/lifecycle.ts'
+import { reloadOnHangup, startSystemdWatchdog, stopOnSignal } from '../../support/lifecycle.ts'
 import { print, printJson } from '../../support/output.ts'
 import { usage } from '../../support/usage.ts'
 import { collectPlan, requireGatewayData } from './gateway-data.ts'
@@ -93,6 +93,7 @@ export async function serve(path: string, isJson: boolean): Promise<never> {
   const tasks = new Tasks(logger)
   // An interrupted backup is harmless, and the next run removes it.
   stopOnSignal({ stop: async () => void tasks.stop() }, logger)
+  startSystemdWatchdog(logger)
   const intervalMs = surveyIntervalMs(config)
   const schedule = { firstMs: 0, intervalMs, retryMs: intervalMs }
   tasks.repeat({ schedule, failure: 'the backups could not be checked', pass: report })
