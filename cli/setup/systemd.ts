@@ -98,7 +98,8 @@ function startUnits(units: readonly string[]): void {
   const outdated = units.filter(isOutdated)
   if (outdated.length > 0) {
     say(`the program or the units have changed; restarting ${outdated.join(', ')}`)
-    system('systemctl', 'restart', ...outdated)
+    // systemctl queues them one by one, and the gateway needs the node to finish its requests.
+    system('systemctl', 'restart', ...outdated.toReversed())
   }
   system('systemctl', 'start', ...units)
 }
