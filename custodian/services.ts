@@ -131,7 +131,11 @@ export function createServices(
   const repair = new PackRepair({ ...options, packsPerSecond: config.repairPacksPerSecond }, parts)
   const compactor = new Compactor({ ...options, masterKey }, parts)
   const linker = new Linker({ directory, masterKey }, parts)
-  const confirmation = new PlanConfirmation(options, { ...parts, repair, checks: [] })
+  const confirmation = new PlanConfirmation(options, {
+    ...parts,
+    repair,
+    checks: [() => indexer.prepareForPlan()],
+  })
 
   function onUndone(): void {
     backups.rescan()

@@ -1347,6 +1347,14 @@ export interface RpcIndexState {
   readonly answering: readonly number[]
   /** with `survey`: those that have shares of the current dealing */
   readonly holding: readonly number[]
+  readonly target?: {
+    /** with `survey`, from protocol 5: the voters that a new dealing goes to */
+    readonly voters: readonly number[]
+    /** those that must have their shares before a planned change */
+    readonly awaited: readonly number[]
+    /** digest of these voters, an incoming node, and their keys */
+    readonly recipients: string
+  }
   readonly details?: {
     /** of each segment */
     readonly blobs: readonly string[]

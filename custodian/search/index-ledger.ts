@@ -18,20 +18,26 @@ import type { searchCalls, SearchIndex, StoredSegment } from '../../primitives/c
 import { decode, encode } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import { rootOfHashes } from '../../primitives/merkle.ts'
-import { isRepairable } from '../../primitives/pack-health.ts'
 import type { RpcIndexCharts, RpcIndexState, RpcParams } from '../../primitives/rpc-types.ts'
 import { verify } from '../../primitives/signature.ts'
 import { BLOB_LIMITS, blobId, chunkCount, chunkHash } from '../../privacy/blob.ts'
 import { boxKeyOf, canTakeBox } from '../../privacy/packs/share-box.ts'
 import { loadGroup } from '../../privacy/search/group.ts'
-import { sealKeyShares } from '../../privacy/search/key-messages.ts'
+import { digestRecipients, sealKeyShares } from '../../privacy/search/key-messages.ts'
 import { splitKey } from '../../privacy/search/oprf.ts'
+import type { DealingNote } from './index-progress.ts'
+import { judgeDealing, type KeySurvey } from './key-survey.ts'
 
 /** Accounts in one request. */
 export const CHARTS_AT_ONCE = 1_000
 
 export type ChartState = RpcIndexCharts['items'][number]
-type DealArgs = Infer<typeof searchCalls.deal>
+
+/** A dealing whose shares are at the nodes, and that is not on the ledger yet. */
+export interface DeliveredKeys {
+  readonly args: Infer<typeof searchCalls.deal>
+  readonly recipients: string
+}
 
 export interface LedgerIndex {
   readonly row: SearchIndex | undefined
@@ -81,31 +87,26 @@ export class IndexLedger {
     return states
   }
 
-  /** A test for a new dealing's holders, if one would be better than the dealing on the ledger. */
-  async survey(): Promise<((holders: readonly number[]) => boolean) | undefined> {
+  /** Asks the voters about the dealing on the ledger. Undefined if there is none. */
+  async survey(noted: DealingNote | undefined): Promise<KeySurvey | undefined> {
     const options = { ...this.#call, retries: 0 }
     const state = await this.#client.callSigned('index_state', { survey: true }, options)
     const row = parseRow(state.row)
-    if (row === undefined) return undefined
-    const { holders, dealing } = row
-    // A holder that does not answer is taken to have its shares still.
-    const isLive = (node: number): boolean =>
-      state.voters.includes(node) &&
-      (state.holding.includes(node) || !state.answering.includes(node))
-    const holding = { threshold: dealing.threshold, holders, live: holders.filter(isLive) }
-    const helps = (answering: readonly number[]): boolean =>
-      isRepairable(holding, { voters: state.voters, answering })
-    return helps(state.answering) ? helps : undefined
+    return row && judgeDealing(row, state, noted)
   }
 
-  /** Gives the voters fresh shares. They take effect with `deal`. Throws `CLIENT_HOLDERS_TOO_FEW`. */
-  async deliver(keys: readonly bigint[], number: number): Promise<DealArgs> {
+  /**
+   * Gives fresh shares to the voters as they will be, which take effect with `deal`. An incoming
+   * node gets a box. Throws `CLIENT_HOLDERS_TOO_FEW`.
+   */
+  async deliver(keys: readonly bigint[], number: number): Promise<DeliveredKeys> {
     const client = this.#client
     // A box must be sealed to the present key of a voter that may not answer.
     await followMembers(client, this.#call)
-    const { threshold, voters, nodes } = await findHolders(client, this.#call)
+    const { threshold, voters, nodes, planned } = await findHolders(client, this.#call)
     const group = await loadGroup()
-    const ids = voters.map(({ node }) => node)
+    const holders = planned?.incoming ? [...voters, planned.incoming] : voters
+    const ids = holders.map(({ node }) => node)
     const splits = keys.map((key) => splitKey(group, key, threshold, ids, client.random))
     const dealing = { number, threshold, commitments: splits.map((each) => each.commitments) }
     const place = { chain: client.chain.id, member: this.#member, dealing }
@@ -126,12 +127,13 @@ export class IndexLedger {
       })
       .sort((a, b) => a.node - b.node)
     if (receipts.length < threshold) throw tooFew(receipts.length, threshold, answer.refusals)
-    const absent = voters
+    const absent = holders
       .filter((voter) => receipts.every(({ node }) => node !== voter.node))
       .filter(canTakeBox)
       .map(({ node, attestationKey }) => ({ node, key: boxKeyOf(attestationKey) }))
     if (absent.length > 0) await this.#leaveBoxes(await sealFor(absent), threshold)
-    return { dealing, receipts, handleKey: client.random.bytes(32) }
+    const args = { dealing, receipts, handleKey: client.random.bytes(32) }
+    return { args, recipients: digestRecipients(holders) }
   }
 
   /** As for a pack's keys, so that the index can be searched after this machine is lost. */

@@ -26,12 +26,20 @@ export interface Scan {
   readonly sinceMs: number
 }
 
+export interface DealingNote {
+  readonly number: number
+  /** As `digestRecipients` gives it. */
+  readonly recipients: string
+}
+
 interface Notes {
   readonly scan: Scan
   /** Every chart that changed up to this height has been marked. */
   readonly feed: { readonly height: number; readonly inherited: number }
   /** The index's revision on the ledger. */
   readonly revision: number
+  /** The last dealing of the search keys. The ledger names only the nodes that signed for it. */
+  readonly dealt: DealingNote
 }
 
 /** Why records of a chart are not in the index. With `identity`, her identifiers are not. */

@@ -28,9 +28,10 @@ import { countFormatOne } from './format-one.ts'
 import { FreshEntries } from './fresh-entries.ts'
 import { IndexFiles } from './index-files.ts'
 import { areKeysOf, IndexLedger } from './index-ledger.ts'
-import type { ChartState } from './index-ledger.ts'
+import type { ChartState, DeliveredKeys } from './index-ledger.ts'
 import { IndexProgress } from './index-progress.ts'
 import { patientTerms, weightOf } from './item-terms.ts'
+import type { KeySurvey } from './key-survey.ts'
 import { PART_SIZES, WEIGHT_MAX } from './merge-plan.ts'
 import type { PartSizes } from './merge-plan.ts'
 import { identityDigest, versionName } from './patient-block.ts'
@@ -205,14 +206,18 @@ export class IndexWriter {
     this.#keys = await this.#files.newKeys(this.#parts.client.random)
   }
 
+  survey(): Promise<KeySurvey | undefined> {
+    return this.ledger.survey(this.progress.noted('dealt'))
+  }
+
   /** Deals the same keys again, if that gives them better holders. Returns whether it did. */
-  async redeal(helps: (holders: readonly number[]) => boolean): Promise<boolean> {
+  async redeal({ helps }: KeySurvey): Promise<boolean> {
     await this.sync()
     if (this.row === undefined) return false
-    const args = await this.ledger.deliver(this.#keys!, this.row.dealing.number + 1)
-    if (!helps(args.receipts.map(({ node }) => node))) return false
-    await this.ledger.send('deal', args)
-    await this.#set.refresh()
+    const delivered = await this.ledger.deliver(this.#keys!, this.row.dealing.number + 1)
+    const signers = delivered.args.receipts.map(({ node }) => node)
+    if (!helps(signers, delivered.recipients)) return false
+    await this.#register(delivered)
     return true
   }
 
@@ -347,7 +352,12 @@ export class IndexWriter {
     if (this.#keys === undefined) await this.replaceKeys()
     this.#group ??= await loadGroup()
     const number = (this.row?.dealing.number ?? 0) + 1
-    await this.ledger.send('deal', await this.ledger.deliver(this.#keys!, number))
+    await this.#register(await this.ledger.deliver(this.#keys!, number))
+  }
+
+  async #register({ args, recipients }: DeliveredKeys): Promise<void> {
+    await this.ledger.send('deal', args)
+    this.progress.note('dealt', { number: args.dealing.number, recipients })
     await this.#set.refresh()
   }
 

@@ -16,6 +16,7 @@ import { CHARTS_AT_ONCE } from './index-ledger.ts'
 import type { IndexProgress } from './index-progress.ts'
 import { IndexWriter } from './index-writer.ts'
 import type { WriterOptions, WriterParts } from './index-writer.ts'
+import type { KeySurvey } from './key-survey.ts'
 import type { IndexCommand, IndexStatus } from '../../custodian-api/messages/index-status.ts'
 import type { OpenPack } from '../../custodian-api/messages/pack-keys.ts'
 import type { TokensRequest } from '../../custodian-api/messages/search-tokens.ts'
@@ -361,13 +362,31 @@ export class Indexer {
     })
   }
 
+  /** Deals the keys for a planned change of members. Returns what the change must still wait for. */
+  prepareForPlan(): Promise<string | undefined> {
+    // As a step, so that no dealing from before the vote is still on its way to the ledger.
+    return this.#step(async () => {
+      const survey = await this.#writer.survey()
+      if (survey === undefined || survey.isReady) return undefined
+      await this.#dealIfDue(survey)
+      return 'the search keys have not reached every node that stays'
+    })
+  }
+
   async #checkHolders(): Promise<void> {
+    if (this.#writer.row === undefined || !(await this.#writer.survey())?.isDue) return
+    // The step before this one may be a dealing, so the voters are asked again.
+    await this.#step(async () => this.#dealIfDue(await this.#writer.survey()))
+  }
+
+  /** A dealing that follows from a vote is not limited, because no single holder can cause it. */
+  async #dealIfDue(survey: KeySurvey | undefined): Promise<void> {
+    if (!survey?.isDue) return
     const now = performance.now()
     this.#dealings = this.#dealings.filter((atMs) => now - atMs < HOUR_MS)
-    if (this.#writer.row === undefined || this.#dealings.length >= DEALINGS_PER_HOUR_MAX) return
-    const helps = await this.#writer.ledger.survey()
-    if (helps === undefined || !(await this.#step(() => this.#writer.redeal(helps)))) return
-    this.#dealings.push(now)
+    if (!survey.isOutdated && this.#dealings.length >= DEALINGS_PER_HOUR_MAX) return
+    if (!(await this.#writer.redeal(survey))) return
+    this.#dealings = survey.isOutdated ? [] : [...this.#dealings, now]
     this.#parts.logger.info({}, 'the search keys were dealt again')
   }
 

@@ -12,7 +12,8 @@ import { indexRow, keyDealing } from '../../primitives/calls/search.ts'
 import type { KeyDealing } from '../../primitives/calls/search.ts'
 import { decode, encode } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { LARGE_INDEX_PROTOCOL } from '../../primitives/protocol.ts'
+import { LARGE_INDEX_PROTOCOL, PLANS_PROTOCOL } from '../../primitives/protocol.ts'
+import { digestRecipients } from '../../privacy/search/key-messages.ts'
 import type { IndexPort, SealedKeyShares } from '../../rpc/methods/search-index.ts'
 import type { Caller } from '../../rpc/ports.ts'
 import type { ShareReceipts } from '../../rpc/shapes/chart.ts'
@@ -23,6 +24,8 @@ import type {
   IndexPacks,
   IndexState,
 } from '../../rpc/shapes/search-index.ts'
+import type { ChainRules } from '../chain/chain-rules.ts'
+import { awaitedVoters, currentTarget } from '../chain/dealing-target.ts'
 import { allMembers } from '../records/pack-inventory.ts'
 import { changedCharts } from '../charts/readable-charts.ts'
 import type { SearchKeyHolder } from '../search/key-holder.ts'
@@ -59,6 +62,8 @@ export class NodeIndex implements IndexPort {
       voters: this.#node.parts.rules.members.voters.map(({ node }) => node),
       answering: answers.map(({ node }) => node),
       holding: answers.filter(({ value }) => value).map(({ node }) => node),
+      ...(survey &&
+        protocol >= PLANS_PROTOCOL && { target: describeTarget(this.#node.parts.rules) }),
       ...(protocol >= LARGE_INDEX_PROTOCOL && { details }),
     }
   }
@@ -144,6 +149,16 @@ export class NodeIndex implements IndexPort {
     if (kind === 'institution' && member === own) return readerOf(world.view())
     const message = 'only the institution that runs this node may keep its index through it'
     throw new SteleError({ code: 'RPC_FORBIDDEN', message })
+  }
+}
+
+function describeTarget(rules: ChainRules): NonNullable<IndexState['target']> {
+  const { voters, incoming } = currentTarget(rules)
+  const holders = rules.members.voters.filter(({ node }) => voters.includes(node))
+  return {
+    voters: [...voters],
+    awaited: awaitedVoters(rules).filter((node) => node !== rules.plan?.node),
+    recipients: digestRecipients(incoming ? [...holders, incoming] : holders),
   }
 }
 

@@ -9,3 +9,10 @@ export function currentTarget({
   const voters = members.voters.map(({ node }) => node)
   return dealingTarget(voters, plan)
 }
+
+/** Lists the voters, without those whose risk the members have accepted for the planned change. */
+export function awaitedVoters({ members, plan }: Pick<ChainRules, 'members' | 'plan'>): number[] {
+  return members.voters
+    .filter(({ member }) => !plan?.waived.includes(member))
+    .map(({ node }) => node)
+}

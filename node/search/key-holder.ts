@@ -104,13 +104,18 @@ export class SearchKeyHolder {
     )
   }
 
-  /** Has the holders of a dealing keep the boxes of the other voters. */
+  /**
+   * Has the holders of a dealing keep the boxes of the other recipients. A node that is being
+   * replaced does not get the box of its successor, with which its member would have two shares.
+   */
   keep(dealing: KeyDealing, boxes: KeyBoxes): Promise<Gathered<boolean>> {
-    const { voters } = this.#parts.rules.members
-    const keepers = voters.filter((voter) => boxes.every(({ node }) => node !== voter.node))
+    const { members, plan } = this.#parts.rules
+    const keepers = members.voters.filter((voter) => boxes.every(({ node }) => node !== voter.node))
+    const boxesAt = (keeper: number): KeyBoxes =>
+      keeper === plan?.node ? boxes.filter(({ node }) => node !== plan.incoming?.node) : boxes
     return this.#gather(
       'keep',
-      keepers.map(({ node }) => [node, { kind: 'keep', value: { dealing, boxes } }]),
+      keepers.map(({ node }) => [node, { kind: 'keep', value: { dealing, boxes: boxesAt(node) } }]),
     )
   }
 
@@ -214,6 +219,9 @@ export class SearchKeyHolder {
 
   async #accept(member: number, { dealing, sealed }: Delivery): Promise<Uint8Array> {
     const shares = await this.#open(this.#keys, member, { dealing, sealed })
+    // A search under way may name the dealing that this one replaces, so its box is fetched first.
+    const replaced = this.#current(member)
+    if (replaced !== undefined) await this.shares(member, replaced)
     const current = this.#current(member)
     if (dealing.number <= (current?.number ?? 0)) throw refusal(member, 'the dealing is outdated')
     await this.store.put(member, { dealing, shares }, current)

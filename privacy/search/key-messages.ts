@@ -1,5 +1,5 @@
 /** How the shares of an institution's search keys travel from its custodian to a holder. */
-import { equalBytes } from '../../primitives/bytes.ts'
+import { concatBytes, equalBytes, toHex, u32Bytes } from '../../primitives/bytes.ts'
 import { HOLDERS_MAX } from '../../primitives/calls/charts.ts'
 import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
 import { keyReceiptBytes } from '../../primitives/calls/search.ts'
@@ -18,6 +18,14 @@ export const sealedKeyShares = bytes({ max: 512 })
 /** The shares of the voters that were away from a dealing, each sealed to its `boxKeyOf`. */
 export const keyBoxes = array(struct({ node: u32, sealed: sealedKeyShares }), { max: HOLDERS_MAX })
 export type KeyBoxes = Infer<typeof keyBoxes>
+
+/** Identifies the nodes that get shares in a dealing, and their keys. */
+export function digestRecipients(
+  recipients: readonly { readonly node: number; readonly attestationKey: Uint8Array }[],
+): string {
+  const parts = recipients.flatMap(({ node, attestationKey }) => [u32Bytes(node), attestationKey])
+  return toHex(sha256(concatBytes(...parts)))
+}
 
 const scalars = array(fixedBytes(32), { min: SEARCH_FIELDS.length, max: SEARCH_FIELDS.length })
 

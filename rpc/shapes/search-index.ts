@@ -11,6 +11,13 @@ export const indexState = record({
   voters: nodes('the present voters'),
   answering: nodes('with `survey`: the voters that answered'),
   holding: nodes('with `survey`: those that have shares of the current dealing'),
+  target: Type.Optional(
+    record({
+      voters: nodes('with `survey`, from protocol 5: the voters that a new dealing goes to'),
+      awaited: nodes('those that must have their shares before a planned change'),
+      recipients: hash('digest of these voters, an incoming node, and their keys'),
+    }),
+  ),
   details: Type.Optional(
     record({
       blobs: Type.Array(hash('blob id'), { description: 'of each segment' }),

@@ -1,0 +1,44 @@
+/** Decides from the voters' answers whether the search keys need a new dealing. */
+import type { SearchIndex } from '../../primitives/calls/search.ts'
+import { isRepairable } from '../../primitives/pack-health.ts'
+import type { RpcIndexState } from '../../primitives/rpc-types.ts'
+import { releaseQuorum } from '../../primitives/signed-head.ts'
+import type { DealingNote } from './index-progress.ts'
+
+export interface KeySurvey {
+  /** The members have voted for other nodes or node keys than the dealing was made for. */
+  readonly isOutdated: boolean
+  /** A new dealing is possible now, and would be better. */
+  readonly isDue: boolean
+  /** A planned change of members need not wait for these keys. */
+  readonly isReady: boolean
+  /** Whether a new dealing with these signers and recipients is better. */
+  readonly helps: (signers: readonly number[], recipients: string | undefined) => boolean
+}
+
+export function judgeDealing(
+  { holders, dealing }: Pick<SearchIndex, 'holders' | 'dealing'>,
+  state: Omit<RpcIndexState, 'row'>,
+  noted: DealingNote | undefined,
+): KeySurvey {
+  const { target } = state
+  const voters = target?.voters ?? state.voters
+  const answering = state.answering.filter((node) => voters.includes(node))
+  // A holder that does not answer is taken to have its shares still.
+  const isLive = (node: number): boolean =>
+    voters.includes(node) && (state.holding.includes(node) || !answering.includes(node))
+  const holding = { threshold: dealing.threshold, holders, live: holders.filter(isLive) }
+  const dealtTo = noted?.number === dealing.number ? noted.recipients : undefined
+  const isOutdated = target !== undefined && target.recipients !== dealtTo
+  const helps: KeySurvey['helps'] = (signers, recipients) =>
+    isOutdated
+      ? recipients === target.recipients && signers.length >= releaseQuorum(voters.length)
+      : isRepairable(holding, { voters, answering: signers })
+  return {
+    isOutdated,
+    isDue: helps(answering, target?.recipients),
+    isReady:
+      !isOutdated && (target?.awaited ?? voters).every((node) => state.holding.includes(node)),
+    helps,
+  }
+}
