@@ -33,6 +33,7 @@ import { PackMonitor } from './charts/pack-monitor.ts'
 import { lateBoundPorts } from './api/late-bound.ts'
 import { NodeReads } from './api/reads.ts'
 import { bareReadings } from './api/startup-readings.ts'
+import { PeerRenewal } from './records/peer-renewal.ts'
 import { ReleaseCheck } from './records/release-check.ts'
 import { ledgerStateOf } from './records/final-state.ts'
 import { startAnswering } from './search/answering.ts'
@@ -171,10 +172,13 @@ export class NodeProcess {
     const searchKeys = new SearchKeyHolder(keys.attestation, this.#node.parts, this.#logger)
     await searchKeys.start()
     const searches = startAnswering(keys.attestation, { parts: this.#node.parts, keys: searchKeys, blobs: this.#vault.blobs, inventory: this.#vault.inventory, reads: new NodeReads(this.#node), logger: this.#logger, metrics: this.#register })
-    const monitor = new PackMonitor(this.#node, { inventory: this.#vault.inventory, store: charts.store, logger, metrics: this.#register, signal })
-    monitor.listen()
     const directories = { main: new DirectoryService(keys, MAIN, { parts, tasks }), parts: new DirectoryService(keys, PARTS, { parts, tasks }) }
     for (const service of Object.values(directories)) await service.open()
+    const peerRenewal = new PeerRenewal({ parts, vault: this.#vault, services: [charts.notes, ...Object.values(directories)], changes: this.#node.changes, logger, signal: this.#vault.archiving.signal })
+    peerRenewal.listen()
+    this.#vault.archiving.repeat(...peerRenewal.background)
+    const monitor = new PackMonitor(this.#node, { inventory: this.#vault.inventory, store: charts.store, peerRenewal, logger, metrics: this.#register, signal })
+    monitor.listen()
     const alerts = new AlertLog(parts.world, this.#vault.trail.rows, signal)
     const accounts = new AccountMonitor(this.#node, { logger, metrics: this.#register, signal })
     tasks.repeat(
@@ -194,7 +198,7 @@ export class NodeProcess {
     // Readiness turns first, so that callers go elsewhere before the listener closes.
     if (this.#stopping !== undefined) this.#node.announceStop()
     if (this.#rpc !== undefined) await ended('rpc', this.#rpc.stop(), this.#logger)
-    if (this.#tasks !== undefined) await ended('background work', this.#tasks.stop(), this.#logger)
+    if (this.#tasks !== undefined) await ended('background work', Promise.all([this.#tasks.stop(), this.#vault?.archiving.stop()]), this.#logger)
     if (this.#charts !== undefined) await ended('charts', this.#charts.close(), this.#logger)
     if (this.#vault !== undefined) await ended('vault', this.#vault.stop(), this.#logger)
     this.#rpc = undefined

@@ -14,8 +14,10 @@ import { struct, u32, u64, variant } from '../../primitives/codec.ts'
 import type { Infer, Schema } from '../../primitives/codec.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
+import { poll } from '../../primitives/retry.ts'
 import { isNoteSigned, patientNote } from '../../privacy/patient-note.ts'
 import type { PatientNote } from '../../privacy/patient-note.ts'
+import { fewestNewCopies } from '../records/planned-copies.ts'
 import type { NodeParts } from '../runtime/node-parts.ts'
 import { BUCKETS } from './note-index.ts'
 import type { NoteHead } from './note-index.ts'
@@ -25,8 +27,6 @@ import { NoteStore } from './note-store.ts'
 
 const METHOD = 'notes'
 const TIMEOUT_MS = 4_000
-/** So that a note survives the loss of one node. */
-const COPIES_MIN = 2
 /** Each round checks this many notes against the ledger. */
 const SWEEP = { pauseMs: 1_000, notes: 200 } as const
 /** Each round compares the notes with those of one peer. */
@@ -132,7 +132,7 @@ export class NoteService {
     )
     if (held.some(({ signature }) => !equalBytes(signature, note.signature)))
       return { stored: false, sequence: Math.max(...held.map(({ body }) => body.sequence)) }
-    const needed = Math.min(COPIES_MIN, rules.members.voters.length)
+    const needed = Math.min(fewestNewCopies(rules), rules.members.voters.length)
     if (held.length >= needed) return { stored: true, sequence }
     throw new SteleError({
       code: 'NOTE_TOO_FEW_COPIES',
@@ -239,17 +239,30 @@ export class NoteService {
   async #poll(): Promise<void> {
     const peers = this.#parts.network.raft.reachable()
     const node = peers[this.#turn++ % peers.length]
-    if (node === undefined) return
+    if (node !== undefined) await this.#pull(node)
+  }
+
+  /** Fetches notes from `node` until it lists no newer one. False if it did not deliver. */
+  async copyFrom(node: number): Promise<boolean> {
+    return (await poll(() => this.#pull(node), { until: (result) => result !== 'more' })) === 'done'
+  }
+
+  async #pull(node: number): Promise<'done' | 'more' | 'failed'> {
     const compare: Question = { kind: 'compare', value: this.#store.index.digests() }
-    for (const head of (await this.#ask(node, compare, headList)) ?? []) {
+    const heads = await this.#ask(node, compare, headList)
+    if (heads === undefined) return 'failed'
+    let taken = 0
+    for (const head of heads) {
       if ((this.#store.index.head(toHex(head.consent))?.sequence ?? -1) >= head.sequence) continue
       if (standingOf(this.#reader, head, this.#parts.clock.nowMs()) === undefined) continue
       const note = await this.#ask(node, { kind: 'get', value: head.consent }, heldNote)
       // A peer that does not deliver what it lists loses the rest of its turn.
       if (note?.body.sequence !== head.sequence || !equalBytes(note.body.consent, head.consent))
-        return
-      if ((await this.#take(note)) === undefined) return
+        return 'failed'
+      if ((await this.#take(note)) === undefined) return 'failed'
+      taken++
     }
+    return taken > 0 && heads.length === POLL.headsMax ? 'more' : 'done'
   }
 
   async #answer(asked: Question): Promise<Uint8Array> {

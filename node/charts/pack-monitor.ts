@@ -32,7 +32,7 @@ import type { ShareStore } from '../../vault/shares/share-store.ts'
 import { currentTarget } from '../chain/dealing-target.ts'
 import type { SteleNode } from '../runtime/stele-node.ts'
 import { createCustodyMetrics } from './custody-metrics.ts'
-import { answerRenewals, nodesStillCopying } from '../records/copy-renewal.ts'
+import { answerRenewals, nodesStillCopying, type RenewalParts } from '../records/copy-renewal.ts'
 import { spareOf } from '../records/pack-index.ts'
 import type { LostShares } from '../records/pack-index.ts'
 import { allMembers } from '../records/pack-inventory.ts'
@@ -66,6 +66,7 @@ type KnownReport = Omit<Report, 'lost'> & { readonly lost: LostShares }
 interface MonitorParts {
   readonly inventory: PackInventory
   readonly store: ShareStore
+  readonly peerRenewal: RenewalParts['peerRenewal']
   readonly logger: Logger
   readonly metrics: MetricsRegister
   readonly signal: AbortSignal
@@ -80,6 +81,7 @@ export class PackMonitor {
   readonly #node: Pick<SteleNode, 'changes' | 'parts'>
   readonly #inventory: PackInventory
   readonly #store: ShareStore
+  readonly #renewal: RenewalParts
   readonly #check: ShareCheck
   readonly #metrics: ReturnType<typeof createCustodyMetrics>
   readonly #logger: Logger
@@ -90,7 +92,7 @@ export class PackMonitor {
 
   constructor(
     node: Pick<SteleNode, 'changes' | 'parts'>,
-    { inventory, store, logger, metrics, signal }: MonitorParts,
+    { inventory, store, peerRenewal, logger, metrics, signal }: MonitorParts,
   ) {
     const { parts } = node
     this.#node = node
@@ -99,6 +101,7 @@ export class PackMonitor {
     this.#metrics = createCustodyMetrics(metrics)
     this.#inventory = inventory
     this.#store = store
+    this.#renewal = { inventory, peerRenewal, logger }
     this.#check = new ShareCheck({ node: parts.config.node, inventory, store, logger })
     const schedule = { firstMs: 0, intervalMs: ROUND_MS, retryMs: ROUND_MS }
     const failure = 'the key shares could not be checked'
@@ -114,7 +117,7 @@ export class PackMonitor {
     this.#node.parts.network.sync.handle(METHOD, (_from, body) =>
       Promise.resolve(encode(report, this.#ownReport(decode(version, body)))),
     )
-    answerRenewals(this.#node.parts, this.#inventory)
+    answerRenewals(this.#node.parts, this.#renewal)
   }
 
   /** Notes that the custodian of this node's institution is at work. */
@@ -189,13 +192,9 @@ export class PackMonitor {
     return { changes, due: this.#inventory.map.small.take(reader, member) }
   }
 
-  /** Those of these voters that still fetch the ciphertext of a node that has left. */
+  /** Those of these voters that still fetch copies for a past or planned change of voters. */
   copying(voters: readonly number[]): Promise<number[]> {
-    return nodesStillCopying(
-      this.#node.parts,
-      { inventory: this.#inventory, logger: this.#logger },
-      voters,
-    )
+    return nodesStillCopying(this.#node.parts, this.#renewal, voters)
   }
 
   /** Asks every voter now. */

@@ -74,15 +74,15 @@ export class DirectoryService {
     const { sync, raft } = this.#parts.network
     sync.handle(this.store.format.name, (_from, body) => this.#answer(decode(question, body)))
     raft.onPeerChange((node, connected) => {
-      if (connected) this.#inBackground(this.#pull(node))
+      if (connected) this.#inBackground(this.copyFrom(node))
     })
-    for (const node of raft.reachable()) this.#inBackground(this.#pull(node))
+    for (const node of raft.reachable()) this.#inBackground(this.copyFrom(node))
     let turn = 0
     // A pass does not wait for its peer, so a slow one does not delay the others' turns.
     const pass = async (): Promise<void> => {
       const peers = raft.reachable()
       const node = peers[turn++ % peers.length]
-      if (node !== undefined) this.#inBackground(this.#pull(node))
+      if (node !== undefined) this.#inBackground(this.copyFrom(node))
     }
     this.#tasks.repeat({ schedule: SCHEDULE, failure: FAILURE, pass })
   }
@@ -92,7 +92,7 @@ export class DirectoryService {
    * majority, so that a node that lost its copy does not accept an old sequence number.
    */
   async publish(signed: Uint8Array): Promise<number> {
-    await this.#onMajority((node) => this.#pull(node))
+    await this.#onMajority((node) => this.copyFrom(node))
     await this.#take(signed)
     const offer: Question = { kind: 'offer', value: signed }
     return this.#onMajority(async (node) => (await this.#ask(node, offer, boolean)) === true)
@@ -118,7 +118,7 @@ export class DirectoryService {
   }
 
   /** Fetches what `node` has that is newer. False if it did not answer. */
-  async #pull(node: number): Promise<boolean> {
+  async copyFrom(node: number): Promise<boolean> {
     const theirs = await this.#ask(node, { kind: 'heads', value: [] }, heads)
     if (theirs === undefined) return false
     for (const head of new Map(theirs.map((each) => [each.member, each])).values()) {

@@ -19,11 +19,12 @@ import type { Receipt } from '../../primitives/receipt.ts'
 import type { TransactionBody } from '../../primitives/transaction.ts'
 import { roundPacksOf } from '../chain/round-packs.ts'
 import { segmentIdsWrittenBy } from '../chain/stored-segments.ts'
-import { BlobUses } from './blob-uses.ts'
+import { BlobUses, storedFor } from './blob-uses.ts'
 import type { BlobUser } from './blob-uses.ts'
 import { Grantors } from './grantors.ts'
 import type { PackDatabase } from './pack-database.ts'
 import { PackIndex } from './pack-index.ts'
+import { missesPlan } from './planned-copies.ts'
 import { SmallPacks } from './small-packs.ts'
 
 const CONSENT_CHANGES: Readonly<Record<string, Schema<{ consent: Uint8Array }>>> = consentEvents
@@ -140,7 +141,7 @@ export class PackChanges {
       const logged = packAt(reader, subject, position)
       if (logged === undefined || !equalBytes((id ??= logged.import), logged.import)) return
       if (isRetired(reader, logged.pack)) continue
-      this.uses.add(reader, { kind: 'pack', key: logged.pack })
+      this.#use('pack', logged.pack, reader)
       this.#place(logged.pack, reader)
       this.#noteIfSmall(reader, subject, position, false)
       yield
@@ -154,8 +155,12 @@ export class PackChanges {
     this.small.add({ subject, enroller }, position, pack.slots.length, wasUndone)
   }
 
-  #use(kind: BlobUser['kind'], key: Uint8Array): void {
-    this.uses.add(this.#state(), { kind, key })
+  #use(kind: BlobUser['kind'], key: Uint8Array, reader: Reader = this.#state()): void {
+    this.uses.add(reader, { kind, key })
+    if (!missesPlan(reader, () => storedFor(reader, { kind, key }, 0))) return
+    // The pass that makes copies for the plan may be past this place, so it must run again.
+    this.#db.setCursor('copyingForPlan', undefined)
+    this.#db.setCursor('copiedForPlan', undefined)
   }
 
   #place(pack: Uint8Array, reader: Reader = this.#state()): void {

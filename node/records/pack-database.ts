@@ -43,6 +43,11 @@ interface Cursors {
   /** The sets of voters for which the pass `copies` last began, and last ended. */
   copyingFor: number
   copiedFor: number
+  /** The same for the planned change, by its height. */
+  copyingForPlan: number
+  copiedForPlan: number
+  /** Of `PeerRenewal`: the voters whose copies this node has taken. */
+  copiedFrom: { readonly occasion: string; readonly nodes: readonly number[] }
   /** Of `ShareCheck`. `recheck` is present while all shares are being checked. */
   listing: string
   recheck: string

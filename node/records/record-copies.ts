@@ -11,7 +11,8 @@ import type { BlobStore, VaultNode } from '../../vault/ports.ts'
 import { storedPacks } from '../chain/stored-packs.ts'
 import type { PackInventory } from './pack-inventory.ts'
 import { storedFor } from './blob-uses.ts'
-import { isLostEverywhere, isRenewalDue, voterSetOf } from './copy-renewal.ts'
+import { isLostEverywhere, isRenewalDue, planHeightOf, voterSetOf } from './copy-renewal.ts'
+import { stayingKeepers } from './planned-copies.ts'
 import { partWalked, WALK_START, walkStored } from './stored-walk.ts'
 import type { WalkStep } from './stored-walk.ts'
 
@@ -60,13 +61,15 @@ export class RecordCopies {
     const count = { fetched: 0, missing: 0 }
     await inventory.catchUp()
     const voters = voterSetOf(inventory)
+    const plan = planHeightOf(inventory)
     // With other voters, the part that was done already may have other keepers too.
-    if ((inventory.db.cursor('copyingFor') ?? 1) !== voters) inventory.db.setCursor('copies', undefined)
+    if ((inventory.db.cursor('copyingFor') ?? 1) !== voters || inventory.db.cursor('copyingForPlan') !== plan) inventory.db.setCursor('copies', undefined)
     inventory.db.setCursor('copyingFor', voters)
+    inventory.db.setCursor('copyingForPlan', plan)
     for await (const steps of this.#slices('copies', signal, pause)) {
-      if (voterSetOf(inventory) !== voters) return count
+      if (voterSetOf(inventory) !== voters || planHeightOf(inventory) !== plan) return count
       const wanted = steps.flatMap((step) => this.#storedIn(step))
-        .filter((version) => holdersOf(version, nodes(), copies()).includes(self))
+        .filter((version) => holdersOf(version, nodes(), copies()).includes(self) || stayingKeepers(inventory.reader, version, nodes()).includes(self))
         .flatMap(({ record, blobs }) => blobs.map((blob) => ({ record, blob })))
       for (const { record, blob } of await this.#lacking(wanted, signal)) {
         // Earlier fetches take time: it may have come, or been erased, since.
@@ -80,13 +83,15 @@ export class RecordCopies {
           if (code === 'VAULT_QUOTA' || code === 'VAULT_DISK_FULL') throw error // So would all that follow.
           count.missing++
           // The blob may come later, so this pass no longer counts as the renewal, even after a restart.
-          if (isRenewalDue(inventory) && !isLostEverywhere(error)) inventory.db.setCursor('copyingFor', undefined)
+          if (isRenewalDue(inventory) && !isLostEverywhere(error)) inventory.db.setCursor('copyingFor', 0)
           logger.debug({ blob: toHex(blob), record: toHex(record), code }, 'a copy that this node is to keep cannot be had now')
         }
         await pause()
       }
     }
-    if (inventory.db.cursor('copyingFor') === voters) inventory.db.setCursor('copiedFor', voters)
+    if (inventory.db.cursor('copyingFor') !== voters) return count
+    inventory.db.setCursor('copiedFor', voters)
+    inventory.db.setCursor('copiedForPlan', inventory.db.cursor('copyingForPlan'))
     return count
   }
 

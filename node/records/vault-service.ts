@@ -33,6 +33,7 @@ import { memberOfNode } from '../membership/roster.ts'
 import { whenFinal } from './final-state.ts'
 import { isRenewalDue } from './copy-renewal.ts'
 import { PackInventory } from './pack-inventory.ts'
+import { COPIES_MIN, fewestNewCopies } from './planned-copies.ts'
 import { RecordCopies } from './record-copies.ts'
 import type { SteleNode } from '../runtime/stele-node.ts'
 import { Trail } from '../trail/trail.ts'
@@ -42,8 +43,6 @@ const TRAIL = { method: 'trail', timeoutMs: 2_000 }
 /** Before it, a node may go back to a release that neither reads nor erases the groups of a bucket. */
 const GROUPING_PROTOCOL = 3
 const RETRY_MS = 5_000
-/** Whatever the chain requires, a single copy would be lost with its machine. */
-const COPIES_MIN = 2
 /** How long the messages of a question that links persons wait for the other sites, ms; by so much may the clocks of members differ, too. */
 const JOINT_KEPT_MS = 86_400_000
 
@@ -63,7 +62,7 @@ export class VaultService {
   readonly #node: SteleNode
   readonly #tasks: Tasks
   /** Stops before `blobs`, so that the archiver never takes a read that was cut off for a loss. */
-  readonly #archiving: Tasks
+  readonly archiving: Tasks
 
   constructor(node: SteleNode, keys: NodeKeys, logger: Logger, register: MetricsRegister = noMetrics) {
     const metrics = createVaultMetrics(register)
@@ -72,7 +71,7 @@ export class VaultService {
     const { directory } = place
     this.#node = node
     this.#tasks = new Tasks(logger)
-    this.#archiving = new Tasks(logger)
+    this.archiving = new Tasks(logger)
     this.store = new LocalBlobStore({ ...BLOB_STORE_DEFAULTS, directory, quotaBytes: BigInt(config.vault.bytesMax) }, { clock, logger, metrics, driver: driverOf(place, { logger, metrics }) })
     this.mailbox = new Mailbox({ ...MAILBOX_DEFAULTS, directory: join(config.dataDir, 'mailbox') }, { clock, logger, metrics })
     this.receipts = new StorageReceipts({ chain: rules.chain }, { store: this.store, signer: createSigner(keys.attestation) })
@@ -80,7 +79,7 @@ export class VaultService {
       nodes: () => rules.members.voters.filter((voter) => voter.node !== config.node),
       request: (to, message, signal) => network.sync.request(to, METHOD, message, { signal, timeoutMs: REPLICATION_DEFAULTS.requestTimeoutMs }),
     })
-    this.replicator = new Replicator({ ...REPLICATION_DEFAULTS, get copies() { return Math.max(COPIES_MIN, rules.limits.replication) }, node: config.node, get member() { return memberOfNode(readerOf(world.view()), config.node).member } }, { store: this.store, client, receipts: this.receipts, logger, metrics })
+    this.replicator = new Replicator({ ...REPLICATION_DEFAULTS, get copies() { return Math.max(fewestNewCopies(rules), rules.limits.replication) }, node: config.node, get member() { return memberOfNode(readerOf(world.view()), config.node).member } }, { store: this.store, client, receipts: this.receipts, logger, metrics })
     // Rejects where the block is pruned, as its callers expect: a throw would pass them by.
     const mayPost: MayPost = async (member, address, untilMs) => {
       // Its sender may have flushed the decision a moment before this node; refused, the copy would come only with the next retry.
@@ -101,7 +100,7 @@ export class VaultService {
     })
     this.blobs = new BlobRepair({ ...BLOB_REPAIR_DEFAULTS, scrubPath: join(directory, 'scrub') }, { metrics, tidy: (signal) => this.tidy(signal), store: this.store, reader, repair: new VaultRepair({ store: this.store, client, logger }), copies: this.copies, renewal: { isDue: () => isRenewalDue(this.inventory), changes: node.changes }, clock, logger })
     this.trail = new Trail(config, {
-      world, store: node.parts.store, rules, blobs: this.store, reader: this.blobs, mailbox: this.mailbox, office: this.office, clock, logger, signal: this.#archiving.signal,
+      world, store: node.parts.store, rules, blobs: this.store, reader: this.blobs, mailbox: this.mailbox, office: this.office, clock, logger, signal: this.archiving.signal,
       askAll: (question) => client.nodes().map((peer) => network.sync.request(peer.node, TRAIL.method, question, { timeoutMs: TRAIL.timeoutMs })),
     })
     this.peers = new VaultPeerHandler({ store: this.store, mailbox: this.mailbox, receipts: this.receipts, mayPost, mayErase: (member, erasure) => this.mayErase(member, erasure), eraseDetails: (erasure) => this.trail.erase(erasure), clock, logger })
@@ -112,7 +111,7 @@ export class VaultService {
     await this.mailbox.start()
     await this.office.start()
     await this.trail.open()
-    this.#archiving.repeat(...this.trail.background)
+    this.archiving.repeat(...this.trail.background)
     this.#tasks.repeat(...this.inventory.background, ...this.blobs.background)
     this.blobs.start()
     const { rules, network } = this.#node.parts
@@ -135,7 +134,7 @@ export class VaultService {
   }
 
   async stop(): Promise<void> {
-    await this.#archiving.stop()
+    await this.archiving.stop()
     await Promise.all([this.#tasks.stop(), this.blobs.stop()])
     await this.inventory.close()
     await this.office.stop()

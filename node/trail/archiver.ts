@@ -18,6 +18,7 @@ import {
 import type { Catalog, Part, Period } from '../../state/db/trail-catalog.ts'
 import { rowBytes } from '../../state/snapshot/format.ts'
 import type { WorldState } from '../../state/world/world-state.ts'
+import { KeyedLock } from '../../storage/keyed-lock.ts'
 import type { ChainRules } from '../chain/chain-rules.ts'
 import { locationOf, savedProofKey } from '../chain/saved-proofs.ts'
 import type { Annexes } from './annexes.ts'
@@ -60,6 +61,7 @@ const removal = (key: Uint8Array): WriteOperation => ({ key, value: undefined })
 export class Archiver {
   readonly #ports: ArchiverPorts
   readonly #partBytes: number
+  readonly #lock = new KeyedLock()
   /** How many sets of voters the chain had had when this process last began a round. */
   #voterSets: number | undefined
 
@@ -70,12 +72,23 @@ export class Archiver {
 
   /** Does all that is due. Nothing happens on the word of a block that is not final. */
   async run(): Promise<void> {
+    await this.#lock.run('', () => this.#run(false))
+  }
+
+  /** Makes a whole round now, for a change of voters. False if it must wait for a final block. */
+  renew(): Promise<boolean> {
+    return this.#lock.run('', () => this.#run(true))
+  }
+
+  async #run(isForced: boolean): Promise<boolean> {
     const { rows, store } = this.#ports
     for (const period of (await rows.catalog()).periods)
       if (!period.isBuilt && period.end <= store.finalHeight) await this.#build(period)
     const catalog = await rows.catalog()
-    if (catalog.horizon > 0 && catalog.periods.at(-1)!.end <= store.finalHeight)
-      await this.#round(catalog)
+    if (catalog.horizon === 0) return true
+    if (catalog.periods.at(-1)!.end > store.finalHeight) return false
+    await this.#round(catalog, isForced)
+    return true
   }
 
   async #build(period: Period): Promise<void> {
@@ -108,7 +121,7 @@ export class Archiver {
   }
 
   /** The same round clears the database, fills a new node's vault, and replaces what was lost. */
-  async #round({ periods, horizon, deleted }: Catalog): Promise<void> {
+  async #round({ periods, horizon, deleted }: Catalog, isForced: boolean): Promise<void> {
     const { world, rules, rows, annexes, clock, pace, logger } = this.#ports
     const fresh = {
       horizon: BigInt(horizon),
@@ -120,7 +133,7 @@ export class Archiver {
       this.#write([{ key: ROUND_KEY, value: encode(roundRow, row) }])
     const stored = world.rows().get(ROUND_KEY)
     const last = stored && decode(roundRow, stored)
-    const round = { ...(last?.horizon === fresh.horizon ? last : fresh) }
+    const round = { ...(!isForced && last?.horizon === fresh.horizon ? last : fresh) }
     // Members serve only voters, so a new node must try again as soon as it has become one.
     const mayGetMore = !round.isComplete && this.#voterSets !== rules.periods.length
     if (round.atMs > clock.nowMs() && !mayGetMore) return

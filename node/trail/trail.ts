@@ -48,7 +48,7 @@ export interface TrailPorts {
   readonly signal: AbortSignal
 }
 
-function addressOf({ value }: Row): MailboxAddress {
+export function addressOf({ value }: Row): MailboxAddress {
   return { request: decode(decisionEvent, value).request, section: 0, kind: 'details' }
 }
 
@@ -76,7 +76,7 @@ export class Trail {
       proofs: annexesOf('proofs', {
         local: ({ key }) => proofAt(ports, locationOf(key)),
         isErased: async () => false,
-        accepts: (row, value) => this.#proves(row, value),
+        accepts: (row, value) => this.proves(row, value),
       }),
       details: annexesOf('details', {
         local: async (row) => (await mailbox.get(addressOf(row)).catch(unlessDamaged))?.sealed,
@@ -142,7 +142,8 @@ export class Trail {
     return part ? this.#annexes.details.erase(part, key, finish) : finish()
   }
 
-  #proves({ key }: Row, proof: Uint8Array): boolean {
+  /** Whether a receipt bundle from another member proves this decision. */
+  proves({ key }: Row, proof: Uint8Array): boolean {
     const { chain, periods } = this.#ports.rules
     try {
       const bundle = decode(receiptBundle, proof)
@@ -159,6 +160,6 @@ export class Trail {
 }
 
 /** Another member's copy then takes its place. */
-function unlessDamaged(error: unknown): undefined {
+export function unlessDamaged(error: unknown): undefined {
   if (errorCode(error) !== 'MAILBOX_DAMAGED') throw error
 }

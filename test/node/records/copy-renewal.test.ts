@@ -45,7 +45,8 @@ async function afterReplacement(t) {
     return encode(u32, node === 2 ? 2 : 1)
   }
   const parts = { config: { node: 5 }, network: { sync: { request } } }
-  const copying = () => nodesStillCopying(parts, { inventory, logger }, [2, 3, 4, 5])
+  const peerRenewal = { isDue: async () => false }
+  const copying = () => nodesStillCopying(parts, { inventory, peerRenewal, logger }, [2, 3, 4, 5])
   t.same(await copying(), [3, 5])
 
   const { store, reader } = vaults[1]
