@@ -24,6 +24,7 @@ import { alertMetricsTask } from './alerts/alert-service.ts'
 import type { NodeCluster } from './api/cluster.ts'
 import { createRpcPorts } from './api/index.ts'
 import { watchBackupsTask } from './backup/metrics.ts'
+import { carryOverTask } from './charts/carry-over.ts'
 import { ChartService } from './charts/chart-service.ts'
 import { MAIN, PARTS } from './directory/directory-formats.ts'
 import { DirectoryService } from './directory/directory-service.ts'
@@ -168,9 +169,10 @@ export class NodeProcess {
     release.start()
     const charts = new ChartService(keys, { parts: this.#node.parts, changes: this.#node.changes, vault: this.#vault, tasks })
     this.#charts = charts
-    await charts.open()
+    const earlier = await parts.storeKey.earlierFolders()
+    await charts.open(earlier)
     const searchKeys = new SearchKeyHolder(keys.attestation, this.#node.parts, this.#logger)
-    await searchKeys.start()
+    await searchKeys.start(earlier)
     const searches = startAnswering(keys.attestation, { parts: this.#node.parts, keys: searchKeys, blobs: this.#vault.blobs, inventory: this.#vault.inventory, reads: new NodeReads(this.#node), logger: this.#logger, metrics: this.#register })
     const directories = { main: new DirectoryService(keys, MAIN, { parts, tasks }), parts: new DirectoryService(keys, PARTS, { parts, tasks }) }
     for (const service of Object.values(directories)) await service.open()
@@ -183,6 +185,7 @@ export class NodeProcess {
     const accounts = new AccountMonitor(this.#node, { logger, metrics: this.#register, signal })
     tasks.repeat(
       indexCleanupTask({ world: parts.world, ledger: ledgerStateOf(parts), inventory: this.#vault.inventory, blobs: this.#vault.copies, keys: searchKeys.store, clock: parts.clock, signal }),
+      carryOverTask({ earlier, stores: [charts.store.files, searchKeys.store.files], erasures: charts.erasures, ownKeys: parts.ownKeys, ledger: ledgerStateOf(parts), logger, signal }),
       alertMetricsTask(parts, alerts, this.#register),
       ...monitor.background,
       ...accounts.background,

@@ -3,10 +3,11 @@ import { join } from 'node:path'
 import type { Changes } from '../../host/changes.ts'
 import type { Tasks } from '../../host/tasks.ts'
 import type { NodeKeys } from '../../keystore/keys.ts'
-import { toHex } from '../../primitives/bytes.ts'
 import { createSigner } from '../../primitives/signature.ts'
-import { holderKeys, shareStoreKey } from '../../privacy/packs/share-messages.ts'
+import { shareStoreKey } from '../../privacy/packs/share-messages.ts'
+import type { EarlierFolder } from '../../storage/rekeyed-files.ts'
 import { ShareStore } from '../../vault/shares/share-store.ts'
+import { shareDirectory } from '../membership/store-key-handover.ts'
 import { findDecision } from '../records/decisions.ts'
 import { ledgerStateOf } from '../records/final-state.ts'
 import type { VaultService } from '../records/vault-service.ts'
@@ -48,10 +49,7 @@ export class ChartService {
   ) {
     const { logger, signal } = tasks
     this.#tasks = tasks
-    // Shares are stored under the node's key. After a key rotation the node starts with none, in a
-    // new folder, and custodians deal again.
-    const folder = toHex(holderKeys(keys.attestation).publicKey.subarray(0, 8))
-    const directory = join(parts.config.dataDir, 'shares', folder)
+    const directory = shareDirectory(parts.config.dataDir, keys.attestation)
     const indexPath = join(parts.config.dataDir, 'indexes', 'shares.db')
     this.store = new ShareStore({ directory, indexPath }, shareStoreKey(keys.attestation))
     this.notes = new NoteService(parts, logger, signal)
@@ -104,9 +102,9 @@ export class ChartService {
     })
   }
 
-  /** Call it once. */
-  async open(): Promise<void> {
-    await this.store.start()
+  /** Call it once. `earlier` has the share folders of this node's earlier keys. */
+  async open(earlier: readonly EarlierFolder[]): Promise<void> {
+    await this.store.start(earlier)
     await this.erasures.open()
     this.network.start()
     this.handoff.listen()

@@ -147,7 +147,7 @@ export class ErasureWorker {
   }
 
   async cleanUp(): Promise<void> {
-    await this.#removeEarlierFolders()
+    await this.removeEarlierFolders()
     const count = await removeObsoleteShares(this.#parts, this.#parts.signal)
     if (count > 0) this.#parts.logger.info({ count }, 'obsolete share sets were deleted')
   }
@@ -193,7 +193,7 @@ export class ErasureWorker {
       await this.#removeLeftOver(scope)
       if (scope.all) await notes.removeEnded(scope.subject)
     }
-    await this.#removeEarlierFolders()
+    await this.removeEarlierFolders()
     await blobs.removeErased(erased, this.#parts.signal)
     cache.clear()
   }
@@ -269,7 +269,9 @@ export class ErasureWorker {
     }
   }
 
-  #removeEarlierFolders(): Promise<void> {
+  /** Deletes the share folders of this node's earlier keys, unless they are still being carried over. */
+  async removeEarlierFolders(): Promise<void> {
+    if (this.#parts.shares.files.hasEarlier) return
     const own = { ...this.#options, key: this.#parts.signer.publicKey }
     return removeEarlierFolders(own, this.#parts, this.#parts.signal)
   }

@@ -15,6 +15,7 @@ import type { Clock, Logger } from '../../primitives/ports.ts'
 import { namesIn } from '../../storage/disk.ts'
 import type { HeldSet } from '../../vault/shares/held-pack.ts'
 import type { ShareStore } from '../../vault/shares/share-store.ts'
+import { isShareFolderName } from '../membership/store-key-handover.ts'
 import type { LedgerState } from '../records/final-state.ts'
 
 export interface CleanupParts {
@@ -92,7 +93,7 @@ export async function removeEarlierFolders(
 ): Promise<void> {
   const parent = dirname(own.directory)
   const earlier = (await namesIn(parent)).filter(
-    (name) => /^[0-9a-f]{16}$/.test(name) && name !== basename(own.directory),
+    (name) => isShareFolderName(name) && name !== basename(own.directory),
   )
   if (earlier.length === 0) return
   await ledger.catchUp(signal)

@@ -27,6 +27,7 @@ import type { EvidenceStore } from '../divergence/evidence.ts'
 import type { Executor } from '../chain/executor.ts'
 import type { JoinWatch } from '../sync/join-watch.ts'
 import type { NodeKeys } from '../../keystore/keys.ts'
+import type { StoreKeyHandover } from '../membership/store-key-handover.ts'
 import type { OwnKeys } from '../membership/own-keys.ts'
 import type { PresenceWatch } from '../membership/rollback-guard.ts'
 import type { RaftLines } from '../replication/raft-transport.ts'
@@ -88,6 +89,7 @@ export interface NodeParts {
   readonly registry: Registry
   readonly versions: ContractVersions
   readonly ownKeys: OwnKeys
+  readonly storeKey: StoreKeyHandover
   readonly keeper: RosterKeeper
   readonly rosterPursuit: RosterPursuit
   readonly votes: Votes

@@ -24,6 +24,7 @@ import { keepRoster } from '../membership/roster.ts'
 import { OwnKeys, REMOVED } from '../membership/own-keys.ts'
 import { RosterServer } from '../membership/roster-proof.ts'
 import { mustNotBeOutdated } from '../membership/start-check.ts'
+import { StoreKeyHandover } from '../membership/store-key-handover.ts'
 import { Changes } from '../../host/changes.ts'
 import { Tasks } from '../../host/tasks.ts'
 import { REPEAT_SCHEDULE } from '../divergence/evidence.ts'
@@ -179,12 +180,16 @@ export class SteleNode {
       throw error
     })
     const ownKeys = new OwnKeys(config.node, keys)
+    const storeKey = new StoreKeyHandover({ dataDir: config.dataDir, node: config.node, attestationSeed: keys.attestation }, rules, logger)
     const versions = new ContractVersions(registry, logger)
     try {
       mustNotBeOutdated(config.dataDir, { startTerm: ledger.recovered.hardState.term, startLast: ledger.recovered.lastIndex })
       const { tip } = stores.executor
       registry.under(tip.rules.activations).requireAt(BigInt(tip.height + 1))
       versions.look(tip.rules.activations, tip.height)
+      // Before the keys are judged: a start with the old keys makes up for a write that failed.
+      storeKey.follow(readerOf(world.view()), { height: BigInt(tip.height), timeMs: tip.timeMs })
+      await storeKey.settled()
       const standing = ownKeys.admit(readerOf(world.view()), { joins: config.p2p.peers !== undefined, formerly: rules.keysOf(config.node) })
       // Its vote is taken, and the end of that is not known here; a recovery of the chain may still give it back, so it starts.
       if (standing === 'removed') logger.error({ code: 'NODE_REMOVED' }, REMOVED)
@@ -198,7 +203,7 @@ export class SteleNode {
     keepRoster(config.dataDir, known, logger)
     const roster = ground.roster(known)
     const network = await ground.network(metrics, roster)
-    return { ...stores, settings: this.#settings, collaborators: this.#with, rules, snapshots, ledger, world, network, known, rosterHeight: roster.height, routed: (nodes) => ground.routed(nodes), registry, versions, ownKeys, signer, verifier, reader, archives, clock: this.#clock, signal: this.#stopping.signal }
+    return { ...stores, settings: this.#settings, collaborators: this.#with, rules, snapshots, ledger, world, network, known, rosterHeight: roster.height, routed: (nodes) => ground.routed(nodes), registry, versions, ownKeys, storeKey, signer, verifier, reader, archives, clock: this.#clock, signal: this.#stopping.signal }
   }
 
   /** Says `stopping` from now on. */
@@ -247,6 +252,7 @@ export class SteleNode {
       ['consensus', () => { for (const part of [driver, finality]) part.stop() }],
       ['network', () => network.stop()],
       ['applier', () => applier.settled()],
+      ['store key', () => parts.storeKey.settled()],
       ['snapshots', () => maker.stop()],
       ['verifier', () => verifier.stop()],
       ['scrub', () => this.#tasks.stop()],

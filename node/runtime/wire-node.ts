@@ -56,7 +56,7 @@ import { readerOf } from '../../contracts/index.ts'
 const CLOCK_TOLERANCE_MS = 500
 
 /** What is there before the parts are wired. */
-export interface WiringGround extends Ground, Pick<NodeParts, 'archives' | 'snapshots' | 'ownKeys' | 'versions' | 'registry' | 'rules'> {
+export interface WiringGround extends Ground, Pick<NodeParts, 'archives' | 'snapshots' | 'ownKeys' | 'storeKey' | 'versions' | 'registry' | 'rules'> {
   readonly settings: NodeSettings
   readonly collaborators: NodeCollaborators
   readonly ledger: Ledger
@@ -86,7 +86,7 @@ export interface NodeEvents {
 
 /** Makes the parts of a node and joins them; nothing of them runs yet. */
 export async function wireNode(ground: WiringGround, events: NodeEvents): Promise<NodeParts> {
-  const { settings: { config, genesis }, collaborators: { logger, metrics, fatal, rejoin, outdated }, rules, ledger, world, executor, window, store, network, snapshots, registry, versions, ownKeys, signer, verifier, reader, archives, clock, signal } = ground
+  const { settings: { config, genesis }, collaborators: { logger, metrics, fatal, rejoin, outdated }, rules, ledger, world, executor, window, store, network, snapshots, registry, versions, ownKeys, storeKey, signer, verifier, reader, archives, clock, signal } = ground
   const { failed } = events
   const verifyBatch = verifier.verifyBatch.bind(verifier)
   const { tip } = executor
@@ -116,6 +116,7 @@ export async function wireNode(ground: WiringGround, events: NodeEvents): Promis
       recent.keep(block)
       watch.committed()
       events.onCommitted(block)
+      storeKey.follow(readerOf(block.layer), block.header)
     },
     speaksIn: (members) => ownKeys.speaksIn(members), mayCutNow: () => clocks.isSound && clocks.isCompared,
     maySettle: (step) => promotions.allows(step) && maySettle(step, { driver, finality, ledger, clock, rules }, (block) => decodeHeader(decodeBlock(block).header).timeMs),
@@ -124,7 +125,7 @@ export async function wireNode(ground: WiringGround, events: NodeEvents): Promis
       driver.forgetLeader()
     },
   })
-  const keeper = new RosterKeeper({ node: config.node, keys: ownKeys, known: ground.known, height: ground.rosterHeight, roster: network.roster, routed: ground.routed, keep: (roster) => keepRoster(config.dataDir, roster, logger), handOver: () => driver.handOver(), fatal, logger })
+  const keeper = new RosterKeeper({ node: config.node, keys: ownKeys, known: ground.known, height: ground.rosterHeight, roster: network.roster, routed: ground.routed, keep: (roster) => keepRoster(config.dataDir, roster, logger), handOver: () => driver.handOver(), fatal: (error) => void storeKey.settled().then(() => fatal(error)), logger })
   const log = new LedgerLogStore(ledger, (data) => executor.describe(data), () => maker.newestHeight)
   const own = (): Presence => ({ boot: ledger.recovered.bootCounter, committed: Math.min(driver.status.committedIndex, driver.status.storedIndex), last: ledger.lastIndex(), startTerm: ledger.recovered.hardState.term, startLast: ledger.recovered.lastIndex, start })
   const check = outdated && new StartCheck({ dataDir: config.dataDir, sync: network.sync, own, voters: () => rules.members.voters.map(({ node }) => node), onOutdated: outdated, signal, logger })
@@ -189,5 +190,5 @@ export async function wireNode(ground: WiringGround, events: NodeEvents): Promis
     self: config.node, chain: rules.chain, trusted: rules.periods[0]!, rules, lacksLeader: () => driver.leader === 0 && ownKeys.standing !== 'removed', term: () => driver.status.term, height: () => Math.max(world.height, keeper.height),
     voters: () => driver.status.configuration.voters, peers: () => network.raft.reachable(), sync: network.sync, learn: (roster) => keeper.learn(roster), settle: (roster) => keeper.settle(roster), logger,
   })
-  return { registry, versions, ownKeys, keeper, rosterPursuit, presence, evidence, contradictions, votes, lines, clocks, execution, config, genesis, rules, world, ledger, store, mempool, book, cancellations, throttle, wasted, executor, driver, finality, network, admission, relay, verifier, applier, maker, snapshots, watch, pursuit, archives, clock }
+  return { registry, versions, ownKeys, storeKey, keeper, rosterPursuit, presence, evidence, contradictions, votes, lines, clocks, execution, config, genesis, rules, world, ledger, store, mempool, book, cancellations, throttle, wasted, executor, driver, finality, network, admission, relay, verifier, applier, maker, snapshots, watch, pursuit, archives, clock }
 }

@@ -3,7 +3,6 @@ import { join } from 'node:path'
 import { readerOf } from '../../contracts/index.ts'
 import { protocolAt } from '../../contracts/membership/protocol.ts'
 import { indexes } from '../../contracts/search/tables.ts'
-import { toHex } from '../../primitives/bytes.ts'
 import { keyDealing, keyReceiptBytes } from '../../primitives/calls/search.ts'
 import type { KeyDealing } from '../../primitives/calls/search.ts'
 import {
@@ -33,11 +32,15 @@ import {
   sealedKeyShares,
 } from '../../privacy/search/key-messages.ts'
 import type { KeyBoxes } from '../../privacy/search/key-messages.ts'
+import type { EarlierFolder } from '../../storage/rekeyed-files.ts'
 import type { Gathered } from '../charts/share-network.ts'
+import { shareDirectory } from '../membership/store-key-handover.ts'
 import type { NodeParts } from '../runtime/node-parts.ts'
 import { SearchKeyStore } from './key-store.ts'
 
 const METHOD = 'search-keys'
+/** Inside the folder of the pack shares, so that a key rotation treats both alike. */
+const FOLDER = 'search'
 const TIMEOUT_MS = { deliver: 10_000, keep: 10_000, holds: 1_500, box: 1_000 } as const
 
 /** All but `box` are about the keys of the sender's institution. */
@@ -80,14 +83,15 @@ export class SearchKeyHolder {
     this.#boxKeys = boxKeys(attestationSeed)
     this.#signer = createSigner(attestationSeed)
     this.#logger = logger
-    // Inside the folder of the pack shares, so that both are deleted after a key rotation.
-    const folder = toHex(this.#keys.publicKey.subarray(0, 8))
-    const directory = join(parts.config.dataDir, 'shares', folder, 'search')
+    const directory = join(shareDirectory(parts.config.dataDir, attestationSeed), FOLDER)
     this.store = new SearchKeyStore({ directory }, shareStoreKey(attestationSeed))
   }
 
-  async start(): Promise<void> {
-    await this.store.start()
+  /** `earlier` has the share folders of this node's earlier keys. */
+  async start(earlier: readonly EarlierFolder[] = []): Promise<void> {
+    await this.store.start(
+      earlier.map(({ directory, key }) => ({ directory: join(directory, FOLDER), key })),
+    )
     this.#parts.network.sync.handle(METHOD, async (from, body) =>
       encode(answer, await this.#answer(from, decode(question, body))),
     )

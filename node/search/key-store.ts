@@ -11,8 +11,8 @@ import { errorCode } from '../../primitives/error.ts'
 import { sha256 } from '../../primitives/hash.ts'
 import { decodeScalars, encodeScalars, keyBoxes } from '../../privacy/search/key-messages.ts'
 import type { KeyBoxes } from '../../privacy/search/key-messages.ts'
-import { EncryptedFiles } from '../../storage/encrypted-files.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
+import { RekeyedFiles, type EarlierFolder } from '../../storage/rekeyed-files.ts'
 
 /** Dealings that are not on the ledger yet. */
 export const ATTEMPTS_MAX = 3
@@ -26,15 +26,15 @@ const idOf = (dealing: KeyDealing): Uint8Array => sha256(encode(keyDealing, deal
 const boxesId = (member: number, id: Uint8Array): Uint8Array => concatBytes(u32Bytes(member), id)
 
 export class SearchKeyStore {
-  readonly #files: EncryptedFiles
+  readonly files: RekeyedFiles
   readonly #locks = new KeyedLock()
 
   constructor(options: { readonly directory: string }, key: Uint8Array) {
-    this.#files = new EncryptedFiles(options, key)
+    this.files = new RekeyedFiles(options, key)
   }
 
-  start(): Promise<void> {
-    return this.#files.start()
+  start(earlier: readonly EarlierFolder[] = []): Promise<void> {
+    return this.files.start(earlier)
   }
 
   /** One share for each of `SEARCH_FIELDS`. Undefined if this node has none of that dealing. */
@@ -75,13 +75,13 @@ export class SearchKeyStore {
     return this.#locks.run(String(member), async () => {
       if ((await this.shares(member, dealing)) === undefined) return false
       if ((await this.boxes(member, dealing)).length === 0)
-        await this.#files.put(boxesId(member, idOf(dealing)), encode(keyBoxes, boxes))
+        await this.files.put(boxesId(member, idOf(dealing)), encode(keyBoxes, boxes))
       return true
     })
   }
 
   async boxes(member: number, dealing: KeyDealing): Promise<KeyBoxes> {
-    const value = await this.#files.get(boxesId(member, idOf(dealing)))
+    const value = await this.files.get(boxesId(member, idOf(dealing)))
     return value === undefined ? [] : decode(keyBoxes, value)
   }
 
@@ -99,15 +99,15 @@ export class SearchKeyStore {
       const before = await this.#read(member)
       const after = change(before)
       const dropped = before.filter(({ id }) => !after.some((each) => equalBytes(each.id, id)))
-      for (const { id } of dropped) await this.#files.delete(boxesId(member, id))
-      if (after !== before) await this.#files.put(u32Bytes(member), encode(heldSets, after))
+      for (const { id } of dropped) await this.files.delete(boxesId(member, id))
+      if (after !== before) await this.files.put(u32Bytes(member), encode(heldSets, after))
     })
   }
 
   /** A damaged file counts as lost shares. The custodian notices, and its next dealing replaces it. */
   async #read(member: number): Promise<HeldSet[]> {
     try {
-      const value = await this.#files.get(u32Bytes(member))
+      const value = await this.files.get(u32Bytes(member))
       return value === undefined ? [] : decode(heldSets, value)
     } catch (error) {
       if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error

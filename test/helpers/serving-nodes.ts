@@ -19,9 +19,9 @@ const NAMES = ['hospital-a', 'clinic-b', 'lab-c', 'institute-d']
 // A node keeps its chart service to itself.
 const services = []
 const { open } = ChartService.prototype
-ChartService.prototype.open = function () {
+ChartService.prototype.open = function (earlier) {
   services.push(this)
-  return open.call(this)
+  return open.call(this, earlier)
 }
 
 /** The vaults of all nodes that this process has started. */

@@ -1,8 +1,8 @@
 /** A node's key shares on disk: one encrypted object for each pack, with the dealings that it holds. */
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
-import { EncryptedFiles } from '../../storage/encrypted-files.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
+import { RekeyedFiles, type EarlierFolder } from '../../storage/rekeyed-files.ts'
 import { decodeHeld, encodeHeld, hasBoxes, HELD_BYTES_MAX } from './held-pack.ts'
 import type { HeldPack, HeldSet } from './held-pack.ts'
 import { ShareIndex } from './share-index.ts'
@@ -14,14 +14,14 @@ export interface ShareStoreOptions {
 }
 
 export class ShareStore {
-  readonly #files: EncryptedFiles
+  readonly files: RekeyedFiles
   readonly #locks = new KeyedLock()
   readonly #options: ShareStoreOptions
   #index: ShareIndex | undefined
 
   constructor(options: ShareStoreOptions, key: Uint8Array) {
     this.#options = options
-    this.#files = new EncryptedFiles(
+    this.files = new RekeyedFiles(
       { directory: options.directory, appended: true, valueBytesMax: HELD_BYTES_MAX },
       key,
     )
@@ -32,12 +32,13 @@ export class ShareStore {
     throw new SteleError({ code: 'VAULT_STOPPED', message: 'the share store is not running' })
   }
 
-  async start(): Promise<void> {
+  async start(earlier: readonly EarlierFolder[] = []): Promise<void> {
     if (this.#index !== undefined) return
     const index = new ShareIndex(this.#options.indexPath ?? ':memory:', this.#options.directory)
     try {
       await index.checkStamp()
-      await this.#files.start()
+      await this.files.start(earlier)
+      if (this.files.hasEarlier) index.listAgain()
     } catch (error) {
       index.close()
       throw error
@@ -60,9 +61,11 @@ export class ShareStore {
   ): Promise<void> {
     const { index } = this
     await this.#stamp(index, false)
+    // The index stays incomplete, so no erasure is receipted while an earlier folder has its shares.
+    if (this.files.hasEarlier) return
     for (let bucket; (bucket = index.nextBucket) !== undefined; await pause()) {
       const { listing } = index
-      for await (const { id, value } of this.#files.entries(onDamaged, bucket)) {
+      for await (const { id, value } of this.files.entries(onDamaged, bucket)) {
         index.add(id)
         index.addBoxes(id, decodeHeld(value).sets)
         await pause()
@@ -79,7 +82,7 @@ export class ShareStore {
   }
 
   async get(pack: Uint8Array): Promise<HeldPack | undefined> {
-    const value = await this.#files.get(pack)
+    const value = await this.files.get(pack)
     return value === undefined ? undefined : decodeHeld(value)
   }
 
@@ -103,7 +106,7 @@ export class ShareStore {
       if (after === undefined || after.sets.length === 0) return this.#destroy(pack)
       this.index.add(pack)
       this.index.addBoxes(pack, after.sets)
-      await this.#files.put(pack, encodeHeld(after))
+      await this.files.put(pack, encodeHeld(after))
       if (hasBoxes(before)) this.index.setBoxes(pack, after.sets)
     })
   }
@@ -114,7 +117,7 @@ export class ShareStore {
   }
 
   async #destroy(pack: Uint8Array): Promise<void> {
-    await this.#files.delete(pack)
+    await this.files.delete(pack)
     this.index.remove(pack)
   }
 
@@ -122,7 +125,7 @@ export class ShareStore {
   async *all(
     onDamaged?: (error: unknown) => void,
   ): AsyncGenerator<HeldPack & { readonly pack: Uint8Array }> {
-    for await (const { id, value } of this.#files.entries(onDamaged))
+    for await (const { id, value } of this.files.entries(onDamaged))
       yield { ...decodeHeld(value), pack: id }
   }
 }
