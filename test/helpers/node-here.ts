@@ -19,12 +19,17 @@ function fatal(error) {
 }
 
 /** `path` is that of the node's configuration, which has the file `passphrase` beside it. */
-export async function startNodeHere(path, logger = warningLogger(dirname(path), 'node'), clock) {
+export async function startNodeHere(
+  path,
+  logger = warningLogger(dirname(path), 'node'),
+  clock,
+  onFatal = fatal,
+) {
   const config = { ...loadConfig(path), ...LEAN, consensus }
   const passphrase = readFileSync(join(dirname(path), 'passphrase'), 'utf8').trim()
   const keys = await readKeys(config.keystore, 'node', passphrase)
   const settings = { config, genesis: readGenesis(config.genesis), keys }
-  const running = new NodeProcess(settings, logger, fatal, undefined, clock)
+  const running = new NodeProcess(settings, logger, onFatal, undefined, clock)
   const { rpc, metrics } = await running.start()
   return {
     rpc,

@@ -41,9 +41,13 @@ function recordTraffic(t, ports) {
   return () => flows.map((parts) => ({ place: 'RPC traffic', bytes: Buffer.concat(parts) }))
 }
 
-export async function startSearchScene(t, { members = 4 } = {}) {
+/** The first `keepers` members run a custodian. `options` are those of `startServingNodes`. */
+export async function startSearchScene(t, { members = 4, keepers = 3, ...options } = {}) {
   const directory = shortFolder(t)
-  const network = await startServingNodes(join(directory, 'n'), members, { loggerOf: fileLogger })
+  const network = await startServingNodes(join(directory, 'n'), members, {
+    loggerOf: fileLogger,
+    ...options,
+  })
   const urls = network.nodes.map(({ rpc }) => rpc)
   const traffic = recordTraffic(
     t,
@@ -56,7 +60,7 @@ export async function startSearchScene(t, { members = 4 } = {}) {
 
   const custodians = []
   const hospitals = await Promise.all(
-    network.nodes.slice(0, 3).map(async ({ folder, passphrase }) => {
+    network.nodes.slice(0, keepers).map(async ({ folder, passphrase }) => {
       const config = loadCustodianConfig(join(folder, 'custodian.yaml'))
       const operator = await readKeys(config.operator, 'operator', passphrase)
       const settings = {
@@ -108,7 +112,7 @@ export async function startSearchScene(t, { members = 4 } = {}) {
   /** Imports and indexes a file. Returns each stored resource with its record id in hex and its level. */
   async function importFile(patient, path) {
     const stored = []
-    const options = {
+    const importing = {
       subject: patient.id,
       source: { system: 'urn:test', value: 'ehr' },
       onStored(subject, { resourceType, id, confidentiality }, { record }) {
@@ -117,7 +121,7 @@ export async function startSearchScene(t, { members = 4 } = {}) {
       },
     }
     await withImportPlan([path], { labeller: createLabeller({}) }, (plan) =>
-      importFhir(hospitals[patient.member - 1], plan, options),
+      importFhir(hospitals[patient.member - 1], plan, importing),
     )
     return stored
   }

@@ -39,8 +39,8 @@ export function fileLogger(folder) {
   return { debug: write, info: write, warn: write, error: write }
 }
 
-async function startHere({ member, name, config, folder }, logger, clock) {
-  const node = await startNodeHere(config, logger, clock)
+async function startHere({ member, name, config, folder }, logger, clock, onFatal) {
+  const node = await startNodeHere(config, logger, clock, onFatal)
   const { publicKey } = holderKeys(node.keys.attestation)
   const charts = services.findLast(({ holder }) => equalBytes(holder.announcement.key, publicKey))
   return { ...node, id: member, name, folder, charts }
@@ -55,6 +55,7 @@ export async function startServingNodes(
     apart = [],
     loggerOf = () => silentLogger,
     clockOf = () => undefined,
+    onFatal,
     ...plan
   } = {},
 ) {
@@ -65,7 +66,7 @@ export async function startServingNodes(
     const { member, name, folder } = members[i]
     nodes[i] = isApart
       ? await startNode(member, name, directory)
-      : await startHere(members[i], loggerOf(folder), clockOf(i))
+      : await startHere(members[i], loggerOf(folder), clockOf(i), onFatal)
     running.add(i)
   }
   const live = () => [...running].map((i) => nodes[i])

@@ -8,12 +8,14 @@ import { RecordCopies } from '../../../node/records/record-copies.ts'
 import { BLOB_REPAIR_DEFAULTS, BlobRepair } from '../../../node/records/repair-blobs.ts'
 import { encode, u32 } from '../../../primitives/codec.ts'
 import { SteleError } from '../../../primitives/error.ts'
+import { DEFAULT_PARAMETERS } from '../../../primitives/genesis.ts'
 import { silentLogger as logger } from '../../../primitives/ports.ts'
 import { ChartWorld } from '../../helpers/chart-world.ts'
 import { bytes32, sectionOf } from '../../helpers/contract-world.ts'
 import { eventually } from '../../helpers/dev.ts'
 import { testDirectory } from '../../helpers/directory.ts'
 import { followedChain } from '../../helpers/followed-chain.ts'
+import { PlanWorld, removal } from '../../helpers/plan-world.ts'
 import { voteOnReplacement } from '../../helpers/replacement-vote.ts'
 import { createCluster } from '../../vault/cluster.ts'
 import { createClock, makeBlob, putAll } from '../../vault/fixtures.ts'
@@ -91,3 +93,35 @@ for (const isLost of [false, true]) {
     t.equal(await store.has(made.ref.blob), !isLost)
   })
 }
+
+t.test('a plan needs a pass, and another after a write from before its vote', async (t) => {
+  const world = new PlanWorld(5, { parameters: { ...DEFAULT_PARAMETERS, replication: 2 } })
+  const chain = followedChain(world)
+  const inventory = chain.open()
+  const nodes = () => readMemberSet(world.reader).voters
+  const ports = { world: chain.world, inventory, store: { has: async () => true }, logger }
+  const copies = new RecordCopies({ ...ports, self: 3, nodes, copies: () => 2, timeMs: Date.now })
+  const pass = () => copies.complete(new AbortController().signal, async () => {})
+  // A node that is still starting does not know the method yet.
+  const request = () =>
+    Promise.reject(new SteleError({ code: 'P2P_METHOD_UNKNOWN', message: 'unknown' }))
+  const parts = { config: { node: 3 }, network: { sync: { request } } }
+  const peerRenewal = { isDue: async () => false }
+  const copying = () => nodesStillCopying(parts, { inventory, peerRenewal, logger }, [3, 4])
+  function register(name, count) {
+    const args = world.registration(world.patient.account, bytes32(name), [sectionOf(name)])
+    const receipts = args.receipts.slice(0, count)
+    t.equal(world.send(1, 'records.register', { ...args, receipts, custodians: [1] }), 'OK')
+  }
+  world.decide(removal(2), { successor: 3 })
+  t.same(await copying(), [3, 4])
+  await pass()
+  register('spare copy', 3)
+  t.same(await copying(), [4])
+  register('no spare copy', 2)
+  t.same(await copying(), [3, 4])
+  await pass()
+  t.same(await copying(), [4])
+  peerRenewal.isDue = async () => true
+  t.same(await copying(), [3, 4])
+})
