@@ -80,12 +80,14 @@ export class StoreKeyHandover {
    * failure, the next call tries again.
    */
   follow(reader: Reader, block: Block): void {
-    const next = this.#findNextKey(reader, block)
-    const wanted = next === undefined ? '' : toHex(next)
+    const nextKey = this.#findNextKey(reader, block)
+    const wanted = nextKey === undefined ? '' : toHex(nextKey)
     if (wanted === this.#sealedTo) return
     this.#sealedTo = wanted
     this.#writing = this.#writing
-      .then(() => (next === undefined ? destroySealedKey(this.#directory) : this.#sealTo(next)))
+      .then(() =>
+        nextKey === undefined ? destroySealedKey(this.#directory) : this.#sealTo(nextKey),
+      )
       .catch((error: unknown) => {
         this.#sealedTo = undefined
         this.#logger.error(
