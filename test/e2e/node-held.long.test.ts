@@ -9,7 +9,7 @@ import { publishDirectory } from '../../client/actions/publish-directory.ts'
 import { sendPatientNote } from '../../client/actions/send-patient-note.ts'
 import * as stele from '../../client/index.ts'
 import { dealings } from '../../contracts/charts/tables.ts'
-import { readerOf, readGovernance } from '../../contracts/index.ts'
+import { readerOf, readGovernance, readRoster } from '../../contracts/index.ts'
 import { awaitedMembers } from '../../contracts/membership/plan.ts'
 import { indexes } from '../../contracts/search/tables.ts'
 import { readKeys } from '../../keystore/keys.ts'
@@ -114,9 +114,7 @@ async function newNodeKeys(member, node, addresses) {
 
 const untilVoters = (...ids) =>
   until(
-    () =>
-      `${rules.members.voters.map(({ node }) => node)}` === `${ids}` &&
-      readGovernance(state()).change === null,
+    () => `${readRoster(state()).nodes}` === `${ids}` && readGovernance(state()).change === null,
   )
 
 const [doctor, ana] = await Promise.all([
