@@ -169,6 +169,54 @@ t.test('gateways get pods of their own, and each Service finds its pod', async (
   t.same(fixed(of), fixed(render('single').of), 'an upgrade may change only the template')
 })
 
+t.test('the pods run as user 1000, unless the cluster is to choose one', async (t) => {
+  const hardened = {
+    runAsNonRoot: true,
+    fsGroupChangePolicy: 'OnRootMismatch',
+    seccompProfile: { type: 'RuntimeDefault' },
+  }
+  const ids = { runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000 }
+  for (const [name, values, expected] of [
+    ['subchart', { global: { a: 1 }, enabled: true, 'x-anchors': {} }, ids],
+    ['reused-values', { podSecurityContext: null, services: { mllp: null } }, ids],
+    ['own-user', 'podSecurityContext.runAsUser=1000680000', { ...ids, runAsUser: 1000680000 }],
+    ['openshift', parse(printedFile('openshift.yaml')), {}],
+  ]) {
+    const { pod, of } = render(name, SEVERAL, values)
+    for (const { securityContext } of [pod, of('Deployment')[0].spec.template.spec])
+      t.strictSame(securityContext, { ...hardened, ...expected }, name)
+  }
+})
+
+t.test('MLLP gets a Service that leads to the gateways, unless it is on loopback', async (t) => {
+  const values = parse(printedFile('mllp.yaml'))
+  const find = (services) => services.find(({ metadata }) => metadata.name === 'city-mllp-listener')
+  for (const [name, kind, setting, type, port] of [
+    ['mllp', 'StatefulSet', 'services.mllp.port=6661', 'LoadBalancer', 6661],
+    ['mllp-several', 'Deployment', SEVERAL, 'LoadBalancer', 2575],
+    ['mllp-reused', 'StatefulSet', 'services.mllp=null', 'ClusterIP', 2575],
+  ]) {
+    const { of, services, path } = render(name, values, setting)
+    const { metadata, spec } = of(kind)[0].spec.template
+    const ports = [{ port, targetPort: 'mllp' }]
+    t.has(find(services).spec, { type, ports, selector: metadata.labels }, name)
+    const offered = spec.containers.find((each) => each.name === 'gateway').ports
+    t.equal(offered.find((each) => each.name === 'mllp').containerPort, 2575)
+    t.has(loadGatewayConfig(path('gateway.yaml')).mllp, { host: '0.0.0.0', port: 2575 })
+  }
+  for (const [name, setting] of [
+    ['mllp-plain', 'gateway.config.mllp.port=2575,gateway.config.mllp.client=engine'],
+    [
+      'mllp-loopback',
+      { gateway: { config: { mllp: { ...values.gateway.config.mllp, host: '127.0.0.1' } } } },
+    ],
+  ]) {
+    const { services, path } = render(name, setting)
+    t.equal(find(services), undefined, name)
+    t.equal(loadGatewayConfig(path('gateway.yaml')).mllp.host, '127.0.0.1')
+  }
+})
+
 t.test('values that cannot work are refused by name', async (t) => {
   for (const [settings, cause] of [
     ['gateway.replicas=2', /database is required with gateway.replicas/],
@@ -178,6 +226,11 @@ t.test('values that cannot work are refused by name', async (t) => {
     [`${SEVERAL},gateway.replicas=two`, /must be a whole number/],
     ['node.config.passphraseFile=/run/credentials/a/..', /SECRET\/KEY/],
     ['node.config.passphraseFile=/run/credentials/a', /SECRET\/KEY/],
+    ['gatway.replicas=3', /gatway/],
+    ['gateway.replica=3', /replica\b/],
+    ['services.mllp.typ=NodePort', /typ\b/],
+    ['services.mllp.type=LoadBalancer', /needs gateway.config.mllp/],
+    ['gateway.config.mllp.clientCa=ca.pem', /mllp.port is required/],
     ['setup.site=site.json', /pass --set-file setup.site/],
   ])
     t.throws(() => render('none', settings), cause)

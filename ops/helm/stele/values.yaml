@@ -29,6 +29,8 @@ env: []
 storageClass: ''
 nodeSelector: {}
 tolerations: []
+# Takes any field of a pod's `securityContext`. On OpenShift, set each of these three to null.
+podSecurityContext: { runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000 }
 
 # Each `config` is merged over the configuration file that the chart writes.
 # A path /run/credentials/SECRET/KEY in it mounts that key in the containers that read the setting.
@@ -75,3 +77,5 @@ services:
   rpc: { type: ClusterIP, port: 8545, annotations: {} }
   portal: { type: ClusterIP, port: 443, annotations: {} }
   fhir: { type: ClusterIP, port: 443, annotations: {} }
+  # Exists if gateway.config.mllp has a clientCa. Default port: the listener's.
+  mllp: { type: ClusterIP, port: null, annotations: {} }

@@ -44,6 +44,9 @@ relay: { port: {{ $ports.relay }} }
 {{- else }}
 custodian: custodian.yaml
 {{- end }}
+{{- if include "stele.mllpPort" . }}
+mllp: { host: 0.0.0.0 }
+{{- end }}
 {{- with .Values.gateway.portalUrl }}
 portal: { host: 0.0.0.0, port: {{ $ports.portal }}, url: {{ quote . }} }
 {{- end }}

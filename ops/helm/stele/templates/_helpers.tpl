@@ -32,6 +32,17 @@ custodian: 8549
 relay: 8550
 {{- end }}
 
+{{/* The port of MLLP. It is empty unless the gateway listens there beyond loopback. */}}
+{{- define "stele.mllpPort" -}}
+{{- $mllp := (.Values.gateway.config).mllp | default dict }}
+{{- $isLoopback := regexMatch "^(localhost|::1|127[.].*)$" (toString $mllp.host) }}
+{{- if and $mllp.clientCa (not $isLoopback) }}
+{{- required "gateway.config.mllp.port is required" $mllp.port }}
+{{- else if ne ((.Values.services.mllp).type | default "ClusterIP") "ClusterIP" }}
+{{- fail "services.mllp needs gateway.config.mllp, with a clientCa and without a loopback host" }}
+{{- end }}
+{{- end }}
+
 {{/* Each process: its command, configuration file, key file, passphrases and ports. */}}
 {{- define "stele.processes" -}}
 {{- $ports := include "stele.ports" . | fromYaml -}}
@@ -69,6 +80,9 @@ gateway:
     {{- end }}
     {{- if .fhirUrl }}
     fhir: {{ $ports.fhir }}
+    {{- end }}
+    {{- with include "stele.mllpPort" $ }}
+    mllp: {{ . }}
     {{- end }}
 {{- end }}
 {{- end }}

@@ -5,13 +5,11 @@ enableServiceLinks: false
 imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
 nodeSelector: {{ toJson .Values.nodeSelector }}
 tolerations: {{ toJson .Values.tolerations }}
-securityContext:
-  runAsNonRoot: true
-  runAsUser: 1000
-  runAsGroup: 1000
-  fsGroup: 1000
-  fsGroupChangePolicy: OnRootMismatch
-  seccompProfile: { type: RuntimeDefault }
+{{- $context := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+{{- /* `helm upgrade --reuse-values` keeps an earlier chart's defaults, which lack this value. */}}
+{{- $chosen := dict "runAsUser" 1000 "runAsGroup" 1000 "fsGroup" 1000 }}
+{{- if kindIs "map" .Values.podSecurityContext }}{{ $chosen = .Values.podSecurityContext }}{{ end }}
+securityContext: {{ mergeOverwrite $context $chosen | toJson }}
 {{- end }}
 
 {{- define "stele.podVolumes" -}}

@@ -20,8 +20,10 @@ spec:
 {{- /* A host name has one address, so a pod's listeners under one name share the first one's Service. */}}
 {{- $link := dict "type" "ClusterIP" "port" $processes.custodian.ports.custodian "annotations" dict }}
 {{- $services := set (deepCopy .Values.services) "custodian" $link }}
+{{- $mllp := dict "type" "ClusterIP" "port" (($processes.gateway).ports).mllp "annotations" dict }}
+{{- $_ := merge ($services.mllp | default dict) $mllp | set $services "mllp" }}
 {{- $groups := dict }}
-{{- range $name := list "peers" "rpc" "portal" "fhir" "custodian" }}
+{{- range $name := list "peers" "rpc" "portal" "fhir" "mllp" "custodian" }}
 {{- range $processes }}
 {{- if hasKey .ports $name }}
 {{- $key := list ((get $services $name).host | default (list $name)) .hasOwnPod | toJson }}
@@ -43,7 +45,8 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $.Release.Name }}-{{ $name }}
+  {{- /* A hospital may have its own Service RELEASE-mllp, which helm would refuse to replace. */}}
+  name: {{ $.Release.Name }}-{{ eq $name "mllp" | ternary "mllp-listener" $name }}
   labels: {{- include "stele.labels" $ | nindent 4 }}
   annotations: {{ toJson $service.annotations }}
 spec:
