@@ -16,10 +16,15 @@ x-service: &service
   stop_grace_period: 40s
   ulimits: { nofile: 65536, core: 0 }
   environment:
-    # These are passed on if they are set. The proxy is used only with the first.
+    # The proxy is used only if this is set.
     NODE_USE_ENV_PROXY:
-    HTTPS_PROXY:
-    NO_PROXY:
+    # Docker would fill each missing name from its config.json, and Node prefers the lower case.
+    HTTPS_PROXY: &proxy ${HTTPS_PROXY:-${https_proxy:-}}
+    https_proxy: *proxy
+    NO_PROXY: &no-proxy ${NO_PROXY:-${no_proxy:-}}
+    no_proxy: *no-proxy
+    HTTP_PROXY: ''
+    http_proxy: ''
   # The image's check asks port 8546, which set-up does not use.
   healthcheck: { disable: true }
   # Empty folders hide these two, so a service sees only the secrets that it lists.

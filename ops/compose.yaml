@@ -18,10 +18,15 @@ x-service: &service
   ulimits: { nofile: 65536, core: 0 }
   environment:
     CREDENTIALS_DIRECTORY: /run/secrets
-    # These are passed on if they are set. The proxy is used only with the first.
+    # The proxy is used only if this is set.
     NODE_USE_ENV_PROXY:
-    HTTPS_PROXY:
-    NO_PROXY:
+    # Docker would fill each missing name from its config.json, and Node prefers the lower case.
+    HTTPS_PROXY: &proxy ${HTTPS_PROXY:-${https_proxy:-}}
+    https_proxy: *proxy
+    NO_PROXY: &no-proxy ${NO_PROXY:-${no_proxy:-}}
+    no_proxy: *no-proxy
+    HTTP_PROXY: ''
+    http_proxy: ''
 
 # Only the custodian may write to the whole folder, since its key file lies at the top.
 services:

@@ -50,6 +50,20 @@ const publicLookup: LookupFunction = (host, options, done) =>
     else done(null, found[0]!.address, found[0]!.family)
   })
 
+/**
+ * Returns the process's proxy settings, or undefined for a direct connection. It reads `NO_PROXY` as
+ * `fetch` does, because an `https.Agent` neither splits it at blanks nor includes a name's subdomains.
+ */
+function proxySettingsFor({ hostname, port }: URL): https.AgentOptions['proxyEnv'] {
+  const { proxyEnv } = https.globalAgent.options
+  const list = proxyEnv?.no_proxy ?? proxyEnv?.NO_PROXY ?? ''
+  const entries = list.toLowerCase().match(/[^,\s]+/g) ?? []
+  const suffixes = entries.map((entry) => entry.replace(/^(?:\*?\.)?/, '.'))
+  const names = [`.${hostname}`, `.${hostname}:${port || 443}`]
+  const isDirect = suffixes.some((suffix) => names.some((name) => name.endsWith(suffix)))
+  return isDirect ? undefined : proxyEnv
+}
+
 /** A GET that follows no redirect, and fails as `fetch` does. */
 export function fetchPublic(
   url: URL,
@@ -59,8 +73,7 @@ export function fetchPublic(
     const fail = (cause: Error): void =>
       reject(signal.aborted ? signal.reason : new TypeError('fetch failed', { cause }))
     if (!mayBePublic(url)) return fail(notPublic())
-    // Node sets this if the process is to use a proxy.
-    const { proxyEnv } = https.globalAgent.options
+    const proxyEnv = proxySettingsFor(url)
     const send = (): void => {
       // A request's own signal does not reach a tunnel that is still being opened.
       const settings = { proxyEnv, signal, timeout: TUNNEL_MS_MAX, lookup: publicLookup }

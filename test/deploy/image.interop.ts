@@ -65,12 +65,19 @@ t.test('the trial file is valid', SLOW, async (t) => {
 
 t.test('each service gets the proxy, and a temporary folder on disk', SLOW, async (t) => {
   const proxy = { NODE_USE_ENV_PROXY: '1', HTTPS_PROXY: 'http://proxy.example', NO_PROXY: 'own' }
-  const variables = { ...proxy, COMPOSE_PROFILES: 'backup', STELE_BACKUPS: '/mnt/far' }
+  const derived = {
+    https_proxy: proxy.HTTPS_PROXY,
+    no_proxy: 'own',
+    HTTP_PROXY: '',
+    http_proxy: '',
+  }
+  const stray = { HTTP_PROXY: 'http://other.example', no_proxy: 'other' }
+  const variables = { ...proxy, ...stray, COMPOSE_PROFILES: 'backup', STELE_BACKUPS: '/mnt/far' }
   for (const file of ['compose.yaml', 'compose-setup.yaml']) {
     const { services } = await composeFile(file, variables)
     const mountAt = (name, path) => services[name].volumes.find(({ target }) => target === path)
     for (const name of ['node', 'custodian', 'gateway', 'backup']) {
-      t.has(services[name].environment, proxy)
+      t.hasStrict(services[name].environment, { ...proxy, ...derived })
       t.has(mountAt(name, '/tmp'), { type: 'volume', source: `${name}-tmp` })
     }
     if (file === 'compose-setup.yaml') t.has(mountAt('backup', '/mnt/far'), { source: '/mnt/far' })

@@ -1,4 +1,5 @@
 // Outgoing calls through a proxy. No name resolves, and the proxy leads each to one loopback server.
+import { spawnSync } from 'node:child_process'
 import dns from 'node:dns'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
@@ -6,6 +7,7 @@ import http from 'node:http'
 import https from 'node:https'
 import { syncBuiltinESMExports } from 'node:module'
 import { connect } from 'node:net'
+import { join } from 'node:path'
 import tls from 'node:tls'
 import { exportJWK, generateKeyPair } from 'jose'
 import t from 'tap'
@@ -18,6 +20,7 @@ import { connectionOptions } from '../../host/node-access.ts'
 import { createAuthority } from '../helpers/certificates.ts'
 import { testDirectory } from '../helpers/directory.ts'
 
+t.setTimeout(300_000)
 const text = (path) => readFileSync(path, 'utf8')
 const { ca, issue } = createAuthority(testDirectory(t))
 const own = issue('server', { hosts: ['*.far.test', 'inner.test'] })
@@ -50,7 +53,7 @@ const proxy = http.createServer().on('connect', ({ url, headers }, socket) => {
 })
 for (const name of Object.keys(process.env)) if (/_proxy$/i.test(name)) delete process.env[name]
 process.env.HTTPS_PROXY = `http://stele:p%40ss@127.0.0.1:${await portOf(proxy)}`
-process.env.NO_PROXY = '127.0.0.1'
+process.env.NO_PROXY = '127.0.0.1,Near.test ar.test *.port.test:8443'
 // What NODE_USE_ENV_PROXY=1 does at the start, when the proxy's port is not known yet.
 http.setGlobalProxyFromEnv()
 dns.lookup = (host, _options, done) =>
@@ -101,4 +104,37 @@ t.test('a silent proxy does not outlast the signal', async (t) => {
   proxy.once('silent', () => limit.abort(new Error('too late')))
   const init = { headers: {}, signal: limit.signal }
   await t.rejects(fetchPublic(new URL('https://silent.far.test/'), init), /too late/)
+})
+
+t.test('NO_PROXY means the same for a registered address as for any other', async (t) => {
+  const direct = ['near.test', 'a.near.test', 'ar.test', 'a.port.test:8443']
+  const proxied = ['denied.far.test:443', 'denied.port.test:443']
+  for (const get of [undefined, fetchPublic]) {
+    tunnels.length = 0
+    for (const host of direct) await t.rejects(keyAt(host, get), /ENOTFOUND/, host)
+    for (const host of proxied) await t.rejects(keyAt(host, get), /status 403/, host)
+    t.same(tunnels, proxied)
+  }
+})
+
+t.test('the launcher names a bad proxy variable, and does not show its value', async (t) => {
+  const launch = (variables) =>
+    spawnSync(join(import.meta.dirname, '../../node/stele'), ['--version'], {
+      env: { ...process.env, NODE_USE_ENV_PROXY: '1', ...variables },
+      encoding: 'utf8',
+    })
+  for (const [name, value] of [
+    ['HTTPS_PROXY', '127.0.0.1:3128'],
+    ['HTTP_PROXY', 'localhost:3128'],
+    ['https_proxy', 'http://stele:secret#@127.0.0.1'],
+    ['http_proxy', 'http://stele:secret%@127.0.0.1'],
+    ['HTTPS_PROXY', 'http://127.0.0.1\n'],
+  ]) {
+    const { status, stderr } = launch({ [name]: value })
+    t.equal(status, 1)
+    t.match(stderr, new RegExp(`^stele: ${name} must be a URL.*\\n$`))
+    t.notMatch(stderr, 'secret')
+  }
+  t.equal(launch({ http_proxy: '' }).status, 0)
+  t.equal(launch({ NODE_USE_ENV_PROXY: '', HTTPS_PROXY: 'unused' }).status, 0)
 })
