@@ -38,6 +38,8 @@ export function clientConfig(settings: DatabaseSettings): ClientConfig {
     password: () => (passwordFile ? readTextFile(passwordFile).replace(/\r?\n$/, '') : ''),
     ssl: isLocal && ca === undefined ? false : tls,
     application_name: 'stele gateway',
+    // `refuseLocalCommits` needs warnings, which a server's or a role's settings can turn off.
+    options: `${process.env['PGOPTIONS'] ?? ''} -c client_min_messages=warning`,
     connectionTimeoutMillis: 30_000,
     query_timeout: 120_000,
   }

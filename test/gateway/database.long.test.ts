@@ -190,6 +190,8 @@ t.test("the death of the lease's thread ends the process", async (t) => {
 })
 
 t.test('a write whose wait for the standby is cancelled is not acknowledged', async (t) => {
+  // With this default, the server would keep its warning from the gateway.
+  await postgres.sql('ALTER ROLE stele SET client_min_messages = error')
   const store = await (await newSite(t)).contextOf(randomBytes(32)).store('things')
   await postgres.requireStandby('absent')
   const refused = t.rejects(store.put('a', 1), { message: /synchronous standby/, retryable: true })
