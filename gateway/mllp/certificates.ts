@@ -2,6 +2,7 @@
 import type { X509Certificate } from 'node:crypto'
 import { invalidConfig, type GatewayConfig } from '../config/config.ts'
 import type { MllpConfig } from '../config/mllp.ts'
+import { findSubjectFault } from './subject-form.ts'
 
 /** The certificate must have been verified. Undefined refuses the sender. */
 export type ClientOf = (certificate: X509Certificate | undefined) => string | undefined
@@ -23,6 +24,13 @@ const subjectOf = ({ subject = '' }: Partial<X509Certificate>): string =>
     .reverse()
     .join(',')
 
+function requireOpenSslForm(key: string, subject: string): void {
+  const fault = findSubjectFault(subject)
+  if (fault === undefined) return
+  const command = 'openssl x509 -in FILE -noout -subject -nameopt RFC2253,-esc_msb'
+  throw invalidConfig(key, `can match no certificate: ${fault}. Copy it from \`${command}\``)
+}
+
 /** Throws `CONFIG_INVALID`. */
 export function clientsByCertificate({ clients }: GatewayConfig, mllp: MllpConfig): ClientOf {
   const requireClient = (key: string, client: string): void => {
@@ -39,6 +47,7 @@ export function clientsByCertificate({ clients }: GatewayConfig, mllp: MllpConfi
     if ((subject === undefined) === (fingerprint === undefined))
       throw invalidConfig(key, 'must have either `subject` or `fingerprint`')
     requireClient(`${key}.client`, client)
+    if (subject !== undefined) requireOpenSslForm(`${key}.subject`, subject)
     const name = subject === undefined ? byFingerprint(fingerprint!) : bySubject(subject)
     if (listed.has(name)) throw invalidConfig(key, 'repeats an earlier entry')
     listed.set(name, client)

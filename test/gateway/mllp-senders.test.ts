@@ -159,6 +159,16 @@ t.test('a mistake in the list is named', async (t) => {
   const subject = 'CN=a,O=b'
   for (const [certificates, rule, more] of [
     [[{}], /either/],
+    [[{ subject: 'EMAILADDRESS=a@b.example, CN=a' }], /`emailAddress=` for `EMAILADDRESS=`/],
+    [[{ subject: 'E=a@b.example, CN=a' }], /`emailAddress=` for `E=`/],
+    [[{ subject: 'CN=a, S=Ohio' }], /`ST=` for `S=`.*openssl x509/],
+    [[{ subject: 'cn=a' }], /`CN=` for `cn=`/],
+    [[{ subject: 'CN=a, OID.2.5.4.17=123' }], /without `OID.`/],
+    [[{ subject: 'CN=a, O="City Hospital, Inc."' }], /no quotes/],
+    [[{ subject: 'CN=a,O=City Hospital, Inc.' }], /a backslash before/],
+    [[{ subject: 'OU=a + OU=b' }], /no blanks/],
+    [[{ subject: 'L=K\\C3\\B6ln' }], /letters as they are/],
+    [[{ subject: 'subject=CN=a' }], /leave out/],
     [[{ subject, fingerprint: fingerprintOf(lab) }], /either/],
     [[{ subject, client: 'other' }], /an id in/],
     [[{ subject }, { subject: 'CN=a, O=b', client: 'lab' }], /repeats/],
