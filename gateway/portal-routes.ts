@@ -23,6 +23,7 @@ import { serveSamples } from './portal/samples.ts'
 import { serveSettings } from './portal/settings.ts'
 import { serveStaff } from './portal/staff/staff.ts'
 import { serveStaffPeople } from './portal/staff/staff-people.ts'
+import { serveUpkeep } from './portal/staff/upkeep.ts'
 import { serveVotes } from './portal/staff/votes.ts'
 import { serveWalletCopies } from './portal/invitations/wallet-copies.ts'
 
@@ -45,6 +46,7 @@ export const PARTS: readonly PortalPart[] = [
   serveClients,
   serveVotes,
   serveClusterStatus,
+  serveUpkeep,
 ]
 
 /** For one address, which a whole hospital may share. */

@@ -48,3 +48,15 @@ export function watchCertificates(logger: Logger, metrics: MetricsRegister): voi
   clearInterval(timer)
   timer = setInterval(onChange, DAY_MS / 24).unref()
 }
+
+/** The earliest end among the certificates that this process has loaded from these files, or null. */
+export function findCertificateEnd(
+  paths: readonly string[],
+): { endMs: number; state: 'good' | 'due' | 'expired' } | null {
+  const loaded = paths.flatMap((path) => inUse.get(path) ?? [])
+  if (loaded.length === 0) return null
+  const endMs = Math.min(...loaded.map((each) => each.endMs))
+  if (Date.now() > endMs) return { endMs, state: 'expired' }
+  const isDue = loaded.some(({ warnFromMs }) => Date.now() >= warnFromMs)
+  return { endMs, state: isDue ? 'due' : 'good' }
+}

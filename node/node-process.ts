@@ -23,7 +23,7 @@ import { AlertLog } from './alerts/alert-log.ts'
 import { alertMetricsTask } from './alerts/alert-service.ts'
 import type { NodeCluster } from './api/cluster.ts'
 import { createRpcPorts } from './api/index.ts'
-import { watchBackupsTask } from './backup/metrics.ts'
+import { watchBackupsTask, type BackupWatch } from './backup/metrics.ts'
 import { carryOverTask } from './charts/carry-over.ts'
 import { ChartService } from './charts/chart-service.ts'
 import { MAIN, PARTS } from './directory/directory-formats.ts'
@@ -60,6 +60,7 @@ export class NodeProcess {
   readonly #createNode: (reason?: JoinReason) => SteleNode
   /** Outlives a restart within the process. A stop does not wait for it, since a backup destination may hang. */
   readonly #backupWatch: Tasks
+  #backups: BackupWatch | undefined
   #tasks: Tasks | undefined
   #node: SteleNode
   #vault: VaultService | undefined
@@ -109,7 +110,10 @@ export class NodeProcess {
     try {
       const metrics = await this.#health.start()
       const { config, genesis } = this.#settings
-      if (genesis.kind !== 'development' || config.backup) this.#backupWatch.repeat(watchBackupsTask(config, this.#register, this.#logger))
+      if (genesis.kind !== 'development' || config.backup) {
+        this.#backups = watchBackupsTask(config, this.#register, this.#logger)
+        this.#backupWatch.repeat(this.#backups)
+      }
       const serving = this.#serve()
       this.#busy = serving
       return { rpc: await serving, metrics }
@@ -190,7 +194,7 @@ export class NodeProcess {
       ...monitor.background,
       ...accounts.background,
     )
-    const { ports, cluster } = createRpcPorts(this.#node, this.#vault, release, charts, directories, monitor, alerts, accounts, searchKeys, searches, this.#logger)
+    const { ports, cluster } = createRpcPorts(this.#node, this.#vault, release, charts, directories, monitor, alerts, accounts, searchKeys, searches, () => this.#backups?.status() ?? null, this.#logger)
     cluster.start()
     served = ports
     this.#cluster = cluster

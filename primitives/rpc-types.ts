@@ -1438,6 +1438,25 @@ export interface RpcTxStatus {
   readonly asOf: AsOf
 }
 
+export interface RpcBackupStatus {
+  /** when the last good backup was taken */
+  readonly lastMs: number | null
+  /** `unchecked`: nothing confirms that the backup is still in its destination */
+  readonly state: 'good' | 'failed' | 'none' | 'overdue' | 'unchecked' | 'onOwnDisk'
+}
+
+export interface RpcCertificateEnd {
+  /** ms since the epoch, UTC */
+  readonly endMs: number
+  /** `due`: it is time to renew it */
+  readonly state: 'good' | 'due' | 'expired'
+}
+
+export interface RpcUpkeepStatus {
+  readonly backup: RpcBackupStatus | null
+  readonly certificate: RpcCertificateEnd | null
+}
+
 export interface RpcBlobHashes {
   /** blob id: hash over chunk root and size */
   readonly blob: string
@@ -2603,6 +2622,11 @@ export interface SignedMethods {
     readonly result: {
       readonly items: readonly RpcMailboxItem[]
     }
+  }
+  /** Returns the last good backup, and the end of the node's TLS certificate. */
+  upkeep_status: {
+    readonly params: Record<string, never>
+    readonly result: RpcUpkeepStatus
   }
 }
 

@@ -30,12 +30,13 @@ import { NodeReaders } from './readers.ts'
 import { NodeRequests } from './requests.ts'
 import { NodeSearch } from './search.ts'
 import { NodeTransactions } from './transactions.ts'
+import { nodeUpkeep, type ReadBackupStatus } from './upkeep.ts'
 import { NodeMailbox, NodeVault } from './vault.ts'
 import { NodeReadSessions } from './read-sessions.ts'
 import { NodeVolumes } from './volumes.ts'
 
 /** Everything RPC asks of a node. */
-export function createRpcPorts(node: SteleNode, vault: VaultService, release: ReleaseCheck, charts: ChartService, directories: Directories, monitor: PackMonitor, alerts: AlertLog, accounts: AccountMonitor, searchKeys: SearchKeyHolder, searches: SearchRelay, logger: Logger): { readonly ports: RpcPorts; readonly cluster: NodeCluster } {
+export function createRpcPorts(node: SteleNode, vault: VaultService, release: ReleaseCheck, charts: ChartService, directories: Directories, monitor: PackMonitor, alerts: AlertLog, accounts: AccountMonitor, searchKeys: SearchKeyHolder, searches: SearchRelay, backupStatus: ReadBackupStatus, logger: Logger): { readonly ports: RpcPorts; readonly cluster: NodeCluster } {
   const head = new Head(node)
   const readers = new NodeReaders(node, head)
   const transactions = new NodeTransactions(node, head)
@@ -56,6 +57,7 @@ export function createRpcPorts(node: SteleNode, vault: VaultService, release: Re
     search: new NodeSearch(node, searches, head, vault.trail.rows),
     chart: new NodeChart(node, charts, head, transactions),
     directory: new NodeDirectory(node, directories),
+    upkeep: nodeUpkeep(node, backupStatus),
     merge: nodeMerges(node),
     visit: new NodeReadSessions(node),
     volume: new NodeVolumes(node),

@@ -1,8 +1,10 @@
 /** The node watches the backups, because a backup service that is down reports nothing. */
 import type { Task } from '../../host/tasks.ts'
 import type { Logger, MetricsRegister } from '../../primitives/ports.ts'
+import type { BackupStatus } from '../../rpc/shapes/upkeep.ts'
 import type { Config } from '../config/config.ts'
 import { ageMsMaxOf, failureOf, faultOf, ON_OWN_DISK, readLastRun } from './status.ts'
+import type { LastRun, Survey } from './status.ts'
 import { surveyForNode, surveyIntervalMs } from './survey.ts'
 
 export const createBackupMetrics = (metrics: MetricsRegister) => ({
@@ -21,14 +23,34 @@ export const createBackupMetrics = (metrics: MetricsRegister) => ({
   ),
 })
 
+export interface BackupWatch extends Task {
+  /** What the latest pass found, or null before the first has ended. */
+  status(): BackupStatus | null
+}
+
+/** Names the worst finding. */
+function judgeBackups(config: Config, last: LastRun, survey: Survey): BackupStatus['state'] {
+  if (failureOf(last, survey) !== undefined) return 'failed'
+  if (survey.lastMs === 0) return 'none'
+  if (Date.now() - survey.lastMs > ageMsMaxOf(config)) return 'overdue'
+  if (survey.isOnOwnDisk) return 'onOwnDisk'
+  return survey.access === undefined ? 'good' : 'unchecked'
+}
+
 /** A lasting fault is logged every hour. */
-export function watchBackupsTask(config: Config, metrics: MetricsRegister, logger: Logger): Task {
+export function watchBackupsTask(
+  config: Config,
+  metrics: MetricsRegister,
+  logger: Logger,
+): BackupWatch {
   const gauges = createBackupMetrics(metrics)
   let logged = { fault: '', atMs: 0 }
+  let latest: { readonly last: LastRun; readonly survey: Survey } | undefined
   const intervalMs = surveyIntervalMs(config)
   async function pass(): Promise<void> {
     const last = await readLastRun(config)
     const survey = await surveyForNode(config, last)
+    latest = { last, survey }
     gauges.last.set(survey.lastMs / 1000)
     gauges.ageMax.set(ageMsMaxOf(config) / 1000)
     gauges.failed.set(Number(failureOf(last, survey) !== undefined))
@@ -39,6 +61,11 @@ export function watchBackupsTask(config: Config, metrics: MetricsRegister, logge
     logged = { fault, atMs: performance.now() }
     logger.warn({ fault }, 'the backups need attention; see docs/operators/backup.md')
   }
+  function status(): BackupStatus | null {
+    if (latest === undefined) return null
+    const { last, survey } = latest
+    return { lastMs: survey.lastMs || null, state: judgeBackups(config, last, survey) }
+  }
   const schedule = { firstMs: 0, intervalMs, retryMs: intervalMs }
-  return { schedule, failure: 'the backups could not be checked', pass }
+  return { schedule, failure: 'the backups could not be checked', pass, status }
 }

@@ -76,5 +76,6 @@ export async function surveyForNode(config: Config, last: LastRun): Promise<Surv
   const own = await surveyBackups(config, last)
   // A backup by hand may have gone to a folder that only its command could see.
   const isHidden = own.access === 'denied' || (own.access === 'missing' && !config.backup)
-  return isHidden ? (reported ?? { lastMs: last.lastMs }) : own
+  if (!isHidden) return own
+  return { lastMs: last.lastMs, ...reported, access: 'unknown' }
 }

@@ -11,6 +11,7 @@ import { LineChart } from '../ui/line-chart.tsx'
 import { List, Row, Table } from '../ui/list.tsx'
 import { Badge, Card, Facts, Note, Page } from '../ui/page.tsx'
 import { Empty, Loading } from '../ui/states.tsx'
+import { UpkeepCard } from './upkeep.tsx'
 
 const PAUSE_MS = 2_000
 const CLOCK = new Intl.DateTimeFormat(LOCALE, { timeStyle: 'medium' })
@@ -53,6 +54,7 @@ function useMeasurements(): { readonly view?: NetworkView; readonly failure?: st
 
 export default function NetworkPage(): JSX.Element {
   const { view, failure } = useMeasurements()
+  const staff = usePortal().session?.staff
   return (
     <Page title={text.title} lead={view && text.updated(clock(view.timeMs))} wide>
       {failure !== undefined && (
@@ -62,11 +64,16 @@ export default function NetworkPage(): JSX.Element {
       )}
       {view === undefined && failure === undefined && <Loading />}
       {view && (
+        <div class="columns">
+          <Health view={view} />
+          <Nodes view={view} />
+        </div>
+      )}
+      {staff?.role === 'administrator' && (
+        <UpkeepCard staff={staff} reachableNodes={view?.status.quorum.reachable} />
+      )}
+      {view && (
         <>
-          <div class="columns">
-            <Health view={view} />
-            <Nodes view={view} />
-          </div>
           <Graphs view={view} />
           <Blocks view={view} />
         </>

@@ -49,3 +49,37 @@ export const text = {
   final: 'Final',
   committed: 'Committed',
 }
+
+export const upkeepText = {
+  title: 'Your institution',
+  lead: 'Only administrators see this. For causes and next steps, run “stele doctor” on the server.',
+  noAnswer: 'The gateway did not give these figures. This page keeps trying.',
+  verdicts: { good: 'Good', warning: 'Check', danger: 'Act now', unknown: 'Unknown' },
+  notReported: 'Your node did not report this.',
+  notAsked: 'No current figure.',
+  packs: 'Record packs at risk',
+  noPacks: 'There are no packs yet.',
+  noneAtRisk: (total: string): string => `None of ${total}. Each survives the loss of a node.`,
+  atRisk: (count: string, total: string): string =>
+    `${count} of ${total} would not survive the loss of one more node.`,
+  unreadable: (count: string): string => `${count} cannot be opened now.`,
+  stillCounting: 'The count is incomplete, because a node is checking its key shares or is behind.',
+  backup: 'Last good backup',
+  noBackup: 'None is known',
+  backupStates: {
+    good: 'It was verified, and is still there.',
+    failed: 'The latest backup failed, is missing or has a wrong date.',
+    none: 'Check that backups are scheduled.',
+    overdue: 'The next one is overdue.',
+    unchecked: 'Nothing confirms that it is still there.',
+    onOwnDisk: 'It is on the server’s own disk, and would be lost with it.',
+  },
+  nodeCertificate: 'The node’s certificate',
+  gatewayCertificate: 'The gateway’s certificate',
+  noCertificate: 'None was reported. If a proxy holds the certificate, check it there.',
+  certificateStates: {
+    good: (end: string): string => `Valid until ${end}.`,
+    due: (end: string): string => `Valid until ${end}. Renew it before then.`,
+    expired: (end: string): string => `Expired on ${end}. Renew it.`,
+  },
+}

@@ -20,6 +20,7 @@ import { indexMethods, type IndexPorts } from './search-index.ts'
 import { searchMethods, type SearchPorts } from './search.ts'
 import { subscriptionMethods, type SubscriptionPorts } from './subscription.ts'
 import { txMethods, type TxPorts } from './tx.ts'
+import { upkeepMethods, type UpkeepPorts } from './upkeep.ts'
 import { vaultMethods, type VaultPorts } from './vault.ts'
 import { visitMethods, type VisitPorts } from './visit.ts'
 import { volumeMethods, type VolumePorts } from './volume.ts'
@@ -46,6 +47,7 @@ export type RpcPorts = { readonly requests: RequestVerifier }
   & IndexPorts
   & VaultPorts
   & ClusterPorts
+  & UpkeepPorts
   & SubscriptionPorts
 
 const methods = [
@@ -69,6 +71,7 @@ const methods = [
   ...indexMethods,
   ...vaultMethods,
   ...clusterMethods,
+  ...upkeepMethods,
   ...subscriptionMethods,
 ] as const
 

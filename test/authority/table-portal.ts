@@ -99,6 +99,7 @@ async function* office(scene) {
   yield call('client_list')
   yield call('client_remove', { id: settings.id })
   yield call('clusterStatus')
+  yield call('upkeepStatus')
   const source = example('policy/psychiatry.cedar').toString()
   const { id: proposal } = await stele.proposePolicy(scene.office(2), { source, untilMs })
   const { signature } = await scene.ballotOf(1, proposal)

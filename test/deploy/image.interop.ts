@@ -14,6 +14,7 @@ import { keysFromSeeds } from '../../client/account.ts'
 import { callPortalSigned } from '../../client/gateway/call.ts'
 import { redeemInvitation } from '../../client/portal/invitations.ts'
 import { parsePortalLink } from '../../client/portal/links.ts'
+import { getUpkeep } from '../../client/portal/upkeep.ts'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { connectionOptions } from '../../host/node-access.ts'
 import { openInstitution } from '../../institution/core/institution.ts'
@@ -201,6 +202,14 @@ t.test('the image runs node, custodian and gateway', SLOW, async (t) => {
     const account = { id: await redeemInvitation(at, { token }, keys), ...keys }
     const seen = await callPortalSigned(institution.client, at, 'clusterStatus', {}, { account })
     t.equal(seen.leader, 1, 'the administrator sees the status through the gateway')
+    const endMs = new X509Certificate(text(own('tls/chain.pem'))).validToDate.getTime()
+    const upkeep = await getUpkeep(institution.client, at, { account })
+    t.equal(upkeep.packs.withoutSpare, upkeep.packs.total, 'a single node cannot be spared')
+    t.hasStrict(upkeep, {
+      backup: { lastMs: null, state: 'none' },
+      nodeCertificate: { endMs },
+      gatewayCertificate: { endMs },
+    })
   })
 
   await t.test('SIGHUP renews every certificate, and a bad one harms nothing', async (t) => {

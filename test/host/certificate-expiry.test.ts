@@ -1,6 +1,10 @@
 import { appendFileSync, readFileSync } from 'node:fs'
 import t from 'tap'
-import { watchCertificates } from '../../host/certificate-expiry.ts'
+import {
+  findCertificateEnd,
+  noteCertificates,
+  watchCertificates,
+} from '../../host/certificate-expiry.ts'
 import { readKeyPair } from '../../host/tls.ts'
 import { PrometheusRegister } from '../../rpc/metrics-register.ts'
 import { createAuthority } from '../helpers/certificates.ts'
@@ -25,4 +29,16 @@ t.test('a certificate is due until the process has loaded its successor', async 
   appendFileSync(certificate, readFileSync(issue('middle', { from: -900, until: 3 }).certificate))
   readKeyPair(certificate, key)
   t.ok(await isDue(), 'the rest of the chain counts')
+})
+
+t.test('of several loaded certificates, the first to end is shown', async (t) => {
+  const { issue } = createAuthority(t.testdir())
+  const paths = ['never loaded']
+  t.equal(findCertificateEnd(paths), null)
+  for (const [state, until] of Object.entries({ good: 100, due: 10, expired: -1 })) {
+    const { certificate } = issue(state, { from: -200, until })
+    noteCertificates(certificate, [readFileSync(certificate, 'utf8')])
+    paths.push(certificate)
+    t.equal(findCertificateEnd(paths).state, state)
+  }
 })

@@ -3,6 +3,12 @@ import fc from 'fast-check'
 import t from 'tap'
 import { openGovernanceKey } from '../../client/portal/governance-key.ts'
 import { MONITOR, ratesOf, spareNodes } from '../../client/portal/network-monitor.ts'
+import { countPacksAtRisk } from '../../gateway/portal/staff/upkeep.ts'
+import {
+  describeBackup,
+  describeCertificate,
+  describePacks,
+} from '../../portal/network/upkeep-findings.ts'
 import { KEYSTORE_TEST_COST, sealJson } from '../../keystore/keystore.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { createSigner } from '../../primitives/signature.ts'
@@ -57,4 +63,28 @@ t.test('throughput counts each block in its step, and leaves out older ones', as
     [now - stepMs, 0],
     [now, 3],
   ])
+})
+
+t.test('packs at risk are counted, and a figure in doubt is never called good', async (t) => {
+  const members = [1, 2, 3].map((member) => ({ member, present: member < 3 }))
+  const group = (custodian, packs, live) => ({ custodian, packs, live, threshold: 2 })
+  const safe = [group(1, 100, [1, 2, 4]), group(2, 7, []), { ...group(1, 9, []), lost: true }]
+  const shown = (changes) =>
+    describePacks(
+      countPacksAtRisk({ members, groups: safe, checking: [], asOf: {}, ...changes }, 1),
+    )
+  t.match(shown({}), { verdict: 'good', detail: /^None of 100\./ })
+  t.match(shown({ groups: [...safe, group(1, 20, [1, 2]), group(3, 3, [1])] }), {
+    verdict: 'danger',
+    detail: /^23 of 123 .* 3 cannot be opened/,
+  })
+  for (const { verdict } of [
+    shown({ checking: [2] }),
+    shown({ asOf: { stale: true } }),
+    describePacks(null),
+    describeBackup(null),
+    describeBackup({ lastMs: 1, state: 'unchecked' }),
+    describeCertificate(null),
+  ])
+    t.equal(verdict, 'unknown')
 })

@@ -16,7 +16,7 @@ import { watchBackupsTask } from '../../../node/backup/metrics.ts'
 import { folderPlace } from '../../../node/backup/backup-storage.ts'
 import { runScheduled } from '../../../node/backup/scheduled.ts'
 import { verifyData } from '../../../node/verify/data.ts'
-import { silentLogger } from '../../../primitives/ports.ts'
+import { noMetrics, silentLogger } from '../../../primitives/ports.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import { PrometheusRegister } from '../../../rpc/metrics-register.ts'
 import { startInstitution } from './institution.ts'
@@ -161,6 +161,12 @@ t.test('the doctor and the node say what is in the destination', LONG, async (t)
     const { fault } = await promise
     return `${fault}\n${await register.text()}`
   }
+  async function shown(config = schedule.config) {
+    const watch = watchBackupsTask(config, noMetrics, silentLogger)
+    t.equal(watch.status(), null, 'nothing is known before the first look')
+    await watch.pass()
+    return watch.status().state
+  }
   const MISSING = { code: 'BACKUP_DESTINATION_MISSING' }
 
   await t.rejects(schedule.run(), MISSING)
@@ -176,7 +182,14 @@ t.test('the doctor and the node say what is in the destination', LONG, async (t)
     t.match(await node(), /^stele_backup_failed 1$/m)
     renameSync(join(share, 'away'), path)
   }
+  t.equal(await shown(), 'good')
+  const dueAtOnce = { ...schedule.config.backup, everyHours: -6 }
+  t.equal(await shown({ ...schedule.config, backup: dueAtOnce }), 'overdue')
+  rmSync(mount)
+  t.equal(await shown({ ...schedule.config, backup: undefined }), 'unchecked')
+  symlinkSync(share, mount)
   truncateSync(join(series[0].location, '000001.part'), 100)
+  t.equal(await shown(), 'failed')
   t.notOk(await schedule.isDone(0), 'a broken series is replaced')
   await schedule.report()
 
@@ -197,6 +210,7 @@ t.test('the doctor and the node say what is in the destination', LONG, async (t)
   rmSync(at('data/last-backup.json'))
   const local = await schedule.run()
   t.match(await doctor(), { status: 'warn', text: 'own disk' })
+  t.equal(await shown(), 'onOwnDisk')
   t.match(await node(), /own disk[^]*^stele_backup_failed 0$[^]*^stele_backup_on_own_disk 1$/m)
   rmSync(local.location, { recursive: true })
   t.match(await doctor(), { status: 'warn', text: 'no backup is in' })
