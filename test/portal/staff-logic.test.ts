@@ -80,6 +80,7 @@ t.test('packs at risk are counted, and a figure in doubt is never called good', 
   })
   for (const { verdict } of [
     shown({ checking: [2] }),
+    shown({ isPartial: true }),
     shown({ asOf: { stale: true } }),
     describePacks(null),
     describeBackup(null),

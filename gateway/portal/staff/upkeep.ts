@@ -56,7 +56,7 @@ export function countPacksAtRisk(status: RpcCustodyStatus, own: number): PackRis
     total: count(groups),
     withoutSpare: count(groups.filter(({ live, threshold }) => live.length <= threshold)),
     unreadable: count(groups.filter(({ live, threshold }) => live.length < threshold)),
-    isComplete: status.checking.length === 0 && !status.asOf.stale,
+    isComplete: status.checking.length === 0 && !status.isPartial && !status.asOf.stale,
   }
 }
 
