@@ -3,7 +3,7 @@ import http from 'node:http'
 import https from 'node:https'
 import { createSecureContext, type SecureContext } from 'node:tls'
 import { onReload } from '../host/reload.ts'
-import { describe, readCertificates, readKeyPair } from '../host/tls.ts'
+import { currentPair, describe, readCertificates, readKeySeries } from '../host/tls.ts'
 import { errorCode, SteleError } from '../primitives/error.ts'
 import type { Remote } from './config/link-config.ts'
 
@@ -35,7 +35,7 @@ export class CustodianLink {
   readonly #pings = new Map<string, Promise<string>>()
   readonly #heardAt = new Map<string, number>()
   readonly #calls = new Set<http.ClientRequest>()
-  #tls: SecureContext | undefined
+  #tls: (() => SecureContext) | undefined
   #current: string | undefined
   #wasSilent = false
   #bytesPending = 0
@@ -49,9 +49,10 @@ export class CustodianLink {
     this.#agent = new (remote ? https : http).Agent(pool)
     if (remote === undefined) return
     const load = (): object => {
-      const pair = readKeyPair(remote.tls.certificate, remote.tls.key)
-      this.#tls = createSecureContext({ ...pair, ca: readCertificates(remote.tls.ca) })
-      return describe(pair)
+      const ca = readCertificates(remote.tls.ca)
+      const own = readKeySeries(remote.tls.certificate, remote.tls.key)
+      this.#tls = own.series.follow((cert) => createSecureContext({ cert, key: own.key, ca }))
+      return describe(currentPair(own))
     }
     load()
     onReload('remote.tls', load)
@@ -104,7 +105,7 @@ export class CustodianLink {
   #send(address: string, options: http.RequestOptions, body?: Uint8Array): Promise<Uint8Array> {
     let watch: NodeJS.Timeout
     return new Promise<Uint8Array>((resolve, reject) => {
-      const settings = { ...options, method: 'POST', secureContext: this.#tls }
+      const settings = { ...options, method: 'POST', secureContext: this.#tls?.() }
       const call = this.#tls
         ? https.request(address, settings)
         : http.request({ ...settings, socketPath: address })

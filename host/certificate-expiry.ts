@@ -10,7 +10,7 @@ const inUse = new Map<string, { readonly endMs: number; readonly warnFromMs: num
 let onChange: (() => void) | undefined
 let timer: NodeJS.Timeout | undefined
 
-/** A chain is as good as its first certificate to end. */
+/** Takes the last chain of a file's series. A chain is as good as its first certificate to end. */
 export function noteCertificates(path: string, chain: readonly string[]): void {
   const spans = chain.map((pem) => {
     const { validFromDate, validToDate } = new X509Certificate(pem)
@@ -27,12 +27,12 @@ export function noteCertificates(path: string, chain: readonly string[]): void {
 export function watchCertificates(logger: Logger, metrics: MetricsRegister): void {
   const ends = metrics.gauge(
     'stele_tls_certificate_end_timestamp_seconds',
-    'When a certificate chain that this process presents expires',
+    'When the last certificate that this process has loaded from a file expires',
     ['file'],
   )
   const due = metrics.gauge(
     'stele_tls_certificate_renewal_due',
-    '1 in the last 30 days of a certificate, or in the last quarter of a short lifetime',
+    '1 in the last 30 days of that certificate, or in the last quarter of a short lifetime',
     ['file'],
   )
   onChange = () => {
@@ -41,7 +41,9 @@ export function watchCertificates(logger: Logger, metrics: MetricsRegister): voi
       ends.set(endMs / 1000, { file })
       due.set(Number(isDue), { file })
       const fields = { event: 'tls-expiry', file, validTo: new Date(endMs).toISOString() }
-      if (isDue) logger.warn(fields, 'renew this certificate, then send SIGHUP')
+      if (Date.now() > endMs)
+        logger.error(fields, 'this certificate has expired; renew it, then send SIGHUP')
+      else if (isDue) logger.warn(fields, 'renew this certificate, then send SIGHUP')
     }
   }
   onChange()

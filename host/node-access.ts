@@ -1,7 +1,7 @@
 /** How a program under Node reaches a node: a private authority, a client certificate, a token. */
 import nodeTls from 'node:tls'
 import { onReload } from './reload.ts'
-import { describe, invalidTls, readCertificates, readKeyPair } from './tls.ts'
+import { describe, invalidTls, readCertificates, readKeySeries, type Pem } from './tls.ts'
 import { readToken } from './token.ts'
 
 /** Paths of files. */
@@ -83,24 +83,31 @@ function tlsFor({
     throw invalidTls('a client certificate and its key must both be given', { certificate, key })
   if (ca === undefined && certificate === undefined && authorities.length === 0)
     return () => undefined
-  const load = (): LoadedTls => {
-    const pair = certificate === undefined ? undefined : readKeyPair(certificate, key!)
+  const load = (): (() => LoadedTls) => {
     const own = ca === undefined ? authorities : [readCertificates(ca), ...authorities]
     const trust = own.length > 0 && { ca: [...trustedByDefault(), ...own] }
-    const secureContext = nodeTls.createSecureContext({ ...pair, ...trust })
-    return {
-      secureContext,
-      dispatcher: newAgent({ secureContext }),
-      fields: pair ? describe(pair) : {},
+    const build = (pair?: Pem): LoadedTls => {
+      const secureContext = nodeTls.createSecureContext({ ...pair, ...trust })
+      return {
+        secureContext,
+        dispatcher: newAgent({ secureContext }),
+        fields: pair ? describe(pair) : {},
+      }
     }
+    if (certificate === undefined) {
+      const anonymous = build()
+      return () => anonymous
+    }
+    const client = readKeySeries(certificate, key!)
+    return client.series.follow((cert) => build({ cert, key: client.key }))
   }
-  let loaded = load()
+  let current = load()
   // The old agent finishes its requests, and its connections close once they are idle.
   onReload('rpcTls', () => {
-    loaded = load()
-    return loaded.fields
+    current = load()
+    return current().fields
   })
-  return () => loaded
+  return () => current()
 }
 
 /**

@@ -1,8 +1,10 @@
 /** Reads and checks certificates, and keeps a listener's certificate current. */
 import { createPrivateKey, X509Certificate } from 'node:crypto'
+import type { Socket } from 'node:net'
 import { createSecureContext, type SecureContextOptions, type Server } from 'node:tls'
 import { errorCode, SteleError } from '../primitives/error.ts'
 import { noteCertificates } from './certificate-expiry.ts'
+import { CertificateSeries } from './certificate-series.ts'
 import { onReload } from './reload.ts'
 import { readTextFile } from './text.ts'
 import { anchorPem, isRoot, lowestAuthorities } from './trust-anchors.ts'
@@ -55,26 +57,55 @@ export const parseCertificates = (path: string): X509Certificate[] =>
     .match(CERTIFICATE)!
     .map((block) => new X509Certificate(block))
 
-/** Throws `TLS_INVALID` unless the two belong together and the certificate is valid now. */
-export function readKeyPair(certificatePath: string, keyPath: string): Pem {
-  const pair = { cert: readCertificates(certificatePath), key: read(keyPath) }
+/** A PEM key, and its consecutive certificates. */
+export interface KeySeries {
+  readonly key: string
+  readonly series: CertificateSeries
+}
+
+export const seriesIn = (text: string): CertificateSeries =>
+  new CertificateSeries(text.match(CERTIFICATE)!)
+
+export const currentPair = ({ key, series }: KeySeries): Pem => ({
+  cert: series.current().chain.join(''),
+  key,
+})
+
+/** Throws `TLS_INVALID` unless the two belong together and a certificate is valid now. */
+export function readKeySeries(
+  path: string,
+  keyPath: string,
+  { mayBeExpired = false } = {},
+): KeySeries {
+  const text = readCertificates(path)
+  const series = attempt('a certificate in the file is damaged', path, () => seriesIn(text))
+  const key = read(keyPath)
+  const pair = currentPair({ key, series })
   const leaf = new X509Certificate(pair.cert)
-  const key = attempt('the file holds no unencrypted PEM private key', keyPath, () =>
-    createPrivateKey(pair.key),
+  const privateKey = attempt('the file holds no unencrypted PEM private key', keyPath, () =>
+    createPrivateKey(key),
   )
-  const path = certificatePath
-  if (!leaf.checkPrivateKey(key))
+  if (!leaf.checkPrivateKey(privateKey))
     throw invalidTls('the key does not belong to the certificate', { path, key: keyPath })
-  if (leaf.validToDate.getTime() < Date.now())
+  if (series.hasExpired() && !mayBeExpired)
     throw invalidTls('the certificate has expired', { path, ...describe(pair) })
   if (leaf.validFromDate.getTime() > Date.now()) {
     const validFrom = leaf.validFromDate.toISOString()
     throw invalidTls('the certificate is not valid yet; check the clock', { path, validFrom })
   }
-  attempt('OpenSSL refuses the certificate', path, () => createSecureContext(pair))
-  noteCertificates(path, pair.cert.match(CERTIFICATE)!)
-  return pair
+  for (const cert of series.chains())
+    attempt('OpenSSL refuses the certificate', path, () => createSecureContext({ cert, key }))
+  noteCertificates(path, series.last().chain)
+  return { key, series }
 }
+
+/** The key with today's certificate, for a single use. Throws `TLS_INVALID`. */
+export const readKeyPair = (certificatePath: string, keyPath: string): Pem =>
+  currentPair(readKeySeries(certificatePath, keyPath))
+
+/** When the last certificate in a PEM text ends, in ISO 8601. */
+export const lastValidTo = (text: string): string =>
+  new Date(seriesIn(text).last().endMs).toISOString()
 
 /** What the log says of a certificate. */
 export function describe({ cert }: Pem): { readonly serial: string; readonly validTo: string } {
@@ -93,34 +124,80 @@ function readAnchors(path: string, trustsLowestOnly = false): string {
   return anchors.map((each) => anchorPem(each, all)).join('')
 }
 
-function readServerTls({ certificate, key, clientCa, trustsLowestOnly }: ServerTlsFiles): Pem {
-  const authority = clientCa !== undefined && { ca: readAnchors(clientCa, trustsLowestOnly) }
-  return { ...readKeyPair(certificate, key), ...authority }
+interface LoadedTls {
+  readonly series: CertificateSeries
+  /** Returns the same object until the next certificate is due. */
+  readonly pem: () => Pem
 }
 
-/** One listener's certificate. A reload affects new connections only. */
-export class ServerTls {
-  #pem: Pem
-  #apply: (pem: Pem) => void = () => {}
+function readServerTls(files: ServerTlsFiles, options?: { mayBeExpired: boolean }): LoadedTls {
+  const { clientCa, trustsLowestOnly } = files
+  const authority = clientCa !== undefined && { ca: readAnchors(clientCa, trustsLowestOnly) }
+  const { key, series } = readKeySeries(files.certificate, files.key, options)
+  return { series, pem: series.follow((cert) => ({ cert, key, ...authority })) }
+}
 
-  /** `name` stands in the log. Throws `TLS_INVALID`. */
+/** This process's listeners that close when their certificate expires. */
+const listeners = new Set<ServerTls>()
+
+/** The readiness check `certificate`. A process that serves no TLS has none. */
+export function certificateChecks(): { name: string; ok: boolean; text: string }[] {
+  if (listeners.size === 0) return []
+  const closed = [...listeners].filter((each) => each.hasExpired()).map(({ name }) => name)
+  const ok = closed.length === 0
+  const text = ok ? 'valid' : `has expired; closed until it is renewed: ${closed.join(', ')}`
+  return [{ name: 'certificate', ok, text }]
+}
+
+/** One listener's certificates. A reload, a successor or an expiry affects new connections only. */
+export class ServerTls {
+  readonly name: string
+  #loaded: LoadedTls
+
+  /** `name` stands in the log. Throws `TLS_INVALID`, but not for an expired certificate. */
   constructor(name: string, files: ServerTlsFiles) {
-    this.#pem = readServerTls(files)
+    this.name = name
+    this.#loaded = readServerTls(files, { mayBeExpired: true })
     onReload(name, () => {
-      const pem = readServerTls(files)
-      this.#apply(pem)
-      this.#pem = pem
-      return describe(pem)
+      this.#loaded = readServerTls(files)
+      return describe(this.#loaded.pem())
     })
   }
 
   /** For `createServer`. With `clientCa`, the handshake fails without a valid certificate. */
   get options(): Pem & { readonly requestCert: boolean; readonly rejectUnauthorized: true } {
-    return { ...this.#pem, requestCert: this.#pem.ca !== undefined, rejectUnauthorized: true }
+    const pem = this.#loaded.pem()
+    return { ...pem, requestCert: pem.ca !== undefined, rejectUnauthorized: true }
   }
 
-  /** Reloads go to `server` from now on. A new context forgets settings, hence `fixed`. */
+  hasExpired(): boolean {
+    return this.#loaded.series.hasExpired()
+  }
+
+  /**
+   * Gives each connection to `server` the current certificate, even an expired one. A health
+   * listener must stay open, or a liveness probe would have the whole process killed.
+   * A new context forgets settings, hence `fixed`.
+   */
+  keepCurrent(server: object, fixed: SecureContextOptions = {}): void {
+    const listener = server as Server
+    let applied = this.#loaded.pem()
+    listener.prependListener('connection', () => {
+      const pem = this.#loaded.pem()
+      if (pem !== applied) listener.setSecureContext({ ...fixed, ...pem })
+      applied = pem
+    })
+  }
+
+  /** Like `keepCurrent`, but `server` serves no new connection while its certificate is expired. */
   attach(server: object, fixed: SecureContextOptions = {}): void {
-    this.#apply = (pem) => (server as Server).setSecureContext({ ...fixed, ...pem })
+    const listener = server as Server
+    this.keepCurrent(listener, fixed)
+    // The handshake still takes place, so that the caller's error names the expiry.
+    listener.on('secureConnection', (socket: Socket) => {
+      if (this.hasExpired()) socket.destroy()
+    })
+    listener.on('listening', () => listeners.add(this))
+    listener.on('close', () => listeners.delete(this))
   }
 }

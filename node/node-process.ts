@@ -11,7 +11,7 @@ import { createSigner } from '../primitives/signature.ts'
 import type { Clock, Logger } from '../primitives/ports.ts'
 import { takeLock } from '../host/lock.ts'
 import { watchCertificates } from '../host/certificate-expiry.ts'
-import { ServerTls } from '../host/tls.ts'
+import { certificateChecks, ServerTls } from '../host/tls.ts'
 import { tokenCheck, type TokenCheck } from '../host/token.ts'
 import type { Config } from './config/config.ts'
 import { ended, endedInTime } from '../host/shutdown.ts'
@@ -91,8 +91,8 @@ export class NodeProcess {
     }, executorClass)
     this.#node = this.#createNode()
     const readings = { read: () => this.#cluster?.read() ?? bareReadings(this.#node, settings) }
-    this.#health = new HealthServer({ host: config.admin.host, port: config.admin.port, allowInsecure: config.rpc.allowInsecure }, { readings, register: this.#register, logger, https: adminTls?.options, hasToken: this.#hasToken, build: { version: STELE_VERSION, node: String(config.node) } })
-    adminTls?.attach(this.#health.app.server)
+    this.#health = new HealthServer({ host: config.admin.host, port: config.admin.port, allowInsecure: config.rpc.allowInsecure }, { readings, listenerChecks: certificateChecks, register: this.#register, logger, https: adminTls?.options, hasToken: this.#hasToken, build: { version: STELE_VERSION, node: String(config.node) } })
+    adminTls?.keepCurrent(this.#health.app.server)
   }
 
   /** The node of now; another one after damage was met. */

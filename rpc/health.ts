@@ -20,7 +20,7 @@ export interface Probe {
 }
 
 /** A node gives its readings; the custodian and the gateway bring their own probe. */
-export type HealthSubject = { readonly readings: ReadingsPort; readonly build: { readonly version: string; readonly node: string } } | { readonly probe: Probe }
+export type HealthSubject = { readonly readings: ReadingsPort; readonly listenerChecks?: () => readonly Check[]; readonly build: { readonly version: string; readonly node: string } } | { readonly probe: Probe }
 
 export interface HealthCollaborators {
   readonly register: PrometheusRegister
@@ -93,9 +93,9 @@ export class HealthServer {
 
 function probeOf(subject: HealthSubject, register: PrometheusRegister, options: HealthOptions): Probe {
   if ('probe' in subject) return subject.probe
-  const { readings, build } = subject
+  const { readings, listenerChecks, build } = subject
   const show = createLedgerMetrics(register, build)
-  return { checks: () => readinessChecks(readings.read(), options), refresh: () => show(readings.read()) }
+  return { checks: () => [...readinessChecks(readings.read(), options), ...(listenerChecks?.() ?? [])], refresh: () => show(readings.read()) }
 }
 
 function answer(reply: FastifyReply, all: readonly Check[], query: unknown): FastifyReply {

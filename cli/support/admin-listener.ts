@@ -3,7 +3,7 @@ import { resolve } from 'node:path'
 import { resolveFiles } from '../../host/tls-config.ts'
 import type { AdminConfig } from '../../host/admin-config.ts'
 import { watchCertificates } from '../../host/certificate-expiry.ts'
-import { ServerTls } from '../../host/tls.ts'
+import { certificateChecks, ServerTls } from '../../host/tls.ts'
 import { tokenCheck } from '../../host/token.ts'
 import { STELE_VERSION } from '../../host/version.ts'
 import { noMetrics, type Logger, type MetricsRegister } from '../../primitives/ports.ts'
@@ -54,7 +54,7 @@ export async function startMonitored<S extends Service>(
     const mode = { name: 'mode', ok: phase === undefined, text: phase ?? 'normal' }
     if (service === undefined || !mode.ok) return [mode]
     running ??= service.health().finally(() => (running = undefined))
-    return [mode, ...(await running)]
+    return [mode, ...certificateChecks(), ...(await running)]
   }
   const file = (relative: string): string => resolve(path, '..', relative)
   const tls = admin.tls && new ServerTls('admin', resolveFiles(admin.tls, file))
@@ -72,7 +72,7 @@ export async function startMonitored<S extends Service>(
       hasToken: tokenCheck(statusTokenFile),
     },
   )
-  tls?.attach(server.app.server)
+  tls?.keepCurrent(server.app.server)
   const metrics = await server.start()
   const started = await start(register).catch(async (error: unknown) => {
     await server.stop()

@@ -64,7 +64,6 @@ t.test('a file that cannot be used is named, with the cause', async (t) => {
   const cut = written('cut.pem', text(ca) + text(ca).slice(0, 200))
   const cases = [
     [{ key: client.key }, /key does not belong/, server.certificate],
-    [issue('old', { from: -9, until: -2 }), /has expired/, 'old.pem'],
     [issue('early', { from: 2 }), /not valid yet/, 'early.pem'],
     [{ key: join(folder, 'none') }, /cannot be read/, 'none'],
     [{ key: ca }, /no unencrypted PEM private key/, ca],
@@ -75,6 +74,8 @@ t.test('a file that cannot be used is named, with the cause', async (t) => {
     const expected = { code: 'TLS_INVALID', message, details: { path } }
     t.throws(() => new ServerTls('test', { ...server, ...files }), expected)
   }
+  const expired = { code: 'TLS_INVALID', message: /has expired/, details: { path: 'old.pem' } }
+  t.throws(() => connectionOptions(issue('old', { from: -9, until: -2 })), expired)
   t.throws(() => connectionOptions({ key: client.key }), /must both be given/)
   for (const path of [written('empty', ''), written('short', 'secret'), join(folder, 'none')])
     t.throws(() => tokenCheck(path), { code: 'TOKEN_INVALID', details: { path } })
