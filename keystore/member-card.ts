@@ -14,7 +14,7 @@ export const RENEWED_FILES = { node: ['node.json'], member: ['governance.json', 
 export interface CardPlan {
   /** Folder with the institution's present governance.json, operator.json and node.json. */
   readonly from: string
-  /** Holds governance.json instead of `from`. A new governance key must have the passphrase of that one, which also opens the recovery file. */
+  /** Holds governance.json instead of `from`. Only new node keys need it. */
   readonly offline?: string | undefined
   /** Gets the new key files; the others stay where they are. */
   readonly out: string
@@ -32,7 +32,6 @@ export interface CardPlan {
 export async function createCard({ from, offline, out, renew, member, node, name, addresses, passphrase, cost }: CardPlan): Promise<GenesisMember> {
   const of = eachPassphrase(passphrase)
   const present = (): Promise<GovernanceKeys> => readKeys(join(offline ?? from, 'governance.json'), 'governance', of.governance)
-  if (renew === 'member' && offline !== undefined) await present()
   const [governance, operator] = renew === 'member'
     ? [{ governance: newSeed() }, { sign: newSeed(), seal: newSeed() }]
     : [await present(), await readKeys(join(from, 'operator.json'), 'operator', of.operator)]

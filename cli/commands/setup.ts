@@ -20,6 +20,7 @@ Examples:
   stele setup renew --certificate chain.pem --key key.pem
   stele setup renew --offline /media/key/offline
   stele setup save --offline /media/key/offline
+  stele setup fetch --offline /media/key/offline
 
 On a terminal, it asks for what is missing. See docs/operators/installation.md.`
 
@@ -56,26 +57,46 @@ export function register(program: Command): void {
       throw usage(`put the options after \`${command.name()}\``)
   })
   sharedOptions(tlsOptions(setup.command('renew')))
-    .description('install a new certificate, or issue one from the private authority')
+    .description(
+      'install a new certificate, or issue five years of them from the private authority',
+    )
     .action(renew)
   sharedOptions(setup.command('save'))
-    .description("store the services' passphrases in the offline folder, after you changed one")
+    .description(
+      "store the services' passphrases in the offline folder, or beside a new governance key",
+    )
     .action(save)
+  sharedOptions(setup.command('fetch'))
+    .description("write the services' missing passphrase files again, from the offline folder")
+    .action(fetchMissing)
 }
 
 async function renew(options: Options): Promise<void> {
   const renewed = await (await import('../setup/upkeep.ts')).renewCertificate(options)
   if (options.json === true) return printJson(renewed)
   const next = renewed.authorityChanged
-    ? 'Its authority is another one, so stop the services and repeat `stele run`.'
+    ? 'Its authority is another one, so stop the services and repeat `stele run`.\nIf it is a private one, browsers and other callers must import the new tls/ca.pem.'
     : "Load it with `systemctl reload 'stele-*'`, or send SIGHUP to `stele run`."
-  print(`The new certificate is valid until ${renewed.validTo.slice(0, 10)}.\n${next}`)
+  print(`The new certificate file lasts until ${renewed.lastValidTo.slice(0, 10)}.\n${next}`)
 }
 
 async function save(options: Options): Promise<void> {
-  const offline = await (await import('../setup/upkeep.ts')).savePassphrases(options)
-  if (options.json === true) return printJson({ offline })
-  print(`${offline} is current. Keep an older copy for as long as you keep older backups.`)
+  const saved = await (await import('../setup/passphrases.ts')).savePassphrases(options)
+  if (options.json === true) return printJson(saved)
+  print(`${saved.offline} is current. Keep an older copy for as long as you keep older backups.`)
+  if (saved.hasNewAuthority)
+    print(`It has a new private authority. Your present certificates stay in use until the next
+\`stele setup renew\` or restore. Browsers must then import the new tls/ca.pem.`)
+}
+
+async function fetchMissing(options: Options): Promise<void> {
+  const written = await (await import('../setup/passphrases.ts')).fetchPassphrases(options)
+  if (options.json === true) return printJson({ written })
+  if (written.length === 0) return print(`No passphrase file is missing in ${options.dir}.`)
+  for (const path of written) print(`wrote ${path}`)
+  print('Under systemd, repeat `stele run --systemd`, which gives each service its files.')
+  if (written.some((path) => path.endsWith('status-token')))
+    print('The status token is a new one, so restart the services, and give it to Prometheus.')
 }
 
 async function create(options: Options): Promise<void> {

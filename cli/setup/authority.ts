@@ -3,12 +3,18 @@ import 'reflect-metadata'
 import { createPrivateKey, KeyObject } from 'node:crypto'
 import { isIP } from 'node:net'
 import * as x509 from '@peculiar/x509'
+import { CLOCK_MARGIN_MS } from '../../host/certificate-series.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import type { Authority, CertifiedKey } from './offline.ts'
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' }
 const AUTHORITY_DAYS = 7300
 const CERTIFICATE_DAYS = 397
+const SERIES_LENGTH = 5
+/** The next certificate takes over while its predecessor still has a month left. */
+const RENEWAL_DAYS = 365
+/** The common name of an institution's root certificate. */
+export const ROOT_NAME = 'Stele private authority'
 
 /** A DER value of less than 64 KiB. The library has no class for name constraints. */
 function der(tag: number, ...parts: Uint8Array[]): Uint8Array<ArrayBuffer> {
@@ -37,19 +43,23 @@ async function signerOf(authority: CertifiedKey): Promise<Signer> {
   return { certificate: new x509.X509Certificate(authority.cert), key }
 }
 
+const newKeys = (): Promise<CryptoKeyPair> => crypto.subtle.generateKey(ALGORITHM, true, ['sign'])
+
+/** Without `term`, the certificate has new keys and starts now. */
 async function certify(
   subject: string,
   days: number,
   extensions: readonly x509.Extension[],
   by?: Signer,
+  term?: { readonly keys: CryptoKeyPair; readonly startMs: number },
 ): Promise<CertifiedKey> {
-  const { publicKey, privateKey } = await crypto.subtle.generateKey(ALGORITHM, true, ['sign'])
+  const { publicKey, privateKey } = term?.keys ?? (await newKeys())
+  const startMs = term?.startMs ?? Date.now()
   const made = await x509.X509CertificateGenerator.create({
     subject,
     issuer: by?.certificate.subjectName ?? subject,
-    // A caller's clock may be behind.
-    notBefore: new Date(Date.now() - DAY_MS),
-    notAfter: new Date(Date.now() + days * DAY_MS),
+    notBefore: new Date(startMs - CLOCK_MARGIN_MS),
+    notAfter: new Date(startMs + days * DAY_MS),
     publicKey,
     signingKey: by?.key ?? privateKey,
     signingAlgorithm: ALGORITHM,
@@ -80,7 +90,7 @@ export async function createAuthority(
     ]
     return certify(`O=${institution}, CN=${name}`, AUTHORITY_DAYS, extensions, by)
   }
-  const root = await create('Stele private authority', 1)
+  const root = await create(ROOT_NAME, 1)
   const issuer = await create('Stele issuing authority', 0, await signerOf(root))
   return { ...issuer, root: root.cert }
 }
@@ -92,11 +102,12 @@ export const createLinkAuthority = (member: number) =>
     new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign, true),
   ])
 
-export async function issueCertificate(
-  authority: CertifiedKey,
+/** Five consecutive certificates for one new key, as the file that `CertificateSeries` reads. */
+export async function issueCertificates(
+  authority: Authority,
   names: readonly string[],
   use: 'serverAuth' | 'clientAuth' = 'serverAuth',
-) {
+): Promise<CertifiedKey> {
   const extensions = [
     new x509.BasicConstraintsExtension(false, undefined, true),
     new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
@@ -108,5 +119,14 @@ export async function issueCertificate(
       })),
     ),
   ]
-  return certify('CN=Stele services', CERTIFICATE_DAYS, extensions, await signerOf(authority))
+  const signer = await signerOf(authority)
+  const keys = await newKeys()
+  const issue = (year: number): Promise<CertifiedKey> => {
+    const startMs = Date.now() + year * RENEWAL_DAYS * DAY_MS
+    return certify('CN=Stele services', CERTIFICATE_DAYS, extensions, signer, { keys, startMs })
+  }
+  const first = await issue(0)
+  const blocks = authority.root === undefined ? [first.cert] : [first.cert, authority.cert]
+  for (let year = 1; year < SERIES_LENGTH; year++) blocks.push((await issue(year)).cert)
+  return { cert: blocks.join(''), key: first.key }
 }

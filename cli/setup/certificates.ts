@@ -3,7 +3,8 @@ import { once } from 'node:events'
 import { rm } from 'node:fs/promises'
 import { duplexPair } from 'node:stream'
 import { connect, createSecureContext, TLSSocket } from 'node:tls'
-import { invalidTls, readCertificates, readKeyPair, type Pem } from '../../host/tls.ts'
+import { currentPair, invalidTls, readCertificates, readKeySeries } from '../../host/tls.ts'
+import { seriesIn, type Pem } from '../../host/tls.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { usage } from '../support/usage.ts'
 import type { Recovery } from './offline.ts'
@@ -23,7 +24,7 @@ const onlyCertificates = (text: string): string =>
 /** A handshake in memory, so that the chain is judged exactly as a caller will judge it. */
 async function checkServes({ cert, key, ca }: Pem, servername: string): Promise<void> {
   const [near, far] = duplexPair()
-  const secureContext = createSecureContext({ cert, key })
+  const secureContext = createSecureContext(currentPair({ key, series: seriesIn(cert) }))
   const server = new TLSSocket(far, { isServer: true, secureContext })
   const client = connect({ socket: near, servername, ca, rejectUnauthorized: true })
   server.on('error', (error) => client.destroy(error))
@@ -44,7 +45,7 @@ async function checkServes({ cert, key, ca }: Pem, servername: string): Promise<
   }
 }
 
-/** The given certificate, or else a new one from the private authority. Throws `TLS_INVALID`. */
+/** The given certificate, or else a series from the private authority. Throws `TLS_INVALID`. */
 export async function certificateFor(
   { site, authority }: Pick<Recovery, 'site' | 'authority'>,
   { certificate, key, ca }: GivenTls,
@@ -52,16 +53,12 @@ export async function certificateFor(
   let pem: Pem
   if (certificate !== undefined && key !== undefined) {
     const trust = ca !== undefined && { ca: onlyCertificates(readCertificates(ca)) }
-    const pair = readKeyPair(certificate, key)
-    pem = { cert: onlyCertificates(pair.cert), key: pair.key, ...trust }
+    const checked = readKeySeries(certificate, key)
+    pem = { cert: checked.series.toString(), key: checked.key, ...trust }
   } else if (authority !== undefined && (certificate ?? key ?? ca) === undefined) {
-    const { issueCertificate } = await import('./authority.ts')
-    const issued = await issueCertificate(authority, hostNames(site))
-    const { cert, root } = authority
-    pem =
-      root === undefined
-        ? { ...issued, ca: cert }
-        : { ...issued, cert: issued.cert + cert, ca: root }
+    const { issueCertificates } = await import('./authority.ts')
+    const issued = await issueCertificates(authority, hostNames(site))
+    pem = { ...issued, ca: authority.root ?? authority.cert }
   } else throw usage(`give both --certificate and --key, for ${hostNames(site).join(', ')}`)
   for (const name of hostNames(site)) await checkServes(pem, name)
   return pem

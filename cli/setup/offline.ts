@@ -16,6 +16,8 @@ export interface CertifiedKey {
 export interface Authority extends CertifiedKey {
   /** The certificate above it. Absent in a folder of release 0.3.0, whose authority is a root. */
   readonly root?: string
+  /** The root of the authority that was lost with an earlier offline folder. */
+  readonly replaces?: string
 }
 
 export interface Recovery {

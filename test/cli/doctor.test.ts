@@ -86,6 +86,15 @@ t.test('permissions', async (t) => {
   ])
 })
 
+t.test('a missing passphrase fails, unless only its service can see it', async (t) => {
+  const { config, custodian, passphraseFile, all } = await institution(t)
+  rmSync(passphraseFile)
+  t.match(await all('permissions'), [/^fail: cannot find .*passphrase.* → .*your own copy/])
+  for (const path of [config, custodian])
+    await setYamlValue(path, ['passphraseFile'], '/run/credentials/stele-test.service/none')
+  t.match(await all('permissions'), [/^warn: cannot find/])
+})
+
 t.test('certificates that are good, about to expire, expired or damaged', async (t) => {
   const { folder, config, all } = await institution(t)
   const { issue } = createAuthority(folder)

@@ -11,10 +11,12 @@ import { LAUNCHER } from '../../cli/devnet/children.ts'
 import { certificateFor } from '../../cli/setup/certificates.ts'
 import { completeSite, siteKeys } from '../../cli/setup/complete.ts'
 import { openOffline, writeRecovery } from '../../cli/setup/offline.ts'
+import { savePassphrases } from '../../cli/setup/passphrases.ts'
 import { loadConfigs } from '../../cli/setup/services.ts'
 import { sitePaths } from '../../cli/setup/site.ts'
 import { requireReachable } from '../../cli/setup/systemd.ts'
-import { renewCertificate, savePassphrases } from '../../cli/setup/upkeep.ts'
+import { renewCertificate } from '../../cli/setup/upkeep.ts'
+import { readKeyPair } from '../../host/tls.ts'
 import { forbiddenModeOf } from '../../keystore/keystore.ts'
 import { createAuthority } from '../helpers/certificates.ts'
 import { freePortBase, loneSite, PASSPHRASE, setUp, siteParent, stele } from '../helpers/site.ts'
@@ -128,7 +130,9 @@ t.test('an authority that is a root, as in release 0.3.0, still renews', async (
   const authority = { cert: read(root.ca), key: read(join(parent, 'old-root.key')) }
   await writeRecovery(site.offline, { site, passphrases: {}, authority }, PASSPHRASE)
   t.match(await renewCertificate({ dir: old }), { authorityChanged: false })
-  t.equal(read(sitePaths(old).certificate).match(/BEGIN/g).length, 1)
+  const { certificate, key } = sitePaths(old)
+  t.equal(read(certificate).match(/BEGIN/g).length, 5)
+  t.equal(readKeyPair(certificate, key).cert.match(/BEGIN/g).length, 1)
 })
 
 t.test('a renewal keeps the authority, unless a given certificate replaces it', async (t) => {

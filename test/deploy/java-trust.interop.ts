@@ -3,18 +3,21 @@ import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { createAuthority, issueCertificate } from '../../cli/setup/authority.ts'
+import { createAuthority, issueCertificates } from '../../cli/setup/authority.ts'
 import { certificateFor } from '../../cli/setup/certificates.ts'
+import { seriesIn } from '../../host/tls.ts'
+
+const presented = ({ cert }) => seriesIn(cert).current().chain.join('')
 
 t.test("Java trusts the private authority for the institution's names only", async (t) => {
   const folder = t.testdir()
   const authority = await createAuthority('city', ['city.example', 'localhost'])
   const site = { urls: { node: 'https://city.example', fhir: 'https://localhost' } }
-  const { ca, cert } = await certificateFor({ site, authority }, {})
-  const chains = [cert]
+  const issued = await certificateFor({ site, authority }, {})
+  const chains = [presented(issued)]
   for (const name of ['lake.example', 'xcity.example', '*.example', '192.0.2.1', '2001:db8::1'])
-    chains.push((await issueCertificate(authority, [name])).cert + authority.cert)
-  const paths = [ca, ...chains].map((text, n) => {
+    chains.push(presented(await issueCertificates(authority, [name])))
+  const paths = [issued.ca, ...chains].map((text, n) => {
     writeFileSync(join(folder, `${n}.pem`), text)
     return join(folder, `${n}.pem`)
   })

@@ -9,6 +9,7 @@ import { parsePortalLink } from '../../client/portal/links.ts'
 import { createWallet } from '../../client/index.ts'
 import { poll } from '../../primitives/retry.ts'
 import { newClientKeys, signInSystem } from '../helpers/fhir-clients.ts'
+import { checkExpiredNode, expireCertificates, losePassphrases } from './neglect-site.ts'
 import { restoreSite } from './restore-site.ts'
 
 const FOUNDERS = ['city', 'lake', 'hill', 'park']
@@ -90,9 +91,12 @@ export async function followGuide(t, guide, { restores = false } = {}) {
 
   if (restores) await restoreSite(t, guide, FOUNDERS.slice(1))
 
+  await losePassphrases(t, guide, ['city', 'lake', 'hill', 'bay'])
+  await expireCertificates(guide)
   const [node] = pidsOf(park)
   process.kill(node, 'SIGKILL')
   await park.shows(/node ended: SIGKILL.*node started/s)
+  await checkExpiredNode(t, guide)
   park.child.kill('SIGTERM')
   await park.succeeds()
   for (const pid of pidsOf(park)) t.throws(() => process.kill(pid, 0), { code: 'ESRCH' })

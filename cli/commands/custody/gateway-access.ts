@@ -5,11 +5,11 @@ import { join, resolve } from 'node:path'
 import { loadCustodianConfig, type CustodianConfig } from '../../../custodian-api/config/config.ts'
 import { GATEWAY_NAME } from '../../../custodian-api/config/link-config.ts'
 import { exists } from '../../../host/files.ts'
-import { describe, readKeyPair } from '../../../host/tls.ts'
+import { lastValidTo, readKeyPair } from '../../../host/tls.ts'
 import { plainYaml, setYamlValue, yamlText } from '../../../host/yaml-writer.ts'
 import { readText } from '../../../host/yaml.ts'
 import { makePrivateFolder } from '../../../keystore/member-keys.ts'
-import { createLinkAuthority, issueCertificate } from '../../setup/authority.ts'
+import { createLinkAuthority, issueCertificates } from '../../setup/authority.ts'
 import { listenHost, portOf, writeSiteFile } from '../../setup/site.ts'
 import { usage } from '../../support/usage.ts'
 
@@ -59,8 +59,8 @@ export async function addGateway(name: string, { config: path, out, url }: Gatew
   const { key } = readKeyPair(at(AUTHORITY), at(AUTHORITY))
   const authority = { key, cert: new X509Certificate(key).toString() }
   const hosts = urls.map((each) => new URL(each).hostname)
-  const server = await issueCertificate(authority, hosts)
-  const client = await issueCertificate(authority, [name], 'clientAuth')
+  const server = await issueCertificates(authority, hosts)
+  const client = await issueCertificates(authority, [name], 'clientAuth')
 
   makePrivateFolder(out)
   await writeSiteFile(join(out, REMOTE.ca), authority.cert)
@@ -78,7 +78,7 @@ export async function addGateway(name: string, { config: path, out, url }: Gatew
     ? { host: listenHost(urls[0]!), port: portOf(urls[0]!) }
     : listen!
   await setYamlValue(path, ['listen'], { host, port, urls, tls: OWN, gateways })
-  return { name, out: resolve(out), urls, validTo: describe(client).validTo, needsRestart }
+  return { name, out: resolve(out), urls, validTo: lastValidTo(client.cert), needsRestart }
 }
 
 /** What a gateway reads of the configuration, with its files. The master key stays behind. */

@@ -1,14 +1,16 @@
 /** Checks disks, permissions and certificates. No key file is decrypted. */
-import { randomUUID, X509Certificate } from 'node:crypto'
+import { randomUUID } from 'node:crypto'
 import { closeSync, existsSync, fdatasyncSync, openSync, rmSync } from 'node:fs'
 import { statfsSync, statSync, writeSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import { readCertificates, readKeyPair } from '../../../host/tls.ts'
+import { readCertificates, readKeySeries } from '../../../host/tls.ts'
 import { forbiddenModeOf } from '../../../keystore/keystore.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import { DEFAULT_HEALTH_OPTIONS } from '../../../rpc/options.ts'
+import { sitePaths } from '../../setup/site.ts'
 import { findingsOf, type Finding } from './finding.ts'
+import { judgeMissingSecret } from './missing-secret.ts'
 import type { Part, Site } from './site.ts'
 
 const GIB = 2 ** 30
@@ -106,15 +108,17 @@ export function checkPermissions(site: Site): Finding[] {
   const { node, custodian, genesis, paths } = site
   const found = findingsOf('permissions')
   const keys = unique([node?.keystore, custodian?.operator])
-  // A group may share these, as Debian's ssl-cert does.
-  const secrets = unique([
+  const passphrasesAndTokens = unique([
     ...[node, custodian].flatMap((each) => [each?.passphraseFile, each?.statusTokenFile]),
     custodian?.masterPassphraseFile,
-    ...tlsSections(site).map(({ key }) => key),
+    node?.backup?.passphraseFile,
   ])
+  // A group may share these, as Debian's ssl-cert does.
+  const secrets = unique([...passphrasesAndTokens, ...tlsSections(site).map(({ key }) => key)])
   const made = unique([custodian?.keystore, ...dataDirs(site)]).filter((path) => existsSync(path))
   const findings = [...keys, ...made, ...secrets].flatMap((path) => {
     if (!existsSync(path)) {
+      if (passphrasesAndTokens.includes(path)) return judgeMissingSecret(site, path)
       const next = "Restore it or correct the path, and run this as the service's user."
       // A systemd credential exists only while its service runs.
       return (keys.includes(path) ? found.fail : found.warn)(`cannot find ${path}`, next)
@@ -136,6 +140,23 @@ export function checkPermissions(site: Site): Finding[] {
   return [found.ok('key files, secrets and data folders are private')]
 }
 
+/** Goes by the file's last certificate, because the services switch to each next one themselves. */
+function judgeCertificate(path: string, keyPath: string): Finding {
+  const found = findingsOf('certificates')
+  const { series } = readKeySeries(path, keyPath, { mayBeExpired: true })
+  const { endMs } = series.last()
+  const day = new Date(endMs).toISOString().slice(0, 10)
+  const setUp = sitePaths(resolve(path, '../..'))
+  const next =
+    path === setUp.certificate && existsSync(setUp.site)
+      ? 'Renew it with `stele setup renew`, then send the services SIGHUP.'
+      : 'Renew it, then send the process SIGHUP.'
+  if (series.hasExpired())
+    return found.fail(`TLS_INVALID: the certificate has expired: ${path} ended on ${day}`, next)
+  const text = `${path} expires on ${day}`
+  return endMs - Date.now() < EXPIRY_DAYS_LOW * DAY_MS ? found.warn(text, next) : found.ok(text)
+}
+
 export function checkCertificates(site: Site): Finding[] {
   const found = findingsOf('certificates')
   const findings = tlsSections(site).flatMap(({ certificate, key, clientCa, ca }) => {
@@ -145,11 +166,7 @@ export function checkCertificates(site: Site): Finding[] {
         return found.ok(`${path} lists valid PEM certificates`)
       })
       if (certificate === undefined || key === undefined) return authorities
-      const { validToDate } = new X509Certificate(readKeyPair(certificate, key).cert)
-      const days = Math.floor((validToDate.getTime() - Date.now()) / DAY_MS)
-      const text = `${certificate} expires on ${validToDate.toISOString().slice(0, 10)}`
-      const next = 'Renew it, then send the process SIGHUP.'
-      return [days < EXPIRY_DAYS_LOW ? found.warn(text, next) : found.ok(text), ...authorities]
+      return [judgeCertificate(certificate, key), ...authorities]
     } catch (error) {
       return [found.failedWith(error)]
     }

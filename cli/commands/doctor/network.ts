@@ -118,7 +118,8 @@ export function checkVersions(answer: Answer<RpcClusterStatus>): Finding[] {
   const found = findingsOf('versions')
   if ('reason' in answer) {
     const text = `this program is ${STELE_VERSION}; the node gave no status (${answer.reason})`
-    return [found.skipped(text, AGAIN)]
+    const hasExpired = answer.reason === 'CERT_HAS_EXPIRED'
+    return [found.skipped(text, hasExpired ? 'Run this again after the renewal.' : AGAIN)]
   }
   const { protocol = 1, nodes } = answer.value
   const answering = nodes.filter(({ reachable }) => reachable)

@@ -57,6 +57,10 @@ async function checkProcess(
   const where = `${admin.host}:${admin.port}`
   if ('reason' in answer) {
     if (answer.reason === 'ECONNREFUSED') return [found.fail(`is not running at ${where}`, start)]
+    if (answer.reason === 'CERT_HAS_EXPIRED') {
+      const text = `runs at ${where}, but its certificate has expired`
+      return [found.fail(text, 'Renew it, then send the process SIGHUP.')]
+    }
     const next = tls
       ? 'If the certificate was replaced, send the process SIGHUP. With clientCa, set rpcTls.'
       : `Read its log, and check which process has the port: ss -ltnp`

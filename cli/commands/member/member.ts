@@ -12,9 +12,9 @@ import { SteleError } from '../../../primitives/error.ts'
 import { AFTER_DECIDING_VOTE, PLANS_PROTOCOL, runsProtocol } from '../../../primitives/protocol.ts'
 import type { RpcMembership, RpcProposal } from '../../../primitives/rpc-types.ts'
 import { createSigner } from '../../../primitives/signature.ts'
-import { hexBytes, integer, openDesk, passphraseOf } from '../../support/command-options.ts'
+import { hexBytes, integer, openDesk } from '../../support/command-options.ts'
 import { institutionOptions } from '../../support/network-options.ts'
-import { keyPassphraseOptions, keyPassphrases, type KeyPassphraseFiles } from '../../support/key-options.ts'
+import { keyPassphraseOptions, type KeyPassphraseFiles } from '../../support/key-options.ts'
 import { nextSteps, nextText, stepsAfterProposing } from '../../support/membership-progress.ts'
 import { leavingNode, NO_TERMS } from '../../../institution/core/preflight.ts'
 import { requireReady } from '../../../institution/core/upgrade-readiness.ts'
@@ -128,7 +128,7 @@ Examples:
   keyPassphraseOptions(member.command('card'))
     .description('generate new keys for an existing member, and the member.json needed to propose them')
     .requiredOption('--from <dir>', 'folder with the current key files')
-    .option('--offline <folder>', 'the folder of governance.json, whose passphrase is checked (default: --from)')
+    .option('--offline <folder>', 'the folder of governance.json, which only --renew node needs (default: --from)')
     .requiredOption('--out <dir>', 'folder for the new key files and member.json; created if it does not exist')
     .addOption(new Option('--renew <what>', 'which keys to replace: the node\'s or the institution\'s').choices(['node', 'member']).makeOptionMandatory())
     .requiredOption('--member <n>', 'the member number', integer(1, 0xffff_ffff))
@@ -195,7 +195,7 @@ async function card({ from, offline, out, renew, member, name, node, address, pa
   const path = join(out, 'member.json')
   // Before any key is made: new keys beside an old card would be taken for those that the members voted on.
   for (const output of [path, ...RENEWED_FILES[renew].map((file) => join(out, file))]) mustBeWritable(output)
-  const made = await createCard({ from, offline, out, renew, member, name, node, addresses: address, passphrase: await keyPassphrases(files, () => passphraseOf(passphraseFile)) })
+  const made = await createCard({ from, offline, out, renew, member, name, node, addresses: address, passphrase: await (await import('./card-passphrases.ts')).cardPassphrases({ ...files, renew, offline, passphraseFile }) })
   writeMemberFile(path, made)
   if (json === true) printJson({ card: path, member, node })
   else print(path)

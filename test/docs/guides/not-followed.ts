@@ -11,7 +11,8 @@ export const RUN_ELSEWHERE = {
   'researchers/vocabularies.md': 'test/datasets/vocabulary/expand.test.ts',
   // Only the rotation of the operator key.
   'operators/keys.md': 'test/custodian/standby.long.test.ts',
-  // Only the stolen operator key. test/e2e/family.long.test.ts runs the stolen wallet.
+  // Only the stolen operator key. test/e2e/family.long.test.ts runs the stolen wallet, and
+  // test/package/neglect-site.ts the lost passphrases.
   'operators/runbooks.md': 'test/authority/stolen-operator-key.long.test.ts',
 }
 
