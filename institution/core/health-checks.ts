@@ -44,7 +44,8 @@ export function certificateProblem(error: unknown): string | undefined {
   const isOurs = error instanceof SteleError && error.code === 'CLIENT_UNREACHABLE'
   const code = isOurs ? error.details['certificate'] : undefined
   if (typeof code !== 'string') return undefined
-  return `the node's TLS certificate cannot be verified (${code}); check \`rpcTls.ca\``
+  const next = code === 'CERT_HAS_EXPIRED' ? 'renew it' : 'check `rpcTls.ca`'
+  return `the node's TLS certificate cannot be verified (${code}); ${next}`
 }
 
 /** Leaves room for the writes that are under way, and for erasures. */
