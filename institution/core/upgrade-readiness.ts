@@ -2,13 +2,16 @@
 import { SteleError } from '../../primitives/error.ts'
 import type { RpcClusterStatus } from '../../primitives/rpc-types.ts'
 
-/** Throws `UPGRADE_NODES_NOT_READY`, because a node that lacks the protocol would stop at its first block. */
-export function requireReady({ nodes, protocol }: RpcClusterStatus, version: number): void {
+/** Returns the error that names such nodes, because one without the protocol would stop at its first block. */
+export function findUnreadyNodes(
+  { nodes, protocol }: RpcClusterStatus,
+  version: number,
+): SteleError | undefined {
   const refuse = (message: string, details: Record<string, unknown>): SteleError =>
     new SteleError({ code: 'UPGRADE_NODES_NOT_READY', message, details })
   // Release 0.1.0 reports no protocol, neither its own nor those of other nodes.
   if (protocol === undefined) {
-    throw refuse(`this member's own node runs software without protocol ${version}`, {})
+    return refuse(`this member's own node runs software without protocol ${version}`, {})
   }
   const unreachable = nodes.filter(({ reachable }) => !reachable)
   const outdated = nodes.filter(
@@ -19,9 +22,15 @@ export function requireReady({ nodes, protocol }: RpcClusterStatus, version: num
     ...outdated.map(({ node, name }) => `node ${node} (${name}) ${lacks}`),
     ...unreachable.map(({ node, name }) => `node ${node} (${name}) does not answer`),
   ]
-  if (reasons.length === 0) return
-  throw refuse(reasons.join('; '), {
+  if (reasons.length === 0) return undefined
+  return refuse(reasons.join('; '), {
     outdated: outdated.map(({ node }) => node),
     unreachable: unreachable.map(({ node }) => node),
   })
+}
+
+/** Throws `UPGRADE_NODES_NOT_READY`. */
+export function requireReady(status: RpcClusterStatus, version: number): void {
+  const error = findUnreadyNodes(status, version)
+  if (error !== undefined) throw error
 }

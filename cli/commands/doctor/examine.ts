@@ -10,6 +10,7 @@ import { checkMllp } from './mllp.ts'
 import { checkKeyStore, checkPeers, checkShares, checkVersions } from './network.ts'
 import { checkProcesses } from './processes.ts'
 import { loadSite } from './site.ts'
+import { checkNetworkShares } from './network-shares.ts'
 
 /** `paths` are configuration files or their folders; `otherNodes` are URLs to compare clocks with. */
 export async function examine(
@@ -37,7 +38,8 @@ export async function examine(
     ...checkMllp(site),
     ...(await checkBackup(site)),
     ...peers,
-    ...checkShares(metrics),
+    ...checkShares(metrics, cluster.value),
+    ...checkNetworkShares(cluster.value),
     ...checkDurability(cluster),
     ...checkVersions(cluster),
     ...checkAuthority(cluster),

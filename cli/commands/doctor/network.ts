@@ -10,6 +10,7 @@ import type { Answer } from './ask.ts'
 import { findingsOf, type Finding } from './finding.ts'
 import { dial } from './processes.ts'
 import type { Site } from './site.ts'
+import { stopNoNodeText } from '../../support/custody-text.ts'
 
 const AGAIN = 'Run this again when the node is running, on its machine.'
 
@@ -49,12 +50,17 @@ export async function checkPeers(
     const closed = await whyClosed(addresses)
     const seen = status?.nodes.find((each) => each.node === node)
     const name = isOwn ? 'this node' : `node ${node}${seen ? ` (${seen.name})` : ''}`
-    const reported = (seen?.reachable ? seen.problems : []).map((problem) =>
-      found.warn(
-        `${name} reports: ${problem}`,
-        'Look it up in docs/operators/runbooks.md#symptoms.',
-      ),
-    )
+    // Every node reports this one, and the check of the shares says it once.
+    const isSaid = (problem: string): boolean =>
+      problem.startsWith(stopNoNodeText(status?.shares?.needingEveryHolder ?? 0))
+    const reported = (seen?.reachable ? seen.problems : [])
+      .filter((problem) => !isSaid(problem))
+      .map((problem) =>
+        found.warn(
+          `${name} reports: ${problem}`,
+          'Look it up in docs/operators/runbooks.md#symptoms.',
+        ),
+      )
     const move = `${isOwn ? 'run' : 'its member runs'} \`stele member move\``
     const next = `Check the firewall and DNS. If the address has changed, ${move}.`
     if (closed !== undefined) {
@@ -71,7 +77,10 @@ export async function checkPeers(
   return (await Promise.all(findings)).flat()
 }
 
-export function checkShares(answer: Answer<ReadonlyMap<string, number>>): Finding[] {
+export function checkShares(
+  answer: Answer<ReadonlyMap<string, number>>,
+  cluster: RpcClusterStatus | undefined,
+): Finding[] {
   const found = findingsOf('shares')
   const count = (name: string): number => answer.value?.get(name) ?? 0
   if (count('node_takes_part') !== 1 || !answer.value?.has('packs')) {
@@ -81,6 +90,9 @@ export function checkShares(answer: Answer<ReadonlyMap<string, number>>): Findin
   const packs = count('packs')
   const spare = count('packs_spare_holders')
   const status = '`stele custody status` names the holders.'
+  const repair = cluster?.shares?.successions.length
+    ? "A departed member's packs wait for its succession, which is listed below."
+    : 'A running custodian deals them again.'
   const problems = [
     [
       found.fail,
@@ -88,7 +100,7 @@ export function checkShares(answer: Answer<ReadonlyMap<string, number>>): Findin
       'with too few share holders to be read',
       'Bring nodes back. If their shares are gone, see `stele custody losses`.',
     ],
-    [found.fail, 'packs_at_risk', 'waiting for repair', 'A running custodian deals them again.'],
+    [found.fail, 'packs_at_risk', 'waiting for repair', repair],
     [found.warn, 'shares_lost', 'whose shares this node has lost', 'Custodians deal them again.'],
   ] as const
   const findings = problems

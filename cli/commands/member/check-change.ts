@@ -141,7 +141,8 @@ export function refuseLosses(losses: readonly Loss[], { acceptLoss = [] }: LossO
   const lines = [
     'the change could destroy records, so nothing was sent',
     ...lossTexts(losses),
-    `If a node is away, bring it back with its disk. To give these records up for good, add --accept-loss ${[...acceptLoss, ...members].join(' ')}`,
+    'If a node is away, bring it back with its disk. If one is new or has just returned, let it fetch its shares, and try again.',
+    `To give these records up for good, add --accept-loss ${[...acceptLoss, ...members].join(' ')}`,
   ]
   throw new SteleError({ code: 'PREFLIGHT_LOSS', message: lines.join('\n'), details: { members } })
 }

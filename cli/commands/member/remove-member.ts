@@ -63,8 +63,9 @@ async function proposeOrResume(
   actions: RemovalActions,
 ): Promise<string | undefined> {
   const found = findRemoval(membership, member)
-  if (isGone(membership, member)) return found?.proposal
-  if (found === undefined || (now && found.terms?.isPlanned && isActive(membership, member))) {
+  const hasLostVote = found !== undefined && !isActive(membership, member)
+  if (hasLostVote || isGone(membership, member)) return found?.proposal
+  if (found === undefined || (now && found.terms?.isPlanned)) {
     const proposal = toHex(await actions.propose())
     say(`proposed ${proposal}; waiting for the votes, and until the member is removed`)
     return proposal

@@ -1,0 +1,19 @@
+/** Checks what endangers the packs of any member, since any member can cause their loss. */
+import type { RpcClusterStatus } from '../../../primitives/rpc-types.ts'
+import { commandText } from '../../support/command-text.ts'
+import { stopNoNodeText } from '../../support/custody-text.ts'
+import { successionStep } from '../../support/membership-progress.ts'
+import { findingsOf, type Finding } from './finding.ts'
+
+const KEEP_RUNNING =
+  'Put off restarts and upgrades at every member until `stele custody status --all` exits with 0. It shows whose packs wait.'
+
+export function checkNetworkShares(status: RpcClusterStatus | undefined): Finding[] {
+  const { needingEveryHolder = 0, successions = [] } = status?.shares ?? {}
+  const waiting = successions.map(successionStep).map(({ text, command }) => {
+    const next = command ? commandText(command) : '`stele custody status --all` shows the progress.'
+    return findingsOf('succession').warn(text, next)
+  })
+  if (needingEveryHolder === 0) return waiting
+  return [findingsOf('shares').fail(stopNoNodeText(needingEveryHolder), KEEP_RUNNING), ...waiting]
+}
