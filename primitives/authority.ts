@@ -379,6 +379,7 @@ const portal: Rows = {
   clusterStatus: ADMINISTRATORS,
   upkeepStatus: ADMINISTRATORS,
   castBallot: [...ADMINISTRATORS, '(with a signature of the governance key)'],
+  reviewProposal: ADMINISTRATORS,
   findOwnPatients: OFFICE,
   comparePatients: OFFICE,
   mergePatients: OFFICE,

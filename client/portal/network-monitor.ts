@@ -28,11 +28,15 @@ export interface NetworkView {
 }
 
 /** A change must be committed and certified. A read also needs enough key shares. */
-export function spareNodes(quorum: RpcClusterStatus['quorum']): NetworkView['spare'] {
+export function spareNodes(
+  quorum: RpcClusterStatus['quorum'],
+  shares?: RpcClusterStatus['shares'],
+): NetworkView['spare'] {
   const { voters, reachable, writes, finality } = quorum
+  const reading = reachable - Math.max(writes, finality, releaseQuorum(voters))
   return {
     writing: reachable - Math.max(writes, finality),
-    reading: reachable - Math.max(writes, finality, releaseQuorum(voters)),
+    reading: shares?.needingEveryHolder ? Math.min(0, reading) : reading,
   }
 }
 
@@ -97,7 +101,7 @@ export class NetworkMonitor {
     return {
       status,
       roundTripMs: new Map(answers.map(({ node, ms }) => [node, ms])),
-      spare: spareNodes(status.quorum),
+      spare: spareNodes(status.quorum, status.shares),
       blocks: this.#blocks.map((each) => ({ ...each, final: each.height <= status.finalHeight })),
       throughput: ratesOf(this.#counts, Math.max(sinceMs, this.#knownSinceMs), timeMs),
       latency: this.#latency,

@@ -37,11 +37,16 @@ export interface ProposedChange extends Voted {
   /** The member whose node or keys it is about. */
   readonly about: number | undefined
   readonly isProtocol: boolean
+  /** Whether a removal or replacement waits for its dealing, and who succeeds the member. */
+  readonly terms?: RpcProposal['terms']
   /** For `add`, the card hash that `stele member list` shows, to compare with the newcomer. */
   readonly fingerprint: string
   /** For open proposals of parameters: name, value now, and value proposed. */
   readonly differences: readonly (readonly [string, string, string])[]
 }
+
+/** A change that has passed, and waits until the key shares are dealt for it. */
+export type PlannedChange = NonNullable<RpcMembership['plan']>
 
 export type Proposal = ProposedPolicy | ProposedChange
 
@@ -112,6 +117,7 @@ function proposedChange(found: RpcProposal, { nodes, parameters }: RpcMembership
     yes: voters('yes'),
     no: voters('no'),
     change,
+    terms: found.terms,
     about: owner !== undefined && 'member' in owner ? owner.member : undefined,
     isProtocol: 'contract' in value && value.contract === PROTOCOL_CONTRACT,
     fingerprint: toHex(sha256(encode(membershipChange, change))),
@@ -121,8 +127,25 @@ function proposedChange(found: RpcProposal, { nodes, parameters }: RpcMembership
   }
 }
 
+export interface ProposalReview {
+  /** The packs that the change would destroy. With any of these, a yes vote is refused. */
+  readonly losses: readonly string[]
+  readonly warnings: readonly string[]
+  /** In hex, the recovery key that this institution's yes ballot must hold as the successor. */
+  readonly ballotText: string | null
+}
+
+/** Asks the gateway what a change of members would do to the key shares. */
+export function reviewProposal(
+  client: Client,
+  at: PortalAddress,
+  proposal: string,
+): Promise<ProposalReview> {
+  return callPortalSigned(client, at, 'reviewProposal', { proposal })
+}
+
 export interface Ballot {
-  readonly proposal: Pick<Proposal, 'id' | 'kind'>
+  readonly proposal: Pick<Proposal, 'id' | 'kind'> & Pick<ProposedChange, 'terms'>
   readonly vote: 'yes' | 'no'
   readonly reason: VoteReason
   readonly governanceKey: Signer
@@ -132,9 +155,12 @@ export interface Ballot {
 export async function castBallot(
   client: Client,
   at: PortalAddress,
-  { proposal: { id, kind }, vote, reason, governanceKey }: Ballot,
+  { proposal: { id, kind, terms }, vote, reason, governanceKey }: Ballot,
 ): Promise<void> {
-  const signed = ballotBytes(client.chain.id, { proposal: fromHex(id), vote, reason, text: null })
+  const namesKey = vote === 'yes' && terms?.successor === at.member
+  const key = namesKey ? (await reviewProposal(client, at, id)).ballotText : null
+  const text = key === null ? null : fromHex(key)
+  const signed = ballotBytes(client.chain.id, { proposal: fromHex(id), vote, reason, text })
   const signature = toHex(governanceKey.sign(signed))
   await callPortalSigned(client, at, 'castBallot', { kind, proposal: id, vote, reason, signature })
 }

@@ -1,12 +1,19 @@
 /** Says in words what a proposal would change. */
 import type { JSX } from 'preact'
 import { toHex } from 'stele'
-import type { Proposal, ProposedChange, ProposedPolicy } from 'stele/portal'
+import {
+  reviewProposal,
+  type Proposal,
+  type ProposedChange,
+  type ProposedPolicy,
+} from 'stele/portal'
 import type { Network } from '../app/network.ts'
 import { useNetwork } from '../app/session.ts'
 import { text } from '../text/proposals.ts'
 import { Table } from '../ui/list.tsx'
 import { Card, Facts, Note } from '../ui/page.tsx'
+import { Loaded, useLoad } from '../ui/load.tsx'
+import { explainWith, useStaff } from './use-staff.ts'
 
 export function titleOf(proposal: Proposal, network: Network): string {
   if (proposal.kind === 'policy') return text.policy
@@ -17,6 +24,8 @@ export function titleOf(proposal: Proposal, network: Network): string {
     case 'parameters':
       return text.parameters
     case 'activate':
+      // Such a proposal names no block.
+      if (value.height === 0n) return text.protocolAfterVote(value.version)
       return proposal.isProtocol
         ? text.protocol(value.version, String(value.height))
         : text.activate(value.contract, value.version, String(value.height))
@@ -68,6 +77,39 @@ function OfPolicy({ added, removed, source }: ProposedPolicy): JSX.Element {
   )
 }
 
+function Terms({ change, terms }: ProposedChange): JSX.Element {
+  const network = useNetwork()
+  const when = [text.takesEffect, terms?.isPlanned ? text.planned : text.immediate] as const
+  if (change.kind !== 'remove') return <Facts items={[when]} />
+  const heir = terms?.successor
+    ? text.succeeds(network.institution(terms.successor).name)
+    : text.noSuccessor
+  return <Facts items={[when, [text.successor, heir]]} />
+}
+
+const sentence = (words: string): string => `${words.charAt(0).toUpperCase()}${words.slice(1)}.`
+
+function ShareWarnings({ id }: ProposedChange): JSX.Element {
+  const { client, at } = useStaff()
+  const review = useLoad(
+    () => reviewProposal(client, at, id).catch(explainWith(text.notReviewed)),
+    [client, id],
+  )
+  return (
+    <Loaded load={review}>
+      {({ losses, warnings }) => (
+        <>
+          {[...losses, ...warnings].map((words) => (
+            <Note key={words} tone={losses.includes(words) ? 'danger' : 'warning'}>
+              {sentence(words)}
+            </Note>
+          ))}
+        </>
+      )}
+    </Loaded>
+  )
+}
+
 const inGroups = (hex: string): string => hex.match(/.{4}/g)!.slice(0, 6).join('-')
 
 function OfMembership(proposal: ProposedChange): JSX.Element {
@@ -80,11 +122,11 @@ function OfMembership(proposal: ProposedChange): JSX.Element {
   const cautions = [
     kind === 'add' && text.checkNewcomer,
     isRotation && about !== member && text.byAnother,
-    ['remove', 'replace', 'rotateNode'].includes(kind) && text.shares,
   ].filter((each) => each !== false)
   return (
     <>
       {node && <Facts items={[[text.addresses, node.addresses.join(' ')]]} />}
+      {(kind === 'remove' || kind === 'replace') && <Terms {...proposal} />}
       {kind === 'add' && (
         <Facts
           items={[
@@ -102,6 +144,9 @@ function OfMembership(proposal: ProposedChange): JSX.Element {
             {caution}
           </Note>
         ))}
+      {state === 'open' && ['remove', 'replace', 'rotateNode'].includes(kind) && (
+        <ShareWarnings {...proposal} />
+      )}
       {kind === 'rotateMember' && (
         <Folded
           title={text.newKeys}

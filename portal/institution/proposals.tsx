@@ -8,11 +8,12 @@ import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { formatMoment } from '../ui/format.ts'
 import { List, Row } from '../ui/list.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
-import { Badge, Card, Page } from '../ui/page.tsx'
+import { Badge, Card, Note, Page } from '../ui/page.tsx'
 import { Empty } from '../ui/states.tsx'
 import { Changes, titleOf } from './proposal-changes.tsx'
 import { useStaff } from './use-staff.ts'
 import { VoteForm } from './vote-form.tsx'
+import { PlannedChange } from '../ui/planned-change.tsx'
 import './institution.css'
 
 const voteOf = ({ yes, no }: Proposal, member: number): keyof typeof text.voted =>
@@ -20,6 +21,12 @@ const voteOf = ({ yes, no }: Proposal, member: number): keyof typeof text.voted 
 
 const needsVote = (proposal: Proposal, member: number): boolean =>
   proposal.state === 'open' && voteOf(proposal, member) === 'none'
+
+const leavesTooFew = (proposal: Proposal, { voters }: Listed): boolean =>
+  proposal.state === 'open' &&
+  proposal.kind === 'membership' &&
+  proposal.change.kind === 'remove' &&
+  voters.length <= 4
 
 function State({ proposal }: { readonly proposal: Proposal }): JSX.Element {
   if (needsVote(proposal, useStaff().member)) return <Badge tone="warning">{text.needsVote}</Badge>
@@ -45,6 +52,7 @@ export default function Proposals(): JSX.Element {
     )
   return (
     <Page title={text.title} lead={text.lead}>
+      <PlannedChange />
       <Loaded load={list}>
         {({ proposals }) => (
           <Card>
@@ -94,6 +102,8 @@ function One(props: {
       back={onBack}
     >
       <Changes proposal={proposal} />
+      {leavesTooFew(proposal, listed) && <Note tone="danger">{text.tooFew}</Note>}
+      <PlannedChange proposal={proposal.id} />
       <Card title={text.votes} lead={proposal.state === 'open' && tally.join(' ')}>
         <List>
           {listed.voters.map((voter) => {

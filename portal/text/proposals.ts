@@ -40,8 +40,17 @@ export const text = {
   addresses: 'Node addresses',
   checkNewcomer: keysNote,
   byAnother: `This was not proposed by the institution whose keys it changes. ${keysNote}`,
-  shares:
-    'This can put records’ key shares at risk. Run “stele member preflight” before you vote yes.',
+  protocolAfterVote: (version: number): string =>
+    `Switch to protocol ${version} right after the deciding vote`,
+  takesEffect: 'Takes effect',
+  planned: 'Once the key shares are dealt again. Until then the old node keeps serving.',
+  immediate: 'At once, before the key shares are dealt again.',
+  successor: 'Successor',
+  succeeds: (name: string): string => `${name} gets the keys of all its charts.`,
+  noSuccessor: 'None is named.',
+  tooFew:
+    'Fewer than four members would remain. They survive no failure: one stops all reading, and a lost machine loses records.',
+  notReviewed: (reason: string): string => `You cannot vote yes now: ${reason}.`,
   fingerprint: 'Fingerprint of this change',
   newcomer: 'Newcomer’s fingerprint',
   network: 'Network that the newcomer must see',

@@ -110,6 +110,7 @@ async function* office(scene) {
     reason: 'agreed',
     signature: toHex(signature),
   })
+  yield call('reviewProposal', { proposal: toHex(proposal) })
   yield call('findOwnPatients', { text: MRN })
   const duplicate = async () =>
     (

@@ -4,7 +4,7 @@ import { listPolicyProposals } from '../../../client/actions/policy.ts'
 import { sendAndWait } from '../../../client/actions/wait-for-receipt.ts'
 import type { Client } from '../../../client/create-client.ts'
 import type { Institution } from '../../../institution/core/institution.ts'
-import { preflight } from '../../../institution/core/preflight.ts'
+import { NO_TERMS, preflight } from '../../../institution/core/preflight.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import {
   ballotBytes,
@@ -14,14 +14,23 @@ import {
 import type { BallotContent, MembershipChange } from '../../../primitives/calls/membership.ts'
 import { fromJson } from '../../../primitives/codec.ts'
 import { errorCode } from '../../../primitives/error.ts'
-import { PROTOCOL_CONTRACT } from '../../../primitives/protocol.ts'
-import type { RpcMembership } from '../../../primitives/rpc-types.ts'
+import { AFTER_DECIDING_VOTE, PROTOCOL_CONTRACT } from '../../../primitives/protocol.ts'
+import type { RpcMembership, RpcProposal } from '../../../primitives/rpc-types.ts'
 import { verify } from '../../../primitives/signature.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { Refusal } from '../../core/refusal.ts'
 import type { PortalApi } from '../../core/api.ts'
 import { CLOSED, hex, hex32 } from '../../core/schemas.ts'
 import { methodsFor } from '../../core/staff-methods.ts'
+import type { ProposalReview } from '../../../client/portal/proposals.ts'
+import { checkShares, losingMembers, lossTexts } from '../../../institution/core/share-check.ts'
+import {
+  affectedNode,
+  changeEffects,
+  NO_EFFECTS,
+  type ShareEffects,
+} from '../../../institution/core/share-effects.ts'
+import { findUnreadyNodes } from '../../../institution/core/upgrade-readiness.ts'
 
 const ballotParams = Type.Object(
   {
@@ -33,6 +42,8 @@ const ballotParams = Type.Object(
   },
   CLOSED,
 )
+
+const reviewParams = Type.Object({ proposal: hex32 }, CLOSED)
 
 interface SignedBallot {
   readonly ballot: BallotContent
@@ -46,14 +57,63 @@ export function serveVotes(api: PortalApi, context: GatewayContext): void {
     await context.locks.run('vote', () => cast(context.institution, params))
     return {}
   })
+  methodsFor(['administrator'], api)('reviewProposal', reviewParams, ({ proposal }) =>
+    review(context.institution, proposal),
+  )
+}
+
+const changeIn = ({ change }: RpcProposal): MembershipChange =>
+  fromJson(membershipChange, change as never)
+
+/** The recovery key, if the proposal names this institution as the successor. */
+async function yesBallotText(
+  { member, door: custodian }: Institution,
+  proposal: RpcProposal,
+): Promise<Uint8Array | null> {
+  const { kind, value } = changeIn(proposal)
+  if (kind !== 'remove' || proposal.terms?.successor !== member) return null
+  return custodian.successionKey({ departed: value.member }).catch((error: unknown) => {
+    if (errorCode(error) !== 'CUSTODIAN_UNREACHABLE') throw error
+    throw refuse("the successor's vote needs its custodian, which does not answer")
+  })
+}
+
+async function shareEffects(
+  client: Client,
+  proposal: RpcProposal,
+  membership: RpcMembership,
+): Promise<ShareEffects> {
+  const change = changeIn(proposal)
+  if (affectedNode(change, membership) === undefined) return NO_EFFECTS
+  return checkShares(client, {
+    membership,
+    assess: (situation) => changeEffects(change, proposal.terms ?? NO_TERMS, situation),
+    shouldSettle: false,
+  })
+}
+
+async function review(institution: Institution, id: string): Promise<ProposalReview> {
+  const membership = await institution.client.call('cluster_membership', {})
+  const found = membership.proposals.find(({ proposal }) => proposal === id)
+  // A proposal of a policy is not listed here, and touches no key shares.
+  if (found === undefined) return { losses: [], warnings: [], ballotText: null }
+  const { losses, risks, notes } = await shareEffects(institution.client, found, membership)
+  const text = await yesBallotText(institution, found)
+  return {
+    losses: lossTexts(losses),
+    warnings: [...risks, ...notes],
+    ballotText: text && toHex(text),
+  }
 }
 
 async function cast(institution: Institution, params: Static<typeof ballotParams>): Promise<void> {
   const { client, member } = institution
   const { vote, reason } = params
-  const ballot = { proposal: fromHex(params.proposal), vote, reason, text: null }
   const signature = fromHex(params.signature)
   const membership = await client.call('cluster_membership', {})
+  const found = membership.proposals.find(({ proposal }) => proposal === params.proposal)
+  const text = found && vote === 'yes' ? await yesBallotText(institution, found) : null
+  const ballot = { proposal: fromHex(params.proposal), vote, reason, text }
   const key = membership.members.find((each) => each.member === member)?.governanceKey
   if (key === undefined || !verify(fromHex(key), ballotBytes(client.chain.id, ballot), signature))
     throw refuse("this is not this institution's governance key")
@@ -100,16 +160,16 @@ async function voteOnChange(
   const found = membership.proposals.find(({ proposal }) => proposal === toHex(ballot.proposal))
   if (isCast(found?.ballots.find((each) => each.member === member)?.vote, ballot)) return
   if (found?.state !== 'open') throw refuse('the proposal is not open')
-  if (ballot.vote === 'yes')
-    await requireSafe(client, fromJson(membershipChange, found.change as never), membership)
+  if (ballot.vote === 'yes') await requireSafe(client, found, membership)
   await sendAndWait(client, { contract: 'membership', call: 'vote', args: signed })
 }
 
 async function requireSafe(
   client: Client,
-  change: MembershipChange,
+  proposal: RpcProposal,
   membership: RpcMembership,
 ): Promise<void> {
+  const change = changeIn(proposal)
   if (change.kind === 'activate') {
     // Only the node's software knows whether such a version can run without its protocol.
     if (change.value.contract !== PROTOCOL_CONTRACT)
@@ -120,6 +180,16 @@ async function requireSafe(
       throw refuse("this institution's node lacks that protocol; update its software first")
   }
   const status = await client.call('cluster_status', {})
-  const { safe, reasons } = preflight(change, { ...membership, open: null }, status)
+  if (change.kind === 'activate' && change.value.height === AFTER_DECIDING_VOTE) {
+    const unready = findUnreadyNodes(status, change.value.version)
+    if (unready !== undefined) throw refuse(unready.message)
+  }
+  const { safe, reasons } = preflight(change, { ...membership, open: null }, status, proposal.terms)
   if (!safe) throw refuse(`the change is not safe now: ${reasons.join('; ')}`)
+  const { losses } = await shareEffects(client, proposal, membership)
+  if (losses.length === 0) return
+  const accept = `stele member vote ${proposal.proposal} --accept-loss ${losingMembers(losses).join(' ')}`
+  throw refuse(
+    `${lossTexts(losses).join('; ')}. To give these records up for good, vote with \`${accept}\``,
+  )
 }
