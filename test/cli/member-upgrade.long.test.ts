@@ -18,6 +18,11 @@ import { startChartNetwork } from '../helpers/chart-network.ts'
 import { until } from '../helpers/cluster.ts'
 import { editOnLoad } from '../helpers/edit-on-load.js'
 import { startServingNodes } from '../helpers/serving-nodes.ts'
+import { PROTOCOLS } from '../../contracts/protocols.ts'
+import { NEWEST_PROTOCOL } from '../../primitives/protocol.ts'
+import { DAY_MS } from '../../primitives/time.ts'
+import { formatMembership } from '../../cli/commands/member/membership-text.ts'
+import { CommandLine } from '../helpers/command-lines.ts'
 
 t.setTimeout(290_000)
 
@@ -26,13 +31,17 @@ t.setTimeout(290_000)
 editOnLoad(/\/protocol-upgrade\.ts$/, '{ min: 100, max: 3_200 }', '{ min: 24, max: 96 }')
 const { upgradeProtocol } = await import('../../cli/commands/member/protocol-upgrade.ts')
 
+// The nodes also know a protocol that no release has.
+const NEXT = NEWEST_PROTOCOL + 1
+PROTOCOLS.push({ ...PROTOCOLS.at(-1), version: NEXT })
+
 const { cluster, institutions, enrol } = await startChartNetwork(t, 4, (directory, count) =>
   startServingNodes(directory, count, { protocol: 1 }),
 )
 const [hospital] = institutions
 const lines = []
 
-function upgrade(member, { wait = false, keyOf = member } = {}) {
+function upgrade(member, { wait = false, keyOf = member, protocol } = {}) {
   const { folder, passphrase } = cluster.nodes[keyOf - 1]
   const governanceKey = async () => {
     const keys = await readKeys(join(folder, 'governance.json'), 'governance', passphrase)
@@ -40,7 +49,7 @@ function upgrade(member, { wait = false, keyOf = member } = {}) {
   }
   return upgradeProtocol(
     { client: institutions[member - 1], member, governanceKey },
-    { wait, onProgress: (line) => lines.push(`${member}: ${line}`) },
+    { wait, protocol, onProgress: (line) => lines.push(`${member}: ${line}`) },
   )
 }
 
@@ -71,11 +80,11 @@ t.test('a node that lacks the protocol is named, and nothing is sent', async (t)
   t.capture(registry, 'newest', () => [{ name: 'membership', version: 1 }])
   await t.rejects(upgrade(1), {
     code: 'UPGRADE_NODES_NOT_READY',
-    message: 'node 3 (lab-c) runs software without protocol 4',
+    message: 'node 3 (lab-c) runs software without protocol 5',
     details: { outdated: [3] },
   })
   const status = formatClusterStatus(await hospital.call('cluster_status', {}))
-  t.match(status, /^software without protocol 4: node 3$/m)
+  t.match(status, /^software without protocol 5: node 3$/m)
   t.equal(height(), 0)
 })
 
@@ -118,12 +127,48 @@ t.test('a proposal that traffic overtakes is renewed, and the network switches',
 
   const last = await upgrade(3)
   t.ok(cluster.nodes[2].parts.world.height >= last.height, "the member's node shows the switch")
-  t.match(last, { state: /^active$/, protocol: 4 })
+  t.match(last, { state: /^active$/, protocol: 5 })
   t.ok(last.height > first.height)
   t.same(await Promise.all(waiting), [last, last])
   await allInStep()
   for (const client of institutions)
-    t.equal((await client.call('node_info', {})).protocol, 4, 'every node has switched')
+    t.equal((await client.call('node_info', {})).protocol, 5, 'every node has switched')
   t.same((await getChartLog(hospital, hospital.signer().id)).rows, [])
   t.same(await upgrade(4, { keyOf: 1 }), last, 'a late member needs no key')
 })
+
+t.test(
+  'a later protocol is open for days, and follows its deciding vote without filler',
+  async (t) => {
+    const protocol = NEXT
+    const before = height()
+    const first = await upgrade(2, { protocol })
+    t.match(first, { state: 'voting', height: null, blocksLeft: null })
+    t.ok(first.until > Date.now() + 7 * DAY_MS)
+    await allInStep()
+    const listed = formatMembership(await hospital.call('cluster_membership', {}))
+    t.match(listed, `switch to protocol ${NEXT} right after the deciding vote`)
+    const waiting = upgrade(3, { protocol, wait: true })
+    await until(() => lines.includes('3: waiting for votes: 2 of 3'))
+
+    await t.test('no command casts that vote while a node lacks the software', async (t) => {
+      const { registry } = cluster.nodes[0].parts
+      t.capture(registry, 'newest', () => [{ name: 'membership', version: NEWEST_PROTOCOL }])
+      await t.rejects(upgrade(4, { protocol }), { details: { outdated: [1] } })
+      const line = new CommandLine(cluster.nodes[3].folder)
+      t.teardown(() => line.stop())
+      const keys = ['--config', 'custodian.yaml', '--governance', 'governance.json']
+      t.match(
+        (await line.run('member', 'vote', first.proposal, ...keys)).stderr,
+        /UPGRADE_NODES_NOT_READY/,
+      )
+    })
+
+    const last = await upgrade(4, { protocol })
+    t.same(await waiting, last)
+    await allInStep()
+    t.same([height(), last.height], [before + 4, before + 5], 'one proposal and three votes')
+    await enrol(1, 'patient')
+    for (const client of institutions) t.equal((await client.call('node_info', {})).protocol, NEXT)
+  },
+)

@@ -2,7 +2,8 @@
 import t from 'tap'
 import { remainingSteps } from '../../cli/commands/backup/steps.ts'
 
-function stepIds({
+function stepsFor({
+  connected = false,
   voters = [1, 2, 3, 4],
   custodian = {},
   isDevelopment = false,
@@ -16,7 +17,7 @@ function stepIds({
     asOf: { height: 9 },
     activations: [{ contract: 'membership', version: protocol, height: 1 }],
     members: voters.map((member) => ({ member, name: `member-${member}`, active: true })),
-    nodes: voters.map((node) => ({ node, member: node })),
+    nodes: voters.map((node) => ({ node, member: node, connected })),
   }
   const replacement = {
     node: 5,
@@ -27,8 +28,10 @@ function stepIds({
     membership,
     isDevelopment,
   }
-  return remainingSteps('/srv', manifest, replacement, []).map(({ id }) => id)
+  return remainingSteps('/srv', manifest, replacement, [])
 }
+
+const stepIds = (given) => stepsFor(given).map(({ id }) => id)
 
 t.test('three nodes cannot recover the keys, and the first step says so', async (t) => {
   t.equal(stepIds({ voters: [1, 2, 3] })[0], 'no-spare')
@@ -45,4 +48,15 @@ t.test('the master passphrase comes before the recovery, unless it is configured
 t.test('the keys come back before the start, unless the protocol keeps the delay', async (t) => {
   t.same(stepIds({ isSite: true }).slice(-4), ['vote', 'peers', 'finish', 'run'])
   t.same(stepIds({ protocol: 2 }).slice(-2), ['finish', 'shares'])
+})
+
+t.test('a lost node is replaced at once, and a running one after the dealing', async (t) => {
+  for (const connected of [false, true]) {
+    const steps = stepsFor({ protocol: 5, connected })
+    t.equal(steps.find(({ id }) => id === 'propose').command.includes('--now'), !connected)
+    t.equal(
+      steps.some(({ id }) => id === 'dealt'),
+      connected,
+    )
+  }
 })

@@ -108,7 +108,7 @@ t.test('a vote with another key than the governance key of the member is not sen
 t.test('a proposal is told in words: whom it removes, where a node is, which parameters become what', async (t) => {
   const { name, nodes: [node], ...keys } = genesis.members[1]!
   const said = (change: MembershipChange, state: RpcProposal['state'] = 'open', member = 1): string => describeProposal({ proposal: 'ab', member, state, until: 0, height: 5, change: toJson(membershipChange, change), ballots: [] }, membership)
-  t.equal(said(remove(2)), `remove member 2 (${name})`)
+  t.equal(said(remove(2)), `remove member 2 (${name}); immediate: the old node is cut off before the key shares are dealt again`)
   const newcomer = { ...keys, member: 5, name: 'east-clinic', node: { ...node!, node: 5 } }
   t.equal(said({ kind: 'add', value: newcomer }), `add member 5 (east-clinic) with node 5 at ${node!.addresses.join(' ')}, card ${cardHash(newcomer)}, fingerprint ${cardHash(newcomer).match(/.{4}/g)!.slice(0, 6).join('-')}`)
   t.match(said({ kind: 'replace', value: { member: 2, old: 2, node: { ...node!, node: 5 } } }), `replace node 2 of member 2 (${name}) by node 5 at `)
@@ -122,5 +122,5 @@ t.test('a proposal is told in words: whom it removes, where a node is, which par
   t.equal(said(parameters, 'passed'), 'change parameters', 'what is over is not compared with what is in force now')
   t.equal(said({ kind: 'activate', value: { contract: 'access', version: 2, height: 300n } }), 'activate version 2 of contract access from block 300')
   const open: RpcProposal = { proposal: 'ab', member: 1, state: 'open', until: 0, height: 5, change: toJson(membershipChange, remove(2)), ballots: [{ member: 1, vote: 'no', reason: 'policy', text: null, height: 6 }] }
-  t.match(formatMembership({ ...membership, proposals: [open] }), /open {6}ab {2}by member 1, open until 1970-01-01T00:00Z\n {10}remove member 2 \(.*\) · votes: 1 no \(policy\)$/)
+  t.match(formatMembership({ ...membership, proposals: [open] }), /open {6}ab {2}by member 1, open until 1970-01-01T00:00Z\n {10}remove member 2 \(.*\); immediate: .* · votes: 1 no \(policy\)$/)
 })

@@ -107,6 +107,7 @@ const MEMBERSHIP: Guide = {
     URL: '$rpc',
     ID: '$proposal',
     N: '1',
+    HEIR: 'city',
     NAME: 'city',
     NEXT: '$(stele member list --rpc $rpc --json | jq .nextNode)',
     HOST: 'localhost',
@@ -145,7 +146,12 @@ const MEMBERSHIP: Guide = {
     'recovery sign': asMembers({ ...SURVIVORS, lake: 2 }),
     'recovery open': asMembers(SURVIVORS),
   },
-  shows: [/bay is ready/, /member 4 is removed/, /signed by members 1, 2, 5/, /epoch \d+ begins/],
+  shows: [
+    /bay is ready/,
+    /member 4 is removed; node \d may be stopped/,
+    /signed by members 1, 2, 5/,
+    /epoch \d+ begins/,
+  ],
 }
 
 export const SITE_TOUR: Guide[] = [
