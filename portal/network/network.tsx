@@ -10,6 +10,8 @@ import { formatDay, formatNumber } from '../ui/format.ts'
 import { LineChart } from '../ui/line-chart.tsx'
 import { List, Row, Table } from '../ui/list.tsx'
 import { Badge, Card, Facts, Note, Page } from '../ui/page.tsx'
+import { PlannedChange } from '../ui/planned-change.tsx'
+import { ShareAlarms } from './share-alarms.tsx'
 import { Empty, Loading } from '../ui/states.tsx'
 import { UpkeepCard } from './upkeep.tsx'
 
@@ -57,6 +59,8 @@ export default function NetworkPage(): JSX.Element {
   const staff = usePortal().session?.staff
   return (
     <Page title={text.title} lead={view && text.updated(clock(view.timeMs))} wide>
+      {view && <ShareAlarms view={view} />}
+      <PlannedChange />
       {failure !== undefined && (
         <div role="alert">
           <Note tone="danger">{failure}</Note>

@@ -12,6 +12,13 @@ import { startCustodianHere } from '../helpers/custodian-here.ts'
 import { callRpc, eventually } from '../helpers/dev.ts'
 import { startServingNodes } from '../helpers/serving-nodes.ts'
 import { hurryTasks, override } from '../helpers/short-waits.ts'
+import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
+import { castSignedBallot } from '../../gateway/portal/staff/votes.ts'
+import { openInstitution } from '../../institution/core/institution.ts'
+import { readKeys } from '../../keystore/keys.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { ballotBytes } from '../../primitives/calls/membership.ts'
+import { createSigner } from '../../primitives/signature.ts'
 
 t.setTimeout(290_000)
 hurryTasks(t, /key shares could not be (checked|repaired)/, /planned change of members/)
@@ -96,6 +103,25 @@ async function onTerminal(cwd, command, answer) {
   })
   const [code] = await once(child, 'close')
   return { code, said }
+}
+
+/** Gives an administrator's yes ballot to the gateway's method. test/portal/ has the pages. */
+async function voteAtGateway({ folder, passphrase }, proposal) {
+  const institution = await openInstitution(
+    loadCustodianConfig(join(folder, 'custodian.yaml')),
+    passphrase,
+  )
+  const { governance } = await readKeys(join(folder, 'governance.json'), 'governance', passphrase)
+  const ballot = { proposal: fromHex(proposal), vote: 'yes', reason: 'agreed', text: null }
+  const signature = toHex(
+    createSigner(governance).sign(ballotBytes(institution.client.chain.id, ballot)),
+  )
+  await castSignedBallot(institution, {
+    ...ballot,
+    kind: 'membership',
+    proposal,
+    signature,
+  }).finally(() => institution.close())
 }
 
 t.test('on protocol 5', LONG, async (t) => {
@@ -213,9 +239,10 @@ t.test('on protocol 5', LONG, async (t) => {
     await net.vote([3, 5, 1])
     t.match(await removing, { code: 0, stdout: 'member 2 is removed; node 2 may be stopped' })
     await net.stopCustodian(2)
+    await net.until(({ underWay }) => underWay === null)
     await cluster.haltNode(1)
     const again = JSON.parse((await must(1, `${remove} --json`)).stdout)
-    t.match(again, { stoppable: true, next: [{ id: 'shares' }] })
+    t.match(again, { stoppable: true, next: [{ id: /^shares$/ }] })
   })
 
   await t.test('going below four members warns a script, and asks a person', LONG, async (t) => {
@@ -225,14 +252,24 @@ t.test('on protocol 5', LONG, async (t) => {
     )
     t.match(JSON.parse(stdout), { safe: false, possible: true })
     t.match(said, /warning: the 3 members that remain would survive no failure/)
-    const propose = `member propose remove --member 5 ${KEYS}`
+    const propose = `member propose remove --member 3 ${KEYS}`
     t.match(await onTerminal(net.folder(1), propose, 'no'), {
       code: 2,
       said: /USAGE_NOT_CONFIRMED/,
     })
     t.equal((await callRpc(rpc, 'cluster_membership')).open, null)
     t.match(await onTerminal(net.folder(1), propose, 'yes'), { code: 0, said: /proposed;/ })
-    t.match(await net.vote([3]), /survive no failure[^]*voted/)
+    t.match(await net.vote([4, 5]), /survive no failure[^]*voted/)
+  })
+
+  await t.test('a successor that is named afterwards is told to name its key', LONG, async (t) => {
+    await net.until(({ voters, underWay }) => voters.length === 3 && underWay === null)
+    const vote = `custody vote-successor --departed 3 --successor 1 ${KEYS} --json`
+    await must(4, vote)
+    const { next } = JSON.parse((await must(5, vote)).stdout)
+    t.match(next, [{ id: 'name-key', by: [1] }])
+    t.match((await must(1, next[0].command.join(' '))).said, /named the key/)
+    await net.until(({ successions }) => successions.length === 0)
   })
 })
 
@@ -278,5 +315,9 @@ t.test('on protocol 4, the released order works, and nothing hides its window', 
   t.match(await run(3, `${propose} --accept-loss hill`), refusal)
   const id = (await must(3, `${propose} --accept-loss city`)).stdout.trim()
   t.match(await run(4, `member vote ${id} ${KEYS}`), refusal)
+  await t.rejects(voteAtGateway(cluster.nodes[3], id), {
+    code: 'GATEWAY_VOTE_REFUSED',
+    message: /too few holders.*--accept-loss 1/,
+  })
   t.match((await must(4, `member vote ${id} ${KEYS} --accept-loss 1`)).said, /accepted as lost/)
 })

@@ -360,7 +360,7 @@ t.test('a successor takes over a final compaction, and undoes an open one', asyn
     return stele(...args, '--config', own, '--governance', key)
   }
   t.equal(await compact(parts, byHand.subject, [0, 1, 2]), 3)
-  const { proposal } = await govern(2, 'member', 'propose', 'remove', '--member', '1')
+  const { proposal } = await govern(2, 'member', 'propose', 'remove', '--member', '1', '--now')
   for (const member of [3, 4]) {
     await cluster.catchUp()
     await govern(member, 'member', 'vote', proposal)

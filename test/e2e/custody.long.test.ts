@@ -265,6 +265,7 @@ t.test(
       'remove',
       '--member',
       '3',
+      '--now',
     )
     t.match(json.warnings.join(), /packs of member 1 would have too few holders/)
     await startCustodianApart(1)
@@ -368,7 +369,16 @@ t.test('after a node is replaced and a fifth member joins, five hold every pack'
   t.same(await town.settled(), [1, 2, 4, 5])
   await town.join(5, 6, [1, 2, 4])
   t.same(await town.settled(), [1, 2, 4, 5, 6])
-  const second = await attempt('member', 'preflight', ...as(1), '--kind', 'remove', '--member', '4')
+  const second = await attempt(
+    'member',
+    'preflight',
+    ...as(1),
+    '--kind',
+    'remove',
+    '--member',
+    '4',
+    '--now',
+  )
   t.match(second.json.warnings.join(), /packs of member 1 would have too few holders/)
 
   const path = town.post(1).custodian
@@ -420,14 +430,15 @@ t.test(
       town.post(3).custodian,
       readFileSync(town.post(3).custodian, 'utf8').replace(/^rpc:.*/m, `rpc: ${town.post(3).rpc}`),
     )
-    await town.decide([1, 3, 4, 5], 'remove', '--member', '2')
+    await town.decide([1, 3, 4, 5], 'remove', '--member', '2', '--now')
     t.same(await town.settled(), [1, 4, 5, 6])
     await town.kill(2)
     t.match(
       (await cli.run('custody', 'status', ...as(1))).stdout,
       /member 2 has left and needs a successor/,
     )
-    const votes = [await vote(1), await vote(4), await vote(5)]
+    // Without the successor's own vote, no key is named, and only a recovery brings the charts.
+    const votes = [await vote(3), await vote(4), await vote(5)]
     t.same(
       votes.map(({ json }) => json.decided),
       [false, false, true],

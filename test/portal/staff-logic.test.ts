@@ -46,6 +46,7 @@ t.test('reading can stop before writing does', async (t) => {
   t.strictSame(spareNodes({ ...four, reachable: 4 }), { writing: 1, reading: 1 })
   t.strictSame(spareNodes({ ...four, reachable: 2 }), { writing: -1, reading: -1 })
   const three = { voters: 3, writes: 2, finality: 2, reachable: 3 }
+  t.equal(spareNodes({ ...four, reachable: 4 }, { needingEveryHolder: 9 }).reading, 0)
   t.strictSame(spareNodes(three), { writing: 1, reading: 0 })
 })
 

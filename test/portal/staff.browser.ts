@@ -29,6 +29,7 @@ import { createSigner } from '../../primitives/signature.ts'
 import { checkScreen, DESKTOP, goTo, see, signInAs, startBrowser } from '../helpers/browser.ts'
 import { eventually } from '../helpers/dev.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { ballotBytes } from '../../primitives/calls/membership.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
@@ -346,6 +347,7 @@ await t.test('the portal for staff, and for emergencies', { timeout: 1_800_000 }
     const { id } = await sendAndWait(proposer, { contract: 'membership', call: 'propose', args })
     await goTo(desk, '/proposals')
     await desk.getByRole('button', { name: /^Remove .*Needs your vote/ }).click()
+    await see(desk, 'At once, before the key shares are dealt again.')
     await desk.getByLabel('No, reject it').check()
     await desk.getByLabel('Reason').selectOption('Wrong time')
     await desk.getByLabel('Governance key file').setInputFiles(keyFile)
@@ -360,6 +362,54 @@ await t.test('the portal for staff, and for emergencies', { timeout: 1_800_000 }
       call: 'withdraw',
       args: { proposal: id },
     })
+  })
+
+  const own = {
+    ...LONG,
+    skip: process.env['STELE_TEST_UP'] !== undefined && 'it stops a custodian',
+  }
+  await t.test('the successor sees the terms, votes, and follows the departure', own, async (t) => {
+    const send = (member, call, args) =>
+      sendAndWait(institution(member).client, { contract: 'membership', call, args })
+    // The third member keeps charts, so the departure waits for it, and can be cancelled.
+    await network.custodians[2].stop()
+    const { id } = await send(2, 'proposeWithTerms', {
+      change: { kind: 'remove', value: { member: 2 } },
+      terms: { isPlanned: true, successor: 1 },
+      until: BigInt(Date.now() + DAY_MS),
+    })
+    const ballot = { proposal: id, vote: 'yes', reason: 'agreed', text: null }
+    for (const member of [2, 3]) {
+      const secret = readFileSync(join(folderOf(member), 'passphrase'), 'utf8').trim()
+      const keys = await readKeys(join(folderOf(member), 'governance.json'), 'governance', secret)
+      const signature = createSigner(keys.governance).sign(
+        ballotBytes(adler.client.chain.id, ballot),
+      )
+      await send(member, 'vote', { ballot, signature })
+    }
+    await goTo(desk, '/more')
+    await goTo(desk, '/proposals')
+    await desk.getByRole('button', { name: /^Remove .*Needs your vote/ }).click()
+    await see(desk, /Until then the old node keeps serving/)
+    await see(desk, /gets the keys of all its charts/)
+    await see(desk, /They survive no failure/)
+    await desk.getByLabel('Yes, accept it').check()
+    await desk.getByLabel('Governance key file').setInputFiles(keyFile)
+    await desk.getByLabel('Passphrase of the key file').fill(passphrase)
+    await button(desk, 'Sign and send the vote').click()
+    await see(desk, 'Your vote is recorded.')
+    const { proposals } = await adler.client.call('cluster_membership', {})
+    const key = await institution(1).door.successionKey({ departed: 2 })
+    t.equal(proposals[0].ballots.find(({ member }) => member === 1).text, toHex(key))
+    await goTo(desk, '/network')
+    await desk
+      .getByRole('listitem')
+      .filter({ hasText: 'St Brigid' })
+      .getByText('Waiting for it')
+      .waitFor()
+    await checkScreen(t, desk, 'planned-change')
+    await goTo(desk, '/more')
+    await send(2, 'withdraw', { proposal: id })
   })
 
   const phone = await open('Ana Silva', '/emergency')

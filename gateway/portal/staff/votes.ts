@@ -54,7 +54,7 @@ const refuse = (message: string): Refusal => new Refusal(409, 'GATEWAY_VOTE_REFU
 
 export function serveVotes(api: PortalApi, context: GatewayContext): void {
   methodsFor(['administrator'], api)('castBallot', ballotParams, async (params) => {
-    await context.locks.run('vote', () => cast(context.institution, params))
+    await context.locks.run('vote', () => castSignedBallot(context.institution, params))
     return {}
   })
   methodsFor(['administrator'], api)('reviewProposal', reviewParams, ({ proposal }) =>
@@ -106,7 +106,10 @@ async function review(institution: Institution, id: string): Promise<ProposalRev
   }
 }
 
-async function cast(institution: Institution, params: Static<typeof ballotParams>): Promise<void> {
+export async function castSignedBallot(
+  institution: Institution,
+  params: Static<typeof ballotParams>,
+): Promise<void> {
   const { client, member } = institution
   const { vote, reason } = params
   const signature = fromHex(params.signature)
