@@ -47,8 +47,8 @@ async function startConsortium(t, protocol, keepers) {
     const { code, stdout, stderr } = await line.runIn(folder(member), ...command.split(' '))
     return { code, stdout, said: stderr + stdout }
   }
-  async function must(member, command) {
-    const outcome = await run(member, command)
+  async function must(member, command, line) {
+    const outcome = await run(member, command, line)
     if (outcome.code !== 0) throw new Error(`${command}: ${outcome.said}`)
     return outcome
   }
@@ -84,11 +84,12 @@ async function startConsortium(t, protocol, keepers) {
   }
   const addresses = (await net.until(() => true)).nodes.map((each) => each.addresses[0])
   await Promise.all([1, ...keepers].map(net.startCustodian))
-  for (const member of keepers) {
+  async function enrol(member, line) {
     const wallet = `--wallet ana.json --passphrase-file passphrase --genesis ${cluster.genesis}`
-    await must(member, `wallet new ${wallet} --rpc ${rpc} --member ${member} --card ana.card`)
-    await must(member, `identity enrol ${OWN} --kind patient --card ana.card`)
+    await must(member, `wallet new ${wallet} --rpc ${rpc} --member ${member} --card ana.card`, line)
+    await must(member, `identity enrol ${OWN} --kind patient --card ana.card`, line)
   }
+  await Promise.all(keepers.map((member, i) => enrol(member, lines[i])))
   return net
 }
 
