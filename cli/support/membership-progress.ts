@@ -16,6 +16,8 @@ import { affectedNode } from '../../institution/core/share-effects.ts'
 const CONFIG = ['--config', 'custodian.yaml']
 const KEYS = [...CONFIG, '--governance', 'governance.json']
 
+const ANY_NODE = ['--rpc', 'URL']
+
 const by = (members: readonly number[], what: Step): Step => ({ ...what, by: members })
 
 const activeMembers = ({ members }: RpcMembership): number[] =>
@@ -84,12 +86,12 @@ export function isReadyToSwap(membership: RpcMembership): boolean {
   return isNext && absentVoters(membership, plan).length === 0
 }
 
-function startSteps(member: number, node: number, rpc: string): Step[] {
+function startSteps(member: number, node: number, rpc: readonly string[]): Step[] {
   return [
     step(
       'peers',
       `Member ${member} lists the peers for node ${node}:`,
-      ...['member', 'peers', '--rpc', rpc, '--out', 'peers.json'],
+      ...['member', 'peers', ...rpc, '--out', 'peers.json'],
     ),
     step(
       'start-new',
@@ -98,7 +100,11 @@ function startSteps(member: number, node: number, rpc: string): Step[] {
   ].map((each) => by([member], each))
 }
 
-function swapSteps(membership: RpcMembership, plan: RpcPlannedChange, rpc: string): Step[] {
+function swapSteps(
+  membership: RpcMembership,
+  plan: RpcPlannedChange,
+  rpc: readonly string[],
+): Step[] {
   const [peers, start] = startSteps(plan.member, plan.incoming!, rpc)
   const others = membership.nodes.filter(
     ({ role, node, connected }) => role === 'voter' && connected && node !== plan.node,
@@ -120,7 +126,7 @@ function swapSteps(membership: RpcMembership, plan: RpcPlannedChange, rpc: strin
 
 function lostNodeSteps(
   { node, member, incoming, successor }: RpcPlannedChange,
-  rpc: string,
+  rpc: readonly string[],
 ): Step[] {
   const text = `Node ${node} does not answer, and the change still needs it. Start it again. Only if it is lost,`
   if (incoming !== null)
@@ -138,14 +144,18 @@ function lostNodeSteps(
   ]
 }
 
-function waitStep(node: number, isReplaced: boolean, rpc: string): Step {
+function waitStep(node: number, isReplaced: boolean, rpc: readonly string[]): Step {
   const keep = `Keep node ${node} and its member's custodian running until`
-  const wait = ['member', 'wait', '--rpc', rpc, '--seconds', '86400']
+  const wait = ['member', 'wait', ...rpc, '--seconds', '86400']
   if (isReplaced) return step('wait', `${keep} this says to stop the node:`, ...wait, '--dealt')
   return step('wait', `${keep} this no longer lists that node as a voter:`, ...wait)
 }
 
-function planSteps(membership: RpcMembership, plan: RpcPlannedChange, rpc: string): Step[] {
+function planSteps(
+  membership: RpcMembership,
+  plan: RpcPlannedChange,
+  rpc: readonly string[],
+): Step[] {
   if (plan.stage === 'leaving') return []
   if (isReadyToSwap(membership)) return swapSteps(membership, plan, rpc)
   const isAway = membership.nodes.some(({ node, connected }) => node === plan.node && !connected)
@@ -249,9 +259,9 @@ export function stepsAfterProposing(
     const text = `Keep node ${node} running until the vote has passed. It then exits with NODE_KEYS_ROTATED.`
     return [step('keep', text), installKeysStep(node), REPAIR_STEP]
   }
-  if (isPlanned) return [waitStep(node, change.kind === 'replace', 'URL')]
+  if (isPlanned) return [waitStep(node, change.kind === 'replace', ANY_NODE)]
   return [
-    step('list', 'After the vote, this prints the next steps:', 'member', 'list', '--rpc', 'URL'),
+    step('list', 'After the vote, this prints the next steps:', 'member', 'list', ...ANY_NODE),
   ]
 }
 
@@ -271,22 +281,25 @@ function rekeySteps({ proposals: [last], nodes }: RpcMembership): Step[] {
 }
 
 /** The steps of an immediate replacement, which waits only for its new node. */
-function replacementSteps({ underWay, plan, nodes }: RpcMembership, rpc: string): Step[] {
+function replacementSteps(
+  { underWay, plan, nodes }: RpcMembership,
+  rpc: readonly string[],
+): Step[] {
   if (underWay?.stage !== 'swap' || underWay.proposal === plan?.proposal) return []
   const incoming = nodes.find(({ node }) => node === underWay.node)
   return incoming?.connected === false ? startSteps(incoming.member, incoming.node, rpc) : []
 }
 
 export interface StepContext {
-  /** The node that the printed commands should ask. */
-  readonly rpc?: string
+  /** The options with which the printed commands reach a node. */
+  readonly rpc?: readonly string[]
   /** From `custody_status`, which also knows the successions from before protocol 5. */
   readonly successions?: readonly RpcWaitingSuccession[] | undefined
 }
 
 export function nextSteps(
   membership: RpcMembership,
-  { rpc = 'URL', successions }: StepContext = {},
+  { rpc = ANY_NODE, successions }: StepContext = {},
 ): Step[] {
   const waiting = successions ?? (membership.successions ?? []).map(describeOpenSuccession)
   return [

@@ -419,7 +419,7 @@ t.test('a node cannot leave out a key of the account that is to be resumed', asy
 
 t.test('a liar cannot keep others waiting for blocks that there are not', async (t) => {
   const node = new FakeNode()
-  node.intercept = (method) => (method === 'cluster_status' ? { nodes: [9, 9, 9, Number.MAX_SAFE_INTEGER].map((height) => ({ height })), quorum: { voters: 4 } } : { voters: [1, 2, 3, 4], epoch: 0, underWay: null, asOf: { height: 9 } })
+  node.intercept = (method) => (method === 'cluster_status' ? { nodes: [9, 9, 9, Number.MAX_SAFE_INTEGER].map((height) => ({ height })), quorum: { voters: 4 } } : { voters: [1, 2, 3, 4], epoch: 0, underWay: null, proposals: [], asOf: { height: 9 } })
   t.match(await run(t, 'member', 'wait', '--seconds', '1', '--rpc', await serveNode(t, node)), { code: 0, said: 'voters 1, 2, 3, 4' })
 })
 

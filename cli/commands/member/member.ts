@@ -168,7 +168,7 @@ function oneKind(value: string): Kind {
 async function list({ rpc, json }: { readonly rpc?: string; readonly json?: boolean }): Promise<void> {
   const node = connect(rpc)
   const membership = await node.call('cluster_membership', {})
-  const next = nextSteps(membership, { rpc: node.url })
+  const next = nextSteps(membership, { rpc: ['--rpc', node.url] })
   if (json === true) printJson({ ...membership, next })
   else print([formatMembership(membership), ...nextText(next)].join('\n'))
 }
@@ -383,6 +383,6 @@ async function remove(options: ProposalOptions & RemovalOptions): Promise<void> 
   }
 }
 
-async function waitSettled({ rpc, tlsFrom, ...options }: WaitOptions & { readonly tlsFrom?: string; readonly rpc?: string }): Promise<void> {
-  await waitForChange(await connectAs(tlsFrom, rpc), options)
+async function waitSettled({ rpc, ...options }: WaitOptions & { readonly rpc?: string }): Promise<void> {
+  await waitForChange(await connectAs(options.tlsFrom, rpc), options)
 }

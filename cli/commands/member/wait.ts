@@ -18,6 +18,7 @@ export const POLL_MS = 500
 
 export interface WaitOptions {
   readonly seconds: number
+  readonly tlsFrom?: string
   readonly dealt?: boolean
   readonly json?: boolean
 }
@@ -65,6 +66,7 @@ export async function waitForChange(node: NodeConnection, options: WaitOptions):
     nodes.flatMap(({ height }) => height ?? []),
     quorum.voters,
   )
+  const rpc = ['--rpc', node.url, ...(options.tlsFrom ? ['--tls-from', options.tlsFrom] : [])]
   const showPlan = progressPrinter()
   const showNode = progressPrinter()
   let followed: string | undefined
@@ -72,7 +74,7 @@ export async function waitForChange(node: NodeConnection, options: WaitOptions):
     const membership = await node.call('cluster_membership', {})
     const { voters, epoch, asOf, underWay, plan, proposals } = membership
     const isBehind = asOf.height < newest
-    const next = nextSteps(membership, { rpc: node.url })
+    const next = nextSteps(membership, { rpc })
     if (options.dealt && !isBehind) {
       followed ??=
         plan?.proposal ?? (proposals[0]?.terms?.isPlanned ? proposals[0].proposal : undefined)
