@@ -489,7 +489,7 @@ export const REQUESTS = {
     answer: tagged('gatewayMark', markAnswer),
     admission: 'immediate',
   }),
-  /** The free space on the custodian's disk. */
+  /** The free space on the custodian's disk. Refused once custody has passed, so gateways stop writing. */
   freeBytes: defineRequest({
     request: empty,
     answer: maybe('freeBytes', u64),

@@ -68,6 +68,7 @@ export function decodeAnswer(body: Uint8Array, socket: string): DoorAnswer {
     const details = { socket, reason: message === PATIENTS_LOST ? 'CUSTODIAN_KEYS_MISSING' : code }
     throw new SteleError({ code: 'CUSTODIAN_UNREACHABLE', message, details, retryable: true })
   }
+  if (code === 'CUSTODIAN_LEAVING') throw new SteleError({ code, message })
   throw new SteleError({
     code: 'CUSTODIAN_REFUSED',
     message: 'the custodian refused',

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { PATIENTS_LOST } from '../custodian-api/errors.ts'
+import { custodyPassed } from '../custodian-api/succession.ts'
 import { checkNode, checkStorage, PROBE_MS } from '../institution/core/health-checks.ts'
 import type { HealthCheck } from '../institution/core/health-checks.ts'
 import { builtPart } from './lookup/build.ts'
@@ -19,7 +20,7 @@ export async function checkReadiness(
 ): Promise<HealthCheck[]> {
   const { config, keyCheck } = services
   const node = await checkNode(services.client)
-  // Just after a start, these three are about to complete.
+  // Just after a start, these four are about to complete.
   const waitMs = node.ok ? PROBE_MS : 0
   const [isLacking, isApplied] = await Promise.all([
     services.patients.isLacking(waitMs),
@@ -27,7 +28,10 @@ export async function checkReadiness(
       () => true,
       () => false,
     ),
-    Promise.race([keyCheck.compared, sleep(waitMs, undefined, { ref: false })]),
+    Promise.race([
+      Promise.all([keyCheck.compared, services.custody.firstRead]),
+      sleep(waitMs, undefined, { ref: false }),
+    ]),
   ])
   const hasFolder = existsSync(join(config.dataDir, 'keys', 'check'))
   show({
@@ -46,5 +50,13 @@ export async function checkReadiness(
     { name: 'erasures', ok: isApplied, text: isApplied ? 'applied' : NOT_APPLIED },
     { name: 'patients', ok: isLacking === false, text: patientsText },
     hasFolder ? keyCheck.result : { name: 'keys', ok: false, text: KEYS_GONE },
+    ...checkSuccession(services),
   ]
+}
+
+/** A successor stays ready, because it serves its own patients meanwhile. */
+function checkSuccession({ custody, successionStatus }: Services): HealthCheck[] {
+  const { passedTo } = custody.current
+  const text = passedTo === undefined ? successionStatus() : custodyPassed(passedTo).message
+  return text === undefined ? [] : [{ name: 'succession', ok: true, text }]
 }

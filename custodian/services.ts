@@ -8,6 +8,8 @@ import { fetchRows } from '../client/charts/log-pages.ts'
 import type { Client } from '../client/create-client.ts'
 import { Changes } from '../host/changes.ts'
 import type { Task } from '../host/tasks.ts'
+import { isInstitutionChart } from '../institution/charts/institution-tag-key.ts'
+import type { SealKeyPair } from '../privacy/seal.ts'
 import { readLog } from '../institution/charts/row-rounds.ts'
 import { createAddOnServices, type CustodianAddOn } from './server/add-on.ts'
 import { announceTask } from './server/announcer.ts'
@@ -32,6 +34,11 @@ import { Updates } from './updates/updates.ts'
 import { PackRepair } from './repair/pack-repair.ts'
 import { PlanConfirmation } from './repair/plan-confirmation.ts'
 import { Indexer } from './search/indexer.ts'
+import { ManualSuccessions } from './health/manual-succession.ts'
+import { CustodyWatch } from './succession/custody-watch.ts'
+import { Departure } from './succession/departure.ts'
+import { Inheritance } from './succession/inheritance.ts'
+import { settleLeftovers } from './succession/leftovers.ts'
 import { tagKeysTask } from './release/tag-key-giver.ts'
 import { Timeline } from './timeline/timeline.ts'
 import { TimelineStore } from './timeline/timeline-store.ts'
@@ -68,28 +75,78 @@ export function createServices(
   /** Await this before any key leaves. */
   const erasuresApplied = (): Promise<void> => erasures.applied(ERASURE_WAIT_MS)
   async function mayAnswer(): Promise<void> {
-    await Promise.all([erasuresApplied(), patients.requireAll(ERASURE_WAIT_MS)])
+    await Promise.all([
+      erasuresApplied(),
+      patients.requireAll(ERASURE_WAIT_MS),
+      custody.known(ERASURE_WAIT_MS),
+    ])
   }
+  async function isPending(subject: Uint8Array): Promise<boolean> {
+    await custody.known(ERASURE_WAIT_MS)
+    return inheritance.isPending(subject)
+  }
+  const isInheriting = (): boolean => inheritance.status !== undefined
+  const successionStatus = (): string | undefined => inheritance.status ?? manual.status
+  const successionKeys = (departed: number): SealKeyPair =>
+    deriveSuccessionKeys(masterKey, client.chain.id, departed)
   const options = { directory, member }
-  const parts = { client, keys, packs, changes, erasuresApplied, logger, signal }
+  const parts = {
+    client,
+    keys,
+    packs,
+    changes,
+    erasuresApplied,
+    isPending,
+    successionStatus,
+    logger,
+    signal,
+  }
 
-  const keyCheck = new KeyCheck({ directory, client, packs, logger, signal })
+  const inheritance: Inheritance = new Inheritance(options, {
+    ...parts,
+    successionKeys,
+    mayAnswer,
+    onPack(pack) {
+      repair.keysArrived()
+      for (const service of addOnServices) service.packKept?.(pack)
+    },
+    async onChart(subject) {
+      if (isInstitutionChart(client, subject)) await tombstones.reopen()
+      await settleLeftovers({ ...parts, erasures }, subject)
+      indexer.restored(subject)
+      timeline.restored(subject)
+      backups.changed(subject)
+      tombstones.changes.notify()
+    },
+  })
+  const manual = new ManualSuccessions({ ...options, ...parts })
+  const custody = new CustodyWatch(options, { ...parts, inheritance, manual })
+  const keyCheck = new KeyCheck({ ...options, ...parts })
   const patients = new PatientGuard({ ...options, client, packs }, parts)
-  const backups = new Backups({ member }, { client, keys, logger, signal })
-  keys.patients.restoreFile = (account, isListed) => backups.restoreFile(account, isListed)
+  const isLeaving = (): boolean => custody.current.role === 'leaving'
+  const backups = new Backups({ member }, { ...parts, isLeaving })
+  keys.patients.restoreFile = async (account, isListed) => {
+    if (inheritance.isPending(account) && !(await keys.patients.hasFile(account)))
+      inheritance.requireRestored(account)
+    await backups.restoreFile(account, isListed)
+  }
   keys.patients.settleEnrolment = (account) => backups.settleEnrolment(account)
   const addOnServices = createAddOnServices(addOns, { member, client, keys, logger, signal })
   const erasures = new ErasureFollower(
     { ...options, pollMs: ERASURE_POLL_MS },
     {
       ...parts,
+      beforeErase: (subject) => inheritance.afterRestore(subject),
       async alsoErase(erased) {
         const ofRecords = erased.filter((each) => !erasesOnlyCopies(each))
         for (const index of [candidates, timeline])
           index.erase(ofRecords.map(({ subject }) => subject))
         await indexer.erase(erased)
       },
-      eraseLinked: (subject) => linker.eraseLinked(subject),
+      async eraseLinked(subject) {
+        if (await isPending(subject)) inheritance.requireRestored(subject)
+        await linker.eraseLinked(subject)
+      },
       onApplied(subject) {
         backups.changed(subject)
         for (const service of addOnServices) service.erasureApplied?.(subject)
@@ -121,7 +178,10 @@ export function createServices(
     const learners = [timeline.learner(), candidates.learner()]
     return (read) => learners.forEach((learn) => learn(read))
   }
-  const indexer: Indexer = new Indexer({ ...options, masterKey }, { ...parts, onChart })
+  const indexer: Indexer = new Indexer(
+    { ...options, masterKey },
+    { ...parts, onChart, isInheriting },
+  )
   const custodian = new CustodianDoorClient({ socket: config.socket }, async (request) => {
     updates.requireRunning()
     return respond(request)
@@ -130,11 +190,12 @@ export function createServices(
   const updates = new Updates({ client, door: custodian, member, packs }, signal)
   const repair = new PackRepair({ ...options, packsPerSecond: config.repairPacksPerSecond }, parts)
   const compactor = new Compactor({ ...options, masterKey }, parts)
-  const linker = new Linker({ directory, masterKey }, parts)
+  const linker = new Linker({ directory, masterKey }, { ...parts, isInheriting })
+  const departure = new Departure(options, { ...parts, backups, tombstones, custody })
   const confirmation = new PlanConfirmation(options, {
     ...parts,
     repair,
-    checks: [() => indexer.prepareForPlan()],
+    checks: [(plan) => departure.findObstacle(plan), () => indexer.prepareForPlan()],
   })
 
   function onUndone(): void {
@@ -142,16 +203,16 @@ export function createServices(
     indexer.rescan()
     keys.patients.labels.unsettle()
   }
-  const withTasks = [erasures, patients, backups, tombstones, repair, compactor, indexer, linker]
+  const withTasks = [erasures, patients, custody, inheritance, repair]
+  const forCharts = [backups, tombstones, compactor, indexer, linker, candidates, timeline]
   const background: readonly Task[] = [
     watchNodeTask(WATCH_PAUSE_MS, parts),
     ...withTasks.flatMap((service) => service.background),
+    ...forCharts.flatMap((service) => service.background).map((task) => custody.whileKeeping(task)),
     ...identity.background,
-    ...candidates.background,
-    ...timeline.background,
     ...confirmation.background,
     dueErasuresTask(config, { ...parts, onUndone }),
-    foreignDealingsTask(options, { ...parts, repair }),
+    custody.whileKeeping(foreignDealingsTask(options, { ...parts, repair })),
     tagKeysTask(config, parts),
     announceTask(config, { client, logger, signal }),
   ]
@@ -172,8 +233,8 @@ export function createServices(
     updates,
     repair,
     confirmation,
-    successionKeys: (departed: number) =>
-      deriveSuccessionKeys(masterKey, client.chain.id, departed),
+    custody,
+    successionKeys,
     compactor,
     linker,
     /** Start it before `open`, which takes long in an upgraded folder. */

@@ -174,7 +174,7 @@ const CUSTODIAN_ROWS = [
   ADD_ONS,
   ['server'],
   ['health'],
-  ['candidates', 'timeline'],
+  ['candidates', 'timeline', 'succession'],
   ['search', 'updates', 'links', 'compaction', 'erasure', 'release', 'tombstones', 'repack'],
   ['backup', 'repair'],
   ['stores'],

@@ -70,9 +70,16 @@ const LASTING: ReadonlySet<unknown> = new Set([
   'CHART_ERASED',
 ])
 
+/** Of those, the causes that mean that this member has no chart to store a copy in. */
+const NO_CHART: ReadonlySet<unknown> = new Set(['RPC_NOT_FOUND', 'NOT_CUSTODIAN', 'CHART_ERASED'])
+
 export interface BackupParts {
   readonly client: Client
   readonly keys: CustodianKeys
+  /** Whether an inherited chart is not whole yet. A copy of it would replace one that knows more. */
+  readonly isPending?: (subject: Uint8Array) => Promise<boolean>
+  /** While the member is leaving, a tag key or an identity does not wait for a quiet moment. */
+  readonly isLeaving?: () => boolean
   readonly logger: Logger
   readonly signal: AbortSignal
 }
@@ -108,6 +115,8 @@ export class Backups {
   readonly #locks = new KeyedLock()
   /** Subject → since when its backup may be out of date. */
   readonly #due = new Map<string, number>()
+  /** The accounts of this member whose backup was given up, for a cause that needs the operator. */
+  readonly #failed = new Set<string>()
   #inBackground: { readonly name: string; readonly done: Promise<unknown> } | undefined
   #busyAt = performance.now()
   #isScanned = false
@@ -219,9 +228,23 @@ export class Backups {
 
   /** One round of the background task. */
   async pass(): Promise<void> {
+    await this.storeNow(-Infinity)
+  }
+
+  /**
+   * Stores the copies that are due, and those of all changes before `sinceMs`, which is a time of
+   * `performance.now()`. Returns whether it has stored them all.
+   */
+  async storeNow(sinceMs: number): Promise<boolean> {
     if (!this.#isScanned) await this.#scan()
     this.#isScanned = true
-    await this.#catchUp()
+    let isDone = true
+    for (const [name, changedMs] of [...this.#due]) {
+      if (!this.#due.has(name)) continue
+      if (changedMs > sinceMs && !(await this.#isDue(name, changedMs))) continue
+      if (!(await this.#storeInBackground(name, changedMs))) isDone = false
+    }
+    return isDone && this.#failed.size === 0
   }
 
   /** Finds what changed before a crash, or before the network had charts. */
@@ -237,30 +260,39 @@ export class Backups {
     }
   }
 
-  async #catchUp(): Promise<void> {
+  async #isDue(name: string, changedMs: number): Promise<boolean> {
     const { quietMs, overdueMs } = this.#times
-    for (const [name, since] of [...this.#due]) {
-      const now = performance.now()
-      const isOverdue = now - since >= overdueMs
-      const isQuiet = now - Math.max(this.#busyAt, since) >= quietMs
-      if (!this.#due.has(name) || !(isQuiet || isOverdue)) continue
-      const update = this.#update(fromHex(name), false).finally(
-        () => (this.#inBackground = undefined),
-      )
-      this.#inBackground = { name, done: Promise.allSettled([update]) }
-      await update.catch((error: unknown) => {
-        // It stays due, and the others need not wait.
-        if (resultOf(error) === 'CHART_CHANGED') return
-        if (!LASTING.has(causeOf(error))) throw error
-        // A full chart or an account that was never enrolled must not hold up the others.
-        this.#due.delete(name)
-        this.#parts.logger.warn({ account: name, error }, 'a patient file was not backed up')
-      })
+    const now = performance.now()
+    if (this.#parts.isLeaving?.() !== true)
+      return now - changedMs >= overdueMs || now - Math.max(this.#busyAt, changedMs) >= quietMs
+    // The labels of a running write are about to be saved in its own entries.
+    return now - changedMs >= quietMs || !(await this.isCurrent(fromHex(name), () => true))
+  }
+
+  /** False if the account stays due. */
+  async #storeInBackground(name: string, changedMs: number): Promise<boolean> {
+    const update = this.#update(fromHex(name), false).finally(
+      () => (this.#inBackground = undefined),
+    )
+    this.#inBackground = { name, done: Promise.allSettled([update]) }
+    try {
+      return await update
+    } catch (error) {
+      const cause = causeOf(error)
+      const mayBeEnrolling =
+        cause === 'RPC_NOT_FOUND' && performance.now() - changedMs < this.#times.quietMs
+      if (resultOf(error) === 'CHART_CHANGED' || mayBeEnrolling) return false
+      if (!LASTING.has(cause)) throw error
+      // A full chart or an account that was never enrolled must not hold up the others.
+      this.#due.delete(name)
+      if (!NO_CHART.has(cause)) this.#failed.add(name)
+      this.#parts.logger.warn({ account: name, error }, 'a patient file was not backed up')
+      return true
     }
   }
 
   /** A new pack drops a running import of the chart, so only `mayInterrupt` allows that. */
-  #update(subject: Uint8Array, mayInterrupt: boolean): Promise<void> {
+  #update(subject: Uint8Array, mayInterrupt: boolean): Promise<boolean> {
     const name = toHex(subject)
     return this.#locks.run(name, async () => {
       const since = this.#due.get(name) ?? performance.now()
@@ -272,7 +304,10 @@ export class Backups {
           when: (error) => resultOf(error) === 'CHART_CHANGED',
           attempts: ATTEMPTS,
         })
-        if (isDone) await this.#unflagIfCurrent(subject)
+        if (!isDone) return false
+        this.#failed.delete(name)
+        await this.#unflagIfCurrent(subject)
+        return true
       } finally {
         if (!isDone) this.#due.set(name, since)
       }
@@ -281,6 +316,7 @@ export class Backups {
 
   async #attempt(subject: Uint8Array, mayInterrupt: boolean): Promise<boolean> {
     const { client, keys, signal } = this.#parts
+    if (await this.#parts.isPending?.(subject)) return false
     const tagKey = await keys.tagKey(subject)
     if (tagKey === undefined) return true
     const log = await followChartLog(client, subject, { signal })

@@ -1,11 +1,12 @@
 /** Makes a missing patient file again, from the chart's backup copies and the custodian's own keys. */
+import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import { provenAccount } from '../../client/charts/sources.ts'
 import { clientError } from '../../client/errors.ts'
 import { entryContent } from '../../client/packs/open-entries.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { recordIdOf } from '../../primitives/calls/chart-log.ts'
-import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { placeNumberOf, recordIdOf } from '../../primitives/calls/chart-log.ts'
+import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { copiesOf, copiesToApply, COPY_BYTES_MAX, decodeCopy, markDigest } from './backup-copy.ts'
@@ -70,7 +71,7 @@ export async function restoreLostFile(parts: LostFileParts, subject: Uint8Array)
   const opened = await openCopies({ client, signal, packs: keys.packs }, copies, nameOf)
   const replaced = new Set([...opened.values()].flatMap(({ replaces }) => replaces.map(toHex)))
   const unread = copies.filter((each) => !opened.has(nameOf(each)) && !replaced.has(nameOf(each)))
-  const awaited = await withoutAccepted(parts, chart, unread)
+  const awaited = await withoutAccepted(parts, log, unread)
   for (const { pack } of awaited) {
     if (await keys.packs.getIntact(pack.pack))
       throw clientError('CLIENT_CHUNK_UNAVAILABLE', { retryable: true })
@@ -112,14 +113,15 @@ async function openCopies(
 /** Leaves out the copies whose loss the operator has accepted. */
 async function withoutAccepted(
   { client, keys, member, signal }: LostFileParts,
-  { subject }: Chart,
+  { chart: { subject }, lost }: ChartLog,
   unread: ChartEntry[],
 ): Promise<ChartEntry[]> {
   if (unread.length === 0) return unread
   const mark = await readMark(keys.directory)
-  // A chart may have been inherited after the mark was set.
+  if (mark === 'unfinished') return unread
+  // A chart may have been inherited after the mark was set, so the ledger must show its loss too.
   const isOwn = (await provenAccount(client, subject, { signal })).member === member
-  return isOwn && mark !== 'unfinished'
-    ? unread.filter(({ changedAt }) => changedAt > mark)
-    : unread
+  const isAccepted = (copy: ChartEntry): boolean =>
+    copy.changedAt <= mark && (isOwn || lost?.has(placeNumberOf(copy)) === true)
+  return unread.filter((copy) => !isAccepted(copy))
 }

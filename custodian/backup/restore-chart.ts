@@ -1,13 +1,15 @@
-/** Restores one chart's keys, tag key and patient file under an open recovery. */
+/** Restores one chart's keys, tag key and patient file under an open recovery or succession. */
 import { openChartPage } from '../../client/actions/request-chart.ts'
 import { readPages } from '../../client/packs/read-pages.ts'
 import type { ChartDecision } from '../../client/packs/request-types.ts'
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import type { Client } from '../../client/create-client.ts'
+import { signedOf } from '../../client/charts/sources.ts'
+import type { PackKeys } from '../../client/packs/deal-keys.ts'
 import { entryContent } from '../../client/packs/open-entries.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
-import { isBackupCopy, recordIdOf } from '../../primitives/calls/chart-log.ts'
+import { isBackupCopy, placeNumberOf, recordIdOf } from '../../primitives/calls/chart-log.ts'
 import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
 import { PAGE_LIMITS } from '../../primitives/calls/chart-requests.ts'
 import { groupBy } from '../../primitives/group-by.ts'
@@ -43,6 +45,9 @@ export interface RestoreParts {
   readonly client: Client
   readonly keys: CustodianKeys
   readonly recoveryKeys: SealKeyPair
+  /** Called when the keys of a pack are stored. */
+  readonly onPack?: (pack: PackKeys) => void
+  readonly signal?: AbortSignal
 }
 
 export interface RestoredChart {
@@ -77,7 +82,7 @@ export async function restoreChart(
   subject: Uint8Array,
 ): Promise<RestoredChart> {
   const { client, keys } = parts
-  const log = await followChartLog(client, subject)
+  const log = await followChartLog(client, subject, signedOf(parts))
   const { chart } = log
   if (log.head.erased) {
     await keys.tombstones.add(subject)
@@ -102,7 +107,9 @@ export async function restoreChart(
         return found ? [{ slot: entry.slot, key: found.key, note: found.note }] : []
       })
       if (code !== undefined || entries.length === 0 || !pack.lacksKeys) continue
-      await keys.packs.restore({ subject, pack: pack.id, entries }, client.nowMs())
+      const restored = { subject, pack: pack.id, entries }
+      await keys.packs.restore(restored, client.nowMs())
+      parts.onPack?.(restored)
       packs++
     }
   }
@@ -112,6 +119,36 @@ export async function restoreChart(
   const lacksTagKey = (await keys.tagKey(subject)) === undefined
   if (lacksTagKey) await keys.tombstones.add(subject)
   return { packs, failed, lacksTagKey }
+}
+
+/**
+ * Compares a chart with the folder, without a permit. What the operator has given up counts as
+ * present. An erased chart gets its tombstone, which is all that is left of it.
+ */
+export async function inspectChart(
+  parts: Omit<RestoreParts, 'recoveryKeys'>,
+  subject: Uint8Array,
+): Promise<{ readonly isWhole: boolean; readonly hasIdentity: boolean }> {
+  const { client, keys } = parts
+  const { chart, head, lost } = await followChartLog(client, subject, signedOf(parts))
+  if (head.erased) {
+    await keys.tombstones.add(subject)
+    return { isWhole: true, hasIdentity: true }
+  }
+  const lacking = await packsToOpen(keys, chart, false)
+  const awaited: Pack[] = []
+  for (const pack of lacking) {
+    const isLost = pack.entries.some((entry) => lost?.has(placeNumberOf(entry)))
+    if (!isLost || !(await isBeforeMark(keys, pack))) awaited.push(pack)
+  }
+  // A recovery that ended with a loss leaves the labels partial for good.
+  const lacksLabels =
+    lacking.length === 0 &&
+    (await keys.patients.labels.read(subject, ({ recovery }) => recovery.isPartial))
+  return {
+    isWhole: awaited.length === 0 && !lacksLabels,
+    hasIdentity: !awaited.some(({ entries }) => entries.some(isBackupCopy)),
+  }
 }
 
 /**
@@ -253,18 +290,21 @@ async function openEntries(
     if (isBackupCopy(logged))
       opened.copies.set(
         toHex(record),
-        decodeCopy(await entryContent(parts.client, entry, COPY_BYTES_MAX)),
+        decodeCopy(await entryContent(parts.client, entry, COPY_BYTES_MAX, signedOf(parts))),
       )
   }
 }
 
 /** Every version of these records that is not erased. */
 async function* openRecords(
-  { client, recoveryKeys }: RestoreParts,
+  parts: RestoreParts,
   subject: Uint8Array,
   records: readonly Uint8Array[],
 ) {
-  const open = (decided: ChartDecision) => openChartPage(client, decided, { partial: true })
+  const { client, recoveryKeys } = parts
+  const options = signedOf(parts)
+  const open = (decided: ChartDecision) =>
+    openChartPage(client, decided, { ...options, partial: true })
   for (let at = 0; at < records.length; at += PAGE_LIMITS.entriesMax) {
     const asked = {
       subject,
@@ -274,7 +314,7 @@ async function* openRecords(
       details: DETAILS,
       readerKeys: recoveryKeys,
     } as const
-    for await (const { entries, missing = [] } of readPages(client, asked, {}, { open }))
+    for await (const { entries, missing = [] } of readPages(client, asked, options, { open }))
       yield* [...entries, ...missing]
   }
 }

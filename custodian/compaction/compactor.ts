@@ -25,17 +25,22 @@ const REVIEW_MS = 60_000
 
 type Options = Pick<CompactParts, 'member' | 'masterKey'> & { readonly directory: string }
 
+interface CompactorParts extends RepairParts {
+  /** Whether an inherited chart is not whole yet. */
+  readonly isPending?: (subject: Uint8Array) => Promise<boolean>
+}
+
 export class Compactor {
   readonly background: readonly Task[]
   /** How often it has found an activated compaction that it did not make. */
   foreign = 0
-  readonly #parts: CompactParts & RepairParts & Options
+  readonly #parts: CompactParts & CompactorParts & Options
   /** Enroller → how many of its compactions were looked at. A recovery of the chain outdates it. */
   #checked = { untilMs: 0, counts: new Map<number, number>() }
   #reviewAtMs = 0
   #changes = 0
 
-  constructor(options: Options, parts: RepairParts) {
+  constructor(options: Options, parts: CompactorParts) {
     this.#parts = { ...options, ...parts }
     const pass = (): Promise<void> => this.pass().catch(unlessBeforeUpgrade)
     this.background = [{ schedule: SCHEDULE, failure: 'small packs could not be compacted', pass }]
@@ -55,7 +60,9 @@ export class Compactor {
       this.#changes = changes
       if (due === null) return
       await erasuresApplied()
-      const moved = await compact(this.#parts, bytesOf('subject', due.subject, 32), due.positions)
+      const subject = bytesOf('subject', due.subject, 32)
+      if (await this.#parts.isPending?.(subject)) return
+      const moved = await compact(this.#parts, subject, due.positions)
       logger.info({ moved, left: due.positions.length - moved }, 'small packs were compacted')
       if (moved === 0) return
     }
@@ -89,8 +96,9 @@ export class Compactor {
         return undefined
       },
     )
+    const isInherited = seen === undefined && queue.enroller !== this.#parts.member
     for await (const each of openCompactions(client, queue, { signal }, seen))
-      await this.#undoUnlessOwn(each)
+      await this.#undoUnlessOwn(each, isInherited)
     if (seen !== queue.count) await replaceFile(path, `${path}.new`, utf8Bytes(`${queue.count}\n`))
   }
 
@@ -106,17 +114,19 @@ export class Compactor {
     return Infinity
   }
 
-  /** False for an activated compaction of its own. */
-  async #undoUnlessOwn(stored: OpenCompaction): Promise<boolean> {
+  /** False for an activated compaction of its own. A predecessor's raises no alarm. */
+  async #undoUnlessOwn(stored: OpenCompaction, isInherited = false): Promise<boolean> {
     const { activation, pack, subject, state } = stored
     const { masterKey, logger } = this.#parts
     if (activation !== null) {
       const mac = compactionMac(masterKey, { ...stored, ...activation })
       if (equalBytes(mac, activation.mac)) return false
+    }
+    if (activation !== null && !isInherited) {
       this.foreign++
       logger.error(
         { pack: toHex(pack), account: toHex(subject), state },
-        'records were moved without this custodian, which undoes that if it is still active; unless it has a new master key or succeeds another, the operator key may be stolen',
+        'records were moved without this custodian, which undoes that if it is still active; unless it has a new master key, the operator key may be stolen',
       )
     }
     if (!isSettled(stored)) await this.#settle('undoCompaction', pack)

@@ -54,6 +54,8 @@ export interface ErasureFollowerParts {
   readonly client: Client
   readonly keys: CustodianKeys
   readonly logger: Logger
+  /** Resolves when no work that began before an erasure can still store keys of this chart. */
+  readonly beforeErase?: (subject: Uint8Array) => Promise<void>
   /** Destroys what is kept outside `keys`, before the erasures are confirmed. */
   readonly alsoErase?: (erasures: readonly ErasureScope[]) => Promise<void>
   /** Erases what goes with a patient's erased records. */
@@ -72,6 +74,7 @@ export class ErasureFollower {
   readonly #options: ErasureFollowerOptions
   readonly #client: Client
   readonly #onApplied: ErasureFollowerParts['onApplied']
+  readonly #beforeErase: ErasureFollowerParts['beforeErase']
   readonly #alsoErase: ErasureFollowerParts['alsoErase']
   readonly #eraseLinked: ErasureFollowerParts['eraseLinked']
   readonly #parts: DestroyParts
@@ -90,6 +93,7 @@ export class ErasureFollower {
     this.#client = client
     this.#call = { timeoutMs: CALL_MS, retries: 0, signal }
     this.#onApplied = parts.onApplied
+    this.#beforeErase = parts.beforeErase
     this.#alsoErase = parts.alsoErase
     this.#eraseLinked = parts.eraseLinked
     this.#parts = { keys, logger, signal, state: state ?? provenStateOf(client, this.#call) }
@@ -165,6 +169,16 @@ export class ErasureFollower {
     }
   }
 
+  /** Comes back to erasures of a chart that another member kept when they were applied. */
+  async confirmLater(ids: readonly Uint8Array[]): Promise<void> {
+    if (ids.length === 0) return
+    await this.#cursor.update(({ unconfirmed }) => ({
+      unconfirmed: [...new Set([...unconfirmed, ...ids].map(toHex))].map(fromHex),
+    }))
+    this.#confirming = { atMs: 0, waitMs: 0 }
+    this.#batches.notify()
+  }
+
   async #listEnd(
     consistency: 'local' | 'linearizable',
   ): Promise<{ count: number; last: Uint8Array | null }> {
@@ -197,6 +211,7 @@ export class ErasureFollower {
     const from = this.#cursor.saved.count
     const count = Math.min(end, from + BATCH)
     const erasures = await proveErasures(this.#parts.state, from, count)
+    for (const { subject } of erasures) await this.#beforeErase?.(subject)
     await destroyErased(this.#parts, erasures)
     await this.#alsoErase?.(erasures)
     for (const { subject } of erasures) this.#onApplied?.(subject)

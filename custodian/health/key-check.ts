@@ -3,10 +3,9 @@
  * key looks like a first start; only the ledger shows that the institution has stored packs.
  */
 import type { Client } from '../../client/create-client.ts'
-import { bytesOf } from '../../client/hex.ts'
 import type { RequestOptions } from '../../client/transports/transport.ts'
 import { KeptSlots, packAt } from '../../contracts/charts/kept-packs.ts'
-import { heads, rows } from '../../contracts/charts/tables.ts'
+import { heads, rows, subjectCounts, subjects } from '../../contracts/charts/tables.ts'
 import { progress } from '../../contracts/charts/volumes/tables.ts'
 import { remoteState, type RemoteState } from '../../datasets/remote-state.ts'
 import type { Task } from '../../host/tasks.ts'
@@ -17,11 +16,12 @@ import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
 import type { PackKeyStore } from '../keys/pack-key-store.ts'
 import type { HealthCheck } from '../../institution/core/health-checks.ts'
 import { readMark } from '../backup/recovery-mark.ts'
+import { settledEnrollers } from '../succession/custody.ts'
 
 /** Charts compared at each end of the list: a new folder lacks the oldest, an old copy the newest. */
-export const SAMPLE = 3
+const SAMPLE = 3
 /** Erased charts have no keys to compare. At most this many charts are read at each end. */
-export const READ_MAX = 100
+const READ_MAX = 100
 /** Of a long log, this many rows are compared at each end. */
 const ROWS = 32
 const SCHEDULE = { firstMs: 0, intervalMs: 600_000, retryMs: 1_000 }
@@ -29,6 +29,7 @@ const CALL_MS = 10_000
 
 export interface KeyCheckParts {
   readonly directory: string
+  readonly member: number
   readonly client: Client
   readonly packs: Pick<PackKeyStore, 'getIntact'>
   readonly logger: Logger
@@ -65,49 +66,69 @@ export class KeyCheck {
   }
 
   async #compare(): Promise<void> {
-    const { oldest = [], newest = [] } = (await this.#ends().catch(unlessBeforeUpgrade)) ?? {}
-    this.isMissing = (await this.#lacksKeys(oldest)) || (await this.#lacksKeys(newest))
+    const { client, directory, member, logger } = this.#parts
+    const listed = await client
+      .callSigned('custody_subjects', { consistency: 'linearizable' }, this.#call)
+      .catch(unlessBeforeUpgrade)
+    const state = remoteState(client, 'rising', this.#call)
+    const hasCharts = listed !== undefined && listed.total > 0
+    const settled = hasCharts ? await state.read((reader) => settledEnrollers(reader, member)) : []
+    const mark = await readMark(directory)
+    this.isMissing =
+      mark === 'unfinished' ||
+      (await lacksSampledKeys(this.#parts, settled, this.#call, ({ height }) => height > mark))
     this.#compared.resolve()
     if (!this.isMissing) return
     const error = new SteleError({
       code: 'CUSTODIAN_KEYS_MISSING',
       message: 'the ledger lists records of this institution whose keys are not in the folder',
     })
-    this.#parts.logger.error({ error }, 'keys are missing; run stele custody recover')
-  }
-
-  async #ends(): Promise<Record<'oldest' | 'newest', readonly string[]>> {
-    const { client } = this.#parts
-    const params = { consistency: 'linearizable' } as const
-    const { items, next, total } = await client.callSigned('custody_subjects', params, this.#call)
-    const from = next && { member: next.member, position: total - READ_MAX }
-    const last = from
-      ? (await client.callSigned('custody_subjects', { from }, this.#call)).items
-      : items.slice(SAMPLE)
-    return { oldest: items, newest: last.toReversed() }
-  }
-
-  async #lacksKeys(subjects: readonly string[]): Promise<boolean> {
-    const { client, directory, packs } = this.#parts
-    const mark = await readMark(directory)
-    if (mark === 'unfinished') return true
-    let compared = 0
-    for (const each of subjects.slice(0, READ_MAX)) {
-      const state = remoteState(client, 'rising', this.#call)
-      const kept = await packsAtEnds(state, bytesOf('items', each, 32))
-      for (const { pack, height } of kept)
-        if (height > mark && (await packs.getIntact(pack)) === undefined) return true
-      if (kept.length > 0 && ++compared === SAMPLE) break
-    }
-    return false
+    logger.error({ error }, 'keys are missing; run stele custody recover')
   }
 }
 
+type SampledPack = PackChange & { readonly height: bigint }
+
+/** Whether the folder lacks a pack that `counts`, in the oldest or newest charts of these members. */
+export async function lacksSampledKeys(
+  { client, packs }: Pick<KeyCheckParts, 'client' | 'packs'>,
+  enrollers: readonly number[],
+  call: RequestOptions,
+  counts: (pack: SampledPack) => boolean | Promise<boolean>,
+): Promise<boolean> {
+  for (const each of await samplePacks(client, enrollers, call))
+    if ((await packs.getIntact(each.pack)) === undefined && (await counts(each))) return true
+  return false
+}
+
+/** The wanted packs of the oldest and the newest charts that these members enrolled. */
+export async function samplePacks(
+  client: Client,
+  enrollers: readonly number[],
+  call: RequestOptions,
+  isWanted: (pack: SampledPack) => boolean = () => true,
+): Promise<SampledPack[]> {
+  async function sampleEnd(enroller: number, end: 'oldest' | 'newest'): Promise<SampledPack[]> {
+    const state = remoteState(client, 'rising', call)
+    const count = await state.read((reader) => reader.get(subjectCounts, enroller) ?? 0)
+    const found: SampledPack[][] = []
+    for (let i = 0; i < Math.min(count, READ_MAX) && found.length < SAMPLE; i++) {
+      const position = end === 'oldest' ? i : count - 1 - i
+      const subject = await state.read((reader) => reader.get(subjects, enroller, position))
+      const kept = await packsAtEnds(remoteState(client, 'rising', call), subject!)
+      if (kept.some(isWanted)) found.push(kept.filter(isWanted))
+    }
+    return found.flat()
+  }
+  const samples = enrollers.flatMap((each) => [
+    sampleEnd(each, 'oldest'),
+    sampleEnd(each, 'newest'),
+  ])
+  return (await Promise.all(samples)).flat()
+}
+
 /** The packs at both ends of a chart's log whose keys must still be kept. */
-export function packsAtEnds(
-  state: RemoteState,
-  subject: Uint8Array,
-): Promise<(PackChange & { readonly height: bigint })[]> {
+export function packsAtEnds(state: RemoteState, subject: Uint8Array): Promise<SampledPack[]> {
   // Without its progress, a chart's whole log would be fetched.
   const expected = [progress.keyOf(subject)]
   return state.read((reader) => {

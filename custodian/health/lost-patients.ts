@@ -6,18 +6,19 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Client } from '../../client/create-client.ts'
 import type { RequestOptions } from '../../client/transports/transport.ts'
-import { subjectCounts, subjects } from '../../contracts/charts/tables.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import { exists } from '../../host/files.ts'
 import type { Task } from '../../host/tasks.ts'
+import type { PackChange } from '../../primitives/calls/chart-log.ts'
 import { isInternal } from '../../primitives/calls/pack-labels.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
 import { PATIENTS_LOST } from '../../custodian-api/errors.ts'
 import type { PackKeyStore } from '../keys/pack-key-store.ts'
-import { packsAtEnds, READ_MAX, SAMPLE } from './key-check.ts'
+import { packsAtEnds, samplePacks } from './key-check.ts'
 import { readMark } from '../backup/recovery-mark.ts'
+import { settledEnrollers } from '../succession/custody.ts'
 
 const SCHEDULE = { firstMs: 0, intervalMs: 5_000, retryMs: 500 }
 
@@ -30,7 +31,7 @@ export interface Folder {
 
 /**
  * Looks for patient files and held messages, whose keys only this custodian can have kept. A damaged
- * file, a pack that a program stored by itself, and a predecessor's chart do not count.
+ * file, a pack that a program stored by itself, and an unfinished succession do not count.
  */
 export async function lacksPatients(folder: Folder, call: RequestOptions = {}): Promise<boolean> {
   const { directory, member, client, packs } = folder
@@ -41,23 +42,15 @@ export async function lacksPatients(folder: Folder, call: RequestOptions = {}): 
     .catch(unlessBeforeUpgrade)
   if (listed === undefined || listed.total === 0) return false
   const state = remoteState(client, 'linearizable', call)
-  const count = await state.read((reader) => reader.get(subjectCounts, member) ?? 0)
-  const keptIn = async (subject: Uint8Array): Promise<boolean[]> => {
-    const all = await packsAtEnds(remoteState(client, 'rising', call), subject)
-    const internal = all.filter(({ labels }) => labels.flags.some(isInternal))
-    return Promise.all(internal.map(async ({ pack, height }) => height <= mark || packs.has(pack)))
-  }
-  const keptFrom = async (first: number, step: number): Promise<boolean[]> => {
-    const found: boolean[][] = []
-    for (let i = 0; i < Math.min(count, READ_MAX) && found.length < SAMPLE; i++) {
-      const subject = await state.read((reader) => reader.get(subjects, member, first + i * step))
-      const kept = await keptIn(subject!)
-      if (kept.length > 0) found.push(kept)
-    }
-    return found.flat()
-  }
-  const samples = [keptFrom(0, 1), keptFrom(count - 1, -1), keptIn(client.signer().id)]
-  return (await Promise.all(samples)).flat().includes(false)
+  const enrollers = await state.read((reader) => settledEnrollers(reader, member))
+  const hasInternal = ({ labels }: PackChange): boolean => labels.flags.some(isInternal)
+  const samples = await Promise.all([
+    samplePacks(client, enrollers, call, hasInternal),
+    packsAtEnds(remoteState(client, 'rising', call), client.signer().id),
+  ])
+  for (const { pack, height } of samples.flat().filter(hasInternal))
+    if (height > mark && !(await packs.has(pack))) return true
+  return false
 }
 
 /** Compares from the start until the folder is whole. Later, nothing on the ledger closes it again. */

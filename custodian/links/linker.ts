@@ -18,6 +18,7 @@ import { CHARTS_PROTOCOL, LINKS_PROTOCOL } from '../../primitives/protocol.ts'
 import { sleep } from '../../primitives/retry.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import { eraseLeftovers, hasErasure } from './leftovers.ts'
+import { isInstitutionChart } from '../../institution/charts/institution-tag-key.ts'
 import { mergedLogs } from '../../institution/charts/merged-charts.ts'
 import { SUMMARY_RULE } from '../../institution/charts/summary-rule.ts'
 import { completeSummary, linkPatient, type LinkParts } from './link-patient.ts'
@@ -36,6 +37,10 @@ export interface LinkerOptions {
 export interface LinkerParts extends LinkParts {
   /** Resolves once the folder, which may be an old copy, has caught up with erasures. */
   readonly erasuresApplied: () => Promise<void>
+  /** Whether an inherited chart is not whole yet. */
+  readonly isPending?: (subject: Uint8Array) => Promise<boolean>
+  /** The scan waits while this is true, because inherited charts would fail one by one. */
+  readonly isInheriting?: () => boolean
   /** Notified when the node may have something new. Without it, the node is polled. */
   readonly changes?: Changes
 }
@@ -94,9 +99,10 @@ export class Linker {
       if (this.#progress.failed.length >= FAILED.max) return
       const isAtEnd = await this.#followChanges()
       // Changes go first: a node keeps only so many blocks, and a gap would start the scan again.
-      if (isAtEnd) await this.#scanPage()
+      const mayScan = this.#parts.isInheriting?.() !== true
+      if (isAtEnd && mayScan) await this.#scanPage()
       await this.#file.save(this.#progress)
-      isDone = isAtEnd && this.#progress.scan === null
+      isDone = isAtEnd && (!mayScan || this.#progress.scan === null)
     }
   }
 
@@ -186,9 +192,13 @@ export class Linker {
 
   async #withLogs(account: string, work: (logs: ChartLog[]) => Promise<boolean>): Promise<boolean> {
     const parts = this.#parts
-    // The institution's own chart has no patient's records.
-    if (account === toHex(parts.client.signer().id)) return true
+    // An institution's own chart has no patient's records.
+    if (isInstitutionChart(parts.client, fromHex(account))) return true
     await parts.erasuresApplied()
-    return this.#locks.run(account, async () => work(await mergedLogs(parts, fromHex(account))))
+    return this.#locks.run(account, async () => {
+      const logs = await mergedLogs(parts, fromHex(account))
+      for (const { chart } of logs) if (await parts.isPending?.(chart.subject)) return false
+      return work(logs)
+    })
   }
 }

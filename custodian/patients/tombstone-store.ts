@@ -15,7 +15,7 @@ const ledgerPart = struct({
   /** Null for an account that is not erased. */
   erasedMs: optional(u64),
   /** The institutions under whose own tag keys the tags may be sealed. */
-  keepers: array(fixedBytes(32), { max: 2 }),
+  keepers: array(fixedBytes(32), { max: 1_024 }),
   sealed: blockList,
 })
 export type LedgerPart = Infer<typeof ledgerPart>

@@ -19,6 +19,8 @@ export interface GiverParts {
   readonly keys: Pick<CustodianKeys, 'tagKey'>
   /** Resolves once the folder, which may be an old copy, has caught up with erasures. */
   readonly erasuresApplied: () => Promise<void>
+  /** Whether an inherited chart is not whole yet. */
+  readonly isPending?: (subject: Uint8Array) => Promise<boolean>
   readonly logger: Logger
   /** Notified when the node may have something new. Without it, the node is polled. */
   readonly changes?: Changes
@@ -40,7 +42,7 @@ export function tagKeysTask({ member }: { readonly member: number }, parts: Give
       const giver = await state.read((reader) =>
         tagKeyGiver(reader, request, state.notBefore(client.nowMs())),
       )
-      if (giver !== member) continue
+      if (giver !== member || (await parts.isPending?.(request.subject))) continue
       await erasuresApplied()
       const tagKey = await keys.tagKey(request.subject)
       const sealed = await sealTagKey(client.chain.id, request, tagKey, client.signer().signer)

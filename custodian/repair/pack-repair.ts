@@ -62,6 +62,8 @@ export interface RepairParts {
   readonly packs: Pick<PackKeyStore, 'getIntact'>
   /** Resolves once the folder, which may be an old copy, has caught up with erasures. */
   readonly erasuresApplied: () => Promise<void>
+  /** Says what a succession waits for, if one explains why keys are missing. */
+  readonly successionStatus?: () => string | undefined
   readonly logger: Logger
   /** Notified when the node may have something new. Without it, the node is polled. */
   readonly changes?: Changes
@@ -107,6 +109,8 @@ export class PackRepair {
   #restUntilMs = 0
   /** Whether the node listed packs at the start of the last pass. */
   #hadPacks = false
+  /** Whether keys have arrived since the list was last begun. */
+  #hasNewKeys = false
 
   constructor(options: RepairOptions, parts: RepairParts, time = TIME) {
     this.journal = new RepairJournal(options.directory)
@@ -127,12 +131,29 @@ export class PackRepair {
     return progressOf(this.journal.pace(this.#time.nowMs()), this.#left.count)
   }
 
+  /** A succession has stored keys, so the packs that lacked them are not passed over any longer. */
+  keysArrived(): void {
+    this.#hasNewKeys = true
+  }
+
+  #forgetMissingKeys(): void {
+    this.#hasNewKeys = false
+    this.#withoutKeys.clear()
+    this.#stuck = undefined
+    this.#retryMs = RETRY_MS.first
+  }
+
+  get #countWithoutKeys(): number {
+    return [...this.#withoutKeys.values()].reduce((sum, count) => sum + count, 0)
+  }
+
   /**
    * Works through the node's list, which has the most endangered packs first, and loses each one
    * that is repaired. When all is well, this is one small request.
    */
   async pass(): Promise<void> {
     const { client, erasuresApplied, logger, signal } = this.#parts
+    if (this.#hasNewKeys) this.#forgetMissingKeys()
     const isWaiting = this.#stuck !== undefined && this.#time.nowMs() < this.#stuck.until
     const unless = isWaiting ? { unless: this.#stuck!.state } : {}
     let page = await client.callSigned('custody_repairs', unless, { signal, retries: 0 })
@@ -148,18 +169,28 @@ export class PackRepair {
     // After a change of state the positions in the list mean nothing, so the next pass starts over.
     while (page.items.length > 0 && page.state === state && counts.dealt < dealtMax) {
       await this.#countLeft()
+      const passedOver = this.#countWithoutKeys
       const end = page.items.findIndex((item) => toSkip.has(groupOf(item)))
       if (end === 0) {
         counts.left += toSkip.get(groupOf(page.items[0]!))!
         toSkip.delete(groupOf(page.items[0]!))
       } else await this.#workOn(end < 0 ? page.items : page.items.slice(0, end), holders, counts)
+      // Inherited packs lead the list. Once past them, go back for those whose keys came meanwhile.
+      if (this.#hasNewKeys && passedOver > 0 && this.#countWithoutKeys === passedOver) {
+        this.#forgetMissingKeys()
+        toSkip.clear()
+        counts.left = 0
+      }
       const next = { skip: counts.left, consistency: 'linearizable' } as const
       page = await client.callSigned('custody_repairs', next, { signal })
     }
     if (counts.dealt > 0)
       logger.info({ dealt: counts.dealt, left: this.#left.count }, 'key shares were dealt again')
-    const packs = [...this.#withoutKeys.values()].reduce((sum, count) => sum + count, 0)
-    if (packs > 0)
+    const packs = this.#countWithoutKeys
+    const obstacle = this.#parts.successionStatus?.()
+    if (packs > 0 && obstacle !== undefined)
+      logger.info({ packs, obstacle }, 'packs are repaired once their keys have arrived')
+    else if (packs > 0)
       logger.warn(
         { packs },
         'packs cannot be repaired without their keys; run stele custody recover',

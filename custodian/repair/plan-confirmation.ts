@@ -23,6 +23,8 @@ export interface ConfirmationParts {
   readonly repair: Pick<PackRepair, 'hasPlan'>
   /** The conditions of the custodian's other services. */
   readonly checks: readonly PlanCheck[]
+  /** Says what an open succession waits for. */
+  readonly successionStatus?: () => string | undefined
   readonly logger: Logger
   readonly changes?: Changes
   readonly signal: AbortSignal
@@ -80,7 +82,9 @@ export class PlanConfirmation {
     if (!isConfirmationDue(membership, this.#member)) return undefined
     const plan = membership.plan!
     if (membership.successions?.some(({ successor }) => successor === this.#member))
-      return "a departed member's keys are still being recovered"
+      return (
+        this.#parts.successionStatus?.() ?? "a departed member's keys are still being recovered"
+      )
     for (const check of checks) {
       const obstacle = await check(plan)
       if (obstacle !== undefined) return obstacle

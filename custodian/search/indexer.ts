@@ -62,6 +62,8 @@ export interface IndexerParts extends Pick<
   readonly keys: CustodianKeys
   /** Resolves once the folder, which may be an old copy, has caught up with erasures. */
   readonly erasuresApplied: () => Promise<void>
+  /** Whether inherited charts are still being restored. */
+  readonly isInheriting?: () => boolean
 }
 
 export class Indexer {
@@ -162,6 +164,12 @@ export class Indexer {
 
   #flushWithin(ms: number): void {
     this.#flushAtMs = Math.min(this.#flushAtMs, performance.now() + ms)
+  }
+
+  /** The keys of an inherited chart have arrived. No writer's flush waits for it. */
+  restored(subject: Uint8Array): void {
+    this.#progress.mark([toHex(subject)], false)
+    this.#flushWithin(TIMES.gatherMs)
   }
 
   identityChanged(subject: Uint8Array): void {
@@ -329,6 +337,7 @@ export class Indexer {
   }
 
   get #gap(): IndexGap | null {
+    if (this.#parts.isInheriting?.() === true) return 'backlog'
     const { kind, sinceMs } = this.#progress.noted('scan')!
     // A backlog ends only when what came in meanwhile is indexed too.
     const goesOn =

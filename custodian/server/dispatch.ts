@@ -3,6 +3,7 @@
  * request passes here, whether it came by the socket, by TLS or from an update in this process.
  */
 import { BaseError } from '../../client/errors.ts'
+import { awaitsSuccession } from '../../custodian-api/succession.ts'
 import { ROWS, type DoorAnswer, type DoorRequest, type Refusal } from '../../custodian-api/wire.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { AddOnService } from './add-on.ts'
@@ -17,7 +18,8 @@ export function dispatcher(core: Handlers, parts: HandlerParts): Dispatch {
     core,
     ...addOns.map((addOn) => addOn.handlers),
   )
-  return async ({ kind, value }) => {
+  return async (request) => {
+    const { kind, value } = request
     if (handlers[kind] === undefined) {
       const message = 'this custodian was built without the add-on that answers the request'
       throw new SteleError({ code: 'FEATURE_OFF', message })
@@ -28,8 +30,9 @@ export function dispatcher(core: Handlers, parts: HandlerParts): Dispatch {
 
     if (admission !== 'storeOnly') await parts.mayAnswer()
     const account = policy.account?.(value) ?? (value as { subject?: Uint8Array }).subject
+    await parts.custody.admit(request, account)
     if (account && policy.yieldsToBackup) await backups.giveWay(account)
-    // This check follows both waits, because the account may be erased during either.
+    // This check follows the waits, because the account may be erased during any of them.
     if (account && !policy.servesErased) await keys.requireNotErased(account)
     backups.busy()
     const result = await handle()
@@ -46,6 +49,9 @@ export function refusalOf(error: unknown): Refusal {
     const message = `the custodian is waiting for the network (${error.code})`
     return { code: 'CUSTODIAN_CATCHING_UP', message }
   }
+  // An update passes on the refusals of its own requests.
+  if (awaitsSuccession(error))
+    return { code: 'CUSTODIAN_CATCHING_UP', message: (error as Error).message }
   if (error instanceof Error && error.name === 'AbortError')
     return { code: 'CUSTODIAN_CATCHING_UP', message: 'the custodian is stopping' }
   // The text of foreign errors may hold paths; the code says enough to the caller.

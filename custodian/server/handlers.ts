@@ -22,6 +22,7 @@ import type { PackRepair } from '../repair/pack-repair.ts'
 import type { PlanConfirmation } from '../repair/plan-confirmation.ts'
 import type { Indexer } from '../search/indexer.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
+import type { CustodyWatch } from '../succession/custody-watch.ts'
 import type { Timeline } from '../timeline/timeline.ts'
 import type { Tombstones } from '../tombstones/tombstones.ts'
 import type { Updates } from '../updates/updates.ts'
@@ -44,6 +45,7 @@ export interface HandlerParts {
   readonly updates: Updates
   readonly repair: PackRepair
   readonly confirmation: PlanConfirmation
+  readonly custody: CustodyWatch
   readonly successionKeys: (departed: number) => SealKeyPair
   /** Resolves when the ledger's erasures are applied and no patient is missing, or throws. */
   readonly mayAnswer: () => Promise<void>
@@ -118,12 +120,15 @@ export const HANDLERS: Handlers = {
     const { entries = [] } = (await keys.packs.get(pack)) ?? {}
     return entries.map(({ slot, note }) => ({ slot, note }))
   },
-  async backUp({ subject }, { backups }) {
+  async backUp({ subject }, { backups, custody }) {
     try {
       await backups.backUp(subject)
       return { kind: 'kept', value: {} }
     } catch (error) {
       if (!(error instanceof SteleError)) throw error
+      // If custody has just passed, the backup will never be stored.
+      if (custody.current.role === 'leaving') await custody.refresh()
+      custody.requireKeeping()
       const code = error.code === 'CLIENT_TX_FAILED' ? String(error.details['result']) : error.code
       // A change of members can spoil a dealing, and other writers can keep changing the chart.
       const retryable = error.retryable || ['CHART_CHANGED', 'DEALING_INVALID'].includes(code)
@@ -196,7 +201,10 @@ export const HANDLERS: Handlers = {
 
   index: ({ command }, { indexer }) => indexer.carryOut(command),
   gatewayMark: (request, { keys }) => answerMark(keys.gatewayMarks, request),
-  freeBytes: (_, { config }) => freeBytesOf(config.dataDir),
+  async freeBytes(_, { config, custody }) {
+    custody.requireKeeping()
+    return freeBytesOf(config.dataDir)
+  },
   repairPace: async (_, { repair }) => repair.journal.pace(performance.now()),
   successionKey: async ({ departed }, { successionKeys }) => successionKeys(departed).publicKey,
   planObstacle: async (_, { confirmation }) => confirmation.obstacle,

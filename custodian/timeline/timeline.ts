@@ -95,6 +95,12 @@ export class Timeline {
     return (read) => void learned.set(read.entry, versionFactsOf(read))
   }
 
+  /** The keys of an inherited chart have arrived, so its entries open now. */
+  restored(subject: Uint8Array): void {
+    this.#store().markDue([toHex(subject)])
+    this.#changes.notify()
+  }
+
   /** Undefined while the timeline is behind the question's block. */
   async propose(question: TimelineQuestion): Promise<TimelinePage | undefined> {
     const isBehind = (): boolean => this.#opened?.isDamaged || this.#height < question.height

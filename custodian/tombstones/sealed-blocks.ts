@@ -5,7 +5,9 @@ import { followChartLog } from '../../client/charts/log-cache.ts'
 import type { Client, SignedOptions } from '../../client/create-client.ts'
 import { withRoom } from '../../client/packs/chart-index.ts'
 import type { EntryInput } from '../../client/packs/plan-packs.ts'
+import { successors } from '../../contracts/charts/tables.ts'
 import { accounts } from '../../contracts/identity/accounts.ts'
+import type { Reader } from '../../contracts/runtime/table.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import { concatBytes, equalBytes, fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { historyOf, isBackupCopy, tagsOf } from '../../primitives/calls/chart-log.ts'
@@ -36,17 +38,23 @@ export async function readTombstone(
     if (errorCode(error) !== 'RPC_NOT_FOUND') throw error
   })
   if (log === undefined) return undefined
-  // A successor also keeps the charts that its predecessor enrolled.
-  const { member } = await remoteState(client, 'final', options).read((reader) =>
-    reader.get(accounts, account)!,
+  // Each member that has kept the chart may have sealed blocks under its own key.
+  const members = await remoteState(client, 'final', options).read((reader) =>
+    withSuccessors(reader, reader.get(accounts, account)!.member),
   )
-  const keepers = distinct([client.signer().id, genesisAccountId(client.chain.id, member)])
+  const institutions = members.map((member) => genesisAccountId(client.chain.id, member))
+  const keepers = distinct([client.signer().id, ...institutions])
   const entries = log.chart.entries.filter(isBackupCopy)
   for (const keeper of keepers) {
     const { chart } = await followChartLog(client, keeper, options)
     entries.push(...historyOf(chart, supplementOf(keeper, account)))
   }
   return { erasedMs: erasedMsOf(log), keepers, sealed: distinct(entries.flatMap(tagsOf)) }
+}
+
+function withSuccessors(reader: Reader, member: number): number[] {
+  const next = reader.get(successors, member)
+  return next === undefined ? [member] : [member, ...withSuccessors(reader, next)]
 }
 
 const distinct = (list: readonly Uint8Array[]): Uint8Array[] =>

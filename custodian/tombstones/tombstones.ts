@@ -35,7 +35,7 @@ import {
   sealBlocks,
   searchBlocks,
 } from '../../custodian-api/patients/tombstone-blocks.ts'
-import { isKeyBlock, type Block } from '../../custodian-api/patients/tombstone-blocks.ts'
+import type { Block } from '../../custodian-api/patients/tombstone-blocks.ts'
 import { readTombstone, storeSupplement } from './sealed-blocks.ts'
 import type { TombstoneAnswer, TombstoneRequest } from '../../custodian-api/messages/tombstones.ts'
 import { carryOptOut, type FormerAccount } from './opt-out.ts'
@@ -85,7 +85,20 @@ export class Tombstones {
   async #pass(): Promise<void> {
     for (const { subject, formers } of this.#awaitingVote.values())
       await this.#carry(subject, formers)
-    await this.#secure()
+    await this.#locks.run('secure', () => this.#secure())
+  }
+
+  /** Stores all that a successor needs to recognize those who are erased, now or later. */
+  async prepareHandover(): Promise<void> {
+    await this.#keepInstitutionKey()
+    await this.#locks.run('secure', () => this.#secure())
+  }
+
+  /** Opens every tombstone again, because the tag key of a predecessor has arrived. */
+  reopen(): Promise<void> {
+    return this.#locks.run('index', async () => {
+      this.#isListed = false
+    })
   }
 
   async answer({ kind, value }: TombstoneRequest): Promise<TombstoneAnswer> {
@@ -185,22 +198,25 @@ export class Tombstones {
     return institutionKeys.flatMap((key) => (key ? openBlocks(key, account, sealed) : []))
   }
 
-  /** Makes each tombstone survive the loss of this folder. */
-  async #secure(): Promise<void> {
-    const { client, keys, member, backups, mayAnswer, signal } = this.#parts
-    await this.#catchUp()
-    if (this.#unsecured.size === 0) return
+  /** Returns the key of the blocks, and has it backed up: a successor cannot derive it. */
+  async #keepInstitutionKey(): Promise<Uint8Array> {
+    const { client, keys, backups, mayAnswer } = this.#parts
     const own = client.signer()
-    // A fingerprint key alone waits until something else has begun the institution's own chart.
-    const hasOnlyKeys = [...this.#unsecured.values()].flat().every(isKeyBlock)
-    if (hasOnlyKeys && (await keys.tagKey(own.id)) === undefined) return
     await mayAnswer()
     const key = await institutionTagKeyOf(keys, own)
-    // A chart with entries but no tag key would count as one whose key is lost.
     if ((await keys.tagKey(own.id)) === undefined) {
       await keys.putTagKey(own.id, key)
       backups.changed(own.id)
     }
+    return key
+  }
+
+  /** Makes each tombstone survive the loss of this folder. */
+  async #secure(): Promise<void> {
+    const { client, keys, member, signal } = this.#parts
+    await this.#catchUp()
+    if (this.#unsecured.size === 0) return
+    const key = await this.#keepInstitutionKey()
     for (const [name, lacking] of this.#unsecured) {
       const account = fromHex(name)
       const tags = sealBlocks(key, account, lacking)

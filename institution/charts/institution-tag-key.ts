@@ -1,6 +1,9 @@
-/** The tag key with which an institution's own chart begins. */
+/** Recognizes an institution's own chart, and gives the tag key with which it begins. */
 import type { Account } from '../../client/account.ts'
+import type { Client } from '../../client/create-client.ts'
 import { invariant } from '../../primitives/assert.ts'
+import { equalBytes } from '../../primitives/bytes.ts'
+import { genesisAccountId } from '../../primitives/genesis.ts'
 import { hash } from '../../primitives/hash.ts'
 
 /**
@@ -18,4 +21,12 @@ export async function institutionTagKeyOf(
   institution: Account,
 ): Promise<Uint8Array> {
   return (await keys.tagKey(institution.id)) ?? firstInstitutionTagKey(institution)
+}
+
+/** Whether this is the own chart of a present or former member, and so no patient's. */
+export function isInstitutionChart({ chain }: Client, subject: Uint8Array): boolean {
+  const members = new Set(
+    chain.periods.flatMap(({ set }) => set.voters.map(({ member }) => member)),
+  )
+  return [...members].some((member) => equalBytes(subject, genesisAccountId(chain.id, member)))
 }

@@ -1,5 +1,6 @@
 /** Repeats the steps of an import through a node's restart or an election. */
 import { setTimeout as sleep } from 'node:timers/promises'
+import { awaitsSuccession } from '../../custodian-api/succession.ts'
 import { COMMIT_WAIT_MS } from '../../client/actions/commit-transaction.ts'
 import type { Client } from '../../client/create-client.ts'
 import { isRetryable } from '../../client/errors.ts'
@@ -16,9 +17,10 @@ export const IMPORT_DEFAULTS = {
   pauseMs: 250,
 } as const
 
-/** A recovery needs people, so no request waits for one. */
+/** A recovery needs people, and a succession may take hours, so no request waits for either. */
 export const awaitsRecovery = (error: unknown): boolean =>
-  error instanceof SteleError && error.details['reason'] === 'CUSTODIAN_KEYS_MISSING'
+  awaitsSuccession(error) ||
+  (error instanceof SteleError && error.details['reason'] === 'CUSTODIAN_KEYS_MISSING')
 
 /** Repeats `attempt` while it fails with a retryable error, until the deadline. */
 export function retry<T>(

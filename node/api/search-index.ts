@@ -2,7 +2,7 @@
 import { compactionOf } from '../../contracts/charts/placement.ts'
 import { custodianMember } from '../../contracts/charts/read.ts'
 import { heads, packs, type PackRow } from '../../contracts/charts/tables.ts'
-import { readerOf, recordCount } from '../../contracts/index.ts'
+import { readAccount, readerOf, recordCount } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { protocolAt } from '../../contracts/membership/protocol.ts'
 import { indexedPatient } from '../../contracts/search/hits.ts'
@@ -131,8 +131,10 @@ export class NodeIndex implements IndexPort {
     const reader = this.#readerFor(caller)
     const items = ids.map((hex) => {
       const row = reader.get(packs, fromHex(hex))
-      // The institution's own chart has its held messages.
-      const isOwn = row !== undefined && toHex(row.subject) === caller.account
+      // An institution's own chart, which may be inherited, has held messages and backup copies.
+      const owner = row && readAccount(reader, row.subject)
+      const isOwn =
+        owner?.kind === 'institution' && custodianMember(reader, owner.member) === caller.member
       if (!row || !(isOwn || indexedPatient(reader, caller.member, row.subject))) return null
       const moved = compactionOf(reader, fromHex(hex))
       if (moved?.state !== 'final') return blobOf(row)

@@ -33,7 +33,7 @@ t.test('a scan resumes, a failed chart is tried again, and then only changes cou
     },
   }
   const call = async (method, params) => answers[method](params)
-  const client = { call, callSigned: call, signer: () => ({ id: bytes32('hospital') }) }
+  const client = { call, callSigned: call, chain: { periods: [] } }
   async function restart(masterKey = bytes32('master')) {
     const parts = {
       client,

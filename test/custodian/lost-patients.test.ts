@@ -1,5 +1,11 @@
 // What on the ledger does and does not make a custodian take its folder for incomplete.
 import t from 'tap'
+import { recoveries, successionKeys, successors } from '../../contracts/charts/tables.ts'
+import { writerOf } from '../../contracts/runtime/table.ts'
+import { KeyCheck } from '../../custodian/health/key-check.ts'
+import { ManualSuccessions } from '../../custodian/health/manual-succession.ts'
+import { readSuccessions } from '../../custodian/succession/custody.ts'
+import { silentLogger as logger } from '../../primitives/ports.ts'
 import { lacksPatients } from '../../custodian/health/lost-patients.ts'
 import { writeMark } from '../../custodian/backup/recovery-mark.ts'
 import { toHex } from '../../primitives/bytes.ts'
@@ -62,3 +68,32 @@ t.test(
     t.notOk(await lacks(), 'an erased patient')
   },
 )
+
+t.test("a predecessor's keys count as missing only once its succession has ended", async (t) => {
+  const world = new ChartWorld()
+  world.store([{ name: 'file', internal: true }])
+  const { client: proving, show } = provingNode(world)
+  const callSigned = async (method, ...rest) =>
+    method === 'chain_proofs' ? proving.callSigned(method, ...rest) : { total: 1 }
+  const client = { ...proving, callSigned, nowMs: () => 0 }
+  const packs = { async getIntact() {}, has: async () => false }
+  const parts = { directory: testDirectory(t), member: 2, client, packs, logger }
+  const manual = new ManualSuccessions(parts)
+  async function after(table, key, value) {
+    writerOf(world.state).put(table, key, value)
+    show(++world.height)
+    const check = new KeyCheck(parts)
+    await check.background[0].pass()
+    await manual.follow(readSuccessions(world.reader, 2))
+    return [check.isMissing, await lacksPatients(parts)]
+  }
+  t.same(await after(successors, [1], 2), [false, false])
+  t.match(manual.status, /succession is waiting .* member 1: announce/)
+  const named = { transaction: world.fresh(), number: 1, key: world.fresh() }
+  t.same(await after(recoveries, [2], { ...named, from: DAY_MS, until: 8n * DAY_MS }), [
+    false,
+    false,
+  ])
+  t.match(manual.status, /delay lasts until 1970-01-02T00:00/)
+  t.same(await after(successionKeys, [1, 2], named), [true, true])
+})

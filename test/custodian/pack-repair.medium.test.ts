@@ -265,6 +265,28 @@ t.test('packs without keys starve no others, though every pass is cut short', as
   t.same([...listed], lost)
 })
 
+t.test('inherited packs are dealt as their keys arrive, before the rest of the list', async (t) => {
+  const { held, listed, seen, repair } = scene(8)
+  const [first, second] = listed
+  const withheld = new Map(held)
+  for (const pack of [first, second]) held.delete(pack)
+  function arrive(pack) {
+    held.set(pack, withheld.get(pack))
+    repair.keysArrived()
+  }
+  seen.pageSize = 2
+  seen.onSend = () => held.has(first) || arrive(first)
+  await repair.pass()
+  t.same(
+    seen.calls[1].map(({ pack }) => toHex(pack)),
+    [first],
+  )
+  t.same([...listed], [second])
+  arrive(second)
+  await repair.pass()
+  t.equal(listed.size, 0, 'without the back-off')
+})
+
 t.test('a pack that always fails is singled out, and tried again later', async (t) => {
   const { held, listed, time, open } = scene(5)
   let failing = [...listed][1]

@@ -131,6 +131,7 @@ async function stepsOf(request) {
     void steps.push(account ? `${name}(${Buffer.from(account).toString('utf8', 0, 7)})` : name)
   const parts = {
     addOns: [],
+    custody: { admit() {} },
     mayAnswer: step('wait'),
     keys: { requireNotErased: step('notErased') },
     backups: { giveWay: step('giveWay'), busy: step('busy'), changed: step('changed') },

@@ -467,6 +467,10 @@ t.test(
     t.match(progress.noted('scan'), { kind: 'needed' }, 'the index gets the recovered patients')
     progress.close()
     await startCustodian(1)
+    await eventually(
+      () => hospital.client.call('cluster_membership', {}),
+      ({ successions }) => successions.length === 0,
+    )
     await heldBy([1, 4, 5, 6], 3)
     const [{ record }] = await put(1, 'bo', ['b1', 'b2'])
     t.same(await chartOf('bo', bo), ['b1', 'b2', 'bo'])

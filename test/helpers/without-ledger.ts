@@ -32,6 +32,7 @@ const IDLE_PARTS = {
     written() {},
   },
   addOns: [],
+  custody: { admit() {}, requireKeeping() {}, current: {} },
   tombstones: { answer: () => [] },
   mayAnswer() {},
   isRegistered: async () => false,

@@ -197,7 +197,7 @@ async function patient({ account, replace, forgetLabels, deceased, ...options }:
 /** Enrolment needs fewer nodes than a backup, so it must not fail for want of one. After a failure, waiting for the index would take minutes and fail too. */
 async function backUpOrWarn({ door }: Awaited<ReturnType<typeof openDesk>>, account: Uint8Array): Promise<boolean> {
   return door.backUp(account).then(() => true, (error: unknown) => {
-    if (!(error instanceof SteleError)) throw error
+    if (!(error instanceof SteleError) || error.code === 'CUSTODIAN_LEAVING') throw error
     say(`warning: this patient's details are not backed up yet (${String(error.details['reason'] ?? error.code)}); the custodian keeps trying`)
     return false
   })

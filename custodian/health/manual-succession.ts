@@ -1,0 +1,70 @@
+/** Says until when a succession from before protocol 5 waits. Only a recovery brings its keys. */
+import { lossCounts } from '../../contracts/charts/losses.ts'
+import { packs, recoveries } from '../../contracts/charts/tables.ts'
+import { successionWaits } from '../../custodian-api/succession.ts'
+import { remoteState } from '../../datasets/remote-state.ts'
+import { readMark } from '../backup/recovery-mark.ts'
+import type { Succession } from '../succession/custody.ts'
+import { lacksSampledKeys, type KeyCheckParts } from './key-check.ts'
+
+const CALL_MS = 10_000
+const COMMAND = '`stele custody recover`'
+
+export class ManualSuccessions {
+  readonly #parts: KeyCheckParts
+  /** By departed member. A recovery stops the custodian, so one comparison is enough. */
+  readonly #lacksKeys = new Map<number, boolean>()
+  #waiting:
+    | { readonly departed: number; readonly fromMs: number; readonly untilMs: number }
+    | undefined
+
+  constructor(parts: KeyCheckParts) {
+    this.#parts = parts
+  }
+
+  /** A sentence for the operator, while such a succession waits. */
+  get status(): string | undefined {
+    if (this.#waiting === undefined) return undefined
+    const { departed, fromMs, untilMs } = this.#waiting
+    const step =
+      this.#parts.client.nowMs() < untilMs
+        ? `the recovery's delay lasts until ${new Date(fromMs).toISOString()}; after that, stop the custodian and run ${COMMAND}`
+        : `announce the recovery of their keys with ${COMMAND}`
+    return successionWaits(departed, step).message
+  }
+
+  /** Asks the node nothing once the folder is known to have the keys. */
+  async follow(successions: readonly Succession[]): Promise<void> {
+    const { client, member, logger, signal } = this.#parts
+    for (const { departed, enrollers } of successions) {
+      if (!this.#lacksKeys.has(departed))
+        this.#lacksKeys.set(departed, await this.#compare(enrollers))
+      if (!this.#lacksKeys.get(departed)) continue
+      const state = remoteState(client, 'final', { timeoutMs: CALL_MS, signal })
+      const { from = 0n, until = 0n } =
+        (await state.read((reader) => reader.get(recoveries, member))) ?? {}
+      const before = this.status
+      this.#waiting = { departed, fromMs: Number(from), untilMs: Number(until) }
+      if (this.status !== before)
+        logger.warn({ obstacle: this.status }, 'a succession cannot finish')
+      return
+    }
+  }
+
+  async #compare(enrollers: readonly number[]): Promise<boolean> {
+    const { client, directory, signal } = this.#parts
+    const call = { timeoutMs: CALL_MS, signal }
+    const mark = await readMark(directory)
+    // The mark may be older than the succession, so the ledger must show a loss in that chart too.
+    const hasLoss = (pack: Uint8Array): Promise<boolean> =>
+      remoteState(client, 'final', call).read(
+        (reader) => reader.get(lossCounts, reader.get(packs, pack)!.subject) !== undefined,
+      )
+    return lacksSampledKeys(
+      this.#parts,
+      enrollers,
+      call,
+      async ({ pack, height }) => mark === 'unfinished' || height > mark || !(await hasLoss(pack)),
+    )
+  }
+}

@@ -1,0 +1,72 @@
+/** Reads from the ledger whose charts a member has inherited, and whether it is giving up its own. */
+import { custodianMember } from '../../contracts/charts/read.ts'
+import {
+  openSuccessions,
+  subjectCounts,
+  successionKeys,
+  successors,
+} from '../../contracts/charts/tables.ts'
+import { planTable } from '../../contracts/membership/plan-tables.ts'
+import { governanceTable } from '../../contracts/membership/tables.ts'
+import type { Reader } from '../../contracts/runtime/table.ts'
+
+export interface Succession {
+  readonly departed: number
+  /** The members that enrolled these patients: the departed one, and those that it had succeeded. */
+  readonly enrollers: readonly number[]
+  /** `manual`: the ledger does not say, as before protocol 5, and only a recovery brings the keys. */
+  readonly state: 'open' | 'ended' | 'manual'
+  /** The public key to which the nodes release these charts while the succession is open. */
+  readonly key: Uint8Array | undefined
+}
+
+export interface Custody {
+  /** The member that keeps this member's charts now, if custody has passed. */
+  readonly passedTo: number | undefined
+  /** This member's part in a planned departure, until custody passes. */
+  readonly role: 'leaving' | 'successor' | undefined
+  readonly successions: readonly Succession[]
+}
+
+export const NO_CHANGE: Custody = { passedTo: undefined, role: undefined, successions: [] }
+
+export function readCustody(reader: Reader, member: number): Custody {
+  const keeper = custodianMember(reader, member)
+  if (keeper !== member) return { ...NO_CHANGE, passedTo: keeper }
+  const role = readRole(reader, member)
+  return { passedTo: undefined, role, successions: readSuccessions(reader, member) }
+}
+
+function readRole(reader: Reader, member: number): Custody['role'] {
+  const plan = reader.get(planTable)
+  if (plan?.stage !== 'dealing' || plan.incoming !== null) return undefined
+  if (plan.member === member) return 'leaving'
+  return plan.successor === member ? 'successor' : undefined
+}
+
+export function readSuccessions(reader: Reader, member: number): Succession[] {
+  const { nextMember } = reader.get(governanceTable)!
+  const members = Array.from({ length: nextMember - 1 }, (_, at) => at + 1)
+  const predecessors = (heir: number): number[] =>
+    members.filter((each) => reader.get(successors, each) === heir)
+  const withPredecessors = (heir: number): number[] => [
+    heir,
+    ...predecessors(heir).flatMap(withPredecessors),
+  ]
+  return predecessors(member).map((departed): Succession => {
+    const enrollers = withPredecessors(departed).filter(
+      (each) => reader.get(subjectCounts, each) !== undefined,
+    )
+    const key = reader.get(successionKeys, departed, member)?.key
+    if (reader.get(openSuccessions, departed) !== undefined)
+      return { departed, enrollers, key, state: 'open' }
+    return { departed, enrollers, key, state: key === undefined ? 'manual' : 'ended' }
+  })
+}
+
+/** The members whose patients a whole folder has: this one, and those whose succession has ended. */
+export function settledEnrollers(reader: Reader, member: number): number[] {
+  if (reader.get(successors, member) !== undefined) return []
+  const ended = readSuccessions(reader, member).filter(({ state }) => state === 'ended')
+  return [member, ...ended.flatMap(({ enrollers }) => enrollers)]
+}

@@ -1,0 +1,212 @@
+/**
+ * Restores a departed member's charts while the custodian serves, and ends the succession (ADR 0142).
+ *
+ * - A chart is pending until it is whole. Whatever writes to a chart must leave a pending one alone,
+ *   because its labels may be missing.
+ * - No patient is enrolled until every inherited identity is known.
+ * - An erasure waits for a running restore of its chart, and then destroys what that has stored. A
+ *   restore that begins later reads the erasure in the chart's log.
+ *
+ * No progress is stored. After a start every chart is pending again, and a whole one costs no permit.
+ */
+import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
+import type { Client } from '../../client/create-client.ts'
+import { causeOf, resultOf } from '../../client/failed-call.ts'
+import { successionWaits } from '../../custodian-api/succession.ts'
+import { Changes } from '../../host/changes.ts'
+import type { Task } from '../../host/tasks.ts'
+import { forEachBounded } from '../../primitives/bounded.ts'
+import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
+import { SteleError } from '../../primitives/error.ts'
+import type { Logger } from '../../primitives/ports.ts'
+import { HOUR_MS } from '../../primitives/time.ts'
+import type { SealKeyPair } from '../../privacy/seal.ts'
+import { KeyedLock } from '../../storage/keyed-lock.ts'
+import { readMark } from '../backup/recovery-mark.ts'
+import { inspectChart, restoreChart, type RestoreParts } from '../backup/restore-chart.ts'
+import type { CustodianKeys } from '../stores/master-key.ts'
+import type { Succession } from './custody.ts'
+import { loadEstate, type Estate } from './estate.ts'
+
+const SCHEDULE = { firstMs: 0, intervalMs: 1_000, retryMs: 2_000 } as const
+/** Each attempt adds to the patient's audit trail, so the wait after a failure doubles. */
+const RETRY_MS = { first: 4_000, max: HOUR_MS } as const
+const AT_ONCE = 8
+
+export interface InheritanceParts extends Pick<RestoreParts, 'onPack'> {
+  readonly client: Client
+  readonly keys: CustodianKeys
+  readonly successionKeys: (departed: number) => SealKeyPair
+  /** Resolves once the folder, which may be an old copy, has caught up with erasures. */
+  readonly erasuresApplied: () => Promise<void>
+  /** Throws while the folder lacks this member's own patients. */
+  readonly mayAnswer: () => Promise<void>
+  /** Awaited when keys of a chart are in the folder, while it is still pending. It may be repeated. */
+  readonly onChart: (subject: Uint8Array) => Promise<void>
+  readonly logger: Logger
+  readonly signal: AbortSignal
+}
+
+export class Inheritance {
+  readonly background: readonly Task[]
+  readonly #member: number
+  readonly #parts: InheritanceParts
+  readonly #changes = new Changes()
+  readonly #locks = new KeyedLock()
+  #estates: readonly Estate[] = []
+
+  constructor({ member }: { readonly member: number }, parts: InheritanceParts) {
+    this.#member = member
+    this.#parts = parts
+    this.background = [
+      {
+        schedule: SCHEDULE,
+        failure: "a departed member's charts could not be restored",
+        pass: () => this.#pass(),
+        changes: this.#changes,
+        hasWorkLeft: () => this.#estates.length > 0,
+      },
+    ]
+  }
+
+  /** Takes the successions that the ledger has open for this member. Calls must not overlap. */
+  async follow(open: readonly Succession[]): Promise<void> {
+    const { client, signal } = this.#parts
+    const estates: Estate[] = []
+    for (const succession of open) {
+      const known = this.#estates.find((each) => each.succession.departed === succession.departed)
+      if (known !== undefined) known.succession = succession
+      estates.push(known ?? (await loadEstate(client, succession, signal)))
+    }
+    this.#estates = estates
+    if (estates.length > 0) this.#changes.notify()
+  }
+
+  /** What the first unfinished succession waits for, as a sentence for the operator. */
+  get status(): string | undefined {
+    const estate = this.#estates.find(({ pending }) => pending.size > 0)
+    return estate && this.#refusal(estate).message
+  }
+
+  isPending(account: Uint8Array): boolean {
+    return this.#estates.some(({ pending }) => pending.has(toHex(account)))
+  }
+
+  isDamaged(account: Uint8Array): boolean {
+    return this.#estates.some(({ damaged }) => damaged.has(toHex(account)))
+  }
+
+  /** Throws `CUSTODIAN_CATCHING_UP` for a pending chart. */
+  requireRestored(account: Uint8Array): void {
+    const estate = this.#estates.find(({ pending }) => pending.has(toHex(account)))
+    if (estate !== undefined) throw this.#refusal(estate)
+  }
+
+  /** Throws `CUSTODIAN_CATCHING_UP` while an inherited patient could be taken for a new one. */
+  requireIdentities(): void {
+    const estate = this.#estates.find(({ unidentified }) => unidentified.size > 0)
+    if (estate !== undefined) throw this.#refusal(estate)
+  }
+
+  /** Resolves when a running restore of this chart has ended. */
+  afterRestore(subject: Uint8Array): Promise<void> {
+    return this.#locks.run(toHex(subject), async () => {})
+  }
+
+  #refusal({ succession, total, pending, damaged }: Estate): SteleError {
+    const { departed, key } = succession
+    if (this.#namedKeys(succession) === undefined) {
+      const fault = key === undefined ? 'no key' : "another key than this custodian's"
+      const cure = `stele custody vote-successor --departed ${departed} --successor ${this.#member}`
+      return successionWaits(departed, `the ledger names ${fault} for its charts; run \`${cure}\``)
+    }
+    const restored = `${total - pending.size} of ${total} charts are restored`
+    if (damaged.size === 0) return successionWaits(departed, restored)
+    const cure =
+      'start any node that is down, or run `stele custody losses` and then `stele custody accept-loss`'
+    return successionWaits(departed, `${restored}, and ${damaged.size} did not open; ${cure}`)
+  }
+
+  /** This custodian's key pair, if the ledger names it. */
+  #namedKeys({ departed, key }: Succession): SealKeyPair | undefined {
+    const own = this.#parts.successionKeys(departed)
+    return key !== undefined && equalBytes(key, own.publicKey) ? own : undefined
+  }
+
+  async #pass(): Promise<void> {
+    for (const estate of this.#estates) {
+      if (estate.pending.size > 0) await this.#restoreIfDue(estate)
+      if (estate.pending.size === 0 && !estate.isEnded) await this.#end(estate)
+    }
+  }
+
+  async #restoreIfDue(estate: Estate): Promise<void> {
+    const { erasuresApplied, logger } = this.#parts
+    await erasuresApplied()
+    const { retry, succession } = estate
+    const situation = await this.#readSituation(succession)
+    const isUnchanged = retry?.situation === situation
+    if (isUnchanged && performance.now() < retry.atMs) return
+    const { departed } = succession
+    logger.info({ departed, charts: estate.pending.size }, "restoring a departed member's charts")
+    await forEachBounded([...estate.pending], AT_ONCE, (name) => this.#attempt(estate, name))
+    if (estate.pending.size === 0) return
+    const waitMs = isUnchanged ? Math.min(2 * retry.waitMs, RETRY_MS.max) : RETRY_MS.first
+    estate.retry = { situation, waitMs, atMs: performance.now() + waitMs }
+    logger.error({ obstacle: this.#refusal(estate).message }, 'a succession cannot finish')
+  }
+
+  /** Differs once a key is named, a node returns, or the operator accepts a loss. */
+  async #readSituation({ key }: Succession): Promise<string> {
+    const { client, keys, signal } = this.#parts
+    const { answering, checking } = await client.callSigned('custody_status', {}, { signal })
+    return [key, answering, checking, await readMark(keys.directory)].join(' ')
+  }
+
+  /** Throws only an error that may hit every chart, such as an outage. */
+  async #attempt(estate: Estate, name: string): Promise<void> {
+    const { logger, signal } = this.#parts
+    signal.throwIfAborted()
+    if (!this.#estates.includes(estate)) return
+    try {
+      await this.#locks.run(name, () => this.#restore(estate, name))
+    } catch (error) {
+      estate.postpone(name)
+      if (signal.aborted || (error instanceof SteleError && error.retryable)) throw error
+      estate.damaged.add(name)
+      // Only the code, since another error's message may quote a record.
+      const code = causeOf(error) ?? 'INTERNAL'
+      logger.warn({ account: name, code }, 'an inherited chart was not restored')
+    }
+  }
+
+  /** Without a named key, it can still find that `stele custody recover` has restored the chart. */
+  async #restore(estate: Estate, name: string): Promise<void> {
+    const subject = fromHex(name)
+    const recoveryKeys = this.#namedKeys(estate.succession)
+    if (recoveryKeys !== undefined) await restoreChart({ ...this.#parts, recoveryKeys }, subject)
+    const { isWhole, hasIdentity } = await inspectChart(this.#parts, subject)
+    if (hasIdentity) {
+      await this.#parts.onChart(subject)
+      estate.unidentified.delete(name)
+    }
+    if (isWhole) estate.markRestored(name)
+    else if (recoveryKeys !== undefined) estate.damaged.add(name)
+  }
+
+  async #end(estate: Estate): Promise<void> {
+    const { client, mayAnswer, logger, signal } = this.#parts
+    const { departed } = estate.succession
+    // A folder without the member's own patients may be the wrong volume, and be replaced.
+    await mayAnswer()
+    try {
+      const call = { contract: 'charts', call: 'endSuccession', args: { departed } } as const
+      await sendAndWait(client, call, { signal })
+    } catch (error) {
+      // An earlier attempt has ended it after all.
+      if (resultOf(error) !== 'SUCCESSION_INVALID') throw error
+    }
+    estate.isEnded = true
+    logger.info({ departed, charts: estate.total }, "a departed member's charts are restored")
+  }
+}
