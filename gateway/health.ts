@@ -1,5 +1,6 @@
 /** The gateway's readiness: a node of the network, its custodian, and what only writes need. */
 import { setTimeout as sleep } from 'node:timers/promises'
+import { isCustodianLeaving } from '../custodian-api/succession.ts'
 import { checkNode, PROBE_MS, type HealthCheck } from '../institution/core/health-checks.ts'
 import type { Institution } from '../institution/core/institution.ts'
 import { awaitsRecovery } from '../institution/core/retry.ts'
@@ -30,8 +31,11 @@ async function checkCustodian({ door: custodian }: Institution): Promise<HealthC
   // No account has this id, so the custodian gives nothing out.
   const asked = custodian.tagKey(new Uint8Array(32)).then(
     () => undefined,
-    (error: unknown) =>
-      awaitsRecovery(error) ? 'CUSTODIAN_KEYS_MISSING' : (errorCode(error) ?? 'unknown'),
+    (error: unknown) => {
+      // Reads go on, and the check `writes` says that custody has passed.
+      if (isCustodianLeaving(error)) return undefined
+      return awaitsRecovery(error) ? 'CUSTODIAN_KEYS_MISSING' : (errorCode(error) ?? 'unknown')
+    },
   )
   const code = await Promise.race([asked, sleep(PROBE_MS, 'CUSTODIAN_UNREACHABLE', { ref: false })])
   const text = code === undefined ? 'responds' : `${code}: start the custodian, or see its /readyz`

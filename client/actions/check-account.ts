@@ -4,6 +4,7 @@ import { decode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 import type { AccountKeys } from '../account.ts'
+import { isInCareOf } from '../charts/sources.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 import { sleep } from '../platform.ts'
@@ -23,7 +24,8 @@ export async function checkAccount(client: Client, wallet: Wallet, relation: num
   const { member, accountChecked, recovered } = wallet.relations[relation]!
   if (accountChecked === true) return { laterKeys: 0 }
   const row = await newAccountRow(client, { ...options, account })
-  const rule = (recovered === true ? recoveryFaultOf : faultOf)(row, wallet.keys(relation), member)
+  const enroller = recovered === true && await isInCareOf(client, row, member, { ...options, account }) ? row.member : member
+  const rule = (recovered === true ? recoveryFaultOf : faultOf)(row, wallet.keys(relation), enroller)
   if (rule !== undefined) throw clientError('CLIENT_ACCOUNT_NOT_OWN', { details: { account: toHex(account.id), rule } })
   wallet.setAccount(relation, account.id, { checked: true })
   return { laterKeys: row.signKeys.length + row.sealKeys.length - 2 }

@@ -1,8 +1,10 @@
 /** Names the institutions that records come from, as the ledger proves them. */
+import { successorKey, successorRow } from '../../primitives/audit-rows.ts'
 import { accountRow } from '../../primitives/calls/identity.ts'
 import type { Account as AccountRow } from '../../primitives/calls/identity.ts'
 import { memberRow } from '../../primitives/calls/membership.ts'
 import { decode } from '../../primitives/codec.ts'
+import { errorCode } from '../../primitives/error.ts'
 import { poll } from '../../primitives/retry.ts'
 import { getStateProof } from '../actions/get-state-proof.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
@@ -33,6 +35,35 @@ export async function provenAccount(
     retryable: true,
     details: { field: 'proof', rule: 'must show the account' },
   })
+}
+
+/** The member that keeps the charts of the patients whom `enroller` enrolled: itself or a successor. */
+export async function provenCustodian(
+  client: Client,
+  enroller: number,
+  signed: SignedOptions,
+): Promise<number> {
+  const proof = await getStateProof(client, { key: successorKey(enroller) }, signed).catch(
+    (error: unknown) => {
+      // A network without a block, or without charts, has no successors.
+      if (errorCode(error) !== 'RPC_NOT_FOUND') throw error
+    },
+  )
+  if (proof?.value === undefined) return enroller
+  return provenCustodian(client, decode(successorRow, proof.value), signed)
+}
+
+/** Whether `member` enrolled the account, or has inherited this patient. */
+export async function isInCareOf(
+  client: Client,
+  account: Pick<AccountRow, 'kind' | 'member'>,
+  member: number,
+  signed: SignedOptions = {},
+): Promise<boolean> {
+  if (account.member === member) return true
+  return (
+    account.kind === 'patient' && (await provenCustodian(client, account.member, signed)) === member
+  )
 }
 
 /** Asks once for each member. */

@@ -9,6 +9,13 @@ export interface PortalInstitution {
   readonly portal?: string
 }
 
+/** A member that has left, and the member that now serves its patients. */
+export interface DepartedInstitution {
+  readonly member: number
+  readonly name: string
+  readonly successor: number
+}
+
 /** The content of `settings.json`. */
 export interface PortalSettings {
   /** The chain id, in hex. */
@@ -16,6 +23,7 @@ export interface PortalSettings {
   /** The institution that serves the page. */
   readonly member: number
   readonly institutions: readonly PortalInstitution[]
+  readonly departed?: readonly DepartedInstitution[]
   readonly hasSamples?: boolean
 }
 

@@ -1,4 +1,5 @@
 /** Proves which hospitals have an index, and what it consists of now. */
+import { successorKey, successorRow } from '../../primitives/audit-rows.ts'
 import { concatBytes, u32Bytes } from '../../primitives/bytes.ts'
 import { memberRow } from '../../primitives/calls/membership.ts'
 import { indexGap, indexRow } from '../../primitives/calls/search.ts'
@@ -25,7 +26,7 @@ const memberKey = (id: number): Uint8Array => stateKeyOf({ kind: 'member', id })
 const ascending = (members: readonly number[]): number[] =>
   [...new Set(members)].sort((a, b) => a - b)
 
-/** Ascending by member. A departed member is listed only if it was asked for or left an index. */
+/** Ascending by member. A departed member is listed only if it was asked for, or left an index and no successor. */
 export async function provenHospitals(
   client: Client,
   wanted: readonly number[] | undefined,
@@ -40,7 +41,7 @@ export async function provenHospitals(
     ascending(wanted ?? chain.periods.flatMap(({ set }) => set.voters.map(({ member }) => member)))
   const members = known()
   const keys = (protocol: number): Uint8Array[] => [
-    ...members.flatMap((member) => [indexKey(member), memberKey(member)]),
+    ...members.flatMap((member) => [indexKey(member), memberKey(member), successorKey(member)]),
     ...(protocol >= LARGE_INDEX_PROTOCOL ? members.map(gapKey) : []),
   ]
   const read = await provenPolicyRows(client, keys, options)
@@ -55,6 +56,9 @@ export async function provenHospitals(
     const gap = read(indexGap, gapKey(member))
     const isPresent = chain.members.voters.some((voter) => voter.member === member)
     const source = { member, name: named?.name ?? `member ${member}` }
+    // The successor's index has these patients, and the nodes delete the old one.
+    if (read(successorRow, successorKey(member)) !== undefined)
+      return wanted === undefined ? [] : [{ source, index: undefined, gap: undefined }]
     return isPresent || index !== undefined || wanted !== undefined ? [{ source, index, gap }] : []
   })
 }

@@ -3,6 +3,7 @@ import { failureOf } from '../../client/failed-call.ts'
 import type { MemberAddress } from '../../institution/core/address-book.ts'
 import type { GatewayContext } from './context.ts'
 import { NO_PATIENTS } from './lifetime.ts'
+import { Successors } from './successors.ts'
 
 const SCHEDULE = { firstMs: 0, intervalMs: 5_000, retryMs: 5_000 }
 const SAVED_BYTES_MAX = 2 * 1024 * 1024
@@ -39,6 +40,7 @@ export async function followAddresses(context: GatewayContext): Promise<void> {
     }
     if (!isSaved) await store.put('records', book.save())
     isSaved = true
+    await context.service(Successors).refresh()
   }
   context.repeat({ schedule: SCHEDULE, failure, fieldsOf: failureOf, pass })
 }

@@ -1,5 +1,6 @@
 /** Watches what requests depend on, so that in an outage they get 503 with its cause at once. */
 import { setTimeout as sleep } from 'node:timers/promises'
+import { isCustodianLeaving } from '../../custodian-api/succession.ts'
 import {
   failedChecks,
   isCutOff,
@@ -30,6 +31,8 @@ interface Fault {
   readonly text: string
   /** It may be a restart or an election, which requests wait for. */
   readonly mayPass?: boolean
+  /** It never ends, and explains any other fault. */
+  readonly isFinal?: boolean
 }
 
 /** One thing that requests depend on. */
@@ -109,7 +112,9 @@ export class Availability {
   async require(kind: 'reads' | 'writes'): Promise<void> {
     const failing = this.#needs[kind].filter(({ outage }) => outage !== undefined)
     if (failing.length > 0) await lookAgain(failing, RECHECK_MS)
-    for (const { outage } of failing) if (outage !== undefined) throw unavailable(outage)
+    const final = failing.filter(({ fault }) => fault?.isFinal)
+    for (const { outage } of [...final, ...failing])
+      if (outage !== undefined) throw unavailable(outage)
   }
 
   /** Also throws if an outage begins meanwhile. `work` then goes on, so it must be safe to repeat. */
@@ -160,6 +165,12 @@ function unlessCustodianDown(error: unknown): undefined {
 }
 
 async function custodianFault({ institution }: GatewayContext): Promise<Fault | undefined> {
-  const freeBytes = await institution.door.freeBytes().catch(unlessCustodianDown)
-  return freeBytes === undefined ? undefined : diskFault('custodian', judgeStorage(freeBytes))
+  try {
+    const freeBytes = await institution.door.freeBytes()
+    return freeBytes === undefined ? undefined : diskFault('custodian', judgeStorage(freeBytes))
+  } catch (error) {
+    return isCustodianLeaving(error)
+      ? { text: (error as Error).message, isFinal: true }
+      : unlessCustodianDown(error)
+  }
 }

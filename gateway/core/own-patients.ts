@@ -1,4 +1,5 @@
 /** Finds the institution's patients by name or identifier, and says who has joined. */
+import { isInCareOf } from '../../client/charts/sources.ts'
 import type { OwnPatient } from '../../client/portal/imports.ts'
 import { provenAccounts } from '../../client/proven-rows.ts'
 import { closedCharts, heads } from '../../contracts/charts/tables.ts'
@@ -46,6 +47,6 @@ export async function findPatientAccount(
   if (accounts.length !== 1) return undefined
   const patient = toHex(accounts[0]!)
   const row = (await provenAccounts(client, accounts, {})).get(patient)
-  if (row?.kind !== 'patient' || row.member !== member) return undefined
+  if (row?.kind !== 'patient' || !(await isInCareOf(client, row, member))) return undefined
   return { patient, hasWallet: row.signKeys.length > 0 }
 }

@@ -1,6 +1,7 @@
 /** Errors whose message is meant for the caller, and what a caller is told of any other error. */
 import { randomBytes } from 'node:crypto'
-import { failureOf } from '../../client/failed-call.ts'
+import { awaitsSuccession, isCustodianLeaving } from '../../custodian-api/succession.ts'
+import { causeOf, failureOf } from '../../client/failed-call.ts'
 import { isDiskFull } from '../../host/disk-full.ts'
 import { stackOf } from '../../host/source-stacks.ts'
 import { awaitsRecovery } from '../../institution/core/retry.ts'
@@ -79,6 +80,11 @@ export function refusalOf(error: unknown, logger: Logger): Refusal {
   if (statusCode === 415)
     return new Refusal(415, 'GATEWAY_BAD_REQUEST', 'this content type is not supported')
   if (statusCode >= 400 && statusCode < 500) return badRequest('the request is malformed')
+  // A sender keeps its message after 503, which it must do until somebody redirects it.
+  if (awaitsSuccession(error) || isCustodianLeaving(error))
+    return new Refusal(503, 'GATEWAY_UNAVAILABLE', (error as Error).message)
+  if (causeOf(error) === 'NOT_CUSTODIAN')
+    return new Refusal(503, 'GATEWAY_UNAVAILABLE', 'this chart has passed to another member')
   if (awaitsRecovery(error)) {
     const message = "the institution's patients are being restored; try again later"
     return new Refusal(503, 'GATEWAY_UNAVAILABLE', message, { reason: 'CUSTODIAN_KEYS_MISSING' })

@@ -1,4 +1,5 @@
 /** Checks a signed request to the portal's API against the account on the ledger. */
+import { isInCareOf } from '../../client/charts/sources.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { Role } from '../../primitives/calls/attributes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
@@ -26,7 +27,7 @@ export interface Signer {
   readonly member: number
   /** What the account's own institution certifies now. */
   readonly role: Role | undefined
-  /** Whether this gateway's institution enrolled it. */
+  /** Whether this gateway's institution enrolled it, or has inherited this patient. */
   readonly isOwn: boolean
 }
 
@@ -93,7 +94,7 @@ export class Signatures {
       kind,
       member: found.member,
       role,
-      isOwn: found.member === member,
+      isOwn: await isInCareOf(client, found, member),
     }
   }
 

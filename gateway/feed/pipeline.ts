@@ -1,4 +1,5 @@
 /** The way of a message from MLLP or `$ingest`: convert it, then chart or hold each patient's part. */
+import { awaitsSuccession } from '../../custodian-api/succession.ts'
 import { mergedAccounts } from '../../client/actions/merges.ts'
 import type { MessageHeading } from '../../client/portal/feed.ts'
 import { recordNumbersOf } from '../../institution/enrolment/claim.ts'
@@ -84,7 +85,14 @@ export async function* accept(
         const keys = [...numbers, ...(await custodian.findAccounts(identity)).map(toHex)]
         if ((await queue.lines()).blocks(keys)) return hold()
       }
-      const charted = await chartPart(context, part, { by, grant, scopes }, identity)
+      const charted = await chartPart(context, part, { by, grant, scopes }, identity).catch(
+        (error: unknown) => {
+          if (onDoubt !== 'hold' || !awaitsSuccession(error)) throw error
+          return 'later' as const
+        },
+      )
+      // A refusal would stop the sender's other patients too. The queue tries again by itself.
+      if (charted === 'later') return hold()
       if (charted === 'erased') return noticed('MESSAGE_ERASED')
       if ('doubt' in charted)
         return onDoubt === 'hold' ? hold(charted.doubt) : Promise.reject(charted.refusal)

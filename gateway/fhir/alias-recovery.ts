@@ -5,6 +5,7 @@
  * memos above that height, which as a rule are those of a few seconds. An alias is stored before its
  * record, so one that is missing proves a rollback. Until then, no id counts as unknown.
  */
+import { awaitsSuccession } from '../../custodian-api/succession.ts'
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import { isRetryable } from '../../client/errors.ts'
 import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
@@ -124,7 +125,10 @@ export class AliasRecovery {
     const aliases = this.#context.service(Aliases)
     const key = await aliases.memoKey()
     const subject = fromHex(account)
-    const tagKey = await institution.door.tagKey(subject)
+    const tagKey = await institution.door.tagKey(subject).catch((error: unknown) => {
+      // An inherited chart must not hold up an ordinary start. Only a rebuild needs every memo.
+      if (this.#position.isRebuilding || !awaitsSuccession(error)) throw error
+    })
     if (tagKey === undefined) return true
     const tag = createTagDictionary(tagKey).tagOf({ kind: 'source', ...SOURCE })
     const moves = new Map<string, boolean>()

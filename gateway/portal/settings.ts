@@ -6,6 +6,7 @@ import { toHex } from '../../primitives/bytes.ts'
 import { invalidConfig } from '../config/config.ts'
 import { institutionsOf } from '../core/addresses.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { Successors } from '../core/successors.ts'
 
 const NAMES_PAUSE_MS = 60_000
 
@@ -22,6 +23,7 @@ export function serveSettings(app: FastifyInstance, context: GatewayContext): vo
     for (const { member, name } of await getDirectories(client, { accounts: [], signal }))
       names.set(member, name)
   })
+  const successors = context.service(Successors)
   app.get('/settings.json', async (): Promise<PortalSettings> => ({
     chain: toHex(client.chain.id),
     member: own,
@@ -31,6 +33,7 @@ export function serveSettings(app: FastifyInstance, context: GatewayContext): vo
       ...(portal !== undefined && { portal }),
       name: names.get(member) ?? `Member ${member}`,
     })),
+    ...(successors.departed.length > 0 && { departed: successors.departed }),
     hasSamples: config.portal?.samples !== undefined,
   }))
 }

@@ -1,5 +1,6 @@
 import { buildTransaction } from '../../client/transaction.ts'
 import { getStateProof, sendRawTransaction, waitForReceipt } from '../../client/actions/index.ts'
+import { isInCareOf } from '../../client/charts/sources.ts'
 import type { Client } from '../../client/create-client.ts'
 import { concatBytes, equalBytes, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { accountRow, identityCalls } from '../../primitives/calls/identity.ts'
@@ -118,7 +119,7 @@ export async function enrolPatient(
 async function recognise({ member, client, door }: EnrolDesk, kind: EnrolledKind, { signKey, tagKey, signature }: Card, account: Uint8Array): Promise<Enrolled> {
   const { value } = await getStateProof(client, { kind: 'account', id: account })
   const row = value === undefined ? undefined : decode(accountRow, value)
-  if (row?.member !== member || !row.signKeys.some(({ key }) => equalBytes(key, signKey))) throw new SteleError({ code: 'CARD_FOREIGN', message: 'the account on this card was not enrolled here with its keys', details: { account: toHex(account), member: row?.member } })
+  if (row === undefined || !await isInCareOf(client, row, member) || !row.signKeys.some(({ key }) => equalBytes(key, signKey))) throw new SteleError({ code: 'CARD_FOREIGN', message: 'the account on this card was not enrolled here with its keys', details: { account: toHex(account), member: row?.member } })
   const publicKey = keyIdToPublicKey(signKey)
   if (publicKey === undefined || signature === undefined || !verify(publicKey, cardBytes(client.chain.id, account, tagKey), signature)) throw new SteleError({ code: 'CARD_FOREIGN', message: 'the account on this card has not signed the tag key on it', details: { account: toHex(account) } })
   if (row.kind !== kind) throw enrolledAs(account, row.kind, kind)

@@ -20,6 +20,15 @@ export async function fetchJson<T>(path: string): Promise<T> {
   return (await response.json()) as T
 }
 
+/** A departed member keeps its name, and its successor takes the requests of its patients. */
+function findInstitution(settings: PortalSettings, member: number): PortalInstitution {
+  const departed = settings.departed?.find((each) => each.member === member)
+  if (departed !== undefined)
+    return { ...findInstitution(settings, departed.successor), name: departed.name }
+  const listed = settings.institutions.find((each) => each.member === member)
+  return listed ?? { member, name: text.otherInstitution, node: '' }
+}
+
 export async function connect(): Promise<Network> {
   const settings = await fetchJson<PortalSettings>('settings.json')
   const { institutions, member: own } = settings
@@ -31,11 +40,6 @@ export async function connect(): Promise<Network> {
   return {
     settings,
     client: createClient({ transport, chain }),
-    institution: (member) =>
-      institutions.find((each) => each.member === member) ?? {
-        member,
-        name: text.otherInstitution,
-        node: '',
-      },
+    institution: (member) => findInstitution(settings, member),
   }
 }

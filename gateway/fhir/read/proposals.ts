@@ -19,6 +19,7 @@ import { memoize } from '../../../primitives/memoize.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { OwnNode } from '../../core/own-node.ts'
+import { Successors } from '../../core/successors.ts'
 import { enrollerOf } from '../chart-facts.ts'
 import { Listing, type Row } from './listing.ts'
 import { ROW_WEIGHT, type Permitted } from './permits.ts'
@@ -118,7 +119,8 @@ async function candidatesFor(
 ): Promise<Candidate[] | undefined> {
   const { client, door: custodian, member } = context.institution
   if (equalBytes(subject, client.signer().id)) return undefined
-  if ((await enrollerOf(context, subject)) !== member) return undefined
+  const enroller = await enrollerOf(context, subject)
+  if (context.service(Successors).custodianOf(enroller) !== member) return undefined
   try {
     return await custodian.proposeRecords(subject, question)
   } catch (error) {

@@ -1,0 +1,43 @@
+/** Knows who has taken over the patients of departed members. It guides requests, and grants nothing. */
+import { provenCustodian, sourceFinder } from '../../client/charts/sources.ts'
+import type { DepartedInstitution } from '../../client/gateway/settings.ts'
+import type { GatewayContext } from './context.ts'
+
+export class Successors {
+  readonly #context: GatewayContext
+  #departed: readonly DepartedInstitution[] = []
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+  }
+
+  get departed(): readonly DepartedInstitution[] {
+    return this.#departed
+  }
+
+  custodianOf(enroller: number): number {
+    return this.#departed.find(({ member }) => member === enroller)?.successor ?? enroller
+  }
+
+  /** Asks nothing while no member has left. */
+  async refresh(): Promise<void> {
+    const {
+      institution: { client },
+      signal,
+    } = this.#context
+    const { periods, members: present } = client.chain
+    const members = new Set(periods.flatMap(({ set }) => set.voters.map(({ member }) => member)))
+    for (const { member } of present.voters) members.delete(member)
+    const departed: DepartedInstitution[] = []
+    for (const member of members) {
+      // An entry stays true for as long as its successor is a member.
+      const known = this.#departed.find(
+        (each) => each.member === member && !members.has(each.successor),
+      )
+      const successor = known?.successor ?? (await provenCustodian(client, member, { signal }))
+      if (successor === member) continue
+      departed.push(known ?? { ...(await sourceFinder(client, { signal })(member)), successor })
+    }
+    this.#departed = departed
+  }
+}
