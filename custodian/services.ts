@@ -203,18 +203,22 @@ export function createServices(
     indexer.rescan()
     keys.patients.labels.unsettle()
   }
-  const withTasks = [erasures, patients, custody, inheritance, repair]
-  const forCharts = [backups, tombstones, compactor, indexer, linker, candidates, timeline]
-  const background: readonly Task[] = [
-    watchNodeTask(WATCH_PAUSE_MS, parts),
+  const withTasks = [inheritance, backups, tombstones, repair, compactor, indexer, linker]
+  const forCharts: readonly Task[] = [
     ...withTasks.flatMap((service) => service.background),
-    ...forCharts.flatMap((service) => service.background).map((task) => custody.whileKeeping(task)),
+    ...candidates.background,
+    ...timeline.background,
     ...identity.background,
     ...confirmation.background,
     dueErasuresTask(config, { ...parts, onUndone }),
-    custody.whileKeeping(foreignDealingsTask(options, { ...parts, repair })),
+    foreignDealingsTask(options, { ...parts, repair }),
     tagKeysTask(config, parts),
     announceTask(config, { client, logger, signal }),
+  ]
+  const background: readonly Task[] = [
+    watchNodeTask(WATCH_PAUSE_MS, parts),
+    ...[erasures, patients, custody].flatMap((service) => service.background),
+    ...forCharts.map((task) => custody.whileKeeping(task)),
   ]
 
   return {

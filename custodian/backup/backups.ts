@@ -265,8 +265,15 @@ export class Backups {
     const now = performance.now()
     if (this.#parts.isLeaving?.() !== true)
       return now - changedMs >= overdueMs || now - Math.max(this.#busyAt, changedMs) >= quietMs
-    // The labels of a running write are about to be saved in its own entries.
-    return now - changedMs >= quietMs || !(await this.isCurrent(fromHex(name), () => true))
+    if (now - changedMs >= quietMs) return true
+    try {
+      // The labels of a running write are about to be saved in its own entries.
+      return !(await this.isCurrent(fromHex(name), () => true))
+    } catch (error) {
+      // The attempt reports a damaged file, without holding up the others.
+      if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
+      return true
+    }
   }
 
   /** False if the account stays due. */

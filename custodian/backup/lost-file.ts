@@ -4,6 +4,7 @@ import { followChartLog } from '../../client/charts/log-cache.ts'
 import { provenAccount } from '../../client/charts/sources.ts'
 import { clientError } from '../../client/errors.ts'
 import { entryContent } from '../../client/packs/open-entries.ts'
+import { remoteState } from '../../datasets/remote-state.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { placeNumberOf, recordIdOf } from '../../primitives/calls/chart-log.ts'
 import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
@@ -12,6 +13,7 @@ import type { Logger } from '../../primitives/ports.ts'
 import { copiesOf, copiesToApply, COPY_BYTES_MAX, decodeCopy, markDigest } from './backup-copy.ts'
 import type { BackupCopy } from './backup-copy.ts'
 import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
+import { settledEnrollers } from './custody.ts'
 import { readMark } from './recovery-mark.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import { decodePatientFile } from '../../custodian-api/patients/patient-file.ts'
@@ -119,9 +121,13 @@ async function withoutAccepted(
   if (unread.length === 0) return unread
   const mark = await readMark(keys.directory)
   if (mark === 'unfinished') return unread
-  // A chart may have been inherited after the mark was set, so the ledger must show its loss too.
-  const isOwn = (await provenAccount(client, subject, { signal })).member === member
+  // The mark may be older than an unfinished succession, so the ledger must then show the loss too.
+  const { member: enroller } = await provenAccount(client, subject, { signal })
+  const state = remoteState(client, 'final', { signal })
+  const isSettled =
+    enroller === member ||
+    (await state.read((reader) => settledEnrollers(reader, member))).includes(enroller)
   const isAccepted = (copy: ChartEntry): boolean =>
-    copy.changedAt <= mark && (isOwn || lost?.has(placeNumberOf(copy)) === true)
+    copy.changedAt <= mark && (isSettled || lost?.has(placeNumberOf(copy)) === true)
   return unread.filter((copy) => !isAccepted(copy))
 }

@@ -16,7 +16,7 @@ import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
 import type { PackKeyStore } from '../keys/pack-key-store.ts'
 import type { HealthCheck } from '../../institution/core/health-checks.ts'
 import { readMark } from '../backup/recovery-mark.ts'
-import { settledEnrollers } from '../succession/custody.ts'
+import { settledEnrollers } from '../backup/custody.ts'
 
 /** Charts compared at each end of the list: a new folder lacks the oldest, an old copy the newest. */
 const SAMPLE = 3

@@ -18,7 +18,7 @@ import { PATIENTS_LOST } from '../../custodian-api/errors.ts'
 import type { PackKeyStore } from '../keys/pack-key-store.ts'
 import { packsAtEnds, samplePacks } from './key-check.ts'
 import { readMark } from '../backup/recovery-mark.ts'
-import { settledEnrollers } from '../succession/custody.ts'
+import { settledEnrollers } from '../backup/custody.ts'
 
 const SCHEDULE = { firstMs: 0, intervalMs: 5_000, retryMs: 500 }
 

@@ -4,7 +4,7 @@ import { packs, recoveries } from '../../contracts/charts/tables.ts'
 import { successionWaits } from '../../custodian-api/succession.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import { readMark } from '../backup/recovery-mark.ts'
-import type { Succession } from '../succession/custody.ts'
+import type { Succession } from '../backup/custody.ts'
 import { lacksSampledKeys, type KeyCheckParts } from './key-check.ts'
 
 const CALL_MS = 10_000

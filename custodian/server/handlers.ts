@@ -77,7 +77,11 @@ export const HANDLERS: Handlers = {
     return { kind: 'keysFound', value: { changedMs: found.changedMs } }
   },
   keepRelation: ({ subject, tagKey }, { keys }) => keys.putTagKey(subject, tagKey),
-  relation: async ({ subject }, { keys }) => ({ tagKey: (await keys.tagKey(subject)) ?? null }),
+  async relation({ subject }, { keys, custody }) {
+    // Writers take every other account that has a tag key for a patient's.
+    if (custody.isPredecessor(subject)) return { tagKey: null }
+    return { tagKey: (await keys.tagKey(subject)) ?? null }
+  },
   async keepEnrolment({ card, account, transaction, tagKey }, { keys }) {
     // The tag key first: an enrolment that is remembered has it.
     if (tagKey !== null) await keys.putTagKey(account, tagKey)

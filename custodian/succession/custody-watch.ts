@@ -10,10 +10,12 @@ import { remoteState } from '../../datasets/remote-state.ts'
 import type { Changes } from '../../host/changes.ts'
 import type { Task } from '../../host/tasks.ts'
 import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
+import { equalBytes } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
+import { genesisAccountId } from '../../primitives/genesis.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
-import { NO_CHANGE, readCustody, type Custody, type Succession } from './custody.ts'
+import { NO_CHANGE, readCustody, type Custody, type Succession } from '../backup/custody.ts'
 import type { Inheritance } from './inheritance.ts'
 
 const SCHEDULE = { firstMs: 0, intervalMs: 2_000, retryMs: 500 } as const
@@ -68,6 +70,14 @@ export class CustodyWatch {
     if (this.#custody !== undefined) return
     const message = 'the custodian has not read the ledger yet; is its node running?'
     throw new SteleError({ code: 'CUSTODIAN_CATCHING_UP', message, retryable: true })
+  }
+
+  /** Whether this is the own account of an institution whose charts this member has inherited. */
+  isPredecessor(account: Uint8Array): boolean {
+    const { chain } = this.#parts.client
+    return this.current.successions
+      .flatMap(({ enrollers }) => enrollers)
+      .some((member) => equalBytes(account, genesisAccountId(chain.id, member)))
   }
 
   /** Makes a task rest once this member keeps no charts, because the ledger would refuse its work. */

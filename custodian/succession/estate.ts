@@ -4,7 +4,7 @@ import { subjectCounts, subjects } from '../../contracts/charts/tables.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { genesisAccountId } from '../../primitives/genesis.ts'
-import type { Succession } from './custody.ts'
+import type { Succession } from '../backup/custody.ts'
 
 const LISTED_AT_ONCE = 1_024
 

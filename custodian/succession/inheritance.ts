@@ -9,15 +9,18 @@
  *
  * No progress is stored. After a start every chart is pending again, and a whole one costs no permit.
  */
+import { getBlock } from '../../client/actions/get-head.ts'
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import type { Client } from '../../client/create-client.ts'
 import { causeOf, resultOf } from '../../client/failed-call.ts'
+import { openSuccessions } from '../../contracts/charts/tables.ts'
 import { successionWaits } from '../../custodian-api/succession.ts'
+import { remoteState } from '../../datasets/remote-state.ts'
 import { Changes } from '../../host/changes.ts'
 import type { Task } from '../../host/tasks.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
-import { SteleError } from '../../primitives/error.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { HOUR_MS } from '../../primitives/time.ts'
 import type { SealKeyPair } from '../../privacy/seal.ts'
@@ -25,7 +28,7 @@ import { KeyedLock } from '../../storage/keyed-lock.ts'
 import { readMark } from '../backup/recovery-mark.ts'
 import { inspectChart, restoreChart, type RestoreParts } from '../backup/restore-chart.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
-import type { Succession } from './custody.ts'
+import type { Succession } from '../backup/custody.ts'
 import { loadEstate, type Estate } from './estate.ts'
 
 const SCHEDULE = { firstMs: 0, intervalMs: 1_000, retryMs: 2_000 } as const
@@ -45,6 +48,16 @@ export interface InheritanceParts extends Pick<RestoreParts, 'onPack'> {
   readonly onChart: (subject: Uint8Array) => Promise<void>
   readonly logger: Logger
   readonly signal: AbortSignal
+}
+
+/** 0 for a block that the node no longer has. */
+async function blockTimeMs(client: Client, height: bigint, signal: AbortSignal): Promise<number> {
+  try {
+    return (await getBlock(client, { height: Number(height) }, { signal })).summary.timeMs
+  } catch (error) {
+    if (!['RPC_NOT_FOUND', 'BLOCK_PRUNED'].includes(errorCode(error) ?? '')) throw error
+    return 0
+  }
 }
 
 export class Inheritance {
@@ -149,11 +162,46 @@ export class Inheritance {
     if (isUnchanged && performance.now() < retry.atMs) return
     const { departed } = succession
     logger.info({ departed, charts: estate.pending.size }, "restoring a departed member's charts")
+    const failedBefore = [...estate.damaged]
     await forEachBounded([...estate.pending], AT_ONCE, (name) => this.#attempt(estate, name))
+    await this.#giveUpIfAccepted(
+      estate,
+      failedBefore.filter((name) => estate.damaged.has(name)),
+    )
     if (estate.pending.size === 0) return
     const waitMs = isUnchanged ? Math.min(2 * retry.waitMs, RETRY_MS.max) : RETRY_MS.first
     estate.retry = { situation, waitMs, atMs: performance.now() + waitMs }
     logger.error({ obstacle: this.#refusal(estate).message }, 'a succession cannot finish')
+  }
+
+  /**
+   * No scan finds useless shares or a malformed copy, so the ledger never lists them as lost. A
+   * hostile member could otherwise keep its successor from ever enrolling a patient again.
+   */
+  async #giveUpIfAccepted(estate: Estate, failedAgain: readonly string[]): Promise<void> {
+    const { onChart, logger } = this.#parts
+    if (failedAgain.length === 0 || !(await this.#isLossAccepted(estate.succession))) return
+    for (const name of failedAgain) {
+      await onChart(fromHex(name))
+      estate.markRestored(name)
+      logger.error({ account: name }, 'what did not open of an inherited chart is given up')
+    }
+  }
+
+  /** Whether the operator has accepted a loss since custody passed, and no node may still help. */
+  async #isLossAccepted({ departed }: Succession): Promise<boolean> {
+    const { client, keys, signal } = this.#parts
+    const mark = await readMark(keys.directory)
+    if (mark === 'unfinished' || mark === 0n) return false
+    const { voters, answering, checking } = await client.callSigned(
+      'custody_status',
+      {},
+      { signal },
+    )
+    if (answering.length < voters.length || checking.length > 0) return false
+    const state = remoteState(client, 'final', { signal })
+    const sinceMs = await state.read((reader) => reader.get(openSuccessions, departed))
+    return sinceMs !== undefined && (await blockTimeMs(client, mark, signal)) >= sinceMs
   }
 
   /** Differs once a key is named, a node returns, or the operator accepts a loss. */

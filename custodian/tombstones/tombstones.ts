@@ -35,7 +35,7 @@ import {
   sealBlocks,
   searchBlocks,
 } from '../../custodian-api/patients/tombstone-blocks.ts'
-import type { Block } from '../../custodian-api/patients/tombstone-blocks.ts'
+import { isKeyBlock, type Block } from '../../custodian-api/patients/tombstone-blocks.ts'
 import { readTombstone, storeSupplement } from './sealed-blocks.ts'
 import type { TombstoneAnswer, TombstoneRequest } from '../../custodian-api/messages/tombstones.ts'
 import { carryOptOut, type FormerAccount } from './opt-out.ts'
@@ -216,6 +216,9 @@ export class Tombstones {
     const { client, keys, member, signal } = this.#parts
     await this.#catchUp()
     if (this.#unsecured.size === 0) return
+    // A fingerprint key alone waits until something else has begun the institution's own chart.
+    const hasOnlyKeys = [...this.#unsecured.values()].flat().every(isKeyBlock)
+    if (hasOnlyKeys && (await keys.tagKey(client.signer().id)) === undefined) return
     const key = await this.#keepInstitutionKey()
     for (const [name, lacking] of this.#unsecured) {
       const account = fromHex(name)

@@ -4,7 +4,7 @@ import { recoveries, successionKeys, successors } from '../../contracts/charts/t
 import { writerOf } from '../../contracts/runtime/table.ts'
 import { KeyCheck } from '../../custodian/health/key-check.ts'
 import { ManualSuccessions } from '../../custodian/health/manual-succession.ts'
-import { readSuccessions } from '../../custodian/succession/custody.ts'
+import { readSuccessions } from '../../custodian/backup/custody.ts'
 import { silentLogger as logger } from '../../primitives/ports.ts'
 import { lacksPatients } from '../../custodian/health/lost-patients.ts'
 import { writeMark } from '../../custodian/backup/recovery-mark.ts'

@@ -32,7 +32,7 @@ const IDLE_PARTS = {
     written() {},
   },
   addOns: [],
-  custody: { admit() {}, requireKeeping() {}, current: {} },
+  custody: { admit() {}, isPredecessor() {}, requireKeeping() {}, current: {} },
   tombstones: { answer: () => [] },
   mayAnswer() {},
   isRegistered: async () => false,

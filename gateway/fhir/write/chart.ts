@@ -2,6 +2,8 @@
 import { randomBytes } from 'node:crypto'
 import { withAnswers } from '../../../institution/core/answers.ts'
 import { collectionRule } from '../../../institution/writes/collection.ts'
+import { provenCustodian } from '../../../client/charts/sources.ts'
+import { custodyPassed } from '../../../custodian-api/succession.ts'
 import { keptInstitutionTagKey } from '../../../institution/writes/institution-chart.ts'
 import { decodeNote } from '../../../institution/charts/entry-note.ts'
 import type { Institution } from '../../../institution/core/institution.ts'
@@ -70,8 +72,11 @@ export class OpenChart {
       readStoredChart(institution, subject, log),
       // The check will need it.
       isInstitutionChart ? undefined : collectionRule(institution, subject),
-    ]).catch((error: unknown) => {
-      throw errorCode(error) === 'RPC_NOT_FOUND' ? unknownPatient() : error
+    ]).catch(async (error: unknown) => {
+      if (errorCode(error) !== 'RPC_NOT_FOUND') throw error
+      // Custody may have passed a moment ago. The sender must then keep its data.
+      const keeper = await provenCustodian(client, institution.member, {})
+      throw keeper === institution.member ? unknownPatient() : custodyPassed(keeper)
     })
     if (stored.log.head.erased || stored.log.chart.isClosed) throw patientBeingErased()
     return new OpenChart(institution, stored, tagKey)
