@@ -49,10 +49,10 @@ export class Departure {
     if (!isLeaving || plan.stage !== 'dealing') return undefined
     if (plan.proposal !== this.#proposal) await this.#begin(plan.proposal)
     await tombstones.prepareHandover()
-    if (!(await backups.storeNow(this.#sinceMs))) return OBSTACLES.backups
     if (await this.#hasFormatOne()) return OBSTACLES.formatOne
     const { chart } = await followChartLog(client, client.signer().id, { signal })
-    return countHeldMessages(chart) > 0 ? OBSTACLES.held : undefined
+    if (countHeldMessages(chart) > 0) return OBSTACLES.held
+    return (await backups.storeNow(this.#sinceMs)) ? undefined : OBSTACLES.backups
   }
 
   async #begin(proposal: string): Promise<void> {
