@@ -24,7 +24,7 @@ export async function checkAccount(client: Client, wallet: Wallet, relation: num
   const { member, accountChecked, recovered } = wallet.relations[relation]!
   if (accountChecked === true) return { laterKeys: 0 }
   const row = await newAccountRow(client, { ...options, account })
-  const enroller = recovered === true && await isInCareOf(client, row, member, { ...options, account }) ? row.member : member
+  const enroller = await isInCareOf(client, row, member, { ...options, account }) ? row.member : member
   const rule = (recovered === true ? recoveryFaultOf : faultOf)(row, wallet.keys(relation), enroller)
   if (rule !== undefined) throw clientError('CLIENT_ACCOUNT_NOT_OWN', { details: { account: toHex(account.id), rule } })
   wallet.setAccount(relation, account.id, { checked: true })

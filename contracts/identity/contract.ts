@@ -9,6 +9,7 @@ import type { Account } from './accounts.ts'
 import { certify, decertify } from './attributes.ts'
 import { IDENTITY_CODES } from './codes.ts'
 import { addKey, removeKey, withoutKey } from './keys.ts'
+import { rulingMember } from './ruling-member.ts'
 
 const refuse = refuserOf(IDENTITY_CODES)
 
@@ -33,7 +34,7 @@ function mayRule(context: CheckContext, id: Uint8Array, open: boolean): Checked<
   if (context.caller.kind !== 'institution') return refuse('CALLER_NOT_INSTITUTION')
   const account = context.get(accounts, id)
   if (account === undefined) return refuse('ACCOUNT_NOT_FOUND')
-  if (account.member !== context.caller.member && !(open && !takesPart(context, account.member))) return refuse('CALLER_NOT_ENROLLER')
+  if (rulingMember(context, account) !== context.caller.member && !(open && !takesPart(context, account.member))) return refuse('CALLER_NOT_ENROLLER')
   return account.kind === 'institution' ? refuse('ACCOUNT_NOT_SUSPENDABLE') : pass(account)
 }
 
@@ -52,7 +53,7 @@ const suspend = call({
     const { height, timeMs } = context.block
     if (!found.suspended) {
       context.put(suspensions, [account], { sinceHeight: height, sinceMs: timeMs })
-      if (found.member !== context.caller.member) context.put(interventions, [account, context.caller.member], height)
+      if (rulingMember(context, found) !== context.caller.member) context.put(interventions, [account, context.caller.member], height)
     }
     context.put(accounts, [account], { ...found, suspended: true })
     context.emit('suspended', identityEvents.suspended, { account })

@@ -5,6 +5,7 @@ import { call, pass, refuserOf, type Call } from '../runtime/contract.ts'
 import { accounts, type Account } from './accounts.ts'
 import { IDENTITY_CODES, IDENTITY_V2_CODES } from './codes.ts'
 import { noteKeyHandover } from './handovers.ts'
+import { rulingMember } from './ruling-member.ts'
 
 const refuse = refuserOf({ ...IDENTITY_CODES, ...IDENTITY_V2_CODES })
 
@@ -45,7 +46,7 @@ export const claim = call({
     if (kind !== 'institution') return refuse('CALLER_NOT_INSTITUTION')
     const found = context.get(accounts, account)
     if (found === undefined) return refuse('ACCOUNT_NOT_FOUND')
-    if (found.member !== member) return refuse('CALLER_NOT_ENROLLER')
+    if (rulingMember(context, found) !== member) return refuse('CALLER_NOT_ENROLLER')
     if (found.signKeys.length > 0) return refuse('ACCOUNT_CLAIMED')
     return keyIdToPublicKey(signKey) === undefined ? refuse('KEY_ALGORITHM_UNKNOWN') : pass(found)
   },

@@ -1,21 +1,25 @@
 /** Decides which accounts may see what the ledger holds about a subject. */
 import { equalBytes } from '../../primitives/bytes.ts'
+import { custodianMember } from '../charts/read.ts'
 import { takesPart } from '../membership/members.ts'
 import type { Caller } from '../runtime/contract.ts'
 import type { Reader } from '../runtime/table.ts'
 import { readAccount } from './accounts.ts'
 
 /**
- * Whether the caller belongs to the institution that enrolled this account. Auditors and services
- * act on their institution's right, which ends when it leaves the chain. Leaving suspends only the
- * institution's own account, so membership is checked here.
+ * Whether the caller belongs to the institution that enrolled this account, or has inherited this
+ * patient. Auditors and services act on their institution's right, which ends when it leaves the
+ * chain. Leaving suspends only the institution's own account, so membership is checked here.
  */
 export function isOfItsInstitution(
   reader: Reader,
   account: Uint8Array,
   { member }: Pick<Caller, 'member'>,
 ): boolean {
-  return readAccount(reader, account)?.member === member && takesPart(reader, member)
+  const found = readAccount(reader, account)
+  if (found === undefined || !takesPart(reader, member)) return false
+  if (found.member === member) return true
+  return found.kind === 'patient' && custodianMember(reader, found.member) === member
 }
 
 /** Whether the caller is the subject, or an auditor or service of the subject's institution. */

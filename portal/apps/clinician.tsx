@@ -13,6 +13,7 @@ import { Loaded, useLoad } from '../ui/load.tsx'
 import { Card, Note } from '../ui/page.tsx'
 import { UserError } from '../ui/states.tsx'
 import { Answer, Reads, Writes, type Asking } from './parts.tsx'
+import { keptBy } from '../app/kept-by.ts'
 
 export function ClinicianApproval(asking: Asking): JSX.Element {
   const { client, at, app } = asking
@@ -20,8 +21,9 @@ export function ClinicianApproval(asking: Asking): JSX.Element {
   const [writes, setWrites] = useState(app.writes ?? [])
   const [patient, setPatient] = useState<ListedPatient>()
   // Only an open chart shows whether several accounts agree on who the patient is.
-  const listed = withPlaceNames(useNetwork(), patient?.accounts ?? [])
-  const account = listed.find(({ source }) => source.member === at.member) ?? listed[0]
+  const network = useNetwork()
+  const listed = withPlaceNames(network, patient?.accounts ?? [])
+  const account = keptBy(network, at.member, listed, ({ source }) => source.member)[0] ?? listed[0]
   const mustChoose = app.patient === 'wanted' && patient === undefined
   const scopes = [...kept, ...writes].map(({ scope }) => scope)
   const isConfined = scopes.some((scope) => scope.startsWith('patient/'))

@@ -10,6 +10,7 @@ import { UserError } from '../ui/states.tsx'
 import { ClinicianApproval } from './clinician.tsx'
 import { explain, type Asking } from './parts.tsx'
 import { PatientApproval } from './patient.tsx'
+import { keptBy } from '../app/kept-by.ts'
 
 export default function Connect(): JSX.Element {
   const session = useSession()
@@ -17,7 +18,8 @@ export default function Connect(): JSX.Element {
   const at = institution(settings.member)
   const request = new URLSearchParams(location.hash.split('?')[1]).get('request') ?? ''
   const accounts = [...(isClinician(session) ? [session.staff!] : []), ...session.patientAccounts]
-  const own = accounts.find(({ member, suspended }) => member === at.member && !suspended)
+  const usable = accounts.filter(({ suspended }) => !suspended)
+  const [own] = keptBy({ institution }, at.member, usable, ({ member }) => member)
   const load = useLoad(async (): Promise<Asking> => {
     if (own === undefined) throw new UserError(text.noAccount(at.name))
     const { client } = own

@@ -11,6 +11,7 @@ import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { Dialog } from '../ui/dialog.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
+import { keptBy } from '../app/kept-by.ts'
 
 type Props = { readonly resources: readonly ChartResource[] }
 
@@ -27,11 +28,13 @@ export function LaunchApp({ resources }: Props): JSX.Element | null {
 
 function Apps({ resources, onClose }: Props & { readonly onClose: () => void }): JSX.Element {
   const { client, member } = useSession().staff!
-  const at = useNetwork().institution(member)
+  const network = useNetwork()
+  const at = network.institution(member)
   const list = useLoad(() => listApps(client, at), [client])
   const change = useChange()
   async function launch(id: string): Promise<void> {
-    const ownFirst = [...resources.filter(({ source }) => source.member === member), ...resources]
+    const own = keptBy(network, member, resources, ({ source }) => source.member)
+    const ownFirst = [...own, ...resources]
     const accounts = [...new Set(ownFirst.map((each) => toHex(each.mergedInto ?? each.subject)))]
     open((await launchApp(client, at, { client: id, accounts })).url, '_blank', 'noreferrer')
   }

@@ -16,6 +16,7 @@ import { Dialog } from '../ui/dialog.tsx'
 import { Choice } from '../ui/form.tsx'
 import { Note } from '../ui/page.tsx'
 import { writesNotes } from './roles.ts'
+import { keptBy } from '../app/kept-by.ts'
 
 interface Origin {
   readonly path: string
@@ -33,8 +34,9 @@ export function AddNote({
   readonly resources: readonly ChartResource[]
 }): JSX.Element | null {
   const session = useSession()
+  const network = useNetwork()
   function start(): void {
-    const own = resources.filter(({ source }) => source.member === session.staff!.member)
+    const own = keptBy(network, session.staff!.member, resources, ({ source }) => source.member)
     const [named] = new Set(own.map(patientKey)).size === 1 ? peopleIn(own) : []
     const patient = named?.name
       ? {

@@ -4,9 +4,18 @@ import { join } from 'node:path'
 import t from 'tap'
 import { startCustodian } from '../../cli/demo/start-custodian.ts'
 import { freePorts } from '../../cli/devnet/free-ports.ts'
-import { findPatient, getChartLog, sendAndWait } from '../../client/actions/index.ts'
+import { fetchTagKey } from '../../client/actions/fetch-tag-key.ts'
+import { finishRecovery } from '../../client/actions/finish-recovery.ts'
+import { findPatient, getChartLog, grantConsent, sendAndWait } from '../../client/actions/index.ts'
+import { createClient, createTagDictionary, createWallet } from '../../client/index.ts'
 import { collectConfirmations } from '../../client/packs/erasure-receipts.ts'
-import { decideHeldMessage, listAccessRequests } from '../../client/portal/index.ts'
+import {
+  createInvitation,
+  decideHeldMessage,
+  listAccessRequests,
+  parsePortalLink,
+  redeemInvitation,
+} from '../../client/portal/index.ts'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { openKeyReader } from '../../custodian/stores/read-keys.ts'
 import { readKeys } from '../../keystore/keys.ts'
@@ -282,4 +291,21 @@ t.test('other hospitals find her, and their portals lead her to the successor', 
   ])
   t.same(await listAccessRequests(wanda.client, portalOf(1)), [])
   await t.rejects(listAccessRequests(wanda.client, portalOf(2)), { code: 'GATEWAY_FORBIDDEN' })
+})
+
+t.test('an inherited patient joins at the successor, and shares her chart', LONG, async (t) => {
+  const birthDate = '1970-01-01'
+  const invitee = { kind: 'patient', name: 'Ivy Inherited', birthDate, account: ivyId }
+  const { link } = await createInvitation(await newClerk(institution(1)), portalOf(1), invitee)
+  const wallet = createWallet({ chain: net.chain.id })
+  wallet.addRecovery(1)
+  const secret = { token: parsePortalLink(link).token, birthDate }
+  const account = await redeemInvitation(portalOf(1), secret, wallet.keys(0))
+  t.equal(toHex(account), ivyId)
+  const { chain, transport } = institution(1).client
+  await finishRecovery(createClient({ chain, transport }), wallet, { account, member: 1 })
+  const patient = createClient({ chain, transport, account: wallet.account(0) })
+  const dictionary = createTagDictionary(await fetchTagKey(patient))
+  await grantConsent(patient, { grantee: { member: 2 }, purposes: ['TREAT'], days: 2 }, dictionary)
+  t.same(await valuesOf(2, ivyId), [1, 8, 11])
 })
