@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { matchesGlob } from 'node:path'
 import t from 'tap'
 import { CASES } from './cases.ts'
+import { drawLife, MOMENTS, SHORT_LIVES } from './life/script.ts'
 import { pairsOf } from './pairs.ts'
 
 /** Stands in for the network, and records what is done to its processes. */
@@ -38,8 +39,25 @@ t.test('each case has a name of its own, by which the command chooses it', async
 t.test("each case belongs to one row of the operators' table, and no row names none", async (t) => {
   const page = readFileSync(new URL('../../docs/operators/failures.md', import.meta.url), 'utf8')
   const patterns = [...page.matchAll(/\| `([\w*-]+)` \|$/gm)].map(([, pattern]) => pattern)
-  const names = [...CASES, ...pairsOf(1)].map(({ name }) => name)
+  const names = [...CASES, ...pairsOf(1), ...SHORT_LIVES].map(({ name }) => name)
   const rows = patterns.map((pattern) => names.filter((name) => matchesGlob(name, pattern)))
   t.same(rows.flat().sort(), names.sort())
   t.ok(rows.every(({ length }) => length > 0))
+})
+
+t.test('a drawn life keeps four members, and loses the machine of one bystander', async (t) => {
+  const lossKinds = new Set()
+  for (let seed = 1; seed <= 100; seed++) {
+    const { founders, steps } = drawLife(seed)
+    const members = new Set(Array.from({ length: founders }, (_, i) => i + 1))
+    const arePossible = steps.map(({ kind, member, successor, loss }) => {
+      const wasMember = members.delete(member)
+      const areOthersThere = [successor, loss?.victim].every((each) => !each || members.has(each))
+      if (!successor) members.add(member)
+      if (loss) lossKinds.add(kind)
+      return wasMember === (kind !== 'join') && areOthersThere && members.size >= 4
+    })
+    t.same([arePossible.every(Boolean), steps.filter(({ loss }) => loss).length], [true, 1])
+  }
+  t.same(lossKinds, new Set(Object.keys(MOMENTS)))
 })

@@ -8,7 +8,7 @@ import { whyNoNamespace } from './namespace.ts'
 import { pairsOf } from './pairs.ts'
 
 const ALL = [...CASES, ...pairsOf(1)]
-const { names, messages } = bySize({
+const { names, messages, lives } = bySize({
   usual: {
     names: [
       'kill-node-1',
@@ -19,8 +19,9 @@ const { names, messages } = bySize({
       'pair-freeze-destroy-writes',
     ],
     messages: 4,
+    lives: 'life-leave-before',
   },
-  full: { names: ALL.map(({ name }) => name), messages: 20 },
+  full: { names: ALL.map(({ name }) => name), messages: 20, lives: 'life' },
 })
 
 t.setTimeout(0)
@@ -31,7 +32,7 @@ const chosen = names.filter(
 )
 const { NODE_OPTIONS: _preloads, ...env } = process.env
 const { error, stdout, stderr } = await new Promise((resolve) => {
-  const command = [join(import.meta.dirname, 'main.ts'), `--messages=${messages}`, ...chosen]
+  const command = [join(import.meta.dirname, 'main.ts'), `--messages=${messages}`, ...chosen, lives]
   execFile(process.execPath, [...SCRIPT_FLAGS, ...command], { env }, (error, stdout, stderr) =>
     resolve({ error, stdout, stderr }),
   )
@@ -39,3 +40,4 @@ const { error, stdout, stderr } = await new Promise((resolve) => {
 t.comment(stderr)
 t.error(error)
 t.match(stdout, new RegExp(`^${chosen.length} outages, \\d+ messages and [1-9]\\d* true charts`))
+t.match(stdout, /; \d+ lives, and [1-9]\d* acknowledged writes read at another hospital/)
