@@ -119,7 +119,7 @@ function swapSteps(
       : `All is dealt, except at the members whose risk is accepted (${plan.waived.join(', ')}).`
   const stop = step(
     'stop-old',
-    `${dealt} Member ${plan.member} now stops node ${plan.node}, and keeps its disk until node ${plan.incoming} votes.`,
+    `${dealt} Member ${plan.member} now stops node ${plan.node}, and keeps its disk and its old node.json until node ${plan.incoming} votes.`,
   )
   return [peers!, by([plan.member], stop), start!]
 }
@@ -131,7 +131,13 @@ function lostNodeSteps(
   const text = `Node ${node} does not answer, and the change still needs it. Start it again. Only if it is lost,`
   if (incoming !== null)
     return [
-      by([member], step('old-away', `${text} go on with the next steps.`)),
+      by(
+        [member],
+        step(
+          'old-away',
+          `${text} go on with the next steps. If the new node then gets no vote, some packs still need the old one, and only a replacement with --now gives it up.`,
+        ),
+      ),
       ...startSteps(member, incoming, rpc),
     ]
   const heir = successor === null ? [] : ['--successor', String(successor)]

@@ -33,7 +33,9 @@ export function remainingSteps(
   const noShares = 'The new node has no key shares. Change no other node until'
   const byHand = [
     step('node', 'Start the node:', 'start', '--config', at('config.yaml')),
-    step('wait', 'Wait until it votes:', 'member', 'wait', ...foreign),
+    // That command would also wait for a planned change, which in turn waits for this custodian.
+    membership.plan === undefined &&
+      step('wait', 'Wait until it votes:', 'member', 'wait', ...foreign),
     step('custodian', 'Start the custodian:', 'custodian', ...custodian),
     manifest.configs.gateway &&
       step('gateway', 'Start the gateway:', 'gateway', '--config', at('gateway.yaml')),
