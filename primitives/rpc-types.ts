@@ -823,7 +823,7 @@ export interface RpcCustodyStatus {
     readonly height: number | null
     /** the caller's packs whose shares have not reached the future voters */
     readonly undealt: number
-    /** the future voters that do not answer, unless their risk is accepted */
+    /** the future voters that do not answer or still check their shares, unless their risk is accepted */
     readonly silent: readonly number[]
     /** the nodes that still copy data for the change, unless their risk is accepted */
     readonly copying: readonly number[]

@@ -1,4 +1,5 @@
 /** Version 4 of `charts`: dealings for a planned change of members, and succession without a delay. */
+import { hasHeldMessage } from '../../primitives/calls/chart-log.ts'
 import type { chartsCalls } from '../../primitives/calls/charts.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import { reachesTarget } from '../../primitives/dealing-target.ts'
@@ -36,11 +37,24 @@ function notingLateDealings<Name extends keyof typeof chartsCalls>(
 }
 
 // Nodes list an import's packs for repair only once it is complete, so they count from then.
-const registerPack = notingLateDealings('registerPack', (args, reader) => {
+const registerDealtPack = notingLateDealings('registerPack', (args, reader) => {
   const { part, last } = args.import
   if (!last) return []
   const earlierParts = part === 0 ? [] : reader.get(heads, args.subject)!.pending!.packs
   return [...earlierParts, args.pack]
+})
+
+/** A held message does not pass to a successor, so a leaving member must confirm again after one. */
+const registerPack = call<Args<'registerPack'>, unknown>({
+  ...(registerDealtPack as Call<Args<'registerPack'>, unknown>),
+  apply(context, args, prepared) {
+    registerDealtPack.apply(context, args, prepared)
+    if (!hasHeldMessage(args.labels)) return
+    const { member } = context.caller
+    const plan = context.get(planTable)
+    if (plan?.incoming === null && plan.member === member)
+      context.put(lateDealings, [member], context.block.height)
+  },
 })
 
 export const chartsV4 = defineContract({

@@ -52,7 +52,7 @@ export function activate(writer: Writer, chain: Uint8Array, height: bigint): { r
   const grown = String(memberSetHash(chain, set)) !== String(before)
   if (grown) writer.put(memberSets, [after.sets], { from: height + 1n, set })
   writer.put(governanceTable, [], { ...after, sets: after.sets + Number(grown), change: next === undefined ? null : { ...change!, ...next, since: height } })
-  afterActivation(writer, height)
+  afterActivation(writer, height, grown)
   return { set, change: voterChange }
 }
 

@@ -37,6 +37,15 @@ export function chartKeepers(reader: Reader): number[] {
   return [...keepers].sort((a, b) => a - b)
 }
 
+/** Whether no member's custodian has the keys of some departed member's charts yet. */
+export function isSuccessionOpen(reader: Reader): boolean {
+  const { members } = reader.get(rosterTable)!
+  const { nextMember } = reader.get(governanceTable)!
+  for (let departed = 1; departed < nextMember; departed++)
+    if (reader.get(openSuccessions, departed) !== undefined) return true
+  return chartKeepers(reader).some((keeper) => !members.includes(keeper))
+}
+
 /** Whether a confirmation about the state at `height` still counts. */
 export function isConfirmationCurrent(
   reader: Reader,
@@ -51,7 +60,9 @@ export function isConfirmationCurrent(
 
 /** The members that have yet to confirm. */
 export function awaitedMembers(reader: Reader, plan: Plan): number[] {
-  return chartKeepers(reader).filter((member) => {
+  // A member with only format 1 records keeps no chart, but has something to hand over.
+  const handingOver = plan.stage === 'dealing' && plan.successor !== null ? [plan.member] : []
+  return [...new Set([...chartKeepers(reader), ...handingOver])].filter((member) => {
     if (plan.waived.includes(member)) return false
     return !isConfirmationCurrent(reader, plan, member, reader.get(confirmations, member) ?? 0n)
   })

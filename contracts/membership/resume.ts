@@ -4,19 +4,24 @@
  */
 import { openSuccessions, successors } from '../charts/tables.ts'
 import type { Writer } from '../runtime/table.ts'
-import { overtaken, planTable } from './plan-tables.ts'
+import { overtaken, planTable, riskVotes } from './plan-tables.ts'
 import { governanceTable, proposals, rosterTable } from './tables.ts'
 
 /** Runs at the end of each activation block. */
-export function afterActivation(writer: Writer, height: bigint): void {
+export function afterActivation(writer: Writer, height: bigint, hasNewVoters: boolean): void {
   expireOpenProposal(writer)
   resumeOvertaken(writer, height)
   const plan = writer.get(planTable)
   if (plan === undefined) return
-  // Confirmations from before this block may be about other voters.
-  if (writer.get(rosterTable)!.nodes.includes(plan.node))
-    writer.put(planTable, [], { ...plan, since: height })
-  else writer.delete(planTable)
+  if (!writer.get(rosterTable)!.nodes.includes(plan.node)) return writer.delete(planTable)
+  // Confirmations and accepted risks from before this block may be about other voters.
+  writer.put(planTable, [], { ...plan, since: height, waived: hasNewVoters ? [] : plan.waived })
+  if (hasNewVoters) deleteRiskVotes(writer, plan.proposal)
+}
+
+function deleteRiskVotes(writer: Writer, proposal: Uint8Array): void {
+  const { nextMember } = writer.get(governanceTable)!
+  for (let member = 1; member < nextMember; member++) writer.delete(riskVotes, proposal, member)
 }
 
 /** A proposal was checked against the members as they were, and counts their ballots. */

@@ -139,7 +139,7 @@ const proposeWithTerms = call<Args<'proposeWithTerms'>, Governance>({
 
 /**
  * The successor's ballot holds its recovery key, and a planned departure passes only with it. An
- * urgent removal passes with any quorum, and the successor can name its key afterwards.
+ * urgent removal passes with any quorum. The successor can name its key afterwards, or decline with a no.
  */
 const vote = call({
   ...first.vote,
@@ -165,11 +165,13 @@ const vote = call({
     const needed = certificateQuorum(active)
     const awaitsSuccessor = terms.isPlanned && successor !== null && !yes.includes(successor)
     const isPassed = yes.length >= needed && !awaitsSuccessor
-    const isRejected = active - no.length < needed || (successor !== null && no.includes(successor))
+    const isDeclined = successor !== null && no.includes(successor)
+    const isRejected = active - no.length < needed || (isDeclined && terms.isPlanned)
     if (!isPassed && !isRejected) return context.put(proposals, [id], { ...proposal, yes, no })
     context.put(governanceTable, [], { ...governance, open: null })
     if (isRejected) return close(context, id, 'rejected', { yes, no })
-    startChange(context, id, change, terms)
+    if (isDeclined) context.put(proposalTerms, [id], NO_TERMS)
+    startChange(context, id, change, isDeclined ? NO_TERMS : terms)
     close(context, id, 'passed', { yes, no, until: context.block.timeMs + CATCH_UP_MS })
   },
 })

@@ -44,7 +44,7 @@ function findPackObstacle({
   copying,
 }: NonNullable<RpcCustodyStatus['plan']>): string | undefined {
   if (height === null) return 'the node is still listing its packs'
-  if (silent.length > 0) return 'a node that stays does not answer'
+  if (silent.length > 0) return 'a node that stays does not answer, or still checks its key shares'
   if (undealt > 0) return 'packs are still being dealt'
   return copying.length > 0 ? 'nodes are still copying data' : undefined
 }
@@ -95,7 +95,9 @@ export class PlanConfirmation {
     const obstacle = findPackObstacle(packs)
     if (obstacle !== undefined) return obstacle
 
-    const args = { proposal: bytesOf('proposal', plan.proposal, 32), height: BigInt(packs.height!) }
+    // The checks may have missed what was written after they began.
+    const height = BigInt(Math.min(membership.asOf.height, packs.height!))
+    const args = { proposal: bytesOf('proposal', plan.proposal, 32), height }
     try {
       const call = { contract: 'membership', call: 'confirmDealt', args } as const
       await sendAndWait(client, call, { signal, until: 'committed' })

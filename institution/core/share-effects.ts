@@ -85,6 +85,13 @@ function whyUnrepairable(
   return 'its custodian is not running to repair them: first start it and its node'
 }
 
+/** The old node of an immediate replacement, which waits for nothing but its new node. */
+function nodeAboutToGo({ underWay, plan, nodes }: RpcMembership): number | undefined {
+  if (underWay?.stage !== 'swap' || underWay.proposal === plan?.proposal) return undefined
+  const owner = nodes.find(({ node }) => node === underWay.node)?.member
+  return nodes.find(({ member, role }) => member === owner && role === 'voter')?.node
+}
+
 /** The effects on `groups` of discarding a node's shares before the packs are dealt again. */
 function discardEffects(
   groups: readonly Group[],
@@ -92,7 +99,8 @@ function discardEffects(
   situation: ShareSituation,
 ): ShareEffects {
   const { voters } = situation.custody
-  const stays = (node: number): boolean => node !== discard.node && voters.includes(node)
+  const going = [discard.node, nodeAboutToGo(situation.membership)]
+  const stays = (node: number): boolean => !going.includes(node) && voters.includes(node)
   const spare = ({ live, threshold }: Group): number => live.filter(stays).length - threshold
   const affected = groups.filter(
     ({ lost, holders, custodian }) =>
@@ -174,7 +182,11 @@ export function changeEffects(
   if (node === undefined) return NO_EFFECTS
   const isAnswering = custody.answering.includes(node)
   const hasPlans = runsProtocol(membership, PLANS_PROTOCOL)
-  if (change.kind === 'rotateNode' && hasPlans && isAnswering) return NO_EFFECTS
+  if (change.kind === 'rotateNode' && hasPlans && isAnswering) {
+    // The node carries its shares over, but its new keys open no box that still waits for it.
+    const unfetched = custody.groups.filter(({ live }) => !live.includes(node))
+    return discardEffects(unfetched, { node, leaver: undefined }, situation)
+  }
 
   const leaver = change.kind === 'remove' ? change.value.member : undefined
   const orphans = successor === null ? missingSuccessor(leaver, situation) : []

@@ -73,7 +73,9 @@ export function findObstacles(
       since: Number(plan.since),
       height: survey.height ?? null,
       undealt: packs - dealt,
-      silent: staying.filter((node) => !survey.answering.includes(node)),
+      silent: staying.filter(
+        (node) => !survey.answering.includes(node) || survey.checking.includes(node),
+      ),
       copying: copying.filter(isAwaited),
     },
   }

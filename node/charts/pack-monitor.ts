@@ -257,6 +257,7 @@ export class PackMonitor {
       rules.members.voters.some((voter) => voter.member === member)
     const survey = this.#survey()
     this.lastSurvey = survey
+    this.#node.parts.promotions.noteSurvey(survey)
     const all = survey.groups
     const kept = all.filter(({ custodian }) => custodian === own || !isPresent(custodian))
     const groups = kept.filter((each) => !isLost(each))

@@ -31,19 +31,25 @@ export class ShareCheck {
   changes = 0
   readonly #parts: ShareCheckParts
   readonly #db: PackInventory['db']
+  /** The map whose queue the last round has emptied. */
+  #checkedMap: PackInventory['map'] | undefined
 
   constructor(parts: ShareCheckParts) {
     this.#parts = parts
     this.#db = parts.inventory.db
   }
 
-  /** False while the list may still miss packs. */
+  /**
+   * False while the list may still miss packs. Those that were queued since the last round do not
+   * count, because a busy network always has some.
+   */
   get isComplete(): boolean {
     return (
       this.#parts.inventory.isBuilt &&
       this.#db.cursor('listing') === this.#parts.store.index.listing &&
       this.#db.cursor('recheck') === undefined &&
-      this.#db.sql.get('SELECT 1 FROM unchecked LIMIT 1') === undefined
+      (this.#checkedMap === this.#parts.inventory.map ||
+        this.#db.sql.get('SELECT 1 FROM unchecked LIMIT 1') === undefined)
     )
   }
 
@@ -66,18 +72,31 @@ export class ShareCheck {
   /** Looks for this node's shares of new dealings, and of a few old ones. */
   async round(signal: AbortSignal): Promise<void> {
     const { inventory } = this.#parts
-    await inventory.catchUp()
+    const builtMap = inventory.isBuilt ? inventory.map : undefined
+    let isEmptied = false
+    try {
+      isEmptied = await this.#emptyQueue(signal)
+    } finally {
+      this.#checkedMap = isEmptied ? builtMap : undefined
+    }
+    if (!isEmptied) return
+    const daily = Math.ceil(inventory.map.index.size / SAMPLES.roundsPerDay)
+    await this.#checkNext('sample', Math.min(SAMPLES.max, Math.max(SAMPLES.min, daily)))
+  }
+
+  /** Returns false if the round's time ran out first. */
+  async #emptyQueue(signal: AbortSignal): Promise<boolean> {
+    await this.#parts.inventory.catchUp()
     this.#compareFolder()
     const deadline = performance.now() + CHECK_MS
     for (let hasMore = true; hasMore;) {
-      if (signal.aborted || performance.now() > deadline) return
+      if (signal.aborted || performance.now() > deadline) return false
       hasMore = await this.#checkChanged()
       if (this.#db.cursor('recheck') === undefined) continue
       await this.#checkNext('recheck', PAGE)
       hasMore = true
     }
-    const daily = Math.ceil(inventory.map.index.size / SAMPLES.roundsPerDay)
-    await this.#checkNext('sample', Math.min(SAMPLES.max, Math.max(SAMPLES.min, daily)))
+    return true
   }
 
   #compareFolder(): void {

@@ -129,13 +129,16 @@ export class StoreKeyHandover {
         ? each.change.value
         : undefined,
     )
-    const isOwn = (key: Uint8Array): boolean => equalBytes(key, this.#ownKey)
+    const newestFirst = this.#rules.keysOf(node)
+    const ownAt = newestFirst.findIndex((key) => equalBytes(key, this.#ownKey))
+    // A state that has not reached this node's key yet names a former one, which must get nothing.
+    if (ownAt < 0) return undefined
+    // Any member can propose a former key again, because its certification stays valid.
+    const used = newestFirst.slice(ownAt)
     const next = [readNode(reader, node), ...proposed].find(
-      (each) => each !== undefined && !isOwn(each.attestationKey),
+      (each) => each !== undefined && !used.some((key) => equalBytes(key, each.attestationKey)),
     )
     if (next === undefined || protocolAt(reader, block.height) < PLANS_PROTOCOL) return undefined
-    // A state that has not reached this node's key yet names a former one, which must get nothing.
-    if (!this.#rules.keysOf(node).some(isOwn)) return undefined
     return canTakeBox(next) ? next.attestationKey : undefined
   }
 

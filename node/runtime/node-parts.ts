@@ -27,6 +27,7 @@ import type { EvidenceStore } from '../divergence/evidence.ts'
 import type { Executor } from '../chain/executor.ts'
 import type { JoinWatch } from '../sync/join-watch.ts'
 import type { NodeKeys } from '../../keystore/keys.ts'
+import type { PromotionGate } from '../membership/promotion-gate.ts'
 import type { StoreKeyHandover } from '../membership/store-key-handover.ts'
 import type { OwnKeys } from '../membership/own-keys.ts'
 import type { PresenceWatch } from '../membership/rollback-guard.ts'
@@ -90,6 +91,7 @@ export interface NodeParts {
   readonly versions: ContractVersions
   readonly ownKeys: OwnKeys
   readonly storeKey: StoreKeyHandover
+  readonly promotions: PromotionGate
   readonly keeper: RosterKeeper
   readonly rosterPursuit: RosterPursuit
   readonly votes: Votes

@@ -190,5 +190,5 @@ export async function wireNode(ground: WiringGround, events: NodeEvents): Promis
     self: config.node, chain: rules.chain, trusted: rules.periods[0]!, rules, lacksLeader: () => driver.leader === 0 && ownKeys.standing !== 'removed', term: () => driver.status.term, height: () => Math.max(world.height, keeper.height),
     voters: () => driver.status.configuration.voters, peers: () => network.raft.reachable(), sync: network.sync, learn: (roster) => keeper.learn(roster), settle: (roster) => keeper.settle(roster), logger,
   })
-  return { registry, versions, ownKeys, storeKey, keeper, rosterPursuit, presence, evidence, contradictions, votes, lines, clocks, execution, config, genesis, rules, world, ledger, store, mempool, book, cancellations, throttle, wasted, executor, driver, finality, network, admission, relay, verifier, applier, maker, snapshots, watch, pursuit, archives, clock }
+  return { registry, versions, ownKeys, storeKey, promotions, keeper, rosterPursuit, presence, evidence, contradictions, votes, lines, clocks, execution, config, genesis, rules, world, ledger, store, mempool, book, cancellations, throttle, wasted, executor, driver, finality, network, admission, relay, verifier, applier, maker, snapshots, watch, pursuit, archives, clock }
 }

@@ -98,8 +98,14 @@ export const isBackupCopy = (entry: ChartEntry): boolean =>
 /** How the entry keys of a held message, of the decision on it, and of a gateway's mark start. */
 export type QueuePrefix = 'held' | 'seen' | 'mark'
 
+const hasPrefix = (key: Uint8Array, prefix: QueuePrefix): boolean =>
+  equalBytes(key.subarray(0, prefix.length), utf8Bytes(prefix))
+
 export const isInternalOf = (prefix: QueuePrefix, entry: ChartEntry): boolean =>
-  isStoredAsInternal(entry) && equalBytes(entry.key.subarray(0, prefix.length), utf8Bytes(prefix))
+  isStoredAsInternal(entry) && hasPrefix(entry.key, prefix)
+
+export const hasHeldMessage = ({ keys, flags }: PackLabels): boolean =>
+  keys.some((key, at) => isInternal(flags[at]!) && hasPrefix(key, 'held'))
 
 /** Whether a record is a backup copy and nothing else. Each copy is a record with one version. */
 export function isCopyRecord(chart: Chart, record: Uint8Array): boolean {

@@ -57,7 +57,9 @@ export const custodyStatus = record({
       since: whole('the block since which the change has been as it is now'),
       height: nullable(whole('the counts cover this block; null while the node lists its packs')),
       undealt: whole("the caller's packs whose shares have not reached the future voters"),
-      silent: nodes('the future voters that do not answer, unless their risk is accepted'),
+      silent: nodes(
+        'the future voters that do not answer or still check their shares, unless their risk is accepted',
+      ),
       copying: nodes(
         'the nodes that still copy data for the change, unless their risk is accepted',
       ),

@@ -6,6 +6,8 @@ import { openEpoch } from '../../contracts/membership/activation.ts'
 import { protocolAt } from '../../contracts/membership/protocol.ts'
 import { writerOf } from '../../contracts/runtime/table.ts'
 import { PROMOTION_TIMES, PromotionGate } from '../../node/membership/promotion-gate.ts'
+import { utf8Bytes } from '../../primitives/bytes.ts'
+import { idInChart } from '../../primitives/calls/pack-labels.ts'
 import { dealingTarget } from '../../primitives/dealing-target.ts'
 import { certificateQuorum, faultyMax } from '../../primitives/member-set.ts'
 import { AFTER_DECIDING_VOTE, NEWEST_PROTOCOL } from '../../primitives/protocol.ts'
@@ -113,6 +115,14 @@ t.test('the leader swaps a node after the confirmations, or once it alone is los
   t.notOk(allowsAfter(2 * lostAfterMs, []))
   t.notOk(allowsAfter(lostAfterMs / 2, [4]), 'it may be restarting')
   t.notOk(allowsAfter(lostAfterMs, [3, 4]), 'a second node is away')
+  const survey = (live, checking = []) =>
+    gate.noteSurvey({ height: 1, checking, groups: [{ threshold: 3, live }] })
+  t.notOk(allowsAfter(0, [4]), 'the packs are not counted yet')
+  survey([1, 2, 4, 9])
+  t.notOk(allowsAfter(0, [4]), 'a pack needs the old node')
+  survey([1, 2, 3], [3])
+  t.notOk(allowsAfter(0, [4]), 'a node may have lost shares')
+  survey([1, 2, 3])
   t.ok(allowsAfter(0, [4]))
   nowMs += lostAfterMs
   t.notOk(allowsAfter(0, [4]), 'another leader may have heard from it')
@@ -120,6 +130,53 @@ t.test('the leader swaps a node after the confirmations, or once it alone is los
   t.ok(allowsAfter(0, []))
   world.propose(removal(2))
   t.notOk(allowsAfter(0, []), 'an urgent proposal comes first')
+  world.send(3, 'membership.withdraw', { proposal: world.plan.proposal })
+  t.notOk(allowsAfter(0, []), 'a cancellation does not end that proposal')
+
+  world.activate()
+  world.decide(world.replacement(4))
+  const { id } = world.propose(removal(1), undefined, 4)
+  world.vote(4, id)
+  t.ok(allowsAfter(0, [4]), 'one member cannot hold back an immediate replacement')
+  world.vote(2, id)
+  t.notOk(allowsAfter(0, [4]))
+})
+
+t.test('a risk must be accepted again once the voters have changed', async (t) => {
+  const world = new PlanWorld(6)
+  world.decide(removal(6), {})
+  for (const voter of [2, 3, 4, 5]) world.acceptRisk(voter, 1)
+  t.same(world.awaited, [2])
+  world.decide(removal(1))
+  world.activate()
+  world.confirm(2)
+  world.acceptRisk(2, 1)
+  t.same([world.awaited, world.roster.nodes], [[1], [2, 3, 4, 5, 6]])
+})
+
+t.test('a leaving member confirms again after it has held a message', async (t) => {
+  const world = new PlanWorld()
+  world.decide(removal(1), { successor: 2 })
+  world.confirm(1)
+  const subject = world.hospital.account
+  for (const [name, awaited] of [
+    ['mark', [2]],
+    ['held', [1, 2]],
+  ]) {
+    const record = idInChart(subject, utf8Bytes(name.padEnd(16)))
+    const labels = world.labels([{ name, record, internal: true }], subject)
+    const code = world.storeDealt((pack) => world.dealing(pack, 1, [2, 3, 4, 5]), {
+      subject,
+      labels,
+    })
+    t.same([code, world.awaited], ['OK', awaited], name)
+  }
+})
+
+t.test('a successor waits for a leaving member that has no packs', async (t) => {
+  const world = new PlanWorld()
+  world.decide(removal(5), { successor: 2 })
+  t.same(world.awaited, [1, 2, 5])
 })
 
 t.test('a quorum of governance keys accepts the risk of a member that never deals', async (t) => {

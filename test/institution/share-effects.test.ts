@@ -88,6 +88,7 @@ t.test('one lost machine can be replaced, and a small network is only warned', a
 t.test('on protocol 5, a plan or new keys lose nothing while the node answers', async (t) => {
   const silent = { protocol: 5, custody: { answering: [1, 2, 4] } }
   t.same(effects(rotate(8), { protocol: 5 }), NO_EFFECTS)
+  t.match(loss(rotate(8), { protocol: 5, group: { live: [1, 2] } }), /^7 packs/, 'a box waits')
   t.match(loss(rotate(8), silent), /not running/)
   t.equal(loss(replace, { protocol: 5 }, PLANNED), '')
   t.match(loss(replace, silent, PLANNED), /not running/)
@@ -109,6 +110,19 @@ t.test(
     t.match(waive(2, { ...departure, waived: [1] }), /no custodian would be left/)
   },
 )
+
+t.test('a node that is about to be replaced counts as gone', async (t) => {
+  const voters = [1, 2, 3, 4, 5]
+  const sound = { protocol: 5, voters, group: { threshold: 4, live: voters } }
+  const nodes = [
+    { node: 4, member: 4, role: 'voter' },
+    { node: 6, member: 4, role: 'learner' },
+  ]
+  const waiting = { ...sound, nodes, underWay: { proposal: 'a', stage: 'swap', node: 6 } }
+  t.equal(loss(remove(1), sound), '')
+  t.match(loss(remove(1), waiting), /^7 packs/)
+  t.equal(loss(remove(1), { ...waiting, plan: { proposal: 'a' } }), '')
+})
 
 t.test('the check fails closed, and waits for a holder that is catching up', async (t) => {
   const { membership, custody } = situation()

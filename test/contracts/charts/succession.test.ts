@@ -1,10 +1,13 @@
 // The removal names the successor, whose one-time key opens only the departed member's charts.
 import t from 'tap'
 import { recheckEntries } from '../../../contracts/access/chart-decision.ts'
+import { successors } from '../../../contracts/charts/tables.ts'
 import { keyRecoveryBytes, successionBytes } from '../../../primitives/calls/charts.ts'
 import { successionKeyBytes } from '../../../primitives/calls/planned-change.ts'
+import { ed25519KeyId } from '../../../primitives/signature.ts'
 import { bytes32, signerOf } from '../../helpers/contract-world.ts'
 import { PlanWorld, removal, SUCCESSION_KEY } from '../../helpers/plan-world.ts'
+import { isOfItsInstitution } from '../../../contracts/identity/visibility.ts'
 
 const OTHER_KEY = bytes32('another key')
 
@@ -99,4 +102,34 @@ t.test('charts without a successor hold a plan back, and pass along a chain', as
   t.same([nameKey(world, 2, 1), world.recover(2), end(world, 2)], ['OK', 'permit', 'OK'])
   world.decide(removal(2), { isPlanned: false, successor: 4 })
   t.same([world.recover(4), world.recover(4, world.other.account)], ['permit', 'permit'])
+})
+
+t.test('a successor that declines does not stop an immediate removal', async (t) => {
+  const world = new PlanWorld(6)
+  const { id } = world.propose(removal(1), { isPlanned: false, successor: 2 })
+  world.vote(2, id, { vote: 'no' })
+  for (const member of [3, 4, 5, 6]) world.vote(member, id)
+  t.same([world.roster.members, world.reader.get(successors, 1)], [[2, 3, 4, 5, 6], undefined])
+})
+
+t.test("a patient's account follows her chart, and a clinician's does not", async (t) => {
+  const world = new PlanWorld()
+  const enrolment = world.signed(1, 'identity.enrollUnclaimed', { sealKey: OTHER_KEY })
+  world.run(enrolment)
+  const clinician = world.enroll(1, 'clinician', 'of the leaver')
+  const account = enrolment.id
+  const signKey = ed25519KeyId(signerOf('her wallet').publicKey)
+  const claim = (member) =>
+    world.send(member, 'identity.claim', { account, signKey, sealKey: OTHER_KEY })
+  world.decide(removal(1), { successor: 2 })
+  t.equal(claim(2), 'CALLER_NOT_ENROLLER')
+  for (const member of world.awaited) world.confirm(member)
+  t.same([claim(1), claim(3), claim(2)], ['CALLER_NOT_ENROLLER', 'CALLER_NOT_ENROLLER', 'OK'])
+  const sees = (member, id) => isOfItsInstitution(world.reader, id, { member })
+  t.same([sees(2, account), sees(3, account), sees(2, clinician.account)], [true, false, false])
+  for (const time of ['first', 'second']) {
+    t.equal(world.send(2, 'identity.suspend', { account }), 'OK', `the ${time} theft`)
+    t.equal(world.send(2, 'identity.resume', { account, without: [] }), 'OK')
+  }
+  t.equal(world.send(2, 'identity.suspend', { account: clinician.account }), 'CALLER_NOT_ENROLLER')
 })

@@ -91,3 +91,10 @@ t.test('keys that the members have not accepted take nothing away', async (t) =>
   t.notOk(await first.isSealed(2n * world.timeMs), 'the proposal has expired')
   t.same(await first.files.get(ids[0]), ids[0])
 })
+
+t.test('a former key gets nothing when another member proposes it again', async (t) => {
+  const { world, start, rotation } = openScene(t)
+  for (const label of ['second', 'third']) world.decide(rotation(label))
+  t.equal(world.propose(rotation('second'), undefined, 4).code, 'OK')
+  t.notOk(await (await start('third')).isSealed())
+})
