@@ -3,6 +3,7 @@ import t from 'tap'
 import { remainingSteps } from '../../cli/commands/backup/steps.ts'
 
 function stepsFor({
+  waiting,
   connected = false,
   voters = [1, 2, 3, 4],
   custodian = {},
@@ -12,6 +13,7 @@ function stepsFor({
 }) {
   const manifest = { member: 1, formatOne: 0, configs: { node: {}, custodian } }
   const membership = {
+    ...waiting,
     needed: voters.length - 1,
     voters,
     asOf: { height: 9 },
@@ -59,4 +61,9 @@ t.test('a lost node is replaced at once, and a running one after the dealing', a
       connected,
     )
   }
+})
+
+t.test('no step waits for another change of members', async (t) => {
+  const waits = (waiting) => stepIds({ protocol: 5, waiting }).includes('wait')
+  t.same([{ underWay: null }, { underWay: {} }, { plan: {} }].map(waits), [true, false, false])
 })

@@ -29,13 +29,13 @@ export function remainingSteps(
   const isPlanned =
     runsProtocol(membership, PLANS_PROTOCOL) &&
     membership.nodes.some(({ member, connected }) => member === manifest.member && connected)
+  const isOvertaking = Boolean(membership.plan ?? membership.underWay)
   const shares = ['custody', 'status', '--all', ...custodian]
   const noShares = 'The new node has no key shares. Change no other node until'
   const byHand = [
     step('node', 'Start the node:', 'start', '--config', at('config.yaml')),
-    // That command would also wait for a planned change, which in turn waits for this custodian.
-    membership.plan === undefined &&
-      step('wait', 'Wait until it votes:', 'member', 'wait', ...foreign),
+    // That command would also wait for the other change, which may in turn wait for this custodian.
+    !isOvertaking && step('wait', 'Wait until it votes:', 'member', 'wait', ...foreign),
     step('custodian', 'Start the custodian:', 'custodian', ...custodian),
     manifest.configs.gateway &&
       step('gateway', 'Start the gateway:', 'gateway', '--config', at('gateway.yaml')),
