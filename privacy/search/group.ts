@@ -1,11 +1,8 @@
 /** The ristretto255 group, by libsodium. Points are 32 bytes, and scalars are bigints. */
-import { Field } from '@noble/curves/abstract/modular.js'
 import { bytesToNumberLE } from '@noble/curves/utils.js'
 import type { Random } from '../../primitives/ports.ts'
 import { searchError } from './errors.ts'
-
-/** Arithmetic modulo the group's order (RFC 9496). Importing it with the curve would grow every bundle. */
-export const Scalar = Field(2n ** 252n + 27742317777372353535851937790883648493n, { isLE: true })
+import { ORDER, scalarBytes } from './scalar.ts'
 
 export interface Group {
   fromHash(uniform: Uint8Array): Uint8Array
@@ -17,7 +14,7 @@ export interface Group {
 }
 
 export function randomScalar(random: Pick<Random, 'bytes'>): bigint {
-  return (bytesToNumberLE(random.bytes(64)) % (Scalar.ORDER - 1n)) + 1n
+  return (bytesToNumberLE(random.bytes(64)) % (ORDER - 1n)) + 1n
 }
 
 let loading: Promise<Group> | undefined
@@ -31,14 +28,14 @@ async function load(): Promise<Group> {
   const multiply = (point: Uint8Array, scalar: bigint): Uint8Array => {
     try {
       // libsodium refuses an invalid point, and a result that is the identity.
-      return sodium.crypto_scalarmult_ristretto255(Scalar.toBytes(scalar), point)
+      return sodium.crypto_scalarmult_ristretto255(scalarBytes(scalar), point)
     } catch {
       throw searchError('SEARCH_POINT_INVALID', 'a point is the identity or is not in the group')
     }
   }
   return {
     fromHash: (uniform) => sodium.crypto_core_ristretto255_from_hash(uniform),
-    base: (scalar) => sodium.crypto_scalarmult_ristretto255_base(Scalar.toBytes(scalar)),
+    base: (scalar) => sodium.crypto_scalarmult_ristretto255_base(scalarBytes(scalar)),
     multiply,
     combine: (points, scalars) =>
       points

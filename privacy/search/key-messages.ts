@@ -1,4 +1,5 @@
 /** How the shares of an institution's search keys travel from its custodian to a holder. */
+import { bytesToNumberLE } from '@noble/curves/utils.js'
 import { concatBytes, equalBytes, toHex, u32Bytes } from '../../primitives/bytes.ts'
 import { HOLDERS_MAX } from '../../primitives/calls/charts.ts'
 import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
@@ -9,7 +10,7 @@ import type { Infer } from '../../primitives/codec.ts'
 import { sha256 } from '../../primitives/hash.ts'
 import { open, seal } from '../seal.ts'
 import type { SealContext, SealKeyPair } from '../seal.ts'
-import { Scalar } from './group.ts'
+import { isNonZeroScalar, reduce, scalarBytes } from './scalar.ts'
 import type { Group } from './group.ts'
 import { publicShare } from './oprf.ts'
 
@@ -33,11 +34,11 @@ const scalars = array(fixedBytes(32), { min: SEARCH_FIELDS.length, max: SEARCH_F
 export const encodeScalars = (values: readonly bigint[]): Uint8Array =>
   encode(
     scalars,
-    values.map((value) => Scalar.toBytes(value)),
+    values.map((value) => scalarBytes(value)),
   )
 
 export const decodeScalars = (data: Uint8Array): bigint[] =>
-  decode(scalars, data).map((each) => Scalar.create(Scalar.fromBytes(each, true)))
+  decode(scalars, data).map((each) => reduce(bytesToNumberLE(each)))
 
 export interface KeyPlace {
   readonly chain: Uint8Array
@@ -76,7 +77,7 @@ export function areSharesOf(
   return commitments.every(
     (list, i) =>
       list.length === threshold &&
-      Scalar.isValidNot0(shares[i]!) &&
+      isNonZeroScalar(shares[i]!) &&
       equalBytes(group.base(shares[i]!), publicShare(group, list, node)),
   )
 }

@@ -8,7 +8,8 @@ import { sha512 } from '@noble/hashes/sha2.js'
 import { concatBytes, utf8Bytes } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { Random } from '../../primitives/ports.ts'
-import { randomScalar, Scalar } from './group.ts'
+import { inverse, inversesOf, isNonZeroScalar, reduce, scalarBytes } from './scalar.ts'
+import { randomScalar } from './group.ts'
 import type { Group } from './group.ts'
 
 type Source = Pick<Random, 'bytes'>
@@ -25,9 +26,7 @@ const framed = (...parts: readonly Uint8Array[]): Uint8Array =>
 const toPoint = (group: Group, input: Uint8Array): Uint8Array =>
   group.fromHash(expand(input, TO_GROUP, 64, sha512))
 const toScalar = (input: Uint8Array, label: string): bigint =>
-  Scalar.create(
-    bytesToNumberLE(expand(concatBytes(input, utf8Bytes(label)), TO_SCALAR, 64, sha512)),
-  )
+  reduce(bytesToNumberLE(expand(concatBytes(input, utf8Bytes(label)), TO_SCALAR, 64, sha512)))
 const finish = (input: Uint8Array, element: Uint8Array): Uint8Array =>
   sha512(concatBytes(framed(input, element), utf8Bytes('Finalize')))
 
@@ -84,8 +83,8 @@ export function evaluateBlinded(
     group.multiply(m, r),
   )
   const c = toScalar(transcript, 'Challenge')
-  const s = Scalar.sub(r, Scalar.mul(c, share))
-  return { elements, proof: concatBytes(Scalar.toBytes(c), Scalar.toBytes(s)) }
+  const s = reduce(r - c * share)
+  return { elements, proof: concatBytes(scalarBytes(c), scalarBytes(s)) }
 }
 
 export function isEvaluationValid(
@@ -97,7 +96,7 @@ export function isEvaluationValid(
   if (elements.length !== blinded.length || proof.length !== 64) return false
   const c = bytesToNumberLE(proof.subarray(0, 32))
   const s = bytesToNumberLE(proof.subarray(32))
-  if (!Scalar.isValidNot0(c) || !Scalar.isValidNot0(s)) return false
+  if (!isNonZeroScalar(c) || !isNonZeroScalar(s)) return false
   try {
     const weights = weightsOf(publicKey, blinded, elements)
     const m = group.combine(blinded, weights)
@@ -119,15 +118,15 @@ export function finalize(
 ): Uint8Array[] {
   const xs = evaluations.map(({ node }) => BigInt(node))
   const product = (values: readonly bigint[]): bigint =>
-    values.reduce((all, value) => Scalar.mul(all, Scalar.create(value)), 1n)
+    values.reduce((all, value) => reduce(all * value), 1n)
   const lagrange = xs.map((x) => {
     const others = xs.filter((other) => other !== x)
-    return Scalar.div(product(others), product(others.map((other) => other - x)))
+    return reduce(product(others) * inverse(product(others.map((other) => other - x))))
   })
-  const inverses = Scalar.invertBatch(blinded.map((each) => each.blind))
+  const inverses = inversesOf(blinded.map((each) => each.blind))
   return blinded.map(({ input }, i) => {
     const points = evaluations.map(({ elements }) => elements[i]!)
-    const scalars = lagrange.map((weight) => Scalar.mul(weight, inverses[i]!))
+    const scalars = lagrange.map((weight) => reduce(weight * inverses[i]!))
     return finish(input, group.combine(points, scalars))
   })
 }
@@ -142,7 +141,7 @@ export function splitKey(
 ): { readonly commitments: Uint8Array[]; readonly shares: bigint[] } {
   const coefficients = [key, ...Array.from({ length: threshold - 1 }, () => randomScalar(random))]
   const at = (node: number): bigint =>
-    coefficients.reduceRight((sum, each) => Scalar.add(Scalar.mul(sum, BigInt(node)), each), 0n)
+    coefficients.reduceRight((sum, each) => reduce(sum * BigInt(node) + each), 0n)
   return { commitments: coefficients.map((each) => group.base(each)), shares: nodes.map(at) }
 }
 
@@ -154,6 +153,6 @@ export function publicShare(
 ): Uint8Array {
   return group.combine(
     commitments,
-    commitments.map((_, i) => Scalar.pow(BigInt(node), BigInt(i))),
+    commitments.map((_, i) => reduce(BigInt(node) ** BigInt(i))),
   )
 }

@@ -1,14 +1,16 @@
 // The threshold OPRF, against RFC 9497 and an independent implementation.
 import { readFileSync } from 'node:fs'
-import { ristretto255_oprf as reference } from '@noble/curves/ed25519.js'
+import { ristretto255, ristretto255_oprf as reference } from '@noble/curves/ed25519.js'
 import fc from 'fast-check'
 import t from 'tap'
 import { concatBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
-import { loadGroup, randomScalar, Scalar } from '../../../privacy/search/group.ts'
+import { loadGroup, randomScalar } from '../../../privacy/search/group.ts'
 import * as oprf from '../../../privacy/search/oprf.ts'
+import { inversesOf } from '../../../privacy/search/scalar.ts'
 import { CORPUS_ABSENT, corpusPath } from '../../helpers/corpus.ts'
 import { seededBytes } from '../../helpers/search-world.ts'
 
+const Scalar = ristretto255.Point.Fn
 const group = await loadGroup()
 const random = seededBytes('oprf')
 const vectors = corpusPath('vectors/voprf/allVectors.json')
@@ -87,4 +89,12 @@ t.test('a wrong evaluation fails its proof, and the identity is refused', async 
     t.throws(() => oprf.evaluateBlinded(group, key, [point], random), {
       code: 'SEARCH_POINT_INVALID',
     })
+})
+
+t.test("the inverses are those of the library's field", async (t) => {
+  for (const length of [0, 1, 2, 17]) {
+    const scalars = Array.from({ length }, () => randomScalar(random))
+    t.strictSame(inversesOf(scalars), Scalar.invertBatch(scalars))
+  }
+  t.throws(() => inversesOf([1n, 0n]))
 })
