@@ -194,7 +194,10 @@ t.test(`today's code reads a network of ${RELEASE}`, TIMEOUT, async (t) => {
       { state: 'active', protocol: NEWEST_PROTOCOL },
       { state: 'active', protocol: NEWEST_PROTOCOL },
     ])
-    t.match(await stele.run('status', '--rpc', nodes[2]!.rpc), /^protocol +4$/m)
+    t.match(
+      await stele.run('status', '--rpc', nodes[2]!.rpc),
+      new RegExp(`^protocol +${NEWEST_PROTOCOL}$`, 'm'),
+    )
   })
 
   await t.test('the old records are in the chart beside new ones', TIMEOUT, async (t) => {

@@ -7,6 +7,6 @@ const blocks = new URL(import.meta.url).searchParams.get('blocks')
 const MODULE = /\/(?:protocol-upgrade|member)\d*\.[jt]s$/
 editOnLoad(MODULE, 'await votingBlocks(client)', blocks)
 
-// The bundler copies the constant into one of its uses.
-const NOTICE = /(?<=ACTIVATION_NOTICE_BLOCKS = |\(height < context\.block\.height \+ )100n/g
+// The bundler copies the constant into some of its uses.
+const NOTICE = /(?<=ACTIVATION_NOTICE_BLOCKS = |height < (?:context\.block\.)?height \+ )100n/g
 editOnLoad(/\/(?:protocols|validity)\d*\.[jt]s$/, NOTICE, '10n')

@@ -34,7 +34,7 @@ import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
 import { startServingNodes } from '../helpers/serving-nodes.ts'
 import { bySize } from '../helpers/size.ts'
-import { custodianAddOns } from '../helpers/add-ons.ts'
+import { custodianAddOns, gatewayAddOns } from '../helpers/add-ons.ts'
 
 const corpus = corpusPath('genomics')
 const HMB = 'DUO:0000006'
@@ -146,7 +146,11 @@ async function startScene(t) {
       }),
     )
     await gatewayKeyOf(loadGatewayConfig(path), passphrase, KEYSTORE_TEST_COST)
-    scene.gateway = await startGateway(loadGatewayConfig(path), { passphrase, logger })
+    scene.gateway = await startGateway(loadGatewayConfig(path), {
+      passphrase,
+      logger,
+      addOns: await gatewayAddOns(),
+    })
   }
   scene.run = (...args) => shell.run(...args, '--config', configPath)
   scene.put = async (...args) => {
