@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { eventually } from '../helpers/dev.ts'
 import { MEMBERS } from '../helpers/production.ts'
@@ -10,6 +11,8 @@ import { PATIENCE_MS } from '../hospital/engine.ts'
 export const OWN_KEYS = ['--config', 'custodian.yaml', '--governance', 'governance.json']
 /** What a backup does not hold, or a restore moves. */
 const KEPT_SAFE = ['passphrase', 'status-token', 'tls', 'governance.json']
+/** A survey asks every node about every pack, and so slows the repair that it waits for. */
+const SURVEY_PAUSE_MS = 2_000
 
 export class Operator {
   #net
@@ -120,11 +123,8 @@ export class Operator {
 
   untilSharesAreSound(member) {
     const status = ['custody', 'status', '--all', '--config', 'custodian.yaml']
-    return eventually(
-      () => this.at(member, status),
-      () => true,
-      PATIENCE_MS,
-    )
+    const survey = () => sleep(SURVEY_PAUSE_MS).then(() => this.at(member, status))
+    return eventually(survey, () => true, PATIENCE_MS)
   }
 
   async remove(member) {
