@@ -110,6 +110,7 @@ t.test('a running institution', LONG, async (t) => {
       chain_info: { chain: '00'.repeat(32) },
       cluster_membership: {
         ...{ nextNode: 7, needed: 1, voters: [1], nodes: [{ ...nodes[0], member: 1 }] },
+        activations: [],
         members: [
           { member: 1, name: 'hospital-a', active: true, governanceKey: toHex(governanceKey) },
         ],
