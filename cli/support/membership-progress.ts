@@ -49,9 +49,14 @@ export function planProgress(membership: RpcMembership): string[] {
       : `node ${plan.incoming} replaces node ${plan.node} of ${owner}`
   const keepers = plan.keepers.map(({ member, percentDealt }) => {
     const dealt = percentDealt === null ? 'packs not counted yet' : `${percentDealt}% dealt`
-    return `  ${memberText(membership, member)}: ${dealt}, ${keeperState(plan, member, membership.needed)}`
+    const state = keeperState(plan, member, membership.needed)
+    // The node's count may be older than the confirmation.
+    const progress = state === 'confirmed' ? state : `${dealt}, ${state}`
+    return `  ${memberText(membership, member)}: ${progress}`
   })
   const lines = [`planned change: ${what}; stage: ${plan.stage}`, ...keepers]
+  if (plan.stage === 'dealing')
+    lines.push(`  to cancel it: stele member withdraw ${plan.proposal} ${CONFIG.join(' ')}`)
   if (plan.cancelling.length > 0)
     lines.push(
       `  ${plan.cancelling.length} of the ${membership.needed} members needed have asked to cancel it`,
@@ -119,7 +124,7 @@ function swapSteps(
       : `All is dealt, except at the members whose risk is accepted (${plan.waived.join(', ')}).`
   const stop = step(
     'stop-old',
-    `${dealt} Member ${plan.member} now stops node ${plan.node}, and keeps its disk and its old node.json until node ${plan.incoming} votes.`,
+    `${dealt} Member ${plan.member} now stops node ${plan.node}, and keeps its disk and its old node.json until node ${plan.incoming} votes and \`stele custody status --all\` exits with 0.`,
   )
   return [peers!, by([plan.member], stop), start!]
 }

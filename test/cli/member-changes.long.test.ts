@@ -162,7 +162,7 @@ t.test('on protocol 5', LONG, async (t) => {
       t.match(proposals[0].ballots.find(({ member }) => member === 1).text, /^[0-9a-f]{64}$/)
       t.match(
         (await must(4, `member list --rpc ${rpc}`)).said,
-        /member 3 \(hill\): 0% dealt, waiting[^]*Keep node 2/,
+        /member 3 \(hill\): 0% dealt, waiting[^]*to cancel it: stele member withdraw[^]*Keep node 2/,
       )
       t.match(await run(3, `custody status --all ${OWN}`), {
         code: 3,
@@ -239,6 +239,7 @@ t.test('on protocol 5', LONG, async (t) => {
     const removing = run(2, remove, lines[1])
     await net.vote([3, 5, 1])
     t.match(await removing, { code: 0, stdout: 'member 2 is removed; node 2 may be stopped' })
+    t.match((await removing).said, /remaining member:[^]*destroys its custodian's folder/)
     await net.stopCustodian(2)
     await net.until(({ underWay }) => underWay === null)
     await cluster.haltNode(1)

@@ -35,6 +35,11 @@ export interface RemovalActions {
 
 type Shares = Pick<RpcCustodyStatus, 'groups' | 'successions'>
 
+const LAST_STEP = {
+  ...REPAIR_STEP,
+  text: 'Stop or change no other node, and wipe no disk, until this exits with 0 at a remaining member:',
+}
+
 function removes({ change }: { readonly change: unknown }, member: number): boolean {
   const { kind, value } = fromJson(membershipChange, change as never)
   return kind === 'remove' && value.member === member
@@ -165,7 +170,7 @@ export async function removeMember(
     : await readShares(desk, membership)
   const obstacle = whyNotStoppable(shares, membership.voters)
   const successions = shares?.successions
-  const next = [...nextSteps(membership, { successions }), REPAIR_STEP]
+  const next = [...nextSteps(membership, { successions }), LAST_STEP]
   if (options.json === true)
     return printJson({ proposal, member, node, stoppable: obstacle === undefined, next })
   const stoppable = `${node === undefined ? 'its node' : `node ${node}`} may be stopped`
@@ -175,4 +180,7 @@ export async function removeMember(
       `keep the custodian of member ${member}, with its folder and master key, until its succession has ended`,
     )
   say(nextText(next).join('\n'))
+  say(
+    `after that, and once a successor has recovered its charts, member ${member} destroys its custodian's folder, which no erasure reaches any more`,
+  )
 }
