@@ -26,6 +26,8 @@ export interface BlobRepairOptions {
 
 /** As long as a copy is missing the others must not fail: a fifth of the time goes into finding and fetching it. */
 const COMPLETING_REST_FACTOR = 4
+/** A renewal does not rest for this much of each fetch, because a small blob costs little but round trips. */
+const FETCH_ALLOWANCE_MS = 250
 /** A pass that failed goes on after this long. */
 const RETRY_MS = 10 * 60_000
 const RENEWAL = { firstMs: 1_000, intervalMs: 1_000, retryMs: 30_000 }
@@ -219,7 +221,8 @@ export class BlobRepair {
     this.#metrics?.passProgress.set(0, { pass })
     return async (progress) => {
       if (progress !== undefined) this.#metrics?.passProgress.set(progress, { pass })
-      await this.#rest(COMPLETING_REST_FACTOR * (this.#clock.monotonicMs() - startedMs))
+      const allowanceMs = progress === undefined && this.#renewal?.isDue() === true ? FETCH_ALLOWANCE_MS : 0
+      await this.#rest(COMPLETING_REST_FACTOR * Math.max(0, this.#clock.monotonicMs() - startedMs - allowanceMs))
       startedMs = this.#clock.monotonicMs()
     }
   }

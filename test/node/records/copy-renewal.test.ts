@@ -125,3 +125,29 @@ t.test('a plan needs a pass, and another after a write from before its vote', as
   peerRenewal.isDue = async () => true
   t.same(await copying(), [3, 4])
 })
+
+t.test(
+  'a renewal rests after a long fetch and after its walk, but not after a round trip',
+  async (t) => {
+    let nowMs = 0
+    async function complete(_signal, pause) {
+      for (const [workMs, progress] of [[80], [255], [10, 0.5]]) {
+        nowMs += workMs
+        await pause(progress)
+      }
+    }
+    const blobs = new BlobRepair(BLOB_REPAIR_DEFAULTS, {
+      copies: { complete },
+      renewal: { isDue: () => true },
+      clock: { monotonicMs: () => nowMs },
+      logger,
+    })
+    const timers = t.capture(globalThis, 'setTimeout', (done) => queueMicrotask(done))
+    await blobs.background[0].pass()
+    timers.restore()
+    t.same(
+      timers.args().map(([, ms]) => ms),
+      [0, 20, 40],
+    )
+  },
+)
