@@ -10,6 +10,7 @@ import { KeyedLock } from '../../storage/keyed-lock.ts'
 import type { VaultMetrics } from '../../vault/metrics.ts'
 import type { BlobStore, Pace } from '../../vault/ports.ts'
 import type { VaultRepair } from '../../vault/replication/repair.ts'
+import { restAfter } from './copy-pace.ts'
 import type { RecordCopies } from './record-copies.ts'
 
 export interface BlobRepairOptions {
@@ -24,10 +25,6 @@ export interface BlobRepairOptions {
   readonly scrubPath?: string
 }
 
-/** As long as a copy is missing the others must not fail: a fifth of the time goes into finding and fetching it. */
-const COMPLETING_REST_FACTOR = 4
-/** A renewal does not rest for this much of each fetch, because a small blob costs little but round trips. */
-const FETCH_ALLOWANCE_MS = 250
 /** A pass that failed goes on after this long. */
 const RETRY_MS = 10 * 60_000
 const RENEWAL = { firstMs: 1_000, intervalMs: 1_000, retryMs: 30_000 }
@@ -221,8 +218,8 @@ export class BlobRepair {
     this.#metrics?.passProgress.set(0, { pass })
     return async (progress) => {
       if (progress !== undefined) this.#metrics?.passProgress.set(progress, { pass })
-      const allowanceMs = progress === undefined && this.#renewal?.isDue() === true ? FETCH_ALLOWANCE_MS : 0
-      await this.#rest(COMPLETING_REST_FACTOR * Math.max(0, this.#clock.monotonicMs() - startedMs - allowanceMs))
+      const isRenewal = pass === 'copies' && this.#renewal?.isDue() === true
+      await this.#rest(restAfter(this.#clock.monotonicMs() - startedMs, { isRenewal, isFetch: progress === undefined }))
       startedMs = this.#clock.monotonicMs()
     }
   }

@@ -131,7 +131,7 @@ t.test(
   async (t) => {
     let nowMs = 0
     async function complete(_signal, pause) {
-      for (const [workMs, progress] of [[80], [255], [10, 0.5]]) {
+      for (const [workMs, progress] of [[80], [1005], [10, 0.5], [3000, 0.9]]) {
         nowMs += workMs
         await pause(progress)
       }
@@ -147,7 +147,7 @@ t.test(
     timers.restore()
     t.same(
       timers.args().map(([, ms]) => ms),
-      [0, 20, 40],
+      [0, 20, 40, 100],
     )
   },
 )
