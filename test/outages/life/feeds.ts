@@ -8,7 +8,8 @@ import { claimAndConsent, readAll } from '../../hospital/compare.ts'
 import { Connection, isTemporary, PATIENCE_MS, persist } from '../../hospital/engine.ts'
 import { READERS } from './script.ts'
 
-const PAUSE_MS = 2_000
+/** Together, the hospitals write about once a second. */
+const PAUSE_MS = 5_000
 
 export class Feeds {
   #net
