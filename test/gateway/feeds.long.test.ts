@@ -81,9 +81,15 @@ async function observe(patient, mark, { code = WEIGHT, meta } = {}) {
 
 function isOnDisk(member, text) {
   const folder = join(folderOf(member), 'gateway')
-  return readdirSync(folder, { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile())
-    .some(({ parentPath, name }) => readFileSync(join(parentPath, name)).includes(text))
+  try {
+    return readdirSync(folder, { recursive: true, withFileTypes: true })
+      .filter((entry) => entry.isFile())
+      .some(({ parentPath, name }) => readFileSync(join(parentPath, name)).includes(text))
+  } catch (error) {
+    // The running gateway has renamed a file, so only a new listing has it.
+    if (error.code === 'ENOENT' && error.path !== folder) return isOnDisk(member, text)
+    throw error
+  }
 }
 
 t.test('an export holds what the caller may read when it downloads', LONG, async (t) => {
