@@ -1,4 +1,5 @@
 /** What a reader must see beside a record's name: its status, and anything that negates it. */
+import { UNCONFIRMED_ORDER, unconfirmedWriter } from './order-marks.ts'
 import { isPatientReported } from './origin.ts'
 import { text } from './words/words.ts'
 import { endOf, expiryOf, startOf, statusOf } from './course.ts'
@@ -122,6 +123,8 @@ export function flagsOf(json: Json, isWithdrawn: boolean, { nowMs, convert }: Re
   if (textsAt(json, 'meta.tag.code').includes('possible-duplicate'))
     add('possible-duplicate', text.duplicate)
   if (isPatientReported(json)) add('from-patient', text.fromPatient)
+  const writer = unconfirmedWriter(json)
+  if (writer !== undefined) add(UNCONFIRMED_ORDER, text.unconfirmedOrder(writer))
   const parts = [json, ...listOf(json['component']).map(objectOf)]
   if (parts.some(isDoubtfulZero)) add('zero', text.results.zero)
   for (const part of parts)

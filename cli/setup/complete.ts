@@ -71,6 +71,7 @@ function configsOf(site: Site, { member, nodeId, peers }: Membership, hasCa: boo
       portal: { ...listener(urls.portal), url: urls.portal },
       fhir: { ...listener(urls.fhir), url: urls.fhir },
       admin: { port: ports.gatewayHealth },
+      orders: { refuseUnconfirmed: true },
     },
   }
 }

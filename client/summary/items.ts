@@ -7,6 +7,7 @@ import { conceptWords, instantOf } from '../../clinical/values.ts'
 import { text } from '../../clinical/words/words.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { ChartResource } from '../charts/types.ts'
+import { markIfUnchecked } from '../../clinical/order-marks.ts'
 
 export interface Item extends RecordFacts {
   /** The same after the chart is read again. */
@@ -49,8 +50,13 @@ function accountKey(subject: Uint8Array): string {
   return accountKeys.get(subject)!
 }
 
+function contentOf({ bytes, descriptor }: ChartResource): Entry['json'] {
+  const json = resourceOf(bytes)
+  return json && markIfUnchecked(json, descriptor.writer)
+}
+
 export const entryOf = (resource: ChartResource): Entry => ({
-  json: resourceOf(resource.bytes),
+  json: contentOf(resource),
   source: resource.source.name,
   record: toHex(resource.record),
   account: accountKey(resource.subject),

@@ -97,8 +97,12 @@ export function addCodeStatus(readings: readonly RecordFacts[], summary: Summary
       return hasFlag(each, 'draft', 'proposed', 'proposal') ? 'draft' : 'current'
     }),
   )
+  // An unconfirmed order gets its own line, so that it lends no date or note to a confirmed one.
   const byTitle = (all: Directive[]): Directive[][] => [
-    ...groupBy(all, ({ title }) => folded(title)).values(),
+    ...groupBy(
+      all,
+      (each) => `${folded(each.title)} ${hasFlag(each, 'unconfirmed-order')}`,
+    ).values(),
   ]
   let hasConflict = false
   for (const all of byTitle(current)) {

@@ -109,13 +109,15 @@ function medicineOf(thing: Thing, summary: Summary): Medicine {
       ? each.strength
       : each.strength && words.also(`${each.strength} ${placeOf(each)}`),
   )
+  const unconfirmed = current.filter((each) => hasFlag(each, 'unconfirmed-order'))
+  const others = [...new Set([...doses, ...unconfirmed])].filter((each) => each !== lead)
   const fact = lineOf(thing, lead.value || text.dosage.none, [
     ...strengths.map((each) => each ?? ''),
     ...valuesAt(lead.json, 'statusReason').map(conceptOrCode),
     date && words.dated(dateWords(date)),
     last && text.upTo(dateWords(last)),
     ...distinct([lead, ...current].flatMap(noteWords)),
-    ...doses.filter((each) => each !== lead).map((each) => words.also(recordWords(each))),
+    ...others.map((each) => words.also(recordWords(each))),
   ])
   const plainName = plainDrugName(fact.name)
   return { ...fact, plainName, dosage: lead.value, steps: dosagesOf(lead.json!) }

@@ -76,8 +76,9 @@ export function reconcile(
     const by = Object.fromEntries(groupBy(all, (each) => standing(each, nowMs)))
     const { current = [], denial = [], note = [] } = by
     const lead =
-      current.find((each) => !hasFlag(each, 'starts', 'unknown', 'due-to-end', 'of-stay')) ??
-      current[0]
+      current.find(
+        (each) => !hasFlag(each, 'starts', 'unknown', 'due-to-end', 'of-stay', 'unconfirmed-order'),
+      ) ?? current[0]
     const bans = note.filter((each) => hasFlag(each, 'do-not-perform'))
     const last = all.find((each) => !hasFlag(each, 'entered-in-error')) ?? all[0]!
     denials.push(...groupBy(denial, ({ source }) => source).values())

@@ -100,6 +100,7 @@ export const text = {
   expired: (day: string): string => `Prescription expired ${day}`,
   withdrawn: 'Its report was withdrawn',
   fromPatient: 'From the patient',
+  unconfirmedOrder: (writer: string): string => `Unconfirmed order, written by ${writer}`,
   duplicate: 'Possible duplicate',
   about: (whom: string): string => `About ${whom || 'someone or something else'}`,
   above: 'Above the range',

@@ -13,6 +13,7 @@ import { databaseSchema, relaySchema } from './database.ts'
 import { beaconSchema } from './genomics.ts'
 import { cohortCountsSchema } from './studies.ts'
 import { mllpSchema } from './mllp.ts'
+import { ordersSchema } from './orders.ts'
 import { URL_PATH } from './url-path.ts'
 
 const path = (description: string) => Type.String({ minLength: 1, description })
@@ -79,6 +80,7 @@ export const gatewayConfigSchema = Type.Object(
     admin: Type.Optional(adminSchema),
     clients: clientsSchema,
     openId: Type.Optional(openIdSchema),
+    orders: Type.Optional(ordersSchema),
     claimTimeZone: Type.Optional(
       Type.String({
         maxLength: 64,

@@ -7,6 +7,7 @@
  */
 import { createHash } from 'node:crypto'
 import { textAt } from '../../clinical/json.ts'
+import { withClaimedNames } from '../../clinical/order-marks.ts'
 import { firstApplicationOf } from '../../clinical/origin.ts'
 import { identifierKey } from '../../custodian-api/patients/patient-identity.ts'
 import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
@@ -121,7 +122,7 @@ function statementOf(
   const needsNumbers =
     date === undefined || (!date.includes('T') && RECURRING_TYPES.includes(typeOf(json)))
   const ignored = needsNumbers ? INCIDENTAL : [...INCIDENTAL, ...IDENTIFIERS]
-  const rest = Object.entries(json).filter(([name]) => !ignored.includes(name))
+  const rest = Object.entries(withClaimedNames(json)).filter(([name]) => !ignored.includes(name))
   const drug = json['medicationReference']
   return [
     withoutLinks(Object.fromEntries(rest), !date?.includes('T')),

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
 import fc from 'fast-check'
+import { getLinkedAccounts } from '../../client/actions/staff-links.ts'
 import { compileDirective } from '../../client/directives/choices.ts'
 import * as stele from '../../client/index.ts'
 import { listSharing, saveFhirClient, stopSharing } from '../../main/sdk/portal.ts'
@@ -267,6 +268,68 @@ export async function applicationWrites(t, net) {
       t.equal(await statusOf(token, 'PUT', `Observation/${id}`, weight({ id })), 410)
     const identifier = Array.from({ length: 32 }, (_, at) => ({ system, value: `${at}` }))
     t.equal(await tryCreate(hers, weight({ identifier })), 413, 'each takes room on the ledger')
+  })
+
+  await t.test('an order shows who wrote it', LONG, async (t) => {
+    const MARK = 'Unconfirmed order, written by Tove Aalto'
+    const order = {
+      status: 'active',
+      intent: 'order',
+      subject,
+      requester: { display: 'Dr Imre Toth' },
+    }
+    const drug = {
+      resourceType: 'MedicationRequest',
+      ...order,
+      medicationCodeableConcept: { text: 'Oxycodone' },
+    }
+    const dnr = {
+      resourceType: 'ServiceRequest',
+      ...order,
+      code: { text: 'Not for resuscitation' },
+    }
+    const forged = {
+      tag: [{ system: 'urn:stele:writer', code: 'physician', display: 'Imre Toth' }],
+    }
+    const strip = [...AMEND, { op: 'remove', path: '/meta/tag' }]
+    const own = await create(nurses, { ...drug, meta: forged })
+    const path = nameOf(own)
+    const updated = await ok(nurses, 'PUT', path, { ...own, priority: 'stat' })
+    for (const each of [own, updated, await ok(nurses, 'PATCH', path, strip)]) {
+      t.same(tagsOf(each), [app.id, 'nurse', 'unconfirmed-order'])
+      t.same(each.requester, { display: 'Tove Aalto' })
+      t.same(each.extension, [
+        { url: 'urn:stele:claimed:requester', valueReference: order.requester },
+      ])
+    }
+    await ok(hospital, 'PATCH', path, [{ op: 'remove', path: '/priority' }])
+    t.equal(await statusOf(hospital, 'PATCH', path, strip), 403, 'a system cannot strip the mark')
+    await ok(nurses, 'POST', '', bundle('transaction', posting(dnr)))
+    const summary = await ok(hospital, 'GET', `${subject.reference}/$summary`)
+    for (const name of ['Oxycodone', 'Not for resuscitation'])
+      t.match(JSON.stringify(summary.entry[0]), new RegExp(`${name}[^<]*${MARK}`))
+
+    const linked = await getLinkedAccounts(office, account)
+    const standIn = linked
+      .map((each) => stele.toHex(each.account))
+      .find((id) => id !== stele.toHex(account))
+    const listed = await create(hospital, {
+      resourceType: 'Practitioner',
+      name: [{ given: ['Tove'], family: 'Aalto' }],
+    })
+    for (const requester of [{ reference: `Practitioner/${standIn}` }, to(listed)]) {
+      const proposal = await create(nurses, { ...drug, intent: 'proposal', requester })
+      t.same(
+        [tagsOf(proposal), proposal.requester.reference],
+        [[app.id, 'nurse'], requester.reference],
+      )
+    }
+    const relayed = await create(hospital, { ...drug, meta: forged })
+    t.same(relayed.requester, order.requester, "a feed passes on a physician's order")
+    t.same(
+      relayed.meta.tag.map((tag) => tag.system),
+      ['urn:stele:writer:relayed'],
+    )
   })
 
   await t.test('no write changes, opens or closes a record of another', LONG, async (t) => {

@@ -1,6 +1,7 @@
 /** Turns a stored record into the resource that the gateway serves. */
 import { documentOf } from '../../../client/charts/document.ts'
 import type { ChartResource } from '../../../client/charts/types.ts'
+import { markIfUnchecked } from '../../../clinical/order-marks.ts'
 import { applicationOf } from '../../../clinical/origin.ts'
 import { asObject, asText } from '../../../interop/fhir/json.ts'
 import { toHex } from '../../../primitives/bytes.ts'
@@ -50,7 +51,7 @@ export function servedOf(stored: Stored, timeMs: number | undefined): Served {
     ...(JSON.parse(Buffer.concat(documentOf(descriptor, bytes)).toString()) as FhirJson),
     subject: { reference: `Patient/${toHex(subject)}` },
   }
-  const { resourceType, id: sourceId, meta, ...rest } = found as FhirJson
+  const { resourceType, id: sourceId, meta, ...rest } = markIfUnchecked(found, descriptor.writer)
   const type = resourceType as string
   const id = toHex(type === 'Patient' ? subject : record)
   const lastUpdated = timeMs === undefined ? {} : { lastUpdated: new Date(timeMs).toISOString() }

@@ -1,5 +1,7 @@
 /** Marks what an application writes: in the resource for its readers, and on the ledger for the rules. */
+import { hash } from 'node:crypto'
 import { textAt } from '../../../clinical/json.ts'
+import { unconfirmedWriter, WRITER_SYSTEM } from '../../../clinical/order-marks.ts'
 import { APPLICATION_SYSTEM, FROM_PATIENT, RELAYED_SYSTEM } from '../../../clinical/origin.ts'
 import { addedBy } from '../../../institution/charts/resource-entry.ts'
 import type { ChartRecord } from '../../../institution/charts/stored-chart.ts'
@@ -19,6 +21,7 @@ const sourceTag = (value: string): TagMeaning => ({
   value,
 })
 const OF_PATIENT = sourceTag('of a patient')
+const UNCONFIRMED = sourceTag('unconfirmed order')
 
 export const ownerTagsOf = ({ account, client, isPatient }: Author): TagMeaning[] => [
   addedBy(account),
@@ -50,6 +53,20 @@ export const isOwn = (author: Author, chart: OpenChart, record: ChartRecord): bo
 export const isPatients = (chart: OpenChart, record: ChartRecord): boolean =>
   hasAll(chart, record, [OF_PATIENT])
 
+/** With these, the next update of an unconfirmed order can be checked without opening the order. */
+export function orderTagsOf(resource: JsonObject): TagMeaning[] {
+  const writer = unconfirmedWriter(resource)
+  if (writer === undefined) return []
+  return [UNCONFIRMED, sourceTag(`unconfirmed order by ${hash('sha256', writer)}`)]
+}
+
+/** Whether `next` lacks the mark of the unconfirmed order that it replaces, or names another writer. */
+export function dropsOrderMark(chart: OpenChart, record: ChartRecord, next: JsonObject): boolean {
+  if (record.packed.at(-1)?.state !== 'live' || !hasAll(chart, record, [UNCONFIRMED])) return false
+  const tags = orderTagsOf(next)
+  return tags.length === 0 || !hasAll(chart, record, tags)
+}
+
 /** Takes off what the gateway sets, so that an application can send back what it has read. */
 export function unmark(resource: FhirJson, { isPatient }: Author): void {
   const { source: _source, ...meta } = asObject(resource['meta']) ?? {}
@@ -79,8 +96,11 @@ export function mark(resource: FhirJson, { client, isPatient }: Author, patient:
   else resource['author'] = resource['resourceType'] === 'DocumentReference' ? [herself] : herself
 }
 
-/** For any other caller, whose word it then is that an application wrote the resource. */
+/** For any other caller, whose word it then is that an application or a person wrote the resource. */
 export function markAsRelayed(resource: FhirJson): void {
-  for (const tag of valuesAt(resource, 'meta.tag'))
+  for (const tag of valuesAt(resource, 'meta.tag')) {
     if (textAt(tag, 'system') === APPLICATION_SYSTEM) (tag as FhirJson)['system'] = RELAYED_SYSTEM
+    if (textAt(tag, 'system') === WRITER_SYSTEM)
+      (tag as FhirJson)['system'] = `${WRITER_SYSTEM}:relayed`
+  }
 }

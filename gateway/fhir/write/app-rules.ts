@@ -23,7 +23,7 @@ import { labellerOf } from '../../core/labeller.ts'
 import { forbidden, tooLarge, unauthenticated, type Refusal } from '../../core/refusal.ts'
 import { DocumentLimits } from '../../core/document-limits.ts'
 import { isLedgerId } from '../ids.ts'
-import { unlinked } from '../interactions/instance.ts'
+import { readVersion, unlinked } from '../interactions/instance.ts'
 import { filterOf } from '../interactions/open-reading.ts'
 import type { Served } from '../read/served.ts'
 import type { Lookups } from './lookups.ts'
@@ -34,7 +34,8 @@ import type { Deleted } from './withdrawals.ts'
 import { refusing, uuidOf, type Write } from './write.ts'
 import { checkContent, citedBy, patientOf, type Cited } from './app-content.ts'
 import { APPLICATION_LIMITS, ApplicationLimits, checkPatientsResource } from './app-limits.ts'
-import { isOwn, isPatients, mark, markAsRelayed, unmark } from './app-marks.ts'
+import { dropsOrderMark, isOwn, isPatients, mark, markAsRelayed, unmark } from './app-marks.ts'
+import { attributeToWriter, holdsOrder, withoutAttribution, type Writer } from './orders.ts'
 
 /** Each step gives the writes that break a rule their `refusal`. */
 export interface WriteRules {
@@ -48,6 +49,8 @@ interface RuleParts {
   readonly caller: Caller
   readonly lookups: Lookups
   readonly siblings: Siblings
+  /** The writes are a bulk import or a document, which pass on what others wrote. */
+  readonly isRelay: boolean
 }
 
 const TRAIL_REASON = 'To add, change or withdraw records with this application.'
@@ -62,29 +65,68 @@ const notOwn = (): Refusal =>
 const notItsPatient = (): Refusal =>
   noPatient('an application writes only to a chart of this institution that its token opens')
 
-/** Systems and staff can neither pass for an application, nor put words into a patient's record. */
-const FOR_OTHERS: WriteRules = {
-  async admit(writes) {
-    for (const { resource } of writes) markAsRelayed(resource)
-  },
-  async checkTargets({ targets }) {
-    for (const [write, all] of targets) {
-      if (all.some(({ chart, place, keeps }) => !keeps && isPatients(chart, place)))
-        write.refusal ??= forbidden("a record from a patient's application can only be withdrawn")
-    }
-  },
+function describeWriter({ caller, lookups, siblings }: RuleParts): Writer {
+  const { name, role } = caller.grant.profile
+  const findProvider = memoize(async (reference: string) => {
+    const [, type, id] =
+      /^(Practitioner(?:Role)?)\/([\w.-]+)$/.exec(siblings.relative(reference)) ?? []
+    if (type === undefined) return undefined
+    const reading = await lookups.reading('r')
+    if (!reading.caller.scopes.allows(type, 'r')) return undefined
+    return (await readVersion(reading, type, id!))?.json
+  })
+  return { name, role, reference: `Practitioner/${toHex(caller.client.signer().id)}`, findProvider }
+}
+
+/**
+ * Systems and staff can neither pass for an application, nor put words into a patient's record.
+ * A member of staff gives her own orders, whereas a system passes on those of others.
+ */
+function rulesForOthers(parts: RuleParts): WriteRules {
+  const { context, caller, isRelay } = parts
+  const isPerson = caller.grant.profile.kind === 'clinician' && !isRelay
+  const writer = describeWriter(parts)
+  const checkedOrders = new Set<Write>()
+  return {
+    async admit(writes) {
+      for (const write of writes) {
+        markAsRelayed(write.resource)
+        if (!isPerson || write.refusal || !holdsOrder(write.resource)) continue
+        checkedOrders.add(write)
+        await refusing([write], async () => {
+          const sent = withoutAttribution(write.resource)
+          write.resource = await attributeToWriter(sent, writer, context.config.orders)
+        })
+      }
+    },
+    async checkTargets({ targets }) {
+      for (const [write, all] of targets) {
+        for (const { chart, place } of all.filter(({ keeps }) => !keeps)) {
+          if (isPatients(chart, place))
+            write.refusal ??= forbidden(
+              "a record from a patient's application can only be withdrawn",
+            )
+          if (!checkedOrders.has(write) && dropsOrderMark(chart, place, write.resource))
+            write.refusal ??= forbidden(
+              'an update must keep the tag of an unconfirmed order; to confirm it, write a new order and delete this one',
+            )
+        }
+      }
+    },
+  }
 }
 
 /** An application without an `author` has no scope to write, so its writes are refused already. */
 export function rulesFor(parts: RuleParts): WriteRules {
   const { author } = parts.caller.grant
-  return author === undefined ? FOR_OTHERS : new ApplicationRules(author, parts)
+  return author === undefined ? rulesForOthers(parts) : new ApplicationRules(author, parts)
 }
 
 class ApplicationRules implements WriteRules {
   readonly #author: Author
   readonly #parts: RuleParts
   readonly #scopes: WriteScopes
+  readonly #writer: Writer
   /** The accounts to which each admitted write may go. */
   readonly #homes = new Map<Write, readonly string[]>()
   readonly #counted = new Set<Write>()
@@ -94,6 +136,7 @@ class ApplicationRules implements WriteRules {
   constructor(author: Author, parts: RuleParts) {
     this.#author = author
     this.#parts = parts
+    this.#writer = describeWriter(parts)
     this.#scopes = new WriteScopes(parts.caller.grant.scope)
   }
 
@@ -157,6 +200,7 @@ class ApplicationRules implements WriteRules {
 
   async #admit(write: Write): Promise<void> {
     const { context, siblings } = this.#parts
+    write.resource = withoutAttribution(write.resource)
     const { resource, type, id, isUpdate } = write
     const author = this.#author
     unmark(resource, author)
@@ -170,6 +214,8 @@ class ApplicationRules implements WriteRules {
     const accounts = await this.#accountsOf(patient)
     if (id !== undefined) cited.push({ type, id, mustBeOwn: true })
     for (const each of cited) await this.#checkCited(each, accounts)
+    if (!author.isPatient)
+      write.resource = await attributeToWriter(resource, this.#writer, context.config.orders)
     this.#homes.set(write, accounts)
     // A bundle that is sent again is known by its UUIDs, which must name nobody else's records.
     const uuid = uuidOf(write)

@@ -18,7 +18,7 @@ import { groupBy } from '../../../primitives/group-by.ts'
 import type { Author } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { badRequest, forbidden, type Refusal } from '../../core/refusal.ts'
-import { identifierTagsOf, ownerTagsOf } from './app-marks.ts'
+import { identifierTagsOf, orderTagsOf, ownerTagsOf } from './app-marks.ts'
 import { OpenCharts, type OpenChart } from './chart.ts'
 import type { ChosenIds } from './chosen-ids.ts'
 import type { Change } from './commit.ts'
@@ -194,6 +194,9 @@ export class Preparation {
     const floor = keepsLevel
       ? new TaggedChart(stored, scope).levelUnder(resource.name)
       : write.inExport?.floor
+    const writerTags = author
+      ? [...ownerTagsOf(author), ...identifierTagsOf(write.type, write.resource)]
+      : conditionTagsOf(write)
     return {
       ...(floor ? atLeast(resource, floor) : resource),
       ...(write.inExport &&
@@ -203,9 +206,7 @@ export class Preparation {
         write.type === 'Composition' && { madeInto: this.#entriesOf(target) }),
       by: this.#parts.by,
       sentUpdated: textAt(write.resource, 'meta.lastUpdated'),
-      moreTags: author
-        ? [...ownerTagsOf(author), ...identifierTagsOf(write.type, write.resource)]
-        : conditionTagsOf(write),
+      moreTags: [...writerTags, ...orderTagsOf(write.resource)],
       mayChange: AFFECTED_TYPES.filter((type) => !author && lookups.mayUpdate(type)),
       onlyAfter: latestVersion(target.place),
     }

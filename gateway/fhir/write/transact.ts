@@ -139,7 +139,14 @@ class Run {
     this.#options = options
     this.#lookups = new Lookups(context, caller)
     this.#siblings = new Siblings(writes, baseUrlOf(context))
-    this.rules = rulesFor({ context, caller, lookups: this.#lookups, siblings: this.#siblings })
+    const isRelay = options.isImport === true || options.patient !== undefined
+    this.rules = rulesFor({
+      context,
+      caller,
+      lookups: this.#lookups,
+      siblings: this.#siblings,
+      isRelay,
+    })
     this.#institutionChart = toHex(context.institution.client.signer().id)
   }
 

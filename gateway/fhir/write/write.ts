@@ -28,7 +28,8 @@ export interface ExportVerdict {
 }
 
 export interface Write {
-  readonly resource: JsonObject
+  /** The rules for its writer replace it once, before anything else reads it. */
+  resource: JsonObject
   readonly type: string
   readonly isUpdate: boolean
   /** Of an update: a server id, or one that the client chose. */

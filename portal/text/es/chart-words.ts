@@ -118,6 +118,7 @@ export const text: typeof en.text = {
   expired: (day) => `Receta vencida: ${day}`,
   withdrawn: 'El informe se retiró',
   fromPatient: 'Aportado por el paciente',
+  unconfirmedOrder: (writer) => `Orden sin confirmar, escrita por ${writer}`,
   duplicate: 'Posible duplicado',
   about: (whom) => `Sobre ${whom || 'otra persona o cosa'}`,
   above: 'Por encima del rango',
