@@ -305,6 +305,8 @@ const rpc: Rows = {
   custody_status: ['member'],
   custody_damage: ['member'],
   custody_changed: ['member'],
+  custody_closings: ['member'],
+  custody_closed: ['member'],
   custody_subjects: ['member', '(only its own)'],
   custody_readable: ['institution', '(about its own accounts)'],
   custody_repairs: OWN_NODE,

@@ -759,6 +759,25 @@ export interface RpcChangedCharts {
   readonly height: number
 }
 
+export interface RpcChartClosings {
+  readonly items: ReadonlyArray<{
+    /** account id */
+    readonly subject: string
+    /** an announced erasure has the same id again when it becomes final */
+    readonly transaction: string
+    /** block height */
+    readonly height: number
+    /** block time */
+    readonly timeMs: number
+    /** null for the whole chart */
+    readonly records: readonly string[] | null
+    readonly isUndo: boolean
+  }>
+  /** pass it as `after` next time */
+  readonly height: number
+  readonly next: RpcSubjectPlace | null
+}
+
 export interface RpcCustodyStatus {
   /** the voters */
   readonly voters: readonly number[]
@@ -2435,6 +2454,31 @@ export interface SignedMethods {
       readonly consistency?: 'local' | 'linearizable'
     }
     readonly result: RpcChangedCharts
+  }
+  /** Lists the withdrawals, erasures and undos in the blocks above a height. */
+  custody_closings: {
+    readonly params: {
+      /** block height */
+      readonly after: number
+      readonly from?: RpcSubjectPlace
+      /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
+      readonly consistency?: 'local' | 'linearizable'
+    }
+    readonly result: RpcChartClosings
+  }
+  /** Says which of these records of one chart are withdrawn or erased now. */
+  custody_closed: {
+    readonly params: {
+      /** account id */
+      readonly subject: string
+      /** the records to check */
+      readonly records: readonly string[]
+      /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
+      readonly consistency?: 'local' | 'linearizable'
+    }
+    readonly result: {
+      readonly records: readonly string[]
+    }
   }
   /** Waits until the node may have new work for its custodian. */
   custody_wait: {

@@ -108,7 +108,16 @@ export class Connections {
     }))
     // A link to a page belongs to a profile, so no two connections have the same.
     const profile = { ...shared, id: `connection ${id}`, accountOf: shared.id }
-    const grant = { profile, scope, charts, connection: id, application: client.name, author }
+    const copyHolder = `application ${client.id} of ${found.owner.account}`
+    const grant = {
+      profile,
+      scope,
+      charts,
+      connection: id,
+      copyHolder,
+      application: client.name,
+      author,
+    }
     if (!isPatient) return { ...grant, purpose: 'TREAT', isForAnyPatient: isForAnyPatient(found) }
     const namesUser = scope.split(' ').some((each) => each === 'fhirUser' || each === 'profile')
     return { ...grant, scope: namesUser ? `${scope} patient/Patient.r` : scope, purpose: 'PATRQT' }

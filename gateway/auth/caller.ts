@@ -32,6 +32,8 @@ export interface Grant {
   readonly purpose?: Purpose | undefined
   /** The approval behind an application's token. Such a grant lasts one request, and is never stored. */
   readonly connection?: string | undefined
+  /** Names the application and its person, whose copies of records outlast one approval. */
+  readonly copyHolder?: string | undefined
   /** The application's name, for the audit trail. */
   readonly application?: string | undefined
   /** Set if the application has a scope to write. */

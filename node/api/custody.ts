@@ -18,6 +18,7 @@ import { groupBy } from '../../primitives/group-by.ts'
 import { sha256 } from '../../primitives/hash.ts'
 import { isLost } from '../../primitives/pack-health.ts'
 import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
+import type { ClosedRecords, ClosingsQuery } from '../../rpc/methods/closings.ts'
 import type { Compactable } from '../../rpc/methods/compaction.ts'
 import type { CustodyPort, ReadableQuery } from '../../rpc/methods/custody.ts'
 import type { CustodyCursor, WaitQuery } from '../../rpc/methods/custody-wait.ts'
@@ -25,6 +26,7 @@ import type { DamageQuery } from '../../rpc/methods/damage.ts'
 import type { Caller } from '../../rpc/ports.ts'
 import type {
   ChangedCharts,
+  ChartClosings,
   CustodyStatus,
   CustodySubjects,
   PackRepairs,
@@ -32,6 +34,7 @@ import type {
   SubjectPlace,
 } from '../../rpc/shapes/custody.ts'
 import type { DamagedPacks } from '../../rpc/shapes/damage.ts'
+import { closedAmong, listClosings } from '../charts/closings.ts'
 import type { DamageScan } from '../charts/damage-scan.ts'
 import { pageOf } from '../records/pack-index.ts'
 import { allMembers, type PackInventory } from '../records/pack-inventory.ts'
@@ -222,6 +225,23 @@ export class NodeCustody implements CustodyPort {
   async changed(after: number, caller: Caller): Promise<ChangedCharts> {
     this.#requireInstitution(caller)
     return changedCharts(this.#node.parts.store, after)
+  }
+
+  async closings(query: ClosingsQuery, caller: Caller): Promise<ChartClosings> {
+    this.#requireInstitution(caller)
+    return listClosings(
+      { store: this.#node.parts.store, reader: this.#reader, pause: () => this.#turns.next() },
+      query,
+    )
+  }
+
+  async closed(
+    subject: string,
+    records: readonly string[],
+    caller: Caller,
+  ): Promise<ClosedRecords> {
+    this.#requireInstitution(caller)
+    return { records: closedAmong(this.#reader, fromHex(subject), records) }
   }
 
   async wait(

@@ -25,7 +25,7 @@ type Item = ReadableCharts['items'][number]
 
 /** A page ends after this many charts, or with the chart that passes this many records. */
 const PAGE = { charts: 1_000, records: 5_000 } as const
-const BLOCKS_MAX = 256
+export const BLOCKS_MAX = 256
 
 /** `pause` lets the node do other work between two charts, so `sources` is asked for each. */
 export async function readableCharts(

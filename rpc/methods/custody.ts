@@ -23,6 +23,7 @@ import type {
   SubjectPlace,
 } from '../shapes/custody.ts'
 import { callerOf } from '../signed.ts'
+import { closed, closings, type ClosingsPort } from './closings.ts'
 import { compactable, type CompactionPort } from './compaction.ts'
 import { wait, type CustodyWaitPort } from './custody-wait.ts'
 import { damage, type DamagePort } from './damage.ts'
@@ -44,7 +45,7 @@ export interface ReadableQuery {
   readonly startsList?: boolean
 }
 
-export interface CustodyPort extends CompactionPort, CustodyWaitPort, DamagePort {
+export interface CustodyPort extends ClosingsPort, CompactionPort, CustodyWaitPort, DamagePort {
   readable(query: ReadableQuery, caller: Caller): Promise<ReadableCharts>
   changed(after: number, caller: Caller): Promise<ChangedCharts>
   status(caller: Caller): Promise<CustodyStatus>
@@ -256,6 +257,8 @@ export const custodyMethods = [
   subjects,
   readable,
   changed,
+  closings,
+  closed,
   wait,
   damage,
 ] as const

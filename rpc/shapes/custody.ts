@@ -132,3 +132,19 @@ export const changedCharts = record({
   height: whole('pass it as `after` next time'),
 })
 export type ChangedCharts = Static<typeof changedCharts>
+
+export const chartClosings = record({
+  items: Type.Array(
+    record({
+      subject: accountId,
+      transaction: hash('an announced erasure has the same id again when it becomes final'),
+      height: whole('block height'),
+      timeMs: whole('block time'),
+      records: nullable(Type.Array(hash('record id'), { description: 'null for the whole chart' })),
+      isUndo: Type.Boolean(),
+    }),
+  ),
+  height: whole('pass it as `after` next time'),
+  next: nullable(subjectPlace),
+})
+export type ChartClosings = Static<typeof chartClosings>

@@ -200,6 +200,8 @@ async function* charts({ callers: { patient, doctor, auditor } }) {
   yield rpc('upkeep_status')
   yield rpc('custody_damage', {})
   yield rpc('custody_changed', { after: 0 })
+  yield rpc('custody_closings', { after: 0 })
+  yield rpc('custody_closed', { subject: toHex(auditor.id), records: [] })
   yield rpc('custody_subjects', {}, { secret: [subject, 'institution'] })
   yield rpc('custody_readable', { reader: toHex(auditor.id), purpose: 'TREAT' })
 }

@@ -7,10 +7,13 @@ import { keysFromSeeds } from '../../client/account.ts'
 import { grantConsent, revokeConsent } from '../../client/actions/consent.ts'
 import { erasePatient, eraseRecords } from '../../client/actions/erase.ts'
 import { listAudit } from '../../client/actions/list-audit.ts'
+import { listWithdrawals, reopenRecords } from '../../client/actions/reopen-records.ts'
 import { createClient } from '../../client/create-client.ts'
+import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { enrol } from '../../institution/enrolment/enrolment.ts'
+import { readGovernanceKey } from '../../keystore/governance-key.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
@@ -201,6 +204,102 @@ t.test('exports and subscriptions keep nothing of what is erased', LONG, async (
   t.equal((await fhir(1, 'GET', hers)).status, 404)
   t.equal((await fhir(1, 'GET', both)).json.criteria, `Observation?patient=${bo.id}`)
   await fhir(1, 'DELETE', both)
+})
+
+t.test('those who were served a record are told when it is gone', LONG, async (t) => {
+  const receiver = await startReceiver(t)
+  const [ana, bo] = await Promise.all([newPatient(), newPatient()])
+  const [consent] = await Promise.all([ana.consent(), bo.consent()])
+  const paths = []
+  for (const { id } of [ana, bo]) {
+    const channel = { type: 'rest-hook', endpoint: receiver.url, payload: 'application/fhir+json' }
+    const terms = {
+      status: 'requested',
+      reason: 'A copy',
+      criteria: `Observation?patient=${id}&code=${WEIGHT}`,
+      channel,
+    }
+    const { json } = await fhir(2, 'POST', 'Subscription', {
+      resourceType: 'Subscription',
+      ...terms,
+    })
+    paths.push(`Subscription/${json.id}`)
+  }
+  const height = { code: HEIGHT }
+  const [pushed, searched, unseen, downloaded] = await Promise.all([
+    observe(ana, 'pushed'),
+    observe(ana, 'searched', height),
+    observe(ana, 'unseen', height),
+    observe(bo, 'downloaded', height),
+  ])
+  await receiver.until(() => receiver.requests.length > 0)
+  await fhir(2, 'GET', `Observation?patient=${ana.id}&value-string=searched`)
+  await (await exported(2, `$export?patient=${bo.id}`)).download()
+  const alias = randomUUID()
+  const { json: read } = await fhir(1, 'GET', `Observation/${searched}`)
+  await fhir(1, 'PUT', `Observation/${alias}`, {
+    ...read,
+    id: alias,
+    subject: { reference: `Patient/${bo.id}` },
+  })
+  await fhir(1, 'GET', `Observation/${alias}`)
+  const { transactionTime: since } = (await exported(2, `$export?patient=${ana.id}`, OTHER))
+    .manifest
+
+  gateway(2).child.process.kill('SIGKILL')
+  await fhir(1, 'DELETE', `Observation/${searched}`)
+  await Promise.all([
+    eraseRecords(ana.client, [pushed, unseen].map(fromHex)),
+    erasePatient(bo.client),
+  ])
+  receiver.status = 503
+  await restartGateway(2)
+  const lineOf = ({ method, url }) => `${method} ${url.replace(/^\//, '')}`
+  const deletions = (...ids) => ids.map((id) => `DELETE Observation/${id}`).sort()
+  async function polled(member, headers) {
+    const lines = []
+    for (let url = `Observation/_history?_since=${since}&_count=2`; url;) {
+      const { json } = await fhir(member, 'GET', url, undefined, headers)
+      for (const { request, resource } of json.entry ?? [])
+        lines.push(resource?.valueString ?? lineOf(request))
+      url = json.link.find(({ relation }) => relation === 'next')?.url
+    }
+    return lines.sort()
+  }
+  async function inExport(headers) {
+    const job = await exported(2, `$export?_since=${since}`, headers)
+    const deleted = (await job.download('deleted')).map(({ entry }) => lineOf(entry[0].request))
+    return [...deleted.sort(), ...(await job.marks())]
+  }
+  const gone = deletions(pushed, searched, downloaded)
+  t.same([await polled(2), await inExport()], [gone, gone])
+  t.same([await polled(2, OTHER), await inExport(OTHER)], [[], []], 'it downloaded nothing')
+  t.same(await polled(1), deletions(searched, alias), 'at her own hospital')
+
+  const subscriptionOfBo = () => fhir(2, 'GET', paths[1])
+  await eventually(subscriptionOfBo, ({ text }) => !text.includes(bo.id))
+  receiver.status = 200
+  const heard = () =>
+    [...new Set(receiver.accepted('/').map(lineOf))].filter((line) => line.startsWith('DELETE'))
+  await receiver.until(() => heard().length >= gone.length)
+  t.same(heard().sort(), gone)
+  await eventually(subscriptionOfBo, ({ status }) => status === 404)
+
+  const config = loadCustodianConfig(join(folderOf(1), 'custodian.yaml'))
+  const governanceKey = await readGovernanceKey(
+    join(folderOf(1), 'governance.json'),
+    undefined,
+    config,
+  )
+  const { client: office } = institution(1)
+  await reopenRecords(office, await listWithdrawals(office, { subject: fromHex(ana.id) }), {
+    governanceKey,
+  })
+  const afterUndo = [...deletions(pushed, downloaded), 'searched']
+  t.same([await polled(2), await inExport()], [afterUndo, afterUndo], 'an undo brings it back')
+  await revokeConsent(ana.client, consent)
+  t.same(await polled(2), deletions(pushed, downloaded), 'but only under a consent')
+  await fhir(2, 'DELETE', paths[0])
 })
 
 t.test('a subscriber hears of each permitted match, in order, and of no other', LONG, async (t) => {

@@ -180,7 +180,12 @@ export async function testLists(t, { net, startGateway, newPatient, send, storeR
 
     await send('DELETE', `Encounter/${open[0]}`)
     await eraseRecords(bea.client, [fromHex(open[1])])
-    t.has(await get(history), { total: 0 }, 'deleted and erased records are closed')
+    const entries = (await pagesOf(history)).flatMap(({ entry = [] }) => entry)
+    t.strictSame(
+      entries.map(({ request, resource }) => [request.method, request.url, resource]),
+      [open[1], open[0]].map((id) => ['DELETE', `Encounter/${id}`, undefined]),
+      'of deleted and erased records, only a notice is left',
+    )
   })
 
   await t.test('a token for one patient gets only her history, up to its watermark', async (t) => {

@@ -112,6 +112,23 @@ async function textOf(person) {
 const entryOf = async ({ subject }, id) =>
   historyOf((await getChartLog(hospital.client, subject)).chart, fromHex(id)).at(-1)
 
+t.test('a poller is told that a result has left the wrong chart', long(), async (t) => {
+  const [nora, tom] = await twoPatients()
+  await ingest(admission(nora, 'V7'), result(nora, 'V7', 'K7', 6.8))
+  const [{ id, meta }] = await chartOf(nora, 'Observation')
+  await ingest(move(nora, tom, 'V7'))
+  const { json } = await fhir(
+    1,
+    'GET',
+    `Observation/_history?_since=${meta.lastUpdated}&_count=100`,
+  )
+  const entries = json.entry.filter(({ fullUrl }) => fullUrl?.endsWith(id))
+  t.same(
+    entries.map(({ request }) => request),
+    [{ method: 'DELETE', url: `Observation/${id}` }],
+  )
+})
+
 t.test('all of a visit moves, and nothing of the wrong patient', long(), async (t) => {
   const [nora, tom] = await twoPatients()
   await ingest(

@@ -82,7 +82,12 @@ const valuesOf = (patient, word) => ({
   'studies-values': { [word]: { rows: { [patient]: [1] }, readMs: LATER, untilMs: LATER } },
   'subscription-patients': { [word]: { [`patient.identifier=${word}`]: patient } },
   subscriptions: {
-    [word]: { id: word, criteria: `Flag?patient.identifier=${word}`, grant: { profile: PROFILE } },
+    [word]: {
+      id: word,
+      status: 'off',
+      criteria: `Flag?patient.identifier=${word}`,
+      grant: { profile: PROFILE },
+    },
   },
   transactions: {
     [patient.slice(0, 8)]: {

@@ -6,6 +6,7 @@ import type { GatewayContext } from '../../core/context.ts'
 import { mountPathOf } from '../../core/listener.ts'
 import { badRequest, forbidden, notFound, Refusal } from '../../core/refusal.ts'
 import { authenticate, baseUrlOf, refuseApplications } from '../http.ts'
+import { DELETED } from './deleted.ts'
 import { ExportJobs, type ExportJob } from './jobs.ts'
 import { postedParameters } from './request.ts'
 import { OUTCOMES } from './run.ts'
@@ -58,7 +59,10 @@ export async function serveExport(app: FastifyInstance, context: GatewayContext)
       transactionTime: job.transactionTime,
       request: job.url,
       requiresAccessToken: true,
-      output: files.filter(({ type }) => type !== OUTCOMES),
+      output: files.filter(({ type }) => type !== OUTCOMES && type !== DELETED),
+      deleted: files
+        .filter(({ type }) => type === DELETED)
+        .map(({ url }) => ({ type: 'Bundle', url })),
       error: files.filter(({ type }) => type === OUTCOMES),
     })
   })
@@ -69,7 +73,7 @@ export async function serveExport(app: FastifyInstance, context: GatewayContext)
     const type = job.parts.find((each) => `${each}.ndjson` === request.params.file)
     if (type === undefined || job.expiresMs === undefined || job.failure !== undefined)
       throw notFound('the export has no such file')
-    if (type !== OUTCOMES) requireScope(caller, type, 'r')
+    if (type !== OUTCOMES && type !== DELETED) requireScope(caller, type, 'r')
     if (caller.purpose !== job.purpose)
       throw forbidden(`the export is for the purpose ${job.purpose}; state it for downloads too`)
     const lines = download(context, caller, job, type, () => jobs.keep(job))

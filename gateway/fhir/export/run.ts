@@ -5,15 +5,17 @@ import { retry } from '../../../primitives/retry.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { refusalOf } from '../../core/refusal.ts'
+import { copiesAmong } from '../copies/served-copies.ts'
 import { matching } from '../search/criteria.ts'
 import { outcomeOf, type OutcomeIssue } from '../http.ts'
 import { locate } from '../locate.ts'
 import { streamEverything } from '../interactions/everything.ts'
 import { RequestReading } from '../read/reading.ts'
 import { mayHaveLinks } from '../read/scope-links.ts'
-import type { Served } from '../read/served.ts'
+import { updatedMs, type Served } from '../read/served.ts'
 import { allAccountsOf, readableCharts, versionKey } from '../readable.ts'
 import { binaryAsDocument } from './binary.ts'
+import { DELETED, deletionLine, noticesForExport } from './deleted.ts'
 import type { ExportRequest } from './request.ts'
 import type { SpoolWriter } from './spool.ts'
 
@@ -52,23 +54,32 @@ export async function runExport(context: GatewayContext, run: Run): Promise<void
     await note({ severity: 'warning', code: 'not-supported', diagnostics })
   const subjects = await patiently(() => subjectsOf(context, run))
   if (request.patients !== undefined) run.onNamed(subjects)
+  const notices = await patiently(() => noticesForExport(context, run.caller, request, subjects))
+  for (const notice of notices) if (notice.isGone) await spool.add(DELETED, deletionLine(notice))
+  const undone = Map.groupBy(
+    notices.filter(({ isGone }) => !isGone),
+    ({ subject }) => subject,
+  )
   let done = 0
   await forEachBounded(subjects, CHARTS_AT_ONCE, async (subject) => {
     // A chart is read again from its start after an outage.
     const written = new Set<string>()
+    const reopened = new Set(undone.get(subject)?.map(({ record }) => record))
     let attempts = 0
     const gaps = await patiently(async () => {
       const found: string[] = []
       const mayRetry = attempts++ < RETRY_PAUSES_MS.length
-      for await (const batch of readPatient(context, run, subject, found, mayRetry)) {
+      for await (const batch of readPatient(context, run, { subject, reopened }, found, mayRetry)) {
         signal.throwIfAborted()
-        for (const { type, id, json, record, version, timeMs, subject: home } of batch) {
+        for (const served of batch) {
+          const { type, id, json, record, version, timeMs, subject: home } = served
           const key = versionKey(record, version)
           if (written.has(key)) continue
           const tie = toHex(home) === subject ? { version: key } : { shared: id }
           // Only a packed version has a time, and only such a version has links.
           const links = mayHaveLinks(type) && timeMs !== undefined && { mayHaveLinks: true }
-          await spool.add(type, { text: JSON.stringify(json), subject, ...tie, ...links })
+          const [copy] = copiesAmong([served])
+          await spool.add(type, { text: JSON.stringify(json), subject, copy, ...tie, ...links })
           written.add(key)
         }
       }
@@ -100,7 +111,7 @@ async function subjectsOf(context: GatewayContext, { caller, request }: Run): Pr
 async function* readPatient(
   context: GatewayContext,
   { caller, request: { types, sinceMs: since, filters } }: Run,
-  subject: string,
+  { subject, reopened }: { readonly subject: string; readonly reopened: ReadonlySet<string> },
   gaps: string[],
   mayRetry: boolean,
 ): AsyncGenerator<Served[]> {
@@ -111,9 +122,17 @@ async function* readPatient(
   const reading = new RequestReading(context, caller)
   const wraps =
     caller.scopes.allows('DocumentReference', 'r') && (types?.includes('DocumentReference') ?? true)
+  // An undo makes no new version, so `since` alone would leave out the records that it has opened.
+  const hasUndo = reopened.size > 0
+  const isDue = (each: Served): boolean =>
+    !hasUndo || updatedMs(each) >= since! || reopened.has(toHex(each.record))
   try {
-    const options = { types: types && wraps ? [...types, 'Binary'] : types, since }
-    for await (const read of streamEverything(reading, fromHex(subject), options)) {
+    const options = {
+      types: types && wraps ? [...types, 'Binary'] : types,
+      since: hasUndo ? undefined : since,
+    }
+    for await (const opened of streamEverything(reading, fromHex(subject), options)) {
+      const read = opened.filter(isDue)
       const batch = wraps
         ? await Promise.all(read.map((each) => binaryAsDocument(reading, each)))
         : read

@@ -5,6 +5,7 @@ import type { GatewayContext } from '../../core/context.ts'
 import type { Ended } from '../../core/lifetime.ts'
 import { Refusal } from '../../core/refusal.ts'
 import type { Store } from '../../core/store.ts'
+import { ServedCopies, type Copy } from '../copies/served-copies.ts'
 import { outsideScopes, stillPermitted } from './recheck.ts'
 
 const PART_CHARACTERS = 1024 * 1024
@@ -23,6 +24,10 @@ export interface Line {
   readonly shared?: string
   /** It may be an original, a file or a drug, so the scopes for other records count too. */
   readonly mayHaveLinks?: boolean
+  /** What the caller holds once it has downloaded the line. */
+  readonly copy?: Copy | undefined
+  /** In the file of deletions: the type whose scope the download needs. */
+  readonly deletedType?: string
 }
 
 /** `parts` has the type of each part, by its number. */
@@ -128,6 +133,7 @@ export async function* download(
     if (lines === undefined) throw new Refusal(404, 'GATEWAY_NOT_FOUND', 'the export has ended')
     const permittedOf = await stillPermitted(context, caller, lines)
     let text = ''
+    const copies: Copy[] = []
     for (const [subject, own] of Map.groupBy(lines, (line) => line.subject)) {
       const permitted = subject === undefined ? undefined : permittedOf.get(subject)!
       if (permitted?.size === 0) continue
@@ -137,13 +143,16 @@ export async function* download(
       if (linked.length > 0)
         for (const key of await outsideScopes(context, caller, subject!, linked))
           permitted!.delete(key)
-      for (const { text: json, version, shared } of own) {
+      for (const { text: json, version, shared, copy, deletedType } of own) {
+        if (deletedType !== undefined && !caller.scopes.allows(deletedType, 'r')) continue
         if (version !== undefined && permitted?.has(version) !== true) continue
         if (shared !== undefined && sent.has(shared)) continue
         if (shared !== undefined) sent.add(shared)
+        if (copy !== undefined) copies.push(copy)
         text += `${json}\n`
       }
     }
+    await context.service(ServedCopies).note(caller, copies)
     if (text !== '') yield text
   }
 }

@@ -22,6 +22,7 @@ export async function documentOf(reading: RequestReading, composition: Served): 
     all.push(...found)
   }
   reading.requireSettled()
+  reading.handOut(all)
   const tag = reading.issues.map(({ code, diagnostics }) => ({
     system: CHART_URLS.tag,
     code,

@@ -4,8 +4,9 @@ import { errorCode } from '../../../primitives/error.ts'
 import { RECORD_LOST } from '../../../primitives/pack-fault.ts'
 import { requireScope } from '../../auth/caller.ts'
 import { badRequest, notFound, Refusal } from '../../core/refusal.ts'
+import { noticeUrl, type Notice } from '../copies/notices.ts'
 import { hasDeleted } from '../deletions.ts'
-import { informed } from '../http.ts'
+import { baseUrlOf, informed } from '../http.ts'
 import { listPage } from '../search/list-page.ts'
 import { locate } from '../locate.ts'
 import type { FhirJson } from '../json.ts'
@@ -113,7 +114,13 @@ const historyEntry = (reading: RequestReading, each: Served): object => ({
   },
 })
 
-/** The permitted versions of all records of a type, newest first. */
+const deletionEntry = ({ context }: RequestReading, notice: Notice): object => ({
+  fullUrl: `${baseUrlOf(context)}/${noticeUrl(notice)}`,
+  request: { method: 'DELETE', url: noticeUrl(notice) },
+  response: { status: '204 No Content', lastModified: new Date(notice.timeMs).toISOString() },
+})
+
+/** The permitted versions of all records of a type, and the deletions of those that the caller was served. */
 export async function typeHistory(
   reading: RequestReading,
   type: string,
@@ -127,14 +134,20 @@ export async function typeHistory(
     _sort: '-_lastUpdated',
   }
   const query = parseQuery(type, new URLSearchParams(asked), await parametersOf(type))
-  const { page, next, total, watermark } = await listPage(
-    reading,
-    request,
-    { ...query, count },
-    true,
-  )
+  const {
+    page,
+    deleted = [],
+    next,
+    total,
+    watermark,
+  } = await listPage(reading, request, { ...query, count }, true)
   await reading.link(page)
-  const entries = page.map((each) => historyEntry(reading, each))
+  reading.handOut(page)
+  const timed = [
+    ...deleted.map((each) => ({ timeMs: each.timeMs, entry: deletionEntry(reading, each) })),
+    ...page.map((each) => ({ timeMs: updatedMs(each), entry: historyEntry(reading, each) })),
+  ]
+  const entries = timed.sort((a, b) => b.timeMs - a.timeMs).map(({ entry }) => entry)
   return request.bundle('history', entries, total, next, watermark)
 }
 
@@ -172,6 +185,7 @@ export async function history(
   }
   const page = versions.filter((each) => (updatedMs(each) || Infinity) >= sinceMs)
   await reading.link(page)
+  reading.handOut(page)
   const entries = page.map((each) => historyEntry(reading, each))
   // The numbers of versions have no gaps, so the newest tells how many there are anyway.
   const last = numbers.at(-1) ?? 1

@@ -2,6 +2,7 @@
 import { requireScope, type Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { badRequest, notFound, refusalOf, type Refusal } from '../../core/refusal.ts'
+import { ServedCopies } from '../copies/served-copies.ts'
 import { outcomeOfRefusal } from '../http.ts'
 import { isFhirId } from '../ids.ts'
 import type { FhirJson } from '../json.ts'
@@ -114,6 +115,7 @@ async function read({ reading, type, id, params }: Asked, version = 0): Promise<
   const bare = !served && version === 0 && barePatient(reading.caller, type, id)
   if (bare) return { resource: bare }
   if (served === undefined) throw await absent(reading, type, id)
+  reading.handOut([served])
   const hasGaps = reading.issues.some(({ code }) => code === 'incomplete')
   return { resource: subsetOf(served.json), served, hasGaps }
 }
@@ -246,7 +248,17 @@ export async function answer(
   const isRead = /:id|\$summary/.test(found.path) && found.answer !== searchCompartment
   const reading = await openReading(context, caller, isRead ? 'r' : 's')
   const isLenient = /\bhandling\s*=\s*"?lenient\b/i.test(prefer)
-  return found.answer({ reading, type, id, last, params, body: posted?.body, isLenient })
+  const answered = await found.answer({
+    reading,
+    type,
+    id,
+    last,
+    params,
+    body: posted?.body,
+    isLenient,
+  })
+  await context.service(ServedCopies).note(caller, reading.copies)
+  return answered
 }
 
 /** For a GET entry of a batch. It never throws: a failure is an OperationOutcome. */

@@ -6,6 +6,7 @@ import type { GatewayContext } from '../../core/context.ts'
 import { badRequest, Refusal } from '../../core/refusal.ts'
 import { authenticate, sendFhir } from '../http.ts'
 import { Aliases } from '../aliases.ts'
+import { RecentClosings } from '../copies/recent-closings.ts'
 import { parseFhirJson } from '../json.ts'
 import { sendContent, wantsContent } from './binary.ts'
 import { etagOf } from './instance.ts'
@@ -51,6 +52,7 @@ function postedBy(
 export function serveReads(app: FastifyInstance, context: GatewayContext): void {
   context.spawn('id spaces', async () => void (await context.service(Aliases).olderSpaces()))
   context.keepSwept(context.service(Aliases).files())
+  context.service(RecentClosings).start()
   for (const { path, post, isPostOnly } of INTERACTIONS) {
     app.route({
       method: [...(isPostOnly ? [] : ['GET']), ...(post ? ['POST'] : [])],

@@ -62,11 +62,14 @@ export async function summary(
 
   const entries: Entry[] = []
   function keep(batch: readonly Served[]): void {
-    for (const { json, id: record, subject: account } of batch) {
+    for (const served of batch) {
+      const { json, id: record, subject: account } = served
       const source = reading.hospitalOf(reading.chart(account)) ?? 'This chart'
       // Turns the decimals that were kept as text into numbers.
       const entry = { json: JSON.parse(JSON.stringify(json)) as Json, source, record }
-      if (isSummarized(entry)) entries.push(entry)
+      if (!isSummarized(entry)) continue
+      entries.push(entry)
+      reading.handOut([served])
     }
     if (entries.length > RECORDS_MAX)
       throw badRequest(`a summary takes at most ${RECORDS_MAX} records; search by type and date`)

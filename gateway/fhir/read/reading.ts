@@ -17,6 +17,7 @@ import type { OutcomeIssue } from '../http.ts'
 import { Aliases } from '../aliases.ts'
 import { isLedgerId, prefixOf } from '../ids.ts'
 import { enrollerOf } from '../chart-facts.ts'
+import { copiesAmong, type Copy } from '../copies/served-copies.ts'
 import { locate } from '../locate.ts'
 import type { ScopeFilter } from './chart-options.ts'
 import { Chart } from './chart.ts'
@@ -54,6 +55,8 @@ export class RequestReading {
   readonly filter: ScopeFilter | undefined
   /** Undefined for a token that may read everything. */
   readonly scopeLinks: ScopeLinks | undefined
+  /** The records that go into the answer, as opposed to those that were only opened. */
+  readonly copies: Copy[] = []
   readonly #charts = new Map<string, Chart>()
   readonly #issues: OutcomeIssue[] = []
   /** The references of each linked resource, as `Type/id` on the ledger. */
@@ -277,6 +280,11 @@ export class RequestReading {
     const fresh = list.filter((each) => !this.#links.has(each))
     const byChart = [...groupBy(fresh, ({ subject }) => toHex(subject)).values()]
     await forEachBounded(byChart, CHARTS_AT_ONCE, (each) => this.#linkChart(each))
+  }
+
+  /** Notes that the caller gets these linked records, so that it is told when they are gone. */
+  handOut(list: readonly Served[]): void {
+    for (const copy of copiesAmong(list)) this.copies.push(copy)
   }
 
   /** `Type/id` on the ledger, for each reference of a linked resource that leads there. */

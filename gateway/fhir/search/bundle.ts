@@ -94,12 +94,16 @@ function outcomeEntry(resource: object): object {
 export const urlOf = ({ context }: RequestReading, { type, json }: Served): string =>
   `${baseUrlOf(context)}/${type}/${json['id'] as string}`
 
-export const entryOf = (
+/** Puts a linked record into the answer. */
+export function entryOf(
   reading: RequestReading,
   served: Served,
   search: object,
   resource = served.json,
-): object => ({ fullUrl: urlOf(reading, served), resource, search })
+): object {
+  reading.handOut([served])
+  return { fullUrl: urlOf(reading, served), resource, search }
+}
 
 export const MATCH = { mode: 'match' }
 export const INCLUDE = { mode: 'include' }

@@ -18,6 +18,7 @@ import { RECORD_LOST } from '../../../primitives/pack-fault.ts'
 import { badRequest } from '../../core/refusal.ts'
 import { COST_MS, SearchAllowance } from '../patients/allowance.ts'
 import { OPENED } from '../patients/namesakes.ts'
+import type { Chart } from '../read/chart.ts'
 import { wantedOf } from '../read/listing.ts'
 import { withMergeLinks } from '../read/merged.ts'
 import { tooCostly, unavailable } from '../read/permits.ts'
@@ -29,6 +30,7 @@ import { keepMatches } from './filter.ts'
 import type { Page } from './hits.ts'
 import { parametersOf } from './parameters.ts'
 import { oneOf, type Query } from './query.ts'
+import { isAtNotices, NO_NOTICES, pageOfNotices, type NoticePage } from './list-notices.ts'
 import { startOfList, type Listed } from './list-permitted.ts'
 import { isPoll, listParametersOf, UPDATED } from './list-question.ts'
 import { fromCharts, fromTimeline, type List } from './list-sources.ts'
@@ -42,6 +44,8 @@ export interface ListPage extends Page {
   readonly total: number | undefined
   /** The list has every permitted match that was stored up to this instant. */
   readonly watermark?: string
+  /** In a history: the records that the caller was served, and that are gone. */
+  readonly deleted?: NoticePage['deleted']
 }
 
 const nameOf = ({ record, version }: Pick<Listed, 'record' | 'version'>): string =>
@@ -131,6 +135,29 @@ async function fill(list: List, source: AsyncIterator<Listed[], void>): Promise<
   }
 }
 
+/** A history gives all its notices first, and then fills its pages with versions. */
+async function fillAfterNotices(
+  list: List,
+  charts: readonly Chart[] | undefined,
+  subjects: Uint8Array[] | null,
+): Promise<Page & Pick<NoticePage, 'deleted'>> {
+  const hasNotices = isAtNotices(list)
+  const confinedTo = list.reading.confined && charts
+  const { deleted, reopened, next } = hasNotices
+    ? await pageOfNotices(list, confinedTo)
+    : NO_NOTICES
+  if (next !== undefined) return { page: [...reopened], deleted, next }
+  const count = list.query.count - deleted.length - reopened.length
+  const rest = hasNotices ? { ...list, query: { ...list.query, count }, after: undefined } : list
+  const versions = await fill(
+    rest,
+    charts ? fromCharts(rest, charts) : fromTimeline(rest, subjects),
+  )
+  const listed = new Set(versions.page.map(nameOf))
+  const page = [...versions.page, ...reopened.filter((each) => !listed.has(nameOf(each)))]
+  return { page, deleted, next: versions.next }
+}
+
 function checkShape({ type, count, offset, sort }: Query): void {
   if (count === 0 || offset > 0)
     throw tooCostly('a list without a patient cannot be counted or skipped; follow its next links')
@@ -170,8 +197,7 @@ export async function listPage(
   // A full page is paid for in advance, so that parallel lists cannot outrun the limit.
   allowance?.admit(id)
   allowance?.charge(id, query.count * COST_MS.patient)
-  const source = charts ? fromCharts(list, charts) : fromTimeline(list, subjects)
-  const { page, next } = await fill(list, source).finally(() =>
+  const { page, deleted, next } = await fillAfterNotices(list, charts, subjects).finally(() =>
     allowance?.charge(id, -query.count * COST_MS.patient),
   )
   const patients = new Set(page.map(({ subject }) => toHex(subject)))
@@ -182,8 +208,9 @@ export async function listPage(
     reading.warn('suppressed', 'records of release 0.1.0 are not listed until they are repacked')
   return {
     page,
+    deleted,
     next: next && [snapshot.height, snapshot.timeMs, ...next],
-    total: (after ?? next) ? undefined : page.length,
+    total: (after ?? next) ? undefined : page.length + deleted.length,
     // A later block may have the same time, but never an earlier one.
     watermark: new Date(snapshot.timeMs - 1).toISOString(),
   }

@@ -4,10 +4,18 @@ import { callerOf, type Caller } from '../../auth/caller.ts'
 import { Tokens } from '../../auth/tokens.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { forbidden, refusalOf } from '../../core/refusal.ts'
+import { noticeUrl, type Notice } from '../copies/notices.ts'
+import { copiesAmong, ServedCopies } from '../copies/served-copies.ts'
 import { permittedVersions, versionKey } from '../readable.ts'
 import { ChartChanges } from './changes.ts'
-import { permittedChanges, readMatches, type Change } from './matches.ts'
-import { send } from './send.ts'
+import {
+  deletionsAfter,
+  permittedChanges,
+  readMatches,
+  watchedCharts,
+  type Change,
+} from './matches.ts'
+import { send, sendDeletion } from './send.ts'
 import { authorize, type Authorized, type Subscription } from './subscription.ts'
 
 const PAUSE_MS = { first: 500, max: 60_000 } as const
@@ -40,15 +48,27 @@ export class Delivery {
       const authorized = await this.#persist(async () =>
         authorize(context, await this.#caller(), this.#subscription),
       )
+      await this.#reportErasedPatients(authorized)
+      if (this.#subscription.endMs <= Date.now()) return
       for (let { cursor } = this.#subscription; ;) {
         const { height, changes } = await this.#persist(async () => {
           const changed = await context.service(ChartChanges).after(cursor, this.#signal)
           const caller = await this.#caller()
-          const changes = await permittedChanges(context, caller, authorized, changed, cursor)
+          const watched = await watchedCharts(context, caller, authorized, changed)
+          const deleted = await deletionsAfter(
+            context,
+            caller,
+            authorized.query.type,
+            watched,
+            cursor,
+          )
+          const stored = await permittedChanges(context, caller, watched, cursor)
+          const changes = [...deleted, ...stored].sort((a, b) => a.height - b.height)
           return { height: changed.height, changes }
         })
         for (const [at, change] of changes.entries()) {
-          await this.#deliver(authorized, change)
+          if ('isGone' in change) await this.#deliverDeletion(authorized, change)
+          else await this.#deliver(authorized, change)
           if (changes[at + 1]?.height !== change.height)
             await this.#persist(() => this.#update({ cursor: change.height, failure: undefined }))
         }
@@ -58,6 +78,31 @@ export class Delivery {
     } catch (error) {
       if (!this.#signal.aborted && this.#subscription.status !== 'error') throw error
     }
+  }
+
+  /** Sends the deletions that are still due for patients whom an erasure took out of the criteria. */
+  async #reportErasedPatients(authorized: Authorized): Promise<void> {
+    const { erased, cursor } = this.#subscription
+    if (erased === undefined) return
+    const charts = { subjects: [...erased.accounts], height: Infinity }
+    const notices = await this.#persist(async () =>
+      deletionsAfter(this.#context, await this.#caller(), authorized.query.type, charts, cursor),
+    )
+    for (const notice of notices) await this.#deliverDeletion(authorized, notice)
+    await this.#update({ erased: undefined, ...(erased.isLast && { endMs: Date.now() }) })
+  }
+
+  #deliverDeletion({ url }: Authorized, notice: Notice): Promise<void> {
+    return this.#persist(async () => {
+      // A client that has been shut out meanwhile gets nothing more.
+      await this.#caller()
+      const { term, logger } = this.#context
+      term?.require()
+      const isTaken = await sendDeletion(url, this.#subscription, noticeUrl(notice), this.#signal)
+      if (!isTaken)
+        logger.warn({ subscription: this.#subscription.id }, 'an endpoint has declined a deletion')
+      if (this.#subscription.failure) await this.#update({ failure: undefined })
+    })
   }
 
   /** The resources wait in memory only. A retry checks the permission again, but does not read. */
@@ -78,6 +123,11 @@ export class Delivery {
         ? []
         : readMatches(this.#context, await this.#caller(), query, change),
     )
+    // A delivery that seems to fail may still arrive, so the copies are noted before the first.
+    if (this.#subscription.payload !== undefined)
+      await this.#persist(() =>
+        this.#context.service(ServedCopies).note(this.#subscription, copiesAmong(matches)),
+      )
     // The reading may have opened a newer version than the check saw.
     known.atMs = -Infinity
     for (const served of matches) {

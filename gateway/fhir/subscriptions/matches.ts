@@ -3,6 +3,7 @@ import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import type { RpcChangedCharts } from '../../../primitives/rpc-types.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
+import { listNotices, type Notice } from '../copies/notices.ts'
 import { matching } from '../search/criteria.ts'
 import { locate } from '../locate.ts'
 import { withMergeLinks } from '../read/merged.ts'
@@ -39,14 +40,13 @@ function mergedWith(
   return answer
 }
 
-/** Oldest first. This makes no audit entry. */
-export async function permittedChanges(
+/** Narrows the changed charts to those whose ids the criteria name. Null means any chart. */
+export async function watchedCharts(
   context: GatewayContext,
   caller: Caller,
   { patients }: Authorized,
   changed: RpcChangedCharts,
-  changedAfter: number,
-): Promise<Change[]> {
+): Promise<RpcChangedCharts> {
   let subjects = changed.subjects
   for (const list of patients) {
     if (subjects?.length === 0) break
@@ -58,8 +58,41 @@ export async function permittedChanges(
     }
     subjects = subjects?.filter((subject) => ids.has(subject)) ?? [...ids]
   }
+  return { subjects, height: changed.height }
+}
+
+/** Lists the records of a type that the subscriber was served, and that have gone after a block. */
+export async function deletionsAfter(
+  context: GatewayContext,
+  caller: Caller,
+  type: string,
+  { subjects, height }: RpcChangedCharts,
+  changedAfter: number,
+): Promise<Notice[]> {
+  if (subjects?.length === 0) return []
+  const notices = await listNotices(context, caller, {
+    height,
+    isRecent: (closing) => closing.height > changedAfter,
+    hasType: (each) => each === type,
+    hasChart: (subject) => subjects?.includes(subject) ?? true,
+  })
+  return notices.filter((each) => each.isGone && each.height <= height)
+}
+
+/**
+ * Lists the changes after block `changedAfter` that the subscriber may read.
+ * It opens no record, so the patient's audit trail gets no entry.
+ */
+export async function permittedChanges(
+  context: GatewayContext,
+  caller: Caller,
+  changed: RpcChangedCharts,
+  changedAfter: number,
+): Promise<Change[]> {
   const changes: Change[] = []
-  for (const selection of subjects?.map((subject) => ({ subject })) ?? [{}]) {
+  // If the subjects are not known, one request covers all charts.
+  const selections = changed.subjects?.map((subject) => ({ subject })) ?? [{}]
+  for (const selection of selections) {
     for (const chart of await readableCharts(context, caller, { ...selection, changedAfter })) {
       // A later block comes in the next round.
       const due = chart.records.filter(({ height }) => height <= changed.height)
@@ -67,7 +100,7 @@ export async function permittedChanges(
         changes.push({ subject: chart.subject, height, records: list.map(({ record }) => record) })
     }
   }
-  return changes.sort((a, b) => a.height - b.height)
+  return changes
 }
 
 /** Opens the changed descriptors, and then only the bodies of the criteria's type. */

@@ -49,6 +49,10 @@ export async function namedPatients(
   return named
 }
 
+/** Returns criteria of the same type that match nothing. */
+export const criteriaForNobody = (criteria: string): string =>
+  `${partsOf(criteria).type}?_id=erased`
+
 /** Undefined if a parameter loses all its values, since leaving it out would match more. */
 export function criteriaWithout(
   criteria: string,

@@ -10,20 +10,56 @@ const ANSWER_MS_MAX = 10_000
 const failed = (cause: string): Refusal =>
   new Refusal(502, 'SUBSCRIPTION_DELIVERY_FAILED', `the endpoint ${cause}`)
 
-/** Throws `SUBSCRIPTION_DELIVERY_FAILED` unless the status is 2xx. It never follows a redirect. */
+type Channel = Pick<Terms, 'payload' | 'header'>
+
+/** The endpoint has no such copy, or takes no deletions. A retry would only hold up later changes. */
+const DELETION_DECLINED = [400, 403, 404, 405, 409, 410, 415, 422, 501]
+
+const isSuccess = (status: number): boolean => status >= 200 && status < 300
+
+/** Sends a match. Throws `SUBSCRIPTION_DELIVERY_FAILED` unless the status is 2xx. */
 export async function send(
   endpoint: URL,
-  { payload, header }: Pick<Terms, 'payload' | 'header'>,
+  channel: Channel,
   { type, json }: Pick<Served, 'type' | 'json'>,
   stop: AbortSignal,
 ): Promise<void> {
+  const change = {
+    path: `${type}/${json['id'] as string}`,
+    method: 'PUT',
+    body: JSON.stringify(json),
+  }
+  const status = await notify(endpoint, channel, change, stop)
+  if (!isSuccess(status)) throw failed(`answered with the status ${status}`)
+}
+
+/** Says that the record `path` is gone. Returns false if the endpoint declines that for good. */
+export async function sendDeletion(
+  endpoint: URL,
+  channel: Channel,
+  path: string,
+  stop: AbortSignal,
+): Promise<boolean> {
+  const status = await notify(endpoint, channel, { path, method: 'DELETE' }, stop)
+  if (isSuccess(status)) return true
+  if (channel.payload !== undefined && DELETION_DECLINED.includes(status)) return false
+  throw failed(`answered with the status ${status}`)
+}
+
+/** Makes the request, and returns its status. It never follows a redirect. */
+async function notify(
+  endpoint: URL,
+  { payload, header }: Channel,
+  { path, ...change }: { readonly path: string; readonly method: string; readonly body?: string },
+  stop: AbortSignal,
+): Promise<number> {
   const url = new URL(endpoint)
   const headers = new Headers(headersOf(header))
   if (payload !== undefined) {
-    url.pathname = `${url.pathname.replace(/\/$/, '')}/${type}/${json['id'] as string}`
-    headers.set('content-type', payload)
+    url.pathname = `${url.pathname.replace(/\/$/, '')}/${path}`
+    if (change.body !== undefined) headers.set('content-type', payload)
   }
-  const request = payload ? { method: 'PUT', body: JSON.stringify(json) } : { method: 'POST' }
+  const request = payload ? change : { method: 'POST' }
   const overdue = AbortSignal.timeout(ANSWER_MS_MAX)
   const signal = AbortSignal.any([stop, overdue])
   const response = await fetch(url, { ...request, headers, signal, redirect: 'manual' }).catch(
@@ -33,5 +69,5 @@ export async function send(
     },
   )
   await response.body?.cancel()
-  if (!response.ok) throw failed(`answered with the status ${response.status}`)
+  return response.status
 }

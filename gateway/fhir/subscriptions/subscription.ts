@@ -35,6 +35,11 @@ export interface Subscription extends Terms {
   readonly grant: Grant
   /** Every change up to this block has been delivered. */
   readonly cursor: number
+  /**
+   * The erased patients whom the criteria named, until their deletions are delivered.
+   * With `isLast` the criteria named nobody else, and the subscription then ends.
+   */
+  readonly erased?: { readonly accounts: readonly string[]; readonly isLast: boolean } | undefined
   /** The latest failure, and when the failures began. A success clears it. */
   readonly failure?: { readonly message: string; readonly sinceMs: number } | undefined
 }

@@ -11,7 +11,12 @@ import type { Store } from '../../core/store.ts'
 import { NetworkMarks } from '../../rollback/network-marks.ts'
 import { ChartChanges } from './changes.ts'
 import { Delivery } from './delivery.ts'
-import { criteriaWithout, namedPatients, type NamedPatients } from './named-patients.ts'
+import {
+  criteriaForNobody,
+  criteriaWithout,
+  namedPatients,
+  type NamedPatients,
+} from './named-patients.ts'
 import { authorize, type Subscription, type Terms } from './subscription.ts'
 
 const PER_CLIENT_MAX = 100
@@ -105,7 +110,9 @@ export class Subscriptions {
       const now = status === 'off' ? await this.#context.service(ChartChanges).height() : undefined
       await this.#stop(id)
       const cursor = now ?? this.get(caller, id).cursor
-      const updated = await this.#put(caller, terms, { id, version: version + 1, cursor })
+      const { erased: owed, criteria } = this.get(caller, id)
+      const erased = owed && { ...owed, isLast: owed.isLast && terms.criteria === criteria }
+      const updated = await this.#put(caller, terms, { id, version: version + 1, cursor, erased })
       await this.#marks.add(markOf(before))
       return updated
     })
@@ -122,7 +129,7 @@ export class Subscriptions {
   async #put(
     { grant }: Caller,
     terms: Terms,
-    place: Pick<Subscription, 'id' | 'version' | 'cursor'>,
+    place: Pick<Subscription, 'id' | 'version' | 'cursor' | 'erased'>,
   ): Promise<Subscription> {
     const subscription = { ...terms, ...place, grant, updatedMs: Date.now() }
     await this.#save(subscription)
@@ -154,11 +161,22 @@ export class Subscriptions {
     const isErased = (naming: string): boolean => ended.hasPatient(named[naming] ?? '')
     await this.#stop(id)
     const before = this.#all.get(id)
-    const criteria = before && criteriaWithout(before.criteria, isErased)
-    if (before === undefined || criteria === undefined) return this.#remove(id)
-    // The reason is free text, which may name her too.
-    if (criteria !== before.criteria)
-      await this.#save({ ...before, criteria, reason: ERASED_REASON })
+    if (before === undefined) return this.#remove(id)
+    const remaining = criteriaWithout(before.criteria, isErased)
+    const isLast = remaining === undefined || before.erased?.isLast === true
+    // A subscription that is off is owed no deletions.
+    const isOff = before.status === 'off'
+    if (isLast && isOff) return this.#remove(id)
+    if (remaining !== before.criteria) {
+      const accounts = [
+        ...(before.erased?.accounts ?? []),
+        ...Object.values(named).filter(ended.hasPatient),
+      ]
+      const criteria = remaining ?? criteriaForNobody(before.criteria)
+      const erased = isOff ? undefined : { accounts, isLast }
+      // The reason is free text, which may name her too.
+      await this.#save({ ...before, criteria, reason: ERASED_REASON, erased })
+    }
     const left = Object.entries(named).filter(([naming]) => !isErased(naming))
     await (await this.#named()).swap(id, named, Object.fromEntries(left))
   }

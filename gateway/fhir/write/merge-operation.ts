@@ -15,6 +15,7 @@ import { parseFhirJson } from '../json.ts'
 import { allAccountsOf } from '../readable.ts'
 import { allowOnly } from '../search/query.ts'
 import { Lookups } from './lookups.ts'
+import { copiesAmong, ServedCopies } from '../copies/served-copies.ts'
 
 const PARAMETERS_MAX = 32
 const NAMES = /^(?:(?:source|target)-patient(?:-identifier)?|preview)$/
@@ -100,6 +101,7 @@ export async function mergeOperation(
   }
   const mayRead = caller.scopes.allows('Patient', 'r')
   const result = mayRead && (await readResource(context, caller, 'Patient', target!))
+  if (result) await context.service(ServedCopies).note(caller, copiesAmong([result]))
   const issue = {
     severity: 'information',
     code: 'informational',

@@ -2,6 +2,7 @@
 import { groupLines, type ImportWarning, type WarningList } from '../../../interop/fhir/warnings.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
+import { copiesAmong, ServedCopies } from '../copies/served-copies.ts'
 import { informed, outcomeOf, type OutcomeIssue } from '../http.ts'
 import { readVersion } from '../interactions/instance.ts'
 import { Lookups } from './lookups.ts'
@@ -57,5 +58,7 @@ export async function representationOf(
   if (resource !== undefined) return resource
   const reading = await new Lookups(context, caller).reading('r')
   if (!reading.caller.scopes.allows(type, 'r')) return undefined
-  return (await readVersion(reading, type, id))?.json
+  const served = await readVersion(reading, type, id)
+  if (served !== undefined) await context.service(ServedCopies).note(caller, copiesAmong([served]))
+  return served?.json
 }

@@ -1,0 +1,222 @@
+/**
+ * The gateway's copy of the network's recent withdrawals, erasures and undos, by chart (ADR 0149).
+ * It covers all charts, because a read that is in progress notes its copies only later.
+ * Reading the same blocks twice changes nothing, so the stored height may lag.
+ */
+import { isDeepStrictEqual } from 'node:util'
+import { errorCode } from '../../../primitives/error.ts'
+import type { RpcChartClosings } from '../../../primitives/rpc-types.ts'
+import { DAY_MS } from '../../../primitives/time.ts'
+import { KeyedLock } from '../../../storage/keyed-lock.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { NO_PATIENTS } from '../../core/lifetime.ts'
+import { Refusal } from '../../core/refusal.ts'
+import type { Store } from '../../core/store.ts'
+import { ServedCopies } from './served-copies.ts'
+
+/** For so long after a record was closed, the gateway keeps who was served it. */
+export const NOTICE_MS = 90 * DAY_MS
+const FOLLOW_PAUSE_MS = 30_000
+const CHART_BYTES_MAX = 256 * 1024 * 1024
+/** The most that one `custody_closed` call names. */
+const RECORDS_PER_CALL = 512
+/** A start reads so many blocks again, since a recovery of the chain may have replaced the last. */
+const REREAD_BLOCKS = 256
+
+export type Closing = RpcChartClosings['items'][number]
+export type Moment = Pick<Closing, 'height' | 'timeMs'>
+
+/** Returns a function that finds the newest closing of a record. `closings` are oldest first. */
+export function newestClosingFinder(
+  closings: readonly Closing[],
+): (record: string) => Closing | undefined {
+  const byRecord = new Map<string, Closing>()
+  let ofChart: Closing | undefined
+  for (const closing of closings) {
+    if (closing.records === null) {
+      ofChart = closing
+      byRecord.clear()
+    } else for (const record of closing.records) byRecord.set(record, closing)
+  }
+  return (record) => byRecord.get(record) ?? ofChart
+}
+
+/** The final row of an announced erasure would repeat its notice, and show that it was no deletion. */
+const repeats = (known: Closing, next: Closing): boolean =>
+  known.transaction === next.transaction &&
+  (known.height < next.height || isDeepStrictEqual(known, next))
+
+function refuseOldNode(error: unknown): never {
+  if (errorCode(error) !== 'RPC_METHOD_UNKNOWN') throw error
+  throw new Refusal(
+    503,
+    'GATEWAY_UNAVAILABLE',
+    "to report deletions, upgrade the institution's node",
+  )
+}
+
+export class RecentClosings {
+  readonly #context: GatewayContext
+  readonly #locks = new KeyedLock()
+  readonly #charts = new Map<string, { readonly oldestMs: number; readonly newest: Moment }>()
+  /** Every closing up to this block is stored. Undefined until the store has been read. */
+  #height: number | undefined
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+  }
+
+  start(): void {
+    this.#context.every('following deletions', FOLLOW_PAUSE_MS, () => this.tend(Date.now()))
+  }
+
+  /** Catches up, and forgets what has expired. The node refuses the call if this clock is wrong. */
+  async tend(nowMs: number): Promise<void> {
+    await this.#context.service(ServedCopies).saveUnsaved()
+    await this.catchUp()
+    const cursor = await this.#cursor()
+    if ((await this.#storedHeight()) !== this.#height) await cursor.put('height', this.#height!)
+    const untilMs = nowMs - NOTICE_MS
+    for (const [subject, { oldestMs }] of this.#charts)
+      if (oldestMs <= untilMs) await this.#exclusive(() => this.#expire(subject, untilMs))
+  }
+
+  /** Reads the closings up to `height`, or else all that were committed before the call. */
+  catchUp(height = Infinity): Promise<void> {
+    return this.#exclusive(async () => {
+      this.#height ??= await this.#load()
+      const after = this.#height
+      if (after >= height) return
+      let page = await this.#ask(after)
+      const reached = page.height
+      await this.#add(page.items)
+      while (page.next !== null) {
+        page = await this.#ask(after, page.next)
+        await this.#add(page.items)
+      }
+      this.#height = reached
+    })
+  }
+
+  /** Lists the charts whose newest closing passes the test, in the order of their ids. */
+  charts(isRecent: (moment: Moment) => boolean): string[] {
+    return [...this.#charts]
+      .filter(([, { newest }]) => isRecent(newest))
+      .map(([subject]) => subject)
+      .sort()
+  }
+
+  /** Lists a chart's closings, oldest first. */
+  async inChart(subject: string): Promise<Closing[]> {
+    if (!this.#charts.has(subject)) return []
+    return (await this.#store()).get(subject).then(
+      (closings) => closings ?? [],
+      (error: unknown) => {
+        if (errorCode(error) === 'KEY_STORE_DAMAGED') this.#height = undefined
+        throw error
+      },
+    )
+  }
+
+  /** Asks the node which of these records are closed now. A closed record can get a new version. */
+  async closedAmong(subject: string, records: readonly string[]): Promise<Set<string>> {
+    const { institution, signal } = this.#context
+    const waiting = [...new Set(records)]
+    const closed = new Set<string>()
+    while (waiting.length > 0) {
+      const params = {
+        subject,
+        records: waiting.splice(0, RECORDS_PER_CALL),
+        consistency: 'linearizable',
+      } as const
+      const answer = await institution.client.callSigned('custody_closed', params, { signal })
+      for (const record of answer.records) closed.add(record)
+    }
+    return closed
+  }
+
+  /** Reads the store, and returns the height from which to go on. The ledger makes up for damage. */
+  async #load(): Promise<number> {
+    let isDamaged = false
+    this.#charts.clear()
+    const entries = (await this.#store()).entries(() => void (isDamaged = true))
+    for await (const [subject, closings] of entries) this.#index(subject, closings)
+    if (isDamaged) return this.#startOver()
+    const height = (await this.#storedHeight()) ?? (await this.#ask(Number.MAX_SAFE_INTEGER)).height
+    return Math.max(0, height - REREAD_BLOCKS)
+  }
+
+  async #storedHeight(): Promise<number | undefined> {
+    return (await this.#cursor()).get('height').catch((error: unknown) => {
+      if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
+      return this.#startOver()
+    })
+  }
+
+  #startOver(): number {
+    this.#context.logger.warn({}, 'the stored deletions are damaged, and are read again')
+    return 0
+  }
+
+  #ask(after: number, from?: RpcChartClosings['next']): Promise<RpcChartClosings> {
+    const { institution, signal } = this.#context
+    const params = { after, ...(from && { from }), consistency: 'linearizable' } as const
+    return institution.client
+      .callSigned('custody_closings', params, { signal })
+      .catch(refuseOldNode)
+  }
+
+  async #add(items: readonly Closing[]): Promise<void> {
+    for (const [subject, found] of Map.groupBy(items, (each) => each.subject)) {
+      const before = await this.inChart(subject)
+      const all = [...before]
+      for (const next of found) if (!all.some((known) => repeats(known, next))) all.push(next)
+      if (all.length > before.length)
+        await this.#save(
+          subject,
+          all.sort((a, b) => a.height - b.height),
+        )
+    }
+  }
+
+  async #expire(subject: string, untilMs: number): Promise<void> {
+    const closings = await this.inChart(subject)
+    const findNewest = newestClosingFinder(closings)
+    const isDue = (record: string): boolean => (findNewest(record)?.timeMs ?? Infinity) <= untilMs
+    await this.#context
+      .service(ServedCopies)
+      .forget(subject, (records) => this.closedAmong(subject, records.filter(isDue)))
+    await this.#save(
+      subject,
+      closings.filter(({ timeMs }) => timeMs > untilMs),
+    )
+  }
+
+  async #save(subject: string, closings: Closing[]): Promise<void> {
+    const store = await this.#store()
+    if (closings.length > 0) {
+      await store.put(subject, closings)
+      this.#index(subject, closings)
+    } else {
+      await store.delete(subject)
+      this.#charts.delete(subject)
+    }
+  }
+
+  #index(subject: string, closings: readonly Closing[]): void {
+    const { height, timeMs } = closings.at(-1)!
+    this.#charts.set(subject, { oldestMs: closings[0]!.timeMs, newest: { height, timeMs } })
+  }
+
+  #exclusive(task: () => Promise<void>): Promise<void> {
+    return this.#locks.run('closings', task)
+  }
+
+  #store(): Promise<Store<Closing[]>> {
+    return this.#context.store('mark-closings', { patientsOf: 'kept', bytesMax: CHART_BYTES_MAX })
+  }
+
+  #cursor(): Promise<Store<number>> {
+    return this.#context.store('mark-closings-height', NO_PATIENTS)
+  }
+}
