@@ -2,7 +2,7 @@
 import { listOf, objectOf, textAt, valuesAt, type Json } from './json.ts'
 import { applicationOf } from './origin.ts'
 
-/** The tag's display is the person who wrote this version, and its code is her role. */
+/** The tag's display is the person who wrote this version. A role such as midwife would suggest a diagnosis. */
 export const WRITER_SYSTEM = 'urn:stele:writer'
 export const ORDER_SYSTEM = 'urn:stele:order'
 /** The code of the tag, and of the flag that readers see. */

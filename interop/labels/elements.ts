@@ -1,5 +1,6 @@
 /** What the elements of a FHIR resource are, as far as labelling needs to know. No schema is used. */
 import { asObject, asText, valuesAt, type JsonObject } from '../fhir/json.ts'
+import { ORDER_SYSTEM, WRITER_SYSTEM } from '../../clinical/order-marks.ts'
 
 /** Resource types that carry nothing about a patient: public directories. Their own labels can still raise them. */
 export const PROVIDER_TYPES: ReadonlySet<string> = new Set([
@@ -111,6 +112,8 @@ const PLACE_KEYS = new Set(['serviceProvider', 'location', 'managingOrganization
 
 /** Whether the `display` of this element is the name of a person or an organization. The place of a visit is not: it tells what the visit was for. */
 export function displaysName(resourceType: string, key: string, element: JsonObject): boolean {
+  const system = asText(element['system']) ?? ''
+  if (key === 'tag' && (system.startsWith(WRITER_SYSTEM) || system === ORDER_SYSTEM)) return true
   if (element['code'] !== undefined || (VISIT_TYPES.has(resourceType) && PLACE_KEYS.has(key)))
     return false
   return PARTY_KEYS.has(key) || PARTY_REFERENCE.test(asText(element['reference']) ?? '')

@@ -20,6 +20,7 @@ import { codesInXml, embeddedBase64, readingsOf } from './markup.ts'
 import { LABEL_EXTENSION, type SenderLabels } from './sender-labels.ts'
 import { ruleOf, type Confidentiality, type Findings, type Unjudged } from './verdict.ts'
 import type { FindWords } from './words.ts'
+import { CLAIMED_PREFIX } from '../../clinical/order-marks.ts'
 
 /**
  * Called for each attachment that has a URL. Return true to take it over: join the verdict of the
@@ -136,7 +137,8 @@ export class ResourceScan {
           key: name,
           path: inner,
           owner,
-          labelsOnly: labelsOnly || isUnread(name, value, owner, url),
+          labelsOnly:
+            labelsOnly || url.startsWith(CLAIMED_PREFIX) || isUnread(name, value, owner, url),
         })
     }
   }

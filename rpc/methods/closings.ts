@@ -30,7 +30,12 @@ const defineMethod = methodDefiner<{
   readonly custody: ClosingsPort
   readonly reads: ReadBarrier
 }>()
-const errors = ['RPC_FORBIDDEN', ...FRESHNESS_ERRORS] as const
+const errors = [
+  'RPC_UNAUTHENTICATED',
+  'RPC_FORBIDDEN',
+  'UPGRADE_VOTE_MISSING',
+  ...FRESHNESS_ERRORS,
+] as const
 
 export const closings = defineMethod({
   name: 'custody_closings',

@@ -296,7 +296,7 @@ export async function applicationWrites(t, net) {
     const path = nameOf(own)
     const updated = await ok(nurses, 'PUT', path, { ...own, priority: 'stat' })
     for (const each of [own, updated, await ok(nurses, 'PATCH', path, strip)]) {
-      t.same(tagsOf(each), [app.id, 'nurse', 'unconfirmed-order'])
+      t.same(tagsOf(each), [app.id, 'clinician', 'unconfirmed-order'])
       t.same(each.requester, { display: 'Tove Aalto' })
       t.same(each.extension, [
         { url: 'urn:stele:claimed:requester', valueReference: order.requester },
@@ -321,7 +321,7 @@ export async function applicationWrites(t, net) {
       const proposal = await create(nurses, { ...drug, intent: 'proposal', requester })
       t.same(
         [tagsOf(proposal), proposal.requester.reference],
-        [[app.id, 'nurse'], requester.reference],
+        [[app.id, 'clinician'], requester.reference],
       )
     }
     const relayed = await create(hospital, { ...drug, meta: forged })

@@ -7,6 +7,8 @@ import { bundleEntries, ipsOf } from '../../clinical/summary/ips.ts'
 import { summarize } from '../../clinical/summary/summarize.ts'
 import { attributeToWriter, withoutAttribution } from '../../gateway/fhir/write/orders.ts'
 import { fingerprintsOf } from '../../institution/tombstones/fingerprints.ts'
+import { createLabeller } from '../../interop/labels/labeller.ts'
+import { ROLES } from '../../primitives/calls/attributes.ts'
 
 const practitioner = (...names) => ({
   resourceType: 'Practitioner',
@@ -131,4 +133,16 @@ t.test("an application's order from an earlier release was never checked", async
     stored.map((each) => unconfirmedWriter(markIfUnchecked(each, 'Tove'))),
     ['Tove', undefined, undefined],
   )
+})
+
+t.test('the names in the marks close no order to an emergency', async (t) => {
+  const labeller = createLabeller()
+  const sent = { ...dnr, requester: { display: 'Dr Rao, HIV team' } }
+  const levelOf = (json) => labeller.judge(json.resourceType, json).confidentiality
+  for (const role of Object.keys(ROLES))
+    t.equal(
+      levelOf(await attributeToWriter(sent, person('Tove, HIV team', role))),
+      levelOf(sent),
+      role,
+    )
 })

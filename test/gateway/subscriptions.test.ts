@@ -6,7 +6,7 @@ import {
   checkAllowLists,
   headersOf,
 } from '../../gateway/fhir/subscriptions/endpoints.ts'
-import { send } from '../../gateway/fhir/subscriptions/send.ts'
+import { send, sendDeletion } from '../../gateway/fhir/subscriptions/send.ts'
 import { startReceiver } from '../helpers/receiver.ts'
 
 const ALLOWED = ['https://ehr.example/hooks', 'https://lab.example:8443']
@@ -98,5 +98,25 @@ t.test('a redirect is a failure, and is not followed', async (t) => {
   t.same(
     receiver.requests.map(({ url }) => url),
     ['/base/Observation/a?k=1'],
+  )
+})
+
+t.test('an endpoint that takes no deletions holds nothing up', async (t) => {
+  const receiver = await startReceiver(t)
+  const sendWith = (status, payload) => {
+    receiver.status = status
+    return sendDeletion(
+      new URL(receiver.url),
+      { payload, header: [] },
+      'Flag/a',
+      new AbortController().signal,
+    )
+  }
+  t.equal(await sendWith(405, 'application/json'), false)
+  await t.rejects(sendWith(503, 'application/json'), { code: 'SUBSCRIPTION_DELIVERY_FAILED' })
+  t.equal(await sendWith(200), true)
+  t.same(
+    receiver.requests.map(({ method, url }) => `${method} ${url}`),
+    ['DELETE /Flag/a', 'DELETE /Flag/a', 'POST /'],
   )
 })

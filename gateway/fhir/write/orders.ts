@@ -146,7 +146,7 @@ export async function attributeToWriter(
   const parts: CheckedOrder[] = []
   for (const each of containedIn(json)) parts.push(await checkOrder(each, json, writer, config))
   const fault = [own, ...parts].find((each) => each.fault)?.fault
-  const tag = { system: WRITER_SYSTEM, code: writer.role ?? 'unknown', display: writer.name }
+  const tag = { system: WRITER_SYSTEM, code: 'clinician', display: writer.name }
   if (fault === undefined) return withTag(json, tag)
   if (config.refuseUnconfirmed) throw forbidden(fault)
   const contained = parts.map((each) =>
