@@ -196,7 +196,11 @@ export async function testLists(t, { net, startGateway, newPatient, send, storeR
     )
     await create(stay(bea, 11))
     const charts = [{ subject: ann.subject, client: (await racing.caller()).client }]
-    const history = () => racing.get('Encounter/_history', 'patient/*.rs', charts)
+    async function history() {
+      const { entry } = await racing.get('Encounter/_history', 'patient/*.rs', charts)
+      t.same(entry.at(-1).request, { method: 'DELETE', url: `Encounter/${open[0]}` })
+      return { entry: entry.slice(0, -1) }
+    }
     for (const title of ['a first poll', 'a cached listing'])
       t.same(idsOf(await history()), ids, title)
     await update({ ...stay(ann, 12), id: ids[0] })

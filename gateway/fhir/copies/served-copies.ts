@@ -12,7 +12,6 @@ import { errorCode } from '../../../primitives/error.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import type { Store } from '../../core/store.ts'
-import type { Served } from '../read/served.ts'
 
 const PAGE_LINES = 1_000
 const PAGE_BYTES_MAX = 1024 * 1024
@@ -37,21 +36,6 @@ interface KnownChart {
 }
 
 const digestLine = (line: Line): string => hash('sha256', line.join(' '), 'base64').slice(0, 12)
-
-/** Leaves out what is no record of a chart, and a Patient that is served under another account's id. */
-export function copiesAmong(list: readonly Served[]): Copy[] {
-  return list
-    .filter(
-      ({ size, type, id, subject }) =>
-        size !== undefined && (type !== 'Patient' || id === toHex(subject)),
-    )
-    .map(({ subject, record, type, json }) => ({
-      subject: toHex(subject),
-      record: toHex(record),
-      type,
-      id: json['id'] as string,
-    }))
-}
 
 export class ServedCopies {
   readonly #context: GatewayContext

@@ -15,7 +15,8 @@ import { parseFhirJson } from '../json.ts'
 import { allAccountsOf } from '../readable.ts'
 import { allowOnly } from '../search/query.ts'
 import { Lookups } from './lookups.ts'
-import { copiesAmong, ServedCopies } from '../copies/served-copies.ts'
+import { ServedCopies } from '../copies/served-copies.ts'
+import { copiesAmong } from '../read/copy.ts'
 
 const PARAMETERS_MAX = 32
 const NAMES = /^(?:(?:source|target)-patient(?:-identifier)?|preview)$/
