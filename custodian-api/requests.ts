@@ -37,6 +37,8 @@ import {
   labelsAdded,
   labelsFinished,
   settleLabels,
+  erasedLevels,
+  packedLevels,
   shareLabels,
   writeKept,
   type Inherited,
@@ -366,13 +368,19 @@ export const REQUESTS = {
     method: (accounts: Uint8Array[]) => ({ accounts }),
     ifUnknown: () => undefined,
   }),
+  erasedLevels: defineRequest({
+    request: erasedLevels,
+    answer: tagged('erasedLevels', packedLevels),
+    timeoutMs: TIMEOUT_MS.log,
+    ifUnknown: () => [],
+  }),
   forgetLabels: defineRequest({
     request: oneAccount,
     answer: done,
     method: bySubject,
     servesErased: true,
   }),
-  /** Forgets the names and labels of erased records, which a later export has brought back. */
+  /** Forgets the names of erased records, which a later export has brought back. */
   forgetRecords: defineRequest({
     request: struct({ subject: id, records: array(id, { max: 1_000_000 }) }),
     answer: done,

@@ -190,7 +190,17 @@ export function createServices(
   const updates = new Updates({ client, door: custodian, member, packs }, signal)
   const repair = new PackRepair({ ...options, packsPerSecond: config.repairPacksPerSecond }, parts)
   const compactor = new Compactor({ ...options, masterKey }, parts)
-  const linker = new Linker({ directory, masterKey }, { ...parts, isInheriting })
+  const linker = new Linker(
+    { directory, masterKey },
+    {
+      ...parts,
+      isInheriting,
+      async restoreLevels(logs) {
+        const { restoreLevels } = await import('./links/restore-levels.ts')
+        await restoreLevels({ client, door: custodian, member, keys, packs }, logs)
+      },
+    },
+  )
   const departure = new Departure(options, { ...parts, backups, tombstones, custody })
   const confirmation = new PlanConfirmation(options, {
     ...parts,

@@ -4,21 +4,31 @@
  */
 import { PATIENT_LABEL } from '../../interop/fhir/citations.ts'
 import { HashIndex, hashText } from '../../interop/fhir/hash-index.ts'
-import { isClosed, packLevel, unpackLevel, type Level } from '../../interop/fhir/spread.ts'
+import { isClosed, packLevel, type Level } from '../../interop/fhir/spread.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type {
   RememberedLabels,
   RememberedResource,
   RememberedVerdict,
 } from '../patients/patient-file.ts'
-import { fromJson, idOf, isResource, itemsOf, mergeItems, textOf } from './items.ts'
+import { fromJson, idOf, isResource, itemsOf, mergeItems, textOf, verdictUnder } from './items.ts'
 import type { Item, ItemJson } from './items.ts'
 import type { Inherited, LabelsAdded } from '../messages/labels.ts'
-import { entryKeyIn, ownNames, QUALIFIER, qualifierOf, recordIdIn } from './names.ts'
+import {
+  entryKeyIn,
+  ownNames,
+  QUALIFIER,
+  qualifierOf,
+  recordIdIn,
+  termOf,
+  termOfKey,
+} from './names.ts'
+import { isRemnant, remnantId } from './remnants.ts'
 
 /**
  * A level flows from a resource to its names, and from a name to those who cite it. A record id
  * stands for the record's own names: `from` passes a level on to them, and `to` gathers theirs.
+ * A name's vertex holds its `termOf`, so that a remnant's hashed names meet the plain ones.
  */
 type Vertex =
   | readonly [kind: 'row', row: number]
@@ -27,16 +37,12 @@ type Vertex =
 
 type Flow = readonly [Vertex, level: number]
 
+const nameVertex = (name: string): Vertex => ['name', termOf(name)]
 const nameOf = (vertex: Vertex): string => vertex.join(' ')
 
 function verticesOf(name: string, kind: 'from' | 'to'): Vertex[] {
   const key = entryKeyIn(name)
-  return key === undefined
-    ? [['name', name]]
-    : [
-        ['name', name],
-        [kind, key, qualifierOf(name)],
-      ]
+  return key === undefined ? [nameVertex(name)] : [nameVertex(name), [kind, key, qualifierOf(name)]]
 }
 
 const citedBy = ({ cites }: RememberedResource): Vertex[] =>
@@ -47,7 +53,7 @@ function indexTerms(item: Item): Set<string> {
   return new Set([
     idOf(item),
     ...item.keys.map((key) => `key ${toHex(key)}`),
-    ...ownNames(item).map((name) => `own ${name}`),
+    ...ownNames(item).map((name) => `own ${termOf(name)}`),
     ...citedBy(item).map(nameOf),
   ])
 }
@@ -95,7 +101,7 @@ export class LabelGraph {
   }
 
   withName(name: string): RememberedResource[] {
-    return this.#resources(`own ${name}`)
+    return this.#resources(`own ${termOf(name)}`)
   }
 
   /** Returns whether it said anything new. */
@@ -128,9 +134,12 @@ export class LabelGraph {
     const named = namedBy([...names, ...resources.flatMap(({ cites }) => cites)])
     return {
       inherited: this.#hasLevels
-        ? this.#inherited(this.#rowsOf([...resources, ...namedBy(names)]))
+        ? [
+            ...this.#inherited(this.#rowsOf([...resources, ...namedBy(names)])),
+            ...this.#inheritedBefore(resources),
+          ]
         : [],
-      named: named.filter(({ name }) => recordIdIn(name) === undefined),
+      named: named.filter((each) => !isRemnant(each) && recordIdIn(each.name) === undefined),
     }
   }
 
@@ -139,7 +148,7 @@ export class LabelGraph {
     if (!this.#hasLevels) return []
     return this.#inherited(
       resources === null ? this.#rows.keys() : [...this.#unsettled, ...this.#rowsOf(resources)],
-    )
+    ).filter(({ resource }) => !isRemnant(resource))
   }
 
   /** The packed level that a resource inherits if it cites these names. */
@@ -156,21 +165,31 @@ export class LabelGraph {
     )
   }
 
+  /** The level that each closed name or record id passes on, by its `termOf`. */
+  closedTerms(): Map<string, number> {
+    const levels = new Map<string, number>()
+    for (const [vertex, level] of this.closedNames()) {
+      const [, key, qualifier] = /^to (\w+) (.*)$/.exec(vertex) ?? []
+      const term = key === undefined ? vertex.slice('name '.length) : qualifier + termOfKey(key)
+      levels.set(term, level | (levels.get(term) ?? 0))
+    }
+    return levels
+  }
+
   /** The verdicts that this account lacks on what it cites in another. They bring no new name. */
   lacks(closed: ReturnType<LabelGraph['closedNames']>): RememberedVerdict[] {
     return closed.flatMap(([term, level]) => {
       // After a wrong merge it would close a stranger's whole chart for good, also in emergencies.
-      if (term === nameOf(['name', PATIENT_LABEL])) return []
+      if (term === nameOf(nameVertex(PATIENT_LABEL))) return []
       const isLacking = (name: string): boolean =>
         verticesOf(name, 'to').some((vertex) => nameOf(vertex) === term) &&
-        (level & ~this.#level(['name', name])) !== 0 &&
+        (level & ~this.#level(nameVertex(name))) !== 0 &&
         // Two senders may both have a Condition/1.
         this.withName(name.replace(QUALIFIER, '')).length === 0
       if ((level & ~(this.#levels.get(term) ?? 0)) === 0) return []
-      const { confidentiality, sensitivities } = unpackLevel(level)
       return [...new Set(this.#resources(term).flatMap(({ cites }) => cites))]
         .filter(isLacking)
-        .map((name) => ({ name, confidentiality, sensitivities: [...sensitivities] }))
+        .map((name) => verdictUnder(name, level))
     })
   }
 
@@ -191,6 +210,16 @@ export class LabelGraph {
     })
   }
 
+  /** What these resources inherit through their versions that were erased or left out. */
+  #inheritedBefore(resources: readonly RememberedResource[]): Inherited[] {
+    return resources.flatMap((resource) =>
+      this.#inherited(this.#rowsOf([remnantId(resource)])).map(({ level }) => ({
+        resource,
+        level,
+      })),
+    )
+  }
+
   /** The present levels, along every edge that this resource brings. */
   #flowsThrough(row: number, resource: RememberedResource): Flow[] {
     if (!this.#hasLevels) return []
@@ -202,7 +231,7 @@ export class LabelGraph {
       for (const qualifier of this.#qualifiers) {
         const given = this.#level(['from', key, qualifier])
         for (const name of names) {
-          const own: Vertex = ['name', qualifier + name]
+          const own: Vertex = nameVertex(qualifier + name)
           flows.push([own, given], [['to', key, qualifier], this.#level(own)])
         }
       }
@@ -223,7 +252,7 @@ export class LabelGraph {
     if (vertex[0] === 'from') {
       return this.withKey(vertex[1])
         .flatMap(ownNames)
-        .map((name) => ['name', vertex[2] + name])
+        .map((name) => nameVertex(vertex[2] + name))
     }
     const next = this.#find(nameOf(vertex)).map((row): Vertex => ['row', row])
     if (vertex[0] === 'to') return next
@@ -242,9 +271,10 @@ export class LabelGraph {
       const before = this.#level(vertex)
       if ((before | level) === before) continue
       // Terms are hashed, so a row may be there by chance. For a resource, that errs on the closed side.
-      if (vertex[0] === 'row' && !isResource(this.#item(vertex[1]))) continue
+      const item = vertex[0] === 'row' ? this.#item(vertex[1]) : undefined
+      if (item !== undefined && !isResource(item)) continue
       this.#levels.set(nameOf(vertex), before | level)
-      if (vertex[0] === 'row') this.#unsettled.add(vertex[1])
+      if (vertex[0] === 'row' && !isRemnant(item!)) this.#unsettled.add(vertex[1])
       for (const next of this.#flowsFrom(vertex, before | level)) flows.push(next)
     }
   }

@@ -7,6 +7,7 @@ import type {
   RememberedResource,
   RememberedVerdict,
 } from '../patients/patient-file.ts'
+import { unpackLevel } from '../../interop/fhir/spread.ts'
 
 export type Item = RememberedVerdict | RememberedResource
 
@@ -35,6 +36,12 @@ export const labelsOf = (items: readonly Item[]): RememberedLabels => ({
   verdicts: items.filter((item): item is RememberedVerdict => !isResource(item)),
   resources: items.filter(isResource),
 })
+
+/** `level` is from `packLevel`. */
+export function verdictUnder(name: string, level: number): RememberedVerdict {
+  const { confidentiality, sensitivities } = unpackLevel(level)
+  return { name, confidentiality, sensitivities: [...sensitivities] }
+}
 
 export const toJson = (item: Item): ItemJson =>
   isResource(item)

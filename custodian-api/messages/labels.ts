@@ -56,3 +56,8 @@ export type LabelsFinished = Infer<typeof labelsFinished>
 
 /** These records have at least these levels on the ledger. */
 export const settleLabels = struct({ subject, inherited })
+
+/** Asks which levels the records of an erased account pass on under these names. */
+export const erasedLevels = struct({ account: subject, names: array(text(unbounded), unbounded) })
+/** One for each name, from `packLevel`. */
+export const packedLevels = array(u32, unbounded)

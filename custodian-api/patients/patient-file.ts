@@ -4,7 +4,6 @@
  */
 import { toHex } from '../../primitives/bytes.ts'
 import { confidentiality, isWithinConfidentiality } from '../../primitives/calls/labels.ts'
-import { firstHalf } from '../../primitives/calls/pack-labels.ts'
 import {
   array,
   decode,
@@ -96,23 +95,6 @@ export function decodePatientFile(bytes: Uint8Array): PatientFile {
   const { kind, value } = decode(storedFile, bytes, { maxBytes: PATIENT_FILE_BYTES_MAX })
   if (kind !== 'version3') return { labels: NO_LABELS, ...value }
   return { identity: { ...value.identity, notes: value.notes }, labels: value.labels }
-}
-
-/** Without these records, and without the verdicts under names that only they had. */
-export function withoutRecords(
-  { verdicts, resources }: RememberedLabels,
-  records: readonly Uint8Array[],
-): RememberedLabels {
-  const erased = new Set(records.map((record) => toHex(firstHalf(record))))
-  const isErased = ({ keys }: RememberedResource): boolean =>
-    keys.some((key) => erased.has(toHex(key)))
-  const rest = resources.filter((each) => !isErased(each))
-  const forgotten = new Set(resources.filter(isErased).flatMap(({ citedAs }) => citedAs))
-  for (const { citedAs } of rest) for (const each of citedAs) forgotten.delete(each)
-  // Some verdicts have a word before the name, as in "labelled Encounter/7".
-  const stays = (each: RememberedVerdict): boolean =>
-    !forgotten.has(each.name) && !forgotten.has(each.name.replace(/^[a-z]+ /, ''))
-  return { verdicts: verdicts.filter(stays), resources: rest }
 }
 
 /** Verdicts only rise and references only accumulate, so an old export undoes nothing. */

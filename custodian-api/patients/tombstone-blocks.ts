@@ -18,6 +18,8 @@ export type Block = string
 
 export const PAYLOAD_BYTES = 14
 const KIND = { hash: '0001', key: '0002' } as const
+/** See `level-blocks.ts`. */
+export const LEVEL_KIND = '0010'
 /** These bound what each backup copy adds to the ledger. The most telling values come first. */
 const LIMITS = { numbers: 16, sourceIds: 4, details: 3 } as const
 
@@ -125,5 +127,5 @@ export function openBlocks(
   decipher.setAutoPadding(false)
   return tags
     .map((tag) => toHex(decipher.update(tag)))
-    .filter((block) => block.startsWith(KIND.hash) || block.startsWith(KIND.key))
+    .filter((block) => [...Object.values(KIND), LEVEL_KIND].includes(block.slice(0, 4)))
 }

@@ -32,10 +32,10 @@ import {
   encodeIdentityFile,
   encodePatientFile,
   PATIENT_FILE_BYTES_MAX,
-  withoutRecords,
 } from '../../custodian-api/patients/patient-file.ts'
 import type { PatientFile, RememberedLabels } from '../../custodian-api/patients/patient-file.ts'
 import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
+import { withoutRecords } from '../../custodian-api/labels/remnants.ts'
 
 export const COPY_BYTES_MAX = PATIENT_FILE_BYTES_MAX + 1024 * 1024
 /** When a chart has this many replaced copies, one transaction erases them. */
@@ -145,7 +145,7 @@ export const erasedRecords = ({ chart, rows }: ChartLog): Uint8Array[] =>
     change.kind === 'erasure' ? change.value.records.filter((id) => !isCopyRecord(chart, id)) : [],
   )
 
-/** The labels without what they say of erased records. No copy brings that back. */
+/** The labels with remnants in place of erased records. No copy brings their names back. */
 export function withoutErased(labels: RememberedLabels, log: ChartLog): RememberedLabels {
   return log.chart.lastErasure < 0 ? labels : withoutRecords(labels, erasedRecords(log))
 }

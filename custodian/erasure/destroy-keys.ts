@@ -12,7 +12,14 @@ import type { Logger } from '../../primitives/ports.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import { latestVersions } from './proven-erasures.ts'
 import type { ProvenErasure, ProvenState } from './proven-erasures.ts'
-import { blocksOf, keyBlockOf, type Block } from '../../custodian-api/patients/tombstone-blocks.ts'
+import {
+  blocksOf,
+  fingerprintKeyOf,
+  keyBlockOf,
+  type Block,
+} from '../../custodian-api/patients/tombstone-blocks.ts'
+import { levelBlocks } from '../../custodian-api/patients/level-blocks.ts'
+import { createTagDictionary } from '../../privacy/tags.ts'
 
 export interface DestroyParts {
   readonly keys: CustodianKeys
@@ -110,6 +117,24 @@ async function lastBlocks(
   }
 }
 
+/** The levels that the chart's records pass on, for a patient who returns in a new account. */
+async function lastLevels(
+  keys: CustodianKeys,
+  subject: Uint8Array,
+  onDamaged: (error: unknown) => void,
+): Promise<Block[]> {
+  try {
+    const tagKey = await keys.tagKey(subject)
+    if (tagKey === undefined) return []
+    const levels = await keys.patients.labels.read(subject, ({ graph }) => graph.closedTerms())
+    return levelBlocks(fingerprintKeyOf(createTagDictionary(tagKey)), levels)
+  } catch (error) {
+    if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
+    onDamaged(error)
+    return []
+  }
+}
+
 /** Everything else that is kept under these accounts, also for another institution's patient. */
 async function destroyPatients(
   { keys, logger, signal }: DestroyParts,
@@ -119,7 +144,8 @@ async function destroyPatients(
   const onDamaged = reporter(logger)
   for (const subject of subjects) {
     signal.throwIfAborted()
-    await keys.tombstones.add(subject, await lastBlocks(keys, subject, onDamaged))
+    const blocks = await lastBlocks(keys, subject, onDamaged)
+    await keys.tombstones.add(subject, blocks.concat(await lastLevels(keys, subject, onDamaged)))
     await keys.eraseSections(subject, onDamaged)
   }
   for await (const { id: card } of keys.enrolments.find(subjects.map(toHex), onDamaged))

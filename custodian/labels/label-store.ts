@@ -6,7 +6,7 @@ import { toHex } from '../../primitives/bytes.ts'
 import { firstHalf } from '../../primitives/calls/pack-labels.ts'
 import { diskError } from '../../storage/disk.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
-import { withoutRecords, type RememberedLabels } from '../../custodian-api/patients/patient-file.ts'
+import type { RememberedLabels } from '../../custodian-api/patients/patient-file.ts'
 import { AccountLabels, addFrames } from './account-labels.ts'
 import type { Frame, Mark, BackupState } from './account-labels.ts'
 import { LabelGraph } from '../../custodian-api/labels/graph.ts'
@@ -25,6 +25,7 @@ import type {
   Inherited,
   LabelsAdded,
 } from '../../custodian-api/messages/labels.ts'
+import { isRemnant, remnantId, withoutRecords } from '../../custodian-api/labels/remnants.ts'
 
 /** In items, of about 800 bytes each. A larger log counts as `countedMax`, so that it stays. */
 const CACHE = { items: 400_000, countedMax: 100_000, perAccount: 120 } as const
@@ -151,7 +152,7 @@ export class LabelStore {
     return this.#use(subject, async (loaded) => {
       const { graph, recovery } = loaded.state
       const known = labelsOf([...graph.items()])
-      const ids = new Set(labels.resources.map(idOf))
+      const ids = new Set([...labels.resources, ...labels.resources.map(remnantId)].map(idOf))
       const resources = known.resources.filter((each) => !ids.has(idOf(each)))
       const outdated = new Set(known.resources.flatMap(({ citedAs }) => citedAs))
       for (const { citedAs } of resources) for (const name of citedAs) outdated.delete(name)
@@ -215,7 +216,7 @@ export class LabelStore {
     })
   }
 
-  /** Rewrites the log, if it knows any of these records, which were erased at `timeMs`. */
+  /** Leaves only remnants in the log of these records, which were erased at `timeMs`. */
   forgetRecords(
     account: Uint8Array,
     records: readonly Uint8Array[],
@@ -225,12 +226,15 @@ export class LabelStore {
       const { graph, unsaved, copied, memosFrom, recovery } = loaded.state
       // What a later recovery brought back belongs to versions that were stored after the erasure.
       if (timeMs <= recovery.asOfMs) return
-      if (records.every((record) => graph.withKey(toHex(firstHalf(record))).length === 0)) return
+      if (records.every((record) => graph.withKey(toHex(firstHalf(record))).every(isRemnant)))
+        return
       await this.#migrate(loaded)
       const rest = itemsOf(withoutRecords(labelsOf([...graph.items()]), records))
-      // A verdict that stays may have been in the memo of an erased entry alone.
+      // A remnant, or a verdict that stays, may have been in the memo of an erased entry alone.
       const placeOf = (item: Item): BackupState =>
-        !isResource(item) || copied.has(idOf(item)) || unsaved.has(idOf(item)) ? 'copied' : 'packed'
+        !isResource(item) || isRemnant(item) || copied.has(idOf(item)) || unsaved.has(idOf(item))
+          ? 'copied'
+          : 'packed'
       await this.#rewrite(
         account,
         encoded([newEpoch(memosFrom), recovery], addFrames(rest, placeOf)),

@@ -41,6 +41,8 @@ export interface LinkerParts extends LinkParts {
   readonly isPending?: (subject: Uint8Array) => Promise<boolean>
   /** The scan waits while this is true, because inherited charts would fail one by one. */
   readonly isInheriting?: () => boolean
+  /** Closes what cites a record whose level the custodian has lost. The scan calls it. */
+  readonly restoreLevels?: (logs: readonly ChartLog[]) => Promise<void>
   /** Notified when the node may have something new. Without it, the node is polled. */
   readonly changes?: Changes
 }
@@ -177,6 +179,7 @@ export class Linker {
   #settle(account: string, since: number): Promise<boolean> {
     return this.#withLogs(account, async (logs) => {
       const isLinked = !this.#progress.hasLinks || (await this.#link(account, logs, since))
+      if (since === 0) await this.#parts.restoreLevels?.(logs)
       return (await completeSummary(this.#parts, logs, BigInt(since))) && isLinked
     })
   }

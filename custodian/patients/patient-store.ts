@@ -343,7 +343,7 @@ export class PatientStore {
     )
   }
 
-  /** Forgets the names and labels of erased records. Returns as `dropDamaged` does. */
+  /** Forgets the names of erased records, but not their levels. Returns as `dropDamaged` does. */
   async forgetRecords(
     account: Uint8Array,
     records: readonly Uint8Array[],

@@ -183,6 +183,7 @@ export const HANDLERS: Handlers = {
   settleLabels: ({ subject, inherited }, { keys }) =>
     keys.patients.labels.settle(subject, inherited),
   shareLabels: ({ accounts }, { keys }) => keys.patients.labels.share(accounts),
+  erasedLevels: ({ account, names }, { tombstones }) => tombstones.levels(account, names),
   async forgetLabels({ subject }, { keys, logger }) {
     await keys.patients.labels.clear(subject)
     const account = toHex(subject)

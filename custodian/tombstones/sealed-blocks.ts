@@ -60,7 +60,20 @@ function withSuccessors(reader: Reader, member: number): number[] {
 const distinct = (list: readonly Uint8Array[]): Uint8Array[] =>
   [...new Set(list.map(toHex))].map(fromHex)
 
+/** So many tags fit in one entry. */
+const TAGS_PER_ENTRY = 1_000
+
 export async function storeSupplement(
+  parts: { client: Client; packs: PackKeyStore; member: number },
+  account: Uint8Array,
+  tags: readonly Uint8Array[],
+  signal: AbortSignal,
+): Promise<void> {
+  for (let at = 0; at < tags.length; at += TAGS_PER_ENTRY)
+    await storeVersion(parts, account, tags.slice(at, at + TAGS_PER_ENTRY), signal)
+}
+
+async function storeVersion(
   { client, packs, member }: { client: Client; packs: PackKeyStore; member: number },
   account: Uint8Array,
   tags: readonly Uint8Array[],

@@ -40,6 +40,7 @@ import { readTombstone, storeSupplement } from './sealed-blocks.ts'
 import type { TombstoneAnswer, TombstoneRequest } from '../../custodian-api/messages/tombstones.ts'
 import { carryOptOut, type FormerAccount } from './opt-out.ts'
 import type { LedgerPart } from '../patients/tombstone-store.ts'
+import { levelsInBlocks } from '../../custodian-api/patients/level-blocks.ts'
 
 const SCHEDULE = { firstMs: 0, intervalMs: 1_000, retryMs: 5_000 }
 
@@ -113,6 +114,14 @@ export class Tombstones {
         ? []
         : [{ account, erasedMs, fingerprintKey: fingerprintKeyIn(blocks) ?? null }],
     )
+  }
+
+  /** The packed level that an erased account's records pass on under each name, or 0. */
+  async levels(account: Uint8Array, names: readonly string[]): Promise<number[]> {
+    await this.#catchUp()
+    const blocks = this.#byAccount.get(toHex(account))?.blocks ?? []
+    const key = fingerprintKeyIn(blocks)
+    return key === undefined ? names.map(() => 0) : levelsInBlocks(key, blocks, names)
   }
 
   #fitting(claim: PatientIdentity): Tombstone[] {

@@ -34,9 +34,9 @@ export const NO_PACKS = ['UPGRADE_VOTE_MISSING', 'RPC_METHOD_UNKNOWN', 'RPC_NOT_
 
 export interface PackParts extends SharedAnswers {
   readonly client: Client
-  /** A program's own key store may lack the last two. Only the chart's own tombstones hold then. */
+  /** A program's own key store may lack the last three. Only the chart's own tombstones hold then. */
   readonly door: Pick<CustodianDoorClient, 'findKeys' | 'keepPack' | 'packNotes'> &
-    Partial<Pick<CustodianDoorClient, 'tagKey' | 'tombstones'>>
+    Partial<Pick<CustodianDoorClient, 'tagKey' | 'tombstones' | 'erasedLevels'>>
   readonly member: number
 }
 

@@ -18,6 +18,7 @@ import { everTagged } from './log-index.ts'
 import type { RecordScope } from './record-lookup.ts'
 import { instanceOf, taggerOf, typeAndCodes, type Tagger } from './resource-entry.ts'
 import { levelOf, type StoredChart } from './stored-chart.ts'
+import { hasTag } from '../../primitives/calls/record-links.ts'
 
 const AUTHOR_TYPES = ['Practitioner', 'PractitionerRole', 'Organization', 'Device', 'RelatedPerson']
 
@@ -39,6 +40,14 @@ export const keyTagsOf = (resource: Resource): TagMeaning[] => [
     .filter((key) => !codingIn(key))
     .map((key) => keyed(`${resource['resourceType']} ${key}`)),
 ]
+
+/** The level and topics that the ledger shows for an entry in any state. Topics need `tagOf`. */
+export function packedLevelOf(entry: ChartEntry, tagOf: Tagger | undefined): number {
+  const sensitivities = (Object.keys(LEVEL_BY_SENSITIVITY) as Sensitivity[]).filter(
+    (each) => tagOf !== undefined && hasTag(entry, tagOf(topicFacets([each])[0]!)),
+  )
+  return packLevel({ confidentiality: levelOf(entry), sensitivities })
+}
 
 export class TaggedChart {
   readonly stored: StoredChart
@@ -72,6 +81,14 @@ export class TaggedChart {
     return this.tagged(keyed(`${type} ${key}`)).some((each) => newestOf(each).state !== 'live')
   }
 
+  /** The packed level of the withdrawn and erased records that had all of these tags. */
+  closedLevel([first, ...others]: readonly TagMeaning[]): number {
+    return this.tagged(first!)
+      .filter((entry) => newestOf(entry).state !== 'live')
+      .filter((entry) => others.every((each) => this.has(entry, each)))
+      .reduce((level, entry) => level | this.levelOf(newestOf(entry)), 0)
+  }
+
   /** `Type/id` of an author whom a stored record cites by UUID. A refusal may name that tag. */
   authorOf(reference: string): string | undefined {
     if (!reference.startsWith('urn:uuid:')) return undefined
@@ -93,10 +110,7 @@ export class TaggedChart {
 
   /** The level and topics that the ledger shows now, packed. */
   levelOf(entry: ChartEntry): number {
-    const sensitivities = (Object.keys(LEVEL_BY_SENSITIVITY) as Sensitivity[]).filter((each) =>
-      this.has(entry, topicFacets([each])[0]!),
-    )
-    return packLevel({ confidentiality: levelOf(entry), sensitivities })
+    return packedLevelOf(entry, this.tagOf)
   }
 
   /** The level of the live record that a name leads to, also if that cannot be opened. */

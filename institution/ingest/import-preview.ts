@@ -14,6 +14,7 @@ import { otherAccounts } from '../charts/merged-charts.ts'
 import { entryMakerOf, planOnce, type VersionPlan } from '../writes/pack-import.ts'
 import type { RecordScope } from '../charts/record-lookup.ts'
 import { latestVersion, type StoredChart } from '../charts/stored-chart.ts'
+import { withErasedLevels } from '../writes/erased-levels.ts'
 
 /** Ledger bytes of the custodian's backup. */
 const BACKUP_BYTES = 2048
@@ -43,8 +44,10 @@ export async function previewChart(
         collectable(parts, scope, given, { format: 2, resolve }),
         areNew
           ? given
-          : otherAccounts(parts, scope.subject).then((others) =>
-              new EarlierLabels(scope, parts, others).preview(given),
+          : otherAccounts(parts, scope.subject).then(async (others) =>
+              new EarlierLabels(scope, parts, others).preview(
+                await withErasedLevels(chart, scope, given),
+              ),
             ),
       ])
   const plan = await planOnce(chart, scope, recognise(resources))

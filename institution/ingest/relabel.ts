@@ -23,6 +23,7 @@ import { requireTagKey } from '../enrolment/identity-check.ts'
 import { ImportRun } from '../writes/import-run.ts'
 import type { ResourceDraft } from '../writes/pack-import.ts'
 import { levelOf, type StoredChart } from '../charts/stored-chart.ts'
+import { withErasedLevels } from '../writes/erased-levels.ts'
 
 export interface RelabelOptions {
   readonly isPreview: boolean
@@ -110,7 +111,8 @@ export async function relabelChart(
     const lackingCopy: ResourceDraft[] = []
     const result: RelabelResult = { changed: [], different: 0, unexplained: 0 }
     const matched = await matchRecords(chart, scope, resources, withoutTopic, result)
-    const judged = matched.size > 0 ? await memory.replace([...matched.values()], isPreview) : []
+    const citing = await withErasedLevels(chart, scope, [...matched.values()])
+    const judged = matched.size > 0 ? await memory.replace(citing, isPreview) : []
     const byEntry = new Map([...matched.keys()].map((entry, at) => [entry, judged[at]!]))
     const due = chart.log.chart.entries.flatMap((entry): Relabelling[] => {
       const flags = decodeFlags(flagsOf(entry))

@@ -2,13 +2,14 @@
 import { textAt } from '../../clinical/json.ts'
 import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
 import { recordDate } from '../../interop/fhir/fields.ts'
-import type { JsonObject } from '../../interop/fhir/json.ts'
+import { asObject, type JsonObject } from '../../interop/fhir/json.ts'
 import { linksOf } from '../../interop/fhir/links.ts'
 import { msOf, typeOf } from '../../interop/updates/elements.ts'
 import { originOf } from '../../interop/updates/keys.ts'
 import { stateOf } from '../../interop/updates/state.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import { fingerprintsOf, type Fingerprints } from './fingerprints.ts'
+import { firstApplicationOf } from '../../clinical/origin.ts'
 
 /** When something was written down. A doctor may record today what happened years ago. */
 const RECORDED = ['issued', 'recordedDate', 'recorded', 'dateAsserted', 'authoredOn']
@@ -44,6 +45,16 @@ export function arrivalOf(
   const isConverted = originOf(json) !== undefined || stateOf(json) !== undefined
   const date = recordDate(type, json)
   return { ...fingerprintsOf(json, codes), json, type, codes, date, updated, isConverted }
+}
+
+/**
+ * The forms in which a resource is checked if no application sends it. A sender that tags it as an
+ * application's gets that application's tombstones beside the hospital's, and not in their place.
+ */
+export function withUntagged(arrival: Arrival): Arrival[] {
+  if (firstApplicationOf(arrival.json) === undefined) return [arrival]
+  const json = { ...arrival.json, meta: { ...asObject(arrival.json['meta']), tag: [] } }
+  return [arrival, { ...arrival, ...fingerprintsOf(json, arrival.codes), json }]
 }
 
 /** `around`: the time is too coarse to tell, as is the very day of an erasure. */

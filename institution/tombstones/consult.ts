@@ -9,13 +9,13 @@ import { localName } from '../../interop/fhir/references.ts'
 import { originOf } from '../../interop/updates/keys.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { groupBy } from '../../primitives/group-by.ts'
-import { createTagDictionary } from '../../privacy/tags.ts'
+import { createTagDictionary, type TagMeaning } from '../../privacy/tags.ts'
 import { askOnce, withAnswers, type SharedAnswers } from '../core/answers.ts'
 import { hasClosedRecords } from '../charts/log-index.ts'
 import type { RecordScope } from '../charts/record-lookup.ts'
 import { retry } from '../core/retry.ts'
 import { readStoredChart, type PackParts, type StoredChart } from '../charts/stored-chart.ts'
-import { ageOf, ageOfCare, arrivalOf, mayBeResent } from './arrival.ts'
+import { ageOf, ageOfCare, arrivalOf, mayBeResent, withUntagged } from './arrival.ts'
 import {
   fingerprintsOf,
   isOriginal,
@@ -24,6 +24,8 @@ import {
   type Fingerprints,
 } from './fingerprints.ts'
 import { ClosedRecords, ErasedChart, type Closure, type Tombstones } from './rules.ts'
+import { APPLICATION_SYSTEM } from '../../clinical/origin.ts'
+import { termOf } from '../../custodian-api/labels/names.ts'
 
 /** For the sender of data that `isErasedPerson` has stopped. */
 export const ERASED_PERSON =
@@ -88,6 +90,38 @@ async function tombstonesOf(
   return [...all, ...erased]
 }
 
+/**
+ * The packed levels that a person's erased records pass on under these names, as far as the label log
+ * of this account may lack them. `listNames` is called only if she has a tombstone.
+ */
+export async function findErasedLevels(
+  chart: StoredChart,
+  scope: RecordScope,
+  listNames: () => readonly string[],
+): Promise<Map<string, number>> {
+  const { client, door: custodian } = chart.parts
+  const found = new Map<string, number>()
+  const tombstones = await tombstonesOf(chart, scope)
+  const names = tombstones.length === 0 ? [] : [...new Set(listNames())]
+  if (names.length === 0) return found
+  const lists = tombstones.map((each) => each.levels(names))
+  for (const { account } of tombstones.filter((each) => each instanceof ErasedChart)) {
+    const asked = { account, names: names.map(termOf) }
+    lists.push(await retry(client, async () => custodian.erasedLevels?.(asked) ?? []))
+  }
+  for (const [at, name] of names.entries()) {
+    const level = lists.reduce((all, levels) => all | (levels[at] ?? 0), 0)
+    if (level !== 0) found.set(name, level)
+  }
+  return found
+}
+
+/** What the gateway adds to a resource. Only an application's own write has that application's tag. */
+interface Sent {
+  readonly sentUpdated?: string
+  readonly moreTags?: readonly TagMeaning[]
+}
+
 export interface Moved {
   /** It comes with a visit that registration has given to this patient. */
   readonly isMoved?: boolean
@@ -125,7 +159,7 @@ export async function findBarred(
   for (const known of resources) {
     const { record, packed, original } = chart.find(scope, known)
     if ((packed.at(-1) ?? original)?.state === 'live') continue
-    const resource: KnownResource['resource'] & Moved & { sentUpdated?: string } = known.resource
+    const resource: KnownResource['resource'] & Moved & Sent = known.resource
     if (isAccessory(resource.resourceType)) accessories.push(known)
     if (resource.resourceType === 'Device') devices.push(known)
     if (isReusable(resource.resourceType)) continue
@@ -133,8 +167,10 @@ export async function findBarred(
     const files = (): Fingerprints[] => citedFiles(arrival.json, binaries)
     const isLoneFile = binaries.length === resources.length
     const asked = { ...arrival, files, isLoneFile, isMoved: resource.isMoved === true }
-    const closure =
-      tombstones.map((each) => each.bars(asked, record)).find(Boolean) ?? former?.bars(asked)
+    const isByApplication = resource.moreTags?.some(({ system }) => system === APPLICATION_SYSTEM)
+    const closure = (isByApplication ? [asked] : withUntagged(asked))
+      .flatMap((form) => [...tombstones.map((each) => each.bars(form, record)), former?.bars(form)])
+      .find(Boolean)
     if (closure !== undefined) barred.set(known, closure)
   }
   if (barred.size > 0 && devices.length > 0) barImplants(devices, barred)
@@ -232,7 +268,8 @@ export async function isErasedPerson(
   }
   const admitted = care.filter(
     (each) =>
-      !mayBeResent(each, erasedMs) && charts.every((chart) => chart.bars(each) === undefined),
+      !mayBeResent(each, erasedMs) &&
+      !withUntagged(each).some((form) => charts.some((chart) => chart.bars(form))),
   )
   // Beside erased data, a resource without a date is no sign of new care.
   const isDated = admitted.some((each) => ageOfCare(each, erasedMs) !== 'unknown')

@@ -11,7 +11,7 @@ import { dateFacets } from '../../interop/fhir/facets.ts'
 import { mainCodings } from '../../interop/fhir/fields.ts'
 import { codeOf } from '../../interop/updates/elements.ts'
 import { halvesOf, PANEL } from '../../interop/updates/halves.ts'
-import { originOf } from '../../interop/updates/keys.ts'
+import { identityKeys, originOf } from '../../interop/updates/keys.ts'
 import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
 import {
   flagsOf,
@@ -29,13 +29,20 @@ import { instanceOf, taggerOf, typeAndCodes, type Tagger } from '../charts/resou
 import type { ClosedVersion } from '../charts/version-rules.ts'
 import { ageOf, ageOfCare, isDatedAfter, type Arrival } from './arrival.ts'
 import { fingerprintTag, HAS_FINGERPRINTS, isOriginal, stageOf, STAGES } from './fingerprints.ts'
+import { loggedLevels } from './logged-levels.ts'
+import { keyed } from '../charts/tagged-chart.ts'
 
 export type Closure = ClosedVersion['state']
 
 export interface Tombstones {
   /** Why the resource stays out, if it does. `record` is where it would be stored. */
   bars(arrival: Arrival, record?: Uint8Array): Closure | undefined
+  /** The packed level that the log's erased records pass on under each name, or 0. */
+  levels(names: readonly string[]): number[]
 }
+
+/** The fingerprints of these tell a correction from a repeat. */
+const CORRECTED_TYPES = ['Observation', 'DiagnosticReport', 'DocumentReference', 'Specimen']
 
 const isClosed = ({ state }: ChartEntry): boolean => state !== 'live'
 
@@ -78,9 +85,38 @@ export class ClosedRecords implements Tombstones {
         (each) => holds(each) && (arrival.isLoneFile || !this.#mayBeCorrected(each)),
       ) ??
       this.#withIdentifier(arrival).find(isNoNewer) ??
+      this.#mergedFrom(arrival).find(isNoNewer) ??
       this.#erasedVersions(arrival, record).find(isNoNewer) ??
       this.#alikeWithoutFingerprints(arrival).find(isNoNewer)
     return found && this.#closureOf(found)
+  }
+
+  levels(names: readonly string[]): number[] {
+    return loggedLevels(this.#log, { fingerprintKey: this.#key, tagOf: this.#tagOf }, names)
+  }
+
+  /**
+   * The closed records that were merged from several messages, of which this may be one. No version
+   * of such a record has the content or the id that the later message gives alone.
+   */
+  #mergedFrom(arrival: Arrival): ChartEntry[] {
+    const { type, json, date, updated } = arrival
+    if (originOf(json) !== 'message' || CORRECTED_TYPES.includes(type)) return []
+    const isOrder = type.endsWith('Request')
+    const tags = identityKeys(json).map((key) => this.#tagOf(keyed(`${type} ${key}`)))
+    const isSame = (entry: ChartEntry): boolean => {
+      if (!isOrder) return this.#isAlike(entry, arrival)
+      // A pharmacy has its own codes, and gives each drug a number beside the prescriber's.
+      const hasBothNumbers = tags.length > 1 && tags.every((tag) => hasTag(entry, tag))
+      return this.#hasCode(entry, arrival) || (type === 'MedicationRequest' && hasBothNumbers)
+    }
+    // An order's date is that of its last change. Any other correction shows only in its message's time.
+    const isOld = (entry: ChartEntry): boolean =>
+      (isOrder && date !== undefined) || ageOf(updated, this.#closedMs(entry)) !== 'after'
+    return tags
+      .flatMap((tag) => everTagged(this.#log, tag))
+      .filter((entry) => entry.history.length > 1 && isClosed(newestOf(entry)))
+      .filter((entry) => entry.reason !== 'duplicate' && isSame(entry) && isOld(entry))
   }
 
   /** A stored file is closed with the last record that cites it, although its own entry lives. */
@@ -237,6 +273,14 @@ export class ErasedChart implements Tombstones {
       key !== null &&
       texts.some((text) => everTagged(this.#log, fingerprintTag(key, text)).length > 0)
     return isKnown || (this.#barsByAge && this.#isOld(arrival)) ? 'erased' : undefined
+  }
+
+  get account(): Uint8Array {
+    return this.#log.chart.subject
+  }
+
+  levels(names: readonly string[]): number[] {
+    return loggedLevels(this.#log, { fingerprintKey: this.#key }, names)
   }
 
   /** What tells nothing of its age counts as new only if a fingerprint would have caught it. */

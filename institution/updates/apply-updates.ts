@@ -100,20 +100,20 @@ export function applyUpdates<Input>(
         if (draft.resourceType === 'DocumentReference' && !allowed.has(planned[at]!))
           forbidden.add(draft)
     }
-    const changed = drafted
-      .flatMap((each) => each.changed)
-      .filter(({ draft }) => !forbidden.has(draft))
+    const changed = drafted.flatMap((each) => each.changed)
     // The originals go last, because they make a second delivery a resend.
     homes.sort((a, b) => Number(a.chart === view.home) - Number(b.chart === view.home))
     for (const { chart, route } of homes) {
       const own = changed.filter((each) => each.chart === chart).map(({ draft }) => draft)
-      const newestFirst = [...groupBy(own, ({ name }) => name).values()].flatMap((versions) =>
+      const kept = own.filter((draft) => !forbidden.has(draft))
+      const newestFirst = [...groupBy(kept, ({ name }) => name).values()].flatMap((versions) =>
         versions.reverse(),
       )
       // Even with nothing to store, it finishes a relabelling that a crash cut short.
       await run.storePacks(route, newestFirst, {
         parts,
         sharesLater: true,
+        forbidden: own.filter((draft) => forbidden.has(draft)),
         atRevision: chart.stored.log.head.revision,
         resolve: (reference) => resolve(reference) ?? chart.authorOf(reference),
         onStored(resource, stored) {

@@ -21,6 +21,7 @@ import { linkDrafts } from './link-drafts.ts'
 import type { SentConversion } from './messages.ts'
 import { nameOf, type Known, type WorkingView } from './working-view.ts'
 import { type ResourceDraft } from '../writes/pack-import.ts'
+import { levelOfClosed, withPredecessors } from './predecessors.ts'
 
 export interface Drafted {
   readonly changed: readonly (Known & { readonly draft: ResourceDraft })[]
@@ -91,7 +92,8 @@ export async function draftUpdate(
     ...sent.filter((each) => !isPatient(each)),
   ]
   const all = [...groupBy([...resources, ...context], nameOf).values()].map(([first]) => first!)
-  const planned = plan(all, referenceOf, referenceOf(patient), forSentText(labeller, sent))
+  const judged = plan(all, referenceOf, referenceOf(patient), forSentText(labeller, sent))
+  const planned = withPredecessors(judged, all)
   // The original holds all that was sent, also what the rules set aside.
   const sentLevel = sent
     .filter((each) => !isPatient(each) && view.known.has(nameOf(each)))
@@ -117,7 +119,10 @@ export async function draftUpdate(
     const taken = last ? packLevel(last) : entry ? chart.levelOf(entry) : chart.levelUnder(stable)
     const parts = !known && isMarked(resource) ? [...retired, ...marked] : retired
     const floor =
-      taken | levelOfParts(resource, parts) | (conversion.floors?.get(own.resourceType) ?? 0)
+      taken |
+      (known ? 0 : levelOfClosed(own, resource, view.charts)) |
+      levelOfParts(resource, parts) |
+      (conversion.floors?.get(own.resourceType) ?? 0)
     // The importer puts the versions of a record in the order of this time.
     const changedMs = Math.max(own.changedMs ?? 0, before?.changedMs ?? 0)
     const draft: ResourceDraft = {

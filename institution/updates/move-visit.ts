@@ -34,6 +34,7 @@ import {
   visitName,
   type MoveNote,
 } from './move-notes.ts'
+import { moveVisitLevel } from './move-levels.ts'
 
 const WARNINGS = {
   same: 'both numbers belong to one patient, so nothing was moved',
@@ -68,6 +69,7 @@ export function moveVisit(update: Update, move: Move): Promise<string[]> {
     const home = await findNewHome(parts, update.subject, visitName(move.visit))
     if (home === undefined) return []
 
+    await moveVisitLevel(update.run, accounts, home, move)
     const copies = copiesOf(visit, all, move, warnings)
     await applyUpdates({ ...update, subject: home }, [{ visit, copies }], draftCopies)
     await withdraw(update, visit, all)

@@ -21,8 +21,9 @@ import { otherAccounts } from '../charts/merged-charts.ts'
 import type { RecordScope } from '../charts/record-lookup.ts'
 import { resourceEntry, taggerOf, typeAndCodes } from '../charts/resource-entry.ts'
 import { sharesRows } from '../charts/row-rounds.ts'
-import { askedChart } from '../charts/stored-chart.ts'
+import { askedChart, readStoredChart } from '../charts/stored-chart.ts'
 import { retry } from '../core/retry.ts'
+import { withErasedLevels } from './erased-levels.ts'
 
 type Labels = Pick<EntryFlags, 'class' | 'confidentiality'> & {
   readonly tags: readonly Uint8Array[]
@@ -128,7 +129,9 @@ export async function collectable(
   const resolve = resolverAmong(resources, outer)
   // A resource takes on the topic of what it cites, also in an earlier import.
   const others = format === 2 ? await otherAccounts(parts, scope.subject) : []
-  const final = await new EarlierLabels(scope, parts, others).preview(resources)
+  const chart = format === 2 ? await readStoredChart(parts, scope.subject) : undefined
+  const citing = chart ? await withErasedLevels(chart, scope, resources) : resources
+  const final = await new EarlierLabels(scope, parts, others).preview(citing)
   const verdicts = rules.map(async ({ owner, isRefused }) => {
     // An erased account has no tag key, and then no tag of its refusals matches.
     const key = equalBytes(owner, scope.subject)

@@ -15,12 +15,20 @@
  *    keep their old level until then. The custodian reports each one until it is settled, so the
  *    next import completes an interrupted one. For format 1, `finish` only reports such records.
  *
+ * Call `leaveOut` before step 1 with the resources that the patient's choices keep out.
+ *
  * No resource is returned below its planned level. Of these methods, only `replace` makes the
  * custodian forget a level.
  */
 import type { PackKeys } from '../../client/packs/deal-keys.ts'
 import type { EntryInput } from '../../client/packs/plan-packs.ts'
-import { idOf, itemsOf, labelsOf, type Item } from '../../custodian-api/labels/items.ts'
+import {
+  idOf,
+  itemsOf,
+  labelsOf,
+  verdictUnder,
+  type Item,
+} from '../../custodian-api/labels/items.ts'
 import { withMemo, type MemoEntry } from '../../custodian-api/labels/memo.ts'
 import type {
   FinishLabels,
@@ -35,7 +43,7 @@ import type {
   RememberedVerdict,
 } from '../../custodian-api/patients/patient-file.ts'
 import type { PlannedResource } from '../../interop/fhir/plan.ts'
-import { packLevel, unpackLevel, type Level } from '../../interop/fhir/spread.ts'
+import { isClosed, packLevel, unpackLevel, type Level } from '../../interop/fhir/spread.ts'
 import { topicsOf, type Confidentiality } from '../../interop/labels/verdict.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
@@ -47,6 +55,8 @@ import { entryKeyIn, recordIdIn, RecordNames } from '../charts/record-names.ts'
 import { IMPORT_DEFAULTS, retry, retryUnawaited } from '../core/retry.ts'
 import { Outdated } from './chart-writes.ts'
 import { isPlain, noteAnswer } from './plain-citations.ts'
+import { toRemnants } from '../../custodian-api/labels/remnants.ts'
+import { PATIENT_LABEL } from '../../interop/fhir/citations.ts'
 
 /** A record that is stored at a lower level than what it cites now asks for. */
 export interface OpenRecord {
@@ -67,6 +77,9 @@ export interface Need extends Level {
   readonly keys: readonly Uint8Array[]
 }
 
+/** A resource cites this if its writer kept remnants, so that no level need be guessed for it. */
+export const KEEPS_REMNANTS = 'remnants kept'
+
 const EVERY_RESOURCE = { packed: NO_LABELS, others: null, indexSoon: false }
 
 type Parts = Pick<Institution, 'client' | 'door'>
@@ -82,6 +95,7 @@ export class EarlierLabels {
   #told = new Map<object, RememberedLabels>()
   readonly #withMemo = new Set<object>()
   readonly #packed = new Set<object>()
+  #marks: readonly string[] = []
   /** The labels go with the keys. */
   #isAssumed = false
   /** As of the last pack's keys. Undefined if no labels have gone with any. */
@@ -144,6 +158,25 @@ export class EarlierLabels {
     return this.#wasSettled === true && this.#packed.size === this.#told.size
   }
 
+  /** Call it first, for a chart with an erasure or a limit on collection. */
+  markResources(): void {
+    this.#marks = [KEEPS_REMNANTS]
+  }
+
+  /**
+   * Has the custodian keep remnants of resources that are not stored. Returns the levels of the closed
+   * ones, which hold for their stored versions too.
+   */
+  async leaveOut(resources: readonly PlannedResource[]): Promise<Need[]> {
+    const passing = resources.filter(mayPassLevel)
+    if (passing.length === 0) return []
+    const closed = (await this.preview(passing)).filter((each) => isClosed(packLevel(each)))
+    await this.#add(passing.flatMap((each) => itemsOf(toRemnants(this.#labelsOf(each)))))
+    return closed.map((each) =>
+      toNeed({ resource: this.#labelsOf(each).resources[0]!, level: packLevel(each) }),
+    )
+  }
+
   /** As `apply`, but the custodian learns nothing. */
   async preview(resources: readonly PlannedResource[]): Promise<PlannedResource[]> {
     const items = resources.flatMap((each) => itemsOf(this.#labelsOf(each)))
@@ -194,14 +227,17 @@ export class EarlierLabels {
     return { open, isBackedUp }
   }
 
-  #labelsOf({ name, former, citedAs, cites, leaves }: PlannedResource): RememberedLabels {
+  #labelsOf(planned: PlannedResource): RememberedLabels {
+    const { name, former, citedAs, cites, leaves, alsoCitedAs = [], alsoCites = [] } = planned
+    const level = packLevel(planned)
+    const more = isClosed(level) ? alsoCitedAs.map((each) => verdictUnder(each, level)) : []
     const resource = {
       ...this.#entry(name, null),
       keys: [...new Set([name, former?.name ?? name])].flatMap((each) => this.#keysOf(each)),
-      citedAs: citedAs.map(wellFormed),
-      cites: cites.map(wellFormed),
+      citedAs: [...citedAs, ...alsoCitedAs].map(wellFormed),
+      cites: [...cites, ...alsoCites, ...this.#marks].map(wellFormed),
     }
-    return { verdicts: leaves.map(toRemembered), resources: [resource] }
+    return { verdicts: [...leaves.map(toRemembered), ...more], resources: [resource] }
   }
 
   #keysOf(name: string): Uint8Array[] {
@@ -292,6 +328,9 @@ export class EarlierLabels {
     return this.isSettled ? retryUnawaited(client, finish) : retry(client, finish)
   }
 }
+
+const mayPassLevel = ({ leaves, cites }: PlannedResource): boolean =>
+  leaves.length > 0 || cites.some((name) => name !== PATIENT_LABEL)
 
 function toNeed({ resource: { source, name, keys }, level }: Inherited): Need {
   return { source, name, keys, ...unpackLevel(level) }

@@ -13,9 +13,9 @@ import { errorCode } from '../../primitives/error.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import { appendEntries, changeChart } from './chart-writes.ts'
 import { closeEntries } from './close-entries.ts'
-import { collectable, resolverAmong } from './collection.ts'
+import { collectable, collectionRule, resolverAmong } from './collection.ts'
 import { importProviders, isForInstitutionChart } from './institution-chart.ts'
-import { EarlierLabels, type OpenRecord } from './earlier-labels.ts'
+import { EarlierLabels, type Need, type OpenRecord } from './earlier-labels.ts'
 import { requireTagKey } from '../enrolment/identity-check.ts'
 import type { Institution } from '../core/institution.ts'
 import { otherAccounts } from '../charts/merged-charts.ts'
@@ -26,6 +26,7 @@ import type { RecordScope } from '../charts/record-lookup.ts'
 import { retry } from '../core/retry.ts'
 import { forgetStoredChart, latestVersion, readStoredChart } from '../charts/stored-chart.ts'
 import type { StoredChart } from '../charts/stored-chart.ts'
+import { withErasedLevels } from './erased-levels.ts'
 
 export const PATIENTS_AT_ONCE = 4
 /** No retry cures these, so they are thrown only after the other patients are stored. */
@@ -96,8 +97,15 @@ type Route = Readonly<Record<'subject' | 'tagKey', Uint8Array>>
 /** For resources that were worked out from the chart as `parts` has read it. */
 interface Basis extends Partial<Pick<PackImportOptions, 'atRevision' | 'resolve' | 'onStored'>> {
   readonly parts?: Parts
+  /** What the caller has already found that the patient forbids. */
+  readonly forbidden?: readonly PlannedResource[]
   /** The caller writes to several merged accounts, and calls `shareLabels` after the last. */
   readonly sharesLater?: boolean
+}
+
+function without<T>(all: readonly T[], some: readonly T[]): T[] {
+  const excluded = new Set(some)
+  return all.filter((each) => !excluded.has(each))
 }
 
 export class ImportRun {
@@ -171,7 +179,9 @@ export class ImportRun {
     const { client, door: custodian, member } = this.parts
     const scope = this.scopeOf(route)
     const labels = new EarlierLabels(scope, this.parts)
-    const resources = await labels.apply(await this.#allowed(scope, selected, 1))
+    const allowed = await this.#allowed(scope, selected, 1)
+    await labels.leaveOut(without(selected, allowed))
+    const resources = await labels.apply(allowed)
     this.refused += selected.length - resources.length
     this.countOffered(scope.subject, resources)
     const levels = new Map<string, Confidentiality>()
@@ -194,13 +204,20 @@ export class ImportRun {
     const { subject } = scope
 
     // 1. Leave out what belongs to the institution chart, and what the patient has forbidden.
+    const before = await readStoredChart(parts, subject)
     const own = await this.#withoutProviders(parts, scope, selected)
     const others = await otherAccounts(parts, subject)
-    const allowed = await this.#allowed(scope, own, 2, basis)
-
-    // 2. Raise each resource to the level of what it cites.
     const labels = new EarlierLabels(scope, this.parts, others)
-    const isAssumed = others.length === 0 && (await this.#seemPlain(parts, scope, allowed))
+    const citing = await withErasedLevels(before, scope, own)
+    const ofForbidden = await labels.leaveOut(basis.forbidden ?? [])
+    const { allowed, needs } = await this.#withoutForbidden(scope, labels, citing, basis)
+
+    // 2. Raise each resource to the level of what it cites, even if that is left out.
+    const hasLimits = (await collectionRule(parts, subject)).length > 0
+    if (hasLimits || before.log.chart.lastErasure >= 0) labels.markResources()
+    const isPartial = allowed.length < own.length || ofForbidden.length > 0
+    const isAssumed =
+      others.length === 0 && !isPartial && (await this.#seemPlain(parts, scope, allowed))
     if (isAssumed) labels.assumePlain(allowed)
     else await labels.apply(allowed)
     const areFinal = atRevision === undefined && !isAssumed
@@ -229,9 +246,52 @@ export class ImportRun {
 
     // 5. Close the earlier records that cite what is closed now, and back up what no memo holds.
     const erased = closed.filter(({ state }) => state === 'erased').map(({ resource }) => resource)
+    await this.#closeStoredVersions(scope, [...ofForbidden, ...needs])
     if (labels.isSettled) void this.#closeEarlier(scope, labels).catch(this.options.onLateFailure)
     else this.stillOpen.push(await this.#finish(scope, labels, erased as PlannedResource[]))
     if (!sharesLater) await this.shareLabels([subject, ...others])
+  }
+
+  /** Keeps remnants of what the patient forbids. A remnant may pass a forbidden topic on to the rest. */
+  async #withoutForbidden(
+    scope: RecordScope,
+    labels: EarlierLabels,
+    resources: readonly PlannedResource[],
+    basis: Basis,
+  ): Promise<{ readonly allowed: readonly PlannedResource[]; readonly needs: Need[] }> {
+    const allowed = await this.#allowed(scope, resources, 2, basis)
+    const needs = await labels.leaveOut(without(resources, allowed))
+    if (needs.length === 0) return { allowed, needs }
+    const resolve = resolverAmong(resources, basis.resolve ?? this.#resolve)
+    const rest = await this.#withoutForbidden(scope, labels, allowed, { ...basis, resolve })
+    return { allowed: rest.allowed, needs: [...needs, ...rest.needs] }
+  }
+
+  /** Stores none of the resources, but closes every record that storing them would have closed. */
+  async leaveOut(route: Route, resources: readonly PlannedResource[]): Promise<void> {
+    const scope = this.scopeOf(route)
+    const chart = await readStoredChart(this.parts, scope.subject)
+    const others = await otherAccounts(this.parts, scope.subject)
+    const labels = new EarlierLabels(scope, this.parts, others)
+    const needs = await labels.leaveOut(await withErasedLevels(chart, scope, resources))
+    // A remnant without a level closes nothing yet, and is backed up in the background.
+    if (needs.length === 0) return
+    await this.#closeStoredVersions(scope, needs)
+    await this.closeCiters(route)
+  }
+
+  /** Raises the records of an account, and of those merged with it, to what the custodian knows. */
+  async closeCiters(route: Route): Promise<void> {
+    const scope = this.scopeOf(route)
+    const others = await otherAccounts(this.parts, scope.subject)
+    if (others.length > 0) await this.shareLabels([scope.subject, ...others])
+    else this.stillOpen.push(await this.#finish(scope, new EarlierLabels(scope, this.parts)))
+  }
+
+  /** The newest version of a record gives its level to the older ones, also if it is left out. */
+  async #closeStoredVersions(scope: RecordScope, needs: readonly Need[]): Promise<void> {
+    const open = await closeEntries(this.parts, scope, needs, (count) => (this.relabelled += count))
+    if (open.length > 0) this.stillOpen.push(open.filter(({ record }) => record !== null))
   }
 
   /** Only new records: a stored one may inherit through what its earlier versions cite. */

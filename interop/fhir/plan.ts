@@ -59,6 +59,9 @@ export interface PlannedResource extends FhirResource, Naming, ResourceSummary {
   readonly citedAs: readonly string[]
   /** The names that it cites: it is at least as closed as the verdict under each. */
   readonly cites: readonly string[]
+  /** Further names of each kind, which stand for no reference and only pass levels. */
+  readonly alsoCitedAs?: readonly string[]
+  readonly alsoCites?: readonly string[]
   /** What to remember for later imports of this patient, and pass to them as `earlier`. */
   readonly leaves: readonly NamedVerdict[]
   /** Of an Encounter: what studies read in its place if secondary diagnoses close it. */

@@ -7,6 +7,7 @@ import { planCases } from './cases.ts'
 import { playRound } from './round.ts'
 import { startScene } from './scene.ts'
 import { openStores } from './stores.ts'
+import { playLevelCases } from './levels.ts'
 
 const CASES_PER_ROUND = 100
 
@@ -29,11 +30,14 @@ await t.test(`${plans.length} cases of seed ${seed}`, { timeout: 3_600_000 }, as
   const started = await startScene(t)
   const scene = { ...started, searchStores: await openStores(started.net) }
   for (let first = 0; first < plans.length; first += CASES_PER_ROUND) {
+    // They share the first round's recovery.
+    const afterRecovery = first === 0 ? await playLevelCases(t, scene) : undefined
     const stories = await playRound(scene, plans.slice(first, first + CASES_PER_ROUND), {
       // A recovery takes longer with every chart.
       withRecovery: first === 0,
       onProgress: (step) => t.comment(`${Math.round(process.uptime())} s: ${step}`),
     })
+    await afterRecovery?.(t)
     for (const { plan, faults } of stories) {
       if (t.ok(faults.length === 0, plan.title, { diagnostic: false })) continue
       // A carriage return, as in an HL7 acknowledgement, would end tap's output.

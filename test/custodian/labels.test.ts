@@ -23,6 +23,8 @@ import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { EncryptedFiles } from '../../storage/encrypted-files.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
 import { bySize } from '../helpers/size.ts'
+import { toRemnants, withoutRecords } from '../../custodian-api/labels/remnants.ts'
+import { levelBlocks, levelsInBlocks } from '../../custodian-api/patients/level-blocks.ts'
 
 const id = (n) => new Uint8Array(32).fill(n)
 const subject = id(200)
@@ -37,6 +39,8 @@ const resource = (n, cites = []) => ({
   storedAt: null,
   keys: [id(n).slice(16)],
 })
+
+const remnants = (...items) => itemsOf(toRemnants(labelsOf(items)))
 
 /** Passes every level to every citer, until nothing rises. */
 function model(items) {
@@ -113,6 +117,17 @@ t.test('in any order, and in a preview, levels are those of the model', async (t
     deepEqual(byName(graph.needs(null)), after)
     const risen = Object.entries(after).filter(([key, level]) => before[key] !== level)
     deepEqual(byName(graph.needs([])), Object.fromEntries(risen))
+
+    // An erasure or a refusal changes nothing that a later resource inherits, nor does a tombstone.
+    const names = labelsOf([...first, ...second]).resources.flatMap(({ cites }) => cites)
+    const passed = (from) => names.map((each) => from.levelUnder([each]))
+    const folded = labelsOf([...LabelGraph.of(labelsOf(first)).items()])
+    const alone = passed(LabelGraph.of(folded))
+    deepEqual(passed(LabelGraph.of(withoutRecords(folded, [id(0), id(1), id(2)]))), alone)
+    deepEqual(passed(LabelGraph.of(toRemnants(folded))), alone)
+    deepEqual(JSON.stringify(toRemnants(folded)).includes('Condition'), false)
+    const blocks = levelBlocks(id(9), graph.closedTerms())
+    deepEqual(levelsInBlocks(id(9), blocks, names), passed(graph))
   })
   t.doesNotThrow(() =>
     fc.assert(property, { seed: 39, numRuns: bySize({ usual: 150, full: 500 }) }),
@@ -189,7 +204,10 @@ t.test('an erasure overwrites the old log', async (t) => {
   const { store, add, logs, onDisk } = await open(t)
   await add(verdict('Condition/1'), resource(1), resource(2))
   for (const [erase, rest] of [
-    [() => store.forgetRecords(subject, [id(1)]), [resource(2)]],
+    [
+      () => store.forgetRecords(subject, [id(1)]),
+      [...remnants(verdict('Condition/1')), resource(2), ...remnants(resource(1))],
+    ],
     [() => store.erase([subject], t.fail), []],
   ]) {
     const before = readFileSync(logs()[0])
@@ -226,7 +244,7 @@ t.test('an old erasure spares the recovered labels of a later version', async (t
   t.same(await onDisk(), items)
   await store.labels.beginRecovery(subject, 2000)
   await store.forgetRecords(subject, [id(1)], 2000)
-  t.same(await onDisk(), [], 'but not what the log had before the recovery')
+  t.same(await onDisk(), remnants(...items), 'but not what the log had before the recovery')
 })
 
 t.test('the labels of a version 1 file move to the log', async (t) => {

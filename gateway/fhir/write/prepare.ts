@@ -1,4 +1,4 @@
-/** Takes writes as far as they go without a change: to checked resources for each chart. */
+/** Turns writes into checked resources for each chart. It stores only the levels of refused ones. */
 import { textAt } from '../../../clinical/json.ts'
 import type { Authorship } from '../../../client/packs/descriptor.ts'
 import { isForInstitutionChart } from '../../../institution/writes/institution-chart.ts'
@@ -28,11 +28,12 @@ import { labelDrafts, type WriteDraft } from './labels.ts'
 import type { Lookups } from './lookups.ts'
 import type { PatientTarget } from './patients.ts'
 import { resolveReferences } from './references.ts'
-import { noPatient, notCollected, recordClosed } from './refusals.ts'
+import { noPatient, notCollected, recordClosed, recordErased } from './refusals.ts'
 import { rewrite } from './rewrite.ts'
 import type { Siblings } from './siblings.ts'
 import { conditionTagsOf, findTarget, lastingNames, type WriteTarget } from './targets.ts'
 import { refusing, type Write } from './write.ts'
+import { keepLevels } from './left-out.ts'
 
 const AT_ONCE = 8
 
@@ -49,6 +50,8 @@ export interface PrepareParts {
   readonly author: Author | undefined
   /** The writes are the entries of one document. */
   readonly isDocument: boolean
+  /** One refusal stops all writes. */
+  readonly isAtomic: boolean
 }
 
 /** Each step gives some writes their `refusal`, and then returns false. */
@@ -116,6 +119,7 @@ export class Preparation {
         })
       }
     })
+    await this.#refuseErased()
     if (this.#isClean()) await this.#dropLate()
     return this.#isClean()
   }
@@ -171,7 +175,23 @@ export class Preparation {
         })
       })
     })
+    await keepLevels(all, this.#parts)
     return this.#isClean()
+  }
+
+  /** Refuses new versions of erased records. Their levels still reach the records that cite them. */
+  async #refuseErased(): Promise<void> {
+    const erased = this.#allTargets().filter(({ isErased }) => isErased)
+    if (erased.length === 0) return
+    const { security, context } = this.#parts
+    const planned = labelDrafts([...this.drafts.values()], security, labellerOf(context)) ?? []
+    for (const { homed } of erased) homed.write.refusal = recordErased()
+    const targets = [...this.drafts.keys()]
+    const writes = planned.map((each, at) => ({
+      target: targets[at]!,
+      resource: this.#asWritten(each, targets[at]!),
+    }))
+    await keepLevels(writes, this.#parts)
   }
 
   /** Call it after `check`, and before the commit. */

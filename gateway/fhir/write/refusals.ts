@@ -17,6 +17,9 @@ export const patientBeingErased = (): Refusal =>
 export const recordClosed = (state: 'withdrawn' | 'erased'): Refusal =>
   new Refusal(410, 'GATEWAY_RECORD_CLOSED', `the record was ${state}; new care needs a later date`)
 
+export const recordErased = (): Refusal =>
+  new Refusal(410, 'GATEWAY_RECORD_CLOSED', 'the record of this resource was erased')
+
 export const preconditionFailed = (message: string): Refusal =>
   new Refusal(412, 'GATEWAY_PRECONDITION_FAILED', message)
 

@@ -9,7 +9,7 @@ import { bytesToText, fromHex, toHex } from '../../../primitives/bytes.ts'
 import { newestOf } from '../../../primitives/calls/chart-log.ts'
 import { isIdInChart } from '../../../primitives/calls/pack-labels.ts'
 import type { TagMeaning } from '../../../privacy/tags.ts'
-import { badRequest, Refusal } from '../../core/refusal.ts'
+import { badRequest, type Refusal } from '../../core/refusal.ts'
 import { isLedgerId } from '../ids.ts'
 import type { OpenChart } from './chart.ts'
 import { isShared, type Homed } from './homes.ts'
@@ -27,6 +27,8 @@ export interface WriteTarget {
   readonly id: string
   /** The stored resource stays as it is, as after a conditional create with a match. */
   readonly keeps: boolean
+  /** The write will be refused, once its level is known. */
+  readonly isErased?: boolean
 }
 
 export interface TargetParts {
@@ -59,7 +61,7 @@ export async function findTarget(
   // A drug is erased with its last prescription, and the next one brings it back.
   const isGone = state === 'erased' && (type !== 'Medication' || isLedgerId(write.id ?? ''))
   if (isGone || chart.stored.log.chart.waiting.has(bytesToText(place.record)))
-    throw new Refusal(410, 'GATEWAY_RECORD_CLOSED', 'the record of this resource was erased')
+    return { homed, chart, place, id, keeps: false, isErased: true }
   const own = asText(write.resource['id']) ?? ''
   if (isUpdate && isLedgerId(own) && own !== id && !parts.takesAnyId)
     throw badRequest('the id of the resource is not that of the record to update')

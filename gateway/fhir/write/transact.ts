@@ -343,6 +343,7 @@ class Run {
       by: authorshipOf(this.#caller),
       author: this.#caller.grant.author,
       isDocument: patient !== undefined,
+      isAtomic: this.#options.isAtomic,
     }
   }
 

@@ -1,0 +1,129 @@
+/**
+ * Guesses the levels that release 0.4.0 and earlier lost without a trace: those of records that were
+ * never collected, and of erased ones under a name that no tag shows. It errs on the closed side.
+ */
+import type { ChartLog } from '../../client/actions/get-chart-log.ts'
+import { qualifierOf } from '../../custodian-api/labels/names.ts'
+import type { RememberedResource } from '../../custodian-api/patients/patient-file.ts'
+import { closedMsOf } from '../../institution/charts/log-index.ts'
+import type { Tagger } from '../../institution/charts/resource-entry.ts'
+import { packedLevelOf, typed } from '../../institution/charts/tagged-chart.ts'
+import { erasedEntries } from '../../institution/tombstones/logged-levels.ts'
+import { KEEPS_REMNANTS } from '../../institution/writes/earlier-labels.ts'
+import { topicFacets } from '../../interop/fhir/facets.ts'
+import { LEVEL_BY_SENSITIVITY, type Sensitivity } from '../../interop/fhir/sensitivity-table.ts'
+import { isClosed, packLevel } from '../../interop/fhir/spread.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { recordIdOf } from '../../primitives/calls/chart-log.ts'
+import type { DirectiveTerms } from '../../primitives/calls/directives.ts'
+import { hasTag } from '../../primitives/calls/record-links.ts'
+import type { Confidentiality } from '../../primitives/calls/labels.ts'
+import type { CurrentChart } from '../../institution/updates/current-chart.ts'
+import { findCitations } from '../../interop/fhir/citations.ts'
+import { linksOf } from '../../interop/fhir/links.ts'
+import type { JsonObject } from '../../interop/fhir/json.ts'
+import { fingerprintTag, HAS_FINGERPRINTS } from '../../institution/tombstones/fingerprints.ts'
+import { fingerprintKeyOf } from '../../custodian-api/patients/tombstone-blocks.ts'
+
+/** A reference to one of these tells why care was given. Others often lead nowhere by design. */
+export const REASON_TYPES = [
+  'Condition',
+  'Encounter',
+  'EpisodeOfCare',
+  'Observation',
+  'Procedure',
+  'DiagnosticReport',
+  'ServiceRequest',
+  'MedicationRequest',
+]
+
+const TYPE_BY_ELEMENT = new Map([
+  ['encounter', 'Encounter'],
+  ['context', 'Encounter'],
+  ['reasonReference', 'Condition'],
+  ['condition', 'Condition'],
+  ['addresses', 'Condition'],
+  ['request', 'MedicationRequest'],
+])
+
+/** From this time on, a record of these types and this packed level may be missing. */
+export interface Gap {
+  readonly sinceMs: number
+  readonly types: readonly string[]
+  readonly level: number
+  /** An identifier would find the record, so one that finds none means another. */
+  readonly hasFingerprints?: boolean
+}
+
+/** A guess has no topic, which would be a false statement, and could forbid the record's updates. */
+export function gapsOfDirective(
+  { active, rules }: DirectiveTerms,
+  sinceMs: number,
+  tagOf: Tagger,
+): Gap[] {
+  const conditions = rules
+    .filter(({ effect, actions }) => active && effect === 'deny' && actions.includes('collect'))
+    .flatMap(({ labels, filters }) => (labels ? [labels, ...filters] : filters))
+  const tags = new Set(conditions.flatMap((each) => each.tags.map(toHex)))
+  return (Object.keys(LEVEL_BY_SENSITIVITY) as Sensitivity[])
+    .filter((each) => tags.has(toHex(tagOf(topicFacets([each])[0]!))))
+    .map((each): Confidentiality => LEVEL_BY_SENSITIVITY[each])
+    .concat(conditions.flatMap(({ levels }) => levels))
+    .map((confidentiality) => packLevel({ confidentiality, sensitivities: [] }))
+    .filter(isClosed)
+    .map((level) => ({ sinceMs, types: REASON_TYPES, level }))
+}
+
+export function gapsOfErasures(log: ChartLog, tagOf: Tagger): Gap[] {
+  return [...erasedEntries(log, tagOf).entries].map((entry) => ({
+    sinceMs: closedMsOf(log, recordIdOf(log.chart, entry)) ?? 0,
+    types: REASON_TYPES.filter((type) => hasTag(entry, tagOf(typed(type)))),
+    level: packedLevelOf(entry, undefined),
+    hasFingerprints: hasTag(entry, fingerprintTag(fingerprintKeyOf({ tagOf }), HAS_FINGERPRINTS)),
+  }))
+}
+
+export interface GuessParts {
+  readonly chart: CurrentChart
+  readonly gaps: readonly Gap[]
+  /** Whether none of the patient's records, in any state, has this name. */
+  readonly isDangling: (name: string) => boolean
+}
+
+/** The packed level that each dangling name which the resource cites may have had. */
+export async function guessLevels(
+  { chart, gaps, isDangling }: GuessParts,
+  { keys, cites }: RememberedResource,
+): Promise<[name: string, level: number][]> {
+  const entry = keys.flatMap((key) => chart.stored.byKey(key)?.packed ?? []).at(-1)
+  if (entry?.state !== 'live' || cites.includes(KEEPS_REMNANTS)) return []
+  const storedMs = Number(chart.stored.log.rows[entry.position]!.timeMs)
+  const earlier = gaps.filter(({ sinceMs }) => sinceMs <= storedMs)
+  if (earlier.length === 0) return []
+  const names = cites.filter((name) => qualifierOf(name) === '' && isDangling(name))
+  const [opened] = names.every(typeIn) ? [] : await chart.read([entry])
+  const implied = impliedTypes(opened?.resource ?? {})
+  return names.flatMap((name) => {
+    const level = earlier
+      .filter(({ types }) => types.includes(typeIn(name) ?? implied.get(name) ?? ''))
+      .filter(({ hasFingerprints }) => !hasFingerprints || !name.includes('?'))
+      .reduce((all, gap) => all | gap.level, 0)
+    return level === 0 ? [] : [[name, level]]
+  })
+}
+
+const typeIn = (name: string): string | undefined => /^(\w+)[/?]/.exec(name)?.[1]
+
+/** A UUID or an identifier shows by its element whether it means a visit or, say, an author. */
+function impliedTypes(resource: JsonObject): Map<string, string> {
+  const types = new Map<string, string>()
+  for (const link of linksOf(resource)) {
+    const type = TYPE_BY_ELEMENT.get(link.member)
+    if (type === undefined) continue
+    // A note cites each name without a qualifier.
+    const note = { resourceType: 'Communication', resource: {}, reference: '', key: '' }
+    const { cites } = findCitations({ ...note, id: undefined, links: [link] }, () => undefined)
+    for (const name of cites.keys()) types.set(name, type)
+  }
+  return types
+}

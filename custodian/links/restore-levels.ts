@@ -1,0 +1,114 @@
+/**
+ * Closes the stored records that are too open because the custodian has no remnant of what they cite.
+ * It only ever raises a level, and is safe to repeat.
+ */
+import type { ChartLog } from '../../client/actions/get-chart-log.ts'
+import { collectPages } from '../../client/pages.ts'
+import { verdictUnder } from '../../custodian-api/labels/items.ts'
+import { hashName, termOf } from '../../custodian-api/labels/names.ts'
+import { fingerprintKeyOf } from '../../custodian-api/patients/tombstone-blocks.ts'
+import { IMPORTER } from '../../institution/charts/record-lookup.ts'
+import { taggerOf } from '../../institution/charts/resource-entry.ts'
+import { readStoredChart } from '../../institution/charts/stored-chart.ts'
+import { withAnswers } from '../../institution/core/answers.ts'
+import { findErasedLevels } from '../../institution/tombstones/consult.ts'
+import { entriesNamed, type LogKeys } from '../../institution/tombstones/logged-levels.ts'
+import { ImportRun } from '../../institution/writes/import-run.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { directiveTerms } from '../../primitives/calls/directives.ts'
+import { decode } from '../../primitives/codec.ts'
+import { errorCode } from '../../primitives/error.ts'
+import { createTagDictionary } from '../../privacy/tags.ts'
+import type { CustodianKeys } from '../stores/master-key.ts'
+import {
+  gapsOfDirective,
+  gapsOfErasures,
+  guessLevels,
+  REASON_TYPES,
+  type Gap,
+} from './lost-levels.ts'
+import type { RememberedResource } from '../../custodian-api/patients/patient-file.ts'
+import { CurrentChart } from '../../institution/updates/current-chart.ts'
+
+type Parts = ImportRun['parts'] &
+  Pick<CustodianKeys, 'packs'> & { readonly keys: Pick<CustodianKeys, 'tagKey' | 'patients'> }
+
+interface Account extends Required<LogKeys> {
+  readonly log: ChartLog
+}
+
+/** For the first of the logs. The others are those of the accounts merged with it. */
+export async function restoreLevels(parts: Parts, logs: readonly ChartLog[]): Promise<void> {
+  const [log] = logs
+  if (log === undefined || log.head.erased || log.chart.isClosed) return
+  const { subject } = log.chart
+  const { labels } = parts.keys.patients
+  const tagKey = await parts.keys.tagKey(subject)
+  const { resources } = await labels.all(subject)
+  if (tagKey === undefined || resources.length === 0) return
+
+  const run = new ImportRun(withAnswers(parts), { source: IMPORTER, indexSoon: true })
+  const route = { subject, tagKey }
+  const chart = await readStoredChart(run.parts, subject, log)
+  const listNames = (): string[] => resources.flatMap(({ cites }) => cites)
+  const levels = [
+    ...(await findErasedLevels(chart, run.scopeOf(route), listNames)),
+    ...(await guess(
+      parts,
+      new CurrentChart(run.parts, chart, run.scopeOf(route)),
+      logs,
+      resources,
+    )),
+  ]
+  if (levels.length === 0) return
+  const verdicts = levels.map(([name, level]) => verdictUnder(hashName(name), level))
+  await labels.add(subject, { verdicts, resources: [] }, 'unsaved')
+  await run.closeCiters(route)
+}
+
+/** Guesses only for the names that none of her records has, in any state. */
+async function guess(
+  parts: Parts,
+  chart: CurrentChart,
+  logs: readonly ChartLog[],
+  resources: readonly RememberedResource[],
+): Promise<[name: string, level: number][]> {
+  const accounts: Account[] = []
+  for (const log of logs) {
+    const tagKey = await parts.keys.tagKey(log.chart.subject)
+    const tags = tagKey && createTagDictionary(tagKey)
+    if (tags) accounts.push({ log, tagOf: taggerOf(tags), fingerprintKey: fingerprintKeyOf(tags) })
+  }
+  const gaps = (await Promise.all(accounts.map((each) => gapsOf(parts, each)))).flat()
+  if (gaps.length === 0) return []
+  const known = new Set<string>()
+  for (const { log } of accounts) {
+    const remembered = await parts.keys.patients.labels.all(log.chart.subject)
+    for (const name of remembered.resources.flatMap(({ citedAs }) => citedAs))
+      known.add(termOf(name))
+  }
+  const isLogged = (name: string): boolean =>
+    accounts.some((each) => entriesNamed(each.log, each, REASON_TYPES, name).length > 0)
+  const isDangling = (name: string): boolean => !known.has(termOf(name)) && !isLogged(name)
+  const guessed: [name: string, level: number][] = []
+  for (const each of resources)
+    guessed.push(...(await guessLevels({ chart, gaps, isDangling }, each)))
+  return guessed
+}
+
+async function gapsOf({ client }: Parts, { log, tagOf }: Account): Promise<Gap[]> {
+  const patient = toHex(log.chart.subject)
+  const directives = await collectPages((page) =>
+    client.callSigned('consent_directives', { ...page, patient }),
+  ).catch((error: unknown) => {
+    // The account is another institution's.
+    if (errorCode(error) !== 'RPC_NOT_FOUND') throw error
+    return []
+  })
+  return directives
+    .filter(({ status, keepsLimits }) => status === 'active' || keepsLimits)
+    .flatMap(({ terms, changedAtMs }) =>
+      gapsOfDirective(decode(directiveTerms, fromHex(terms)), changedAtMs, tagOf),
+    )
+    .concat(gapsOfErasures(log, tagOf))
+}

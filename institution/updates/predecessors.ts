@@ -1,0 +1,98 @@
+/**
+ * The update rules see only live records. A converted resource that would have continued a closed or
+ * forbidden record, or reported on such an order, gets that record's level here.
+ */
+import { termOfKey } from '../../custodian-api/labels/names.ts'
+import { FORMER, IDENTITY } from '../../custodian-api/labels/remnants.ts'
+import { dateFacets } from '../../interop/fhir/facets.ts'
+import type { PlannedResource } from '../../interop/fhir/plan.ts'
+import { isClosed } from '../../interop/fhir/spread.ts'
+import { codeOf, hasFillerNumber, idOf, timeOf, typeOf } from '../../interop/updates/elements.ts'
+import { identityKeys, isFixed, numberKeys, originOf } from '../../interop/updates/keys.ts'
+import { stateOf } from '../../interop/updates/state.ts'
+import type { Resource } from '../../interop/updates/view.ts'
+import { hasClosedRecords } from '../charts/log-index.ts'
+import { instanceOf, typeAndCodes } from '../charts/resource-entry.ts'
+import { keyed, type TaggedChart } from '../charts/tagged-chart.ts'
+
+/** A number names one of these, whatever code each sender gives it. Several tests share theirs. */
+const KNOWN_BY_NUMBER = ['Encounter', 'DocumentReference', 'Appointment']
+/** These recur under one number or code. */
+const KNOWN_BY_DAY = ['Observation', 'DiagnosticReport', 'Immunization']
+
+const orderKeys = (resource: Resource): string[] =>
+  typeOf(resource) === 'DiagnosticReport' && originOf(resource) === 'message'
+    ? numberKeys(resource)
+    : []
+
+const needsCode = (resource: Resource): boolean =>
+  !KNOWN_BY_NUMBER.includes(typeOf(resource)) || numberKeys(resource).length === 0
+
+const hash = (...parts: string[]): string => termOfKey(JSON.stringify(parts))
+
+/** `own` are the names that it goes by, and `sought` those of the records that it may follow. */
+function identitiesOf(
+  resource: Resource,
+  { codes }: PlannedResource,
+): Record<'own' | 'sought', string[]> {
+  if (isFixed(resource)) return { own: [], sought: [] }
+  const type = typeOf(resource)
+  const code = needsCode(resource) ? codeOf(resource) || (codes[0]?.code ?? '') : ''
+  const day = KNOWN_BY_DAY.includes(type) ? timeOf(resource).slice(0, 10) : ''
+  const part = type === 'DocumentReference' ? (stateOf(resource)?.subId ?? '') : day
+  const keys = identityKeys(resource)
+  const own = (keys.length > 0 ? keys : [idOf(resource)]).map((key) => hash(type, key, code, part))
+  const sought = [
+    ...own,
+    ...orderKeys(resource).map((key) => hash('ServiceRequest', key, code, '')),
+  ]
+  if (type !== 'MedicationRequest') return { own, sought }
+  // A pharmacy answers a prescription under its own code for the drug.
+  const numbers = keys.map((key) => hash(type, key))
+  return hasFillerNumber(resource)
+    ? { own, sought: [...sought, ...numbers] }
+    : { own: [...own, ...numbers], sought }
+}
+
+/** Adds the names by which each resource meets its remnant, and a report the remnant of its order. */
+export function withPredecessors(
+  planned: readonly PlannedResource[],
+  resources: readonly Resource[],
+): PlannedResource[] {
+  const identities = planned.map((each) => identitiesOf(resources[each.entry]!, each))
+  // Vendors give many entries one id, which then identifies none of them.
+  const uses = Map.groupBy(
+    identities.flatMap(({ own }) => [...new Set(own)]),
+    (name) => name,
+  )
+  const isUnique = (name: string): boolean => (uses.get(name)?.length ?? 0) <= 1
+  return planned.map((each, at) => ({
+    ...each,
+    alsoCitedAs: identities[at]!.own.filter(isUnique).map((name) => IDENTITY + name),
+    alsoCites: identities[at]!.sought.filter(isUnique).map((name) => FORMER + name),
+  }))
+}
+
+/** The packed level of those predecessors that the logs show. A withdrawn record has no remnant. */
+export function levelOfClosed(
+  { codes, date }: PlannedResource,
+  resource: Resource,
+  charts: readonly TaggedChart[],
+): number {
+  const withClosed = charts.filter(({ stored }) => hasClosedRecords(stored.log))
+  if (withClosed.length === 0 || isFixed(resource)) return 0
+  const type = typeOf(resource)
+  const code = needsCode(resource) ? typeAndCodes(type, codes).slice(1, 2) : []
+  const day = date && KNOWN_BY_DAY.includes(type) ? dateFacets(date).slice(0, 1) : []
+  // The ids in a document are too often a template's.
+  const keys = originOf(resource) === 'message' ? identityKeys(resource) : []
+  const searches = [
+    [instanceOf(`${type}/${idOf(resource)}`), ...code, ...day],
+    ...keys.map((key) => [keyed(`${type} ${key}`), ...code, ...day]),
+    ...orderKeys(resource).map((key) => [keyed(`ServiceRequest ${key}`), ...code]),
+  ]
+  return withClosed
+    .flatMap((chart) => searches.map((tags) => chart.closedLevel(tags)))
+    .filter(isClosed)
+    .reduce((all, level) => all | level, 0)
+}

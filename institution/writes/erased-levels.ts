@@ -1,0 +1,26 @@
+/** Brings the levels that tombstones hold into a write, so that `EarlierLabels` passes them on. */
+import { hashName } from '../../custodian-api/labels/names.ts'
+import type { PlannedResource } from '../../interop/fhir/plan.ts'
+import { unpackLevel } from '../../interop/fhir/spread.ts'
+import type { RecordScope } from '../charts/record-lookup.ts'
+import type { StoredChart } from '../charts/stored-chart.ts'
+import { findErasedLevels } from '../tombstones/consult.ts'
+
+const citedBy = ({ cites, alsoCites = [] }: PlannedResource): string[] => [...cites, ...alsoCites]
+
+/** In the same order. A resource that cites an erased record leaves a verdict under that name. */
+export async function withErasedLevels(
+  chart: StoredChart,
+  scope: RecordScope,
+  resources: readonly PlannedResource[],
+): Promise<readonly PlannedResource[]> {
+  if (resources.length === 0) return resources
+  const levels = await findErasedLevels(chart, scope, () => resources.flatMap(citedBy))
+  if (levels.size === 0) return resources
+  return resources.map((resource) => {
+    const leaves = citedBy(resource)
+      .filter((name) => levels.has(name))
+      .map((name) => ({ name: hashName(name), ...unpackLevel(levels.get(name)!) }))
+    return leaves.length === 0 ? resource : { ...resource, leaves: [...resource.leaves, ...leaves] }
+  })
+}
