@@ -18,7 +18,7 @@ export type Block = string
 
 export const PAYLOAD_BYTES = 14
 const KIND = { hash: '0001', key: '0002' } as const
-/** See `level-blocks.ts`. */
+/** See `labels/level-blocks.ts`. */
 export const LEVEL_KIND = '0010'
 /** These bound what each backup copy adds to the ledger. The most telling values come first. */
 const LIMITS = { numbers: 16, sourceIds: 4, details: 3 } as const

@@ -18,7 +18,7 @@ import {
   keyBlockOf,
   type Block,
 } from '../../custodian-api/patients/tombstone-blocks.ts'
-import { levelBlocks } from '../../custodian-api/patients/level-blocks.ts'
+import { levelBlocks } from '../../custodian-api/labels/level-blocks.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 
 export interface DestroyParts {

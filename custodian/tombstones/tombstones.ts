@@ -40,7 +40,7 @@ import { readTombstone, storeSupplement } from './sealed-blocks.ts'
 import type { TombstoneAnswer, TombstoneRequest } from '../../custodian-api/messages/tombstones.ts'
 import { carryOptOut, type FormerAccount } from './opt-out.ts'
 import type { LedgerPart } from '../patients/tombstone-store.ts'
-import { levelsInBlocks } from '../../custodian-api/patients/level-blocks.ts'
+import { levelsInBlocks } from '../../custodian-api/labels/level-blocks.ts'
 
 const SCHEDULE = { firstMs: 0, intervalMs: 1_000, retryMs: 5_000 }
 

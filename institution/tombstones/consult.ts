@@ -24,7 +24,7 @@ import {
   type Fingerprints,
 } from './fingerprints.ts'
 import { ClosedRecords, ErasedChart, type Closure, type Tombstones } from './rules.ts'
-import { APPLICATION_SYSTEM } from '../../clinical/origin.ts'
+import { addedBy } from '../charts/resource-entry.ts'
 import { termOf } from '../../custodian-api/labels/names.ts'
 
 /** For the sender of data that `isErasedPerson` has stopped. */
@@ -116,7 +116,7 @@ export async function findErasedLevels(
   return found
 }
 
-/** What the gateway adds to a resource. Only an application's own write has that application's tag. */
+/** What the gateway adds to a resource. An application's write has an `addedBy` tag, and no system's has. */
 interface Sent {
   readonly sentUpdated?: string
   readonly moreTags?: readonly TagMeaning[]
@@ -167,7 +167,7 @@ export async function findBarred(
     const files = (): Fingerprints[] => citedFiles(arrival.json, binaries)
     const isLoneFile = binaries.length === resources.length
     const asked = { ...arrival, files, isLoneFile, isMoved: resource.isMoved === true }
-    const isByApplication = resource.moreTags?.some(({ system }) => system === APPLICATION_SYSTEM)
+    const isByApplication = resource.moreTags?.some(({ system }) => system === addedBy('').system)
     const closure = (isByApplication ? [asked] : withUntagged(asked))
       .flatMap((form) => [...tombstones.map((each) => each.bars(form, record)), former?.bars(form)])
       .find(Boolean)

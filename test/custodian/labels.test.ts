@@ -24,7 +24,7 @@ import { EncryptedFiles } from '../../storage/encrypted-files.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
 import { bySize } from '../helpers/size.ts'
 import { toRemnants, withoutRecords } from '../../custodian-api/labels/remnants.ts'
-import { levelBlocks, levelsInBlocks } from '../../custodian-api/patients/level-blocks.ts'
+import { levelBlocks, levelsInBlocks } from '../../custodian-api/labels/level-blocks.ts'
 
 const id = (n) => new Uint8Array(32).fill(n)
 const subject = id(200)

@@ -5,9 +5,9 @@
 import { PATIENT_LABEL } from '../../interop/fhir/citations.ts'
 import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { hmacSha256 } from '../../primitives/hmac.ts'
-import { termOf } from '../labels/names.ts'
-import { remnantName } from '../labels/remnants.ts'
-import { LEVEL_KIND, type Block } from './tombstone-blocks.ts'
+import { termOf } from './names.ts'
+import { remnantName } from './remnants.ts'
+import { LEVEL_KIND, type Block } from '../patients/tombstone-blocks.ts'
 
 /** In hex digits. The kind and the hash of the name come first. */
 const PREFIX_DIGITS = 24
