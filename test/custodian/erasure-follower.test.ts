@@ -15,6 +15,7 @@ import { silentLogger as logger } from '../../primitives/ports.ts'
 import { ChartWorld, DAY_MS } from '../helpers/chart-world.ts'
 import { bytes32, sectionOf } from '../helpers/contract-world.ts'
 import { testDirectory } from '../helpers/directory.ts'
+import { toRemnants } from '../../custodian-api/labels/remnants.ts'
 
 async function scene(t) {
   const world = new ChartWorld()
@@ -124,9 +125,13 @@ t.test('the patient file forgets an erased resource and its verdicts', async (t)
   })
   erase(world.recordId('Encounter/1'))
   await follower().applyNew()
+  const left = toRemnants({
+    verdicts: ['Encounter/1', 'labelled Encounter/1'].map(verdict),
+    resources: [resource('Encounter/1')],
+  })
   t.same((await keys.patients.read(subject)).labels, {
-    verdicts: [verdict('Condition/2')],
-    resources: [resource('Condition/2')],
+    verdicts: [verdict('Condition/2'), ...left.verdicts],
+    resources: [resource('Condition/2'), ...left.resources],
   })
 })
 

@@ -290,6 +290,7 @@ t.test('merged accounts give the levels that one account would', async (t) => {
   const nameOf = ([n, isRecordId]) => `Condition/${isRecordId ? toHex(id(n)) : n}`
   const row = fc.record({
     account: fc.nat(2),
+    isErased: fc.constantFrom(false, false, true),
     cites: fc.array(fc.tuple(fc.nat(5), fc.boolean()).map(nameOf), { maxLength: 2 }),
     level: fc.constantFrom('', '', '', 'R', 'V'),
   })
@@ -297,16 +298,19 @@ t.test('merged accounts give the levels that one account would', async (t) => {
   const property = fc.asyncProperty(fc.array(row, { minLength: 6, maxLength: 6 }), async (rows) => {
     const accounts = [0, 1, 2].map(() => randomBytes(32))
     const all = []
-    for (const [n, { account, cites, level }] of rows.entries()) {
+    for (const [n, { account, cites, level, isErased }] of rows.entries()) {
       const items = [resource(n, cites), ...(level ? [verdict(`Condition/${n}`, level)] : [])]
       all.push(...items)
       await store.labels.add(accounts[account], labelsOf(items), 'unsaved')
+      if (isErased) await store.forgetRecords(accounts[account], [id(n)])
     }
     await store.labels.share(accounts)
     const found = accounts.map((each) => store.labels.read(each, ({ graph }) => levelsOf(graph)))
     deepEqual(
       (await Promise.all(found)).flat().sort(),
-      levelsOf(LabelGraph.of(labelsOf(all))).sort(),
+      levelsOf(LabelGraph.of(labelsOf(all)))
+        .filter((line) => !rows[/\d/.exec(line)[0]].isErased)
+        .sort(),
     )
   })
   await t.resolves(fc.assert(property, { seed: 40, numRuns: bySize({ usual: 12, full: 40 }) }))

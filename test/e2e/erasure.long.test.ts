@@ -55,6 +55,7 @@ import { startCustodianHere } from '../helpers/custodian-here.ts'
 import { eventually } from '../helpers/dev.ts'
 import { servingNodes } from '../helpers/serving-nodes.ts'
 import { objectsIn } from '../vault/object-files.ts'
+import { toRemnants } from '../../custodian-api/labels/remnants.ts'
 
 t.setTimeout(590_000)
 
@@ -338,9 +339,13 @@ t.test('both catch up, also when they are killed as they start', async (t) => {
     4,
     "the stranger's pack, the pack with an entry left, one old record",
   )
+  const remnants = toRemnants({
+    verdicts: [{ name: 'Condition/1', confidentiality: 'R', sensitivities: ['HIV'] }],
+    resources: [remembered('Condition/1', secret)],
+  })
   t.same((await own.keys.patients.read(subject)).labels, {
-    verdicts: [],
-    resources: [remembered('Observation/2', kept)],
+    verdicts: remnants.verdicts,
+    resources: [remembered('Observation/2', kept), ...remnants.resources],
   })
   const again = await asHospital('record', 'erase', '--yes', '--record', toHex(old))
   t.match(again, { code: 0, stdout: /Already erased[^]*: complete/ })

@@ -46,6 +46,7 @@ export async function rereadPatient(job: Rereading): Promise<Reread> {
   for (const account of [subject, ...(await otherAccounts(run.parts, subject))])
     charts.push((await openChart(run, account)).chart)
   let result = await draftPatient(job, new WorkingView(charts))
+  if (!job.isPreview) await keepLevels(job, result.leftOut)
   // An earlier run may have died before it raised the levels of what cites its versions.
   const wasReread = charts.some(
     ({ stored, scope }) => everTagged(stored.log, scope.tags.tagOf(REREAD)).length > 0,
@@ -59,6 +60,18 @@ export async function rereadPatient(job: Rereading): Promise<Reread> {
     async (_, view) => (result = await draftPatient(job, view)).drafted,
   )
   return result
+}
+
+/** A sensitive record that stays out still closes the records that cite it. */
+async function keepLevels({ run }: Update, leftOut: Drafted['changed']): Promise<void> {
+  const sensitive = leftOut.filter(({ draft }) => draft.leaves.length > 0)
+  for (const [{ scope }, own] of groupBy(sensitive, ({ chart }) => chart)) {
+    const { route } = await openChart(run, scope.subject)
+    await run.leaveOut(
+      route,
+      own.map(({ draft }) => draft),
+    )
+  }
 }
 
 async function draftPatient(job: Rereading, view: WorkingView) {
@@ -82,6 +95,7 @@ async function draftPatient(job: Rereading, view: WorkingView) {
   for (const [id, each] of made)
     made.set(id, { ...each, resource: withoutForeignName(each.resource, chartOf) })
 
+  let leftOut: Drafted['changed'] = []
   // Nothing may give way to a record that will then not be stored.
   for (;;) {
     const held = new Map(unexplained)
@@ -89,6 +103,9 @@ async function draftPatient(job: Rereading, view: WorkingView) {
     const drafted = draftCorrections(job, view, { records, made, corrections })
     const barred = await findUnstorable(job, drafted)
     for (const id of barred) unexplained.set(id, 'closed')
+    leftOut = leftOut.concat(
+      drafted.changed.filter(({ resource }) => barred.includes(idOf(resource))),
+    )
     if (barred.some((id) => !held.has(id))) continue
     // Without its link, a superseded part would stay open when the whole is erased.
     const parts = [...corrections].filter(([, { action }]) => action === 'supersede')
@@ -110,7 +127,7 @@ async function draftPatient(job: Rereading, view: WorkingView) {
     const left = [...held]
       .filter(([id]) => isChosen && differences(stored.get(id), made.get(id)?.resource).length > 0)
       .map(([id, reason]) => ({ ...describe(id), reason }))
-    return { changes, left, drafted, originals, records }
+    return { changes, left, leftOut, drafted, originals, records }
   }
 }
 
