@@ -92,6 +92,13 @@ function stepWords(dosage: Json): string {
   return says(all, written) ? all : `${all} (“${written}”)`
 }
 
+/** Some senders repeat the drug's name where they have no instruction. */
+function withoutDrugName(dosage: Json, { medicationCodeableConcept: drug }: Json): Json {
+  const written = textAt(dosage, 'text').toLowerCase()
+  const names = [...textsAt(drug, 'text'), ...textsAt(drug, 'coding.display')]
+  return names.some((name) => name.toLowerCase() === written) ? { ...dosage, text: '' } : dosage
+}
+
 export function dosageWords(json: Json): string {
   const order = ({ sequence }: Json): number => (typeof sequence === 'number' ? sequence : 0)
   const steps = dosagesOf(json).sort((a, b) => order(a) - order(b))
@@ -100,7 +107,10 @@ export function dosageWords(json: Json): string {
     // Senders also number the doses of one day, so only a step that ends is followed by the next.
     const ends = ENDS.flatMap((key) => valuesAt(steps[at - 1], `timing.repeat.${key}`))
     const isNext = ends.length > 0 && step['sequence'] !== steps[at - 1]!['sequence']
-    const own = joined([stepWords(step), new Set(days).size > 1 ? days[at]! : ''], ', ')
+    const own = joined(
+      [stepWords(withoutDrugName(step, json)), new Set(days).size > 1 ? days[at]! : ''],
+      ', ',
+    )
     return joined([all, own], isNext ? words.next : '; ')
   }, '')
 }

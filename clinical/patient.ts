@@ -3,7 +3,7 @@ import { deathOf } from './death.ts'
 import { distinct, joined, lookUp, objectOf, textAt, textsAt, valuesAt } from './json.ts'
 import { strictWordsOf } from './names.ts'
 import type { PatientLine } from './summary/types.ts'
-import { dateWords, DAY_MS, personName, writtenMs } from './values.ts'
+import { dateWords, DAY_MS, nameWords, personName, rankName, writtenMs } from './values.ts'
 import { text } from './words/words.ts'
 
 function namesOf(json: unknown): string[][] {
@@ -100,10 +100,20 @@ function recordNumbers(patient: unknown): string[] {
   return short.length > 0 ? short.slice(0, UNTYPED_MAX) : values.slice(0, 1)
 }
 
+/** Each record's name, without those that another hospital knows to be out of use. */
+function namesInUse(people: readonly unknown[], nowMs: number): string[] {
+  const names = distinct(people.map((each) => personName(each, nowMs)))
+  const outOfUse = valuesAt(people, 'name')
+    .filter((name) => rankName(name, nowMs) > 0)
+    .map(nameWords)
+  const inUse = names.filter((name) => !outOfUse.includes(name))
+  return inUse.length > 0 ? inUse : names
+}
+
 /** The fullest details count. A death in any of `all` does too, merged duplicates included. */
 export function patientOf(people: unknown[], nowMs: number, all = people): PatientLine {
   const fullest = (texts: string[]): string => texts.sort((a, b) => b.length - a.length)[0] ?? ''
-  const name = fullest(people.map(personName))
+  const name = fullest(namesInUse(people, nowMs))
   const birthDate = fullest(textsAt(people, 'birthDate'))
   const sex = distinct(textsAt(people, 'gender').filter((each) => each !== 'unknown')).join('/')
   const deaths = all.flatMap((each) => deathOf(each) ?? [])

@@ -81,8 +81,11 @@ function localDate(date: string): string {
 }
 
 /** In the precision in which it was written, and by default in its zone. Anything else stays as it is. */
-export function dateWords(written: string, { withTime = false } = {}): string {
-  const date = isLocalTime ? localDate(written) : written
+export function dateWords(
+  written: string,
+  { withTime = false, isLocal = isLocalTime } = {},
+): string {
+  const date = isLocal ? localDate(written) : written
   const [, year, month, day, time, , zone] = DATE.exec(date) ?? []
   const ms = writtenMs(date)
   if (month === undefined || Number.isNaN(ms)) return date
@@ -165,11 +168,17 @@ export function nameWords(name: unknown): string {
   return joined(parts) || textOf(objectOf(name)['text']) || textOf(name)
 }
 
+/** 0 for a name in use, 1 for a nickname or a placeholder, and 2 for a former name. */
+export function rankName(name: unknown, nowMs: number): number {
+  const use = textAt(name, 'use')
+  if (/^(?:old|maiden)$/.test(use) || hasPassed(textAt(name, 'period.end'), nowMs)) return 2
+  return /^(?:nickname|anonymous|temp)$/.test(use) ? 1 : 0
+}
+
 /** The name in use, before earlier ones. */
-export function personName(json: unknown): string {
-  const names = listOf(objectOf(json)['name'])
-  const isPast = (name: unknown): boolean => /^(?:old|maiden)$/.test(textOf(objectOf(name)['use']))
-  return nameWords(names.find((name) => !isPast(name)) ?? names[0])
+export function personName(json: unknown, nowMs = Date.now()): string {
+  const names = valuesAt(json, 'name').filter(nameWords)
+  return nameWords(names.sort((a, b) => rankName(a, nowMs) - rankName(b, nowMs))[0])
 }
 
 function addressWords(address: Json): string {

@@ -40,6 +40,8 @@ function heading({ patient, codeStatus, alerts, implants, pregnancy }: Summary):
     ...marked('Alert', alerts),
     ...marked('Implant', implants),
     ...marked('Pregnancy', pregnancy),
+    ...(patient.bloodGroup ? [`Blood group: ${lineText(patient.bloodGroup)}`] : []),
+    ...(patient.contacts ?? []).map((each) => `Whom to call: ${lineText(each)}`),
   ].join('\n')
 }
 

@@ -5,7 +5,7 @@ import { recordsOf } from '../../clinical/summary/cultures.ts'
 import { Family } from '../../clinical/summary/family.ts'
 import { isolatesOf } from '../../clinical/summary/isolates.ts'
 import { holds, measureOf, rangeOf, valueAs } from '../../clinical/summary/results.ts'
-import { rowsOf, type Group, type Row } from '../../clinical/summary/rows.ts'
+import { isResultLine, rowsOf, type Group, type Row } from '../../clinical/summary/rows.ts'
 import { quantityOf, type Convert } from '../../clinical/units/quantities.ts'
 import { numberWords, unitWords } from '../../clinical/values.ts'
 import { text } from '../../clinical/words/words.ts'
@@ -46,7 +46,7 @@ export function seriesOf(items: readonly Item[]): Row<Item>[] {
   const own = results
     .filter((each) => each.json!['resourceType'] === 'Observation' && !grown.has(each))
     .filter((each) => holds(each) && !hasFlag(each, 'other-subject', 'modified'))
-  return rowsOf(own, family)
+  return rowsOf(own.filter(isResultLine), family)
 }
 
 function panelRow({ key, labels, all }: Row<Item>, convert?: Convert): PanelRow {

@@ -1,6 +1,6 @@
 /** Prepares a part of a chart for a summary that the patient hands over. */
 import type { ChartResource } from '../charts/types.ts'
-import { emergencyKindOf } from '../../clinical/emergency-kind.ts'
+import { summaryKindOf } from '../../clinical/summary/lasting-devices.ts'
 import { textsAt } from '../../clinical/json.ts'
 import { Links } from '../../clinical/links.ts'
 import { text } from '../../clinical/words/words.ts'
@@ -30,7 +30,7 @@ function outdatedIn(
   if (chosen.length === all.length) return new Set()
   const bearing = all.filter(
     (each) =>
-      each.descriptor.resourceType === 'Encounter' || emergencyKindOf(entryOf(each).json ?? {}),
+      each.descriptor.resourceType === 'Encounter' || summaryKindOf(entryOf(each).json ?? {}),
   )
   const given = new Set(chosen)
   const whole = headingRecords(bearing, nowMs)

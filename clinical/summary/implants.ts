@@ -8,6 +8,7 @@ import { REMOVAL, SINGLE_IMPLANTS, UPKEEP } from '../terminology/procedures.ts'
 import { isAbout, termsOf, type Terms } from '../terminology/topics.ts'
 import { codeWords, conceptOrCode, foldedWords } from '../values.ts'
 import { text } from '../words/words.ts'
+import { isLastingDevice } from './lasting-devices.ts'
 import { nameOf } from './lines.ts'
 import { disputes, lineOf, reconcile, type Rules } from './reconcile.ts'
 import { ended, isLapsed, isOfVisit, isType, isVoid, whenStated } from './stated.ts'
@@ -75,7 +76,10 @@ export function addImplants(
     .filter((each) => !isType(each, 'Device') || ('patient' in each.json! && !used.has(each.json)))
     .map((each) => withDevice(each, device(each)))
     .sort((a, b) => compare(b.ms, a.ms) || compare(a.title, b.title))
-    .filter((each) => isType(each, 'Procedure') || !isEquipment(terms(each)))
+    .filter(
+      (each) =>
+        isType(each, 'Procedure') || isLastingDevice(terms(each)) || !isEquipment(terms(each)),
+    )
   const removals = all.filter((each) => isRemoval(each) && !isVoid(each))
   function withRemoval(one: RecordFacts): RecordFacts {
     // A record that is kept up to date ends only by a removal of its very Device.
@@ -97,7 +101,9 @@ export function addImplants(
     const current = named[0] ? named : thing.current
     const lead = current.find(device) ?? current[0]!
     const models = distinct(current.map(device).flatMap(modelWords))
-    const isSure = current.some((each) => isType(each, 'Procedure') || isImplant(terms(each)))
+    const isSure = current.some(
+      (each) => isType(each, 'Procedure') || isImplant(terms(each)) || isLastingDevice(terms(each)),
+    )
     const remarks = [
       ...models.filter((each) => each !== lead.title),
       isSure ? '' : text.lists.maybeImplanted,

@@ -1,6 +1,6 @@
 /** Hands each record that is no medicine or result to the lists that it belongs in. */
 import { groupBy } from '../../primitives/group-by.ts'
-import { emergencyKindOf, isOperation, type EmergencyKind } from '../emergency-kind.ts'
+import { isOperation, type EmergencyKind } from '../emergency-kind.ts'
 import type { RecordFacts } from '../facts.ts'
 import { compare } from '../json.ts'
 import type { Entry, Links } from '../links.ts'
@@ -8,6 +8,8 @@ import { addAllergies } from './allergies.ts'
 import { addCodeStatus } from './code-status.ts'
 import { eventLines } from './events.ts'
 import { addImplants, isUpkeep } from './implants.ts'
+import { summaryKindOf } from './lasting-devices.ts'
+import { withBothNames } from './medicine-doubts.ts'
 import { addPregnancy, isPregnancyOnly } from './pregnancy.ts'
 import { addProblems, isGrave } from './problems.ts'
 import { disputes, lineOf, reconcile } from './reconcile.ts'
@@ -21,7 +23,7 @@ interface Sorted extends RecordFacts {
 
 function listOf(reading: RecordFacts): Sorted['list'] {
   if (reading.kind === 'allergies') return 'allergy'
-  const kind = emergencyKindOf(reading.json!)
+  const kind = summaryKindOf(reading.json!)
   // That an anaphylaxis is over does not say that the allergy is.
   return kind === 'allergy' && isLapsed(reading) && isGrave(reading) ? 'past-illness' : kind
 }
@@ -56,7 +58,7 @@ export function addLists(
   const of = (list: EmergencyKind): Sorted[] => byList.get(list) ?? []
   const allergies = of('allergy').map((each) => ({ ...each, kind: 'allergies' as const }))
   addCodeStatus(of('code-status'), summary)
-  addAllergies(allergies, nowMs, summary)
+  addAllergies(allergies.map(withBothNames), nowMs, summary)
   for (const each of reconcile(of('alert'), nowMs, summary, { group: sameByProof, disputes }))
     summary.alerts.push(lineOf(each, '', [whenStated(each.lead)]))
   addImplants(of('implant'), links, nowMs, summary)

@@ -15,6 +15,13 @@ import { type Medicine, type Summary } from './types.ts'
 import { codeWords, conceptOrCode, dateWords, DAY_MS } from '../values.ts'
 import { inEnglish, text } from '../words/words.ts'
 import { disputes, lineOf, reconcile, statedMs, type Thing } from './reconcile.ts'
+import {
+  isUnreadable,
+  markIfOld,
+  nameConflicts,
+  withCodedName,
+  withoutAddress,
+} from './medicine-doubts.ts'
 import { sameMedicines } from './same-medicines.ts'
 
 const words = text.summary
@@ -95,7 +102,7 @@ function withoutEarlierLists(thing: Thing): Thing {
   return { ...thing, current, lead: isEarlier(thing.lead) ? current[0]! : thing.lead }
 }
 
-function medicineOf(thing: Thing, summary: Summary): Medicine {
+function medicineOf(thing: Thing, nowMs: number, summary: Summary): Medicine {
   const { lead, current } = thing
   const dosed = [lead, ...current].filter(({ value }) => value)
   const doses = inEnglish(() => firstOfEach(dosed, ({ json }) => dosageKey(valueOf(json!))))
@@ -111,7 +118,11 @@ function medicineOf(thing: Thing, summary: Summary): Medicine {
   )
   const unconfirmed = current.filter((each) => hasFlag(each, 'unconfirmed-order'))
   const others = [...new Set([...doses, ...unconfirmed])].filter((each) => each !== lead)
-  const fact = lineOf(thing, lead.value || text.dosage.none, [
+  summary.conflicts.push(...nameConflicts(thing))
+  const marked = markIfOld(thing, nowMs)
+  const isNamed = current.some(({ title, concept }) => title !== codeWords(concept))
+  const shown = { ...thing, lead: isNamed ? marked : withoutAddress(marked) }
+  const fact = lineOf(shown, lead.value || text.dosage.none, [
     ...strengths.map((each) => each ?? ''),
     ...valuesAt(lead.json, 'statusReason').map(conceptOrCode),
     date && words.dated(dateWords(date)),
@@ -129,11 +140,14 @@ export function addMedicines(
   summary: Summary,
 ): void {
   const orders = new Links(readings, ({ json }) => json?.['resourceType'] === 'MedicationRequest')
-  const named = readings.map((one) => withNotes(withName(one, orders), nowMs))
+  const named = readings.map((one) => withNotes(withName(withCodedName(one), orders), nowMs))
   const products = sameMedicines(markEarlierLists(named))
   const productOf = new Map(products.map((each) => [each.records[0], each]))
   const medicines = reconcile(readings, nowMs, summary, {
-    group: () => products.map(({ records }) => records),
+    group: () =>
+      products
+        .map(({ records }) => records)
+        .filter((all) => !all.every((one) => isUnreadable(one, nowMs))),
     related: ([first]) => productOf.get(first)!.alike,
     disputes: disputesMedicine,
   }).map(withoutEarlierLists)
@@ -147,7 +161,7 @@ export function addMedicines(
     const [one, ...others] = same.map(({ lead }) => lead)
     if (others.length > 0) summary.conflicts.push(conflictOf('products', one!, others))
   }
-  for (const each of medicines) summary.medicines.push(medicineOf(each, summary))
+  for (const each of medicines) summary.medicines.push(medicineOf(each, nowMs, summary))
   summary.medicines.sort(
     (a, b) =>
       compare(isEarlier(a), isEarlier(b)) || compare(a.name.toLowerCase(), b.name.toLowerCase()),

@@ -2,6 +2,7 @@
 import { groupBy } from '../../primitives/group-by.ts'
 import { hasFlag, type RecordFacts } from '../facts.ts'
 import { distinct, textAt } from '../json.ts'
+import { disagree } from '../patient.ts'
 import { standingOf } from '../standing.ts'
 import { CHRONIC_ILLNESS, CIRCUMSTANCE, GRAVE_ILLNESS } from '../terminology/conditions.ts'
 import { HISTORY, MENTION, ORGAN_FAILURE } from '../terminology/conditions.ts'
@@ -65,6 +66,20 @@ function visitDiagnosisOf(all: readonly RecordFacts[], against: RecordFacts | un
   return against ? { ...fact, records: [sourceOf(against), ...fact.records] } : fact
 }
 
+/** Whether `past` is another episode of the illness, whose end says nothing about `lead`. */
+function isOtherEpisode(past: RecordFacts, lead: RecordFacts): boolean {
+  const onsetOf = ({ json }: RecordFacts): string =>
+    textAt(json, 'onsetDateTime', 'onsetPeriod.start').slice(0, 10)
+  const onset = onsetOf(lead)
+  const end = textAt(past.json, 'abatementDateTime', 'abatementPeriod.end').slice(0, 10)
+  if (end !== '') return end < onset && disagree(end, onset)
+  // Two hospitals often give one episode different onsets.
+  return past.source === lead.source && disagree(onsetOf(past), onset)
+}
+
+const disputesProblem: typeof disputes = (other, lead, nowMs) =>
+  disputes(other, lead, nowMs) && (hasFlag(other, 'refuted') || !isOtherEpisode(other, lead))
+
 function problemOf(thing: Thing): Fact {
   const onsets = thing.current.map(({ json }) => textAt(json, 'onsetDateTime', 'onsetPeriod.start'))
   const [onset] = distinct(onsets).sort()
@@ -102,7 +117,7 @@ export function addProblems(
       continue
     }
     const lead = coded[0]!
-    const against = past.find((each) => disputes(each, lead, nowMs))
+    const against = past.find((each) => disputesProblem(each, lead, nowMs))
     const fact = visitDiagnosisOf(coded, against)
     const isOver = has(HISTORY, lead) || (against && !hasFlag(against, 'refuted'))
     if (isOver && isGrave(lead)) summary.pastIllnesses.push(fact)
@@ -111,7 +126,7 @@ export function addProblems(
     if (rest.length > 0) listed.push(rest)
   }
   for (const { fact } of ofVisits.sort((a, b) => a.rank - b.rank)) summary.visitDiagnoses.push(fact)
-  const rules = { group: () => listed, disputes, standing }
+  const rules = { group: () => listed, disputes: disputesProblem, standing }
   for (const each of reconcile(readings, nowMs, summary, rules))
     summary.problems.push(problemOf(each))
   summary.problems.sort((a, b) => Number(isSocial(a)) - Number(isSocial(b)))

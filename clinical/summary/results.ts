@@ -12,7 +12,7 @@ import { Family } from './family.ts'
 import { isolatesOf } from './isolates.ts'
 import { conflictOf, factOf, firstOfEach, flagWords, nameKey, placeOf } from './lines.ts'
 import { sourceOf, whenOf } from './lines.ts'
-import { focusOf, rowsOf, type Row } from './rows.ts'
+import { focusOf, isResultLine, rowsOf, type Row } from './rows.ts'
 import {
   numberAs,
   quantityOf,
@@ -188,9 +188,12 @@ function resultOf(row: Row, { summary, family, convert, grown, disputed }: Conte
 export const isBloodGroup = ({ json }: RecordFacts): boolean =>
   Object.keys(bloodGroup(json!)).length > 0
 
+export const ownBloodGroups = (results: readonly RecordFacts[]): RecordFacts[] =>
+  results.filter((each) => isBloodGroup(each) && holds(each) && !focusOf(each))
+
 /** A blood group does not change, so a later one never just replaces an earlier one. */
-function disputedGroups(results: readonly RecordFacts[]): RecordFacts[] {
-  const own = results.filter((each) => isBloodGroup(each) && holds(each) && !focusOf(each))
+export function disputedGroups(results: readonly RecordFacts[]): RecordFacts[] {
+  const own = ownBloodGroups(results)
   const groups = own.map(({ json }) => bloodGroup(json!))
   const parts = (['abo', 'rh'] as const).filter(
     (part) => distinct(textsAt(groups, part)).length > 1,
@@ -255,6 +258,7 @@ export function addResults(
   const disputed = disputedGroups(results)
   if (disputed[0]) summary.conflicts.push(conflictOf('value', disputed[0], disputed.slice(1)))
   const context = { summary, family, convert, grown, disputed }
-  for (const row of rowsOf(results, family)) summary.results.push(...resultOf(row, context))
+  for (const row of rowsOf(results.filter(isResultLine), family))
+    summary.results.push(...resultOf(row, context))
   sortResults(summary.results)
 }

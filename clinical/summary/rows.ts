@@ -1,11 +1,12 @@
 /** Groups results by test, for the summary, its graphs and its panels. When in doubt, they stay apart. */
 import { groupBy } from '../../primitives/group-by.ts'
-import type { RecordFacts } from '../facts.ts'
+import { emergencyKindOf } from '../emergency-kind.ts'
+import { hasFlag, type RecordFacts } from '../facts.ts'
 import { distinct, textsAt } from '../json.ts'
 import { isFromPatientsApplication } from '../origin.ts'
 import { LOINC_PREFIX, testOfTerm, type Test } from '../terminology/tests.ts'
 import { termsOf } from '../units/quantities.ts'
-import { conceptOrCode, conceptWords, folded } from '../values.ts'
+import { codeWords, conceptOrCode, conceptWords, folded } from '../values.ts'
 import { text } from '../words/words.ts'
 import type { Family } from './family.ts'
 import { flagWords, nameKey } from './lines.ts'
@@ -85,6 +86,26 @@ const HEADING =
 /** Under a mere heading, each coded value is a finding of its own, and replaces no other. */
 const findingOf = ({ json, title, value }: RecordFacts): string =>
   json!['valueCodeableConcept'] && HEADING.test(title) ? value : ''
+
+/**
+ * False for the observations that stay among all records: a date that a ward noted under its own
+ * code, such as that of a dressing change, and a finding with no words in its name or its value.
+ */
+export function isResultLine(reading: RecordFacts): boolean {
+  const { json = {}, concept, title, type, value } = reading
+  if (hasFlag(reading, 'abnormal') || 'component' in json) return true
+  if ('valueDateTime' in json || 'valuePeriod' in json || 'valueTime' in json) {
+    const isOfPregnancy = emergencyKindOf(json) === 'pregnancy' || /menstr|\blmp\b/i.test(title)
+    return (
+      isOfPregnancy ||
+      termsOf(concept).some((term) => term.startsWith(LOINC_PREFIX) && isExact(term))
+    )
+  }
+  const answer = json['valueCodeableConcept']
+  if (!answer || conceptWords(answer) || !/\d{3}/.test(value)) return true
+  const isBareCode = title === codeWords(concept) && !termsOf(concept).some(isExact)
+  return !(HEADING.test(title) || title === type || isBareCode)
+}
 
 function groupOf({ kind, json }: RecordFacts, test?: Test): Group {
   const categories = [...textsAt(json, 'category.coding.code'), test?.category]

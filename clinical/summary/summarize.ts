@@ -1,12 +1,14 @@
 /** One reconciled summary of a patient's records. docs/reference/clinical/summary.md has the rules. */
 import { diedBeforeBirth } from '../death.ts'
-import { emergencyKindOf } from '../emergency-kind.ts'
 import type { ReadOptions } from '../flags.ts'
 import { isDeviceData, read, type RecordFacts } from '../facts.ts'
 import { compare, objectOf, textAt, valuesAt, type Json } from '../json.ts'
 import { isFromPatientsApplication } from '../origin.ts'
 import { dateWords } from '../values.ts'
 import { text } from '../words/words.ts'
+import { adultSinceMs, withVitalMarks } from '../vital-marks.ts'
+import { bloodGroupLine, contactLines } from './heading.ts'
+import { summaryKindOf } from './lasting-devices.ts'
 import { conflictOf, firstOfEach, sourceOf } from './lines.ts'
 import { isCited, Links, type Entry } from '../links.ts'
 import { addMedicines } from './medicines.ts'
@@ -22,7 +24,7 @@ const typeOf = ({ json }: Entry): string => textAt(json, 'resourceType')
 export const isSummarized = (entry: Entry): boolean =>
   isCited(entry) ||
   (TYPES.test(typeOf(entry)) && !isDeviceData(entry) && !isFromPatientsApplication(entry.json)) ||
-  emergencyKindOf(entry.json ?? {}) !== undefined
+  summaryKindOf(entry.json ?? {}) !== undefined
 
 /** A report may hold its results inside itself. */
 export function withContained(entry: Entry): Entry[] {
@@ -60,7 +62,9 @@ export function readAll(records: readonly Entry[], options: ReadOptions): ReadCh
     .sort((a, b) => compare(a.source, b.source) || compare(a.record, b.record))
     .flatMap(withContained)
   const links = new Links(entries, isCited)
-  return { readings: withVisits(entries.map((one) => read(one, links, options))), links }
+  const adultMs = adultSinceMs(entries)
+  const readings = entries.map((one) => withVitalMarks(read(one, links, options), adultMs))
+  return { readings: withVisits(readings), links }
 }
 
 /** Pure: the same records, in any order, and the same options give the same summary. */
@@ -75,7 +79,14 @@ export function summaryOf({ readings, links }: ReadChart, options: ReadOptions):
   const survivors = patients.filter(({ isReplaced }) => !isReplaced)
   const people = valuesAt(survivors.length > 0 ? survivors : patients, 'json')
   const heading = patientOf(people, nowMs, valuesAt(patients, 'json'))
-  const patient = { ...heading, records: patients.map(sourceOf) }
+  const contacts = contactLines(all, nowMs)
+  const bloodGroup = bloodGroupLine(all)
+  const patient = {
+    ...heading,
+    ...(contacts.length > 0 && { contacts }),
+    ...(bloodGroup && { bloodGroup }),
+    records: patients.map(sourceOf),
+  }
   const summary: Summary = {
     patient,
     allergies: [],

@@ -92,6 +92,10 @@ export interface PatientLine extends Line {
   readonly numbers: readonly string[]
   /** Null unless a source records a death. */
   readonly deathDate: string | null
+  /** Whom to call, best first. Absent if the records name nobody. */
+  readonly contacts?: readonly Line[]
+  /** With the date of the test. */
+  readonly bloodGroup?: Line
 }
 
 export interface Summary {

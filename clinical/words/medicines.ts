@@ -42,6 +42,10 @@ export const dosage = {
   ofStay: 'Ordered for a hospital stay, which may be over',
   dueToEnd: (day: string): string => `Due to have ended ${day}`,
   earlierList: (day: string): string => `From an earlier visit’s list (the latest is of ${day})`,
+  old: (day: string): string => `May be out of date: last dated ${day}`,
+  otherName: (name: string): string => `Its text says “${name}”: check the drug and the dose`,
+  twoDrugs: 'One record names two drugs',
+  localCode: (code: string): string => `Unnamed medicine (local code ${code})`,
   /** RxNorm's terms, as a patient reads them. */
   productWords: {
     unt: 'units',

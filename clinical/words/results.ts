@@ -4,6 +4,10 @@ export const results = {
   /** Chooses among the names in the table of tests. */
   language: 'en' as 'en' | 'es',
   zero: '0 may mean not measured',
+  veryLow: (limit: string): string =>
+    `Very low (≤ ${limit}, by NEWS2 of the Royal College of Physicians)`,
+  veryHigh: (limit: string): string =>
+    `Very high (≥ ${limit}, by NEWS2 of the Royal College of Physicians)`,
   otherPanel: 'Other results',
   groups: {
     laboratory: 'Other laboratory results',

@@ -29,7 +29,7 @@ import {
   take,
   type Scope,
 } from './scope.ts'
-import { beginsWith, type Row } from './table.ts'
+import { codedNames, instructionsIn, type Row } from './table.ts'
 import { authoredAt, periodOf, timeChoice } from './time.ts'
 import { all, attribute, first, textOf, type Element } from './xml.ts'
 
@@ -69,6 +69,35 @@ const OBSERVED_STATUSES = {
 /** The sections that list what a patient takes: her medications, and those at discharge. */
 const MEDICATION_LISTS = ['10160-0', '10183-2', '75311-1']
 const TIMING_EVENT = /^(?:HS|WAKE|[AP]?C[MDV]?)$/
+
+/** A scope in which the entry's references to another drug's row lead to its own row, or nowhere. */
+function withOwnRow(scope: Scope, activity: Element): Scope {
+  const { table, narrative } = scope
+  const { own, foreign = [] } = table?.matchOf(activity) ?? {}
+  if (foreign.length === 0) return scope
+  scope.output.warn("an entry refers to another drug's row of the table, which is ignored")
+  const names = all(activity, 'consumable/manufacturedProduct/*/code/originalText')
+  function text(element: Element | undefined): string | undefined {
+    const cited = table!.cellOf(element)
+    if (!cited || !foreign.includes(cited.row) || textOf(element)) return narrative.text(element)
+    if (names.includes(element!)) return codedNames(activity)[0]
+    const { row, column } = cited
+    if (column !== undefined && own?.headings[column] !== row.headings[column]) return undefined
+    const words = column === undefined ? own?.cells.join(' ') : own?.cells[column]
+    return narrative.text({ ...element!, content: [words ?? ''] })
+  }
+  return { ...scope, narrative: { text } }
+}
+
+function findRow(
+  { table }: Scope,
+  activity: Element,
+  product: Concept | undefined,
+): Row | undefined {
+  const match = table?.matchOf(activity)
+  if (match && match.foreign.length > 0) return match.own
+  return table?.rowOf(activity, product && nameOf(product)) ?? match?.own
+}
 
 function productOf(scope: Scope, activity: Element): Concept | undefined {
   const product = first(activity, 'consumable/manufacturedProduct')
@@ -135,8 +164,10 @@ function currentStatus(scope: Scope, activity: Element, row: Row | undefined): s
 function instructionsOf(scope: Scope, activity: Element, row: Row | undefined): string | undefined {
   const own = first(activity, 'text')
   const text = scope.narrative.text(own)
-  const isRepeat = text === undefined || (textOf(own) === undefined && row && beginsWith(row, text))
-  return isRepeat ? (row?.instructions ?? text) : text
+  if (text === undefined || row === undefined) return text ?? row?.instructions
+  const drug = nameOf(productOf(scope, activity) ?? {}) ?? ''
+  const isOwnInstruction = textOf(own) !== undefined && text !== drug
+  return isOwnInstruction ? text : instructionsIn(row, text, drug)
 }
 
 function repeatOf(scope: Scope, activity: Element): Fields {
@@ -199,10 +230,11 @@ function dosageOf(
   }
 }
 
-export function medication(scope: Scope, activity: Element): Fields | undefined {
+export function medication(outer: Scope, activity: Element): Fields | undefined {
+  const scope = withOwnRow(outer, activity)
   const product = productOf(scope, activity)
   if (product && isPlaceholder(product)) return undefined
-  const row = scope.table?.rowOf(activity, product && nameOf(product))
+  const row = findRow(scope, activity, product)
   const common = {
     identifier: identifiers(activity),
     medicationCodeableConcept: product ?? UNKNOWN,
@@ -245,8 +277,9 @@ export function intentOf({ attributes: { moodCode } }: Element): string {
   return moodCode === 'RQO' || moodCode === 'ARQ' ? 'order' : 'plan'
 }
 
-export function immunization(scope: Scope, activity: Element): Fields | undefined {
-  if (!isEvent(activity)) return medication(scope, activity)
+export function immunization(outer: Scope, activity: Element): Fields | undefined {
+  if (!isEvent(activity)) return medication(outer, activity)
+  const scope = withOwnRow(outer, activity)
   const product = first(activity, 'consumable/manufacturedProduct')
   const isSkipped =
     isNegated(activity) ||

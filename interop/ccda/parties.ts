@@ -3,7 +3,7 @@ import { isFillerDate } from '../../clinical/death.ts'
 import { concept, concepts, genderOf, identifiers, isEmpty } from './datatypes.ts'
 import type { Fields, Reference } from './output.ts'
 import { lookUp, resource, type Scope } from './scope.ts'
-import { dateOf, dateTime } from './time.ts'
+import { dateOf, dateTime, periodOf } from './time.ts'
 import { all, attribute, children, first, textOf, type Element } from './xml.ts'
 
 const NAME_USES = { L: 'official', C: 'official', P: 'nickname', A: 'nickname' }
@@ -15,7 +15,7 @@ function texts(element: Element, path: string): string[] {
   return all(element, path).flatMap((part) => textOf(part) ?? [])
 }
 
-function names(person: Element | undefined): Fields[] {
+function names(scope: Scope, person: Element | undefined): Fields[] {
   return all(person, 'name').flatMap((name) => {
     if (textOf(name) === undefined) return []
     return {
@@ -25,6 +25,7 @@ function names(person: Element | undefined): Fields[] {
       given: texts(name, 'given'),
       prefix: texts(name, 'prefix'),
       suffix: texts(name, 'suffix'),
+      period: { end: periodOf(scope, first(name, 'validTime')).end },
     }
   })
 }
@@ -66,7 +67,7 @@ export function patientOf(scope: Scope, role: Element): Fields {
   return {
     resourceType: 'Patient',
     identifier: identifiers(role),
-    name: names(person),
+    name: names(scope, person),
     telecom: telecoms(role),
     gender: genderOf(person),
     birthDate: dateOf(scope, first(person, 'birthTime')),
@@ -77,7 +78,7 @@ export function patientOf(scope: Scope, role: Element): Fields {
     maritalStatus: concept(scope, first(person, 'maritalStatusCode')),
     contact: all(person, 'guardian').flatMap((guardian) => {
       const contact = {
-        name: names(first(guardian, 'guardianPerson'))[0],
+        name: names(scope, first(guardian, 'guardianPerson'))[0],
         telecom: telecoms(guardian),
         address: addresses(guardian)[0],
       }
@@ -110,7 +111,7 @@ export function addOrganization(scope: Scope, element: Element | undefined): Ref
 }
 
 export function addPractitioner(scope: Scope, role: Element | undefined): Reference | undefined {
-  const name = names(first(role, 'assignedPerson'))
+  const name = names(scope, first(role, 'assignedPerson'))
   if (isEmpty(name)) return undefined
   const fields = { identifier: identifiers(role), name, telecom: telecoms(role) }
   const address = addresses(role)

@@ -25,7 +25,7 @@ export interface Parent {
 export interface Scope {
   readonly sender: Sender
   readonly output: Output
-  readonly narrative: Narrative
+  readonly narrative: Pick<Narrative, 'text'>
   /** The statements that a resource took in. The others are reported. */
   readonly used: Set<Element>
   /** The UTC offset of the document's own time, such as `-05:00`. */

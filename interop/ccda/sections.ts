@@ -145,7 +145,7 @@ class Walker {
   section(outer: Scope, section: Element): void {
     const code = attribute(section, 'code', 'code')
     const labels = all(section, 'confidentialityCode')
-    const table = new Table(first(section, 'text'), outer.output.spend)
+    const table = new Table(section, outer.output.spend)
     const scope = { ...withLabels(outer, labels), section: code ?? outer.section, table }
     if (first(section, 'subject') && scope.section !== FAMILY_HISTORY) {
       return scope.output.skip(`${sectionName(code)}, which is about another person`)

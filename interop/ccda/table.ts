@@ -2,14 +2,20 @@
  * Reads the table of a section. It is what the author saw and signed, and many systems put an
  * entry's real status or its instructions nowhere else.
  */
+import { distinct } from '../../clinical/json.ts'
 import { wordsOf } from '../../clinical/names.ts'
 import type { Spend } from '../conversion.ts'
-import { all, children, descendants, textOf, type Element } from './xml.ts'
+import { matchRows, type RowMatch } from './crossed-rows.ts'
+import { all, attribute, children, descendants, textOf, type Element } from './xml.ts'
 
 export interface Row {
+  readonly cells: readonly string[]
+  readonly headings: readonly string[]
+  /** The cells that say what the row is about. */
+  readonly name: string
   /** In lower case, such as `active` or `discontinued`. */
   readonly status: string | undefined
-  /** Undefined if the table has no such column. */
+  /** The dose, route, frequency and directions. Undefined if the table has no such column. */
   readonly instructions: string | undefined
   readonly hasEnd: boolean
   /** Folded, with a space around each. */
@@ -17,7 +23,12 @@ export interface Row {
 }
 
 const STATUS_COLUMN = /^(?:(?:problem|allergy|medication|condition|clinical) )?status$/i
-const INSTRUCTION_COLUMN = /^(?:sig|instructions?|directions?)$/i
+const NAME_COLUMN =
+  /^(?:medications?|medicine|drug|product|material|vaccine|generic|brand)? ?(?:name|strength)?$/i
+const SIG_COLUMN = /^(?:sig|instructions?|directions?)$/i
+const INSTRUCTION_COLUMN =
+  /^(?:sig|(?:patient )?instructions?|directions?|dos(?:e|age|ing)|units?|route|freq(?:uency)?|schedule|timing|how|when|duration)\b(?!.*(?:date|form|start))/i
+const EMPTY_CELL = /^(?:not (?:available|indicated|specified)|unknown|none|n\/?a|-+)$/i
 const END_COLUMN = /^(?:stop|end) ?(?:date)?$/i
 const LABELLED_STATUS = /\bstatus ?[:-] ?(no longer active|on hold|\w+)/i
 const BARE_STATUS = /^(?:active|inactive|discontinued|not.taking)$/i
@@ -26,21 +37,59 @@ const SEARCHED_ROWS_MAX = 300
 
 const spaced = (text: string): string => ` ${wordsOf(text).join(' ')} `
 
-export const beginsWith = ({ words }: Row, text: string): boolean => words.startsWith(spaced(text))
+/** The instructions for an entry whose `text` may be only its name, or its whole row. */
+export function instructionsIn(row: Row, text: string, drug: string): string {
+  const { words, name, headings, instructions } = row
+  if (instructions === undefined) return text
+  if (spaced(text) === spaced(drug)) return instructions
+  const isName = spaced(name).startsWith(spaced(text))
+  if (!isName && !words.startsWith(spaced(text))) return text
+  if (headings.some((each) => SIG_COLUMN.test(each))) return instructions
+  // Without such a column, the text may have a part of the dosage that the known columns lack.
+  return isName ? distinct([text, instructions]).join(', ') : text
+}
+
+const idIn = (reference = ''): string => reference.replace(/^#/, '')
+
+/** The names that a medicine or a vaccine has in its own entry. */
+export function codedNames(activity: Element): string[] {
+  const drugs = all(activity, 'consumable/manufacturedProduct/*').filter(({ name }) =>
+    /^manufactured(?:Material|LabeledDrug)$/.test(name),
+  )
+  const at = (...paths: string[]): Element[] =>
+    drugs.flatMap((drug) => paths.flatMap((path) => all(drug, path)))
+  const names = [
+    ...at('code', 'code/translation').map(({ attributes }) => attributes['displayName'] ?? ''),
+    ...at('name').map((each) => textOf(each) ?? ''),
+  ]
+  return distinct(names).filter((name) => /\p{L}/u.test(name) && !EMPTY_CELL.test(name))
+}
 
 function readRow(cells: readonly string[], headings: readonly string[]): Row {
-  const under = (heading: RegExp): string | undefined =>
+  const allUnder = (heading: RegExp): string[] =>
     cells.length === headings.length
-      ? cells[headings.findIndex((each) => heading.test(each))]
-      : undefined
+      ? cells.filter((_, at) => headings[at] && heading.test(headings[at]))
+      : []
+  const under = (heading: RegExp): string | undefined => allUnder(heading)[0]
   const whole = cells.join(' ')
   const status =
     under(STATUS_COLUMN) ||
     LABELLED_STATUS.exec(whole)?.[1] ||
     cells.find((cell) => BARE_STATUS.test(cell))
+  const instructions = allUnder(INSTRUCTION_COLUMN)
+  const isWorded = (cell: string): boolean =>
+    /\p{L}{4}|^\p{L}+$/u.test(cell) && !BARE_STATUS.test(cell)
   return {
+    cells,
+    headings,
+    name: allUnder(NAME_COLUMN).join(' ') || (cells.find(isWorded) ?? ''),
     status: status?.toLowerCase(),
-    instructions: under(INSTRUCTION_COLUMN),
+    instructions:
+      instructions.length > 0
+        ? distinct(instructions)
+            .filter((cell) => !EMPTY_CELL.test(cell))
+            .join(', ')
+        : undefined,
     hasEnd: /\d/.test(under(END_COLUMN) ?? ''),
     words: spaced(whole),
   }
@@ -49,12 +98,16 @@ function readRow(cells: readonly string[], headings: readonly string[]): Row {
 export class Table {
   readonly #rows: Row[] = []
   readonly #byId = new Map<string, Row>()
+  readonly #columnById = new Map<string, number>()
+  readonly #section: Element
   readonly #spend: Spend
+  #matches: Map<Element, RowMatch<Row> | undefined> | undefined
   #unread: Element | undefined
 
-  /** `text` is the section's narrative, which is read on first use. */
-  constructor(text: Element | undefined, spend: Spend) {
-    this.#unread = text
+  /** The section's narrative is read on first use. */
+  constructor(section: Element, spend: Spend) {
+    this.#section = section
+    this.#unread = all(section, 'text')[0]
     this.#spend = spend
   }
 
@@ -66,14 +119,45 @@ export class Table {
     this.#read()
     const [firstWord] = wordsOf(name)
     if (firstWord === undefined) return undefined
-    const cited = descendants(entry)
-      .filter((each) => each.name === 'reference')
-      .flatMap(({ attributes: { value = '' } }) => this.#byId.get(value.replace(/^#/, '')) ?? [])
+    const cited = this.#citedBy(entry)
     const isSearched = cited.length === 0 && this.#rows.length <= SEARCHED_ROWS_MAX
     const wanted = isSearched ? spaced(name) : ` ${firstWord} `
-    const rows = [...new Set(isSearched ? this.#rows : cited)]
+    const rows = isSearched ? this.#rows : cited
     const found = rows.filter(({ words }) => words.includes(wanted))
     return found.length === 1 ? found[0] : undefined
+  }
+
+  /** The row of a medicine or a vaccine, and the rows of other drugs that its entry refers to. */
+  matchOf(activity: Element): RowMatch<Row> | undefined {
+    this.#read()
+    if (this.#matches === undefined) {
+      const activities = all(this.#section, 'entry')
+        .flatMap((entry) => descendants(entry))
+        .filter(({ name }) => name === 'substanceAdministration')
+      const entries = activities.map((each) => ({
+        names: codedNames(each),
+        cited: this.#citedBy(each),
+      }))
+      const matches = matchRows(entries, this.#rows)
+      this.#matches = new Map(activities.map((each, at) => [each, matches[at]]))
+    }
+    return this.#matches.get(activity)
+  }
+
+  /** The cell that an element refers to. A whole row has no column. */
+  cellOf(element: Element | undefined): { row: Row; column: number | undefined } | undefined {
+    const id = idIn(attribute(element, 'reference', 'value'))
+    const row = this.#byId.get(id)
+    return row && { row, column: this.#columnById.get(id) }
+  }
+
+  #citedBy(entry: Element): Row[] {
+    const references = descendants(entry).filter(({ name }) => name === 'reference')
+    return [
+      ...new Set(
+        references.flatMap(({ attributes }) => this.#byId.get(idIn(attributes['value'])) ?? []),
+      ),
+    ]
   }
 
   #read(): void {
@@ -88,6 +172,8 @@ export class Table {
         else this.#add(row, cells, headings)
       }
     }
+    if (this.#rows.length > 0) return
+    for (const paragraph of all(text, 'paragraph')) this.#add(paragraph, [paragraph], [])
   }
 
   #texts(cells: readonly Element[]): string[] {
@@ -99,5 +185,8 @@ export class Table {
     this.#rows.push(row)
     for (const { attributes } of [element, ...descendants(element)])
       if (attributes['ID'] !== undefined) this.#byId.set(attributes['ID'], row)
+    for (const [column, cell] of cells.entries())
+      for (const { attributes } of [cell, ...descendants(cell)])
+        if (attributes['ID'] !== undefined) this.#columnById.set(attributes['ID'], column)
   }
 }

@@ -26,7 +26,14 @@ export interface Unit {
   readonly code: string | undefined
 }
 
-const nameUse = table({ official: 'L', usual: 'D', maiden: 'M', nickname: 'N', anonymous: 'S' })
+const nameUse = table({
+  official: 'L',
+  usual: 'D',
+  maiden: 'M',
+  nickname: 'N',
+  anonymous: 'S',
+  old: 'NOUSE',
+})
 const addressUse = table({ home: 'H', work: 'B O', temp: 'C', old: 'BA', billing: 'BI' })
 const phoneUse = table({ home: 'PRN ORN', work: 'WPN', mobile: 'PRS' })
 const phoneSystem = table({ fax: 'FX', pager: 'BP' })

@@ -120,7 +120,7 @@ function personal(patients: readonly RecordFacts[]): Finding[] {
       'The sources differ on whether or when the person has died',
       DETAILS.deceased,
     ),
-    ...compare('name', 'The name differs', personName, DIFFERS.name),
+    ...compare('name', 'The name differs', (json) => personName(json), DIFFERS.name),
   ]
 }
 

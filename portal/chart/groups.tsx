@@ -8,6 +8,7 @@ import type { IconName } from '../ui/icon.tsx'
 import { List, Row } from '../ui/list.tsx'
 import { Card } from '../ui/page.tsx'
 import { Flags } from './flags.tsx'
+import { usePrinting } from './printing.ts'
 
 const ICONS: Readonly<Record<Kind, IconName>> = {
   allergies: 'alert',
@@ -52,7 +53,8 @@ export function KindCard(
     readonly onOpen: (item: Item) => void
   },
 ): JSX.Element {
-  const { kind, items, shown, onMore, onOpen } = props
+  const { kind, items, onMore, onOpen } = props
+  const shown = usePrinting() ? Infinity : props.shown
   const withTime = kind === 'results' || kind === 'vitals'
   const hasMore = items.length > shown
   const lead = hasMore ? text.shown(shown, items.length) : text.records(items.length)

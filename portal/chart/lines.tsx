@@ -17,7 +17,7 @@ const nameOf = ({ name, plainName }: Fact, everyday: boolean): string =>
   (everyday && plainName) || name
 
 export const whenOf = (date: string): string =>
-  dateWords(date, { withTime: true }) || chartWords.summary.undated
+  dateWords(date, { withTime: true, isLocal: true }) || chartWords.summary.undated
 
 export function sourcesOf({ records }: Line): string {
   const names = joined([...new Set(records.map(({ source }) => source))], ', ')

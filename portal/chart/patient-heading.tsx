@@ -4,11 +4,13 @@ import { useState } from 'preact/hooks'
 import { chartWords, dateWords, joined, sexWords, type Fact, type Summary } from 'stele/summary'
 import { text } from '../text/summary.ts'
 import { WARNINGS } from './lines.tsx'
+import { usePageHeader, usePrinting } from './printing.ts'
 import './language.ts'
 import './summary.css'
+import './print.css'
 
 /** What fits two lines of a phone. The first entry is always shown in full. */
-const CHARACTERS = { allergies: 60, warnings: 160, numbers: 36 }
+const CHARACTERS = { allergies: 60, warnings: 160, numbers: 36, contacts: 100 }
 
 function Shortened({
   all,
@@ -18,7 +20,10 @@ function Shortened({
   readonly room: number
 }): JSX.Element {
   const [isOpen, setOpen] = useState(false)
-  const first = all.filter((_, at) => at === 0 || all.slice(0, at + 1).join().length <= room)
+  const isPrinting = usePrinting()
+  const first = all.filter(
+    (_, at) => isPrinting || at === 0 || all.slice(0, at + 1).join().length <= room,
+  )
   return (
     <>
       <bdi>{(isOpen ? all : first).join(', ')}</bdi>{' '}
@@ -47,16 +52,19 @@ export function PatientHeading(props: {
   readonly isLoading?: boolean | undefined
 }): JSX.Element {
   const { patient, allergies } = props.summary
-  const { name, age, sex, birthDate, numbers, deathDate } = patient
+  const { name, age, sex, birthDate, numbers, deathDate, bloodGroup, contacts } = patient
   const words = chartWords.summary
   const names = allergies.filter(({ risk }) => risk !== 'denial').map((each) => each.name)
   const labelled = numbers.map((each, at) => (at === 0 ? words.numbers(each) : each))
+  const title = name || props.fallback || words.nobody
+  const born = birthDate && words.born(dateWords(birthDate))
+  usePageHeader(joined([title, born, labelled[0] ?? ''], ' · '))
   return (
     <div class="patient" role="group" aria-label={text.patient}>
       <div class="patient-identity">
-        <h2>{name || props.fallback || words.nobody}</h2>
+        <h2>{title}</h2>
         {deathDate !== null && <strong>{words.died(dateWords(deathDate))}</strong>}
-        <p>{joined([age, sexWords(sex), birthDate && words.born(dateWords(birthDate))], ' · ')}</p>
+        <p>{joined([age, sexWords(sex), born], ' · ')}</p>
         <p class="patient-numbers">
           <Shortened all={labelled} room={CHARACTERS.numbers} />
         </p>
@@ -77,6 +85,21 @@ export function PatientHeading(props: {
           </p>
         ))}
       </div>
+      {(bloodGroup || contacts) && (
+        <div class="patient-details">
+          {bloodGroup && (
+            <p>
+              <b>{text.bloodGroup}</b> {bloodGroup.text}
+            </p>
+          )}
+          {contacts && (
+            <p>
+              <b>{text.contacts}</b>{' '}
+              <Shortened all={contacts.map((each) => each.text)} room={CHARACTERS.contacts} />
+            </p>
+          )}
+        </div>
+      )}
     </div>
   )
 }

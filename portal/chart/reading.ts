@@ -36,9 +36,9 @@ function asHit(item: Item): Item {
   return { ...item, flags: [...item.flags, flag] }
 }
 
-/** With `everyday`, times are local while the screen shows. What is handed to a doctor keeps its zones. */
-export function useReading(network: Network, chart: ShownChart, everyday = false): ScreenReading {
-  setLocalTime(everyday)
+/** Times are local while the screen shows. A file or a link that is handed over keeps its zones. */
+export function useReading(network: Network, chart: ShownChart): ScreenReading {
+  setLocalTime(true)
   useLayoutEffect(() => () => setLocalTime(false), [])
   const [needsUnits, setNeedsUnits] = useState(false)
   const [units, setUnits] = useState<{ convert?: Convert }>()

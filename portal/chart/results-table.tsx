@@ -8,6 +8,7 @@ import { text } from '../text/summary.ts'
 import { Flags } from './flags.tsx'
 import { whenOf } from './lines.tsx'
 import { OverTime } from './over-time.tsx'
+import { usePrinting } from './printing.ts'
 
 const COLUMNS = 5
 const MORE_COLUMNS = 24
@@ -24,6 +25,7 @@ export function ResultsTable(props: {
   const { panel, trends, everyday, onOpen } = props
   const [columns, setColumns] = useState(COLUMNS)
   const [chosen, choose] = useState<string>()
+  const isPrinting = usePrinting()
   const dates = panel.dates.slice(0, columns)
   const older = panel.dates.slice(columns)
   const graphsOf = ({ key }: PanelRow): Trend[] => trends.filter(({ row }) => row === key)
@@ -65,14 +67,46 @@ export function ResultsTable(props: {
       </button>
     )
   }
-  function values({ cells }: PanelRow): JSX.Element | JSX.Element[] {
-    if (dates.some((date) => cells.has(date)))
-      return dates.map((date) => <td key={date}>{cells.get(date)?.map(value)}</td>)
+  function values({ cells }: PanelRow, shown: readonly string[]): JSX.Element | JSX.Element[] {
+    if (shown.some((date) => cells.has(date)))
+      return shown.map((date) => <td key={date}>{cells.get(date)?.map(value)}</td>)
     // An empty row would read as a test that was never done.
     const last = older.find((date) => cells.has(date)) ?? ''
     const dated = (cell: PanelCell): JSX.Element =>
       value({ ...cell, text: text.lastOn(whenOf(last), cell.text) })
     return <td colSpan={dates.length}>{cells.get(last)?.map(dated)}</td>
+  }
+  const table = (shown: readonly string[], rows: readonly PanelRow[]): JSX.Element => (
+    <div class="results-table">
+      <table aria-label={panel.name}>
+        <thead>
+          <tr>
+            <th scope="col">{text.test}</th>
+            {shown.map((date) => (
+              <th key={date} scope="col">
+                {whenOf(date)}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {rows.map((row) => (
+            <tr key={row.key}>
+              <th scope="row">{heading(row)}</th>
+              {values(row, shown)}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  )
+  /** Paper does not scroll, so earlier dates continue in further tables. */
+  function printedTables(): JSX.Element[] {
+    const parts = Map.groupBy(panel.dates, (_, at) => Math.floor(at / COLUMNS))
+    return [...parts.values()].map((shown) => {
+      const rows = panel.rows.filter(({ cells }) => shown.some((date) => cells.has(date)))
+      return table(shown, rows)
+    })
   }
   return (
     <div class="results-panel">
@@ -80,29 +114,8 @@ export function ResultsTable(props: {
         <header>
           <h2>{panel.name}</h2>
         </header>
-        <div class="results-table">
-          <table aria-label={panel.name}>
-            <thead>
-              <tr>
-                <th scope="col">{text.test}</th>
-                {dates.map((date) => (
-                  <th key={date} scope="col">
-                    {whenOf(date)}
-                  </th>
-                ))}
-              </tr>
-            </thead>
-            <tbody>
-              {panel.rows.map((row) => (
-                <tr key={row.key}>
-                  <th scope="row">{heading(row)}</th>
-                  {values(row)}
-                </tr>
-              ))}
-            </tbody>
-          </table>
-        </div>
-        {older.length > 0 && (
+        {isPrinting ? printedTables() : table(dates, panel.rows)}
+        {!isPrinting && older.length > 0 && (
           <button
             class="line line-more"
             type="button"

@@ -2,6 +2,7 @@
 import type { ComponentChildren, JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { text } from '../text/summary.ts'
+import { usePrinting } from './printing.ts'
 
 export interface SectionProps {
   readonly title: string
@@ -17,7 +18,8 @@ export interface SectionProps {
 }
 
 export function Section(props: SectionProps): JSX.Element | null {
-  const { title, rows, count = rows.length, first = Infinity, notice, tone = '', children } = props
+  const { title, rows, count = rows.length, notice, tone = '', children } = props
+  const first = usePrinting() ? Infinity : (props.first ?? Infinity)
   const [isOpen, setOpen] = useState(false)
   if (rows.length === 0 && !notice) return null
   return (

@@ -6,6 +6,7 @@ import { text } from '../text/summary.ts'
 import { Badge } from '../ui/page.tsx'
 import type { ShownChart } from './gaps.tsx'
 import { closedWords, cultureParts, factParts, resultParts, sourcesOf, WARNINGS } from './lines.tsx'
+import { usePrinting } from './printing.ts'
 import { Section, type SectionProps } from './section.tsx'
 import './language.ts'
 import './summary.css'
@@ -180,6 +181,7 @@ export function SummaryView(props: Props): JSX.Element {
   const { summary, chart, everyday, onOpen } = props
   const { conflicts, medicines, problems, past } = summary
   const closed = chart?.closed
+  const isPrinting = usePrinting()
   const conflictRows = conflicts.map((one) => row(props, one))
   return (
     <div class="summary">
@@ -193,7 +195,7 @@ export function SummaryView(props: Props): JSX.Element {
         <Results {...props} />
       </div>
       {onOpen && past.length > 0 && (
-        <details class="panel" open={medicines.length + problems.length === 0}>
+        <details class="panel" open={isPrinting || medicines.length + problems.length === 0}>
           <summary>{text.past(past.length)}</summary>
           <ul>{past.map((one) => row(props, one))}</ul>
         </details>

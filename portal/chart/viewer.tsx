@@ -7,7 +7,6 @@ import { text } from '../text/chart.ts'
 import { text as summaryText } from '../text/summary.ts'
 import { Button } from '../ui/button.tsx'
 import { download } from '../ui/download.ts'
-import { formatMoment } from '../ui/format.ts'
 import { Note, Page } from '../ui/page.tsx'
 import { Loading } from '../ui/states.tsx'
 import { NO_FILTER } from './filter.ts'
@@ -15,6 +14,7 @@ import { Gaps, type ShownChart } from './gaps.tsx'
 import { RecordList } from './groups.tsx'
 import { OverTime } from './over-time.tsx'
 import { PatientHeading } from './patient-heading.tsx'
+import { momentWords, printPage, zoneWords } from './printing.ts'
 import { useReading } from './reading.ts'
 import { RecordView } from './record.tsx'
 import { useSteps } from './steps.ts'
@@ -44,8 +44,8 @@ const buttons = (): HTMLElement[] => [
 ]
 
 export function ChartViewer(props: Props): JSX.Element {
-  const { title, tabTitle, lead, back, chart, actions, notices, children, everyday } = props
-  const reading = useReading(useNetwork(), chart, everyday)
+  const { title, tabTitle, lead, back, chart, notices, children, everyday } = props
+  const reading = useReading(useNetwork(), chart)
   const [view, setView] = useState<View>({ tab: 'summary', filter: NO_FILTER, shown: {} })
   // Only keys are kept, so that a record which leaves the chart also leaves the screen and memory.
   const steps = useSteps<ReadonlySet<string>>()
@@ -115,6 +115,16 @@ export function ChartViewer(props: Props): JSX.Element {
       </Page>
     )
   }
+  const actions = (
+    <>
+      {heading && (
+        <Button icon="print" busy={chart.isLoading === true} onClick={printPage}>
+          {summaryText.print}
+        </Button>
+      )}
+      {props.actions}
+    </>
+  )
   return (
     <div class="chart-page">
       <Page wide {...{ title, tabTitle, lead, actions }} {...(back !== undefined && { back })}>
@@ -128,7 +138,9 @@ export function ChartViewer(props: Props): JSX.Element {
           onOpen={open}
           onLine={openLine}
         />
-        <p class="muted">{text.loadedAt(formatMoment(chart.loadedMs))}</p>
+        <p class="muted">
+          {text.loadedAt(momentWords(chart.loadedMs))}. {zoneWords()}
+        </p>
       </Page>
     </div>
   )

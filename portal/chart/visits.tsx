@@ -8,6 +8,7 @@ import { text } from '../text/summary.ts'
 import { Button } from '../ui/button.tsx'
 import { Flags } from './flags.tsx'
 import type { Paging } from './groups.tsx'
+import { usePrinting } from './printing.ts'
 
 function visitOf(item: Item): Item | undefined {
   const { encounter, context } = item.json ?? {}
@@ -33,7 +34,8 @@ export function Visits(
     readonly onOpen: (items: readonly Item[]) => void
   },
 ): JSX.Element {
-  const { items, all, shown, onMore, onOpen } = props
+  const { items, all, onMore, onOpen } = props
+  const shown = usePrinting() ? Infinity : props.shown
   const byVisit = useMemo(() => Map.groupBy(all, visitOf), [all])
   return (
     <>

@@ -2,9 +2,18 @@
 import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
 import { bundleEntries, codesOf, conceptWords, dateWords, listOf, objectOf } from 'stele/summary'
-import { summarize, textOf, textsAt, typeWords, type Json, type ReadOptions } from 'stele/summary'
+import {
+  setLocalTime,
+  summarize,
+  textOf,
+  textsAt,
+  typeWords,
+  type Json,
+  type ReadOptions,
+} from 'stele/summary'
 import { narrativeText } from '../chart/narrative.ts'
 import { PatientHeading } from '../chart/patient-heading.tsx'
+import { zoneWords } from '../chart/printing.ts'
 import { SummaryView } from '../chart/summary-view.tsx'
 import { text } from '../text/link-viewer.ts'
 import { joinWords } from '../ui/format.ts'
@@ -23,10 +32,19 @@ const sectionsOf = (parent: Json, depth = 0): Json[] =>
     .map(objectOf)
     .flatMap((each) => [each, ...sectionsOf(each, depth + 1)])
 
+function inLocalTime<T>(write: () => T): T {
+  setLocalTime(true)
+  try {
+    return write()
+  } finally {
+    setLocalTime(false)
+  }
+}
+
 function read(bundle: Json, options: ReadOptions) {
   const entries = bundleEntries(bundle, text.source)
-  const summary = summarize(entries, options)
-  const { patient: _patient, past: _past, ...lists } = summary
+  // The bundle's own text has the zones of its records, and is compared with lines that do too.
+  const { patient: _patient, past: _past, ...lists } = summarize(entries, options)
   const lines = Object.values(lists).flat()
   const texts = new Set(lines.map((line) => line.text))
   const records = new Set(textsAt(lines, 'records.record'))
@@ -50,7 +68,7 @@ function read(bundle: Json, options: ReadOptions) {
   const unlisted = entries.filter(({ record }) => !records.has(record))
   const types = new Set(textsAt(unlisted, 'json.resourceType').filter((type) => !SHOWN.test(type)))
   return {
-    summary,
+    summary: inLocalTime(() => summarize(entries, options)),
     alerts,
     sections: sections.filter(({ code, words }) => words && code !== ALERTS),
     others: [...types].map(typeWords),
@@ -69,7 +87,9 @@ export function BundleView({
   return (
     <div class="stack bundle">
       <PatientHeading summary={summary} />
-      {date && <p>{text.made(dateWords(date))}</p>}
+      <p>
+        {date && text.made(dateWords(date, { isLocal: true }))} {zoneWords()}
+      </p>
       {alerts.length > 0 && (
         <Note tone="warning">
           <p class="written">{alerts.join('\n')}</p>

@@ -3,6 +3,7 @@ import type { JSX } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import { useNetwork, useSession } from '../app/session.ts'
 import { Gaps } from '../chart/gaps.tsx'
+import { printPage } from '../chart/printing.ts'
 import { text } from '../text/health-links.ts'
 import { Button } from '../ui/button.tsx'
 import { download } from '../ui/download.ts'
@@ -60,7 +61,7 @@ function Choices(props: { readonly content: Content; readonly onLink: () => void
           <Button kind="primary" icon="phone" onClick={() => setMaking(true)}>
             {text.newLink}
           </Button>
-          <Button icon="print" onClick={() => print()}>
+          <Button icon="print" onClick={printPage}>
             {text.print}
           </Button>
           <Button

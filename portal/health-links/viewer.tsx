@@ -10,6 +10,7 @@ import {
 } from 'stele/portal'
 import type { HealthLinkPayload } from 'stele/portal'
 import { loadUnits, lookUp, resourceOf, type ReadOptions } from 'stele/summary'
+import { printPage } from '../chart/printing.ts'
 import { text } from '../text/link-viewer.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
@@ -125,7 +126,7 @@ function Opening({ given }: { readonly given: string }): JSX.Element {
 /** Each file stands alone, because two may be about different people. */
 function Files({ files, options }: Opened): JSX.Element {
   const printing = (
-    <Button icon="print" onClick={() => print()}>
+    <Button icon="print" onClick={printPage}>
       {text.print}
     </Button>
   )

@@ -23,7 +23,7 @@ export function OwnSummary(): JSX.Element {
 }
 
 function Shown({ chart }: { readonly chart: ShownChart }): JSX.Element {
-  const { summary, lacksUnits } = useReading(useNetwork(), chart, true)
+  const { summary, lacksUnits } = useReading(useNetwork(), chart)
   const closed = useClosed(chart)
   return (
     <>

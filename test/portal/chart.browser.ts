@@ -4,6 +4,7 @@ import t from 'tap'
 import { checkScreen, PHONE, see } from '../helpers/browser.ts'
 import { file, letter } from './chart/documents-page.ts'
 import { entriesOf, order, SAMPLE } from './chart/sample.ts'
+import { printedPages } from './chart/printed-pages.ts'
 import { openViewer } from './chart/viewer-page.ts'
 
 t.setTimeout(0)
@@ -109,7 +110,8 @@ t.test('a patient reads plain names, her own time, and what is closed', LONG, as
   t.notMatch(await textOf('li:has-text("Coumadin")'), /closed/i)
   await checkScreen(t, page, 'chart-everyday')
   await show([entries])
-  t.match(await panel('Laboratory results'), '14 Sep 2026, 02:10 UTC')
+  t.match(await panel('Laboratory results'), '13 Sep 2026, 21:10', 'a clinician has one zone too')
+  t.match(await textOf('main'), 'Time zone: America/Chicago')
   await page.getByRole('searchbox').fill('warfarin')
   t.match(await panel('Medicines'), '1 record Coumadin')
 })
@@ -135,6 +137,51 @@ t.test('a document names its author, and warns if it is of another person', LONG
     t.equal(shown.includes('may be about someone else'), warns, `${given} ${born}`)
     t.match(shown, 'Written by Dr Voss Added by Ida Importer')
   }
+})
+
+t.test('a printout names the patient on each page, and cuts no list short', LONG, async (t) => {
+  const name = 'Edith "May" O\\Marsh'
+  const contact = [{ name: { text: 'Tom Marsh' }, telecom: [{ value: '555 0100' }] }]
+  const records = Array.from({ length: 28 }, (_, at) => [
+    { resourceType: 'Immunization', status: 'completed', vaccineCode: { text: `Vaccine ${at}` } },
+    { resourceType: 'AllergyIntolerance', code: { text: `Allergen ${at}` } },
+    {
+      resourceType: 'Observation',
+      code: { text: 'Urea' },
+      valueString: `Value ${at}`,
+      effectiveDateTime: `${1990 + at}-05-01`,
+    },
+  ])
+  const ended = { ...order('Digoxin', ''), status: 'stopped' }
+  await show([
+    entriesOf([
+      { ...EDITH, name: [{ text: name }], contact },
+      order('Ramipril', ''),
+      ended,
+      ...records.flat(),
+    ]),
+  ])
+  const pages = await printedPages(page)
+  t.ok(pages.length > 1)
+  for (const [at, words] of pages.entries()) {
+    t.match(words, `${name} · born 9 Mar 1951`)
+    t.match(words, /Printed \d+ \w+ \d{4}, \d\d:\d\d. Time zone: America.Chicago/)
+    t.match(words, `Page ${at + 1} of ${pages.length}`)
+    t.notMatch(words, /and \d+ more|Today/)
+  }
+  t.equal(pages.join().match(/Vaccine \d/g).length, 28)
+  t.match(pages.join(), /Whom to call: Tom Marsh 555 0100.*Digoxin/)
+  t.match(await panel('Vaccinations'), 'and 23 more', 'the screen is as it was')
+  for (const tab of [/^Results$/, /^All records$/]) {
+    await press(tab)
+    t.equal((await printedPages(page)).join().match(/Value \d/g).length, 28)
+  }
+  await page.evaluate(() =>
+    addEventListener('beforeprint', () => (window.printed = document.body.innerText)),
+  )
+  await press(/^Print$/)
+  const printed = await (await page.waitForFunction(() => window.printed)).jsonValue()
+  t.equal(printed.match(/Value \d/g).length, 28, 'the button unfolds the lists first')
 })
 
 t.test('a phone shows all medicines, under a heading that stays', LONG, async (t) => {

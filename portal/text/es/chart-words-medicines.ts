@@ -54,6 +54,10 @@ export const dosage: typeof en.text.dosage = {
     `Se indicó en una estancia en el hospital que terminó${day && ` el ${day}`}`,
   ofStay: 'Se indicó para una estancia en el hospital, que puede haber terminado',
   dueToEnd: (day) => `Debía terminar el ${day}`,
+  old: (day) => `Puede estar desactualizado: su última fecha es ${day}`,
+  otherName: (name) => `Su texto dice «${name}»: confirme el medicamento y la dosis`,
+  twoDrugs: 'Un registro nombra dos medicamentos',
+  localCode: (code) => `Medicamento sin nombre (código local ${code})`,
   earlierList: (day) => `De la lista de una visita anterior (la última es del ${day})`,
   productWords: {
     unt: 'unidades',

@@ -1,0 +1,95 @@
+/** Whom to call and the blood group, for the patient's heading. */
+import { groupBy } from '../../primitives/group-by.ts'
+import { bloodGroup } from '../blood-group.ts'
+import type { RecordFacts } from '../facts.ts'
+import {
+  compare,
+  distinct,
+  joined,
+  lookUp,
+  objectOf,
+  textAt,
+  textsAt,
+  valuesAt,
+  type Json,
+} from '../json.ts'
+import { codesOf, conceptWords, dateWords, hasPassed, personName } from '../values.ts'
+import { text } from '../words/words.ts'
+import { flagWords, sourceOf } from './lines.ts'
+import { disputedGroups, ownBloodGroups } from './results.ts'
+import { isType } from './stated.ts'
+import type { Line } from './types.ts'
+
+const FOR_EMERGENCY = /^(?:C|EP|ECON|EMC)$|emergenc/i
+const NEXT_OF_KIN = /^(?:N|NOK|GUARD|GRD)$|next.of.kin|guardian/i
+/** Employers, insurers, agencies and billing contacts. */
+const ADMINISTRATIVE = /^(?:[EFI]|BP|EMR)$|employer|insur|agency|billing/i
+const RANKS = [FOR_EMERGENCY, NEXT_OF_KIN]
+
+const hasRole = (contact: Json, role: RegExp): boolean =>
+  valuesAt(contact, 'relationship')
+    .flatMap((each) => [...codesOf(each), conceptWords(each)])
+    .some((each) => role.test(each))
+
+function rankContact(contact: Json): number {
+  const rank = RANKS.findIndex((role) => hasRole(contact, role))
+  return rank < 0 ? RANKS.length : rank
+}
+
+const isInUse = (json: Json, nowMs: number): boolean =>
+  json['active'] !== false && json['use'] !== 'old' && !hasPassed(textAt(json, 'period.end'), nowMs)
+
+/** Such as "Luis Vale (Spouse) 555 0100", or '' if there is neither a name nor a number. */
+function contactWords(contact: Json, nowMs: number): string {
+  const phones = valuesAt(contact, 'telecom')
+    .map(objectOf)
+    .filter((each) => isInUse(each, nowMs) && !/email|fax|url/.test(textAt(each, 'system')))
+    .sort((a, b) => compare(Number(a['rank'] ?? Infinity), Number(b['rank'] ?? Infinity)))
+  const numbers = distinct(textsAt(phones, 'value')).join(' / ')
+  const name = personName(contact, nowMs) || textAt(contact, 'organization.display')
+  if (name + numbers === '') return ''
+  const roles = valuesAt(contact, 'relationship').map(
+    (each) => conceptWords(each) || (lookUp(text.lists.relations, codesOf(each)[0] ?? '') ?? ''),
+  )
+  const remarks = distinct([...roles, numbers ? '' : text.lists.noPhone]).join(', ')
+  return joined([name, remarks && `(${remarks})`, numbers])
+}
+
+/** The patient's contacts and related persons, with emergency contacts and next of kin first. */
+export function contactLines(readings: readonly RecordFacts[], nowMs: number): Line[] {
+  const contacts = readings
+    .flatMap((record) => {
+      if (isType(record, 'Patient'))
+        return valuesAt(record.json, 'contact').map((each) => ({ record, json: objectOf(each) }))
+      // A related person without a number may only be the subject of a result, such as a donor.
+      const isReachable = isType(record, 'RelatedPerson') && 'telecom' in record.json!
+      return isReachable ? [{ record, json: record.json! }] : []
+    })
+    .filter(({ json }) => isInUse(json, nowMs))
+    .filter(({ json }) => rankContact(json) < RANKS.length || !hasRole(json, ADMINISTRATIVE))
+    .sort((a, b) => rankContact(a.json) - rankContact(b.json))
+  return [...groupBy(contacts, ({ json }) => contactWords(json, nowMs))]
+    .filter(([words]) => words !== '')
+    .map(([words, same]) => ({ text: words, records: same.map(({ record }) => sourceOf(record)) }))
+}
+
+/** The latest ABO and Rh with their dates. If records disagree, no group is named. `readings` are newest first. */
+export function bloodGroupLine(readings: readonly RecordFacts[]): Line | undefined {
+  const tests = ownBloodGroups(readings)
+  if (tests.length === 0) return undefined
+  const records = tests.map(sourceOf)
+  if (disputedGroups(tests).length > 0)
+    return { text: `${text.summary.conflicts.status}, ${text.summary.disputed}`, records }
+  const parts = (['abo', 'rh'] as const).flatMap((part) => {
+    const test = tests.find(({ json }) => bloodGroup(json!)[part])
+    if (test === undefined) return []
+    const value = bloodGroup(test.json!)[part]!
+    const doubts = flagWords(test.flags.filter(({ tone }) => tone !== 'info'))
+    const when = joined([dateWords(test.date) || text.summary.undated, doubts], ', ')
+    return [{ value: lookUp(text.lists.rhesus, value) ?? value, when }]
+  })
+  const dated = [...groupBy(parts, ({ when }) => when)].map(
+    ([when, same]) => `${textsAt(same, 'value').join(' ')} (${when})`,
+  )
+  return { text: dated.join(', '), records }
+}

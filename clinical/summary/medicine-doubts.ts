@@ -1,0 +1,105 @@
+/** Finds the medicines whose line would mislead: old ones, those with two names, and those with none. */
+import { expiryOf, lastDayOf, startOf } from '../course.ts'
+import { hasFlag, type RecordFacts } from '../facts.ts'
+import type { Flag } from '../flags.ts'
+import { compare, textAt, textsAt, valuesAt } from '../json.ts'
+import { standingOf } from '../standing.ts'
+import { drugIndex, drugNamed, ingredientsIn, rxNormCodings } from '../terminology/drugs.ts'
+import { codesOf, codeWords, dateWords, DAY_MS, hasPassed, instantOf } from '../values.ts'
+import { text } from '../words/words.ts'
+import { recordWords, sourceOf } from './lines.ts'
+import type { Thing } from './reconcile.ts'
+import type { Conflict } from './types.ts'
+
+/** Prescriptions are commonly renewed every year, so one missed renewal gets no mark. */
+const OLD_MS = 731 * DAY_MS
+
+const withFlag = (one: RecordFacts, flag: Flag): RecordFacts => ({
+  ...one,
+  flags: [...one.flags, flag],
+})
+
+/** Whether it records that the drug was handed out or given. */
+const isSupply = ({ json, flags }: RecordFacts): boolean =>
+  /^Medication(?:Dispense|Administration)$/.test(textAt(json, 'resourceType')) &&
+  !flags.some(({ negates }) => negates)
+
+/** The first record, marked if no current record or supply of the medicine has a date in the last two years. */
+export function markIfOld({ lead, current, all }: Thing, nowMs: number): RecordFacts {
+  if (hasFlag(lead, 'due-to-end', 'expired', 'earlier-list')) return lead
+  const dates = [...current, ...all.filter(isSupply)].flatMap(({ json = {}, date }) => [
+    date,
+    startOf(json),
+    lastDayOf(json),
+    expiryOf(json),
+    textAt(json, 'dateAsserted', 'dispenseRequest.validityPeriod.start'),
+    ...textsAt(json, 'dosageInstruction.timing.event'),
+  ])
+  const [latest = ''] = dates.sort((a, b) => compare(instantOf(b), instantOf(a)))
+  if (!hasPassed(latest, nowMs - OLD_MS)) return lead
+  return withFlag(lead, { code: 'old', words: text.dosage.old(dateWords(latest)), tone: 'warning' })
+}
+
+/** The drug that a record's code names, if its text names only other known drugs. */
+function otherCodedName({ concept, title }: RecordFacts): string | undefined {
+  const coded = [
+    ...textsAt(concept, 'coding.display'),
+    ...rxNormCodings(concept).flatMap((each) => drugIndex().byCode.get(textAt(each, 'code')) ?? []),
+  ]
+  if (coded.length === 0 || coded.includes(title) || !textAt(concept, 'text')) return undefined
+  const written = ingredientsIn(title)
+  // "Insulin" agrees with "insulin glargine".
+  const agrees = (a: string): boolean => written.some((b) => a.includes(b) || b.includes(a))
+  if (written.length === 0 || coded.flatMap(ingredientsIn).some(agrees)) return undefined
+  return coded.find((each) => drugNamed(each))
+}
+
+/** An allergy whose code and text disagree warns of both drugs. */
+export function withBothNames(one: RecordFacts): RecordFacts {
+  const name = otherCodedName(one)
+  if (name === undefined) return one
+  return withFlag(
+    { ...one, title: `${name} / ${one.title}` },
+    { code: 'other-name', words: text.dosage.twoDrugs, tone: 'danger' },
+  )
+}
+
+/** A medicine whose code and text disagree is named by its code, and its text becomes a mark. */
+export function withCodedName(one: RecordFacts): RecordFacts {
+  const { concept, title } = one
+  const name = otherCodedName(one)
+  if (name === undefined) return one
+  const renamed = {
+    ...one,
+    title: name,
+    concept: { coding: valuesAt(concept, 'coding'), text: name },
+  }
+  return withFlag(renamed, {
+    code: 'other-name',
+    words: text.dosage.otherName(title),
+    tone: 'danger',
+  })
+}
+
+export const nameConflicts = ({ current }: Thing): Conflict[] =>
+  current
+    .filter((each) => hasFlag(each, 'other-name'))
+    .map((each) => ({
+      kind: 'products',
+      text: `${text.dosage.twoDrugs}: ${recordWords(each)}`,
+      records: [sourceOf(each)],
+    }))
+
+/** Its only name is a code, with the address of a system in which no reader can look it up. */
+const hasOnlyLocalCode = ({ title, concept }: RecordFacts): boolean =>
+  /\b(?:https?|urn):/.test(title) && title === codeWords(concept)
+
+/** A dose or an ended order of an unnamed drug tells the reader nothing. An open order is a reason to ask. */
+export function isUnreadable(one: RecordFacts, nowMs: number): boolean {
+  if (!hasOnlyLocalCode(one)) return false
+  const standing = standingOf(one, nowMs)
+  return standing === 'past' || (standing === 'note' && isSupply(one))
+}
+
+export const withoutAddress = (one: RecordFacts): RecordFacts =>
+  hasOnlyLocalCode(one) ? { ...one, title: text.dosage.localCode(codesOf(one.concept)[0]!) } : one

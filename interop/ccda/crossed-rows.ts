@@ -1,0 +1,122 @@
+/**
+ * Finds the medicines and vaccines whose references lead to another drug's row of the table.
+ * Some systems number the rows in one order, and the entries in another.
+ */
+import { ingredientsIn, withoutStrength } from '../../clinical/terminology/drugs.ts'
+import { folded } from '../../clinical/values.ts'
+
+/** An entry, with the names that it has without the table, and the rows that it refers to. */
+export interface DrugEntry<Row> {
+  readonly names: readonly string[]
+  readonly cited: readonly Row[]
+}
+
+export interface RowMatch<Row> {
+  /** Undefined unless exactly one row fits best. */
+  readonly own: Row | undefined
+  /** The cited rows that describe another drug. */
+  readonly foreign: readonly Row[]
+}
+
+interface DrugName {
+  readonly whole: string
+  /** Without strength and form. */
+  readonly words: readonly string[]
+  readonly ingredients: readonly string[]
+  readonly strengths: readonly number[]
+}
+
+/** `partly` is another strength, combination or kind of the drug. `none` may be an unknown brand. */
+const FIT = { none: 0, partly: 1, well: 2, exactly: 3 }
+const NAME_LENGTH_MAX = 200
+const NAMES_MAX = 4
+/** Every entry is compared with every row, up to this many pairs. */
+const PAIRS_MAX = 250_000
+
+function parseName(written: string): DrugName {
+  const name = written.slice(0, NAME_LENGTH_MAX)
+  const strengths = name.match(/(?<![\d.])[\d.]+(?= ?(?:mc?g|g\b|%|meq|uni?t))/gi) ?? []
+  return {
+    whole: folded(name),
+    words: withoutStrength(name).match(/\p{L}{3,}/gu) ?? [],
+    ingredients: ingredientsIn(name),
+    strengths: strengths.map(Number),
+  }
+}
+
+function compareNames(coded: DrugName, shown: DrugName): number {
+  if (coded.whole !== '' && coded.whole === shown.whole) return FIT.exactly
+  const sharesIngredient = coded.ingredients.some((each) => shown.ingredients.includes(each))
+  if (!sharesIngredient && !shown.words.includes(coded.words[0] ?? '')) return FIT.none
+  const hasStrength =
+    shown.strengths.length === 0 || coded.strengths.every((each) => shown.strengths.includes(each))
+  const hasIngredients = coded.ingredients.join() === shown.ingredients.join()
+  return hasStrength && hasIngredients ? FIT.well : FIT.partly
+}
+
+/** Tells a drug's row from one that continues the row above, such as "Do not take with aspirin". */
+const beginsWithDrug = ({ words }: DrugName): boolean => ingredientsIn(words[0] ?? '').length > 0
+
+/** A bare ingredient fits every strength, so only the names with one count if there are any. */
+function parseNames(written: readonly string[]): DrugName[] {
+  const names = written.slice(0, NAMES_MAX).map(parseName)
+  const withStrength = names.filter(({ strengths }) => strengths.length > 0)
+  return withStrength.length > 0 ? withStrength : names
+}
+
+/**
+ * Returns a match for each entry, or none at all if the table is too large. A reference is trusted
+ * unless the names speak against it, because a table may have a brand that Stele does not know.
+ */
+export function matchRows<Row extends { readonly name: string }>(
+  entries: readonly DrugEntry<Row>[],
+  rows: readonly Row[],
+): RowMatch<Row>[] {
+  if (entries.length * rows.length > PAIRS_MAX) return []
+  const shown = new Map(rows.map((row) => [row, parseName(row.name)]))
+  const rated = entries.map(({ names, cited }) => {
+    const coded = parseNames(names)
+    const fits = new Map<Row, number>()
+    for (const [row, name] of shown)
+      fits.set(row, Math.max(FIT.none, ...coded.map((each) => compareNames(each, name))))
+    const fit = (row: Row): number => fits.get(row)!
+    const confirmed = bestRows(rows, fit).filter((row) => cited.includes(row))
+    return { isNamed: coded.length > 0, cited, fit, confirmed }
+  })
+  const taken = new Set(rated.flatMap(({ confirmed }) => confirmed))
+  const free = rows.filter((row) => !taken.has(row))
+  // How well a row fits any entry that has no confirmed row elsewhere.
+  const claims = new Map<Row, number>()
+  for (const { confirmed, fit } of rated)
+    for (const row of confirmed.length > 0 ? confirmed : rows)
+      claims.set(row, Math.max(claims.get(row) ?? FIT.none, fit(row)))
+
+  return rated.map(({ isNamed, cited, fit, confirmed }) => {
+    const bestFree = bestRows(free, fit)
+    const fitsAnotherEntry = (row: Row): boolean => (claims.get(row) ?? FIT.none) > fit(row)
+    const isOtherDrug = (row: Row): boolean =>
+      fitsAnotherEntry(row) || (fit(row) === FIT.none && beginsWithDrug(shown.get(row)!))
+    function isForeign(row: Row): boolean {
+      if (confirmed.length > 0 && fit(row) === FIT.none) return isOtherDrug(row)
+      const [best] = confirmed.length > 0 ? confirmed : bestFree
+      const hasBetterRow = best !== undefined && fit(best) > fit(row)
+      if (fit(row) >= FIT.well) return fitsAnotherEntry(row) && hasBetterRow
+      return fitsAnotherEntry(row) || hasBetterRow
+    }
+    const foreign = isNamed ? cited.filter(isForeign) : []
+    const trusted = bestRows(
+      cited.filter((row) => !foreign.includes(row)),
+      fit,
+    )
+    // If the cited row may be its own after all, the entry gets the dose of neither row.
+    const isRedirected = trusted.length === 0 && foreign.some(isOtherDrug)
+    const own = isRedirected ? bestFree.filter((row) => !fitsAnotherEntry(row)) : trusted
+    return { own: own.length === 1 ? own[0] : undefined, foreign }
+  })
+}
+
+/** The rows that fit best, if any fits at all. */
+function bestRows<Row>(rows: readonly Row[], fit: (row: Row) => number): Row[] {
+  const best = rows.reduce((most, row) => Math.max(most, fit(row)), FIT.partly)
+  return rows.filter((row) => fit(row) === best)
+}
