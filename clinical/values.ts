@@ -80,6 +80,9 @@ function localDate(date: string): string {
   return new Date(ms - new Date(ms).getTimezoneOffset() * 60_000).toISOString().slice(0, 16)
 }
 
+/** As `writtenMs`, for the clock time that `dateWords` shows. */
+export const shownMs = (date: string): number => writtenMs(isLocalTime ? localDate(date) : date)
+
 /** In the precision in which it was written, and by default in its zone. Anything else stays as it is. */
 export function dateWords(
   written: string,

@@ -12,7 +12,7 @@ import {
   usualRanges,
   type Convert,
 } from '../../clinical/units/quantities.ts'
-import { codesOf, codeWords, conceptWords, unitWords, writtenMs } from '../../clinical/values.ts'
+import { codesOf, codeWords, conceptWords, shownMs, unitWords } from '../../clinical/values.ts'
 import type { Item } from './items.ts'
 import { seriesOf } from './panels.ts'
 
@@ -104,7 +104,7 @@ function trendOf(key: string, readings: readonly Reading[], row: Row<Item>): Tre
   }
   if (items.length < 2) return []
   // All points are placed by the clock of the newest.
-  const offset = writtenMs(item.date) - item.ms
+  const offset = shownMs(item.date) - item.ms
   const series = lines.map((line) => ({
     name: conceptWords(line[0]!.part['code']) || codeWords(line[0]!.part['code']),
     points: line
