@@ -1,6 +1,7 @@
 import { genesisAccountId } from '../primitives/genesis.ts'
 import { createSigner, type Signer } from '../primitives/signature.ts'
 import { sealPublicKey, type SealKeyPair } from '../privacy/seal.ts'
+import type { TagDictionary } from '../privacy/tags.ts'
 
 /** Who signs: an account of the ledger with its signing key and, where it receives sealed things, its X25519 key pair. */
 export interface Account {
@@ -8,6 +9,8 @@ export interface Account {
   readonly id: Uint8Array
   readonly signer: Signer
   readonly sealKeys?: SealKeyPair
+  /** Its wallet's dictionary, while that has the tag key. `erasePatient` takes the meanings of her refusals from it. */
+  readonly tags?: () => TagDictionary | undefined
 }
 
 /** The keys of an account that has no id yet: what an institution needs to enrol it. */

@@ -145,7 +145,7 @@ class SeedWallet implements Wallet {
   account(index: number): Account {
     const { account } = this.#relation(index)
     if (account === undefined) throw invalid(`relations[${index}].account`, 'is not enrolled yet')
-    return { id: account, ...this.keys(index) }
+    return { id: account, ...this.keys(index), tags: () => this.#dictionaries.get(index) }
   }
 
   tags(index: number): TagDictionary {

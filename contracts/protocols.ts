@@ -16,6 +16,7 @@ import { coinV2 } from './coin/version-2.ts'
 import { consentV2 } from './consent/version-2.ts'
 import { consentV3 } from './consent/version-3.ts'
 import { consentV4 } from './consent/version-4.ts'
+import { consentV5 } from './consent/version-5.ts'
 import { credentials } from './credentials/contract.ts'
 import { drugs } from './drugs/contract.ts'
 import { drugsV2 } from './drugs/version-2.ts'
@@ -85,7 +86,7 @@ const THIRD: readonly Contract[] = [
 const FOURTH: readonly Contract[] = [chartsV3, consentV4, identityV4]
 
 /** The versions that protocol 5 adds. */
-const FIFTH: readonly Contract[] = [chartsV4]
+const FIFTH: readonly Contract[] = [chartsV4, consentV5]
 
 /** A network may skip a protocol, so each brings the newest version of every changed contract. */
 const over = (older: readonly Contract[], newer: readonly Contract[]): Contract[] => [

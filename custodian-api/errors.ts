@@ -39,3 +39,5 @@ export type CustodianErrorCode = keyof typeof CUSTODIAN_ERRORS
 
 /** Clients recognize this refusal by its text, because its code must be one that earlier releases retry. */
 export const PATIENTS_LOST = 'the custodian lacks patients that the ledger lists, and answers nothing until `stele custody recover` has finished'
+
+export const TOMBSTONES_DAMAGED = 'a tombstone is damaged, so the custodian cannot tell who was erased; `stele doctor` says how to repair it'

@@ -5,7 +5,7 @@ import { decode, encode, struct, text, variant } from '../primitives/codec.ts'
 import type { Infer, Schema } from '../primitives/codec.ts'
 import { SteleError } from '../primitives/error.ts'
 import type { Definition } from './define-request.ts'
-import { PATIENTS_LOST } from './errors.ts'
+import { PATIENTS_LOST, TOMBSTONES_DAMAGED } from './errors.ts'
 import { BODY_BYTES_MAX, REQUESTS, TIMEOUT_MS } from './requests.ts'
 
 const refused = struct({ code: text({ max: 64 }), message: text({ max: 256 }) })
@@ -65,7 +65,11 @@ export function decodeAnswer(body: Uint8Array, socket: string): DoorAnswer {
   const { code, message } = answer.value
   // To callers, a custodian that is still starting is the same as one that is not running yet.
   if (code === 'CUSTODIAN_CATCHING_UP') {
-    const details = { socket, reason: message === PATIENTS_LOST ? 'CUSTODIAN_KEYS_MISSING' : code }
+    const reasons = new Map([
+      [PATIENTS_LOST, 'CUSTODIAN_KEYS_MISSING'],
+      [TOMBSTONES_DAMAGED, 'KEY_STORE_DAMAGED'],
+    ])
+    const details = { socket, reason: reasons.get(message) ?? code }
     throw new SteleError({ code: 'CUSTODIAN_UNREACHABLE', message, details, retryable: true })
   }
   if (code === 'CUSTODIAN_LEAVING') throw new SteleError({ code, message })

@@ -20,9 +20,10 @@ export async function checkReadiness(
 ): Promise<HealthCheck[]> {
   const { config, keyCheck } = services
   const node = await checkNode(services.client)
-  // Just after a start, these four are about to complete.
+  // Just after a start, these five are about to complete.
   const waitMs = node.ok ? PROBE_MS : 0
-  const [isLacking, isApplied] = await Promise.all([
+  const [tombstoneFault, isLacking, isApplied] = await Promise.all([
+    services.tombstones.fault(waitMs),
     services.patients.isLacking(waitMs),
     services.erasures.applied(waitMs).then(
       () => true,
@@ -50,6 +51,9 @@ export async function checkReadiness(
     { name: 'erasures', ok: isApplied, text: isApplied ? 'applied' : NOT_APPLIED },
     { name: 'patients', ok: isLacking === false, text: patientsText },
     hasFolder ? keyCheck.result : { name: 'keys', ok: false, text: KEYS_GONE },
+    ...(tombstoneFault === undefined
+      ? []
+      : [{ name: 'tombstones', ok: false, text: tombstoneFault }]),
     ...checkSuccession(services),
   ]
 }

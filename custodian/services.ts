@@ -43,6 +43,7 @@ import { tagKeysTask } from './release/tag-key-giver.ts'
 import { Timeline } from './timeline/timeline.ts'
 import { TimelineStore } from './timeline/timeline-store.ts'
 import { Tombstones } from './tombstones/tombstones.ts'
+import { keepLastMeanings } from './tombstones/former-refusals.ts'
 import { watchNodeTask } from './server/watch-node.ts'
 import type { CustodianKeys } from './stores/master-key.ts'
 
@@ -136,7 +137,10 @@ export function createServices(
     { ...options, pollMs: ERASURE_POLL_MS },
     {
       ...parts,
-      beforeErase: (subject) => inheritance.afterRestore(subject),
+      async beforeErase({ subject, all, timeMs }) {
+        await inheritance.afterRestore(subject)
+        if (all) await keepLastMeanings(parts, subject, timeMs)
+      },
       async alsoErase(erased) {
         const ofRecords = erased.filter((each) => !erasesOnlyCopies(each))
         for (const index of [candidates, timeline])

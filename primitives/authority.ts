@@ -41,6 +41,7 @@ const contracts: Rows = {
   'consent.grant': ['anyPatient'],
   'consent.amend': ['patient'],
   'consent.revoke': ['patient', 'whileSuspended'],
+  'consent.carryRefusal': ['institution', '(it opens nothing)'],
   'consent.carryOptOut': ['institution', '(for an unclaimed account)'],
   'consent.direct': [
     'patient',
@@ -239,7 +240,8 @@ const rpc: Rows = {
     'whileSuspended',
     '(a representative whom a refusal names gets only their own)',
   ],
-  note_put: ['patient'],
+  note_put: ['patient', '(her institution can leave the meanings of carried refusals)'],
+  note_meanings: ['patient', 'institution'],
   note_list: ANY_SIGNER,
   notice_list: [...ANY_SIGNER, 'whileSuspended'],
   family_petitions: [

@@ -751,6 +751,8 @@ export interface RpcDirective {
   readonly changedAtMs: number
   /** a stopped sharing whose limits hold until its last day */
   readonly keepsLimits?: boolean
+  /** the institution carried it over from a former account; `widened` closes more than the patient chose */
+  readonly carried?: 'exact' | 'widened'
 }
 
 export interface RpcChangedCharts {
@@ -1127,6 +1129,11 @@ export interface RpcNoteList {
   }[]
   /** pass it as `after`; null on the last page */
   readonly next: string | null
+}
+
+export interface RpcNoteOfMeanings {
+  /** the encoded note, as hex */
+  readonly note: string | null
 }
 
 export interface RpcNoteStored {
@@ -1911,6 +1918,14 @@ export interface SignedMethods {
       readonly consistency?: 'local' | 'linearizable'
     }
     readonly result: RpcNoteList
+  }
+  /** Returns the encrypted note that says what the tags of a patient's refusals mean. */
+  note_meanings: {
+    readonly params: {
+      /** the patient's account */
+      readonly patient: string
+    }
+    readonly result: RpcNoteOfMeanings
   }
   /** Lists the petitions for access to a patient's account, or for its keys. */
   family_petitions: {

@@ -17,6 +17,8 @@ export const NOTE_LIMITS = { nameMax: 100, accountsMax: 32 } as const
 /** Two bytes of length, the content, then zeros. */
 const PADDED_BYTES = 1600
 
+export const NOTE_COPY_BYTES = PADDED_BYTES + SEAL_LIMITS.overheadBytes
+
 const id = fixedBytes(32)
 
 const noteContent = struct({
@@ -34,7 +36,7 @@ const noteBody = struct({
   /** A note replaces those of its consent that have a lower number. */
   sequence: u32,
   /** One copy for each encryption key of the grantee. */
-  copies: array(struct({ key: id, sealed: fixedBytes(PADDED_BYTES + SEAL_LIMITS.overheadBytes) }), {
+  copies: array(struct({ key: id, sealed: fixedBytes(NOTE_COPY_BYTES) }), {
     min: 1,
     max: KEYS_PER_ROLE_MAX,
   }),
@@ -75,7 +77,10 @@ export async function sealNote(
       sealed: await seal(key, contextOf(chain, place, key), padded),
     })),
   )
-  const body = { ...place, copies }
+  return signNote(chain, { ...place, copies }, signer)
+}
+
+export function signNote(chain: Uint8Array, body: NoteBody, signer: Signer): PatientNote {
   return { body, signer: signer.publicKey, signature: signer.sign(signedBytes(chain, body)) }
 }
 

@@ -9,7 +9,7 @@ const LISTED_MAX = 20
 
 /** Shown wherever the operator is asked for `accept-loss --yes`. */
 export const SECOND_ACCOUNT_WARNING =
-  "A patient's consents and refusals do not apply to the second account that she gets if her tag key is lost. Nor does her opt-out from break-glass, if release 0.3.0 or earlier enrolled her. Hold back her messages before you accept the loss; see docs/operators/lost-records.md#patients-without-a-tag-key"
+  "A patient's consents do not apply to the second account that she gets if her tag key is lost. Her refusals do, on protocol 5, unless release 0.3.0 or earlier enrolled her; one that names a kind of data then closes the whole chart. Hold back her messages before you accept the loss; see docs/operators/lost-records.md#patients-without-a-tag-key"
 
 export const stopNoNodeText = (packs: number): string =>
   `no node may be stopped: ${packs} packs of the network need every holder`
@@ -88,7 +88,7 @@ export function formatRestored(report: RestoreReport, next: readonly string[] = 
       lostRecords.map(({ subject, record }) => `record ${record} of ${subject}`),
     ),
     ...section(
-      'patients without a tag key; their next message makes a second account without their consents and refusals, so first see docs/operators/lost-records.md#patients-without-a-tag-key',
+      'patients without a tag key; their next message makes a second account without their consents, so first see docs/operators/lost-records.md#patients-without-a-tag-key',
       withoutTagKey,
     ),
     ...section(

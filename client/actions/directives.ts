@@ -19,6 +19,8 @@ export interface ListedDirective {
   readonly status: 'active' | 'revoked'
   /** A sharing that was stopped. Its limits hold until its last day, or until `liftLimits`. */
   readonly keepsLimits?: boolean
+  /** The institution carried it over from a former account. `widened` closes more than she chose. */
+  readonly carried?: 'exact' | 'widened'
   /** Who signed this version: the patient or a representative. */
   readonly author: Uint8Array
   readonly terms: DirectiveTerms

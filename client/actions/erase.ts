@@ -17,6 +17,7 @@ import { proveAnnounced } from '../packs/announced-erasures.ts'
 import { withRoom } from '../packs/chart-index.ts'
 import { collectConfirmations } from '../packs/erasure-receipts.ts'
 import type { Confirmations } from '../packs/erasure-receipts.ts'
+import { keepMeanings } from '../directives/keep-meanings.ts'
 import { hasEffect } from '../directives/stored.ts'
 import { listConsents, revokeConsent } from './consent.ts'
 import { listDirectives } from './directives.ts'
@@ -120,6 +121,7 @@ export async function eraseRecords(
 /**
  * Erases everything of a patient's account, and closes its chart. It may wait, as `eraseRecords`
  * may. If the patient signs, it also revokes the account's live consents. A repeat finishes what an interruption left.
+ * With an account from `wallet.account`, her refusals keep their meaning in her next account.
  */
 export async function erasePatient(
   client: Client,
@@ -127,6 +129,7 @@ export async function erasePatient(
 ): Promise<Erased & { readonly revoked: readonly Uint8Array[] }> {
   const own = client.signer(options.account).id
   const subject = given ?? own
+  if (equalBytes(subject, own)) await keepMeanings(client, options)
   const call = { contract: 'charts', call: 'eraseAll', args: { subject } } as const
   const { isNew, erasures } = await erase(client, subject, options, () =>
     sendAndWait(client, call, { ...options, everywhere: true }),

@@ -14,6 +14,7 @@ import { withCanonicalCodes } from '../canonical-codes.ts'
 import { provenAccount, signedOf } from '../charts/sources.ts'
 import { RESOURCE_TYPE_SYSTEM } from '../consent-choices.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
+import { learnMeanings } from '../directives/meanings.ts'
 import { clientError } from '../errors.ts'
 import { withCommonMeanings } from '../fhir-consent/export-conditions.ts'
 import { bytesOf } from '../hex.ts'
@@ -113,8 +114,8 @@ async function checkAgainstRecords(
 }
 
 /**
- * Adds to `tags` the meanings of the tags in the subject's consents, which nobody else keeps. It
- * tries all resource types and topics. If that is not enough it tries the codes in the chart's
+ * Adds to `tags` the meanings of the tags in the subject's consents. It reads those that came
+ * with carried refusals, and tries all resource types and topics. If that is not enough it tries the codes in the chart's
  * descriptions, which is one entry in the audit trail. Returns how many tags stay unknown.
  */
 export async function learnTagMeanings(
@@ -129,6 +130,11 @@ export async function learnTagMeanings(
     listConsents(client, { ...signed, patient }),
     listDirectives(client, { ...signed, patient }),
   ])
+  await learnMeanings(
+    client,
+    { patient, account: client.signer(options.account), tags },
+    directives,
+  )
   const conditions = directives.flatMap(({ terms }) => terms.rules.flatMap(conditionsOf))
   const used = new Set([
     ...grants.flatMap(({ requires }) => requires.flat()),

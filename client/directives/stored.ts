@@ -34,7 +34,7 @@ export interface PatientAccount {
 /** A grant has the terms of a directive that means the same. */
 export interface StoredConsent extends Pick<
   ListedDirective,
-  'id' | 'version' | 'status' | 'keepsLimits' | 'terms'
+  'id' | 'version' | 'status' | 'keepsLimits' | 'carried' | 'terms'
 > {
   readonly kind: 'grant' | 'directive'
   readonly author: Uint8Array

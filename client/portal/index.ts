@@ -61,6 +61,7 @@ export {
 } from './wallet-copies.ts'
 export { watchNetwork, type NetworkState } from './network-watch.ts'
 export { eraseConfirmed } from '../links/erase-confirmed.ts'
+export { CARRYING_PROTOCOL } from '../../primitives/protocol.ts'
 export { hasLinks } from '../links/has-links.ts'
 export { explainErasures, type ExplainedErasure } from '../links/follow-ups.ts'
 export { previewErasure, type ErasurePreview, type LinkedRecord } from '../links/preview-erasure.ts'

@@ -4,7 +4,7 @@ import type { RuleUse, Ruling } from '../../primitives/calls/directive-matcher.t
 import { memoize } from '../../primitives/memoize.ts'
 import { directives, type ListedDirective } from '../consent/directives.ts'
 import { rulingsOnAnything } from '../consent/inherited.ts'
-import { isBoundBy, isSignedByPatient } from '../consent/limits.ts'
+import { isBoundBy, isSharing, isSignedByPatient } from '../consent/limits.ts'
 import { consents } from '../consent/tables.ts'
 import type { ConsentJudge } from './verdict.ts'
 import type { UseSources, Verdict } from './verdict.ts'
@@ -30,6 +30,9 @@ const limitsIn = (sharings: readonly ListedDirective[], rulings: readonly Ruling
 /** The last one that was stopped, and one that the patient signed, bind all that the others bind. */
 function strictestOf(limits: readonly Limit[]): Limit[] {
   if (limits.length === 0) return []
+  // A refusal that was carried over binds everything.
+  const refusal = limits.find(({ sharing }) => !isSharing(sharing.terms))
+  if (refusal !== undefined) return [refusal, refusal]
   const last = limits.reduce((a, b) => (b.sharing.sinceHeight > a.sharing.sinceHeight ? b : a))
   return [last, [last, ...limits].find(({ sharing }) => isSignedByPatient(sharing)) ?? last]
 }

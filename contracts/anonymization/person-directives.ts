@@ -44,8 +44,9 @@ export function directivesAsOf(
     while (found !== undefined && isTooLate(found))
       found = found.version > 1 ? reader.get(earlierDirectives, id, found.version - 1) : undefined
     if (found === undefined || !found.terms.active) return []
-    // Only a sharing with limits can have kept any, and each row costs a remote reader a proof.
-    if (found.state === 'revoked' && !hasLimits(found.terms)) return []
+    // Only a sharing with limits, or a directive that was carried over as stopped, can have kept
+    // any. Each row costs a remote reader a proof.
+    if (found.state === 'revoked' && found.version > 1 && !hasLimits(found.terms)) return []
     return asBinding({ reader, protocol: STOPPING_PROTOCOL }, id, found) ?? []
   })
 }

@@ -2,7 +2,7 @@
  * Lets an institution close an unclaimed account to break-glass, because its patient had opted out
  * at an account that was erased or lost. The call does not name that account, which would link the two.
  *
- * It is the only directive that an institution can write, and it opens nothing. It counts as the
+ * From protocol 5 on, `carryRefusal` does this for any refusal. Neither opens anything. It counts as the
  * patient's own, so she can revoke it once she has claimed the account, and no representative can.
  */
 import { consentCalls, consentEvents } from '../../primitives/calls/consent.ts'

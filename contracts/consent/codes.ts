@@ -24,7 +24,12 @@ export const CONSENT_V3_CODES = {
 } as const
 
 export const CONSENT_V4_CODES = {
-  NOT_OWN_PATIENT: 'only the institution that enrolled a patient can carry her opt-out over',
+  NOT_OWN_PATIENT: 'only the institution that keeps a patient\'s chart can carry her refusals over',
   ACCOUNT_NOT_BLANK:
     'the account is claimed, so the patient decides herself, or it is closed to break-glass already',
+} as const
+
+export const CONSENT_V5_CODES = {
+  NOT_A_REFUSAL: 'an institution can carry over only a directive that is active and refuses something',
+  CARRIED_ALREADY: 'this refusal was carried to the account before; if the patient has lifted it, it stays lifted',
 } as const

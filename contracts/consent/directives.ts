@@ -88,7 +88,8 @@ export function asBinding(
 ): ListedDirective | undefined {
   if (row.state === 'live') return { ...row, id }
   const author = protocol >= STOPPING_PROTOCOL ? reader.get(keptLimits, id) : undefined
-  return author && { ...row, id, author, version: row.version - 1 }
+  // A directive that was carried over as stopped has only one version.
+  return author && { ...row, id, author, version: Math.max(1, row.version - 1) }
 }
 
 /** A stopped sharing permits nothing. Only its limits count. */

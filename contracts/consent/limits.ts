@@ -22,8 +22,10 @@ export const isSignedByPatient = (signed: Signed): boolean =>
 /**
  * Whether the limits of a stopped sharing bind a consent, or with `undefined` any other ground. A
  * representative cannot get around the patient's limits by stopping her sharing and making another.
+ * A refusal with exceptions is carried over as stopped too (version-5.ts), and binds every consent.
  */
 export const isBoundBy = (stopped: Directive, consent: Signed | undefined): boolean =>
   consent === undefined ||
+  !isSharing(stopped.terms) ||
   consent.sinceHeight <= stopped.sinceHeight ||
   (isSignedByPatient(stopped) && !isSignedByPatient(consent))

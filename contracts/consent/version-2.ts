@@ -78,7 +78,7 @@ function isBeyondCaller({ caller }: CheckContext, { patient, author, terms }: Di
   )
 }
 
-function areActorsKnown(reader: Reader, { rules }: DirectiveTerms): boolean {
+export function areActorsKnown(reader: Reader, { rules }: DirectiveTerms): boolean {
   return rules
     .flatMap(({ actors }) => actors)
     .every(({ kind, value }) => {
@@ -111,6 +111,17 @@ export interface PlannedDirection {
   readonly list: readonly { id: Uint8Array; rules: number; bytes: number }[]
 }
 
+/** Whether one patient can have directives of these sizes. */
+export function fitsLimits(list: readonly { rules: number; bytes: number }[]): boolean {
+  const total = (field: 'rules' | 'bytes'): number =>
+    list.reduce((sum, each) => sum + each[field], 0)
+  return (
+    list.length <= DIRECTIVE_LIMITS.perPatientMax &&
+    total('rules') <= DIRECTIVE_LIMITS.rulesPerPatientMax &&
+    total('bytes') <= DIRECTIVE_LIMITS.bytesPerPatientMax
+  )
+}
+
 /** `dropped` leave the patient's list, to make room. */
 export function checkDirection(
   context: CheckContext,
@@ -139,13 +150,7 @@ export function checkDirection(
     before === undefined
       ? [...listed, own]
       : listed.map((each) => (equalBytes(each.id, id) ? own : each))
-  const total = (field: 'rules' | 'bytes'): number =>
-    list.reduce((sum, each) => sum + each[field], 0)
-  const fits =
-    list.length <= DIRECTIVE_LIMITS.perPatientMax &&
-    total('rules') <= DIRECTIVE_LIMITS.rulesPerPatientMax &&
-    total('bytes') <= DIRECTIVE_LIMITS.bytesPerPatientMax
-  return fits ? pass({ id, before, list }) : refuse('DIRECTIVES_TOO_MANY')
+  return fitsLimits(list) ? pass({ id, before, list }) : refuse('DIRECTIVES_TOO_MANY')
 }
 
 export function applyDirection(

@@ -27,7 +27,7 @@ const GUARDS_OF_REFUSALS: readonly string[] = ['REFUSAL_OF_PATIENT', 'REFUSAL_WH
 const hasEnded = ({ block }: CheckContext, { rules }: DirectiveTerms): boolean =>
   rules[0]!.until <= block.timeMs
 
-function checkStop(context: CheckContext, args: Revocation): Checked<Directive | undefined> {
+export function checkStop(context: CheckContext, args: Revocation): Checked<Directive | undefined> {
   const fault = writerFault(context, args.patient, args.seq)
   if (fault !== undefined) return refuse(fault)
   const checked = representativeFault(context, args) ?? checkRevocation(context, args)
@@ -43,7 +43,11 @@ function mustStayListed(context: CheckContext, found: Directive): boolean {
   return hasLimits(terms) || holdsScarcePlace(sourcesOf(context), found)
 }
 
-function applyStop(context: ApplyContext, args: Revocation, found: Directive | undefined): void {
+export function applyStop(
+  context: ApplyContext,
+  args: Revocation,
+  found: Directive | undefined,
+): void {
   if (found?.state !== 'live' || !mustStayListed(context, found))
     return applyRevocation(context, args, found)
   // The sharing keeps its place in the list, so stopping needs no room and cannot fail for lack of it.

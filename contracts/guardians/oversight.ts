@@ -2,7 +2,12 @@
 import { equalBytes } from '../../primitives/bytes.ts'
 import type { Rule } from '../../primitives/calls/directives.ts'
 import { actingRepresentatives } from '../../primitives/calls/guardians.ts'
-import { AUTHORITY_PROTOCOL, NEWEST_PROTOCOL } from '../../primitives/protocol.ts'
+import {
+  AUTHORITY_PROTOCOL,
+  CARRYING_PROTOCOL,
+  NEWEST_PROTOCOL,
+} from '../../primitives/protocol.ts'
+import { howCarried } from '../consent/carried.ts'
 import { liveDirectives } from '../consent/directives.ts'
 import type { ListedDirective } from '../consent/directives.ts'
 import { inheritedRefusals } from '../consent/inherited.ts'
@@ -43,7 +48,7 @@ export interface Refusals {
   /**
    * Whether the others may decide without the account. The operator key alone can link, so a link
    * counts here only if the account or the governance key has confirmed it. For the same reason, a
-   * merged account's refusal excuses nobody.
+   * merged account's refusal excuses nobody, nor does one that an institution has carried over.
    */
   excuses(account: Uint8Array): boolean
 }
@@ -60,15 +65,19 @@ export function refusalsOf(sources: FamilySources, subject: Uint8Array): Refusal
           (link) => link.state === 'confirmed' && equalBytes(link.account, account),
         ),
     )
-  const excused = directives
-    .filter(isPatients)
-    .flatMap((each) => refusedAccounts(each, sources.timeMs))
+  const isCarried = (each: ListedDirective): boolean =>
+    sources.protocol >= CARRYING_PROTOCOL && howCarried(sources.reader, each) !== undefined
+  function excuses(account: Uint8Array): boolean {
+    const excused = directives
+      .filter((each) => isPatients(each) && !isCarried(each))
+      .flatMap((each) => refusedAccounts(each, sources.timeMs))
+    if (excused.length === 0) return false
+    return confirmed(account).some((own) => excused.some((id) => equalBytes(id, own)))
+  }
   return {
     names: (account) => namesPerson(sources, all, account),
     patientNames: (account) => namesPerson(sources, all.filter(isPatients), account),
-    excuses: (account) =>
-      excused.length > 0 &&
-      confirmed(account).some((own) => excused.some((id) => equalBytes(id, own))),
+    excuses,
   }
 }
 

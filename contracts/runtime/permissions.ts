@@ -5,7 +5,7 @@ export const POLICY_READS = {
 
 /** The tables that `inheritedRefusals` reads. */
 const MERGE_READS = {
-  'consent.keptLimits': 'read',
+  'consent.keptLimits': 'read', 'consent.carried': 'read',
   'identity.merges': 'read', 'identity.restatements': 'read', 'guardians.keyChanges': 'read', 'consent.directives': 'read', 'consent.earlierDirectives': 'read', 'consent.liveDirectives': 'read',
 } as const
 
@@ -39,6 +39,7 @@ export const PERMISSIONS = {
   consent: {
     ...MERGE_READS,
     'identity.persons': 'read', 'consent.keptLimits': 'write',
+    'consent.carried': 'write', 'consent.origins': 'write', 'charts.successors': 'read',
     'membership.members': 'read', 'identity.accounts': 'read', 'identity.sequences': 'write',
     'consent.consents': 'write', 'consent.earlier': 'write', 'consent.pairs': 'write', 'consent.tombstones': 'write', 'consent.counts': 'write', 'consent.lists': 'write',
     'consent.directives': 'write', 'consent.earlierDirectives': 'write', 'consent.liveDirectives': 'write', 'consent.directiveCounts': 'write', 'consent.directiveLists': 'write',

@@ -8,7 +8,8 @@ import { fold } from '../../clinical/names.ts'
 import { concatBytes, fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { sha256 } from '../../primitives/hash.ts'
 import { hmacSha256 } from '../../primitives/hmac.ts'
-import { createTagDictionary, type TagDictionary } from '../../privacy/tags.ts'
+import { FINGERPRINT_KEY_BYTES, fingerprintKeyOf } from '../../privacy/fingerprint-key.ts'
+import { createTagDictionary } from '../../privacy/tags.ts'
 import { identifierKey, identifying, notesOf, sourceIdKey } from './patient-identity.ts'
 import type { PatientIdentity } from './patient-identity.ts'
 import { isUnnamed, mainNumber } from './patient-matching.ts'
@@ -16,16 +17,14 @@ import { isUnnamed, mainNumber } from './patient-matching.ts'
 /** 16 bytes in hex: two that tell the kind, and the payload. */
 export type Block = string
 
-export const PAYLOAD_BYTES = 14
+export const PAYLOAD_BYTES = FINGERPRINT_KEY_BYTES
 const KIND = { hash: '0001', key: '0002' } as const
 /** See `labels/level-blocks.ts`. */
 export const LEVEL_KIND = '0010'
 /** These bound what each backup copy adds to the ledger. The most telling values come first. */
 const LIMITS = { numbers: 16, sourceIds: 4, details: 3 } as const
 
-/** The key of one chart's fingerprints. It gives away nothing about the tag key. */
-export const fingerprintKeyOf = ({ tagOf }: Pick<TagDictionary, 'tagOf'>): Uint8Array =>
-  tagOf({ kind: 'source', system: 'urn:stele:fingerprint', value: 'key' }).slice(0, PAYLOAD_BYTES)
+export { fingerprintKeyOf }
 
 /**
  * Only for an erased chart. The operator key opens the blocks on the ledger, and with this one its
@@ -89,7 +88,7 @@ export const searchBlocks = (claim: PatientIdentity): Block[] =>
 /**
  * Whether the blocks are of the person in the claim. Her record number is enough, unless both the
  * name and the birth date show that it has gone to somebody else. Relatives share other numbers, so
- * those count only if both agree. A stranger must not get her opt-out from break-glass.
+ * those count only if both agree. A stranger must not get her refusals.
  */
 export function fitsClaim(blocks: ReadonlySet<Block>, claim: PatientIdentity): boolean {
   const main = mainNumber(claim)

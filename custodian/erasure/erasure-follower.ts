@@ -32,7 +32,7 @@ import { destroyAbandoned, destroyErased } from './destroy-keys.ts'
 import type { DestroyParts } from './destroy-keys.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import { listedAt, proveErasures, provenStateOf } from './proven-erasures.ts'
-import type { ProvenState } from './proven-erasures.ts'
+import type { ProvenErasure, ProvenState } from './proven-erasures.ts'
 
 const CALL_MS = 10_000
 /** Erasures that are applied together. */
@@ -55,7 +55,7 @@ export interface ErasureFollowerParts {
   readonly keys: CustodianKeys
   readonly logger: Logger
   /** Resolves when no work that began before an erasure can still store keys of this chart. */
-  readonly beforeErase?: (subject: Uint8Array) => Promise<void>
+  readonly beforeErase?: (erasure: ProvenErasure) => Promise<void>
   /** Destroys what is kept outside `keys`, before the erasures are confirmed. */
   readonly alsoErase?: (erasures: readonly ErasureScope[]) => Promise<void>
   /** Erases what goes with a patient's erased records. */
@@ -211,7 +211,7 @@ export class ErasureFollower {
     const from = this.#cursor.saved.count
     const count = Math.min(end, from + BATCH)
     const erasures = await proveErasures(this.#parts.state, from, count)
-    for (const { subject } of erasures) await this.#beforeErase?.(subject)
+    for (const erasure of erasures) await this.#beforeErase?.(erasure)
     await destroyErased(this.#parts, erasures)
     await this.#alsoErase?.(erasures)
     for (const { subject } of erasures) this.#onApplied?.(subject)

@@ -1,9 +1,10 @@
 /** The custodian's files of former accounts: those that were erased, or whose tag key is lost. */
+import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { array, decode, encode, fixedBytes, optional } from '../../primitives/codec.ts'
 import { struct, u64, variant, type Infer } from '../../primitives/codec.ts'
-import { errorCode } from '../../primitives/error.ts'
+import { errorCode, type SteleError } from '../../primitives/error.ts'
 import { EncryptedFiles } from '../../storage/encrypted-files.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import type { Block } from '../../custodian-api/patients/tombstone-blocks.ts'
@@ -32,16 +33,28 @@ const stored = variant({ version1 })
 export class TombstoneStore {
   /** The accounts, in hex, that were added and that the index has yet to take up. */
   readonly added = new Set<string>()
+  readonly directory: string
   readonly #files: EncryptedFiles
   readonly #locks = new KeyedLock()
 
   constructor(directory: string, masterKey: Uint8Array) {
-    const options = { directory: join(directory, 'tombstones'), valueBytesMax: FILE_BYTES_MAX }
+    this.directory = join(directory, 'tombstones')
+    const options = { directory: this.directory, valueBytesMax: FILE_BYTES_MAX }
     this.#files = new EncryptedFiles(options, masterKey)
   }
 
-  start(): Promise<void> {
-    return this.#files.start()
+  /**
+   * Call it once another store has accepted the master key. A file `check` that disagrees is then
+   * damaged, and is written again. Each tombstone is authenticated by itself.
+   */
+  async start(): Promise<void> {
+    try {
+      await this.#files.start()
+    } catch (error) {
+      if (errorCode(error) !== 'KEY_STORE_WRONG_KEY') throw error
+      await rm(join(this.directory, 'check'))
+      await this.#files.start()
+    }
   }
 
   /** On disk when this returns. It needs no node, and a repetition loses no block. */
@@ -73,7 +86,25 @@ export class TombstoneStore {
     })
   }
 
-  async *accounts(onDamaged: (error: unknown) => void): AsyncGenerator<Uint8Array> {
-    for await (const { id } of this.#files.entries(onDamaged)) yield id
+  async isDamaged(account: Uint8Array): Promise<boolean> {
+    try {
+      await this.#files.get(account)
+      return false
+    } catch (error) {
+      if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
+      return true
+    }
+  }
+
+  /** Opens every file. Returns the accounts in hex, and the paths of the files that do not open. */
+  async list(): Promise<{ accounts: Set<string>; damaged: string[] }> {
+    const accounts = new Set<string>()
+    const damaged: string[] = []
+    const onDamaged = (error: unknown): void => {
+      const name = String((error as SteleError).details['file'])
+      damaged.push(join(this.directory, 'files', name.slice(0, 2), name))
+    }
+    for await (const { id } of this.#files.entries(onDamaged)) accounts.add(toHex(id))
+    return { accounts, damaged }
   }
 }

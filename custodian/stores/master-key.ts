@@ -56,6 +56,8 @@ export class CustodianKeys {
   readonly patients: PatientStore
   readonly reviews: ReviewStore
   readonly tombstones: TombstoneStore
+  /** Account → what the tags of its refusals mean. It outlasts an erasure. */
+  readonly meanings: EncryptedFiles
   /** Subject → digest of a backup by release 0.2.0. Nothing reads it, but an erasure destroys it. */
   readonly backedUp: EncryptedFiles
   /** An account is flagged while its backup may be out of date. */
@@ -80,6 +82,7 @@ export class CustodianKeys {
     this.patients = new PatientStore(options, masterKey, (account) => this.unsaved.flag(account))
     this.reviews = new ReviewStore(options, masterKey)
     this.tombstones = new TombstoneStore(options.directory, masterKey)
+    this.meanings = new EncryptedFiles({ directory: join(options.directory, 'meanings') }, masterKey)
     this.backedUp = new EncryptedFiles({ directory: join(options.directory, 'backed-up') }, masterKey)
     this.unsaved = this.#relations = new IndexedFiles(options, { name: 'relations', cached: true, describe: () => foundBy([]) }, masterKey)
     this.stores = [...this.patients.stores, ...this.reviews.stores, packs, this.#sections, this.enrolments, this.#relations]
@@ -96,6 +99,7 @@ export class CustodianKeys {
     await this.patients.start()
     await this.reviews.start()
     await this.tombstones.start()
+    await this.meanings.start()
     await this.enrolments.start()
     await this.backedUp.start()
     await this.gatewayMarks.start()
@@ -132,6 +136,10 @@ export class CustodianKeys {
 
   markErased(subject: Uint8Array): Promise<void> {
     return this.#erased.put(subject, new Uint8Array(0))
+  }
+
+  async *erasedAccounts(onDamaged: (error: unknown) => void): AsyncGenerator<Uint8Array> {
+    for await (const { id } of this.#erased.entries(onDamaged)) yield id
   }
 
   /** Throws `CHART_ERASED` for an account under which nothing may be kept any more. */

@@ -1,7 +1,7 @@
 /**
  * Recognizes a person whose account was erased, or whose tag key is lost (ADR 0108). Importers ask
  * here so that a resend does not bring erased records back. A new account of that person also gets
- * the former account's opt-out from break-glass.
+ * the former account's refusals.
  *
  * A tombstone is a set of blocks: short hashes of the person's identity, and the key of the erased
  * records' fingerprints. They come from the tags of the backup copies on the ledger, and from the
@@ -15,17 +15,29 @@
  * 3. Blocks that only the folder has are put on the ledger in the background, so that an erasure
  *    never waits for a transaction. Until then, they would be lost with the folder.
  *
- * A file that is found damaged at the start is logged and skipped. Its person is not recognized
- * until a recovery has rebuilt it.
+ * A file that is found damaged at the start is rebuilt if the ledger has all of it. Otherwise `answer`
+ * throws until the operator has restored or deleted the file.
  */
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Client } from '../../client/create-client.ts'
 import { Changes } from '../../host/changes.ts'
+import { TOMBSTONES_DAMAGED } from '../../custodian-api/errors.ts'
+import { writeDurably } from '../../host/durable-file.ts'
+import { exists } from '../../host/files.ts'
 import type { Task } from '../../host/tasks.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import type { Logger } from '../../primitives/ports.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
+import { CARRYING_PROTOCOL } from '../../primitives/protocol.ts'
+import { fingerprintKeyOf } from '../../privacy/fingerprint-key.ts'
+import { createTagDictionary } from '../../privacy/tags.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import type { Backups } from '../backup/backups.ts'
-import { institutionTagKeyOf } from '../../institution/charts/institution-tag-key.ts'
+import {
+  institutionTagKeyOf,
+  isInstitutionChart,
+} from '../../institution/charts/institution-tag-key.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import {
@@ -38,11 +50,14 @@ import {
 import { isKeyBlock, type Block } from '../../custodian-api/patients/tombstone-blocks.ts'
 import { readTombstone, storeSupplement } from './sealed-blocks.ts'
 import type { TombstoneAnswer, TombstoneRequest } from '../../custodian-api/messages/tombstones.ts'
-import { carryOptOut, type FormerAccount } from './opt-out.ts'
+import { carryRefusals } from './carry.ts'
+import type { AccountRemains } from './former-refusals.ts'
+import { damageText, findMissing, rebuildDamaged } from './repair.ts'
 import type { LedgerPart } from '../patients/tombstone-store.ts'
 import { levelsInBlocks } from '../../custodian-api/labels/level-blocks.ts'
 
 const SCHEDULE = { firstMs: 0, intervalMs: 1_000, retryMs: 5_000 }
+const VOTE_SCHEDULE = { firstMs: 1_000, intervalMs: 5_000, retryMs: 30_000 }
 
 interface Parts {
   readonly client: Client
@@ -55,7 +70,10 @@ interface Parts {
   readonly signal: AbortSignal
 }
 
-interface Tombstone extends FormerAccount {
+interface Tombstone {
+  readonly account: Uint8Array
+  /** Null if the account is not erased, but its tag key is lost. */
+  readonly erasedMs: bigint | null
   readonly blocks: ReadonlySet<Block>
 }
 
@@ -70,23 +88,74 @@ export class Tombstones {
   readonly #unsecured = new Map<string, Block[]>()
   /** Each names an account and the former ones whose choice it has been given. */
   readonly #carried = new Set<string>()
-  /** By the same names, the accounts whose opt-out waits for the vote on protocol 4. */
+  /** By the same names, the accounts whose refusals wait for the vote on a protocol. */
   readonly #awaitingVote = new Map<string, { subject: Uint8Array; formers: readonly Tombstone[] }>()
   readonly #locks = new KeyedLock()
   #isListed = false
+  /** Why the files cannot be used, for the operator. */
+  #fault: string | undefined
+  /** The accounts whose damaged files the ledger cannot replace. Undefined until it has been asked. */
+  #beyondRepair: readonly Uint8Array[] | undefined
+  /** The network's protocol when the waiting refusals were last tried. */
+  #protocol = 0
+  #isSwept = false
 
   constructor(parts: Parts) {
     this.#parts = parts
     const failure = 'the tombstones of erased patients could not be backed up'
     this.background = [
       { schedule: SCHEDULE, failure, pass: () => this.#pass(), changes: this.changes },
+      {
+        schedule: VOTE_SCHEDULE,
+        failure: 'the refusals of patients who have returned could not be carried over',
+        pass: () => this.#carryAfterVote(),
+        isDone: () => this.#isSwept,
+      },
     ]
   }
 
-  async #pass(): Promise<void> {
-    for (const { subject, formers } of this.#awaitingVote.values())
-      await this.#carry(subject, formers)
-    await this.#locks.run('secure', () => this.#secure())
+  #pass(): Promise<void> {
+    return this.#locks.run('secure', () => this.#secure())
+  }
+
+  /** Why nobody can be enrolled, if the files are the cause. It looks again, in case of a repair. */
+  async fault(waitMs: number): Promise<string | undefined> {
+    if (this.#isListed || waitMs === 0) return this.#fault
+    // The background task logs each failure, and /readyz has its own check of the node.
+    await Promise.race([
+      Promise.allSettled([this.#catchUp()]),
+      sleep(waitMs, undefined, { ref: false }),
+    ])
+    return this.#fault
+  }
+
+  /** Gives their refusals to the patients who returned before the vote on protocol 5. */
+  async #carryAfterVote(): Promise<void> {
+    const { client, keys, mayAnswer, signal } = this.#parts
+    // Before the vote, and without a tombstone, there is nothing to ask the node about.
+    if (this.#protocol > 0 && this.#protocol < CARRYING_PROTOCOL && this.#byAccount.size === 0)
+      return
+    const { protocol = 1 } = await client.call('node_info', {}, { signal })
+    await this.#catchUp()
+    if (protocol > this.#protocol)
+      for (const { subject, formers } of this.#awaitingVote.values())
+        await this.#carry(subject, formers)
+    this.#protocol = protocol
+    if (protocol < CARRYING_PROTOCOL) return
+    const mark = join(keys.tombstones.directory, 'carried')
+    if (this.#byAccount.size > 0 && !exists(mark)) {
+      await mayAnswer()
+      // One account that fails must not keep the others waiting.
+      const failures: unknown[] = []
+      const onFailure = (error: unknown): void => void failures.push(error)
+      for await (const { subject } of keys.tagKeys(onFailure)) {
+        signal.throwIfAborted()
+        if (!isInstitutionChart(client, subject)) await this.#precede([subject]).catch(onFailure)
+      }
+      if (failures.length > 0) throw failures[0]
+      await writeDurably(mark, '')
+    }
+    this.#isSwept = true
   }
 
   /** Stores all that a successor needs to recognize those who are erased, now or later. */
@@ -131,7 +200,7 @@ export class Tombstones {
       .filter(({ blocks }) => fitsClaim(blocks, claim))
   }
 
-  /** The former accounts of a merged group. Each account gets the opt-out of its own. */
+  /** The former accounts of a merged group. Each account gets the refusals of its own. */
   async #precede(group: readonly Uint8Array[]): Promise<Tombstone[]> {
     const subject = group[0]!
     const identities = await Promise.all(group.map((id) => this.#parts.keys.patients.identity(id)))
@@ -144,30 +213,85 @@ export class Tombstones {
 
   async #carry(subject: Uint8Array, formers: readonly Tombstone[]): Promise<void> {
     if (formers.length === 0) return
-    const { client, logger } = this.#parts
+    const { logger } = this.#parts
     const name = [subject, ...formers.map(({ account }) => account)].map(toHex).join()
     await this.#locks.run(name, async () => {
       if (this.#carried.has(name)) return
-      if (await carryOptOut(client, subject, formers)) {
+      const parts = {
+        ...this.#parts,
+        remainsOf: (account: Uint8Array) => this.#remainsOf(account),
+      }
+      const accounts = formers.map(({ account }) => account)
+      if (await carryRefusals(parts, subject, accounts)) {
         this.#carried.add(name)
         this.#awaitingVote.delete(name)
         return
       }
       if (this.#awaitingVote.has(name)) return
       this.#awaitingVote.set(name, { subject, formers })
-      const message = 'an opt-out from break-glass needs protocol 4 to hold for a new account'
+      const message =
+        'refusals need protocol 5 to hold for a new account, and an opt-out protocol 4'
       logger.warn({ account: toHex(subject) }, message)
     })
   }
 
+  async #remainsOf(account: Uint8Array): Promise<AccountRemains> {
+    const { erasedMs = null, blocks = [] } = this.#byAccount.get(toHex(account)) ?? {}
+    const tagKey = await this.#parts.keys.tagKey(account)
+    const tags = tagKey && createTagDictionary(tagKey)
+    return {
+      erasedMs,
+      tags,
+      fingerprintKey: tags ? fingerprintKeyOf(tags) : fingerprintKeyIn(blocks),
+    }
+  }
+
+  /** Queues every former account for the index. Throws while a file is damaged. */
+  async #listAll(): Promise<void> {
+    const { keys } = this.#parts
+    let accounts = await this.#listFiles()
+    if (accounts === undefined && this.#beyondRepair === undefined) {
+      this.#beyondRepair = await rebuildDamaged(this.#parts, (account) => this.#isOnLedger(account))
+      accounts = await this.#listFiles()
+    }
+    if (accounts === undefined) {
+      const details = { fault: this.#fault }
+      throw new SteleError({
+        code: 'CUSTODIAN_CATCHING_UP',
+        message: TOMBSTONES_DAMAGED,
+        details,
+        retryable: true,
+      })
+    }
+    const missing = [...(await findMissing(this.#parts, accounts)), ...(this.#beyondRepair ?? [])]
+    for (const name of [...accounts, ...missing.map(toHex)]) keys.tombstones.added.add(name)
+    this.#beyondRepair = undefined
+  }
+
+  /** The accounts that have files, or undefined if any file is damaged. It keeps `#fault` up to date. */
+  async #listFiles(): Promise<Set<string> | undefined> {
+    const { tombstones } = this.#parts.keys
+    const { accounts, damaged } = await tombstones.list().catch((error: unknown) => {
+      this.#fault = `${errorCode(error)}: make every file below ${tombstones.directory} readable, or delete it`
+      throw error
+    })
+    this.#fault = damaged.length > 0 ? damageText(damaged) : undefined
+    return damaged.length > 0 ? undefined : accounts
+  }
+
+  /** Whether the ledger has all of a tombstone. Its fingerprint key goes there with its last blocks. */
+  async #isOnLedger(account: Uint8Array): Promise<boolean> {
+    const { client, signal } = this.#parts
+    const ledger = await readTombstone(client, account, { signal })
+    // Only the file of an erased account has blocks of its own.
+    if (ledger === undefined || ledger.erasedMs === null) return true
+    return (await this.#open(account, ledger)).some(isKeyBlock)
+  }
+
   #catchUp(): Promise<void> {
-    const { keys, logger } = this.#parts
-    const { added } = keys.tombstones
-    const onDamaged = (error: unknown): void =>
-      logger.error({ error }, 'a tombstone is damaged; see stele custody recover')
+    const { added } = this.#parts.keys.tombstones
     return this.#locks.run('index', async () => {
-      if (!this.#isListed)
-        for await (const account of keys.tombstones.accounts(onDamaged)) added.add(toHex(account))
+      if (!this.#isListed) await this.#listAll()
       this.#isListed = true
       for (const name of added) {
         // First, so that an account that is added again meanwhile is read again.

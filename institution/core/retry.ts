@@ -1,5 +1,6 @@
 /** Repeats the steps of an import through a node's restart or an election. */
 import { setTimeout as sleep } from 'node:timers/promises'
+import { TOMBSTONES_DAMAGED } from '../../custodian-api/errors.ts'
 import { awaitsSuccession } from '../../custodian-api/succession.ts'
 import { COMMIT_WAIT_MS } from '../../client/actions/commit-transaction.ts'
 import type { Client } from '../../client/create-client.ts'
@@ -20,7 +21,8 @@ export const IMPORT_DEFAULTS = {
 /** A recovery needs people, and a succession may take hours, so no request waits for either. */
 export const awaitsRecovery = (error: unknown): boolean =>
   awaitsSuccession(error) ||
-  (error instanceof SteleError && error.details['reason'] === 'CUSTODIAN_KEYS_MISSING')
+  (error instanceof SteleError && error.details['reason'] === 'CUSTODIAN_KEYS_MISSING') ||
+  (error instanceof SteleError && error.message === TOMBSTONES_DAMAGED)
 
 /** Repeats `attempt` while it fails with a retryable error, until the deadline. */
 export function retry<T>(

@@ -40,7 +40,7 @@ export async function enrolUnclaimed(
   const { account } = await enrolPatient(institution, card, identity, isConfirmed, inRound).catch(
     explainMissingVote,
   )
-  await carryOptOut(institution, account)
+  await carryRefusals(institution, account)
   // Records that came before the patient file would be nobody's after the loss of the custodian.
   if (height === undefined) await retry(institution.client, () => institution.door.backUp(account))
   return account
@@ -57,8 +57,8 @@ async function enrolInRound(
   return height === undefined ? undefined : Number(height)
 }
 
-/** The custodian gives an account the opt-out of her former ones before it names those. */
-export async function carryOptOut(
+/** The custodian gives an account the refusals of her former ones before it names those. */
+export async function carryRefusals(
   { client, door: custodian }: Parts,
   account: Uint8Array,
 ): Promise<void> {

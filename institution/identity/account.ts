@@ -12,7 +12,7 @@ import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { Institution } from '../core/institution.ts'
 import { claimIdentity } from '../enrolment/identity-check.ts'
-import { carryOptOut, enrolUnclaimed } from '../enrolment/unclaimed.ts'
+import { carryRefusals, enrolUnclaimed } from '../enrolment/unclaimed.ts'
 import { ERASED_PERSON, isErasedPerson } from '../tombstones/consult.ts'
 
 type Parts = Pick<Institution, 'client' | 'door' | 'member'>
@@ -60,7 +60,7 @@ export async function findOrEnrol(
     const { account } = found
     await claimIdentity(parts.door, account, withoutAccountId(identity, account), 'check')
     // An earlier attempt may have ended just after the enrolment.
-    if (enrols) await carryOptOut(parts, account)
+    if (enrols) await carryRefusals(parts, account)
     return found
   }
   if (!enrols || found.reason === 'several') return found

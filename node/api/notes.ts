@@ -5,7 +5,7 @@ import { SteleError } from '../../primitives/error.ts'
 import { patientNote } from '../../privacy/patient-note.ts'
 import type { NotePort } from '../../rpc/methods/note.ts'
 import type { Caller } from '../../rpc/ports.ts'
-import type { NoteList, NoteStored } from '../../rpc/shapes/note.ts'
+import type { NoteList, NoteOfMeanings, NoteStored } from '../../rpc/shapes/note.ts'
 import type { NoteService } from '../charts/note-service.ts'
 import { requireCharts } from './chart.ts'
 import type { NodeView } from './node-view.ts'
@@ -24,9 +24,16 @@ export class NodeNotes implements NotePort {
   async put(hex: string, caller: Caller): Promise<NoteStored> {
     requireCharts(this.#node.parts)
     const note = decode(patientNote, fromHex(hex))
-    if (toHex(note.body.account) !== caller.account)
+    const sender = this.#service.senderOf(note)
+    if (sender === undefined || toHex(sender) !== caller.account)
       throw new SteleError({ code: 'NOTE_REFUSED', message: 'the note is of another account' })
     return this.#service.put(note)
+  }
+
+  async meanings(patient: string, caller: Caller): Promise<NoteOfMeanings> {
+    requireCharts(this.#node.parts)
+    const note = await this.#service.meaningsOf(fromHex(patient), caller.account)
+    return { note: note === undefined ? null : toHex(encode(patientNote, note)) }
   }
 
   async list(after: string | undefined, caller: Caller): Promise<NoteList> {

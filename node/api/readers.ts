@@ -9,6 +9,7 @@ import { ed25519KeyId } from '../../primitives/signature.ts'
 import { decodeTransaction } from '../../primitives/transaction.ts'
 import { consentCount, isOfItsInstitution, listConsents, listRecords, readAccount, readerOf, readVersion, recordCount } from '../../contracts/index.ts'
 import type { ListedConsent, ReadVersion } from '../../contracts/index.ts'
+import { howCarried } from '../../contracts/consent/carried.ts'
 import { directiveCounts, keptLimits, listDirectives, type ListedDirective } from '../../contracts/consent/directives.ts'
 import { mayRepresent } from '../../contracts/guardians/read.ts'
 import { attributes, sequences } from '../../contracts/identity/accounts.ts'
@@ -141,7 +142,10 @@ export class NodeReaders implements IdentityReader, RecordReader {
   async directives(patient: string, page: PageQuery, caller: Caller): Promise<PageOf<Directive>> {
     const reader = this.#reader
     const id = fromHex(patient)
-    const shown = (each: ListedDirective): Directive => ({ ...directiveJson(each), ...(reader.get(keptLimits, each.id) && { keepsLimits: true }) })
+    const shown = (each: ListedDirective): Directive => {
+      const carried = howCarried(reader, each)
+      return { ...directiveJson(each), ...(reader.get(keptLimits, each.id) && { keepsLimits: true }), ...(carried && { carried }) }
+    }
     if (this.#seesOwnOnly(id, caller)) {
       const all = listDirectives(reader, id, 0, reader.get(directiveCounts, id) ?? 0)
       const own = all.filter(({ author }) => toHex(author) === caller.account)

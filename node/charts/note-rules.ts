@@ -1,9 +1,11 @@
 /** When a node may keep a patient's note. The ledger alone decides, so deleting needs no message. */
+import { custodianMember } from '../../contracts/charts/read.ts'
 import { heads } from '../../contracts/charts/tables.ts'
 import { directives } from '../../contracts/consent/directives.ts'
 import { consents } from '../../contracts/consent/tables.ts'
 import { readAccount } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
+import { members } from '../../contracts/membership/tables.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { soleGrantee } from '../../primitives/calls/directive-grantee.ts'
 import { hasSignKey } from '../../privacy/patient-note.ts'
@@ -18,15 +20,38 @@ export interface Standing {
   readonly until: bigint
 }
 
+type Place = Pick<NoteHead, 'account' | 'consent' | 'sequence'>
+
+/** Whether the note holds the meanings of an account's refusals. It names the account as its consent. */
+export const isOfMeanings = ({ account, consent }: Place): boolean => equalBytes(account, consent)
+
+/** The account of the institution that keeps a patient's chart. Undefined for any other account. */
+export function keeperOf(reader: Reader, patient: Uint8Array): Uint8Array | undefined {
+  const row = readAccount(reader, patient)
+  if (row?.kind !== 'patient') return undefined
+  return reader.get(members, custodianMember(reader, row.member))?.account
+}
+
+/** Who must sign. Her institution signs only the meanings with number 0, so it cannot replace hers. */
+export const senderOf = (reader: Reader, place: Place): Uint8Array | undefined =>
+  isOfMeanings(place) && place.sequence === 0 ? keeperOf(reader, place.account) : place.account
+
 /**
  * Undefined unless the consent is the sender's, is for one account, and has not ended. A note also
- * goes with an erasure of the patient, and with the key that signed it.
+ * goes with an erasure of the patient, and with the key that signed it. A note of meanings has no
+ * grantee, and outlasts the erasure.
  */
 export function standingOf(
   reader: Reader,
-  { account, consent, signer }: Pick<NoteHead, 'account' | 'consent' | 'signer'>,
+  head: Place & Pick<NoteHead, 'signer'>,
   nowMs: number,
 ): Standing | undefined {
+  const { account, consent, signer } = head
+  if (isOfMeanings(head)) {
+    if (keeperOf(reader, account) === undefined) return undefined
+    const sender = readAccount(reader, senderOf(reader, head)!)!
+    return hasSignKey(sender, signer) ? { grantee: 'none', from: 0n, until: LATEST_MS } : undefined
+  }
   const found = liveConsent(reader, account, consent)
   if (found === undefined || found.until <= BigInt(nowMs)) return undefined
   if (reader.get(heads, account)?.erased === true) return undefined

@@ -21,7 +21,7 @@ import { fewestNewCopies } from '../records/planned-copies.ts'
 import type { NodeParts } from '../runtime/node-parts.ts'
 import { BUCKETS } from './note-index.ts'
 import type { NoteHead } from './note-index.ts'
-import { standingOf } from './note-rules.ts'
+import { isOfMeanings, keeperOf, senderOf, standingOf } from './note-rules.ts'
 import type { Standing } from './note-rules.ts'
 import { NoteStore } from './note-store.ts'
 
@@ -157,6 +157,29 @@ export class NoteService {
     }
   }
 
+  /**
+   * The note with the meanings of a patient's refusals, for her or her institution. It asks the other
+   * nodes first, because this one may have been away when she left it.
+   */
+  async meaningsOf(patient: Uint8Array, caller: string): Promise<PatientNote | undefined> {
+    const keeper = keeperOf(this.#reader, patient)
+    if (keeper === undefined || ![patient, keeper].map(toHex).includes(caller))
+      throw new SteleError({
+        code: 'RPC_NOT_FOUND',
+        message: 'there is no such patient, or it is not for the caller to know',
+      })
+    const asked: Question = { kind: 'get', value: patient }
+    const theirs = await Promise.all(
+      this.#parts.network.raft.reachable().map((node) => this.#ask(node, asked, heldNote)),
+    )
+    for (const note of theirs) if (note && this.#isValid(note)) await this.#take(note)
+    return this.#get(toHex(patient))
+  }
+
+  senderOf({ body }: PatientNote): Uint8Array | undefined {
+    return senderOf(this.#reader, body)
+  }
+
   /** The newest executed state: a node that has attested a revocation serves its note no longer. */
   get #reader(): Reader {
     return readerOf(this.#parts.executor.tip.layer ?? this.#parts.world.view())
@@ -169,7 +192,7 @@ export class NoteService {
   #isValid(note: PatientNote): boolean {
     return (
       this.#standing(note) !== undefined &&
-      isNoteSigned(this.#parts.rules.chain, note, readAccount(this.#reader, note.body.account)!)
+      isNoteSigned(this.#parts.rules.chain, note, readAccount(this.#reader, this.senderOf(note)!)!)
     )
   }
 
@@ -188,6 +211,7 @@ export class NoteService {
     const signal = this.#signal
     const { consent } = note.body
     for (let n = 0; n < CATCH_UP.attempts && !signal.aborted; n++) {
+      if (isOfMeanings(note.body) && readAccount(this.#reader, consent)) break
       if (this.#reader.get(consents, consent) ?? this.#reader.get(directives, consent)) break
       await sleep(CATCH_UP.pauseMs)
     }

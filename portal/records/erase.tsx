@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { erasePatient, toHex } from 'stele'
-import { explainErasures, hasLinks, type ExplainedErasure } from 'stele/portal'
+import { CARRYING_PROTOCOL, explainErasures, type ExplainedErasure } from 'stele/portal'
 import { useNetwork, useSession, type OwnAccount, type Session } from '../app/session.ts'
 import { UnheldAccounts } from '../sharing/merges.tsx'
 import { text } from '../text/records.ts'
@@ -41,8 +41,8 @@ export default function Erase(): JSX.Element {
   const network = useNetwork()
   const session = useSession()
   const past = useLoad((signal) => listPast(session, signal), [session])
-  // The same vote brings links and lets an opt-out pass to a new chart.
-  const keepsOptOut = useLoad((signal) => hasLinks(network.client, signal), [network]).value
+  const node = useLoad((signal) => network.client.call('node_info', {}, { signal }), [network])
+  const keepsRefusals = (node.value?.protocol ?? 1) >= CARRYING_PROTOCOL
   const [doomed, setDoomed] = useState<OwnAccount>()
   const [done, setDone] = useState<string>()
   const placeOf = ({ member }: OwnAccount): string => network.institution(member).name
@@ -118,7 +118,7 @@ export default function Erase(): JSX.Element {
           onClose={() => setDoomed(undefined)}
         >
           <p>{text.allWarning(placeOf(doomed))}</p>
-          <p>{keepsOptOut ? text.optOutKept : text.choicesLost}</p>
+          <p>{keepsRefusals ? text.refusalsKept : text.choicesLost}</p>
         </ConfirmErasure>
       )}
     </Page>

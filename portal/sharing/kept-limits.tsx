@@ -5,6 +5,7 @@ import { liftSharingLimits, type Sharing } from 'stele/portal'
 import { useNetwork } from '../app/session.ts'
 import { text } from '../text/sharing.ts'
 import { Button } from '../ui/button.tsx'
+import { Carried, isCarriedAs } from './carried.tsx'
 import { EverywhereStatus, useEverywhere } from './everywhere.tsx'
 import { namedGroup } from './names.ts'
 import { termsSentences } from './sentences.ts'
@@ -19,7 +20,7 @@ export function KeptLimits({ sharing, onChange }: Props): JSX.Element | null {
   const network = useNetwork()
   const sharer = useSharer()
   const lifting = useEverywhere()
-  const [isOpen, setOpen] = useState(false)
+  const [isOpen, setOpen] = useState(sharing.stopped.some((group) => isCarriedAs(group, 'widened')))
   if (sharing.stopped.length === 0 && !isOpen) return null
   const rows = sharing.stopped.map((group) => {
     const { name } = namedGroup(group, sharing, network)
@@ -29,6 +30,7 @@ export function KeptLimits({ sharing, onChange }: Props): JSX.Element | null {
     return (
       <div key={group.key} class="stack tight">
         <p>{text.limits.said(terms.join(' '))}</p>
+        <Carried group={group} />
         <Button kind="danger" busy={lifting.change.isPending} onClick={lift}>
           {text.limits.lift(name)}
         </Button>
@@ -36,7 +38,7 @@ export function KeptLimits({ sharing, onChange }: Props): JSX.Element | null {
     )
   })
   return (
-    <details class="panel" onToggle={(event) => setOpen(event.currentTarget.open)}>
+    <details class="panel" open={isOpen} onToggle={(event) => setOpen(event.currentTarget.open)}>
       <summary>{text.limits.title}</summary>
       {isOpen && (
         <div class="stack">

@@ -13,6 +13,7 @@ import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { Loaded } from '../ui/load.tsx'
 import { Card, Note, Page } from '../ui/page.tsx'
 import { UserError } from '../ui/states.tsx'
+import { Carried } from './carried.tsx'
 import { savingOf, startWith } from './draft.ts'
 import { EverywhereStatus, useEverywhere } from './everywhere.tsx'
 import { KeptLimits } from './kept-limits.tsx'
@@ -89,6 +90,7 @@ function GroupCard(props: Listed & { readonly onStop: () => void }): JSX.Element
       {group.terms.map((terms) => (
         <Terms key={JSON.stringify(terms.rules)} {...props} terms={terms} name={named.name} />
       ))}
+      <Carried group={group} />
       <div class="actions">
         <Button
           kind="danger"

@@ -35,8 +35,8 @@ export const text = {
   allQuestion: (place: string): string => `Erase everything at ${place}?`,
   allWarning: (place: string): string =>
     `All your records from ${place} will go, and your sharing there will stop. If you get care there again, it starts a new chart without your old records.`,
-  optOutKept:
-    'If you turned off emergency access, it stays off, unless staff enrol you with a card. Your other choices do not carry over.',
+  refusalsKept:
+    'The hospital remembers your refusals, and they hold if you come back. If you turned off emergency access, it stays off.',
   choicesLost: 'You may then need to make your choices again, also about emergency access.',
   noUndo: 'You cannot undo this. If you want a copy, download it first.',
   word: 'ERASE',

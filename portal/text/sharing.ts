@@ -56,6 +56,11 @@ export const text = {
     mayStillRead: (names: string): string =>
       `They may still read the records, because the patient also shares with: ${names}.`,
   },
+  carried: {
+    exact: 'The hospital carried this over from your earlier records. It lets nobody read.',
+    widened:
+      'Please choose again. The hospital carried this over from your earlier records, but no longer knows which kinds you meant. So it closes more than you chose, and a limit on storing may not hold. Make your choice again, and then remove this one.',
+  },
   limits: {
     title: 'Limits that still hold',
     lead: 'What a stopped sharing kept closed stays closed until its last day, unless you share it again. If you remove its limits, people may see more.',

@@ -119,10 +119,20 @@ export const directiveRow = /* @__PURE__ */ (() =>
   }))()
 export type Directive = Infer<typeof directiveRow>
 
+/** `widened`: the meaning of a tag was unknown, so the copy closes more than the patient chose. */
+export const carriedAs = oneOf('exact', 'widened')
+
 /** Sent by the patient or a representative. `seq` continues the sender's own sequence. */
 export const directiveCalls = {
   /** The exception: an institution sends this one, for an unclaimed account. */
   carryOptOut: struct({ patient: accountId }),
+  /** From protocol 5 on, also by an institution. An account takes each `origin` once. */
+  carryRefusal: struct({
+    patient: accountId,
+    origin: hash32,
+    terms: directiveTerms,
+    carried: carriedAs,
+  }),
   /** A new directive's id is that of this transaction. */
   direct: struct({
     seq: u64,

@@ -5,13 +5,14 @@ import type { Caller, ReadBarrier } from '../ports.ts'
 import { methodDefiner } from '../registry.ts'
 import { SAMPLE } from '../samples.ts'
 import { auth, hash, hexUpTo } from '../schema.ts'
-import { noteList, noteStored } from '../shapes/note.ts'
-import type { NoteList, NoteStored } from '../shapes/note.ts'
+import { noteList, noteOfMeanings, noteStored } from '../shapes/note.ts'
+import type { NoteList, NoteOfMeanings, NoteStored } from '../shapes/note.ts'
 import { callerOf } from '../signed.ts'
 
 export interface NotePort {
   put(note: string, caller: Caller): Promise<NoteStored>
   list(after: string | undefined, caller: Caller): Promise<NoteList>
+  meanings(patient: string, caller: Caller): Promise<NoteOfMeanings>
 }
 
 export interface NotePorts {
@@ -25,7 +26,7 @@ const put = defineMethod({
   name: 'note_put',
   summary: "Stores a patient's sealed note for the grantee of a consent.",
   description:
-    'For the patient. The node copies the note to the other voters. Each deletes it when the consent ends or the patient is erased. Calling this again is harmless.',
+    'For the patient. The node copies the note to the other voters. Each deletes it when the consent ends or the patient is erased. It also stores the note that `note_meanings` returns. Calling this again is harmless.',
   params: { note: hexUpTo(16 * 1024, 'the encoded note'), auth },
   result: noteStored,
   errors: ['RPC_UNAUTHENTICATED', 'NOTE_REFUSED', 'NOTE_TOO_FEW_COPIES', 'UPGRADE_VOTE_MISSING'],
@@ -64,4 +65,25 @@ const list = defineMethod({
   },
 })
 
-export const noteMethods = [put, list] as const
+const meanings = defineMethod({
+  name: 'note_meanings',
+  summary: "Returns the encrypted note that says what the tags of a patient's refusals mean.",
+  description:
+    'For the patient, and the institution that keeps her chart. The note outlasts her erasure.',
+  params: { patient: hash("the patient's account"), auth },
+  result: noteOfMeanings,
+  errors: ['RPC_UNAUTHENTICATED', 'RPC_NOT_FOUND', 'UPGRADE_VOTE_MISSING'],
+  examples: [
+    {
+      name: 'a note',
+      params: { patient: SAMPLE.patient, auth: SAMPLE.auth },
+      result: { note: SAMPLE.bytes },
+    },
+  ],
+  access: 'signed',
+  rateClass: 'write',
+  timeoutMs: 15_000,
+  handle: (ports, { patient }, context) => ports.note.meanings(patient, callerOf(context)),
+})
+
+export const noteMethods = [put, list, meanings] as const

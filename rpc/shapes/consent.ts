@@ -26,5 +26,6 @@ export const directive = record({
   terms: hexUpTo(65_536, 'the rules, in the canonical encoding of `directiveTerms`'),
   changedAt: height, changedAtMs: timeMs,
   keepsLimits: Type.Optional(Type.Boolean({ description: 'a stopped sharing whose limits hold until its last day' })),
+  carried: Type.Optional(described(oneOf(['exact', 'widened']), 'the institution carried it over from a former account; `widened` closes more than the patient chose')),
 })
 export type Directive = Static<typeof directive>

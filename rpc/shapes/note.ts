@@ -19,3 +19,8 @@ export const noteList = record({
   next: nullable(hash('pass it as `after`; null on the last page')),
 })
 export type NoteList = Static<typeof noteList>
+
+export const noteOfMeanings = record({
+  note: nullable(Type.String({ description: 'the encoded note, as hex' })),
+})
+export type NoteOfMeanings = Static<typeof noteOfMeanings>

@@ -69,6 +69,8 @@ function* identity(world) {
   yield ['identity.enroll', { kind: 'patient', ...keysOf('new') }]
   const unclaimed = yield ['identity.enrollUnclaimed', { sealKey: hash }]
   yield ['consent.carryOptOut', { patient: unclaimed }]
+  const refusal = { terms: termsOf([ruleOf('deny')]), carried: 'exact' }
+  yield ['consent.carryRefusal', { patient: unclaimed, origin: hash, ...refusal }]
   yield ['identity.claim', { account: unclaimed, ...keysOf('claimer') }]
   yield ['identity.certify', { account, attribute: 'role', value: ROLES.nurse, until }]
   yield ['identity.decertify', { account, attribute: 'role' }, orElse('ATTRIBUTE_NOT_FOUND')]

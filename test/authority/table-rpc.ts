@@ -85,6 +85,7 @@ async function* family({ callers: { patient, doctor }, consent }) {
   const note = { consent, grantee: doctor.id }
   const sent = await paramsSentBy(patient.client, (client) => stele.sendPatientNote(client, note))
   yield rpc('note_put', sent.note_put, { orElse: ['NOTE_REFUSED'] })
+  yield rpc('note_meanings', { patient: subject })
   yield rpc('note_list', {}, { secret: [subject, 'author'] })
   const around =
     'patient anyRepresentative guardian auditor administrator privacy-officer institution'

@@ -4,7 +4,7 @@ import t from 'tap'
 import { registerLosses } from '../../cli/commands/custody/losses.ts'
 import { formatRestored } from '../../cli/support/custody-text.ts'
 
-const CONSEQUENCE = /consents and refusals do not apply.*opt-out from break-glass/
+const CONSEQUENCE = /consents do not apply.*closes the whole chart/
 
 t.test('accept-loss names the consequence when it asks for --yes', async (t) => {
   const custody = new Command()

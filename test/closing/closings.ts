@@ -134,7 +134,7 @@ export const CLOSINGS = {
   'she erases everything': {
     ...ERASURE,
     reach: 'chart',
-    covers: ['charts.eraseAll', 'consent.carryOptOut'],
+    covers: ['charts.eraseAll', 'consent.carryOptOut', 'consent.carryRefusal'],
     async close(scene, story) {
       await optOut(scene, story)
       await stele.erasePatient(story.patient.client)

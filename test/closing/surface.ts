@@ -28,7 +28,7 @@ export const EXCUSED = {
     stele invite, stele identity *, stele staff *, stele client *, stele credential *, stele policy *`,
 
   'It deals in ids, labels, consents, trails or the details of patients, and in no clinical content.': `
-    emergency.review, consent_list, consent_directives, note_put, note_list, notice_list, record_list,
+    emergency.review, consent_list, consent_directives, note_put, note_meanings, note_list, notice_list, record_list,
     record_history, access_audit, access_explain, access_patients, access_releaseCheck, access_permits,
     alert_list, chart_changes, chart_originals, chart_erasures, chart_erasureReceipts, search_log,
     feed.senders, feed.message, feed.decisions, findOwnPatients, patientDetails, document_patients,

@@ -32,6 +32,9 @@ import { eventually } from '../helpers/dev.ts'
 import { adt, order, oru, problem, result, summary } from '../helpers/feed-messages.ts'
 import { enrolPatient } from '../helpers/gateway-patient.ts'
 import { exchange, framed } from '../helpers/mllp.ts'
+import { listDirectives, setDirective } from '../../client/actions/directives.ts'
+import { ruleOf, termsOf } from '../helpers/consent-world.ts'
+import { checkReturns } from './return-steps.ts'
 import { checkTombstones, claim, opensInEmergency, optOut } from './tombstone-steps.ts'
 
 t.setTimeout(0)
@@ -73,6 +76,10 @@ async function declareLost(client, pack, slots = []) {
 // First, because its recovery must find every pack.
 await t.test('what was erased stays out, also after a recovery', LONG, (t) =>
   checkTombstones(t, { net, hospital, doctor, shell, config }),
+)
+
+await t.test('her refusals follow her', LONG, (t) =>
+  checkReturns(t, { net, hospital, doctor, config }),
 )
 
 await t.test(
@@ -316,7 +323,9 @@ await t.test(
     await enrolLate()
     await ROUTES.put({ id: 'late', number: 'late-result' }, 1)
     const [late] = await hospital.door.searchPatients('late')
-    await optOut(await claim(hospital, late.account))
+    const lateClient = await claim(hospital, late.account)
+    await optOut(lateClient)
+    await setDirective(lateClient, termsOf([ruleOf('deny', { purposes: ['HMARKT'] })]))
     await net.stopCustodian()
     const { dataDir } = loadCustodianConfig(config)
     rmSync(dataDir, { recursive: true })
@@ -430,6 +439,8 @@ await t.test(
     t.match(await send('GET', 'Observation/late-result'), { valueQuantity: { value: 1 } })
     const [second] = await hospital.door.searchPatients('late')
     t.equal(await opensInEmergency(doctor, second.account), false, 'her opt-out still holds')
+    const [carried] = await listDirectives(hospital.client, { patient: second.account })
+    t.match(carried, { status: /^active$/, terms: { rules: [{ purposes: ['HMARKT'] }] } })
 
     // In the older copy, her ids still lead into the lost chart.
     await net.restartGateway((data) => {

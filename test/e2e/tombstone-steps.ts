@@ -29,18 +29,17 @@ const ER7 = { 'content-type': 'x-application/hl7-v2+er7' }
 export const optOut = (client) => setEmergencyChoices(client, { optedOut: true })
 
 /** Returns the patient's client. */
-export async function claim({ client }, account) {
+export const claim = async (hospital, account) => (await claimWithWallet(hospital, account)).client
+
+export async function claimWithWallet({ client }, account) {
   const wallet = createWallet({ chain: client.chain.id })
   wallet.addRelation(1)
   const { signer, sealKeys } = wallet.keys(0)
   const keys = { signKey: ed25519KeyId(signer.publicKey), sealKey: sealKeys.publicKey }
   await claimAccount(client, { account, ...keys })
   wallet.setAccount(0, account)
-  return createClient({
-    chain: client.chain,
-    transport: client.transport,
-    account: wallet.account(0),
-  })
+  const { chain, transport } = client
+  return { wallet, client: createClient({ chain, transport, account: wallet.account(0) }) }
 }
 
 export async function opensInEmergency(doctor, subject) {

@@ -7,7 +7,7 @@ import { Finding } from './finding.ts'
 import { newEntries, packOf } from './moves/charts.ts'
 import { lead } from './moves/choices.ts'
 import { compacting } from './moves/compaction.ts'
-import { stopping } from './moves/consent.ts'
+import { carrying, stopping } from './moves/consent.ts'
 import { drugs } from './moves/drugs.ts'
 import { paying, researching } from './moves/fairness.ts'
 import { planning } from './moves/plans.ts'
@@ -99,6 +99,7 @@ export function planOf(seed) {
   if (seed % 19 === 17) themes.push(paying, researching)
   if (seed % 23 === 1) themes.push(restoring)
   if (seed % 29 === 28) themes.push(planning)
+  if (seed % 13 === 9) themes.push(carrying)
   if (seed % 11 === 0) themes.push(stopping)
   if (seed % 17 === 13 || seed % 17 === 7) themes.push(rounds)
   const isDivided = seed % 3 === 0

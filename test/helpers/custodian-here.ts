@@ -39,5 +39,5 @@ export async function startCustodianHere(folder) {
   // As in the command, this starts the comparison of the keys with the ledger.
   await running.service.health()
   let stopping
-  return { stop: () => (stopping ??= running.stop()) }
+  return { health: () => running.service.health(), stop: () => (stopping ??= running.stop()) }
 }

@@ -1,5 +1,7 @@
 /** The directives in `stele consent list`, each in sentences. */
-import { isLimiting, storedDirectives } from '../../../client/directives/stored.ts'
+import type { StoredConsent } from '../../../client/directives/stored.ts'
+import { isCurrent, isLimiting, storedDirectives } from '../../../client/directives/stored.ts'
+import { learnMeanings } from '../../../client/directives/meanings.ts'
 import { describeConsent } from '../../../client/directives/sentences.ts'
 import type { Client } from '../../../client/create-client.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
@@ -28,6 +30,7 @@ export async function printDirectives(
     if (count > 0) say(`note: ${counted(count, 'directive')} not shown; add --directives`)
     return
   }
+  for (const [i, at] of accounts.entries()) await learnMeanings(client, at, lists[i]!)
   const nameOf = await namesIn(
     client,
     lists.flat().map(({ terms }) => terms),
@@ -44,15 +47,35 @@ export async function printDirectives(
   )
   if (json === true) return printJson(rows)
   if (rows.length === 0 && isAlone === true) print('no directives')
-  for (const [i, { id, state, hospital, byRepresentative, meaning }] of rows.entries()) {
+  for (const [i, { id, state, hospital, byRepresentative, carried, meaning }] of rows.entries()) {
     const limits = isLimiting(rows[i]!, client.nowMs()) && 'its limits still hold'
     const facts = [
       state,
       limits,
       hospital,
+      carried && 'carried over from your earlier account',
       byRepresentative && 'signed by a representative',
     ].filter(Boolean)
+    const advice = adviceOn(rows[i]!, client.nowMs())
     const gap = i > 0 || isAlone !== true ? '\n' : ''
-    print(gap + [`directive ${toHex(id)} (${facts.join(', ')})`, ...meaning].join('\n  '))
+    print(
+      gap + [`directive ${toHex(id)} (${facts.join(', ')})`, ...meaning, ...advice].join('\n  '),
+    )
   }
+}
+
+/** What she can do about a carried directive that still holds. */
+function adviceOn(directive: StoredConsent, nowMs: number): string[] {
+  const { id, carried, keepsLimits } = directive
+  const holds = isCurrent(directive, nowMs) || isLimiting(directive, nowMs)
+  if (carried === undefined || !holds) return []
+  const lines: string[] = []
+  if (keepsLimits) lines.push('Only what it refuses holds. It lets nobody read.')
+  if (carried === 'widened')
+    lines.push(
+      'The hospital no longer knows which records you meant, so this closes more, and a limit on storing may not hold.',
+      'Please choose again with `stele consent deny`, and then lift this one.',
+    )
+  const command = keepsLimits ? 'lift-limits' : 'revoke'
+  return [...lines, `To lift it: stele consent ${command} ${toHex(id)}`]
 }

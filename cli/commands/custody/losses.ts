@@ -63,8 +63,8 @@ Run it as the custodian's user, and then restart the custodian. Readers are told
 are lost, and sources can send them again. It deletes nothing, so a later recovery can still bring
 the keys back. It is safe to repeat.
 
-A patient's consents and refusals do not apply to her second account. Her opt-out from break-glass
-does, unless release 0.3.0 or earlier enrolled her.
+A patient's consents do not apply to her second account. Her refusals do, on protocol 5,
+unless release 0.3.0 or earlier enrolled her.
 Hold back her messages first; see docs/operators/lost-records.md#patients-without-a-tag-key.`,
     )
     .action(accept)

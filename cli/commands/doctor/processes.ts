@@ -75,8 +75,13 @@ async function checkProcess(
   if (failed.length === 0)
     return [found.fail(`another program answers at ${where}`, 'Find it with: ss -ltnp')]
   const next = 'Look the check up in docs/operators/runbooks.md#probes.'
-  return failed.map(([, name, text]) => found.fail(`is not ready: ${name}: ${text}`, next))
+  return failed.map(([, name, text]) =>
+    found.fail(`is not ready: ${name}: ${text}`, name === 'tombstones' ? REPAIR_TOMBSTONES : next),
+  )
 }
+
+const REPAIR_TOMBSTONES =
+  'Restore each file from a copy, or else delete it: the running custodian then rebuilds it from the ledger. See docs/operators/runbooks.md#a-damaged-tombstone.'
 
 /** Reads from the custodian's metrics what its background work has left open. */
 async function checkCustodianWork(site: Site, admin: Listener): Promise<Finding[]> {

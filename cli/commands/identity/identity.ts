@@ -30,6 +30,7 @@ import { registerEnrolmentAnswers } from './enrolment-answers.ts'
 import { registerGroup } from './group.ts'
 import { registerReadBack } from './read-back.ts'
 import { accountId } from '../../support/references.ts'
+import { carryRefusals } from '../../../institution/enrolment/unclaimed.ts'
 import { checkElsewhere } from '../../../institution/enrolment/identity-elsewhere.ts'
 import { sayCheck } from './identity-checks.ts'
 import { registerCheck } from './check.ts'
@@ -273,8 +274,9 @@ async function enrol({ kind, card: path, ...options }: DeskOptions & PatientOpti
   const card = await readCard(path)
   const desk = await openDesk(options)
   const forgetful = (): void => say('note: the custodian is not responding, so enrolling this card again would create a second account')
-  const enrolling = isEmptyIdentity(stated) ? enrolOnce(desk, kind, card, forgetful) : enrolPatient(desk, card, stated, options.samePerson === true).then(({ elsewhere, ...enrolled }) => {
+  const enrolling = isEmptyIdentity(stated) ? enrolOnce(desk, kind, card, forgetful) : enrolPatient(desk, card, stated, options.samePerson === true).then(async ({ elsewhere, ...enrolled }) => {
     sayCheck(elsewhere)
+    await carryRefusals(desk, enrolled.account)
     return enrolled
   })
   const { account, height, isNew } = await enrolling.then(async (enrolled) => {

@@ -6,6 +6,7 @@ import { attemptInto } from '../../audit/attempt.ts'
 import { loadRequesters, type Requester } from '../../audit/requesters.ts'
 import { attempt } from '../../charts/own-accounts.ts'
 import { splitIncluded } from '../../directives/included.ts'
+import { learnMeanings } from '../../directives/meanings.ts'
 import {
   isCurrent,
   isLimiting,
@@ -75,6 +76,7 @@ export async function listSharing(
           return false
         }),
     ])
+    await learnMeanings(client, at, stored)
     return { at, stored, isOpen }
   }
   const results = await Promise.all(
@@ -112,12 +114,14 @@ export async function listSharing(
   const termsOf = (same: typeof all): SharedTerms => {
     const { rules, choices } = same[0]!
     const included = same.flatMap((each) => each.included)
+    // Her signature on a copy would make the exceptions of a carried refusal open records.
+    const isSigned = same.some(({ consent }) => consent.carried === undefined)
     return {
       rules,
       choices: choices && { ...choices, ...(included.length > 0 && { included }) },
       copies: same.map(({ at, consent: copy }) => ({ at, consent: copy })),
       missingAt: lists
-        .filter(({ at, isOpen }) => isOpen && !same.some((each) => each.at === at))
+        .filter(({ at, isOpen }) => isSigned && isOpen && !same.some((each) => each.at === at))
         .map(({ at }) => at.member),
     }
   }
@@ -138,8 +142,11 @@ export async function listSharing(
     const key = grantee === undefined ? meaning : granteeKey(grantee)
     return accountsOfPerson.get(key) ?? [key]
   }
+  // A refusal with exceptions is carried over as stopped, and is still a refusal to her.
+  const statusOf = ({ status, terms }: StoredConsent): StoredConsent['status'] =>
+    terms.rules[0]!.effect === 'deny' ? 'active' : status
   const groupsOf = (status: StoredConsent['status']): SharingGroup[] => {
-    const listed = all.filter(({ consent }) => consent.status === status)
+    const listed = all.filter(({ consent }) => statusOf(consent) === status)
     return [...groupBy(listed, (each) => keysOf(each)[0]!)].map(([key, own]) => ({
       key,
       keys: keysOf(own[0]!),

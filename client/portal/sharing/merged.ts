@@ -58,10 +58,12 @@ export async function applyToMerged(sharer: Sharer, saving: Saving): Promise<Hos
   if (unread.length > 0) throw invalid('consents', 'must be readable at every account; try again')
   const outcomes: HospitalOutcome[] = []
   for (const terms of groups.flatMap((group) => group.terms)) {
-    // Under her signature, a representative's permit would lose its limits.
+    // Under her signature, a representative's permit would lose its limits, and the
+    // exceptions of a carried refusal would begin to open records.
     const sources = terms.copies.filter(
       ({ at, consent }) =>
-        equalBytes(consent.author, at.patient) || !hasEffect(consent.terms, 'permit'),
+        (equalBytes(consent.author, at.patient) && !consent.carried) ||
+        !hasEffect(consent.terms, 'permit'),
     )
     const targets = merges
       .filter(({ merged }) => sources.some(({ at }) => merged?.includes(toHex(at.patient))))

@@ -28,8 +28,9 @@ export function stopSharing(sharer: Sharer, group: SharingGroup): Promise<Hospit
     const linked = await linkedTo(client, [{ ...here, account: at.account }], target)
     const [, matches] = matchTarget([original, here], target, client.nowMs(), linked)!
     const listed = here.stored.filter(
-      ({ id, status }) =>
-        status === 'active' && copies.some(({ consent }) => equalBytes(consent.id, id)),
+      ({ id, status, keepsLimits }) =>
+        (status === 'active' || (keepsLimits && group.effect === 'deny')) &&
+        copies.some(({ consent }) => equalBytes(consent.id, id)),
     )
     return [...new Set([...matches!, ...listed])].map(({ id }) => id)
   }

@@ -36,8 +36,8 @@ export const text: typeof en.text = {
   allQuestion: (place) => `¿Borrar todo en ${place}?`,
   allWarning: (place) =>
     `Se borrarán todos sus registros de ${place} y dejará de compartir allí. Si vuelve a recibir atención allí, se abrirá un expediente nuevo sin sus registros anteriores.`,
-  optOutKept:
-    'Si desactivó el acceso de emergencia, seguirá desactivado, salvo que el personal le inscriba con una tarjeta. Sus otras decisiones no se conservan.',
+  refusalsKept:
+    'El hospital recuerda sus prohibiciones, y valdrán si vuelve. Si desactivó el acceso de emergencia, seguirá desactivado.',
   choicesLost:
     'Puede que entonces deba volver a tomar sus decisiones, también sobre el acceso de emergencia.',
   noUndo: 'Esto no se puede deshacer. Si quiere una copia, descárguela antes.',

@@ -59,6 +59,11 @@ export const text: typeof en.text = {
     mayStillRead: (names) =>
       `Quizá aún pueda leer los registros, porque el paciente también comparte con: ${names}.`,
   },
+  carried: {
+    exact: 'El hospital conservó esto de sus registros anteriores. No permite leer a nadie.',
+    widened:
+      'Vuelva a decidir. El hospital conservó esto de sus registros anteriores, pero ya no sabe a qué tipos se refería. Por eso cierra más de lo que eligió, y puede que un límite a lo que se guarda no valga. Tome su decisión de nuevo y después quite esta.',
+  },
   limits: {
     title: 'Límites que siguen vigentes',
     lead: 'Al dejar de compartir, lo que estaba cerrado sigue así hasta el último día previsto, salvo que usted lo comparta. Si quita los límites, otros podrían ver más.',

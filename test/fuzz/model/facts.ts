@@ -63,6 +63,16 @@ const CONSENT_EFFECTS = {
     const terms = { active: true, exclusive: false, document: null, rules: [NO_BREAK_GLASS] }
     write(facts, { ...sent, by: patient }, sent.id, patient, terms)
   },
+  'consent.carryRefusal'(facts, sent) {
+    const { patient, terms } = sent.args
+    const isOwn = facts.custodianOf(facts.accounts.get(patient).member) === sent.member
+    demand(isOwn, 'authority', () => `${sent.call} closed the patient of another member`)
+    const copy = { id: sent.id, patient, author: patient, terms, height: facts.height }
+    // Its permits open nothing. A later consent passes the limits of a sharing, but no refusal.
+    if (terms.rules.some(({ effect }) => effect === 'permit'))
+      copy.stoppedAt = terms.rules[0].effect === 'permit' ? facts.height : Infinity
+    facts.consents.set(sent.id, copy)
+  },
   'consent.grant': (facts, sent) => write(facts, sent, sent.id, sent.by, sent.args),
   'consent.amend': (facts, sent) => write(facts, sent, sent.args.consent, sent.by, sent.args),
   'consent.revoke': (facts, sent) => write(facts, sent, sent.args.consent, sent.by),

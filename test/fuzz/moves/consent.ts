@@ -155,3 +155,17 @@ export const stopping = {
     return { by: s.institution(member), args: { account: id } }
   }),
 }
+
+export const carrying = {
+  'consent.carryRefusal'(s, d) {
+    const subject = patient(s, d)
+    const account = reader(s, d)
+    const terms = termsOf(rulesFor(s, d, account))
+    lead(s, account, subject, 'TREAT')
+    return {
+      by: s.custodian(subject),
+      args: { patient: subject.id, origin: d.bytes(), terms, carried: 'exact' },
+      done: ({ id }) => s.add('consent', { id, subject }),
+    }
+  },
+}

@@ -2,7 +2,7 @@
 // other move sends its own transactions.
 import { custody, erasing, storing } from './charts.ts'
 import { compacting } from './compaction.ts'
-import { consenting, stopping } from './consent.ts'
+import { carrying, consenting, stopping } from './consent.ts'
 import { drugs } from './drugs.ts'
 import { paying, researching } from './fairness.ts'
 import { emergencies, family } from './family.ts'
@@ -46,6 +46,7 @@ export const THEMES = [
 export const MOVES = Object.assign(
   {},
   reading,
+  carrying,
   compacting,
   disputes,
   merging,

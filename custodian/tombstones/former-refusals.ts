@@ -1,0 +1,177 @@
+/** Reads the refusals that a patient's former accounts still hold. Her directives stay on the ledger. */
+import { followChartLog } from '../../client/charts/log-cache.ts'
+import { compileDirective } from '../../client/directives/choices.ts'
+import { splitIncluded } from '../../client/directives/included.ts'
+import { findMeanings, tagsOfTerms, type Meanings } from '../../client/directives/meanings.ts'
+import { hasEffect, meansTheSame } from '../../client/directives/stored.ts'
+import { custodianMember } from '../../contracts/charts/read.ts'
+import { howCarried, origins } from '../../contracts/consent/carried.ts'
+import { directiveCounts, keptLimits, listDirectives } from '../../contracts/consent/directives.ts'
+import type { ListedDirective } from '../../contracts/consent/directives.ts'
+import { accounts } from '../../contracts/identity/accounts.ts'
+import type { Reader } from '../../contracts/runtime/table.ts'
+import { remoteState, type RemoteState } from '../../datasets/remote-state.ts'
+import { concatBytes, fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import { hasWithdrawnRestricted } from '../../primitives/calls/allergy-mark.ts'
+import { isRefusal, type DirectiveTerms } from '../../primitives/calls/directives.ts'
+import { hmacSha256 } from '../../primitives/hmac.ts'
+import type { TagDictionary } from '../../privacy/tags.ts'
+import { fileMeanings, readMeanings, remainingTags, type MeaningParts } from './kept-meanings.ts'
+
+/** What the custodian still has of an account. */
+export interface AccountRemains {
+  /** Null if the account is not erased. */
+  readonly erasedMs: bigint | null
+  readonly fingerprintKey: Uint8Array | undefined
+  readonly tags: TagDictionary | undefined
+}
+
+export interface CarryParts extends MeaningParts {
+  readonly remainsOf: (account: Uint8Array) => Promise<AccountRemains>
+}
+
+interface Refusal {
+  readonly id: Uint8Array
+  readonly terms: DirectiveTerms
+  /** It was widened when it was carried to the former account. */
+  readonly isWidened: boolean
+}
+
+export interface FormerRefusal extends Refusal {
+  readonly meanings: Meanings
+}
+
+interface Former extends AccountRemains {
+  readonly account: Uint8Array
+}
+
+/** Names a refusal in the account that it is carried to. Without that account's key it links nothing. */
+export const originOf = (fingerprintKey: Uint8Array, refusal: Uint8Array, part = 0): Uint8Array =>
+  hmacSha256(fingerprintKey, concatBytes(utf8Bytes(`stele/origin/v1/${part}\0`), refusal))
+
+export const allDirectives = (reader: Reader, account: Uint8Array): ListedDirective[] =>
+  listDirectives(reader, account, 0, reader.get(directiveCounts, account) ?? 0)
+
+export const createdHeightOf = (reader: Reader, account: Uint8Array): bigint =>
+  reader.get(accounts, account)!.createdHeight
+
+/** The refusals of `formers`, and of the accounts merged with them other than `patient`. */
+export async function readFormerRefusals(
+  parts: CarryParts,
+  state: RemoteState,
+  patient: Uint8Array,
+  formers: readonly Uint8Array[],
+): Promise<FormerRefusal[]> {
+  const { client, remainsOf } = parts
+  const logs = await Promise.all(formers.map((account) => followChartLog(client, account)))
+  const names = new Set([...formers.map(toHex), ...logs.flatMap(({ merged = [] }) => merged)])
+  names.delete(toHex(patient))
+  const all = await Promise.all(
+    [...names].map(fromHex).map(async (account) => ({ account, ...(await remainsOf(account)) })),
+  )
+  const areMerged = (a: Former, b: Former): boolean =>
+    logs.some(({ merged = [] }) => [a, b].every(({ account }) => merged.includes(toHex(account))))
+  const nowMs = client.nowMs()
+  const lists = await state.readEach(all, (reader, former) => {
+    const since = createdHeightOf(reader, former.account)
+    const later = all.filter(
+      (other) => createdHeightOf(reader, other.account) > since && !areMerged(former, other),
+    )
+    return holdingRefusals(reader, former, nowMs).filter(
+      (refusal) => !later.some((other) => hasTakenOver(reader, other, refusal, nowMs)),
+    )
+  })
+  return (
+    await Promise.all(all.map((former, at) => withMeanings(parts, former, lists[at]!)))
+  ).flat()
+}
+
+/** Files the meanings of an account's refusals before its erasure destroys the tag key. Safe to repeat. */
+export async function keepLastMeanings(
+  parts: MeaningParts,
+  account: Uint8Array,
+  erasedMs: number,
+): Promise<void> {
+  const { client, signal } = parts
+  const tags = await remainingTags(parts, account)
+  if (tags === undefined) return
+  const refusals = await remoteState(client, 'final', { signal }).read((reader) =>
+    isOwnPatient(reader, client, account)
+      ? holdingRefusals(reader, { account, erasedMs: BigInt(erasedMs) }, client.nowMs())
+      : [],
+  )
+  await fileMeanings(
+    parts,
+    account,
+    tags,
+    refusals.map(({ terms }) => terms),
+  )
+}
+
+export function isOwnPatient(
+  reader: Reader,
+  client: MeaningParts['client'],
+  account: Uint8Array,
+): boolean {
+  const row = reader.get(accounts, account)
+  const { member } = reader.get(accounts, client.signer().id)!
+  return row?.kind === 'patient' && custodianMember(reader, row.member) === member
+}
+
+function holdingRefusals(
+  reader: Reader,
+  { account, erasedMs }: Pick<Former, 'account' | 'erasedMs'>,
+  nowMs: number,
+): Refusal[] {
+  // Her erasure goes on to revoke each directive that also permits something.
+  const isEndedByErasure = ({ terms, sinceMs }: ListedDirective): boolean =>
+    erasedMs !== null && sinceMs >= erasedMs && hasEffect(terms, 'permit')
+  const isEndedByHer = (each: ListedDirective): boolean =>
+    each.state === 'revoked' && !isEndedByErasure(each)
+  const listed = allDirectives(reader, account)
+  const holding = listed
+    .filter(({ terms }) => isRefusal(terms) && nowMs < terms.rules[0]!.until)
+    .filter((each) => !isEndedByHer(each) || reader.get(keptLimits, each.id) !== undefined)
+    .map((each) => ({
+      id: each.id,
+      terms: splitIncluded(each.terms).base,
+      isWidened: howCarried(reader, each) === 'widened',
+    }))
+  // Taking back her permit for restricted data in emergencies also refused restricted allergies.
+  const ended = listed.filter(isEndedByHer).map(({ terms }) => terms)
+  const hasPermitAgain = listed.some(
+    (each) => !isEndedByHer(each) && hasWithdrawnRestricted([each.terms]),
+  )
+  if (hasPermitAgain || !hasWithdrawnRestricted(ended.toReversed())) return holding
+  const terms = compileDirective(
+    { effect: 'deny', purposes: ['BTG'], actions: ['query', 'read'], levels: ['R'] },
+    undefined,
+    0,
+  )
+  return [...holding, { id: account, terms, isWidened: false }]
+}
+
+/** Whether a later account has had the refusal too. What she did with it there is her last choice. */
+function hasTakenOver(
+  reader: Reader,
+  later: Former,
+  { id, terms }: Refusal,
+  nowMs: number,
+): boolean {
+  const { account, fingerprintKey } = later
+  if (fingerprintKey && reader.get(origins, account, originOf(fingerprintKey, id))) return true
+  return allDirectives(reader, account).some((each) => meansTheSame(each.terms, terms, nowMs))
+}
+
+async function withMeanings(
+  parts: MeaningParts,
+  { account, fingerprintKey, tags }: Former,
+  refusals: readonly Refusal[],
+): Promise<FormerRefusal[]> {
+  const hasTags = refusals.some(({ terms }) => tagsOfTerms(terms).length > 0)
+  const kept = hasTags && fingerprintKey ? await readMeanings(parts, account, fingerprintKey) : []
+  return refusals.map((refusal) => {
+    const byTrial = tags ? findMeanings(refusal.terms, tags) : []
+    return { ...refusal, meanings: new Map([...kept, ...byTrial]) }
+  })
+}

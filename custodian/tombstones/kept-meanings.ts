@@ -1,0 +1,76 @@
+/**
+ * Keeps what the tags of an account's refusals mean. The note at the nodes survives the loss of this
+ * folder. The file here survives a change of the key that signed the note, and adds the types, topics
+ * and dates that the tag key finds by trial, for an erasure in which her wallet takes no part.
+ */
+import type { Client } from '../../client/create-client.ts'
+import { fetchMeanings, findMeanings, type Meanings } from '../../client/directives/meanings.ts'
+import { openMeanings, sealMeanings, tagsOfTerms } from '../../client/directives/meanings.ts'
+import type { DirectiveTerms } from '../../primitives/calls/directives.ts'
+import { errorCode } from '../../primitives/error.ts'
+import type { Logger } from '../../primitives/ports.ts'
+import { fingerprintKeyOf } from '../../privacy/fingerprint-key.ts'
+import { createTagDictionary, type TagDictionary } from '../../privacy/tags.ts'
+import { ENCRYPTED_VALUE_BYTES_MAX } from '../../storage/encrypted-files.ts'
+import type { CustodianKeys } from '../stores/master-key.ts'
+
+export interface MeaningParts {
+  readonly client: Client
+  readonly keys: CustodianKeys
+  readonly logger: Logger
+  readonly signal: AbortSignal
+}
+
+/** Those of the file and of the note together. */
+export async function readMeanings(
+  parts: MeaningParts,
+  account: Uint8Array,
+  fingerprintKey: Uint8Array,
+): Promise<Meanings> {
+  const { client, keys, signal } = parts
+  const note = await fetchMeanings(client, account, fingerprintKey, { signal })
+  const file = await unlessDamaged(parts, keys.meanings.get(account))
+  const filed = file === undefined ? [] : await openMeanings(fingerprintKey, file)
+  return new Map([...(note?.meanings ?? []), ...filed])
+}
+
+/** Adds what `tags` can tell about the refusals to the account's file, and returns all that it has. */
+export async function fileMeanings(
+  parts: MeaningParts,
+  account: Uint8Array,
+  tags: TagDictionary,
+  refusals: readonly DirectiveTerms[],
+): Promise<Meanings> {
+  if (refusals.flatMap(tagsOfTerms).length === 0) return new Map()
+  const key = fingerprintKeyOf(tags)
+  const found = refusals.flatMap((terms) => [...findMeanings(terms, tags)])
+  const all = new Map([...(await readMeanings(parts, account, key)), ...found])
+  await parts.keys.meanings.put(
+    account,
+    await sealMeanings(key, all, ENCRYPTED_VALUE_BYTES_MAX / 2),
+  )
+  return all
+}
+
+/** Undefined if the tag key is gone or damaged. */
+export async function remainingTags(
+  parts: MeaningParts,
+  account: Uint8Array,
+): Promise<TagDictionary | undefined> {
+  const tagKey = await unlessDamaged(parts, parts.keys.tagKey(account))
+  return tagKey && createTagDictionary(tagKey)
+}
+
+/** Without the file some meanings are unknown, and their refusals close more. */
+async function unlessDamaged<T>(
+  { logger }: MeaningParts,
+  reading: Promise<T>,
+): Promise<T | undefined> {
+  try {
+    return await reading
+  } catch (error) {
+    if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
+    logger.error({ error }, 'a file of the key store is damaged')
+    return undefined
+  }
+}

@@ -1,0 +1,100 @@
+/** Restates a refusal of a former account under the tag key of a new one. It does no I/O. */
+import type { Meanings } from '../../client/directives/meanings.ts'
+import { canonicalCondition } from '../../client/fhir-consent/conditions.ts'
+import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import { condition as conditionSchema, conditionsOf } from '../../primitives/calls/directives.ts'
+import type { Condition, DirectiveTerms, Rule } from '../../primitives/calls/directives.ts'
+import { encode } from '../../primitives/codec.ts'
+import type { TagDictionary } from '../../privacy/tags.ts'
+
+export interface Restated {
+  readonly terms: DirectiveTerms
+  /** `widened`: a meaning was unknown, so the terms differ, and the patient must choose again. */
+  readonly carried: 'exact' | 'widened'
+}
+
+const READING = ['query', 'read', 'export', 'reshare', 'decrypt'] as const
+
+/**
+ * Returns one exact copy if every tag has a meaning. Otherwise the first copy closes the whole chart
+ * to the readers that the refusal names. It never forbids all collection, which would lose her new
+ * care for good, so a second copy keeps the known part of a limit on collection.
+ * `tags` learns the meanings that are used.
+ */
+export function restate(
+  terms: DirectiveTerms,
+  meanings: Meanings,
+  tags: TagDictionary,
+): Restated[] {
+  const hasMeaning = (tag: Uint8Array): boolean => meanings.has(toHex(tag))
+  const isKnown = (each: Condition): boolean => [...each.tags, ...each.doubtful].every(hasMeaning)
+  const copy = (rules: readonly Rule[], carried: Restated['carried']): Restated => ({
+    carried,
+    terms: { ...terms, document: null, rules: rules.map((each) => retag(each, meanings, tags)) },
+  })
+  const { rules } = terms
+  if (rules.flatMap(conditionsOf).every(isKnown)) return [copy(rules, 'exact')]
+
+  const widened = copy(
+    rules.map((_, at) => widen(pathTo(rules, at), isKnown)),
+    'widened',
+  )
+  const canBeMet = (each: Condition): boolean =>
+    each.levels.length + each.classes.length > 0 || each.tags.some(hasMeaning)
+  const stillLimitsCollection = rules.some(({ effect }, at) => {
+    const path = pathTo(rules, at)
+    return (
+      effect === 'deny' && path.some(namesCollection) && path.flatMap(conditionsOf).every(canBeMet)
+    )
+  })
+  return stillLimitsCollection ? [widened, copy(rules, 'widened')] : [widened]
+}
+
+const namesCollection = ({ actions }: Rule): boolean => actions.includes('collect')
+
+/** The rules from the root down to the one at `at`. */
+const pathTo = (rules: readonly Rule[], at: number): Rule[] =>
+  at === 0 ? [rules[0]!] : [...pathTo(rules, rules[at]!.parent), rules[at]!]
+
+/** Drops the unknown conditions of the last rule of `path`, in the way that closes more. */
+function widen(path: readonly Rule[], isKnown: (each: Condition) => boolean): Rule {
+  const rule = path.at(-1)!
+  const denials = path.slice(0, -1).filter(({ effect }) => effect === 'deny')
+  // An exception that only repeats a condition of its refusal holds wherever that refusal holds.
+  const refused = denials.slice(0, 1).flatMap(conditionsOf)
+  const isRepeated = (own: Condition): boolean =>
+    refused.some((each) => equalBytes(encode(conditionSchema, each), encode(conditionSchema, own)))
+  const isInDoubt = conditionsOf(rule).some((each) => !isKnown(each) && !isRepeated(each))
+  // An exception for storing must not become one for reading.
+  const isAboutStoring =
+    namesCollection(rule) && !denials.every(({ actions }) => String(actions) === 'collect')
+  const isLost = denials.length > 0 && (isInDoubt || isAboutStoring)
+  const actions = rule.actions.flatMap((action) => (action === 'collect' ? READING : [action]))
+  return {
+    ...rule,
+    effect: isLost ? 'deny' : rule.effect,
+    actions: [...new Set(actions)],
+    labels: rule.labels !== null && isKnown(rule.labels) ? rule.labels : null,
+    filters: rule.filters.filter(isKnown),
+  }
+}
+
+/** An unknown tag becomes one that no record has. The old tag would link the two accounts. */
+function retag(rule: Rule, meanings: Meanings, tags: TagDictionary): Rule {
+  const newTag = (tag: Uint8Array): Uint8Array => {
+    const meaning = meanings.get(toHex(tag))
+    if (meaning !== undefined) return tags.add(meaning)
+    return tags.tagOf({ kind: 'source', system: 'urn:stele:unknown-tag', value: toHex(tag) })
+  }
+  const convert = (each: Condition): Condition =>
+    canonicalCondition({
+      ...each,
+      tags: each.tags.map(newTag),
+      doubtful: each.doubtful.map(newTag),
+    })
+  return {
+    ...rule,
+    labels: rule.labels && convert(rule.labels),
+    filters: rule.filters.map(convert),
+  }
+}
