@@ -90,6 +90,9 @@ export const TIMEOUT_MS = {
 /** The policy of a request that names an account, but stores no new data about its patient. */
 const NO_NEW_DATA = { servesErased: true, needsBackup: false } as const
 
+export const TITLES_PER_REQUEST = 1024
+const titledIds = array(fixedBytes(32), { max: TITLES_PER_REQUEST })
+
 const KEEPS_PACK = { method: 'custom', step: 'keep', yieldsToBackup: true } as const
 
 const messages = array(bytes({ max: BODY_BYTES_MAX }), { max: ROUND_REQUESTS_MAX })
@@ -413,6 +416,22 @@ export const REQUESTS = {
     answer: tagged('aliasMemos', memosAnswer),
     timeoutMs: TIMEOUT_MS.log,
     ifUnknown: () => ({ memos: [], unread: 1, next: null }),
+    ...NO_NEW_DATA,
+  }),
+  /** Takes the names of new records out of the earlier ones now, ahead of the background pass. */
+  removeNames: defineRequest({
+    request: oneAccount,
+    answer: done,
+    timeoutMs: TIMEOUT_MS.log,
+    ifUnknown: () => undefined,
+    ...NO_NEW_DATA,
+  }),
+  /** Those of the records whose descriptors have a title. */
+  titledRecords: defineRequest({
+    request: struct({ subject: fixedBytes(32), records: titledIds }),
+    answer: tagged('titledRecords', titledIds),
+    timeoutMs: TIMEOUT_MS.log,
+    ifUnknown: () => [],
     ...NO_NEW_DATA,
   }),
   /** One value from a patient's chart, for an attestation that the patient asked for. */

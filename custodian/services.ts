@@ -198,6 +198,8 @@ export function createServices(
     { directory, masterKey },
     {
       ...parts,
+      member,
+      door: custodian,
       isInheriting,
       async restoreLevels(logs) {
         const { restoreLevels } = await import('./links/restore-levels.ts')

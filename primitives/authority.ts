@@ -71,6 +71,7 @@ const contracts: Rows = {
   'charts.completeCompaction': ['institution', '(after the delay)'],
   'charts.erase': ['patient', 'institution', "(the institution's erasure waits)"],
   'charts.eraseLinked': ['institution', '(what goes with erased records)'],
+  'charts.limitVersions': ['institution'],
   'charts.eraseAll': ['patient', 'institution', "(the institution's erasure waits)"],
   'charts.decideErasure': ['governance', "(of the chart's institution)"],
   'charts.completeErasure': ['member', '(after the delay)'],

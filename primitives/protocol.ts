@@ -46,6 +46,9 @@ export const PLANS_PROTOCOL = 5
 /** The first protocol in which all of a patient's refusals follow her to a new account. */
 export const CARRYING_PROTOCOL = 5
 
+/** The first protocol in which an earlier version opens only with the records that it names. */
+export const NAMES_PROTOCOL = 5
+
 /** From protocol 5, a proposal of a protocol with this height switches after its deciding vote. */
 export const AFTER_DECIDING_VOTE = 0n
 

@@ -4,6 +4,7 @@ import { SteleError } from '../../primitives/error.ts'
 import type { Account } from '../account.ts'
 import { ChartReading, newestFirst } from '../charts/chart-reading.ts'
 import { applyFilter, checkFilter } from '../charts/filter.ts'
+import { fillNames, hasPlaceholders } from '../charts/record-names.ts'
 import type { ChartContents, ChartInput, ChartOptions } from '../charts/types.ts'
 import type { ChartResource, WholeChartOptions } from '../charts/types.ts'
 import type { Client } from '../create-client.ts'
@@ -30,18 +31,43 @@ export async function* readChartPages(
  * ends meanwhile, and `UPGRADE_VOTE_MISSING`. Without the option `partial`, a pack that does not
  * open throws too, for example `CLIENT_SHARES_TOO_FEW` or `CLIENT_RECORD_LOST`.
  */
-export async function readChart(
+export function readChart(
   client: Client,
   input: ChartInput,
-  { keep = (resource) => resource, ...options }: WholeChartOptions = {},
+  options: WholeChartOptions = {},
 ): Promise<ChartContents> {
+  return readWithNames(client, input, options, new Map())
+}
+
+/** The accounts of a merged patient share `names`, because a record may cite one in another. */
+async function readWithNames(
+  client: Client,
+  input: ChartInput,
+  { keep = (resource) => resource, ...options }: WholeChartOptions,
+  names: Map<string, string | undefined>,
+): Promise<ChartContents> {
+  checkFilter(input)
+  const keepWithNames = (resource: ChartResource): ChartResource => {
+    const kept = keep(resource)
+    if (!hasPlaceholders(resource.bytes)) return kept
+    return {
+      ...kept,
+      // The named record may be on a later page, and `keep` may have moved the content to a disk.
+      get bytes() {
+        const { bytes } = kept
+        return (bytes && fillNames(bytes, (record) => names.get(record)))!
+      },
+    }
+  }
+  const pages = new ChartReading(client, input, options, names).pages()
   const found = new Map<string, ChartResource>()
   const reports: Report[] = []
-  for await (const { resources, ...report } of readChartPages(client, input, options)) {
+  for await (const { resources, ...report } of pages) {
     // An earlier page may have had an older version of a record that is missing now.
     for (const { record } of report.missing)
       for (const section of [0, 1]) found.delete(`${toHex(record)} ${section}`)
-    for (const each of resources) found.set(`${toHex(each.record)} ${each.section}`, keep(each))
+    for (const each of resources)
+      found.set(`${toHex(each.record)} ${each.section}`, keepWithNames(each))
     reports.push(report)
   }
   return { resources: newestFirst(applyFilter([...found.values()], input)), ...joined(reports) }
@@ -92,6 +118,7 @@ export async function readMergedChart(
   }
   const failed: MergedChart['failed'][number][] = []
   const added: AddedAccount[] = []
+  const names = new Map<string, string | undefined>()
   const seen = new Set(accounts.map(({ subject }) => toHex(subject)))
   async function read(
     { subject, account }: (typeof accounts)[number],
@@ -109,7 +136,7 @@ export async function readMergedChart(
       options.onAccounts?.(told)
     }
     const found = [
-      await readChart(client, { ...input, subject }, { ...own, onAccounts }).catch(fail),
+      await readWithNames(client, { ...input, subject }, { ...own, onAccounts }, names).catch(fail),
     ].flat()
     if (via !== subject) return found
     // The node's first answer was lost, and half a chart must not pass for the whole.

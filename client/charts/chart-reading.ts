@@ -15,6 +15,7 @@ import { readPages } from '../packs/read-pages.ts'
 import { applyFilter, isNarrowed, reportsFor, timeOf } from './filter.ts'
 import { descriptorsOf, listOlderRecords, readOlderRecords } from './format-1.ts'
 import type { OlderRecord } from './format-1.ts'
+import { nameInDescriptor } from './record-names.ts'
 import { provenAccount, signedOf, sourceFinder } from './sources.ts'
 import { CHART_READ_DEFAULTS } from './types.ts'
 import type { ChartContents, ChartInput, ChartOptions, ChartResource } from './types.ts'
@@ -49,8 +50,16 @@ export class ChartReading {
   #fetching: Promise<[OlderRecord[], ChartSource]> | undefined
   #mergedInto: Uint8Array | undefined
   #bytes = 0
+  /** Gets the name of each record that the reader may open, by its id in hex. */
+  readonly #names: Map<string, string | undefined> | undefined
 
-  constructor(client: Client, input: ChartInput, options: ChartOptions) {
+  constructor(
+    client: Client,
+    input: ChartInput,
+    options: ChartOptions,
+    names?: Map<string, string | undefined>,
+  ) {
+    this.#names = names
     this.#client = client
     this.#input = input
     this.#options = options
@@ -218,6 +227,7 @@ export class ChartReading {
     const { subject } = this.#input
     const place = { subject, record, format: 2, source: this.#source! } as const
     const described = { ...place, version, descriptor: parseDescriptor(entry.descriptor) }
+    this.#names?.set(toHex(record), nameInDescriptor(described.descriptor))
     if (body === undefined) return { ...described, section: 0 }
     const { content } = body
     const size = content.kind === 'inline' ? content.value.length : Number(content.value.size)

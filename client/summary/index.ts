@@ -43,6 +43,7 @@ export { panelsOf, type Panel, type PanelCell, type PanelRow } from './panels.ts
 export { INGREDIENT_SYSTEM, ingredientCode } from '../../clinical/terminology/ingredient-codes.ts'
 export { drugIndex, drugNamed, drugNames } from '../../clinical/terminology/drugs.ts'
 export { parseTests, testOfTerm, type Test } from '../../clinical/terminology/tests.ts'
+export { findRepeating } from './repeats.ts'
 export { trendsOf, type Trend } from './trends.ts'
 export {
   codesOf,

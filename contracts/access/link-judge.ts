@@ -3,6 +3,7 @@
  *
  * - An original opens only if every record that was made from it opens.
  * - A file or a drug opens only if one of the records that cite it opens.
+ * - From protocol 5 on, an earlier version that names other records opens only if they all open.
  *
  * A link never opens an entry that its own labels close. Whatever cannot be judged stays closed.
  */
@@ -18,6 +19,8 @@ import {
 } from '../../primitives/calls/record-links.ts'
 import type { Linked, LinkedChart } from '../../primitives/calls/record-links.ts'
 import { memoize } from '../../primitives/memoize.ts'
+import { NAMES_PROTOCOL } from '../../primitives/protocol.ts'
+import { versionLimits } from '../charts/tables.ts'
 import { backlogBytes } from '../charts/volumes/advance.ts'
 import { ChartIndex } from '../charts/volumes/chart-index.ts'
 import { linkedIndex } from '../charts/volumes/citations.ts'
@@ -97,7 +100,8 @@ export class LinkJudge {
   }
 
   /** The verdict on an entry whose own labels give `verdict`. */
-  limit(entry: ChartEntry, verdict: Verdict): Verdict {
+  limit(entry: ChartEntry, own: Verdict): Verdict {
+    const verdict = entry === newestOf(entry) ? own : this.limitEarlier(entry, own)
     if (verdict.ground === undefined || !isMarked(entry)) return verdict
     const isSmall = (marksOf(entry)?.madeCount ?? 0) <= SMALL_ORIGINAL_MAX
     this.#workMax = WORK.max + (isSmall ? WORK.reserve : 0)
@@ -108,6 +112,38 @@ export class LinkJudge {
       if (error !== OUT_OF_WORK) throw error
       return NO_CONSENT
     }
+  }
+
+  /** The verdict on a version that is not its record's newest, in either format. */
+  limitEarlier(earlier: Pick<ChartEntry, 'key' | 'version'>, own: Verdict): Verdict {
+    const { reader, protocol } = this.#sources
+    if (protocol < NAMES_PROTOCOL || own.ground === undefined) return own
+    const limit = reader.get(versionLimits, this.#subject, earlier.key)
+    if (limit === undefined || earlier.version > limit.upTo) return own
+    this.#workMax = WORK.max + WORK.reserve
+    try {
+      for (const key of limit.named) {
+        const named = this.#findNewest(key)
+        if (named === undefined && own.cause === 'own') continue
+        const verdict = named === undefined ? NO_CONSENT : this.#verdictOn(named, 0)
+        if (verdict.ground === undefined) return verdict
+      }
+      return own
+    } catch (error) {
+      if (error !== OUT_OF_WORK) throw error
+      return NO_CONSENT
+    }
+  }
+
+  #findNewest(key: Uint8Array): Linked | undefined {
+    const own = this.#chartOf(this.#subject)
+    for (const charts of [[own], this.#merged(own)]) {
+      for (const chart of charts) {
+        const first = chart.versionAt(key, -1)
+        if (first !== undefined) return { chart, entry: newestOf(first) }
+      }
+    }
+    return undefined
   }
 
   /** The entries whose change may close an entry that `limit` has left open. */

@@ -19,6 +19,8 @@ export interface Located {
   readonly items: readonly Labelled[]
   /** Set if the version asked for is in a pack. */
   readonly entry?: ChartEntry
+  /** The record's entry key, if the version is in format 1 and the record goes on in packs. */
+  readonly continuedAs?: Uint8Array
 }
 
 /** The newest packed version comes last. The version asked for is among them if it exists. */
@@ -53,5 +55,7 @@ export function locateRecord(sources: UseSources, asked: Asked): Located | undef
   }
   if (older === undefined || (mark?.state ?? 'live') !== 'live') return undefined
   // A packed version is a correction: it closes the versions in format 1 too.
-  return newest === undefined ? older : { ...older, items: [...older.items, newest] }
+  return newest === undefined
+    ? older
+    : { ...older, items: [...older.items, newest], continuedAs: newest.key }
 }

@@ -42,9 +42,19 @@ export function decideRecord(
   if (!isAuthority(authority)) return { ...common, verdict: authority.overall }
   const located = locateRecord(sources, asked)
   if (located === undefined) return { ...common, verdict: NOT_FOUND }
-  const byLabels = authority.on(located.items)
-  const verdict = (located.entry && authority.links?.limit(located.entry, byLabels)) ?? byLabels
+  const verdict = judgeLocated(authority, located)
   if (verdict.ground === undefined) return { ...common, verdict }
   const capacity = capacityShown(use.capacity, verdict)
   return { ...common, capacity, verdict, permitted: { ...located, authority } }
+}
+
+function judgeLocated(
+  authority: Authority,
+  { items, entry, continuedAs, version }: Located,
+): Verdict {
+  const { links } = authority
+  const byLabels = authority.on(items)
+  if (links === undefined) return byLabels
+  if (entry !== undefined) return links.limit(entry, byLabels)
+  return continuedAs ? links.limitEarlier({ key: continuedAs, version }, byLabels) : byLabels
 }

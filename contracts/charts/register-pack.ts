@@ -24,6 +24,7 @@ import type { CheckContext } from '../runtime/contract.ts'
 import { refuse } from './codes.ts'
 import type { ChartsCode } from './codes.ts'
 import { dealingProofs, isDealingValid, withoutSignatures } from './dealing.ts'
+import { replacesLimited } from './limit-versions.ts'
 import { dropPending, prepare, putHead } from './log.ts'
 import type { Appendix } from './log.ts'
 import { isCustodianOf } from './read.ts'
@@ -63,7 +64,7 @@ function originalsFault(
   return undefined
 }
 
-/** Repacking a format 1 record collects nothing new, and nor does the custodian's backup. */
+/** A repack, a version without other records' names and the custodian's backup collect nothing new. */
 function collectsRefused(
   context: CheckContext,
   { subject, labels, originals }: RegisterPackArgs,
@@ -74,7 +75,8 @@ function collectsRefused(
     (key, at) =>
       isRefused({ labels, at }) &&
       !isInternal(labels.flags[at]!) &&
-      !continued.has(bytesToText(key)),
+      !continued.has(bytesToText(key)) &&
+      !replacesLimited(context, subject, key),
   )
 }
 

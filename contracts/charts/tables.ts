@@ -1,7 +1,12 @@
 /** The state of the `charts` contract. */
 import { chartHead } from '../../primitives/calls/chart-log.ts'
 import { chartRow } from '../../primitives/calls/chart-row.ts'
-import { CHART_LIMITS, dealing, packFile } from '../../primitives/calls/charts.ts'
+import {
+  CHART_LIMITS,
+  dealing,
+  packFile,
+  versionLimitFields,
+} from '../../primitives/calls/charts.ts'
 import { announcedRow, erasureRow, queueRow } from '../../primitives/calls/erasures.ts'
 import type { QueueRow } from '../../primitives/calls/erasures.ts'
 import { PACK_LIMITS } from '../../primitives/calls/pack-labels.ts'
@@ -125,3 +130,10 @@ export const successionKeys = table(
 )
 /** departed member → the block time since which its successor is recovering the keys. */
 export const openSuccessions = table('openSuccessions', 66, [u32Part], u64)
+/** (subject, entry key) → the record's earlier versions that open only with other records. */
+export const versionLimits = table(
+  'versionLimits',
+  72,
+  [idPart, halfIdPart],
+  struct(versionLimitFields),
+)

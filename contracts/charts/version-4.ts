@@ -7,6 +7,7 @@ import { planTable } from '../membership/plan-tables.ts'
 import { readDealingTarget } from '../membership/plan.ts'
 import { call, defineContract, type Call } from '../runtime/contract.ts'
 import type { Reader } from '../runtime/table.ts'
+import { limitVersions } from './limit-versions.ts'
 import { registerRoundWith } from './register-round.ts'
 import { endSuccession, nameSuccessionKey, voteSuccessor } from './succession.ts'
 import { dealings, heads, lateDealings } from './tables.ts'
@@ -66,6 +67,7 @@ export const chartsV4 = defineContract({
     registerRound: registerRoundWith(registerPack),
     deal: notingLateDealings('deal', (args) => args.dealings.map(({ pack }) => pack)),
     activateCompaction: notingLateDealings('activateCompaction', ({ pack }) => [pack]),
+    limitVersions,
     voteSuccessor,
     nameSuccessionKey,
     endSuccession,

@@ -54,7 +54,7 @@ export const PERMISSIONS = {
   access: {
     'charts.successionKeys': 'read', 'charts.openSuccessions': 'read',
     'guardians.approvalHeights': 'read',
-    'charts.citations': 'read', 'charts.olderCitations': 'read',
+    'charts.citations': 'read', 'charts.olderCitations': 'read', 'charts.versionLimits': 'read',
     'charts.progress': 'read', 'charts.newestVersions': 'read', 'charts.olderVersions': 'read', 'charts.newLabels': 'read', 'charts.closings': 'read',
     'charts.closingRows': 'read', 'charts.undoHeights': 'read', 'charts.olderClosings': 'read', 'charts.volumes': 'read', 'charts.volumeNumbers': 'read',
     'charts.closedCharts': 'read',
@@ -71,7 +71,7 @@ export const PERMISSIONS = {
     'charts.progress': 'write', 'charts.newestVersions': 'write', 'charts.olderVersions': 'write', 'charts.newLabels': 'write', 'charts.closings': 'write',
     'charts.closingRows': 'write', 'charts.undoHeights': 'write', 'charts.olderClosings': 'write', 'charts.volumes': 'write', 'charts.volumeNumbers': 'write',
     'charts.alarmCounts': 'write', 'charts.subjectAlarmCounts': 'write', 'charts.redealCounts': 'write', 'charts.redeals': 'write',
-    'charts.citations': 'write', 'charts.olderCitations': 'write',
+    'charts.citations': 'write', 'charts.olderCitations': 'write', 'charts.versionLimits': 'write',
     'charts.losses': 'write', 'charts.lossCounts': 'write', 'charts.lossLists': 'write',
     ...CONSENT_READS, 'membership.nodes': 'read', 'membership.roster': 'read', 'records.records': 'read',
     // Only to add the account of a round's newcomer.

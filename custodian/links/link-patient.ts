@@ -12,10 +12,10 @@ import { BUNDLE_LIMITS } from '../../interop/fhir/source.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { historyOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
 import { retry } from '../../primitives/retry.ts'
-import { BACKUP_TIMES } from '../backup/backups.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import { findEntries, unlessDamaged } from '../../institution/charts/read-entries.ts'
 import type { LeftoverParts } from './leftovers.ts'
+import { isBeingImported, type NameParts } from './link-plan.ts'
 import type { AccountToLink, LinkCall, LinkPlan, OpenedRecord } from './link-plan.ts'
 
 /** How often a call is sent while other writers get ahead of it. */
@@ -33,6 +33,18 @@ export function linkPatient(
   return carryOut(parts, logs, async (accounts) => {
     const { planLinks } = await import('./link-stored.ts')
     return planLinks(accounts, since)
+  })
+}
+
+/** Call it after the labels are complete, because a new version takes them over. */
+export function removeNames(
+  parts: LinkParts & NameParts,
+  logs: readonly ChartLog[],
+  options: { readonly since: bigint; readonly canLimit: boolean },
+): Promise<boolean> {
+  return carryOut(parts, logs, async (accounts) => {
+    const { rewriteNames } = await import('./rewrite-names.ts')
+    return rewriteNames(parts, accounts, options)
   })
 }
 
@@ -90,7 +102,12 @@ async function* openRecords(
     if (opened === undefined) continue
     const content = (): Promise<Uint8Array | undefined> =>
       entryContent(client, opened, BUNDLE_LIMITS.bundleBytesMax, { signal }).catch(unlessDamaged)
-    yield { entry, descriptor: parseDescriptor(opened.descriptor), content }
+    const raw = {
+      descriptor: opened.descriptor,
+      note: opened.body!.note,
+      isInline: opened.body!.content.kind === 'inline',
+    }
+    yield { entry, descriptor: parseDescriptor(opened.descriptor), content, raw }
   }
 }
 
@@ -99,14 +116,13 @@ async function relabel(
   { client, signal }: LinkParts,
   { subject, kinds, records }: LinkCall,
 ): Promise<boolean> {
-  const { head, rows, chart } = await followChartLog(client, subject, { signal })
-  const isImporting =
-    head.pending !== null && client.nowMs() - Number(rows.at(-1)!.timeMs) < BACKUP_TIMES.overdueMs
+  const log = await followChartLog(client, subject, { signal })
+  const { head, chart } = log
   const isCurrent = records.every(({ record, version, changedAt }) => {
     const newest = historyOf(chart, record).at(-1)
     return newest?.version === version && newest.changedAt === changedAt
   })
-  if (isImporting || !isCurrent) return false
+  if (isBeingImported(client, log) || !isCurrent) return false
   const labels = packLabelsOf(records, kinds, client.random)
   const args = { subject, revision: head.revision, labels }
   await withRoom(client, subject, { signal }, () =>

@@ -2,12 +2,25 @@
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import type { Descriptor } from '../../client/packs/descriptor.ts'
 import { divideLabels, type EntryLabels } from '../../client/packs/plan-packs.ts'
+import type { PackParts } from '../../institution/charts/stored-chart.ts'
 import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
 import type { LabelKind } from '../../primitives/calls/pack-labels.ts'
+import { BACKUP_TIMES } from '../backup/backups.ts'
+
+/** What it takes to store a new version. */
+export interface NameParts extends PackParts {
+  readonly signal: AbortSignal
+}
 
 export interface OpenedRecord {
   readonly entry: ChartEntry
   readonly descriptor: Descriptor
+  /** As it is stored. */
+  readonly raw: {
+    readonly descriptor: Uint8Array
+    readonly note: Uint8Array
+    readonly isInline: boolean
+  }
   /** Downloads a large one. Undefined if it is damaged. */
   content(): Promise<Uint8Array | undefined>
 }
@@ -46,3 +59,7 @@ export function callsOf(
     records: left.splice(0, length),
   }))
 }
+
+/** Whether a change of the chart would drop an import that is under way. */
+export const isBeingImported = (client: PackParts['client'], { head, rows }: ChartLog): boolean =>
+  head.pending !== null && client.nowMs() - Number(rows.at(-1)!.timeMs) < BACKUP_TIMES.overdueMs

@@ -1,8 +1,10 @@
 /**
  * Decides when the custodian completes the labels of stored records: their place in the emergency
- * summary, and from protocol 4 on their links. It also erases what the links show to be left over.
+ * summary, and from protocol 4 on their links. It also erases what the links show to be left over,
+ * and takes the names of other records out of stored ones.
  *
- * It scans every chart once, and again after that vote. In between it follows the ledger's changes,
+ * It scans every chart once, and again after the votes for protocols 4 and 5.
+ * In between it follows the ledger's changes,
  * because released programs and repacks still store incomplete labels. Progress is saved after the
  * work, so a crash repeats at most one page. A chart that fails holds up no other.
  */
@@ -14,14 +16,15 @@ import type { Changes } from '../../host/changes.ts'
 import type { Task } from '../../host/tasks.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
-import { CHARTS_PROTOCOL, LINKS_PROTOCOL } from '../../primitives/protocol.ts'
+import { CHARTS_PROTOCOL, LINKS_PROTOCOL, NAMES_PROTOCOL } from '../../primitives/protocol.ts'
 import { sleep } from '../../primitives/retry.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import { eraseLeftovers, hasErasure } from './leftovers.ts'
 import { isInstitutionChart } from '../../institution/charts/institution-tag-key.ts'
 import { mergedLogs } from '../../institution/charts/merged-charts.ts'
 import { SUMMARY_RULE } from '../../institution/charts/summary-rule.ts'
-import { completeSummary, linkPatient, type LinkParts } from './link-patient.ts'
+import { completeSummary, linkPatient, removeNames, type LinkParts } from './link-patient.ts'
+import type { NameParts } from './link-plan.ts'
 import { noProgress, ProgressFile } from './progress.ts'
 
 const SCHEDULE = { firstMs: 2_000, intervalMs: 5_000, retryMs: 10_000 } as const
@@ -34,7 +37,7 @@ export interface LinkerOptions {
   readonly masterKey: Uint8Array
 }
 
-export interface LinkerParts extends LinkParts {
+export interface LinkerParts extends LinkParts, NameParts {
   /** Resolves once the folder, which may be an old copy, has caught up with erasures. */
   readonly erasuresApplied: () => Promise<void>
   /** Whether an inherited chart is not whole yet. */
@@ -88,6 +91,11 @@ export class Linker {
     await this.#withLogs(account, (logs) => this.#link(account, logs, since))
   }
 
+  /** For a write that must not be acknowledged while an earlier record still names it. */
+  async settleNow(subject: Uint8Array): Promise<void> {
+    await this.#attempt(toHex(subject), this.#progress.feed?.height ?? 0)
+  }
+
   /** With nothing to do, this is one small request. */
   async pass(): Promise<void> {
     for (let isDone = false; !isDone;) {
@@ -95,8 +103,12 @@ export class Linker {
       if (protocol < CHARTS_PROTOCOL) return
       const hasLinks = protocol >= LINKS_PROTOCOL
       const summaryRule = SUMMARY_RULE.value
-      if (hasLinks !== this.#progress.hasLinks || summaryRule !== this.#progress.summaryRule)
-        this.#progress = { ...noProgress(), hasLinks, summaryRule }
+      const limitsVersions = protocol >= NAMES_PROTOCOL
+      const isSameWork =
+        hasLinks === this.#progress.hasLinks &&
+        summaryRule === this.#progress.summaryRule &&
+        limitsVersions === this.#progress.limitsVersions
+      if (!isSameWork) this.#progress = { ...noProgress(), hasLinks, summaryRule, limitsVersions }
       await this.#retryFailed()
       if (this.#progress.failed.length >= FAILED.max) return
       const isAtEnd = await this.#followChanges()
@@ -109,7 +121,7 @@ export class Linker {
   }
 
   async #readProtocol(): Promise<number> {
-    if (this.#protocol < LINKS_PROTOCOL)
+    if (this.#protocol < NAMES_PROTOCOL)
       this.#protocol = (await this.#parts.client.call('node_info', {}, this.#call)).protocol ?? 1
     return this.#protocol
   }
@@ -180,7 +192,10 @@ export class Linker {
     return this.#withLogs(account, async (logs) => {
       const isLinked = !this.#progress.hasLinks || (await this.#link(account, logs, since))
       if (since === 0) await this.#parts.restoreLevels?.(logs)
-      return (await completeSummary(this.#parts, logs, BigInt(since))) && isLinked
+      const isSummarized = await completeSummary(this.#parts, logs, BigInt(since))
+      const names = { since: BigInt(since), canLimit: this.#progress.limitsVersions === true }
+      const isUnnamed = !this.#progress.hasLinks || (await removeNames(this.#parts, logs, names))
+      return isLinked && isSummarized && isUnnamed
     })
   }
 

@@ -12,6 +12,8 @@ export interface LinkProgress {
   /** The work that the other fields report on. When it changes, they start again. */
   readonly hasLinks?: boolean
   readonly summaryRule?: string
+  /** Release 0.4.0 did not write this, so its charts are scanned again after the upgrade. */
+  readonly limitsVersions?: boolean
   /** Every change up to this height is linked, or is left to `scan` or `failed`. */
   feed: { readonly height: number; readonly inherited: number } | null
   /** The pass over all charts, while it runs. `from` is null for its first page. */

@@ -20,6 +20,7 @@ import { findDuplicates } from '../patients/duplicates.ts'
 import { findLikelyDuplicates } from '../patients/likely-duplicates.ts'
 import type { PackRepair } from '../repair/pack-repair.ts'
 import type { PlanConfirmation } from '../repair/plan-confirmation.ts'
+import type { Linker } from '../links/linker.ts'
 import type { Indexer } from '../search/indexer.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import type { CustodyWatch } from '../succession/custody-watch.ts'
@@ -27,6 +28,7 @@ import type { Timeline } from '../timeline/timeline.ts'
 import type { Tombstones } from '../tombstones/tombstones.ts'
 import type { Updates } from '../updates/updates.ts'
 import type { AddOnRequest, AddOnService } from './add-on.ts'
+import { findTitledRecords } from './titled-records.ts'
 import { readAliasMemos } from './alias-memos.ts'
 import { answerMark } from './gateway-marks.ts'
 import { readHeld } from './held-messages.ts'
@@ -39,6 +41,7 @@ export interface HandlerParts {
   readonly backups: Backups
   readonly tombstones: Tombstones
   readonly indexer: Indexer
+  readonly linker: Linker
   readonly candidates: CandidateIndex
   readonly timeline: Timeline
   readonly addOns: readonly AddOnService[]
@@ -197,6 +200,9 @@ export const HANDLERS: Handlers = {
 
   update: ({ subject, request }, { updates }) => updates.run(subject, request),
   readHeld: (request, { client, keys }) => readHeld({ client, packs: keys.packs }, request),
+  removeNames: ({ subject }, { linker }) => linker.settleNow(subject),
+  titledRecords: ({ subject, records }, { client, keys }) =>
+    findTitledRecords({ client, packs: keys.packs }, subject, records),
   aliasMemos: (request, { client, keys }) => readAliasMemos({ client, packs: keys.packs }, request),
   proposeRecords: (request, { candidates }) => candidates.propose(request.subject, request),
   proposeVersions: (request, { timeline }) => timeline.propose(request),

@@ -10,7 +10,10 @@ import {
   variant,
   type Infer,
 } from '../../primitives/codec.ts'
+import { concatBytes, equalBytes, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
+import type { TagDictionary } from '../../privacy/tags.ts'
+import { secretOf } from './record-lookup.ts'
 
 const noteSchema = struct({
   content: variant({
@@ -34,4 +37,15 @@ export function decodeNote(bytes: Uint8Array): EntryNote | undefined {
     if (errorCode(error)?.startsWith('CODEC_') === true) return undefined
     throw error
   }
+}
+
+const KEYED_PREFIX = utf8Bytes('stele/keyed/v1\0\0')
+
+/**
+ * Returns the digest for a version that is stored without the names of other records. Its readers
+ * see the note, and could try names against a plain digest. A keyed digest stays as it is.
+ */
+export function keyedDigest(tags: TagDictionary, digest: Uint8Array): Uint8Array {
+  if (equalBytes(digest.subarray(0, KEYED_PREFIX.length), KEYED_PREFIX)) return digest
+  return concatBytes(KEYED_PREFIX, tags.tagOf(secretOf('content', [toHex(digest)])))
 }

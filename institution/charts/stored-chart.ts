@@ -17,7 +17,7 @@ import {
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { RpcChartOriginals } from '../../primitives/rpc-types.ts'
 import { askOnce, type SharedAnswers } from '../core/answers.ts'
-import { decodeNote, type EntryNote } from './entry-note.ts'
+import { decodeNote, keyedDigest, type EntryNote } from './entry-note.ts'
 import { closedMsOf, newestTagged } from './log-index.ts'
 import { contentOf, entryKeyOf, recordIdOf, type RecordScope } from './record-lookup.ts'
 import { recordIdIn } from './record-names.ts'
@@ -34,9 +34,9 @@ export const NO_PACKS = ['UPGRADE_VOTE_MISSING', 'RPC_METHOD_UNKNOWN', 'RPC_NOT_
 
 export interface PackParts extends SharedAnswers {
   readonly client: Client
-  /** A program's own key store may lack the last three. Only the chart's own tombstones hold then. */
+  /** A program's own key store may lack the optional ones. Only the chart's own tombstones hold then. */
   readonly door: Pick<CustodianDoorClient, 'findKeys' | 'keepPack' | 'packNotes'> &
-    Partial<Pick<CustodianDoorClient, 'tagKey' | 'tombstones' | 'erasedLevels'>>
+    Partial<Pick<CustodianDoorClient, 'tagKey' | 'tombstones' | 'erasedLevels' | 'titledRecords'>>
   readonly member: number
 }
 
@@ -229,7 +229,8 @@ export class StoredChart {
     })
     const isSame = ({ content }: EntryNote): boolean =>
       content.kind === 'digest'
-        ? equalBytes(content.value, fromHex(digest))
+        ? equalBytes(content.value, fromHex(digest)) ||
+          equalBytes(content.value, keyedDigest(scope.tags, fromHex(digest)))
         : original !== undefined && hasDigest(scope, original, content.value, digests)
     // Closed versions are the oldest of their record.
     const firstLive = isCurrent ? packed.findIndex(({ state }) => state === 'live') : -1

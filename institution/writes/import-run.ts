@@ -19,6 +19,7 @@ import { EarlierLabels, type Need, type OpenRecord } from './earlier-labels.ts'
 import { requireTagKey } from '../enrolment/identity-check.ts'
 import type { Institution } from '../core/institution.ts'
 import { otherAccounts } from '../charts/merged-charts.ts'
+import { areAwaited } from './input-names.ts'
 import { planEntries, type PackImportOptions, type VersionPlan } from './pack-import.ts'
 import { seemPlain } from './plain-citations.ts'
 import { importResources, type StoredRecord } from './record-import.ts'
@@ -223,11 +224,13 @@ export class ImportRun {
     const areFinal = atRevision === undefined && !isAssumed
     if (areFinal) this.countOffered(subject, labels.resources)
 
+    let wereAwaited = false
     const write = async (chart: StoredChart): Promise<VersionPlan['closed']> => {
       // 3. Plan the versions that the chart lacks, unless a preview has done so.
       const planned = await planEntries(chart, scope, recognise(labels.resources), {
         ...this.#callbacks(subject),
         resolve: allowed.length < own.length ? resolverAmong(own, resolve) : resolve,
+        limitsCollection: async () => (await collectionRule(parts, subject)).length > 0,
         describe: (resource, entry) => labels.describe(resource, entry, route.tagKey),
         onStored: (resource, stored) => {
           labels.stored(resource)
@@ -235,6 +238,12 @@ export class ImportRun {
           this.countStored(subject, resource as PlannedResource, stored)
         },
       })
+      const added = planned.entries.filter(({ version }) => version === 1)
+      wereAwaited ||= areAwaited(
+        chart,
+        scope,
+        added.map(({ known }) => known.resource),
+      )
       // 4. Hand over the keys beside the staging, and commit.
       await appendEntries(parts, chart, { ...planned, keepPack: labels.keepPack })
       return planned.closed
@@ -250,6 +259,9 @@ export class ImportRun {
     if (labels.isSettled) void this.#closeEarlier(scope, labels).catch(this.options.onLateFailure)
     else this.stillOpen.push(await this.#finish(scope, labels, erased as PlannedResource[]))
     if (!sharesLater) await this.shareLabels([subject, ...others])
+
+    // 6. Take the new records' names out of those that came before them.
+    if (wereAwaited) await retry(parts.client, () => this.parts.door.removeNames({ subject }))
   }
 
   /** Keeps remnants of what the patient forbids. A remnant may pass a forbidden topic on to the rest. */

@@ -18,9 +18,10 @@ import { askOnce, type SharedAnswers } from '../core/answers.ts'
 import { hasProtocol } from '../charts/chart-room.ts'
 import { appendEntries, changeChart, Overtaken } from './chart-writes.ts'
 import type { Appended, StoredRecord } from './chart-writes.ts'
-import { encodeNote } from '../charts/entry-note.ts'
+import { encodeNote, keyedDigest } from '../charts/entry-note.ts'
 import type { ChartLinks } from '../links/chart-links.ts'
 import type { Linkable } from '../links/input-links.ts'
+import { takeOutNames, type Unnamed } from './input-names.ts'
 import { applyLinks } from '../links/left-out.ts'
 import { secretOf, type RecordScope } from '../charts/record-lookup.ts'
 import { recordIdIn } from '../charts/record-names.ts'
@@ -46,6 +47,8 @@ export interface PackImportOptions {
   readonly resolve?: Resolver | undefined
   /** Gives the descriptor to store in place of the entry's own. */
   readonly describe?: ((resource: FhirResource, entry: EntryInput) => Uint8Array) | undefined
+  /** Tells whether the patient forbids collecting something. */
+  readonly limitsCollection?: () => Promise<boolean>
   /** Who writes. Default: the source. */
   readonly by?: Authorship | undefined
   /** The resources hold only at this revision of the chart. See `changeChart`. */
@@ -250,10 +253,23 @@ export async function planEntries(
   const resolve: Resolver = (reference) => own(reference) ?? outer?.(reference)
   const plan = await planOnce(chart, scope, resources)
   if (plan.closed.some(({ resource }) => 'onlyAfter' in resource)) throw new Overtaken()
+  const unnamed = await takeOutNames(
+    {
+      chart,
+      scope,
+      resources,
+      resolve,
+      by: options.by,
+      closed: new Set(plan.closed.map(({ resource }) => resource)),
+      limitsCollection: options.limitsCollection,
+      findLinks: (resource) => plan.links.withTags(resource, []),
+    },
+    plan.versions.map(({ known }) => known.resource),
+  )
   return {
     closed: plan.closed,
     kinds: LABEL_KINDS,
-    entries: await entriesOf(chart, scope, plan, { ...options, resolve }),
+    entries: await entriesOf(chart, scope, plan, unnamed, { ...options, resolve }),
     importId: (entries, revision) => importIdOf(scope, revision, entries),
     onStored: ({ known }, stored) => onStored(known.resource, stored),
     ...(onProgress && { onProgress }),
@@ -280,6 +296,7 @@ async function entriesOf(
   chart: StoredChart,
   scope: RecordScope,
   plan: VersionPlan,
+  unnamed: ReadonlyMap<FhirResource, Unnamed>,
   { resolve, by, describe }: PackImportOptions & { readonly resolve: Resolver },
 ): Promise<readonly PlannedEntry[]> {
   const { parts } = chart
@@ -287,8 +304,10 @@ async function entriesOf(
   const withStayCopy = stayCopySealer(scope.tags, parts.client.random)
   const unlinked = plan.versions.map(({ changedMs, ...place }) => {
     const { resource, digest } = place.known
+    const { content, marks = [] } = unnamed.get(resource) ?? {}
+    const value = content ? keyedDigest(scope.tags, fromHex(digest)) : fromHex(digest)
     const note = encodeNote({
-      content: { kind: 'digest', value: fromHex(digest) },
+      content: { kind: 'digest', value },
       changedMs: changedMs === undefined ? null : BigInt(Math.trunc(changedMs)),
     })
     const entry = entryOf(resource, resolve, by)
@@ -296,7 +315,13 @@ async function entriesOf(
     const tags = withFirstTags(entry.tags, stored, place.known, tagOf)
     // Without an id, this is the tag by which the patient can share it alone.
     const own = (resource.id ?? fullUrlOf(resource)) ? [] : scope.tags.padding(place.record)
-    const plain = { ...entry, tags: [...tags, ...own.slice(0, 1)], ...place, note }
+    const plain = {
+      ...entry,
+      content: content ?? entry.content,
+      tags: [...tags, ...own.slice(0, 1), ...new Set(marks.map(tagOf))],
+      ...place,
+      note,
+    }
     const { stayCopy }: Partial<PlannedResource> = resource
     const built = stayCopy ? withStayCopy(plain, stayCopy, stored.packed.at(-1)) : plain
     return { ...built, descriptor: describe?.(resource, built) ?? built.descriptor }

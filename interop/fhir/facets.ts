@@ -171,7 +171,7 @@ export function categoryFacets(resourceType: string, json: JsonObject): Facet[] 
     .map(({ system, code }) => ({ kind: 'category', system, value: code }))
 }
 
-function titleOf(resourceType: string, json: JsonObject): string | undefined {
+export function titleOf(resourceType: string, json: JsonObject): string | undefined {
   const concepts = codePaths(resourceType).flatMap((path) => [
     path.replace(/\.coding$/, '.text'),
     `${path}.display`,

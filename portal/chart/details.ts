@@ -41,7 +41,7 @@ const TYPE_SUFFIX =
   /(?<=[a-z])(?:CodeableConcept|Coding|Quantity|Reference|DateTime|Instant|Period|String|Boolean|Integer|Decimal|Money|Attachment|Address|Ratio)$/
 const TECHNICAL = /^(?:urn:|https?:\/\/)\S+$|^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i
 const CODED = /^(?:intent|criticality|gender|use|category|type|severity|priority|outcome|system)$/
-const REFERENCE = /^(?:id|extension|reference|type|identifier|display)$/
+const REFERENCE = /^(?:id|extension|reference|type|identifier|_?display)$/
 
 function labelOf(key: string): string {
   const name = key.replace(/^_/, '')

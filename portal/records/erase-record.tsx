@@ -3,7 +3,7 @@ import type { JSX } from 'preact'
 import { toHex } from 'stele'
 import type { ErasurePreview, LinkedRecord } from 'stele/portal'
 import { eraseConfirmed, previewErasure } from 'stele/portal'
-import { dateWords, itemsOf, type Item } from 'stele/summary'
+import { dateWords, findRepeating, itemsOf, type Item } from 'stele/summary'
 import { useNetwork, useSession } from '../app/session.ts'
 import { text } from '../text/records.ts'
 import { Loaded, useLoad } from '../ui/load.tsx'
@@ -14,9 +14,12 @@ import { forgetChart, forgetRecords, ownChart } from './own-chart.ts'
 interface Preview extends ErasurePreview {
   /** By record id in hex. They come from the records' content, which no node can make up. */
   readonly names: ReadonlyMap<string, string>
+  /** The records that stay, and whose own text may repeat the erased one. */
+  readonly repeating: readonly LinkedRecord[]
 }
 
 const STAYING_SHOWN = 5
+const REPEATING_SHOWN = 20
 
 const nameOf = ({ title, date }: Item): string => (date ? `${title} (${dateWords(date)})` : title)
 
@@ -34,11 +37,19 @@ export function EraseRecord(props: {
   const load = useLoad(
     async (signal): Promise<Preview> => {
       const found = await previewErasure(own!.client, [record], { accounts, signal })
-      const listed = [...found.erased, ...found.closed, ...found.staying]
+      const items = itemsOf((await ownChart(network, session)).resources)
+      const going = new Set([...found.erased, ...found.closed].map((each) => toHex(each.record)))
+      const repeating = findRepeating(items, [item.record])
+        .filter((each) => !going.has(each.record))
+        .map(({ resource }): LinkedRecord => ({ ...resource, kind: 'record' }))
+      const listed = [...found.erased, ...found.closed, ...found.staying, ...repeating]
       const ids = new Set(listed.map((each) => toHex(each.record)))
-      const items = ids.size === 0 ? [] : itemsOf((await ownChart(network, session)).resources)
       const named = items.filter((each) => ids.has(each.record))
-      return { ...found, names: new Map(named.map((each) => [each.record, nameOf(each)])) }
+      return {
+        ...found,
+        repeating,
+        names: new Map(named.map((each) => [each.record, nameOf(each)])),
+      }
     },
     [item.key],
   )
@@ -69,7 +80,8 @@ export function EraseRecord(props: {
   )
 }
 
-function Consequences({ hasLinks, erased, closed, staying, unread, names }: Preview): JSX.Element {
+function Consequences(preview: Preview): JSX.Element {
+  const { hasLinks, erased, closed, staying, repeating, unread, names } = preview
   const words = text.linked
   if (!hasLinks) return <Note tone="warning">{words.notYet}</Note>
   const erasedIds = new Set(erased.map(({ record }) => toHex(record)))
@@ -101,6 +113,7 @@ function Consequences({ hasLinks, erased, closed, staying, unread, names }: Prev
       {list(words.originals, erased.filter(isOther))}
       {list(words.files, erased.filter(isCited))}
       {list(words.closed, onlyClosed)}
+      {list(words.repeating, repeating, REPEATING_SHOWN)}
       {list(words.staying, staying.filter(isOther), STAYING_SHOWN)}
       {list(words.stillUsed, staying.filter(isCited), STAYING_SHOWN)}
       {unread.length > 0 && <Note tone="warning">{words.unread}</Note>}

@@ -56,6 +56,7 @@ export const text = {
     files: 'Files and medicine details that belong to it will go too:',
     closed: 'These will be closed, but not erased:',
     staying: 'Records that came with it or from it will stay. You can erase each one:',
+    repeating: 'These records are kept, and their text may mention it. You can erase each one:',
     stillUsed: 'These will stay, because other records use them:',
     notShown: (n: number): string => `${n} not shown here`,
     unread: 'Your hospital has another file of yours that we could not check. More may go.',

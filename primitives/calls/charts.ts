@@ -77,6 +77,12 @@ const perItem = <T>(each: Schema<T>): Schema<T[]> => array(each, { min: 1, max: 
 const perSlot = <T>(each: Schema<T>): Schema<T[]> => array(each, { min: 1, max: PACK_LIMITS.slots })
 const halfId = fixedBytes(16)
 
+export const NAMED_MAX = 64
+/** The versions of a record up to `upTo` name the records that have these entry keys. */
+export const versionLimitFields = { upTo: u32, named: array(fixedBytes(16), { max: NAMED_MAX }) }
+const versionLimit = struct({ record: fixedBytes(32), ...versionLimitFields })
+export type VersionLimit = Infer<typeof versionLimit>
+
 export const chartsCalls = {
   /**
    * `revision` is the length of the chart's log that the importer worked from. The packs of one
@@ -130,6 +136,7 @@ export const chartsCalls = {
   erase: struct({ subject: accountId, records: recordIds }),
   /** For originals, files and drugs whose records are erased. */
   eraseLinked: struct({ subject: accountId, records: recordIds }),
+  limitVersions: struct({ subject: accountId, limits: array(versionLimit, { min: 1, max: 32 }) }),
   eraseAll: struct({ subject: accountId }),
   /** Nodes' signatures over `erasureReceiptBytes`. `own`: the caller's custodian has erased too. */
   confirmErasure: struct({

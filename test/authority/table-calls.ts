@@ -249,6 +249,8 @@ function* charts(world) {
   yield ['charts.decideErasure', (caller) => ({ ...undo, signature: keyOf(caller).sign(decided) })]
   const message = world.packArgs([{ name: 'message', made: ['old'] }])
   world.must(world.hospital, 'charts.registerPack', message)
+  const limits = [{ record: world.recordId('message'), upTo: 1, named: [] }]
+  yield ['charts.limitVersions', { subject, limits }]
   yield ['charts.eraseLinked', { subject, records: [world.recordId('message')] }]
   yield ['charts.confirmErasure', { erasure, own: true, receipts: [] }]
   yield [

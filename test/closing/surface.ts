@@ -45,7 +45,7 @@ export const EXCUSED = {
 
   'It is an inner step of storing, reading or keeping encrypted records.': `
     charts.registerPack, charts.registerRound, chart_round,
-    charts.advanceIndex, charts.deal, charts.planCompaction,
+    charts.advanceIndex, charts.limitVersions, charts.deal, charts.planCompaction,
     charts.activateCompaction, charts.undoCompaction, charts.completeCompaction, charts.acceptLoss,
     charts.confirmErasure, charts.startRecovery, charts.endRecovery, charts.endRecoveryDelay,
     charts.nameSuccessionKey, charts.endSuccession,

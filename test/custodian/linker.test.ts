@@ -1,6 +1,7 @@
 // Which charts the custodian looks at for missing links, across restarts and failures.
 import t from 'tap'
 import { Linker } from '../../custodian/links/linker.ts'
+import { ProgressFile } from '../../custodian/links/progress.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { silentLogger as logger } from '../../primitives/ports.ts'
@@ -60,5 +61,13 @@ t.test('a scan resumes, a failed chart is tried again, and then only changes cou
   t.strictSame((await restart()).asked, [])
   node.changed.push(accounts[1])
   t.strictSame((await restart()).asked, [1])
+
+  const file = new ProgressFile(directory, bytes32('master'))
+  const { hasLinks, summaryRule, feed, scan, failed } = await file.load()
+  await file.save({ hasLinks, summaryRule, feed, scan, failed })
+  t.strictSame((await restart()).asked, [0, 1, 2], 'after the upgrade from release 0.4.0')
+  node.protocol = 5
+  t.strictSame((await restart()).asked, [0, 1, 2], 'after the vote for protocol 5')
+  t.strictSame((await restart()).asked, [])
   t.strictSame((await restart(bytes32('recovered'))).asked, [0, 1, 2])
 })

@@ -14,6 +14,7 @@ import {
 import { join } from 'node:path'
 import t from 'tap'
 import * as stele from '../../client/index.ts'
+import { fillNames } from '../../client/charts/record-names.ts'
 import { parseDescriptor } from '../../client/packs/descriptor.ts'
 import { entryContent } from '../../client/packs/open-entries.ts'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
@@ -151,7 +152,11 @@ t.test(
     t.ok(people.some(({ resources }) => resources.length >= 200))
     for (const { patient, resources } of people) {
       const chart = await chartOf(patient)
-      t.same(digests(chart.map(({ bytes }) => bytes)), digests(resources.map(({ bytes }) => bytes)))
+      const titles = new Map(
+        chart.map(({ record, descriptor }) => [toHex(record), parseDescriptor(descriptor).title]),
+      )
+      const named = chart.map(({ bytes }) => fillNames(bytes, (record) => titles.get(record)))
+      t.same(digests(named), digests(resources.map(({ bytes }) => bytes)))
       t.same(
         chart.map(({ descriptor }) => parseDescriptor(descriptor).fullUrl).sort(),
         resources.map(({ reference }) => reference).sort(),

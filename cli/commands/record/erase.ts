@@ -17,7 +17,8 @@ import type { ErasureOptions } from '../../support/erasure-options.ts'
 import { countOf, reportErasures } from '../../support/erasure-report.ts'
 import { recordId } from '../../support/references.ts'
 import { usage } from '../../support/usage.ts'
-import { erasureLines } from './linked-text.ts'
+import { erasureLines, repeatingLines } from './linked-text.ts'
+import { NOT_THE_PATIENT, searchOwnCharts } from './repeating.ts'
 
 export function registerErase(record: Command): void {
   const command = record
@@ -40,6 +41,7 @@ Examples:
 A record takes with it the message or document that it came in, and the files and drugs that no other
 record cites. The command lists them before it asks. If the patient confirms the list, they are
 erased at once. With --yes or --config they close, and the custodian destroys them.
+For the patient, it also reads her chart and lists the records whose text may repeat the fact.
 
 The custodian need not be running. Repeating the command is safe. Earlier readers keep what they
 have read. \`stele patient erasures\` shows which members have confirmed.
@@ -60,10 +62,12 @@ async function erase(
   await withActor(command, async (actor) => {
     const { client, subject, person, accounts = [] } = actor
     const what = countOf(ids.length, 'record')
-    const linked = await previewErasure(client, options.record, { subject, accounts })
+    const preview = await previewErasure(client, options.record, { subject, accounts })
+    const found = person ? await searchOwnCharts(client, accounts, ids, preview) : NOT_THE_PATIENT
+    const linked = { ...preview, ...found }
     // The list is one node's word, so only a patient who has seen it signs for it.
     const namesLinked = person !== undefined && options.yes !== true
-    const lines = erasureLines(linked, namesLinked)
+    const lines = [...erasureLines(linked, namesLinked), ...repeatingLines(found)]
     if (options.yes !== true) {
       const heading = `This erases ${what} of account ${toHex(subject)}, in every version:`
       await confirmErasure([heading, ...ids.map((id) => `  ${id}`), ...lines].join('\n'))

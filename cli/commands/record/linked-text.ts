@@ -1,6 +1,7 @@
 /** Words what goes with the records that `record erase` and `record withdraw` name. */
 import type { ErasurePreview, LinkedRecord } from '../../../client/links/preview-erasure.ts'
 import { toHex } from '../../../primitives/bytes.ts'
+import type { Repeating } from './repeating.ts'
 
 const KINDS: Record<LinkedRecord['kind'], string> = {
   original: 'message or document',
@@ -46,4 +47,9 @@ export function erasureLines(preview: ErasurePreview, isNamed: boolean): string[
 export const withdrawalLines = (preview: ErasurePreview): string[] => [
   ...section('These are closed too, until the withdrawal is undone:', preview.closed),
   ...doubts(preview),
+]
+
+export const repeatingLines = ({ repeating, notSearched }: Repeating): string[] => [
+  ...section('These stay readable, and their text may repeat what is erased:', repeating),
+  ...(notSearched ? [`Other records may repeat it. Not all were searched: ${notSearched}.`] : []),
 ]

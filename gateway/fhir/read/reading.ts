@@ -32,6 +32,7 @@ import {
   typeOfReference,
   type Reference,
 } from './references.ts'
+import { nameRecords } from './record-names.ts'
 import { Resolver, type Open } from './resolve.ts'
 import { ScopeLinks } from './scope-links.ts'
 import type { Served } from './served.ts'
@@ -402,5 +403,13 @@ export class RequestReading {
       }
       this.#links.set(served, links)
     }
+    if (isInstitutionChart) return
+    const { scopes } = this.caller
+    await nameRecords(list, {
+      charts: own,
+      scopeLinks: this.scopeLinks,
+      allowsType: (type) => scopes.allows(type, 'r') || scopes.allows(type, 's'),
+      findLinks: (served) => this.linksOf(served),
+    })
   }
 }

@@ -60,6 +60,7 @@ export const text: typeof en.text = {
     closed: 'Estos quedarán cerrados, pero no se borrarán:',
     staying:
       'Los registros que llegaron con él o salieron de él se conservan. Puede borrar cada uno:',
+    repeating: 'Estos se conservan, y su texto puede mencionarlo. Puede borrar cada uno:',
     stillUsed: 'Estos se conservan, porque otros registros los usan:',
     notShown: (n) => `${n} sin mostrar aquí`,
     unread:

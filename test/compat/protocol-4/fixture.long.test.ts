@@ -3,8 +3,10 @@ import t from 'tap'
 import { NEWEST_PROTOCOL } from '../../../primitives/protocol.ts'
 import { compareReadings, TIMEOUT } from '../full/compare.ts'
 import { MEMBERS, type Fixture } from '../full/open.ts'
+import { waitUntil } from '../network.ts'
 import { readChart, valuesIn } from '../protocol-3/requests.ts'
 import * as readings from './readings.ts'
+import { READER } from './requests.ts'
 import { CODES, EMERGENCY_CHOICES, governanceFlags, importWeight, SUCCESSOR } from './requests.ts'
 
 t.setTimeout(TIMEOUT.timeout)
@@ -13,6 +15,20 @@ t.setTimeout(TIMEOUT.timeout)
 async function openBox(t, f: Fixture): Promise<void> {
   const { resources } = await f.withNodesAlone([1, 2, 4], () => readChart(f, 'rao', 'ben'))
   t.strictSame(valuesIn(resources, CODES.boxed), [68.25])
+}
+
+/** Waits until another hospital gets Noor's prescription without the diagnosis that she erased. */
+async function namesNoDiagnosis(t, f: Fixture, versions: number): Promise<void> {
+  const own = async () => (await readChart(f, 'noor', 'noor')).resources
+  const isUnnamed = (json): boolean => !JSON.stringify(json).includes('Quince gout')
+  await waitUntil('a version without the name', async () => isUnnamed(await own()))
+  const { record } = (await own()).find((each) => JSON.stringify(each).includes('allopurinol'))
+  const path = `MedicationRequest/${record}`
+  const shared = async (more: string) => (await f.fhirAt(READER, 'GET', path + more)).json()
+  t.equal((await shared('')).meta.versionId, '2')
+  t.ok(isUnnamed(await shared('/_history')))
+  const countOpen = async () => (await shared('/_history')).entry.length
+  await waitUntil(`${versions} open versions`, async () => (await countOpen()) === versions)
 }
 
 async function switchProtocol(t, f: Fixture): Promise<void> {
@@ -39,7 +55,13 @@ t.test("today's code reads a network of bb52f782", TIMEOUT, async (t) => {
   const fixture = await compareReadings(t, 'bb52f782', readings, (f) =>
     t.test('the absent holder opens its box', TIMEOUT, (t) => openBox(t, f)),
   )
+  await t.test('an erased diagnosis is no longer named', TIMEOUT, (t) =>
+    namesNoDiagnosis(t, fixture, 2),
+  )
   await t.test('it switches to the newest protocol, with nothing lost', TIMEOUT, (t) =>
     switchProtocol(t, fixture),
+  )
+  await t.test('the version that names it is closed', TIMEOUT, (t) =>
+    namesNoDiagnosis(t, fixture, 1),
   )
 })

@@ -279,3 +279,32 @@ t.test('documents that list more than one decision can judge come on several pag
   )
   t.ok(pages.length > 1)
 })
+
+t.test('an earlier version opens only with the records that it names', async (t) => {
+  for (const isDivided of [false, true]) {
+    const { world, charts, records } = worldOf({ isDivided })
+    world.grant()
+    const order = { name: 'order', tags: ['order'] }
+    world.store([{ name: 'diagnosis', tags: ['refused'] }, order])
+    const record = world.recordId('order')
+    const limit = (upTo, name) => {
+      const named = [world.recordId(name).subarray(0, 16)]
+      return charts('limitVersions', { limits: [{ record, upTo, named }] })
+    }
+    const opens = (version, actor) =>
+      world.askOne(record, { version }, actor).decision.decision === 'permit'
+    t.equal(limit(2, 'diagnosis'), 'RECORD_UNKNOWN')
+    world.direct([ruleOf('deny', { actions: ['collect'], filters: [tagged('order')] })])
+    t.equal(world.store([order]), 'COLLECTION_REFUSED')
+    t.equal(limit(1, 'missing'), 'OK')
+    t.ok(opens(1), 'a limit never binds the newest version')
+    t.same([world.store([order]), world.store([order])], ['OK', 'COLLECTION_REFUSED'])
+    t.same([opens(1), opens(1, world.patient)], [false, true])
+    limit(1, 'diagnosis')
+    t.ok(opens(1))
+    world.direct([ruleOf('deny', { actors: [person(world.doctor)], filters: [tagged('refused')] })])
+    t.same([opens(1), opens(2), opens(1, world.patient)], [false, true, true])
+    charts('erase', records('diagnosis'), world.patient)
+    t.same([opens(1, world.patient), opens(2)], [false, true])
+  }
+})

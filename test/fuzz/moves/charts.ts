@@ -128,6 +128,12 @@ export const storing = {
     const args = { subject: subject.id, revision: revisionOf(s, subject), labels }
     return { by: s.custodian(subject), args }
   },
+  'charts.limitVersions': often(0.5, (s, d) => {
+    const { subject, ids } = someRecords(s, d)
+    const named = ids.slice(1).map((id) => id.subarray(0, 16))
+    const limits = [{ record: ids[0], upTo: d.below(3), named }]
+    return { by: s.custodian(subject), args: { subject: subject.id, limits } }
+  }),
   'charts.deal': often(0.5, (s, d) => {
     const { id: pack, subject } = d.pick(s.all('pack'))
     const number = (s.reader.get(tables.dealings, pack)?.current.number ?? 0) + 1

@@ -87,7 +87,9 @@ const GROUPS = [
     (name) => `test/${name}.long.test.ts`,
   ),
   ['emergency', 'anonymous'].map((name) => `test/e2e/${name}.long.test.ts`),
-  ['closing/marker', 'one-way-in/five-routes'].map((name) => `test/${name}.long.test.ts`),
+  ['closing/marker', 'one-way-in/five-routes', 'closing/names'].map(
+    (name) => `test/${name}.long.test.ts`,
+  ),
   // These start their own networks, and share only the loading of the modules.
   [
     'hospital/restore',

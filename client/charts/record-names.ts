@@ -1,0 +1,47 @@
+/**
+ * Fills in the names of other records. A stored resource has placeholders for them
+ * (docs/reference/spec/links.md#names), and a reader takes each name from the record's own descriptor.
+ */
+import { utf8Bytes } from '../../primitives/bytes.ts'
+import type { Descriptor } from '../packs/descriptor.ts'
+
+/** The URL of the extension that replaces a display. In a narrative, it starts the placeholder. */
+export const NAME_OF = 'urn:stele:name-of'
+/** The `_display` of a reference to a record that the reader may not open. */
+export const MASKED = {
+  extension: [
+    { url: 'http://hl7.org/fhir/StructureDefinition/data-absent-reason', valueCode: 'masked' },
+  ],
+}
+
+/** Takes a record id in hex. Undefined if the reader may not open that record. */
+export type FindName = (record: string) => string | undefined
+
+const IN_REFERENCE =
+  /"_display"(\s*:\s*)\{"extension":\[\{"url":"urn:stele:name-of","valueString":"(\w{64})"\}\]\}/g
+
+export const nameInDescriptor = ({ title, codes, resourceType }: Descriptor): string | undefined =>
+  title ?? codes[0]?.code ?? resourceType
+
+/** The escapes are safe in XHTML, and need no further escaping in JSON. */
+export const fillNarrative = (text: string, findName: FindName): string =>
+  text.replace(/\[urn:stele:name-of:(\w{64})\]/g, (_, record: string) =>
+    (findName(record) ?? '[…]')
+      .replace(/\p{Cc}/gu, ' ')
+      .replace(/[<>&"'\\]/g, (sign) => `&#${sign.charCodeAt(0)};`),
+  )
+
+/** It decodes no file that is plainly not JSON, or too long for a string. */
+export const hasPlaceholders = (bytes: Uint8Array | undefined): boolean =>
+  bytes?.[0] === 0x7b && bytes.length < 2 ** 28 && new TextDecoder().decode(bytes).includes(NAME_OF)
+
+/** Returns a stored resource with its placeholders filled in. No other byte changes. */
+export function fillNames(bytes: Uint8Array, findName: FindName): Uint8Array {
+  const text = fillNarrative(new TextDecoder().decode(bytes), findName)
+  return utf8Bytes(
+    text.replace(IN_REFERENCE, (_, colon: string, record: string) => {
+      const name = findName(record)
+      return `"${name ? '' : '_'}display"${colon}${JSON.stringify(name || MASKED)}`
+    }),
+  )
+}

@@ -1,0 +1,215 @@
+/**
+ * Takes the names of other records out of a patient's stored records (ADR 0145).
+ *
+ * It first ties the versions that have a name to the named records, and then stores a version with
+ * placeholders. A limit never binds the newest version, so the record is readable throughout, and
+ * the next pass completes one that was interrupted.
+ */
+import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
+import { resultOf } from '../../client/failed-call.ts'
+import type { EntryInput } from '../../client/packs/plan-packs.ts'
+import { resourceOf } from '../../clinical/json.ts'
+import { readMemo, withMemo } from '../../custodian-api/labels/memo.ts'
+import { decodeNote, encodeNote, keyedDigest } from '../../institution/charts/entry-note.ts'
+import { hasStayCopy, openStayCopy, stayCopySealer } from '../../institution/charts/stay-copies.ts'
+import { readStoredChart, type StoredChart } from '../../institution/charts/stored-chart.ts'
+import { KEEPS_DISPLAY } from '../../institution/writes/named-targets.ts'
+import { UNKNOWN_RECORD, withPlaceholders } from '../../institution/links/placeholders.ts'
+import { appendEntries } from '../../institution/writes/chart-writes.ts'
+import { collectionRule } from '../../institution/writes/collection.ts'
+import { distinct, fitsInEntry } from '../../institution/links/chart-links.ts'
+import { findNamedReferences } from '../../interop/fhir/displays.ts'
+import { flagsOf, historyOf, newestOf } from '../../primitives/calls/chart-log.ts'
+import { recordIdOf, tagsOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { NAMED_MAX, type VersionLimit } from '../../primitives/calls/charts.ts'
+import { decodeFlags, firstHalf } from '../../primitives/calls/pack-labels.ts'
+import { hasTag, linkedFold, madeFrom } from '../../primitives/calls/record-links.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+import type { Random } from '../../primitives/ports.ts'
+import { retry } from '../../primitives/retry.ts'
+import { createTagDictionary } from '../../privacy/tags.ts'
+import { callsOf, isBeingImported } from './link-plan.ts'
+import type { AccountToLink, LinkCall, LinkPlan, NameParts, OpenedRecord } from './link-plan.ts'
+import type { StoredAccount } from './stored-account.ts'
+import { StoredNames, type NamingVersion } from './stored-names.ts'
+
+const LIMITS_PER_CALL = 32
+const VERSIONS_PER_IMPORT = 256
+/** How often a version is sent while other writers get ahead of it. */
+const ATTEMPTS = 5
+const MEMOS = /,"(?:stay|label)Memo":"[\w-]*"/g
+
+/** A new version, with the height at which it took over the labels of the one before. */
+type Rewritten = EntryInput & Pick<ChartEntry, 'changedAt'>
+
+const hasMention = ({ mentions }: NamingVersion): boolean => mentions.some(Boolean)
+const isCurrent = ({ entry }: NamingVersion): boolean =>
+  entry.state === 'live' && entry === newestOf(entry)
+const mentionedIn = (versions: readonly NamingVersion[]): ChartEntry[] =>
+  versions.flatMap(({ mentions }) => mentions.flatMap((each) => each?.entries ?? []))
+
+/** Returns the relabellings that mark the versions whose named record may still come. */
+export async function rewriteNames(
+  parts: NameParts,
+  accounts: readonly AccountToLink[],
+  { since, canLimit }: { readonly since: bigint; readonly canLimit: boolean },
+): Promise<LinkPlan> {
+  const calls: LinkCall[] = []
+  let isComplete = true
+  for (const source of accounts) {
+    const { chart } = source.log
+    if (chart.isClosed) continue
+    const names = new StoredNames(
+      [source, ...accounts.filter((each) => each !== source)],
+      async () => (await collectionRule(parts, chart.subject)).length > 0,
+    )
+    const records = await names.find(since)
+    const naming = records.map((versions) => versions.filter(hasMention))
+    const hasChanged = (versions: readonly NamingVersion[]): boolean =>
+      versions.some((each) => isCurrent(each) || each.entry.changedAt > since) ||
+      mentionedIn(versions).some((each) => each.changedAt > since || each.state !== 'live')
+    if (canLimit) await sendLimits(parts, source, naming.filter(hasChanged))
+    const due = naming.flat().filter((each) => isCurrent(each) && keepsItsLinks(source, each.entry))
+    const areStored = await storeVersions(parts, source, due)
+    isComplete &&= areStored && names.isComplete
+    calls.push(...planMarks(names.account, records.flat()))
+  }
+  return { calls, isComplete }
+}
+
+/** An original goes by the versions that its records had then. A copy would go by newer ones. */
+function keepsItsLinks({ log }: AccountToLink, entry: ChartEntry): boolean {
+  const made = [...madeFrom({ chart: linkedFold(log.chart), entry }, () => [])]
+  return made.every(({ entry: then }) => {
+    const now = newestOf(then)
+    const hasSameLabels =
+      flagsOf(then) === flagsOf(now) && tagsOf(then).every((tag) => hasTag(now, tag))
+    return then.state === 'live' && hasSameLabels
+  })
+}
+
+function planLimit({ log }: AccountToLink, versions: readonly NamingVersion[]): VersionLimit {
+  const last = versions.at(-1)!.entry
+  const closedFirst = mentionedIn(versions).sort(
+    (a, b) => Number(a.state === 'live') - Number(b.state === 'live'),
+  )
+  const keys = distinct(closedFirst.map(({ key }) => key))
+  const lacksOne = versions.some(({ mentions }) => mentions.some((it) => it?.entries.length === 0))
+  // A key that no record has leaves the versions to the patient alone.
+  const isWhole = keys.length <= NAMED_MAX && !lacksOne
+  const named = isWhole ? keys : [...keys.slice(0, NAMED_MAX - 1), firstHalf(UNKNOWN_RECORD)]
+  return { record: recordIdOf(log.chart, last), upTo: last.version, named }
+}
+
+/** The limit that was last sent for each history of a followed log. */
+const sentLimits = new WeakMap<readonly ChartEntry[], string>()
+
+async function sendLimits(
+  { client, signal }: NameParts,
+  source: AccountToLink,
+  records: readonly (readonly NamingVersion[])[],
+): Promise<void> {
+  const due = records
+    .map((versions) => {
+      const limit = planLimit(source, versions)
+      return { limit, history: versions[0]!.entry.history, text: `${limit.upTo} ${limit.named}` }
+    })
+    .filter(({ history, text }) => sentLimits.get(history) !== text)
+  for (let at = 0; at < due.length; at += LIMITS_PER_CALL) {
+    const some = due.slice(at, at + LIMITS_PER_CALL)
+    const args = { subject: source.log.chart.subject, limits: some.map(({ limit }) => limit) }
+    await sendAndWait(client, { contract: 'charts', call: 'limitVersions', args }, { signal })
+    for (const { history, text } of some) sentLimits.set(history, text)
+  }
+}
+
+/** False if a version is still missing, because its record did not open or was being written. */
+async function storeVersions(
+  parts: NameParts,
+  source: AccountToLink,
+  due: readonly NamingVersion[],
+): Promise<boolean> {
+  const when = (error: unknown): boolean => resultOf(error) === 'CHART_CHANGED'
+  let stored = 0
+  for (const alike of groupBy(due, ({ entry }) => entry.labels.kinds.join()).values()) {
+    const { kinds } = alike[0]!.entry.labels
+    for (let at = 0; at < alike.length; at += VERSIONS_PER_IMPORT) {
+      const some = new Map(alike.slice(at, at + VERSIONS_PER_IMPORT).map((it) => [it.entry, it]))
+      const rewritten: Rewritten[] = []
+      for await (const opened of source.open([...some.keys()])) {
+        const next = await nextVersion(source, opened, some.get(opened.entry)!, parts.client.random)
+        if (next !== undefined) rewritten.push(next)
+      }
+      const attempt = async (): Promise<void> => {
+        const chart = await readStoredChart(parts, source.log.chart.subject)
+        const entries = rewritten.filter((each) => followsNewest(chart, each))
+        if (entries.length === 0 || isBeingImported(parts.client, chart.log)) return
+        await appendEntries(parts, chart, { kinds, entries, onStored: () => void stored++ })
+      }
+      await retry(attempt, { when, attempts: ATTEMPTS })
+    }
+  }
+  return stored === due.length
+}
+
+/** False if the version would undo a correction, a relabelling, a withdrawal or an erasure. */
+function followsNewest({ log }: StoredChart, { record, version, changedAt }: Rewritten): boolean {
+  const newest = historyOf(log.chart, record).at(-1)!
+  return newest.state === 'live' && newest.version === version - 1 && newest.changedAt === changedAt
+}
+
+/** It has the present labels of the stored version, and its writer, time and memos. */
+async function nextVersion(
+  { log, tagKey }: AccountToLink,
+  opened: OpenedRecord,
+  { entry, mentions, isWaiting }: NamingVersion,
+  random: Pick<Random, 'bytes'>,
+): Promise<Rewritten | undefined> {
+  const bytes = await opened.content()
+  if (bytes === undefined) return undefined
+  const json = resourceOf(bytes)!
+  const named = findNamedReferences(json).flatMap((reference, at) => {
+    const mention = mentions[at]
+    return mention === undefined ? [] : [{ ...reference, record: mention.record }]
+  })
+  const tags = createTagDictionary(tagKey)
+  const record = recordIdOf(log.chart, entry)
+  const { descriptor, note } = opened.raw
+  const old = decodeNote(note)
+  const keyed = old?.content.kind === 'digest' && keyedDigest(tags, old.content.value)
+  const plain: Rewritten = {
+    ...decodeFlags(flagsOf(entry)),
+    record,
+    version: entry.version + 1,
+    changedAt: entry.changedAt,
+    tags: distinct([...tagsOf(entry), ...(isWaiting ? [tags.tagOf(KEEPS_DISPLAY)] : [])]),
+    descriptor: Buffer.from(Buffer.from(descriptor).toString().replace(MEMOS, '')),
+    content: withPlaceholders(bytes, json, named),
+    note: keyed ? encodeNote({ ...old, content: { kind: 'digest', value: keyed } }) : note,
+  }
+  const next = hasStayCopy(tags, entry)
+    ? stayCopySealer(tags, random)(plain, openStayCopy(tags, entry, descriptor), entry)
+    : plain
+  const items = readMemo({ record, descriptor, note }, tagKey)
+  if (items.length === 0) return next
+  return { ...next, descriptor: withMemo(next, items, tagKey, random) ?? next.descriptor }
+}
+
+function planMarks(account: StoredAccount, versions: readonly NamingVersion[]): LinkCall[] {
+  const { chart } = account.log
+  const mark = account.tagOf(KEEPS_DISPLAY)
+  const waiting = versions.filter((each) => each.isWaiting && !hasMention(each))
+  const due = [...new Set(waiting.map(({ entry }) => newestOf(entry)))]
+    .filter(({ state, history }) => state === 'live' && !history.some((it) => hasTag(it, mark)))
+    .filter((entry) => fitsInEntry([...tagsOf(entry), mark]))
+  return [...groupBy(due, ({ labels }) => labels.kinds.join()).values()].flatMap((alike) => {
+    const records = alike.map((entry) => ({
+      ...decodeFlags(flagsOf(entry)),
+      tags: [...tagsOf(entry), mark],
+      record: recordIdOf(chart, entry),
+      version: entry.version,
+      changedAt: entry.changedAt,
+    }))
+    return callsOf(chart.subject, alike[0]!.labels.kinds, records)
+  })
+}

@@ -1,0 +1,140 @@
+/** Gives each reference the name of its record, if the caller may open that record (ADR 0145). */
+import { fillNarrative, MASKED, NAME_OF } from '../../../client/charts/record-names.ts'
+import { nameInDescriptor } from '../../../client/charts/record-names.ts'
+import type { Descriptor } from '../../../client/packs/descriptor.ts'
+import { typeWords } from '../../../clinical/facts.ts'
+import { textAt } from '../../../clinical/json.ts'
+import { narrativeEditor, UNKNOWN_RECORD } from '../../../institution/links/placeholders.ts'
+import { findNamedReferences, findNarratives } from '../../../interop/fhir/displays.ts'
+import { linksOf } from '../../../interop/fhir/links.ts'
+import { forEachBounded } from '../../../primitives/bounded.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import { errorCode } from '../../../primitives/error.ts'
+import { groupBy } from '../../../primitives/group-by.ts'
+import { RECORD_LOST } from '../../../primitives/pack-fault.ts'
+import type { FhirJson } from '../json.ts'
+import type { Chart } from './chart.ts'
+import { DECISIONS_AT_ONCE } from './permits.ts'
+import type { ScopeLinks } from './scope-links.ts'
+import type { Served } from './served.ts'
+
+export interface NameSources {
+  /** The chart of the resources, and then those that are merged with it. */
+  readonly charts: readonly Chart[]
+  readonly scopeLinks: ScopeLinks | undefined
+  readonly allowsType: (type: string) => boolean
+  /** `Type/id` on the ledger, for each reference of a resource that leads there. */
+  readonly findLinks: (served: Served) => ReadonlyMap<object, string>
+}
+
+/** A reference with a placeholder, or with a display that the custodian has yet to take out. */
+interface Slot {
+  readonly holder: FhirJson
+  /** The id of the named record. */
+  readonly id: string
+  /** The id in its placeholder. It differs from `id` after a move. */
+  readonly storedId: string
+  /** Its place among the resource's links. */
+  readonly at: number
+}
+
+const UNKNOWN_ID = toHex(UNKNOWN_RECORD)
+const isIn = (chart: Chart, id: string): boolean => id.endsWith(chart.hex.slice(0, 32))
+
+/** Changes the resources in place, as linking does. */
+export async function nameRecords(list: readonly Served[], sources: NameSources): Promise<void> {
+  const due = list
+    .map((served) => ({ served, slots: findSlots(served, sources) }))
+    .filter(({ slots }) => slots.length > 0)
+  const ids = new Set(due.flatMap(({ slots }) => slots.map(({ id }) => id)))
+  const permitted = await describePermitted(ids, sources)
+  await forEachBounded(due, DECISIONS_AT_ONCE, async ({ served, slots }) => {
+    const isUntitled = ({ holder, id }: Slot): boolean =>
+      !('display' in holder) && permitted.has(id) && permitted.get(id)!.title === undefined
+    const earlier = slots.some(isUntitled) ? await earlierDisplays(served, sources.charts[0]!) : []
+    fill(served.json, slots, ({ holder, id, at }) => {
+      const descriptor = permitted.get(id)
+      if (descriptor === undefined) return undefined
+      const written = textAt(holder, 'display')
+      return written || descriptor.title || earlier[at] || nameInDescriptor(descriptor)
+    })
+  })
+}
+
+function findSlots(served: Served, { charts, findLinks }: NameSources): Slot[] {
+  const links = linksOf(served.json)
+  const linked = findLinks(served)
+  const displayed = new Set(findNamedReferences(served.json, links).map(({ holder }) => holder))
+  return links.flatMap(({ target: holder }, at) => {
+    if (!('_display' in holder) && !displayed.has(holder)) return []
+    const isPlaceholder = textAt(holder, '_display.extension.url') === NAME_OF
+    const storedId = isPlaceholder ? textAt(holder, '_display.extension.valueString') : ''
+    // A client may have written back what it was served.
+    const isMasked = textAt(holder, '_display.extension.valueCode') === 'masked'
+    if (!isPlaceholder && !isMasked && !displayed.has(holder)) return []
+    const id = linked.get(holder)?.slice(-64) ?? ''
+    if (charts.some((chart) => isIn(chart, id))) return [{ holder, id, storedId, at }]
+    return /^[\da-f]{64}$/.test(storedId) ? [{ holder, id: storedId, storedId, at }] : []
+  })
+}
+
+/** A record outside the token's scopes is named by its type alone. */
+async function describePermitted(
+  ids: ReadonlySet<string>,
+  { charts, scopeLinks, allowsType }: NameSources,
+): Promise<Map<string, Descriptor>> {
+  const permitted = new Map<string, Descriptor>()
+  const known = [...ids].filter((id) => id !== UNKNOWN_ID)
+  const byChart = groupBy(known, (id) => charts.find((chart) => isIn(chart, id)) ?? charts[0]!)
+  for (const [chart, own] of byChart) {
+    const rows = await chart.rowsInScope(own)
+    const withheld = await scopeLinks?.withheldRows(chart.hex, rows)
+    for (const { id, descriptor } of rows) {
+      const { resourceType = 'DocumentReference' } = descriptor
+      const isInScope = allowsType(resourceType) && withheld?.has(id) !== true
+      permitted.set(id, isInScope ? descriptor : { codes: [], title: typeWords(resourceType) })
+    }
+  }
+  return permitted
+}
+
+/** The only name of an untitled record is in the version from which the custodian made this one. */
+async function earlierDisplays({ record, version }: Served, chart: Chart): Promise<string[]> {
+  if (version === 1) return []
+  const readLinks = async (number: number) => {
+    const stored = await chart.version(record, number).catch((error: unknown) => {
+      if (errorCode(error) !== RECORD_LOST) throw error
+    })
+    return linksOf(stored?.json ?? {}).map(({ target }) => target)
+  }
+  const [present, earlier] = await Promise.all([readLinks(version), readLinks(version - 1)])
+  const targetOf = (holder: unknown): string => textAt(holder, 'reference', 'identifier.value')
+  const displays = new Map(earlier.map((holder) => [targetOf(holder), textAt(holder, 'display')]))
+  return present.map((holder) => displays.get(targetOf(holder)) ?? '')
+}
+
+function fill(
+  json: FhirJson,
+  slots: readonly Slot[],
+  findName: (slot: Slot) => string | undefined,
+): void {
+  const named = slots.map((slot) => ({ ...slot, name: findName(slot) }))
+  const withheld = named
+    .filter(({ holder, name }) => name === undefined && 'display' in holder)
+    .map(({ holder }) => ({ holder, display: textAt(holder, 'display'), record: UNKNOWN_RECORD }))
+  const hideWithheld = withheld.length > 0 ? narrativeEditor(json, withheld) : String
+  const names = new Map(named.map(({ storedId, name }) => [storedId, name]))
+  names.delete(UNKNOWN_ID)
+  for (const narrative of findNarratives(json) as FhirJson[])
+    narrative['div'] = fillNarrative(hideWithheld(String(narrative['div'])), (id) => names.get(id))
+
+  for (const { holder, name } of named) {
+    if (name === undefined) {
+      delete holder['display']
+      holder['_display'] = structuredClone(MASKED)
+    } else if (!('display' in holder)) {
+      delete holder['_display']
+      holder['display'] = name
+    }
+  }
+}

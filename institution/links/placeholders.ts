@@ -1,0 +1,74 @@
+/** Puts placeholders where a resource names other records (docs/reference/spec/links.md#names). */
+import { NAME_OF } from '../../client/charts/record-names.ts'
+import { parseWithDecimals } from '../../interop/fhir/decimals.ts'
+import { ownWords, type NamedReference } from '../../interop/fhir/displays.ts'
+import { arraySpans, objectSpans, wholeSpan, type Span } from '../../interop/fhir/json-spans.ts'
+import type { JsonObject } from '../../interop/fhir/json.ts'
+import { hasPhrase, phraseReplacer } from '../../interop/fhir/narrative-phrases.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { errorCode } from '../../primitives/error.ts'
+
+/** The id in the placeholder of a record that is not in the chart, or cannot be told. */
+export const UNKNOWN_RECORD: Uint8Array = new Uint8Array(32)
+
+export interface NamedRecord extends Pick<NamedReference, 'holder' | 'display'> {
+  readonly record: Uint8Array
+}
+
+/** Returns a function that takes these names out of a narrative of the resource. */
+export function narrativeEditor(
+  resource: JsonObject,
+  named: readonly NamedRecord[],
+): (html: string) => string {
+  const own = ownWords(resource)
+  const foreign = named.filter(({ display }) => !hasPhrase(own, display))
+  return phraseReplacer(
+    new Map(foreign.map(({ display, record }) => [display, `[${NAME_OF}:${toHex(record)}]`])),
+  )
+}
+
+/** Edits the text, so that decimals and layout stay. `resource` is parsed from `bytes`. */
+export function withPlaceholders(
+  bytes: Uint8Array,
+  resource: JsonObject,
+  named: readonly NamedRecord[],
+): Uint8Array {
+  const text = new TextDecoder().decode(bytes)
+  try {
+    return Buffer.from(editText(text, resource, named))
+  } catch (error) {
+    if (errorCode(error) !== 'FHIR_NOT_JSON') throw error
+    // A member is repeated. The last one counts, as it does for every reader.
+    return Buffer.from(editText(JSON.stringify(parseWithDecimals(text)), resource, named))
+  }
+}
+
+function editText(text: string, resource: JsonObject, named: readonly NamedRecord[]): string {
+  const records = new Map<unknown, Uint8Array>(named.map(({ holder, record }) => [holder, record]))
+  const editNarrative = narrativeEditor(resource, named)
+
+  function edit(value: unknown, span: Span, member: string | number): string {
+    if (member === 'div' && typeof value === 'string') {
+      const edited = editNarrative(value)
+      if (edited !== value) return JSON.stringify(edited)
+    }
+    if (typeof value !== 'object' || value === null) return text.slice(span.start, span.end)
+    const record = records.get(value)
+    const parts = Array.isArray(value) ? arraySpans(text, span).entries() : objectSpans(text, span)
+    const pieces: string[] = []
+    let copied = span.start + 1
+    for (const [name, inner] of parts) {
+      // The comma, the member's name and the white space before the value.
+      const before = text.slice(copied, inner.start)
+      copied = inner.end
+      // The extensions of a display are its translations.
+      if (record !== undefined && name === '_display') continue
+      if (record !== undefined && name === 'display') {
+        const placeholder = { extension: [{ url: NAME_OF, valueString: toHex(record) }] }
+        pieces.push(before.replace(/".*"/, '"_display"') + JSON.stringify(placeholder))
+      } else pieces.push(before + edit((value as JsonObject)[name], inner, name))
+    }
+    return text[span.start] + pieces.join('').replace(/^\s*,/, '') + text.slice(copied, span.end)
+  }
+  return edit(resource, wholeSpan(text), '')
+}

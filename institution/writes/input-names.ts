@@ -1,0 +1,204 @@
+/**
+ * Takes the names of other records out of the resources of one write (ADR 0145).
+ *
+ * A display goes only if its record can give a reader the name, or is closed. Any other is stored
+ * as it came, and `custodian/links/stored-names.ts` deals with it once its record is there.
+ */
+import type { Authorship } from '../../client/packs/descriptor.ts'
+import { identifierKey } from '../../custodian-api/patients/patient-identity.ts'
+import { TITLES_PER_REQUEST } from '../../custodian-api/requests.ts'
+import { findNamedReferences, hasPrivateName } from '../../interop/fhir/displays.ts'
+import type { NamedReference } from '../../interop/fhir/displays.ts'
+import { titleOf, type Resolver } from '../../interop/fhir/facets.ts'
+import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
+import type { KnownResource } from '../../interop/fhir/record.ts'
+import { areTwoServers, fullName, indexReferences } from '../../interop/fhir/references.ts'
+import { identifiersOf } from '../../interop/fhir/search.ts'
+import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
+import { firstHalf } from '../../primitives/calls/pack-labels.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+import { memoize } from '../../primitives/memoize.ts'
+import { createTagDictionary, type TagMeaning } from '../../privacy/tags.ts'
+import { everTagged } from '../charts/log-index.ts'
+import type { RecordScope } from '../charts/record-lookup.ts'
+import { taggerOf, writtenBy } from '../charts/resource-entry.ts'
+import { readStoredChart, type StoredChart } from '../charts/stored-chart.ts'
+import { retry } from '../core/retry.ts'
+import { parseResource } from '../tombstones/fingerprints.ts'
+import { citableNames } from '../links/input-links.ts'
+import { awaitsRecord, KEEPS_DISPLAY } from './named-targets.ts'
+import { findInAccounts, NamedTargets, type StoredTarget } from './named-targets.ts'
+import { UNKNOWN_RECORD, withPlaceholders } from '../links/placeholders.ts'
+
+/** Further missing records are left to the custodian's next pass. */
+const AWAITED_MAX = 16
+
+export interface NamingInput {
+  readonly chart: StoredChart
+  readonly scope: RecordScope
+  /** All resources of the write, also the unchanged ones. */
+  readonly resources: readonly KnownResource[]
+  /** Those that stay out, because they were withdrawn or erased. */
+  readonly closed: ReadonlySet<FhirResource>
+  /** Also knows the resources that were left out before, such as practitioners. */
+  readonly resolve: Resolver
+  /** If the patient forbids collecting something, a missing record may be a refused one. */
+  readonly limitsCollection: (() => Promise<boolean>) | undefined
+  /** The tags of a resource's links. An original opens only with the records that they list. */
+  readonly findLinks: (resource: FhirResource) => readonly Uint8Array[]
+  readonly by: Authorship | undefined
+}
+
+export interface Unnamed {
+  /** Undefined if the resource is stored as it came. */
+  readonly content: Uint8Array | undefined
+  /** Further tags, if it keeps a display. */
+  readonly marks: readonly TagMeaning[]
+}
+
+type Written = FhirResource & { readonly by?: Authorship }
+
+type Outcome =
+  | { readonly kind: 'not clinical' | 'not found' }
+  | { readonly kind: 'replace' | 'untitled'; readonly record: Uint8Array }
+  | ({ readonly kind: 'stored' } & StoredTarget)
+
+/** Returns what to store for each of `written` that names another record. */
+export async function takeOutNames(
+  input: NamingInput,
+  written: readonly Written[],
+): Promise<Map<FhirResource, Unnamed>> {
+  const naming = written.flatMap((resource) => {
+    if (resource.resourceType === 'Binary') return []
+    const json = parseResource(resource)
+    const references = findNamedReferences(json)
+    return references.length === 0 ? [] : [{ resource, json, references }]
+  })
+  const results = new Map<FhirResource, Unnamed>()
+  if (naming.length === 0) return results
+
+  const limitsCollection = (await input.limitsCollection?.()) === true
+  const judge = outcomeFinder(input, await openAccounts(input), limitsCollection)
+  const judged = naming.map(({ resource, json, references }) => {
+    const linked = new Set(input.findLinks(resource).map(toHex))
+    const outcomes = references
+      .map((named) => ({ ...named, ...judge(named, resource) }))
+      .filter(({ kind }) => kind !== 'not clinical')
+      .filter((each) => !('record' in each && linked.has(toHex(firstHalf(each.record)))))
+    return { resource, json, outcomes }
+  })
+  const stored = judged.flatMap(({ outcomes }) => outcomes.filter((each) => each.kind === 'stored'))
+  const titled = await findTitled(input.chart, stored)
+  for (const { resource, json, outcomes } of judged) {
+    const replaced = outcomes
+      .filter((each) => 'record' in each)
+      .filter(({ kind, record }) => kind === 'replace' || titled.has(toHex(record)))
+    const missing = outcomes.filter(({ kind, reference }) => kind === 'not found' && reference)
+    const awaited = missing.slice(0, AWAITED_MAX).map(({ reference }) => awaitsRecord(reference))
+    results.set(resource, {
+      content: replaced.length > 0 ? withPlaceholders(resource.bytes, json, replaced) : undefined,
+      marks: replaced.length < outcomes.length ? [KEEPS_DISPLAY, ...awaited] : [],
+    })
+  }
+  return results
+}
+
+/** Whether a stored version has the display of one of these new records. */
+export function areAwaited(
+  { log }: StoredChart,
+  { tags }: RecordScope,
+  resources: readonly FhirResource[],
+): boolean {
+  const tagOf = taggerOf(tags)
+  const isUsed = (meaning: TagMeaning): boolean => everTagged(log, tagOf(meaning)).length > 0
+  return isUsed(KEEPS_DISPLAY) && resources.flatMap(citableNames).map(awaitsRecord).some(isUsed)
+}
+
+/** The chart, and then those that are merged with it. */
+async function openAccounts({ chart, scope }: NamingInput): Promise<NamedTargets[]> {
+  const { parts, log } = chart
+  const accounts = [new NamedTargets(log, scope.tags)]
+  for (const subject of (log.merged ?? []).map(fromHex)) {
+    if (equalBytes(subject, scope.subject)) continue
+    const tagKey = await retry(parts.client, async () => parts.door.tagKey?.(subject))
+    // An erased account has no tag key, and its records are then found by their ids alone.
+    const tags = tagKey ? createTagDictionary(tagKey) : scope.tags
+    accounts.push(new NamedTargets((await readStoredChart(parts, subject)).log, tags))
+  }
+  return accounts
+}
+
+function outcomeFinder(
+  { chart, scope, resources, closed, resolve, by }: NamingInput,
+  accounts: readonly NamedTargets[],
+  limitsCollection: boolean,
+): (named: NamedReference, from: Written) => Outcome {
+  const findInInput = inputFinder(resources)
+  const judgeInInput = memoize((known: KnownResource): Outcome => {
+    const { resource } = known
+    if (!hasPrivateName(resource.resourceType)) return { kind: 'not clinical' }
+    const hasTitle = titleOf(resource.resourceType, parseResource(resource)) !== undefined
+    const { record } = chart.find(scope, known)
+    return { kind: hasTitle || closed.has(resource) ? 'replace' : 'untitled', record }
+  })
+  return (named, from) => {
+    const inInput = findInInput(named, from)
+    if (inInput !== undefined) return judgeInInput(inInput)
+    const type = named.type ?? resolve(named.reference)?.split('/')[0]
+    if (type !== undefined && !hasPrivateName(type)) return { kind: 'not clinical' }
+
+    const account = (from.by ?? by)?.writerAccount
+    const writer = account ? writtenBy(account) : ({ kind: 'source', ...scope.source } as const)
+    const [target] = findInAccounts(accounts, named, { writer, fullUrl: from.reference })
+    if (target === undefined && limitsCollection) return { kind: 'replace', record: UNKNOWN_RECORD }
+    if (target?.isCertain !== true) return { kind: 'not found' }
+    if (target.entry.state !== 'live') return { kind: 'replace', record: target.record }
+    return { kind: 'stored', ...target }
+  }
+}
+
+function inputFinder(
+  resources: readonly KnownResource[],
+): (named: NamedReference, from: FhirResource) => KnownResource | undefined {
+  const indexOf = indexReferences(
+    resources.map(({ resource: { reference, resourceType, id } }) => ({
+      reference,
+      resourceType,
+      resource: { id },
+    })),
+  )
+  const byIdentifier = memoize((all: readonly KnownResource[]) => {
+    const pairs = all.flatMap((known) =>
+      identifiersOf(parseResource(known.resource)['identifier']).map((each) => ({ known, each })),
+    )
+    return groupBy(pairs, ({ each }) => identifierKey(each))
+  })
+  return ({ reference, identifier, type }, from) => {
+    const full = fullName(reference, from.reference)
+    const found = resources[indexOf(full) ?? -1]
+    if (found !== undefined && !areTwoServers(full, found.resource.reference)) return found
+    if (identifier === undefined) return undefined
+    const matches = (byIdentifier(resources).get(identifierKey(identifier)) ?? [])
+      .map(({ known }) => known)
+      .filter(({ resource }) => resource !== from)
+      .filter(({ resource }) => type === undefined || type === resource.resourceType)
+    return matches.length === 1 ? matches[0] : undefined
+  }
+}
+
+/** Returns the ids, in hex, of those that have a name of their own. Only the custodian can tell. */
+async function findTitled(
+  { parts: { client, door: custodian } }: StoredChart,
+  targets: readonly StoredTarget[],
+): Promise<Set<string>> {
+  const titled = new Set<string>()
+  for (const [subject, own] of groupBy(targets, (each) => toHex(each.subject))) {
+    const ids = [...new Set(own.map(({ record }) => toHex(record)))].map(fromHex)
+    for (let at = 0; at < ids.length; at += TITLES_PER_REQUEST) {
+      const asked = { subject: fromHex(subject), records: ids.slice(at, at + TITLES_PER_REQUEST) }
+      const found = await retry(client, async () => custodian.titledRecords?.(asked) ?? [])
+      for (const record of found) titled.add(toHex(record))
+    }
+  }
+  return titled
+}

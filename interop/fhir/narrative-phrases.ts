@@ -1,0 +1,99 @@
+/** Replaces phrases in a narrative's XHTML, whatever their case, spacing, escapes and markup. */
+
+interface Word {
+  readonly folded: string
+  readonly start: number
+  readonly end: number
+}
+
+/** The phrases that go on from some words. `last` is set where one ends. */
+interface Branch {
+  readonly next: Map<string, Branch>
+  last?: { readonly phrase: string; readonly replacement: string }
+}
+
+const TAG = /<\/?[A-Za-z][^<>]*>/g
+/** A tag, a named entity, a numeric entity, or one character. */
+const TOKEN = /<\/?[A-Za-z][^<>]*>|&[A-Za-z]+;|&#(x[\da-fA-F]{1,5}|\d{1,6});|[^]/gu
+const LETTER = /^[\p{L}\p{M}\p{N}]$/u
+/** These scripts put no space between words. */
+const UNSPACED = /[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Thai}]/u
+const TEXT_ATTRIBUTE = /(\s(?:title|alt|summary|abbr)\s*=\s*)(?:"([^"]*)"|'([^']*)')/g
+/** Bounds the work for each word of a narrative. A longer phrase is known by its start. */
+const PHRASE_WORDS_MAX = 100
+
+const escapeXml = (text: string): string => text.replaceAll('&', '&amp;').replaceAll('<', '&lt;')
+
+function splitWords(html: string): Word[] {
+  const words: { text: string; start: number; end: number }[] = []
+  let openUntil = -1
+  for (const { 0: token, 1: code, index: start } of html.matchAll(TOKEN)) {
+    const sign = code === undefined ? token : String.fromCodePoint(Number(`0${code}`))
+    if (!LETTER.test(sign)) continue
+    const standsAlone = UNSPACED.test(sign)
+    if (standsAlone || start !== openUntil) words.push({ text: '', start, end: start })
+    const word = words.at(-1)!
+    word.text += sign
+    word.end = start + token.length
+    openUntil = standsAlone ? -1 : word.end
+  }
+  return words.map(({ text, ...span }) => ({ ...span, folded: text.normalize().toLowerCase() }))
+}
+
+const foldedWords = (text: string): string[] =>
+  splitWords(escapeXml(text)).map(({ folded }) => folded)
+
+/** Whether a plain text has the words of a phrase, in their order. */
+export const hasPhrase = (text: string, phrase: string): boolean =>
+  ` ${foldedWords(text).join(' ')} `.includes(` ${foldedWords(phrase).join(' ')} `)
+
+function buildTree(replacements: ReadonlyMap<string, string>): Branch {
+  const root: Branch = { next: new Map() }
+  for (const [phrase, replacement] of replacements) {
+    // A bare number or letter names nothing, and in a narrative it may be a dose.
+    if (!/\p{L}/u.test(phrase) || /^\w$/.test(phrase)) continue
+    let branch = root
+    for (const word of foldedWords(phrase).slice(0, PHRASE_WORDS_MAX)) {
+      if (!branch.next.has(word)) branch.next.set(word, { next: new Map() })
+      branch = branch.next.get(word)!
+    }
+    branch.last = { phrase, replacement }
+  }
+  return root
+}
+
+function replaceInText(html: string, root: Branch): string {
+  const words = splitWords(html)
+  let result = ''
+  let copied = 0
+  for (const [first, { start }] of words.entries()) {
+    if (start < copied) continue
+    let longest: (Branch['last'] & { readonly end: number }) | undefined
+    let branch: Branch | undefined = root
+    for (let at = first; branch !== undefined && at < words.length; at++) {
+      branch = branch.next.get(words[at]!.folded)
+      if (branch?.last !== undefined) longest = { ...branch.last, end: words[at]!.end }
+    }
+    if (longest === undefined) continue
+    const { phrase, replacement, end } = longest
+    // The tags within the phrase stay, so that the XHTML stays well formed.
+    const tags = html.slice(start, end).match(TAG) ?? []
+    result += html.slice(copied, start) + replacement + tags.join('')
+    const endsInBracket = phrase.endsWith(')') && html[end] === ')'
+    copied = endsInBracket ? end + 1 : end
+  }
+  return result + html.slice(copied)
+}
+
+/** Returns a function that replaces each phrase, also in tooltips. The longest phrase wins. */
+export function phraseReplacer(
+  replacements: ReadonlyMap<string, string>,
+): (html: string) => string {
+  const root = buildTree(replacements)
+  const inAttribute = (_: string, name: string, double?: string, single = ''): string => {
+    const quote = double === undefined ? "'" : '"'
+    return name + quote + replaceInText(double ?? single, root) + quote
+  }
+  return (html) =>
+    replaceInText(html, root).replace(TAG, (tag) => tag.replace(TEXT_ATTRIBUTE, inAttribute))
+}
