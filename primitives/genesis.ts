@@ -29,10 +29,10 @@ export const DEFAULT_PARAMETERS: ChainParameters = {
   blockBytesMax: 1024 * 1024, blockTransactionsMax: 1000, blockCostMax: 4_000_000, futureToleranceMs: 500, lifetimeMsMax: 600_000,
   permitMsMax: 300_000, replication: 3, proofInterval: 1000, snapshotBlocks: 10_000, snapshotBytes: 64 * 1024 * 1024,
   policy: [
-    { purpose: 'TREAT', roles: ['physician', 'nurse', 'pharmacist'], licence: false },
-    { purpose: 'ETREAT', roles: ['physician', 'nurse'], licence: false },
+    { purpose: 'TREAT', roles: ['physician', 'nurse', 'pharmacist', 'midwife', 'paramedic', 'dentist', 'therapist', 'care-coordinator'], licence: false },
+    { purpose: 'ETREAT', roles: ['physician', 'nurse', 'midwife', 'paramedic'], licence: false },
     { purpose: 'HRESCH', roles: ['researcher'], licence: false },
-    { purpose: 'PUBHLTH', roles: ['researcher'], licence: false },
+    { purpose: 'PUBHLTH', roles: ['researcher', 'public-health-officer'], licence: false },
     { purpose: 'PATRQT', roles: ['physician', 'nurse', 'pharmacist', 'clerk'], licence: false },
   ],
 }

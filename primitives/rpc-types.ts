@@ -1239,6 +1239,14 @@ export interface RpcWaitingSuccession {
 /** the departed members whose packs no custodian has taken over and repaired yet */
 export type RpcWaitingSuccessions = readonly RpcWaitingSuccession[]
 
+export interface RpcAllowedPurpose {
+  readonly purpose: 'BIORCH' | 'BTG' | 'CAREMGT' | 'CLINTRCH' | 'CLINTRCHNPC' | 'CLINTRCHPC' | 'CLINTRL' | 'CLMATTCH' | 'COC' | 'COVAUTH' | 'COVERAGE' | 'DISASTER' | 'DONAT' | 'DSRCH' | 'ELIGDTRM' | 'ELIGVER' | 'ENROLLM' | 'ERTREAT' | 'ETREAT' | 'FAMRQT' | 'FRAUD' | 'GOV' | 'HACCRED' | 'HCOMPL' | 'HDECD' | 'HDIRECT' | 'HDM' | 'HLEGAL' | 'HMARKT' | 'HOPERAT' | 'HOUTCOMS' | 'HPAYMT' | 'HPRGRP' | 'HQUALIMP' | 'HRESCH' | 'HSYSADMIN' | 'HTEST' | 'LABELING' | 'MEMADMIN' | 'METAMGT' | 'MILCDM' | 'MILDCRG' | 'PATADMIN' | 'PATRQT' | 'PATSFTY' | 'PERFMSR' | 'POARCH' | 'POPHLTH' | 'PRECLINTRCH' | 'PUBHLTH' | 'PWATRNY' | 'RECORDMGT' | 'REMITADV' | 'SUPNWK' | 'SYSDEV' | 'THREAT' | 'TRAIN' | 'TRANSRCH' | 'TREAT'
+  /** the policy allows only some records, staff or hours */
+  readonly limited: boolean
+  /** without `account`: the roles whose licensed holders can be allowed */
+  readonly roles?: ReadonlyArray<'physician' | 'nurse' | 'pharmacist' | 'clerk' | 'researcher' | 'therapist' | 'midwife' | 'dentist' | 'technician' | 'paramedic' | 'public-health-officer' | 'privacy-officer' | 'administrator' | 'payer' | 'care-coordinator'>
+}
+
 export interface RpcReadBackAccount {
   /** account id */
   readonly account: string
@@ -1899,6 +1907,34 @@ export interface SignedMethods {
         /** the rules, in the canonical encoding of `directiveTerms` */
         readonly terms: string
       }[]
+    }
+  }
+  /** Lists the purposes for which the consortium's policy can allow a reader. */
+  policy_purposes: {
+    readonly params: {
+      /** account id */
+      readonly account?: string
+      /** member institution, from 1 */
+      readonly member?: number
+      /** default: `read` */
+      readonly action?: 'read' | 'search'
+      /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
+      readonly consistency?: 'local' | 'linearizable'
+    }
+    readonly result: {
+      readonly items: readonly RpcAllowedPurpose[]
+    }
+  }
+  /** Lists the purposes for which consent and policy let the caller read another's chart. */
+  policy_chartPurposes: {
+    readonly params: {
+      /** account id */
+      readonly subject: string
+      /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
+      readonly consistency?: 'local' | 'linearizable'
+    }
+    readonly result: {
+      readonly purposes: ReadonlyArray<'BIORCH' | 'BTG' | 'CAREMGT' | 'CLINTRCH' | 'CLINTRCHNPC' | 'CLINTRCHPC' | 'CLINTRL' | 'CLMATTCH' | 'COC' | 'COVAUTH' | 'COVERAGE' | 'DISASTER' | 'DONAT' | 'DSRCH' | 'ELIGDTRM' | 'ELIGVER' | 'ENROLLM' | 'ERTREAT' | 'ETREAT' | 'FAMRQT' | 'FRAUD' | 'GOV' | 'HACCRED' | 'HCOMPL' | 'HDECD' | 'HDIRECT' | 'HDM' | 'HLEGAL' | 'HMARKT' | 'HOPERAT' | 'HOUTCOMS' | 'HPAYMT' | 'HPRGRP' | 'HQUALIMP' | 'HRESCH' | 'HSYSADMIN' | 'HTEST' | 'LABELING' | 'MEMADMIN' | 'METAMGT' | 'MILCDM' | 'MILDCRG' | 'PATADMIN' | 'PATRQT' | 'PATSFTY' | 'PERFMSR' | 'POARCH' | 'POPHLTH' | 'PRECLINTRCH' | 'PUBHLTH' | 'PWATRNY' | 'RECORDMGT' | 'REMITADV' | 'SUPNWK' | 'SYSDEV' | 'THREAT' | 'TRAIN' | 'TRANSRCH' | 'TREAT'>
     }
   }
   /** Stores a patient's sealed note for the grantee of a consent. */

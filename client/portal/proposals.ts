@@ -144,6 +144,28 @@ export function reviewProposal(
   return callPortalSigned(client, at, 'reviewProposal', { proposal })
 }
 
+export interface PolicyUpgradeReview {
+  /** What today's default policy allows and the policy in force lacks. Empty if nothing. */
+  readonly gains: readonly string[]
+  /** In hex, the open proposal that adds it. */
+  readonly proposal: string | null
+}
+
+export function reviewPolicyUpgrade(
+  client: Client,
+  at: PortalAddress,
+): Promise<PolicyUpgradeReview> {
+  return callPortalSigned(client, at, 'reviewPolicyUpgrade', {})
+}
+
+/** Proposes the missing roles, and casts no vote. Safe to repeat. Throws `GATEWAY_VOTE_REFUSED`. */
+export function proposePolicyUpgrade(
+  client: Client,
+  at: PortalAddress,
+): Promise<PolicyUpgradeReview> {
+  return callPortalSigned(client, at, 'proposePolicyUpgrade', {})
+}
+
 export interface Ballot {
   readonly proposal: Pick<Proposal, 'id' | 'kind'> & Pick<ProposedChange, 'terms'>
   readonly vote: 'yes' | 'no'

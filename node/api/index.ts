@@ -25,6 +25,8 @@ import { NodeIndex } from './search-index.ts'
 import { nodeMerges } from './merges.ts'
 import { NodeNotes } from './notes.ts'
 import { NodeNotices } from './notices.ts'
+import { presentSources } from './chart-reader.ts'
+import { NodePolicy } from './policy.ts'
 import { NodeReads } from './reads.ts'
 import { NodeReaders } from './readers.ts'
 import { NodeRequests } from './requests.ts'
@@ -58,6 +60,7 @@ export function createRpcPorts(node: SteleNode, vault: VaultService, release: Re
     chart: new NodeChart(node, charts, head, transactions),
     directory: new NodeDirectory(node, directories),
     upkeep: nodeUpkeep(node, backupStatus),
+    policy: new NodePolicy(() => presentSources(node.parts)),
     merge: nodeMerges(node),
     visit: new NodeReadSessions(node),
     volume: new NodeVolumes(node),

@@ -1,10 +1,10 @@
 /** The person who is signed in. Their keys are only in memory, and go when the session ends. */
 import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
-import { createClient, getAccountRow } from 'stele'
+import { createClient, getAccountRow, toHex } from 'stele'
 import type { Account, Client, Wallet } from 'stele'
 import { errorCode, listFeaturesOn, provenStanding } from 'stele/portal'
-import type { Feature, Role, Standing } from 'stele/portal'
+import type { Feature, Purpose, Role, Standing } from 'stele/portal'
 import { text } from '../text/common.ts'
 import type { Network } from './network.ts'
 
@@ -38,6 +38,8 @@ export interface Session extends OpenWallet {
   readonly staff: OwnAccount | undefined
   /** The optional features that were on at sign-in. Undefined if that could not be read. */
   readonly features: readonly Feature[] | undefined
+  /** What the policy let `staff` read for at sign-in. Undefined if that could not be read. */
+  readonly purposes: readonly Purpose[] | undefined
   /** What a patient reads about a request, apart from its reason. */
   readonly details: { readonly who: string; readonly device: string }
 }
@@ -70,14 +72,24 @@ export async function openSession(network: Network, opened: OpenWallet): Promise
       return standing ? [{ relation, member, account, client, ...standing }] : []
     }),
   ).then((each) => each.flat())
+  const staff = accounts.find(({ kind }) => kind !== 'patient')
   return {
     ...opened,
     patientAccounts: accounts.filter(({ kind }) => kind === 'patient'),
     suspendedRelations,
-    staff: accounts.find(({ kind }) => kind !== 'patient'),
+    staff,
+    purposes: staff && (await purposesFor(staff)),
     features: await featuresFor(accounts.find(({ suspended }) => !suspended)?.client),
     details: { who: opened.name, device: text.device },
   }
+}
+
+/** As with the features, a failure leaves the menu whole, and each screen shows the error. */
+function purposesFor({ client, account }: OwnAccount): Promise<Session['purposes']> {
+  return client.callSigned('policy_purposes', { account: toHex(account.id) }).then(
+    ({ items }) => items.map(({ purpose }) => purpose),
+    () => undefined,
+  )
 }
 
 async function featuresFor(client: Client | undefined): Promise<Session['features']> {

@@ -1,6 +1,7 @@
 /** Asks why a chart is opened, and then shows it, or why it is closed. */
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
+import { PURPOSE_WORDS } from 'stele/portal'
 import { navigate, usePath } from '../app/router.ts'
 import { useSession } from '../app/session.ts'
 import { text as chartText } from '../text/chart.ts'
@@ -9,14 +10,16 @@ import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { Form } from '../ui/form.tsx'
 import { List, Row } from '../ui/list.tsx'
+import { Loaded } from '../ui/load.tsx'
 import { Card, Note, Page } from '../ui/page.tsx'
 import { Problem } from '../ui/states.tsx'
 import { emergencyTarget } from './emergency.ts'
-import { UseFields } from './fields.tsx'
+import { firstUse, NotAllowed, UseFields } from './fields.tsx'
 import { openChart, readChosen, resetChart, type OpenChart } from './open-chart.ts'
 import { PatientChart } from './patient-chart.tsx'
-import { isClinician } from './roles.ts'
+import { isClinician, mayBreakGlass } from './roles.ts'
 import { personWords, placesOf, type RequestedPatient, type Use } from './target.ts'
+import { useChartPurposes } from './purposes.ts'
 
 type Props = OpenChart & { readonly back: string }
 
@@ -44,24 +47,36 @@ function Patient({ target }: { readonly target: RequestedPatient }): JSX.Element
   )
 }
 
-function Purpose({ target, use: given, back, error }: Props): JSX.Element {
-  const session = useSession()
-  const [use, setUse] = useState<Use>(given ?? { purpose: 'TREAT', reason: '' })
-  const opening = useChange('read')
+function Purpose(props: Props): JSX.Element {
+  const load = useChartPurposes(props.target)
   return (
-    <Page title={text.openTitle} lead={text.openLead} back={back}>
+    <Page title={text.openTitle} lead={text.openLead} back={props.back}>
       <Card>
-        <Patient target={target} />
-        <Form onSubmit={() => opening.run(() => readChosen(session, use))}>
-          <UseFields use={use} onChange={setUse} />
-          {error !== undefined && !opening.isPending && <Problem error={error} />}
-          <ChangeStatus change={opening} pending={text.opening} />
-          <Button kind="primary" submit busy={opening.isPending}>
-            {text.open}
-          </Button>
-        </Form>
+        <Patient target={props.target} />
+        <Loaded load={load}>
+          {(purposes) =>
+            purposes.length === 0 ? <NotAllowed /> : <OpenForm {...props} purposes={purposes} />
+          }
+        </Loaded>
       </Card>
     </Page>
+  )
+}
+
+function OpenForm(props: Props & { readonly purposes: readonly Use['purpose'][] }): JSX.Element {
+  const { purposes, error } = props
+  const session = useSession()
+  const [use, setUse] = useState(firstUse(purposes, props.use))
+  const opening = useChange('read')
+  return (
+    <Form onSubmit={() => opening.run(() => readChosen(session, use))}>
+      <UseFields use={use} purposes={purposes} onChange={setUse} />
+      {error !== undefined && !opening.isPending && <Problem error={error} />}
+      <ChangeStatus change={opening} pending={text.opening} />
+      <Button kind="primary" submit busy={opening.isPending}>
+        {text.open}
+      </Button>
+    </Form>
   )
 }
 
@@ -93,7 +108,7 @@ function Opened(props: Props): JSX.Element {
     <PatientChart hasApps chart={chart!} {...{ target, back, actions, notices }}>
       <ChangeStatus change={refreshing} pending={chartText.refreshing} />
       <p class="muted">
-        {text.openedFor(text.purposes[use!.purpose])}{' '}
+        {text.openedFor(PURPOSE_WORDS[use!.purpose])}{' '}
         {target.hits ? text.onlyHits : text.mayBePartial}
       </p>
     </PatientChart>
@@ -102,13 +117,13 @@ function Opened(props: Props): JSX.Element {
 
 function Closed({ target, state, use, back }: Props): JSX.Element {
   const isRefused = state === 'refused'
-  const treats = isClinician(useSession())
+  const session = useSession()
   return (
     <Page title={isRefused ? text.refusedTitle : text.endedTitle} back={back}>
       <Card>
         <Patient target={target} />
         <Note tone="warning">{isRefused ? text.refused : text.ended}</Note>
-        {treats && (
+        {isClinician(session) && (
           <div class="actions">
             <Button kind="primary" to="/ask">
               {text.ask}
@@ -116,9 +131,15 @@ function Closed({ target, state, use, back }: Props): JSX.Element {
             <Button onClick={() => resetChart({ target, use, state: 'chosen' })}>
               {text.tryAgain}
             </Button>
-            <Button icon="emergency" to="/break-glass" onClick={() => emergencyTarget.set(target)}>
-              {text.emergencyAccess}
-            </Button>
+            {mayBreakGlass(session) && (
+              <Button
+                icon="emergency"
+                to="/break-glass"
+                onClick={() => emergencyTarget.set(target)}
+              >
+                {text.emergencyAccess}
+              </Button>
+            )}
           </div>
         )}
       </Card>

@@ -9,6 +9,7 @@ import { Field, Select, type Option } from '../ui/form.tsx'
 import { Note } from '../ui/page.tsx'
 import { UserError } from '../ui/states.tsx'
 import { placesOf, REASON_MAX, type Use } from './target.ts'
+import { PurposeField } from './purpose-field.tsx'
 
 const SAMPLE_SYSTEM = 'urn:example:mrn'
 
@@ -22,16 +23,24 @@ export function ReasonField(props: {
   return <Field label={text.reason} hint={text.reasonHint} maxLength={REASON_MAX} {...props} />
 }
 
+/** Keeps what the reader chose before, if that purpose is among those offered. */
+export function firstUse(purposes: readonly Use['purpose'][], before: Use | undefined): Use {
+  const purpose = purposes.find((each) => each === before?.purpose) ?? purposes[0]!
+  return { purpose, reason: before?.reason ?? '' }
+}
+
+export const NotAllowed = (): JSX.Element => <Note tone="warning">{text.notAllowed}</Note>
+
 export function UseFields(props: {
   readonly use: Use
+  readonly purposes: readonly Use['purpose'][]
   readonly onChange: (use: Use) => void
 }): JSX.Element {
-  const { use, onChange } = props
+  const { use, purposes, onChange } = props
   return (
     <>
-      <Select
-        label={text.purpose}
-        options={optionsOf(text.purposes)}
+      <PurposeField
+        purposes={purposes}
         value={use.purpose}
         onChange={(purpose) => onChange({ ...use, purpose })}
       />

@@ -16,6 +16,7 @@ import { Empty } from '../ui/states.tsx'
 import { ReasonField, SearchGaps, useIdentifier } from './fields.tsx'
 import { choosePatient } from './open-chart.ts'
 import { explain } from './problems.ts'
+import { mayBreakGlass } from './roles.ts'
 
 interface Lookup extends FoundPatient {
   readonly number: string
@@ -56,6 +57,7 @@ export default function Find(): JSX.Element {
 
 function Found(lookup: Lookup): JSX.Element {
   const { number, reason, failed, unindexed } = lookup
+  const session = useSession()
   const accounts = withPlaceNames(useNetwork(), lookup.accounts)
   const open = (chosen: typeof accounts): void =>
     choosePatient('/find', { accounts: chosen }, { purpose: 'TREAT', reason })
@@ -65,9 +67,11 @@ function Found(lookup: Lookup): JSX.Element {
         <Empty icon="person" title={text.notFound}>
           <p class="muted">{text.notFoundWhy}</p>
           <Button to="/ask">{text.ask}</Button>
-          <Button icon="emergency" to="/break-glass">
-            {text.emergencyAccess}
-          </Button>
+          {mayBreakGlass(session) && (
+            <Button icon="emergency" to="/break-glass">
+              {text.emergencyAccess}
+            </Button>
+          )}
         </Empty>
       )}
       {accounts.length > 1 && <Note tone="warning">{text.several}</Note>}

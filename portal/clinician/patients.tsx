@@ -15,12 +15,14 @@ import { Card, Note, Page } from '../ui/page.tsx'
 import { Empty } from '../ui/states.tsx'
 import { choosePatient } from './open-chart.ts'
 import { bornWords, placesOf } from './target.ts'
+import { isClinician } from './roles.ts'
 
 const PAGE = 50
 const RELOAD_MS = 10_000
 
 export default function Patients(): JSX.Element {
-  const { client } = useSession().staff!
+  const session = useSession()
+  const { client } = session.staff!
   const list = useLoad((signal) => listPatients(client, { signal }), [client])
   useEffect(() => {
     // Listing makes no audit entry. The timer starts once the last list has come.
@@ -29,6 +31,7 @@ export default function Patients(): JSX.Element {
   }, [list.value])
   return (
     <Page title={text.patients} lead={text.patientsLead}>
+      {session.purposes?.length === 0 && <Note tone="warning">{text.notAllowed}</Note>}
       <Loaded load={list}>
         {({ patients, unreadable }) => (
           <>
@@ -38,17 +41,19 @@ export default function Patients(): JSX.Element {
                 <PatientList patients={patients} />
               ) : (
                 <Empty icon="people" title={text.noPatients}>
-                  <Button to="/ask">{text.ask}</Button>
+                  {isClinician(session) && <Button to="/ask">{text.ask}</Button>}
                 </Empty>
               )}
             </Card>
           </>
         )}
       </Loaded>
-      <div class="actions">
-        <p class="muted">{text.notListed}</p>
-        <Button to="/find">{text.find}</Button>
-      </div>
+      {isClinician(session) && (
+        <div class="actions">
+          <p class="muted">{text.notListed}</p>
+          <Button to="/find">{text.find}</Button>
+        </div>
+      )}
     </Page>
   )
 }

@@ -1,15 +1,23 @@
-/** Who gets the clinician's screens. The ledger decides what they may read. */
+/** Who gets the clinician's screens, by what the policy allowed them at sign-in. */
+import { mayAskForAccess as hasClinicalRole, purposeCovers } from 'stele/portal'
+import { SHARING_PURPOSES, type Purpose } from 'stele/portal'
 import type { Session } from '../app/session.ts'
 
-const OFFICE: readonly (string | undefined)[] = [
-  'administrator',
-  'clerk',
-  'payer',
-  'privacy-officer',
-]
+/** If the policy could not be asked, the menu hides nothing. Each screen asks again. */
+const mayReadFor = ({ purposes }: Session, wanted: Purpose): boolean =>
+  purposes?.some((each) => purposeCovers(wanted, each)) ?? true
 
-export const maySearch = ({ staff }: Session): boolean =>
-  (staff?.kind === 'clinician' || staff?.kind === 'researcher') && !OFFICE.includes(staff.role)
-
+/** A clinician whom the policy refuses keeps the screens, which then say why. */
 export const isClinician = (session: Session): boolean =>
-  maySearch(session) && session.staff?.kind === 'clinician' && session.staff.role !== 'researcher'
+  session.staff?.kind === 'clinician' &&
+  (hasClinicalRole(session.staff) || mayReadFor(session, 'TREAT'))
+
+export const readsCharts = (session: Session): boolean =>
+  session.staff?.kind === 'clinician' &&
+  (isClinician(session) || SHARING_PURPOSES.some((each) => mayReadFor(session, each)))
+
+export const maySearch = (session: Session): boolean =>
+  readsCharts(session) || session.staff?.kind === 'researcher'
+
+export const mayBreakGlass = (session: Session): boolean =>
+  isClinician(session) && mayReadFor(session, 'BTG')

@@ -1,12 +1,12 @@
 /** The screens of clinicians. A researcher gets only the search, and what it finds. */
 import type { Route } from '../app/router.ts'
 import { text } from '../text/chart-menu.ts'
-import { isClinician, maySearch } from './roles.ts'
+import { isClinician, mayBreakGlass, maySearch, readsCharts } from './roles.ts'
 
 export const routes: readonly Route[] = [
   {
     path: '/patients',
-    isFor: isClinician,
+    isFor: readsCharts,
     menu: { label: text.patients, icon: 'people', order: 100 },
     load: () => import('./patients.tsx'),
   },
@@ -24,11 +24,11 @@ export const routes: readonly Route[] = [
   },
   {
     path: '/break-glass',
-    isFor: isClinician,
+    isFor: mayBreakGlass,
     menu: { label: text.breakGlass, icon: 'emergency', order: 130 },
     load: () => import('./break-glass.tsx'),
   },
-  { path: '/patients/chart', isFor: isClinician, load: () => import('./chart.tsx') },
+  { path: '/patients/chart', isFor: readsCharts, load: () => import('./chart.tsx') },
   { path: '/find/chart', isFor: isClinician, load: () => import('./chart.tsx') },
   { path: '/search/chart', isFor: maySearch, load: () => import('./chart.tsx') },
   { path: '/break-glass/chart', isFor: isClinician, load: () => import('./emergency-chart.tsx') },

@@ -9,14 +9,16 @@ import { text } from '../text/clinician.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { Field, Form, Select } from '../ui/form.tsx'
+import { Loaded } from '../ui/load.tsx'
 import { Card, Page } from '../ui/page.tsx'
 import { UserError } from '../ui/states.tsx'
-import { optionsOf, UseFields } from './fields.tsx'
+import { firstUse, NotAllowed, optionsOf, UseFields } from './fields.tsx'
 import { lastSearch, type Terms } from './hits.ts'
 import { explain } from './problems.ts'
 import { isClinician } from './roles.ts'
 import { SearchResults } from './search-results.tsx'
 import type { Use } from './target.ts'
+import { everydayPurposes, useAllowed } from './purposes.ts'
 
 const NO_TERMS: Terms = { code: '', types: '', since: '', until: '' }
 
@@ -52,16 +54,28 @@ async function run(session: Session, terms: Terms, use: Use): Promise<void> {
 }
 
 export default function Search(): JSX.Element {
+  const load = useAllowed('search')
+  return (
+    <Page title={text.search} lead={text.searchLead}>
+      <Loaded load={load}>
+        {(allowed) => {
+          const purposes = everydayPurposes(allowed)
+          return purposes.length === 0 ? <NotAllowed /> : <SearchForm purposes={purposes} />
+        }}
+      </Loaded>
+    </Page>
+  )
+}
+
+function SearchForm({ purposes }: { readonly purposes: readonly Use['purpose'][] }): JSX.Element {
   const session = useSession()
   const last = lastSearch.use()
   const [terms, setTerms] = useState(last?.terms ?? NO_TERMS)
-  const [use, setUse] = useState<Use>(
-    last?.use ?? { purpose: isClinician(session) ? 'TREAT' : 'HRESCH', reason: '' },
-  )
+  const [use, setUse] = useState(firstUse(purposes, last?.use))
   const searching = useChange('read')
   const set = (change: Partial<Terms>): void => setTerms({ ...terms, ...change })
   return (
-    <Page title={text.search} lead={text.searchLead}>
+    <>
       <Card>
         <Form onSubmit={() => searching.run(() => run(session, terms, use))}>
           <Select<string>
@@ -94,7 +108,7 @@ export default function Search(): JSX.Element {
               />
             ))}
           </div>
-          <UseFields use={use} onChange={setUse} />
+          <UseFields use={use} purposes={purposes} onChange={setUse} />
           <Button kind="primary" icon="search" submit busy={searching.isPending}>
             {text.run}
           </Button>
@@ -102,6 +116,6 @@ export default function Search(): JSX.Element {
         </Form>
       </Card>
       {last && <SearchResults last={last} isNew={searching.state === 'final'} />}
-    </Page>
+    </>
   )
 }

@@ -1,6 +1,7 @@
 /** The patient whose chart a clinician asks for. */
 import { toHex } from 'stele'
 import type { ChartSource, ListedPatient, MergedChart, SearchHit } from 'stele'
+import type { Purpose } from 'stele/portal'
 import { dateWords, joined } from 'stele/summary'
 import { withAdded } from '../chart/accounts.ts'
 import type { ShownChart } from '../chart/gaps.tsx'
@@ -21,7 +22,7 @@ export interface RequestedPatient {
 }
 
 export interface Use {
-  readonly purpose: keyof typeof text.purposes
+  readonly purpose: Purpose
   readonly reason: string
 }
 

@@ -57,6 +57,7 @@ function Health({ mayLoad }: { readonly mayLoad: boolean }): JSX.Element {
 }
 
 function endOf({ terms }: SharingGroup): string {
+  if (terms.every(({ policy }) => policy?.isBlocked)) return text.blocked
   const endMs = Math.max(...terms.map(({ rules }) => rules[0]!.untilMs ?? Infinity))
   return endMs === Infinity ? text.noEnd : text.until(consentDay(endMs - 1))
 }

@@ -9,6 +9,7 @@ import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { Check, Choice, Field, Form, Select } from '../ui/form.tsx'
 import { explainWith, useStaff } from './use-staff.ts'
+import { RoleNote } from './role-note.tsx'
 
 type Method = keyof typeof text.methods
 
@@ -94,6 +95,7 @@ export function ClientForm(props: {
         value={role}
         onChange={setRole}
       />
+      {role && <RoleNote role={role} />}
       {field('redirectUris', 'multiline')}
       {field('launchUrl', 'text')}
       {field('origins', 'multiline')}

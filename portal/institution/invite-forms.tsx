@@ -10,6 +10,7 @@ import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { Check, Field, Form, Select, type Option } from '../ui/form.tsx'
 import { Card, Note, Page } from '../ui/page.tsx'
 import { explainWith, useStaff } from './use-staff.ts'
+import { RoleNote } from './role-note.tsx'
 
 interface Props {
   readonly onBack: () => void
@@ -120,6 +121,7 @@ export function StaffForm({
       <Note>{same ? text.willLink : text.hasSignIn}</Note>
       <Field label={text.name} value={name} onInput={setName} required />
       <Select<Role> label={text.role} options={optionsOf('role')} value={role} onChange={setRole} />
+      <RoleNote role={role} />
       <Select<Specialty | undefined>
         label={text.specialty}
         options={[

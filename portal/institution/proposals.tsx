@@ -14,6 +14,7 @@ import { Changes, titleOf } from './proposal-changes.tsx'
 import { useStaff } from './use-staff.ts'
 import { VoteForm } from './vote-form.tsx'
 import { PlannedChange } from '../ui/planned-change.tsx'
+import { PolicyUpgrade } from './policy-upgrade.tsx'
 import './institution.css'
 
 const voteOf = ({ yes, no }: Proposal, member: number): keyof typeof text.voted =>
@@ -41,6 +42,10 @@ export default function Proposals(): JSX.Element {
   const list = useLoad((signal) => listProposals(client, { signal }), [client])
   const [chosen, setChosen] = useState<string>()
   const proposal = list.value?.proposals.find(({ id }) => id === chosen)
+  function open(id: string): void {
+    setChosen(id)
+    list.reload()
+  }
   if (proposal !== undefined)
     return (
       <One
@@ -53,6 +58,7 @@ export default function Proposals(): JSX.Element {
   return (
     <Page title={text.title} lead={text.lead}>
       <PlannedChange />
+      <PolicyUpgrade onOpen={open} />
       <Loaded load={list}>
         {({ proposals }) => (
           <Card>

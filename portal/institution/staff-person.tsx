@@ -1,7 +1,7 @@
 /** Certifies or withdraws one person's role, specialty and licence. */
 import type { ComponentChildren, JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { attributeValues, certifyStaff, STAFF_ATTRIBUTES } from 'stele/portal'
+import { attributeValues, certifyStaff, STAFF_ATTRIBUTES, type Role } from 'stele/portal'
 import type { Certified, StaffAttribute, StaffMember } from 'stele/portal'
 import { text as common, roleName } from '../text/common.ts'
 import { text } from '../text/staff.ts'
@@ -13,6 +13,7 @@ import { formatDate } from '../ui/format.ts'
 import { List, Row } from '../ui/list.tsx'
 import { Card, Note, Page } from '../ui/page.tsx'
 import { explainWith, useStaff } from './use-staff.ts'
+import { RoleNote } from './role-note.tsx'
 
 const YEAR_MS = 365 * 86_400_000
 
@@ -117,6 +118,7 @@ function Edit(props: {
           onInput={setDay}
           error={isValid ? undefined : text.badDay}
         />
+        {attribute === 'role' && <RoleNote role={value as Role} />}
         {attribute === 'licence' && <p class="muted">{text.licenceHint}</p>}
         <div class="actions">
           <Button kind="primary" submit busy={change.isPending}>

@@ -2,8 +2,11 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ACCESS_REQUEST_LIMITS as LIMITS, errorCode } from 'stele/portal'
-import { sendAccessRequest, SHARING_PURPOSES, type SharingPurpose } from 'stele/portal'
+import { sendAccessRequest, sharingPurposesIn, type SharingPurpose } from 'stele/portal'
 import { useNetwork, useSession } from '../app/session.ts'
+import { NotAllowed } from '../clinician/fields.tsx'
+import { PurposeField } from '../clinician/purpose-field.tsx'
+import { useAllowed } from '../clinician/purposes.ts'
 import { DEFAULT_DAYS, PERIOD_DAYS } from '../sharing/periods.ts'
 import { usePlaces } from '../sharing/sharer.ts'
 import { ask as text } from '../text/requests.ts'
@@ -11,12 +14,27 @@ import { periodName } from '../text/sharing-steps.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { Field, Form, Select } from '../ui/form.tsx'
+import { Loaded } from '../ui/load.tsx'
 import { Card, Note, Page } from '../ui/page.tsx'
 import { problemText, UserError } from '../ui/states.tsx'
 
 const ALL = 0
 
 export default function Ask(): JSX.Element {
+  const load = useAllowed('read')
+  return (
+    <Page title={text.title} lead={text.lead}>
+      <Loaded load={load}>
+        {(allowed) => {
+          const purposes = sharingPurposesIn(allowed)
+          return purposes.includes('TREAT') ? <AskForm purposes={purposes} /> : <NotAllowed />
+        }}
+      </Loaded>
+    </Page>
+  )
+}
+
+function AskForm({ purposes }: { readonly purposes: readonly SharingPurpose[] }): JSX.Element {
   const { settings } = useNetwork()
   const { client } = useSession().staff!
   const places = usePlaces()
@@ -24,7 +42,7 @@ export default function Ask(): JSX.Element {
   const [member, setMember] = useState(settings.member)
   const [value, setValue] = useState('')
   const [system, setSystem] = useState('')
-  const [purpose, setPurpose] = useState<SharingPurpose>('TREAT')
+  const [purpose, setPurpose] = useState(purposes[0]!)
   const [days, setDays] = useState(DEFAULT_DAYS)
   const [message, setMessage] = useState('')
   const [isRefused, setRefused] = useState(false)
@@ -59,68 +77,61 @@ export default function Ask(): JSX.Element {
   }
 
   return (
-    <Page title={text.title} lead={text.lead}>
-      <Card>
-        <Form onSubmit={submit}>
-          <Select
-            label={text.hospital}
-            value={member}
-            onChange={setMember}
-            options={[
-              ...hospitals.map((each) => ({ value: each.member, label: each.name })),
-              { value: ALL, label: text.all },
-            ]}
-          />
-          <Field
-            label={text.value}
-            hint={text.valueHint}
-            value={value}
-            onInput={setValue}
-            maxLength={LIMITS.identifierMax}
-            error={isRefused && value.trim() === '' ? text.noValue : undefined}
-          />
-          <Field
-            label={text.system}
-            hint={text.systemHint}
-            value={system}
-            onInput={setSystem}
-            maxLength={LIMITS.identifierMax}
-          />
-          {member === ALL && system.trim() === '' && <Note tone="warning">{text.anySystem}</Note>}
-          <Select
-            label={text.purpose}
-            value={purpose}
-            onChange={setPurpose}
-            options={SHARING_PURPOSES.map((each) => ({ value: each, label: text.purposes[each] }))}
-          />
-          <Select
-            label={text.period}
-            value={days}
-            onChange={setDays}
-            options={PERIOD_DAYS.map((each) => ({ value: each, label: periodName(each) }))}
-          />
-          <Field
-            type="multiline"
-            label={text.message}
-            hint={text.messageHint(LIMITS.messageMax)}
-            value={message}
-            onInput={setMessage}
-            maxLength={LIMITS.messageMax}
-          />
-          <Button kind="primary" submit busy={sending.isPending}>
-            {text.send}
-          </Button>
-          <div role="status" class="status">
-            {reached.length > 0 && (
-              <Note tone="good">
-                <p class="row-title">{text.sent(places(reached))}</p>
-                <p>{text.sentHint(LIMITS.keptDays)}</p>
-              </Note>
-            )}
-          </div>
-          <ChangeStatus change={sending} pending={text.sending} />
-        </Form>
-      </Card>
-    </Page>
+    <Card>
+      <Form onSubmit={submit}>
+        <Select
+          label={text.hospital}
+          value={member}
+          onChange={setMember}
+          options={[
+            ...hospitals.map((each) => ({ value: each.member, label: each.name })),
+            { value: ALL, label: text.all },
+          ]}
+        />
+        <Field
+          label={text.value}
+          hint={text.valueHint}
+          value={value}
+          onInput={setValue}
+          maxLength={LIMITS.identifierMax}
+          error={isRefused && value.trim() === '' ? text.noValue : undefined}
+        />
+        <Field
+          label={text.system}
+          hint={text.systemHint}
+          value={system}
+          onInput={setSystem}
+          maxLength={LIMITS.identifierMax}
+        />
+        {member === ALL && system.trim() === '' && <Note tone="warning">{text.anySystem}</Note>}
+        <PurposeField purposes={purposes} value={purpose} onChange={setPurpose} />
+        <Select
+          label={text.period}
+          value={days}
+          onChange={setDays}
+          options={PERIOD_DAYS.map((each) => ({ value: each, label: periodName(each) }))}
+        />
+        <Field
+          type="multiline"
+          label={text.message}
+          hint={text.messageHint(LIMITS.messageMax)}
+          value={message}
+          onInput={setMessage}
+          maxLength={LIMITS.messageMax}
+        />
+        <Button kind="primary" submit busy={sending.isPending}>
+          {text.send}
+        </Button>
+        <div role="status" class="status">
+          {reached.length > 0 && (
+            <Note tone="good">
+              <p class="row-title">{text.sent(places(reached))}</p>
+              <p>{text.sentHint(LIMITS.keptDays)}</p>
+            </Note>
+          )}
+        </div>
+        <ChangeStatus change={sending} pending={text.sending} />
+      </Form>
+    </Card>
   )
 }

@@ -1,12 +1,12 @@
 /** Requests for access: the clinician asks, and the patient answers. */
-import { mayAskForAccess } from 'stele/portal'
 import { isPatient, type Route } from '../app/router.ts'
+import { isClinician } from '../clinician/roles.ts'
 import { menu } from '../text/patient-menu.ts'
 
 export const routes: readonly Route[] = [
   {
     path: '/ask',
-    isFor: ({ staff }) => staff !== undefined && mayAskForAccess(staff),
+    isFor: isClinician,
     menu: { label: menu.ask, icon: 'invite', order: 120 },
     load: () => import('./ask.tsx'),
   },

@@ -1,6 +1,6 @@
 /** The steps that ask what to share, why and for how long. */
 import type { JSX } from 'preact'
-import { SHARING_PURPOSES, SHARING_TOPICS, type SharingChoices } from 'stele/portal'
+import { SHARING_TOPICS, type SharingChoices, type SharingPurpose } from 'stele/portal'
 import { periodName, text } from '../text/sharing-steps.ts'
 import { text as sharing } from '../text/sharing.ts'
 import { Check, Choice, Group } from '../ui/form.tsx'
@@ -77,8 +77,9 @@ export function Topics({ choices: { topics, withUnsorted }, onChange }: Props): 
   )
 }
 
-export function Why({ choices, onChange }: Props): JSX.Element {
-  const options = SHARING_PURPOSES.map((value) => {
+export function Why(props: Props & { readonly purposes: readonly SharingPurpose[] }): JSX.Element {
+  const { choices, onChange, purposes } = props
+  const options = purposes.map((value) => {
     const [label, hint] = text.purposes[value]
     return { value, label, hint }
   })

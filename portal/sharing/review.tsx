@@ -3,7 +3,7 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { toHex } from 'stele'
 import { INCLUDED_MAX, refusalsAgainst, saveSharing } from 'stele/portal'
-import type { HospitalOutcome, SharingChoices } from 'stele/portal'
+import type { HospitalOutcome, PolicyLimits, SharingChoices } from 'stele/portal'
 import { useSession } from '../app/session.ts'
 import { text as common } from '../text/common.ts'
 import { text as leftOut } from '../text/left-out.ts'
@@ -26,13 +26,14 @@ import { usePlaces, useSharer } from './sharer.ts'
 interface Props {
   readonly draft: SharingDraft
   readonly choices: SharingChoices
+  readonly policy: PolicyLimits
   /** The grantee's present consents, in words. */
   readonly replaced: readonly string[]
   readonly lead: string
   readonly onBack: () => void
 }
 
-export function Review({ draft, choices, replaced, lead, onBack }: Props): JSX.Element {
+export function Review({ draft, choices, policy, replaced, lead, onBack }: Props): JSX.Element {
   const session = useSession()
   const sharer = useSharer()
   const places = usePlaces()
@@ -44,7 +45,7 @@ export function Review({ draft, choices, replaced, lead, onBack }: Props): JSX.E
   const { check, included } = inclusion
   const covered = saving.isFinal ? saving.outcomes : session.patientAccounts
   const sentences = [
-    ...choiceSentences({ ...choices, included }, draft.name),
+    ...choiceSentences({ ...choices, included }, draft.name, policy),
     ...(saving.isFinal ? inclusion.sentences : []),
     sharing.covers(places(covered.map(({ member }) => member))),
     text.newRecords,

@@ -1,9 +1,10 @@
 /** Says in plain sentences what a consent means, also one that was made outside the portal. */
-import type { PlainActor, PlainCondition, PlainRule } from 'stele/portal'
+import type { PlainActor, PlainCondition, PlainRule, PolicyLimits } from 'stele/portal'
 import type { SharedTerms, Sharing, SharingChoices } from 'stele/portal'
 import type { Network } from '../app/network.ts'
 import { PURPOSE_WORDS, typeNoun } from '../text/audit-words.ts'
-import { LOCALE } from '../text/common.ts'
+import { LOCALE, roleName } from '../text/common.ts'
+import { text as policyText } from '../text/policy-limits.ts'
 import { text } from '../text/sharing.ts'
 import { joinWords } from '../ui/format.ts'
 import { kindsIn, typesOf } from './kinds.ts'
@@ -25,9 +26,16 @@ function kindWords(types: readonly string[]): string[] {
 }
 
 /** `name` is the person's or the institution's. */
-export function choiceSentences(choices: SharingChoices, name: string): string[] {
+export function choiceSentences(
+  choices: SharingChoices,
+  name: string,
+  policy?: PolicyLimits,
+): string[] {
   const { grantee, types, topics, withUnsorted, purpose, until } = choices
   const who = 'member' in grantee ? text.staffOf(name) : name
+  const whyAndWhen = text.whyAndWhen(text.purposes[purpose], consentDay(until))
+  if (policy?.isBlocked) return [policyText.blocked, whyAndWhen, policyText.mayChange]
+  const roles = policy?.roles.map((role) => roleName(role).toLowerCase()) ?? []
   const someTopics = text.someTopics(joinWords(topics.map((topic) => text.topics[topic])))
   const isAll = topics.length === Object.keys(text.topics).length
   return [
@@ -35,17 +43,19 @@ export function choiceSentences(choices: SharingChoices, name: string): string[]
     topics.length === 0 ? text.noTopics : isAll ? text.allTopics : someTopics,
     ...(withUnsorted ? [text.unsorted] : []),
     ...(choices.included?.length ? [text.included(choices.included.length), text.renewals] : []),
-    text.whyAndWhen(text.purposes[purpose], consentDay(until)),
+    whyAndWhen,
+    ...(roles.length > 0 ? [policyText.roles(joinWords(roles))] : []),
+    ...(policy?.isLimited ? [policyText.limited] : []),
   ]
 }
 
 export function termsSentences(
-  { rules, choices }: Pick<SharedTerms, 'rules' | 'choices'>,
+  { rules, choices, policy }: Pick<SharedTerms, 'rules' | 'choices' | 'policy'>,
   name: string,
   { people }: Pick<Sharing, 'people'>,
   { institution }: Pick<Network, 'institution'>,
 ): string[] {
-  if (choices !== undefined) return choiceSentences(choices, name)
+  if (choices !== undefined) return choiceSentences(choices, name, policy)
   const actorWords = ({ kind, id, member }: PlainActor): string => {
     if (kind === 'member') return text.staffOf(institution(member!).name)
     if (kind === 'group') return words.group(institution(member!).name)
@@ -62,7 +72,8 @@ export function termsSentences(
     ),
     ...rules.flatMap(({ parent }, at) => (at > 0 && parent === position ? from(at) : [])),
   ]
-  return from(0)
+  if (policy?.isBlocked) return [policyText.blocked, policyText.wouldApply(from(0).join(' '))]
+  return [...from(0), ...(policy?.isLimited ? [policyText.limited] : [])]
 }
 
 function ruleSentences(rule: PlainRule, isMain: boolean, actors: string): string[] {

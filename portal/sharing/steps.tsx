@@ -1,13 +1,14 @@
 /** Leads the patient through who, what, why and how long, to the review. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { granteeKey, type Sharing, type SharingChoices, type SharingGroup } from 'stele/portal'
-import { useNetwork } from '../app/session.ts'
+import { granteeKey, listAllowedPurposes, policyLimitsFor, sharingPurposesIn } from 'stele/portal'
+import type { AllowedPurpose, Sharing, SharingChoices, SharingGroup } from 'stele/portal'
+import { useNetwork, useSession } from '../app/session.ts'
 import { text } from '../text/sharing-steps.ts'
 import { Button } from '../ui/button.tsx'
 import { Form } from '../ui/form.tsx'
-import { Loaded } from '../ui/load.tsx'
-import { Page } from '../ui/page.tsx'
+import { Loaded, useLoad } from '../ui/load.tsx'
+import { Note, Page } from '../ui/page.tsx'
 import { takeDraft, type SharingDraft } from './draft.ts'
 import { kindsIn, typesOf } from './kinds.ts'
 import { DEFAULT_DAYS, lastDayAfter } from './periods.ts'
@@ -23,6 +24,11 @@ export default function Steps(): JSX.Element {
   const [given] = useState(takeDraft)
   const [draft, setDraft] = useState(given)
   const sharing = useSharing()
+  const { client } = useSession().patientAccounts[0]!
+  const policy = useLoad(
+    async (signal) => draft && listAllowedPurposes(client, draft.grantee, { signal }),
+    [client, draft],
+  )
   if (draft === undefined) {
     return (
       <Page
@@ -36,11 +42,27 @@ export default function Steps(): JSX.Element {
     )
   }
   const back = given ? () => history.back() : () => setDraft(undefined)
-  if (sharing.value !== undefined)
-    return <Questions draft={draft} sharing={sharing.value} first={given ? 1 : 2} onBack={back} />
+  const allowed = policy.value
+  if (allowed !== undefined && sharingPurposesIn(allowed).length === 0) {
+    return (
+      <Page title={text.cannotShare} tabTitle={text.tab} lead={draft.detail} back={back}>
+        <Note tone="warning">{text.notAllowed(draft.name)}</Note>
+      </Page>
+    )
+  }
+  if (sharing.value !== undefined && allowed !== undefined)
+    return (
+      <Questions
+        draft={draft}
+        sharing={sharing.value}
+        allowed={allowed}
+        first={given ? 1 : 2}
+        onBack={back}
+      />
+    )
   return (
     <Page title={text.tab} back={back}>
-      <Loaded load={sharing}>{() => null}</Loaded>
+      <Loaded load={sharing}>{() => <Loaded load={policy}>{() => null}</Loaded>}</Loaded>
     </Page>
   )
 }
@@ -65,15 +87,20 @@ function firstChoices(
 function Questions(props: {
   readonly draft: SharingDraft
   readonly sharing: Sharing
+  readonly allowed: readonly AllowedPurpose[]
   /** The number of the first question among the steps. */
   readonly first: number
   readonly onBack: () => void
 }): JSX.Element {
-  const { draft, sharing, first, onBack } = props
+  const { draft, sharing, allowed, first, onBack } = props
   const network = useNetwork()
   const group = sharing.groups.find(({ keys }) => keys.includes(granteeKey(draft.grantee)))
   const [nowMs] = useState(() => network.client.nowMs())
-  const [choices, setChoices] = useState(() => firstChoices(draft, group, nowMs))
+  const purposes = sharingPurposesIn(allowed)
+  const wanted = firstChoices(draft, group, nowMs)
+  const purpose = purposes.find((each) => each === wanted.purpose) ?? purposes[0]!
+  const isOtherPurpose = (draft.request ?? group) !== undefined && purpose !== wanted.purpose
+  const [choices, setChoices] = useState<SharingChoices>({ ...wanted, purpose })
   const [at, setAt] = useState(0)
   const [isRefused, setRefused] = useState(false)
   const lead = text.stepFor(text.step(first + at, first + QUESTIONS.length), draft.name)
@@ -82,7 +109,17 @@ function Questions(props: {
     const replaced = (group?.terms ?? []).map((terms) =>
       termsSentences(terms, draft.name, sharing, network).join(' '),
     )
-    return <Review draft={draft} choices={choices} replaced={replaced} lead={lead} onBack={back} />
+    const policy = policyLimitsFor([choices.purpose], allowed)
+    return (
+      <Review
+        draft={draft}
+        policy={policy}
+        choices={choices}
+        replaced={replaced}
+        lead={lead}
+        onBack={back}
+      />
+    )
   }
   const isEmpty = choices.types?.length === 0
   const next = (): void => (isEmpty ? setRefused(true) : setAt(at + 1))
@@ -95,7 +132,8 @@ function Questions(props: {
     <Page title={QUESTIONS[at]!} tabTitle={text.tab} lead={lead} back={back}>
       <Form onSubmit={next}>
         {at === 0 && <What {...shared} />}
-        {at === 1 && <Why {...shared} />}
+        {at === 1 && isOtherPurpose && <Note tone="warning">{text.otherPurpose}</Note>}
+        {at === 1 && <Why {...shared} purposes={purposes} />}
         {at === 2 && (
           <HowLong {...shared} nowMs={nowMs} before={before} askedDays={draft.request?.days} />
         )}

@@ -20,7 +20,6 @@ interface Props {
 const draftOf = (person: StaffFound): SharingDraft => ({
   ...namedPerson(person),
   grantee: { account: person.account },
-  ...(person.role === 'researcher' && { purpose: 'HRESCH' }),
 })
 
 export function Who({ onChoose }: Props): JSX.Element {

@@ -24,7 +24,7 @@ export const text = {
 
   choices: 'Emergency access',
   choicesLead:
-    'In an emergency, a doctor or nurse can open your records for 4 hours without asking. They first see a summary: your allergies, medicines, health problems, serious past illnesses, operations, implants, vaccines, tests for germs, alerts and wishes about life support. They usually see a pregnancy only if you include sensitive records. You are told, and a privacy officer checks each use.',
+    'In an emergency, a doctor, nurse, midwife or paramedic can open your records for 4 hours without asking. They first see a summary: your allergies, medicines, health problems, serious past illnesses, operations, implants, vaccines, tests for germs, alerts and wishes about life support. They usually see a pregnancy only if you include sensitive records. You are told, and a privacy officer checks each use.',
   allow: 'Allow emergency access',
   refusing:
     'If this is off, doctors cannot see your allergies or medicines, even to save your life.',
@@ -83,7 +83,7 @@ export const text = {
   unconfirmed: 'Not confirmed yet',
   showAll: 'Show all',
   seeActivity: 'See what was read, and why',
-  someone: 'A doctor or nurse',
+  someone: 'A health professional',
   personAt: (name: string, hospital: string): string => `${name} at ${hospital}`,
   said: {
     erasureAnnounced: (when: string): string =>

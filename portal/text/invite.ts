@@ -28,6 +28,10 @@ export const text = {
   hasSignIn:
     'If the person is listed under Staff already, invite them from there, so that they stay one person.',
   role: 'Role',
+  roleReads: (purposes: string): string =>
+    `With a patient’s consent, the network’s rules let this role read for ${purposes}.`,
+  roleReadsNone: 'The network’s rules do not let this role read records for care or research.',
+  roleBreaksGlass: 'With a licence, it can open a chart in an emergency.',
   specialty: 'Specialty',
   noSpecialty: 'None',
   licensed: 'Has an active licence to practise',

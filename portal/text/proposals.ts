@@ -7,6 +7,14 @@ export const text = {
   lead: 'The member institutions decide together on the access policy and on who takes part.',
   empty: 'No proposals',
   emptyHint: 'A proposal appears here as soon as any institution makes one.',
+  upgrade: {
+    title: 'The access policy leaves out staff who treat patients',
+    lead: 'The members can vote to add these roles. Every rule in force stays, and nothing changes before the vote.',
+    gain: (words: string): string => `To ${words}.`,
+    propose: 'Propose adding them',
+    open: 'See the proposal',
+    refused: (reason: string): string => `Nothing was proposed: ${reason}.`,
+  },
   states: {
     open: 'Open',
     passed: 'Passed',

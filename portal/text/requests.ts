@@ -36,12 +36,6 @@ export const ask = {
   systemHint: 'The URI of the numbering scheme, such as urn:example:mrn.',
   anySystem:
     'Without a system, the same number may belong to a different person at another hospital. They would get your request too.',
-  purpose: 'Purpose',
-  purposes: {
-    TREAT: 'Treatment',
-    HRESCH: 'Research',
-    PUBHLTH: 'Public health',
-  } satisfies Record<SharingPurpose, string>,
   period: 'Period',
   message: 'Message (optional)',
   messageHint: (max: number): string =>

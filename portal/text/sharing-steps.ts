@@ -16,6 +16,9 @@ export const text = {
   noMatch: 'Nobody has that name',
   noMatchHint: 'Check the spelling, or try only their last name.',
   more: 'There are more people. Type more of the name.',
+  cannotShare: 'You cannot share with them',
+  notAllowed: (name: string): string =>
+    `The network’s rules do not let ${name} read records that you share here. If they care for you, ask them to speak to their hospital.`,
 
   what: 'What can they see?',
   records: 'Records',
@@ -32,6 +35,8 @@ export const text = {
 
   why: 'Why are you sharing?',
   reason: 'They can use your records only for this',
+  otherPurpose:
+    'The network’s rules do not allow the reason that was given before. Go on only if you agree to a reason below.',
   purposes: {
     TREAT: ['For my care', 'To treat you, or to give a second opinion.'],
     HRESCH: ['For research', 'To learn more about health and illness.'],

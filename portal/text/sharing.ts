@@ -31,7 +31,7 @@ export const text = {
   anyone: 'Any staff',
   inEmergency: 'Staff in an emergency',
   unnamed: 'Someone without a listed name',
-  wholeInstitution: 'All staff who work there',
+  wholeInstitution: 'Staff who work there',
   roleAt: (role: string, place: string): string => `${role} at ${place}`,
   worksAt: (place: string): string => `At ${place}`,
   appAt: (place: string): string => `An app, connected through ${place}`,

@@ -15,6 +15,7 @@ import { identityMethods, type IdentityPorts } from './identity.ts'
 import { mergeMethods, type MergePorts } from './merge.ts'
 import { noteMethods, type NotePorts } from './note.ts'
 import { noticeMethods, type NoticePorts } from './notice.ts'
+import { policyMethods, type PolicyPorts } from './policy.ts'
 import { recordMethods, type RecordPorts } from './record.ts'
 import { indexMethods, type IndexPorts } from './search-index.ts'
 import { searchMethods, type SearchPorts } from './search.ts'
@@ -33,6 +34,7 @@ export type RpcPorts = { readonly requests: RequestVerifier }
   & MergePorts
   & DirectoryPorts
   & ConsentPorts
+  & PolicyPorts
   & NotePorts
   & FamilyPorts
   & NoticePorts
@@ -57,6 +59,7 @@ const methods = [
   ...mergeMethods,
   ...directoryMethods,
   ...consentMethods,
+  ...policyMethods,
   ...noteMethods,
   ...familyMethods,
   ...noticeMethods,

@@ -100,6 +100,8 @@ async function* office(scene) {
   yield call('client_remove', { id: settings.id })
   yield call('clusterStatus')
   yield call('upkeepStatus')
+  yield call('reviewPolicyUpgrade')
+  yield call('proposePolicyUpgrade')
   const source = example('policy/psychiatry.cedar').toString()
   const { id: proposal } = await stele.proposePolicy(scene.office(2), { source, untilMs })
   const { signature } = await scene.ballotOf(1, proposal)

@@ -118,6 +118,8 @@ async function* charts({ callers: { patient, doctor, auditor } }) {
     'merge_status',
   ])
     yield rpc(name, { subject })
+  yield rpc('policy_purposes', { member: 1 })
+  yield rpc('policy_chartPurposes', { subject }, { secret: ['TREAT', 'grantee'] })
   yield rpc(
     'chart_access',
     { subject, purpose: 'TREAT' },

@@ -25,7 +25,8 @@ export const EXCUSED = {
     recordStaffDeparture, putWalletCopy, ownWalletCopy, offerWallet, getWalletCopy, takeWallet,
     app_describe, app_deny, app_list, app_launch, accessRequest_*, POST /auth/introspect,
     POST /auth/revoke, healthLink_revoke, stele wallet *, stele guardian *, stele representative *,
-    stele invite, stele identity *, stele staff *, stele client *, stele credential *, stele policy *`,
+    stele invite, stele identity *, stele staff *, stele client *, stele credential *, stele policy *,
+    policy_purposes, policy_chartPurposes, reviewPolicyUpgrade, proposePolicyUpgrade`,
 
   'It deals in ids, labels, consents, trails or the details of patients, and in no clinical content.': `
     emergency.review, consent_list, consent_directives, note_put, note_meanings, note_list, notice_list, record_list,

@@ -53,7 +53,7 @@ t.test('the matrix of roles and verbs: only a granted verb under an admitted rol
       at.world.certify(2, at.clinician.account, 'role', ROLES[role])
       allow(at, { actions: [granted] })
       for (const action of ACTIONS) {
-        const expected = ['physician', 'nurse', 'pharmacist'].includes(role) && action === granted && !['write', 'append', 'export'].includes(action)
+        const expected = ['physician', 'nurse', 'pharmacist', 'midwife', 'paramedic', 'dentist', 'therapist', 'care-coordinator'].includes(role) && action === granted && !['write', 'append', 'export'].includes(action)
         const decision = ask(at, at.clinician, { action, sections: action === 'query' ? [0] : [1] }).decision
         if (decision !== (expected ? 'permit' : 'deny')) t.fail(`${role} granted ${granted} asks to ${action}: ${decision}`)
       }

@@ -208,3 +208,24 @@ t.test(
     t.match(stderr, /has no effect, because Cedar policy version 2/)
   },
 )
+
+t.test('members add the treating roles to their own policy', async (t) => {
+  const { proposal } = await json(
+    'policy',
+    'propose',
+    file('own.cedar', example),
+    ...as(1),
+    ...key(1),
+  )
+  for (const member of [2, 3]) await json('policy', 'vote', proposal, ...as(member), ...key(member))
+  await certify('role', 'midwife')
+  t.equal(await readable(), 0)
+  t.match((await cli.run('policy', 'list', ...as(1))).stderr, /midwife[^]*stele policy upgrade/)
+  t.match(await json('policy', 'upgrade', ...as(1)), { state: 'draft', proposal: null })
+  const states = []
+  for (const member of [1, 1, 2, 3, 4])
+    states.push((await json('policy', 'upgrade', ...as(member), ...key(member))).state)
+  t.strictSame(states, ['open', 'open', 'open', 'passed', 'passed'])
+  t.equal(await readable(), 1, 'the rule about restricted records still holds')
+  t.notMatch((await cli.run('policy', 'list', ...as(1))).stderr, /upgrade/)
+})

@@ -79,6 +79,10 @@ t.test(
     await see(ward, 'Nobody shares records with you yet')
     await follow(phone, 'Home')
     await follow(phone, 'Share my records')
+    await phone.getByRole('searchbox').fill('adler')
+    await phone.getByRole('button', { name: 'Kim Adler' }).click()
+    await see(phone, 'rules do not let Kim Adler read')
+    await press(phone, 'Back')
     await phone.getByRole('searchbox').fill('rao')
     await phone.getByRole('button', { name: 'Dr Rao' }).click()
     for (const step of ['What can they see?', 'Why are you sharing?', 'For how long?']) {
@@ -91,6 +95,8 @@ t.test(
     await see(phone, 'Nobody else has asked for your records')
 
     await ward.getByRole('button', { name: NAME }).click()
+    await see(ward, 'Purpose: treatment.')
+    t.equal(await ward.getByLabel('Purpose').count(), 0)
     await press(ward, 'Open')
     await see(ward, 'Tennis elbow')
     await see(phone, /Dr Rao .*read \d+ records for treatment/)

@@ -129,6 +129,7 @@ t.test('a patient', { timeout: 1_800_000 }, async (t) => {
     await press(button('Dr Rao'))
     await arrive('What can they see?')
     await next('Why are you sharing?')
+    t.equal(await page.getByRole('radio').count(), 1, 'a physician reads only for care')
     await checkScreen(t, page, 'why')
     await next('For how long?')
     t.ok(await page.getByRole('radio', { name: '1 week' }).isChecked())
@@ -233,11 +234,16 @@ t.test('a patient', { timeout: 1_800_000 }, async (t) => {
     await t.rejects(sendAccessRequest(rao.client, at, { ...terms, message: 'x'.repeat(301) }), {
       code: 'GATEWAY_BAD_REQUEST',
     })
+    await t.rejects(sendAccessRequest(rao.client, at, { ...terms, purpose: 'HRESCH' }), {
+      code: 'GATEWAY_FORBIDDEN',
+      message: /policy does not let you read/,
+    })
     await sendAccessRequest(castellano.client, at, terms)
 
     const desk = await open('Dr Rao', 2, '/ask')
     await desk.getByLabel('Hospital that knows').selectOption('All hospitals')
     await desk.getByLabel('Patient identifier').fill('MRN-1001')
+    t.equal(await desk.getByLabel('Purpose').count(), 0)
     await desk.getByLabel('Period').selectOption('1 month')
     await desk.getByLabel('Message').fill(`I am Prof Lindqvist ${MARKUP}`)
     await desk.getByRole('button', { name: 'Send request' }).click()
@@ -278,11 +284,14 @@ t.test('a patient', { timeout: 1_800_000 }, async (t) => {
       { grantee: { member: 2 }, purposes: ['COC'], days: 9, codes },
       tags,
     )
+    const unusable = { grantee: { account: lindqvist.id }, purposes: ['TREAT'], days: 9 }
+    await grantConsent(ana.client, unusable, tags)
     const refusal = compileDirective({ effect: 'deny', topics: ['hiv'] }, tags, Date.now())
     await setDirective(ana.client, refusal)
     await goTo(page, '/sharing')
     const card = (name) => page.locator('.card', { has: page.getByRole('heading', { name }) })
     await card('Dr Rao').getByText('This includes mental health. Other sensitive').waitFor()
+    await card('Prof Lindqvist').getByText('They cannot read anything').waitFor()
     await see('Nobody can use your records about HIV, for any reason, with no end date.')
     await see('This does not cover your records at St Brigid Hospital.')
     await checkScreen(t, page, 'sharing')

@@ -32,6 +32,7 @@ import { patientId, memberNumber, prefixOf } from '../../support/references.ts'
 import { summaryPage } from '../../support/summary-page.ts'
 import { usage } from '../../support/usage.ts'
 import { forOption, wardParts } from '../../support/wards.ts'
+import { purposeFromConsent } from './chart-purpose.ts'
 
 interface ChartCommandOptions extends AnonymousFlags {
   readonly patient?: string
@@ -58,6 +59,8 @@ Examples:
   stele chart --wallet rao.json --subject HEX --details asking.json --out chart.json
   stele chart --wallet ana.json                  your own chart, from all your hospitals
   stele chart --for mia --reason "school forms"  as a representative or guardian
+
+Without --purpose, a chart that is shared with you for one purpose only is read for that purpose.
 
 The request appears in the patient's audit trail. If a part of the chart cannot be read, the rest
 is still written, the missing part is named on standard error, and the exit code is 5.`
@@ -139,7 +142,7 @@ function date(text: string): string {
 }
 
 async function run(words: string[], options: ChartCommandOptions, command: Command): Promise<void> {
-  const { action, purpose, auditor: auditors = [], out, wait, subject, directory } = options
+  const { action, auditor: auditors = [], out, wait, subject, directory } = options
   const patient = words.length > 0 ? words.join(' ') : (options.patient ?? subject)
   // A request stays in the audit trail, so everything that can fail here is checked before it.
   if (
@@ -187,6 +190,15 @@ async function run(words: string[], options: ChartCommandOptions, command: Comma
           : patient !== undefined
             ? await partsOfPatient(person, patient, options)
             : await ownParts(person, isRelationGiven(command)))
+    const isOrdinaryRead =
+      patient !== undefined && action === 'read' && !isAnonymous && !options.localPurpose
+    const purpose =
+      isOrdinaryRead && command.getOptionValueSource('purpose') === 'default'
+        ? await purposeFromConsent(
+            client,
+            parts.map((part) => part.subject),
+          )
+        : options.purpose
     const asked = { kind: 'read', purpose, subject: patient as Uint8Array } as const
     // Also those that `--latest` drops after the accounts are merged.
     const opened: ChartResource[] = []

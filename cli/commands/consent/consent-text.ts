@@ -13,6 +13,7 @@ import type { DirectiveTerms } from '../../../primitives/calls/directives.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { counted } from '../../support/chart-text.ts'
 import { say } from '../../support/output.ts'
+import { findPolicyLimits } from '../../../client/portal/sharing/policy-limits.ts'
 
 const ONCE = { attempts: 1 }
 
@@ -49,12 +50,33 @@ export async function warningsAbout(
   at: PatientAccount,
   consent: Pick<StoredConsent, 'id' | 'terms'>,
 ): Promise<string[]> {
-  const [overrides, older] = await Promise.all([
+  const [overrides, older, policy] = await Promise.all([
     attempt(() => overrideWarnings(client, at, consent), ONCE),
     olderRecordWarnings(client, at, consent.terms),
+    policyWarnings(client, at, consent.terms),
   ])
-  if (!(overrides instanceof SteleError)) return [...overrides, ...older]
-  return [`standing refusals could not be checked (${overrides.code})`, ...older]
+  if (!(overrides instanceof SteleError)) return [...policy, ...overrides, ...older]
+  return [...policy, `standing refusals could not be checked (${overrides.code})`, ...older]
+}
+
+/** Says where the consortium's policy refuses what a permit allows. */
+export async function policyWarnings(
+  client: Client,
+  { account }: PatientAccount,
+  { rules }: DirectiveTerms,
+): Promise<string[]> {
+  const limits = await attempt(() => findPolicyLimits(client, rules[0]!, { account }), ONCE)
+  if (limits === undefined) return []
+  if (limits instanceof SteleError)
+    return [`the network's policy could not be checked (${limits.code})`]
+  const purposes = limits.refused.join(' or ') || 'any purpose'
+  const refusal = `the network's policy does not let this grantee read for ${purposes}`
+  if (limits.isBlocked)
+    return [
+      `${refusal}, so this consent opens nothing unless their role, their licence or the policy changes`,
+    ]
+  if (limits.refused.length > 0) return [refusal]
+  return limits.isLimited ? ["the network's policy closes a part of what this consent allows"] : []
 }
 
 async function overrideWarnings(

@@ -34,7 +34,7 @@ import { afterSingleGrant, allHospitalsOption, grantEverywhere, revokeEverywhere
 import { registerAnonymous } from './anonymous.ts'
 import { registerLiftLimits } from './lift-limits.ts'
 import { registerImport } from './import.ts'
-import { printDirectives, type ListOptions } from './list.ts'
+import { printDirectives, warnOfPolicy, type ListOptions } from './list.ts'
 import { explainRevocation, revokeFor, warnOfExtensions } from './revoke.ts'
 
 interface GrantOptions extends SaveOptions, HolderOptions, RuleOptions {
@@ -182,6 +182,7 @@ async function list(options: ListOptions): Promise<void> {
     const shown = { ...options, allHospitals: all || accounts.length > 1 }
     if (options.directives !== true) await printGrants(client, accounts, shown).catch(explainUnlisted)
     await printDirectives(client, accounts, shown).catch(explainUnlisted)
+    if (options.json !== true) await warnOfPolicy(client, accounts)
   } finally {
     await client.transport.close()
   }

@@ -1,13 +1,18 @@
 /** The directives in `stele consent list`, each in sentences. */
 import type { StoredConsent } from '../../../client/directives/stored.ts'
-import { isCurrent, isLimiting, storedDirectives } from '../../../client/directives/stored.ts'
 import { learnMeanings } from '../../../client/directives/meanings.ts'
+import {
+  isCurrent,
+  isLimiting,
+  storedConsents,
+  storedDirectives,
+} from '../../../client/directives/stored.ts'
 import { describeConsent } from '../../../client/directives/sentences.ts'
 import type { Client } from '../../../client/create-client.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import { counted } from '../../support/chart-text.ts'
 import type { AccountsOptions, ConsentAccount } from '../../support/consent-accounts.ts'
-import { namesIn, statusOf } from './consent-text.ts'
+import { namesIn, policyWarnings, statusOf } from './consent-text.ts'
 import { print, printJson, say } from '../../support/output.ts'
 import { hospitalName } from '../../support/patient-accounts.ts'
 
@@ -78,4 +83,19 @@ function adviceOn(directive: StoredConsent, nowMs: number): string[] {
     )
   const command = keepsLimits ? 'lift-limits' : 'revoke'
   return [...lines, `To lift it: stele consent ${command} ${toHex(id)}`]
+}
+
+/** Warns of each current grant or directive that the policy refuses in whole or in part. */
+export async function warnOfPolicy(
+  client: Client,
+  accounts: readonly ConsentAccount[],
+): Promise<void> {
+  for (const at of accounts) {
+    const current = (await storedConsents(client, at)).filter((each) =>
+      isCurrent(each, client.nowMs()),
+    )
+    for (const { id, terms } of current)
+      for (const warning of await policyWarnings(client, at, terms))
+        say(`warning: consent ${toHex(id).slice(0, 12)}: ${warning}`)
+  }
 }

@@ -21,6 +21,7 @@ import type { ConfirmOptions } from './confirm-read-back.ts'
 import { upgradeProtocol } from './protocol-upgrade.ts'
 import type { UpgradeStatus } from './protocol-upgrade.ts'
 import { timeText } from '../../support/usage.ts'
+import { notePolicyUpgrade } from '../../support/policy-advice.ts'
 
 interface Options extends ConfirmOptions {
   readonly wait?: boolean
@@ -95,6 +96,7 @@ export function registerUpgrade(
         if (options.json === true) printJson({ ...status, readBack })
         else print([describe(status), ...describeReadBack(readBack, accounts)].join('\n'))
         if (!readBack.decided && readBack.accounts.length > 0) say(UNDECIDED)
+        await notePolicyUpgrade(client)
       } finally {
         await institution.close()
       }

@@ -27,6 +27,8 @@ import { readerOptions, withReader } from '../../support/reader-options.ts'
 import type { ReaderOptions } from '../../support/reader-options.ts'
 import { onlyMatch, prefixOf, Reference } from '../../support/references.ts'
 import { governanceSigner } from '../member/member.ts'
+import { findPolicyUpgrade } from '../../../institution/core/policy-upgrade.ts'
+import { notePolicyUpgrade } from '../../support/policy-advice.ts'
 
 interface Options {
   readonly config: string
@@ -40,6 +42,7 @@ type VoteOptions = Options & { readonly against?: boolean; readonly reason?: Vot
 
 /** The limit of 30 days is in block time, and this clock may be ahead of it. */
 const CLOCK_MARGIN_MS = 60_000
+const OPEN_DAYS = 7
 const PASSPHRASE_HELP =
   "file containing the governance key's passphrase (default: the institution's passphrase)"
 
@@ -79,7 +82,7 @@ Examples:
       'fail unless this version is still in force',
       integer(0, 0xffff_ffff),
     )
-    .option('--days <n>', 'number of days the proposal stays open', integer(1, 30), 7)
+    .option('--days <n>', 'number of days the proposal stays open', integer(1, 30), OPEN_DAYS)
     .addHelpText(
       'after',
       `
@@ -90,6 +93,29 @@ The file replaces the whole policy, including the default rule against lapsed li
 many yes votes as finality needs nodes: 2 of 3, 3 of 4, 4 of 5.`,
     )
     .action(propose)
+  institutionOptions(
+    policy
+      .command('upgrade')
+      .description('propose or vote for adding the treating roles that the policy lacks'),
+  )
+    .option(
+      '--governance <file>',
+      "this member's governance key file; without it, only print the draft",
+    )
+    .option('--governance-passphrase-file <file>', PASSPHRASE_HELP)
+    .addHelpText(
+      'after',
+      `
+Examples:
+  stele policy upgrade --config city-hospital/custodian.yaml > draft.cedar
+  stele policy upgrade --config city-hospital/custodian.yaml --governance governance.json
+
+Run it at each member. The first run proposes, and the others vote. It is safe to repeat. Every rule
+in force stays, and the new roles get the conditions that your policy sets for nurses.`,
+    )
+    .action((options: Options) =>
+      asInstitution(options, (institution) => upgrade(institution, options)),
+    )
   institutionOptions(
     policy
       .command('vote')
@@ -157,6 +183,7 @@ async function list(client: Client, { json }: ReaderOptions): Promise<void> {
   const proposals = await listPolicyProposals(client)
   const { members, needed } = await client.call('cluster_membership', {})
   if (json === true) return printJson({ needed, proposals })
+  await notePolicyUpgrade(client)
   if (proposals.length === 0) return say('no member has proposed a policy')
   const names = (numbers: readonly number[]): string =>
     numbers
@@ -175,42 +202,77 @@ async function list(client: Client, { json }: ReaderOptions): Promise<void> {
   say(`a proposal needs ${needed} yes votes`)
 }
 
-/** Repeating it with the same file continues with the proposal that it made before. */
+async function upgrade(institution: Institution, options: Options): Promise<void> {
+  const { client, member } = institution
+  const { version } = await getPolicy(client)
+  const found = await findPolicyUpgrade(client)
+  if (found === undefined) {
+    if (options.json === true) return printJson({ proposal: null, state: 'passed', version })
+    return say('the policy in force needs no upgrade; nothing was proposed')
+  }
+  const { source, gains, replaces, proposal } = found
+  say(
+    ['the upgrade keeps every rule in force, and adds rules for these roles to', ...gains].join(
+      '\n  ',
+    ),
+  )
+  if (options.governance === undefined) {
+    if (options.json === true)
+      printJson({ proposal: proposal?.id ?? null, state: 'draft', version, source })
+    else print(source.trimEnd())
+    return say('nothing was sent; add --governance FILE to vote for this draft')
+  }
+  if (proposal === undefined) {
+    const checked = formatPolicyFile(checkAndWarn(source).policy)
+    return proposeSource(institution, checked, { ...options, days: OPEN_DAYS, replaces })
+  }
+  if (!proposal.yes.includes(member)) return vote(institution, toHex(proposal.id), options)
+  if (options.json === true) return printJson({ proposal: proposal.id, state: 'open', version })
+  print('this member has voted; the proposal is open')
+}
+
 async function propose(file: string, options: ProposeOptions): Promise<void> {
   const source = formatPolicyFile((await readPolicyFile(file)).policy)
-  await asInstitution(options, async (institution) => {
-    const { client, member } = institution
-    const governanceKey =
-      options.governance === undefined ? undefined : await governanceKeyOf(institution, options)
-    const inForce = await getPolicy(client)
-    if (inForce.version > 0 && inForce.source === source) {
-      const { version } = inForce
-      if (options.json === true) return printJson({ proposal: null, state: 'passed', version })
-      return say(`this policy is already in force as version ${version}; nothing was proposed`)
-    }
-    const open = (await listPolicyProposals(client)).find(
-      (each) => each.member === member && each.state === 'open',
-    )
-    if (open !== undefined && open.source !== source) {
-      throw refusal('this member has another open proposal; withdraw it first', open)
-    }
-    const untilMs = client.nowMs() + options.days * DAY_MS - CLOCK_MARGIN_MS
-    const replaces = options.replaces ?? inForce.version
-    const { id: proposal } = open ?? (await proposePolicy(client, { source, untilMs, replaces }))
-    const hasVoted = open !== undefined && [...open.yes, ...open.no].includes(member)
-    const { state } =
-      governanceKey === undefined || hasVoted
-        ? { state: 'open' }
-        : await votePolicy(client, { proposal, vote: 'yes', governanceKey })
-    const version = state === 'passed' ? replaces + 1 : inForce.version
-    if (options.json === true) return printJson({ proposal, state, version })
-    print(toHex(proposal))
-    say(
-      state === 'open'
-        ? `proposed; members vote with: stele policy vote ${toHex(proposal).slice(0, 12)} --config FILE --governance FILE`
-        : `the policy is in force as version ${version}`,
-    )
-  })
+  await asInstitution(options, (institution) => proposeSource(institution, source, options))
+}
+
+/** Repeating it with the same policy continues with the proposal that it made before. */
+async function proposeSource(
+  institution: Institution,
+  source: string,
+  options: ProposeOptions,
+): Promise<void> {
+  const { client, member } = institution
+  const governanceKey =
+    options.governance === undefined ? undefined : await governanceKeyOf(institution, options)
+  const inForce = await getPolicy(client)
+  if (inForce.version > 0 && inForce.source === source) {
+    const { version } = inForce
+    if (options.json === true) return printJson({ proposal: null, state: 'passed', version })
+    return say(`this policy is already in force as version ${version}; nothing was proposed`)
+  }
+  const open = (await listPolicyProposals(client)).find(
+    (each) => each.member === member && each.state === 'open',
+  )
+  if (open !== undefined && open.source !== source) {
+    throw refusal('this member has another open proposal; withdraw it first', open)
+  }
+  const untilMs = client.nowMs() + options.days * DAY_MS - CLOCK_MARGIN_MS
+  const replaces = options.replaces ?? inForce.version
+  const { id: proposal } = open ?? (await proposePolicy(client, { source, untilMs, replaces }))
+  const hasVoted = open !== undefined && [...open.yes, ...open.no].includes(member)
+  const { state } =
+    governanceKey === undefined || hasVoted
+      ? { state: 'open' }
+      : await votePolicy(client, { proposal, vote: 'yes', governanceKey })
+  const version = state === 'passed' ? replaces + 1 : inForce.version
+  if (options.json === true) return printJson({ proposal, state, version })
+  print(toHex(proposal))
+  say(
+    state === 'open'
+      ? `proposed; members vote with: stele policy vote ${toHex(proposal).slice(0, 12)} --config FILE --governance FILE`
+      : `the policy is in force as version ${version}`,
+  )
 }
 
 async function vote(institution: Institution, prefix: string, options: VoteOptions): Promise<void> {

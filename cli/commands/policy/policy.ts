@@ -12,6 +12,7 @@ import { readPolicyFile, readPolicyInput } from '../../support/policy-file.ts'
 import { readerOptions, withReader } from '../../support/reader-options.ts'
 import type { ReaderOptions } from '../../support/reader-options.ts'
 import { findProposal, policyProposalId, registerVoting } from './policy-voting.ts'
+import { notePolicyUpgrade } from '../../support/policy-advice.ts'
 
 interface ShowOptions extends ReaderOptions {
   readonly version?: number
@@ -120,6 +121,7 @@ async function show(client: Client, { version, proposal, json }: ShowOptions): P
     say(`version ${found.version}, ${origin}; ${found.inForce ? 'in force' : 'not in force'}`)
   }
   print(found.source.trimEnd())
+  if ('inForce' in found && found.inForce) await notePolicyUpgrade(client)
 }
 
 async function check(file: string, { json }: { readonly json?: boolean }): Promise<void> {

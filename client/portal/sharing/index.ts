@@ -1,7 +1,7 @@
 /** What the patient's screens need to list, change and word consents and the audit trail. */
 export { capacityOf } from '../../audit/capacity.ts'
 export { PURPOSE_WORDS, typeNoun } from '../../audit/words.ts'
-export type { Purpose } from '../../../primitives/calls/purposes.ts'
+export { purposeCovers, type Purpose } from '../../../primitives/calls/purposes.ts'
 export type { RpcFinding } from '../../../primitives/rpc-types.ts'
 export type { HospitalOutcome, Sharer } from './accounts.ts'
 export { extendSharing, refusalsAgainst, saveSharing } from './save.ts'
@@ -18,3 +18,4 @@ export { applyToMerged, listOwnMerges, restateOwnRefusals, type OwnMerge } from 
 export { checkSharing, type SharingCheck } from './check.ts'
 export { INCLUDED_MAX, type IncludedRecord } from './choices.ts'
 export type { LeftOut } from './left-out.ts'
+export { policyLimitsFor, sharingPurposesIn, type PolicyLimits } from './policy-limits.ts'

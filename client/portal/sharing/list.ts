@@ -19,6 +19,7 @@ import { accountsOf, hasChart, type Sharer, type SharerAccount } from './account
 import { granteeKey, type Grantee, type SharingChoices } from './choices.ts'
 import { choicesOf, plainRules, type PlainRule } from './plain-rules.ts'
 import { isOwnResearchConsent } from './research.ts'
+import type { PolicyLimits } from './policy-limits.ts'
 
 /** A device's consent to collect shares nothing, and is managed with the device. */
 const isOfDevice = ({ terms: { rules } }: StoredConsent): boolean =>
@@ -37,6 +38,8 @@ export interface SharedTerms {
   readonly copies: readonly { readonly at: SharerAccount; readonly consent: StoredConsent }[]
   /** The hospitals that have a chart of the patient, but not these terms. */
   readonly missingAt: readonly number[]
+  /** Absent for a refusal or a stopped sharing, and if the node did not answer. */
+  readonly policy?: PolicyLimits | undefined
 }
 
 /** All consents of one grantee. A refusal, or a permit for several, is a group of its own. */
@@ -155,9 +158,21 @@ export async function listSharing(
       terms: [...groupBy(own, ({ meaning }) => meaning).values()].map(termsOf),
     }))
   }
+  const withPolicy = async (terms: SharedTerms): Promise<SharedTerms> => {
+    const { findPolicyLimits } = await import('./policy-limits.ts')
+    const { at, consent } = terms.copies[0]!
+    const policy = await lookUp('roles', () =>
+      findPolicyLimits(client, consent.terms.rules[0]!, { account: at.account, signal }),
+    )
+    return { ...terms, policy }
+  }
+  const groups = groupsOf('active').map(async (group) => ({
+    ...group,
+    terms: await Promise.all(group.terms.map(withPolicy)),
+  }))
   const unread = accounts.filter((_, i) => results[i] instanceof SteleError)
   return {
-    groups: groupsOf('active'),
+    groups: await Promise.all(groups),
     stopped: groupsOf('revoked'),
     people: new Map(people),
     unread: unread.map(({ member }) => member),

@@ -24,9 +24,18 @@ export const attesterOf = (node: number): Signer => signerOf(`attestation ${node
 const GENESIS_MS = 1_750_000_000_000n
 const NAMES = ['hospital-a', 'clinic-b', 'lab-c', 'institute-d']
 
+/** The default of releases 0.1.0 to 0.4.0. The published vectors depend on it. */
+export const FIRST_PURPOSE_TABLE: Genesis['parameters']['policy'] = [
+  { purpose: 'TREAT', roles: ['physician', 'nurse', 'pharmacist'], licence: false },
+  { purpose: 'ETREAT', roles: ['physician', 'nurse'], licence: false },
+  { purpose: 'HRESCH', roles: ['researcher'], licence: false },
+  { purpose: 'PUBHLTH', roles: ['researcher'], licence: false },
+  { purpose: 'PATRQT', roles: ['physician', 'nurse', 'pharmacist', 'clerk'], licence: false },
+]
+
 export function sampleGenesis(members = 4): Genesis {
   return {
-    v: 1, network: 'sample', kind: 'development', timeMs: GENESIS_MS, parameters: DEFAULT_PARAMETERS,
+    v: 1, network: 'sample', kind: 'development', timeMs: GENESIS_MS, parameters: { ...DEFAULT_PARAMETERS, policy: FIRST_PURPOSE_TABLE },
     members: NAMES.slice(0, members).map((name, i) => {
       const member = i + 1
       const keys = { transportKey: signerOf(`transport ${member}`).publicKey, attestationKey: attesterOf(member).publicKey }

@@ -5,8 +5,10 @@ import {
   ACCESS_REQUEST_LIMITS as LIMITS,
   mayAskForAccess,
 } from '../../../client/portal/access-request-terms.ts'
-import { SHARING_PURPOSES } from '../../../client/portal/sharing/choices.ts'
+import { SHARING_PURPOSES, type SharingPurpose } from '../../../client/portal/sharing/choices.ts'
+import { sharingPurposesIn } from '../../../client/portal/sharing/policy-limits.ts'
 import { toHex } from '../../../primitives/bytes.ts'
+import { errorCode } from '../../../primitives/error.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { forbidden } from '../../core/refusal.ts'
 import { CLOSED } from '../../core/schemas.ts'
@@ -38,8 +40,11 @@ export function serveAccessRequests(api: PortalApi, context: GatewayContext): vo
 
   api.open('accessRequest_send', sendParams, async (terms, request) => {
     const signer = await api.signerOf(request, 'accessRequest_send', terms)
-    if (!mayAskForAccess(signer))
-      throw forbidden('only staff in a clinical role may ask for access')
+    const purposes = await purposesToAskFor(context, signer)
+    if (!purposes.includes('TREAT'))
+      throw forbidden("only staff whom the network's policy lets treat may ask for access")
+    if (!purposes.includes(terms.purpose))
+      throw forbidden(`the network's policy does not let you read for the purpose ${terms.purpose}`)
     const asker = toHex(signer.account)
     const auth = String(request.headers['stele-auth'])
     await requests.accept(asker, { id: randomUUID(), terms, auth })
@@ -54,6 +59,21 @@ export function serveAccessRequests(api: PortalApi, context: GatewayContext): vo
     await requests.close(patientOf(signer), answer)
     return {}
   })
+}
+
+async function purposesToAskFor(
+  { institution }: GatewayContext,
+  signer: Signer,
+): Promise<readonly SharingPurpose[]> {
+  if (signer.kind !== 'clinician') return []
+  try {
+    const params = { account: toHex(signer.account) }
+    return sharingPurposesIn((await institution.client.callSigned('policy_purposes', params)).items)
+  } catch (error) {
+    // A node of an earlier release cannot tell, so the role decides.
+    if (errorCode(error) !== 'RPC_METHOD_UNKNOWN') throw error
+    return mayAskForAccess(signer) ? SHARING_PURPOSES : []
+  }
 }
 
 function patientOf({ kind, isOwn, account }: Signer): string {

@@ -1,6 +1,6 @@
 /** Sends a ballot that an administrator signed in the browser, after the checks of the commands. */
 import { Type, type Static } from 'typebox'
-import { listPolicyProposals } from '../../../client/actions/policy.ts'
+import { listPolicyProposals, proposePolicy } from '../../../client/actions/policy.ts'
 import { sendAndWait } from '../../../client/actions/wait-for-receipt.ts'
 import type { Client } from '../../../client/create-client.ts'
 import type { Institution } from '../../../institution/core/institution.ts'
@@ -22,7 +22,7 @@ import { Refusal } from '../../core/refusal.ts'
 import type { PortalApi } from '../../core/api.ts'
 import { CLOSED, hex, hex32 } from '../../core/schemas.ts'
 import { methodsFor } from '../../core/staff-methods.ts'
-import type { ProposalReview } from '../../../client/portal/proposals.ts'
+import type { PolicyUpgradeReview, ProposalReview } from '../../../client/portal/proposals.ts'
 import { checkShares, losingMembers, lossTexts } from '../../../institution/core/share-check.ts'
 import {
   affectedNode,
@@ -31,6 +31,8 @@ import {
   type ShareEffects,
 } from '../../../institution/core/share-effects.ts'
 import { findUnreadyNodes } from '../../../institution/core/upgrade-readiness.ts'
+import { findPolicyUpgrade, type PolicyUpgrade } from '../../../institution/core/policy-upgrade.ts'
+import { DAY_MS } from '../../../primitives/time.ts'
 
 const ballotParams = Type.Object(
   {
@@ -43,6 +45,9 @@ const ballotParams = Type.Object(
   CLOSED,
 )
 
+const PROPOSAL_MS = 7 * DAY_MS
+
+const noParams = Type.Object({}, CLOSED)
 const reviewParams = Type.Object({ proposal: hex32 }, CLOSED)
 
 interface SignedBallot {
@@ -60,6 +65,30 @@ export function serveVotes(api: PortalApi, context: GatewayContext): void {
   methodsFor(['administrator'], api)('reviewProposal', reviewParams, ({ proposal }) =>
     review(context.institution, proposal),
   )
+  methodsFor(['administrator'], api)('reviewPolicyUpgrade', noParams, async () =>
+    describeUpgrade(await findPolicyUpgrade(context.institution.client)),
+  )
+  methodsFor(['administrator'], api)('proposePolicyUpgrade', noParams, () =>
+    context.locks.run('vote', () => proposeUpgrade(context.institution)),
+  )
+}
+
+const describeUpgrade = (upgrade: PolicyUpgrade | undefined): PolicyUpgradeReview => ({
+  gains: upgrade?.gains ?? [],
+  proposal: upgrade?.proposal ? toHex(upgrade.proposal.id) : null,
+})
+
+async function proposeUpgrade({ client, member }: Institution): Promise<PolicyUpgradeReview> {
+  const upgrade = await findPolicyUpgrade(client)
+  if (upgrade === undefined || upgrade.proposal !== undefined) return describeUpgrade(upgrade)
+  const proposals = await listPolicyProposals(client)
+  if (proposals.some((each) => each.member === member && each.state === 'open'))
+    throw refuse('this institution has another open proposal of a policy')
+  const { source, replaces, gains } = upgrade
+  await requireValid(source)
+  const untilMs = client.nowMs() + PROPOSAL_MS
+  const { id } = await proposePolicy(client, { source, replaces, untilMs })
+  return { gains, proposal: toHex(id) }
 }
 
 const changeIn = ({ change }: RpcProposal): MembershipChange =>

@@ -26,7 +26,7 @@ export const text: typeof en.text = {
 
   choices: 'Acceso de emergencia',
   choicesLead:
-    'En una emergencia, el personal médico o de enfermería puede abrir sus registros durante 4 horas sin pedir permiso. Primero ve un resumen: sus alergias, medicamentos, problemas de salud, enfermedades graves anteriores, operaciones, implantes, vacunas, cultivos, alertas y deseos sobre la reanimación. Por lo general, solo ve un embarazo si usted incluye los registros delicados. Usted recibe un aviso, y un responsable de privacidad revisa cada uso.',
+    'En una emergencia, el personal médico, paramédico, de enfermería o de partos puede abrir sus registros durante 4 horas sin pedir permiso. Primero ve un resumen: sus alergias, medicamentos, problemas de salud, enfermedades graves anteriores, operaciones, implantes, vacunas, cultivos, alertas y deseos sobre la reanimación. Por lo general, solo ve un embarazo si usted incluye los registros delicados. Usted recibe un aviso, y un responsable de privacidad revisa cada uso.',
   allow: 'Permitir el acceso de emergencia',
   refusing:
     'Si lo desactiva, los médicos no podrán ver sus alergias ni sus medicamentos, ni siquiera para salvarle la vida.',

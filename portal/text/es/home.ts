@@ -20,6 +20,7 @@ export const text: typeof en.text = {
   requestsUnread: (places) => `No pudimos consultar las solicitudes en ${places}.`,
   access: 'Quién puede ver sus registros',
   until: (day) => `hasta el ${day}`,
+  blocked: 'pero las normas de la red no le permiten leer',
   noEnd: 'sin fecha de fin',
   seeSharing: 'Ver detalles',
   health: 'Su salud',

@@ -16,6 +16,9 @@ export const text: typeof en.text = {
   noMatch: 'Nadie tiene ese nombre',
   noMatchHint: 'Revise cómo lo escribió, o pruebe solo con el apellido.',
   more: 'Hay más personas. Escriba más letras del nombre.',
+  cannotShare: 'No puede compartir con esta persona o entidad',
+  notAllowed: (name) =>
+    `Las normas de la red no permiten que ${name} lea los registros que usted comparte aquí. Si le atiende, pídale que hable con su hospital.`,
 
   what: '¿Qué podrán ver?',
   records: 'Registros',
@@ -32,6 +35,8 @@ export const text: typeof en.text = {
 
   why: '¿Para qué comparte?',
   reason: 'Solo podrán usar sus registros para esto',
+  otherPurpose:
+    'Las normas de la red no permiten el motivo indicado antes. Continúe solo si acepta uno de estos motivos.',
   purposes: {
     TREAT: ['Para mi atención médica', 'Para darle tratamiento o una segunda opinión.'],
     HRESCH: ['Para investigación', 'Para saber más sobre la salud y las enfermedades.'],

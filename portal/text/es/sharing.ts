@@ -34,7 +34,7 @@ export const text: typeof en.text = {
   anyone: 'Todo el personal',
   inEmergency: 'El personal en una emergencia',
   unnamed: 'Alguien sin nombre en la lista',
-  wholeInstitution: 'Todo el personal que trabaja allí',
+  wholeInstitution: 'El personal que trabaja allí',
   roleAt: (role, place) => `${role} en ${place}`,
   worksAt: (place) => `En ${place}`,
   appAt: (place) => `Una aplicación, conectada a través de ${place}`,
