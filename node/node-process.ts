@@ -26,8 +26,7 @@ import { createRpcPorts } from './api/index.ts'
 import { watchBackupsTask, type BackupWatch } from './backup/metrics.ts'
 import { carryOverTask } from './charts/carry-over.ts'
 import { ChartService } from './charts/chart-service.ts'
-import { MAIN, PARTS } from './directory/directory-formats.ts'
-import { DirectoryService } from './directory/directory-service.ts'
+import { openDirectories } from './directory/directory-service.ts'
 import { readerOf } from '../contracts/index.ts'
 import { isMemberPortal } from '../contracts/membership/announce.ts'
 import { PackMonitor } from './charts/pack-monitor.ts'
@@ -178,9 +177,8 @@ export class NodeProcess {
     const searchKeys = new SearchKeyHolder(keys.attestation, this.#node.parts, this.#logger)
     await searchKeys.start(earlier)
     const searches = startAnswering(keys.attestation, { parts: this.#node.parts, keys: searchKeys, blobs: this.#vault.blobs, inventory: this.#vault.inventory, reads: new NodeReads(this.#node), logger: this.#logger, metrics: this.#register })
-    const directories = { main: new DirectoryService(keys, MAIN, { parts, tasks }), parts: new DirectoryService(keys, PARTS, { parts, tasks }) }
-    for (const service of Object.values(directories)) await service.open()
-    const peerRenewal = new PeerRenewal({ parts, vault: this.#vault, services: [charts.notes, ...Object.values(directories)], changes: this.#node.changes, logger, signal: this.#vault.archiving.signal })
+    const directories = await openDirectories(keys, { parts, tasks })
+    const peerRenewal = new PeerRenewal({ parts, vault: this.#vault, services: [charts.notes, directories.main, directories.parts], changes: this.#node.changes, logger, signal: this.#vault.archiving.signal })
     peerRenewal.listen()
     this.#vault.archiving.repeat(...peerRenewal.background)
     const monitor = new PackMonitor(this.#node, { inventory: this.#vault.inventory, store: charts.store, peerRenewal, logger, metrics: this.#register, signal })

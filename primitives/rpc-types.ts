@@ -1109,6 +1109,14 @@ export interface RpcMergeStatus {
   readonly inherited: number
   /** refusals that an unmerge has left on this account */
   readonly kept: number
+  readonly erasure?: {
+    /** the erased accounts that reach the others */
+    readonly erased: readonly string[]
+    /** the merged accounts that staff must erase too, or separate */
+    readonly undecided: readonly string[]
+    /** nobody can read those; false before protocol 5 */
+    readonly areClosed: boolean
+  }
   /** the length of the whole history */
   readonly changes: number
   /** oldest first, at most 500 */
@@ -1854,6 +1862,27 @@ export interface SignedMethods {
     readonly result: {
       /** nodes that store it */
       readonly copies: number
+    }
+  }
+  /** Lists the times for which a staff directory now gives other names than this node saw then. */
+  directory_changes: {
+    readonly params: {
+      /** member institution, from 1 */
+      readonly member: number
+      readonly accounts: readonly string[]
+    }
+    readonly result: {
+      /** ms since the epoch, UTC */
+      readonly sinceMs: number
+      readonly items: ReadonlyArray<{
+        /** account id */
+        readonly account: string
+        /** ms since the epoch, UTC */
+        readonly fromMs: number
+        /** ms since the epoch, UTC */
+        readonly untilMs: number
+        readonly change: 'changed' | 'deleted' | 'added'
+      }>
     }
   }
   /** Lists the grants of a patient account. */

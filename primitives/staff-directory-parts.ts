@@ -16,6 +16,12 @@ export const PART_COUNT = 128
 /** Account ids are hashes, so the parts fill evenly. */
 export const partOf = (account: Uint8Array): number => account[0]! % PART_COUNT
 
+/** In `directory_changes`, this account stands for the institution's display name. */
+export const INSTITUTION_ENTRY = new Uint8Array(32)
+
+/** The most accounts in one such request. */
+export const CHANGES_ACCOUNTS_MAX = 256
+
 /** A name that the account had until a rename. */
 const formerName = struct({ account: fixedBytes(32), name: displayText, untilMs: u64 })
 export type FormerName = Infer<typeof formerName>

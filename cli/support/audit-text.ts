@@ -2,7 +2,7 @@
 import type { AuditGap, DescribedEntry } from '../../client/actions/index.ts'
 import type { AuditWarning } from '../../client/actions/list-audit.ts'
 import type { AuditRecord } from '../../client/audit/opened-records.ts'
-import { auditSentence } from '../../client/audit/sentence.ts'
+import { auditSentence, nameRemarks } from '../../client/audit/sentence.ts'
 import type { Visit } from '../../client/audit/visits.ts'
 import { typeNoun } from '../../client/audit/words.ts'
 import { toHex } from '../../primitives/bytes.ts'
@@ -109,8 +109,8 @@ function nameText({ requester }: DescribedEntry): string {
   const { kind, name, title, left, directory } = requester
   if (kind === 'patient' || kind === 'institution')
     return `none, because it is ${kind === 'patient' ? "a patient's" : "the institution's"} account`
-  if (name === null) return `unknown: ${NAME_PROBLEMS[directory]}`
-  return `${name}${title === null ? '' : `, ${title}`}${left ? ' (has left)' : ''}`
+  if (name === null) return `unknown: ${NAME_PROBLEMS[directory]}${nameRemarks(requester)}`
+  return `${name}${nameRemarks(requester)}${title === null ? '' : `, ${title}`}${left ? ' (has left)' : ''}`
 }
 
 function recordRow(each: AuditRecord): string[] {

@@ -12,6 +12,7 @@ import { descriptionOf, oneLine, proofOf, statedReasonOf } from './export-facts.
 import { mergeSentence } from './merge-sentence.ts'
 import type { Requester } from './requesters.ts'
 import { timeOf } from './trail-range.ts'
+import { institutionWords, nameRemarks } from './sentence.ts'
 
 export interface AuditEvent extends Readonly<Record<string, unknown>> {
   readonly resourceType: 'AuditEvent'
@@ -133,7 +134,7 @@ function requestingAgent(entry: ExportedEntry): object {
     requester?.role ? { text: requester.role } : undefined,
   ].filter(Boolean)
   const bases = decision.decision === 'deny' || isOwn ? [] : (opened?.bases ?? [decision.basis])
-  const name = oneLine(requester?.name ?? '')
+  const name = requester ? oneLine((requester.name ?? '') + nameRemarks(requester)) : ''
   return {
     type: concept('v3-ParticipationType', 'IRCP'),
     ...(role.length > 0 && { role }),
@@ -145,11 +146,15 @@ function requestingAgent(entry: ExportedEntry): object {
 }
 
 function organization(
-  { member, institution }: Pick<Requester, 'member' | 'institution'>,
+  { member, ...named }: Pick<Requester, 'member' | 'institution' | 'isInstitutionRenamed'>,
   role: object,
 ): object {
   const identifier = { system: CHART_URLS.member, value: String(member) }
-  const who = { type: 'Organization', identifier, display: oneLine(institution) || String(member) }
+  const who = {
+    type: 'Organization',
+    identifier,
+    display: oneLine(institutionWords(named)) || String(member),
+  }
   return { role: [role], who, requestor: false }
 }
 

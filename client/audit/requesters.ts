@@ -1,6 +1,6 @@
 /** Says who the accounts in an audit trail are, from the ledger and the signed staff directories. */
 import { roleKey, roleRow } from '../../primitives/audit-rows.ts'
-import { toHex } from '../../primitives/bytes.ts'
+import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { ROLES } from '../../primitives/calls/attributes.ts'
 import type { Role } from '../../primitives/calls/attributes.ts'
 import { newClientKeysKey, newClientKeysRow } from '../../primitives/calls/client-keys.ts'
@@ -15,6 +15,8 @@ import type { DirectoryState } from '../staff/fetch-directory.ts'
 import { nameAt } from '../staff/former-names.ts'
 import { entryOfPerson, provenPeople, withLinked } from '../staff/people.ts'
 import type { Attempt } from './attempt.ts'
+import { INSTITUTION_ENTRY } from '../../primitives/staff-directory-parts.ts'
+import { fetchNameReports, findNameChange, type NameChange } from '../staff/name-changes.ts'
 
 /** Nothing here comes from what the requester typed. */
 export interface Requester {
@@ -28,10 +30,16 @@ export interface Requester {
   /** `unavailable`: no node served directories. */
   readonly directory: DirectoryState | 'unavailable'
   /**
-   * The person's name at the time of the request, which is the same for all linked accounts. If that
+   * The person's name at the time of the request, from the accounts that were linked by then. If that
    * time is unknown, every name that the person has had, joined by " / ".
    */
   readonly name: string | null
+  /** The account's own name at that time, if `name` is a linked account's and differs. */
+  readonly accountName?: string
+  /** What the institution has done since to the name that it gave for that time. */
+  readonly nameChange?: NameChange
+  /** The institution had another display name at that time. */
+  readonly isInstitutionRenamed?: true
   /** The person's accounts in hex, if there are several. */
   readonly accounts?: readonly string[]
   readonly title: string | null
@@ -68,11 +76,16 @@ export async function loadRequesters(
   const linkedTo = (own: readonly Uint8Array[]): readonly Uint8Array[] =>
     accountsOf ? withLinked(accountsOf, own) : own
   const fetching = [...members].map(async ([member, { operatorKey }]) => {
-    const found = await attempt('names', () =>
-      fetchDirectory(client, { member, operatorKey, accounts: linkedTo(ids) }, options),
-    )
+    const own = linkedTo(ids.filter((id) => isStaffOf(member, accounts.get(toHex(id)))))
+    const [found, reports] =
+      (await attempt('names', () =>
+        Promise.all([
+          fetchDirectory(client, { member, operatorKey, accounts: own }, options),
+          fetchNameReports(client, member, [INSTITUTION_ENTRY, ...own], options),
+        ]),
+      )) ?? []
     const staff = new Map(found?.directory?.staff.map((entry) => [toHex(entry.account), entry]))
-    return [member, { ...found, staff }] as const
+    return [member, { ...found, staff, reports }] as const
   })
   const services = ids.filter((id) => accounts.get(toHex(id))?.kind === 'service')
   const [newKeys, roles, directories] = await Promise.all([
@@ -94,7 +107,20 @@ export async function loadRequesters(
     const memberName = members.get(member)?.name ?? `member ${member}`
     const found = directories.get(member)
     const linked = linkedTo([id])
-    const entry = isStaffOf(member, account) ? entryOfPerson(linked, found?.staff) : undefined
+    // A later link must not put another account's name on this one's old entries.
+    const links = accountsOf?.(id).find((each) => equalBytes(each.account, id))?.links ?? []
+    const later = links.filter(({ sinceMs }) => sinceMs > (timeMs ?? 0))
+    const linkedThen = linked.filter(
+      (other) => !later.some((each) => equalBytes(each.account, other)),
+    )
+    const staff = isStaffOf(member, account) ? found?.staff : undefined
+    const entry = entryOfPerson(linkedThen, staff)
+    const [name = null, accountName] = [entry, staff?.get(toHex(id))].map(
+      (each) => each && nameAt(each, found?.former ?? [], timeMs),
+    )
+    const changeOf = (named: Uint8Array): NameChange | undefined =>
+      findNameChange(found?.reports ?? [], named, timeMs)
+    const nameChange = linkedThen.map(changeOf).find(Boolean)
     const row = roles?.(roleKey(id, member))
     const certified = row === undefined ? undefined : decode(roleRow, row)
     const holds = certified !== undefined && (timeMs ?? 0) < certified.until
@@ -107,7 +133,10 @@ export async function loadRequesters(
       memberName,
       institution: found?.directory?.name ?? memberName,
       directory: found?.state ?? 'unavailable',
-      name: entry === undefined ? null : nameAt(entry, found?.former ?? [], timeMs),
+      name,
+      ...(accountName && accountName !== name && { accountName }),
+      ...(nameChange && { nameChange }),
+      ...(changeOf(INSTITUTION_ENTRY) === 'changed' && { isInstitutionRenamed: true }),
       ...(linked.length > 1 && { accounts: linked.map(toHex) }),
       title: entry?.title ?? null,
       left: entry?.left ?? false,

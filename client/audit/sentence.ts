@@ -104,17 +104,28 @@ function capacityWords(
   return family && `${isDenial ? 'claiming to be' : 'as'} ${whose} ${family}`
 }
 
+/** What follows a name that is not simply the one that the account had at the time. */
+export function nameRemarks({ accountName, nameChange }: Requester): string {
+  const alias = accountName ? ` (signed in as ${printable(accountName)})` : ''
+  return nameChange ? `${alias} (name ${nameChange} later)` : alias
+}
+
+export const institutionWords = (
+  of: Pick<Requester, 'institution' | 'isInstitutionRenamed'>,
+): string => printable(of.institution) + (of.isInstitutionRenamed ? ' (renamed later)' : '')
+
 /** The subject of a sentence. It ends with a comma if it ends with a role. */
 export function requesterWords(account: Uint8Array, requester: Requester | null): string {
   if (requester === null) return `Account ${toHex(account).slice(0, 12)}`
   const { kind } = requester
-  const name = requester.name && printable(requester.name)
-  const institution = printable(requester.institution)
+  const remarks = nameRemarks(requester)
+  const name = requester.name && printable(requester.name) + remarks
+  const institution = institutionWords(requester)
   const role = requester.role?.replaceAll('-', ' ')
   if (kind === 'institution') return institution
   if (kind === 'patient') return `A patient of ${institution}`
   if (kind === 'anonymous') return `An anonymous ${role ?? 'member of staff'} at ${institution}`
-  if (name === null) return `An unnamed ${role ?? `${kind} account`} at ${institution}`
+  if (name === null) return `An unnamed ${role ?? `${kind} account`}${remarks} at ${institution}`
   return role === undefined ? `${name} at ${institution}` : `${name}, ${role} at ${institution},`
 }
 

@@ -27,10 +27,13 @@ export type Visit<T extends DescribedEntry = DescribedEntry> = Omit<T, 'sentence
 }
 
 /** A search, an export and a write each have their own sentence, so they do not join a reading. */
-function kindOf(entry: AuditEntry): string {
+function kindOf(entry: AuditEntry & Partial<Pick<DescribedEntry, 'requester'>>): string {
   const { decision, opened, details, detailsState, search } = entry
   return JSON.stringify([
     toHex(decision.requester),
+    // A visit shows one name, which must not cover an earlier entry's name or its mark.
+    entry.requester?.name,
+    entry.requester?.nameChange,
     toHex(decision.subject),
     decision.purpose,
     opened?.localPurpose && toHex(opened.localPurpose),

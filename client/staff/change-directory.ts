@@ -14,7 +14,7 @@ export interface DirectoryChange {
   }[]
   /** Marks people as having left. Old audit entries keep their names. */
   readonly remove?: readonly Uint8Array[]
-  /** Deletes entries, so that old audit entries lose the names too. */
+  /** Deletes entries, so that old audit entries say that the name was deleted. */
   readonly forget?: readonly Uint8Array[]
 }
 

@@ -64,6 +64,22 @@ function tryToOpen<T>(
   }
 }
 
+/** The answers of the nodes that give one. Throws only if none does. */
+export async function askEveryNode<T>(
+  client: Client,
+  ask: (node: Client, own?: SignedOptions) => Promise<T>,
+): Promise<T[]> {
+  const { transport } = client
+  const once = { retries: 0, timeoutMs: NODE_MS }
+  const settled = await Promise.allSettled(
+    transport
+      .nodes()
+      .map((node) => unlessSilent(transport, node, ask(withTransport(client, node), once))),
+  )
+  const answers = settled.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []))
+  return answers.length > 0 ? answers : [await ask(client)]
+}
+
 interface Answer {
   readonly node: Client
   readonly directory: string | null
@@ -120,19 +136,7 @@ export async function fetchDirectory(
     ...(await node.callSigned('directory_get', { member }, { ...own, ...options })),
     node,
   })
-  const settled = await Promise.allSettled(
-    client.transport
-      .nodes()
-      .map((node) =>
-        unlessSilent(
-          client.transport,
-          node,
-          ask(withTransport(client, node), { retries: 0, timeoutMs: NODE_MS }),
-        ),
-      ),
-  )
-  const answers = settled.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []))
-  if (answers.length === 0) answers.push(await ask(client))
+  const answers = await askEveryNode(client, ask)
   const copies = answers.flatMap(({ directory }) => directory ?? [])
   const trusted = { chain: client.chain.id, member, operatorKey }
   const { state, directory } = chooseDirectory(copies, trusted)

@@ -44,6 +44,10 @@ export class NodeDirectory implements DirectoryPort {
     return { items }
   }
 
+  async changes(member: number, accounts: readonly string[]): ReturnType<DirectoryPort['changes']> {
+    return this.#services.history.findChanges(member, [...new Set(accounts)])
+  }
+
   publish(directory: string, caller: Caller): Promise<{ copies: number }> {
     return this.#publish(this.#services.main, directory, caller)
   }

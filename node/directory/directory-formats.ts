@@ -10,6 +10,7 @@ export interface SignedDocument {
     readonly member: number
     readonly part?: number
     readonly sequence: number
+    readonly name?: string
     readonly staff: readonly StaffEntry[]
     readonly former?: readonly FormerName[]
   }

@@ -4,7 +4,7 @@ import type { Account } from '../../primitives/calls/identity.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { isStaffOf, supersedes } from '../../primitives/staff-directory.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
-import { slotOf } from './directory-formats.ts'
+import { slotOf, type SignedDocument } from './directory-formats.ts'
 import type { DirectoryStore } from './directory-store.ts'
 
 export interface DirectoryLedger {
@@ -44,7 +44,7 @@ export class DirectoryKeeper {
   }
 
   /** Stores a directory, or throws DIRECTORY_*. Taking the same bytes again is no error. */
-  async take(bytes: Uint8Array): Promise<void> {
+  async take(bytes: Uint8Array): Promise<SignedDocument> {
     const signed = this.#store.format.open(this.#ledger.chain, bytes)
     const { member, sequence, staff, former = [] } = signed.directory
     const operatorKey = this.#ledger.operatorKey(member)
@@ -77,5 +77,6 @@ export class DirectoryKeeper {
         details: { sequence, held: held?.directory.sequence },
       })
     })
+    return signed
   }
 }

@@ -21,9 +21,10 @@ import { errorCode, SteleError } from '../../primitives/error.ts'
 import { PART_COUNT } from '../../primitives/staff-directory-parts.ts'
 import { DIRECTORY_LIMITS } from '../../primitives/staff-directory.ts'
 import type { NodeParts } from '../runtime/node-parts.ts'
-import type { DirectoryFormat } from './directory-formats.ts'
+import { MAIN, PARTS, type DirectoryFormat, type SignedDocument } from './directory-formats.ts'
 import { DirectoryKeeper } from './directory-keeper.ts'
 import { DirectoryStore } from './directory-store.ts'
+import { NameHistory } from './name-history.ts'
 
 const TIMEOUT_MS = 4_000
 /** One peer is asked each time, in turn. */
@@ -37,24 +38,55 @@ const heads = array(struct({ member: u32, key: fixedBytes(32), sequence: u32 }),
   max: 1024 * PART_COUNT,
 })
 
-type Parts = Pick<NodeParts, 'config' | 'executor' | 'network' | 'rules' | 'world'>
+type Parts = Pick<NodeParts, 'clock' | 'config' | 'executor' | 'network' | 'rules' | 'world'>
 
 /** One for the main documents, and one for the parts. */
-export type Directories = Readonly<Record<'main' | 'parts', DirectoryService>>
+export interface Directories extends Readonly<Record<'main' | 'parts', DirectoryService>> {
+  readonly history: NameHistory
+}
+
+interface Collaborators {
+  readonly parts: Parts
+  readonly tasks: Tasks
+  readonly onStored: (document: SignedDocument) => Promise<void>
+}
+
+/** Opens the folders, and begins the exchange with the other nodes. */
+export async function openDirectories(
+  keys: NodeKeys,
+  { parts, tasks }: Omit<Collaborators, 'onStored'>,
+): Promise<Directories> {
+  const onStored = ({ directory }: SignedDocument): Promise<void> => history.note(directory)
+  const services = {
+    main: new DirectoryService(keys, MAIN, { parts, tasks, onStored }),
+    parts: new DirectoryService(keys, PARTS, { parts, tasks, onStored }),
+  }
+  const history = new NameHistory(
+    { folder: join(parts.config.dataDir, 'name-history'), secret: keys.attestation },
+    {
+      stores: { main: services.main.store, parts: services.parts.store },
+      blockTimeMs: () => Number(parts.executor.tip.timeMs),
+      nowMs: () => parts.clock.nowMs(),
+      logger: tasks.logger,
+    },
+  )
+  for (const { store } of Object.values(services)) await store.start()
+  await history.start()
+  for (const service of Object.values(services)) service.listen()
+  return { ...services, history }
+}
 
 export class DirectoryService {
   readonly store: DirectoryStore
   readonly #keeper: DirectoryKeeper
   readonly #parts: Parts
   readonly #tasks: Tasks
+  readonly #onStored: Collaborators['onStored']
 
-  constructor(
-    keys: NodeKeys,
-    format: DirectoryFormat,
-    { parts, tasks }: { parts: Parts; tasks: Tasks },
-  ) {
+  constructor(keys: NodeKeys, format: DirectoryFormat, { parts, tasks, onStored }: Collaborators) {
     this.#parts = parts
     this.#tasks = tasks
+    this.#onStored = onStored
     const { logger } = tasks
     const { chain } = parts.rules
     const folder = join(parts.config.dataDir, format.name)
@@ -68,9 +100,8 @@ export class DirectoryService {
     })
   }
 
-  /** Opens the folder, and begins the exchange with the other nodes. Call it once. */
-  async open(): Promise<void> {
-    await this.store.start()
+  /** Begins the exchange with the other nodes. Call it once, after the store has started. */
+  listen(): void {
     const { sync, raft } = this.#parts.network
     sync.handle(this.store.format.name, (_from, body) => this.#answer(decode(question, body)))
     raft.onPeerChange((node, connected) => {
@@ -157,7 +188,7 @@ export class DirectoryService {
   #take(signed: Uint8Array): Promise<void> {
     if (this.#tasks.signal.aborted)
       throw new SteleError({ code: 'NODE_STOPPING', message: 'the node is stopping' })
-    return this.#tasks.track(this.#keeper.take(signed))
+    return this.#tasks.track(this.#keeper.take(signed).then(this.#onStored))
   }
 
   async #ask<T>(node: number, asked: Question, answer: Schema<T>): Promise<T | undefined> {

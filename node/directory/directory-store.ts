@@ -22,7 +22,7 @@ export interface DirectoryStoreOptions {
 }
 
 /** Damage, another attestation key, or another chain. */
-const UNREADABLE = ['KEY_STORE_DAMAGED', 'KEY_STORE_WRONG_KEY', 'DIRECTORY_INVALID']
+export const UNREADABLE = ['KEY_STORE_DAMAGED', 'KEY_STORE_WRONG_KEY', 'DIRECTORY_INVALID']
 
 export class DirectoryStore {
   readonly format: DirectoryFormat

@@ -55,8 +55,19 @@ function whatOf({ count, records }: Entry): string {
   return text.records(count ?? 0)
 }
 
+/** The sentences that say where the names are not simply those of the time. */
+export function nameRemarks(requester: Entry['requester']): string[] {
+  const { accountName, nameChange, isInstitutionRenamed } = requester ?? {}
+  const remarks = []
+  if (accountName) remarks.push(text.signedInAs(accountName))
+  if (nameChange) remarks.push(text.nameChanges[nameChange])
+  if (isInstitutionRenamed) remarks.push(text.hospitalRenamed)
+  return remarks
+}
+
 export function entrySentence(entry: Entry): string {
-  const sentence = decisionSentence(entry)
+  const remarks = isOwn(entry) ? [] : nameRemarks(entry.requester)
+  const sentence = [decisionSentence(entry), ...remarks].join(' ')
   const newKeyMs = entry.requester?.newKeyMs
   return newKeyMs === undefined ? sentence : `${sentence} ${text.newKey(formatDate(newKeyMs))}`
 }

@@ -13,6 +13,7 @@ import { List, Row } from '../ui/list.tsx'
 import { Note } from '../ui/page.tsx'
 import { Empty } from '../ui/states.tsx'
 import { hospitalsOf } from './accounts.ts'
+import { nameRemarks } from '../activity/sentence.ts'
 
 const FIRST_SHOWN = 8
 
@@ -74,9 +75,14 @@ export function NoticeList(props: {
   const network = useNetwork()
   const { patientAccounts } = useSession()
   const [hasAll, setAll] = useState(false)
-  const detailOf = ({ timeMs, account, disputed }: OwnNotice): string => {
+  const detailOf = ({ timeMs, account, disputed, clinician }: OwnNotice): string => {
     const place = patientAccounts.filter((each) => toHex(each.account.id) === toHex(account))
-    return [formatMoment(timeMs), hospitalsOf(network, place), disputed && text.unconfirmed]
+    return [
+      formatMoment(timeMs),
+      hospitalsOf(network, place),
+      disputed && text.unconfirmed,
+      ...nameRemarks(clinician ?? null),
+    ]
       .filter(Boolean)
       .join(' · ')
   }

@@ -87,6 +87,13 @@ export const text = {
   recovered: (who: string, what: string): string => `${who} restored its keys to ${what}.`,
 
   requestCount: (count: number): string => `${count.toLocaleString('en')} requests`,
+  signedInAs: (name: string): string => `They signed in as ${name}.`,
+  nameChanges: {
+    changed: 'The hospital changed this name later.',
+    deleted: 'The hospital deleted the name later.',
+    added: 'The hospital added this name later.',
+  },
+  hospitalRenamed: 'The hospital had another name then.',
   newKey: (day: string): string => `This system got a new key on ${day}.`,
   alsoListed: (count: number): string =>
     `Only the titles of ${count.toLocaleString('en')} more were shown.`,

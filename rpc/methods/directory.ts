@@ -1,11 +1,20 @@
 /** Methods for the institutions' signed staff directories. */
-import { Type } from 'typebox'
-import { PART_COUNT } from '../../primitives/staff-directory-parts.ts'
+import { Type, type Static } from 'typebox'
+import { CHANGES_ACCOUNTS_MAX, PART_COUNT } from '../../primitives/staff-directory-parts.ts'
 import { DIRECTORY_LIMITS } from '../../primitives/staff-directory.ts'
 import type { Caller } from '../ports.ts'
 import { methodDefiner } from '../registry.ts'
 import { SAMPLE } from '../samples.ts'
-import { auth, hexUpTo, memberNumber, nullable, record } from '../schema.ts'
+import {
+  accountId,
+  auth,
+  hexUpTo,
+  memberNumber,
+  nullable,
+  oneOf,
+  record,
+  timeMs,
+} from '../schema.ts'
 import { callerOf } from '../signed.ts'
 
 export interface DirectoryPort {
@@ -13,6 +22,7 @@ export interface DirectoryPort {
     member: number,
   ): Promise<{ directory: string | null; parts?: { part: number; sequence: number }[] }>
   parts(member: number, parts: readonly number[]): Promise<{ items: (string | null)[] }>
+  changes(member: number, accounts: readonly string[]): Promise<Static<typeof nameChanges>>
   publishPart(part: string, caller: Caller): Promise<{ copies: number }>
   publish(directory: string, caller: Caller): Promise<{ copies: number }>
 }
@@ -130,4 +140,41 @@ const publishPart = defineMethod({
   handle: (ports, { part }, context) => ports.directory.publishPart(part, callerOf(context)),
 })
 
-export const directoryMethods = [get, publish, parts, publishPart] as const
+const nameChanges = record({
+  sinceMs: timeMs,
+  items: Type.Array(
+    record({
+      account: accountId,
+      fromMs: timeMs,
+      untilMs: timeMs,
+      change: oneOf(['changed', 'deleted', 'added']),
+    }),
+  ),
+})
+
+const changes = defineMethod({
+  name: 'directory_changes',
+  summary:
+    'Lists the times for which a staff directory now gives other names than this node saw then.',
+  description:
+    "For any account that is not suspended. The node has watched the directory from `sinceMs` on. An account of zeros stands for the institution's display name. The answer has no proof, so ask every node.",
+  params: {
+    member: memberNumber,
+    accounts: Type.Array(accountId, { minItems: 1, maxItems: CHANGES_ACCOUNTS_MAX }),
+    auth,
+  },
+  result: nameChanges,
+  errors: ['RPC_UNAUTHENTICATED'],
+  examples: [
+    {
+      name: 'no name was rewritten',
+      params: { member: 2, accounts: ['00'.repeat(32)], auth: SAMPLE.auth },
+      result: { sinceMs: 1_750_000_000_000, items: [] },
+    },
+  ],
+  access: 'signed',
+  rateClass: 'read',
+  handle: (ports, { member, accounts }) => ports.directory.changes(member, accounts),
+})
+
+export const directoryMethods = [get, publish, parts, publishPart, changes] as const

@@ -75,6 +75,7 @@ async function* ledger({ net, callers: { patient, doctor, 'operator 1': operator
   const empty = { member: 1, part: 0, sequence: 1, staff: [], former: [] }
   const part = signPart(net.chain.id, empty, operator.client.signer().signer)
   yield rpc('directory_publishPart', { part: toHex(part) })
+  yield rpc('directory_changes', { member: 1, accounts: ['00'.repeat(32)] })
   yield rpc('directory_parts', { member: 1, parts: [0] })
 }
 

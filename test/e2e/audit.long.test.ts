@@ -423,6 +423,30 @@ await t.test('listed auditors get the details of format 1 requests and of denial
   })
 })
 
+await t.test('an old entry keeps its name, or says what became of it', async (t) => {
+  const { id: account, client } = await enrol(2, 'clinician')
+  async function publish(change) {
+    await cluster.catchUp()
+    await publishDirectory(clinic, change)
+  }
+  const rename = (name) => publish({ add: [{ account, name }] })
+  async function readers() {
+    const text = await stele('audit', ...asAna)
+    return [...text.matchAll(/UTC {2}(.*?)(?:, physician)? at /g)].slice(0, 2).map(([, who]) => who)
+  }
+  for (const name of ['Dr Vik', 'Dr Aas']) {
+    await rename(name)
+    await requestChart(client, asked)
+  }
+  t.same(await readers(), ['Dr Aas', 'Dr Vik'])
+  await publish({ forget: [account] })
+  t.equal((await readers())[0], 'An unnamed physician (name deleted later)')
+  await rename('Dr Aas')
+  t.same(await readers(), ['Dr Aas', 'Dr Aas (name changed later)'])
+  t.match(await stele('audit', 'export', ...asAna), /"name": ?"Dr Aas \(name changed later\)"/)
+  await publish({ forget: [account] })
+})
+
 await t.test('after a rotation of the operator key, one command publishes again', async (t) => {
   const { folder: own, name } = cluster.nodes[1]
   const governing = (member) => [

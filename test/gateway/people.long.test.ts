@@ -162,11 +162,15 @@ t.test('a refusal holds by both ways in, before and after the link', LONG, async
   const onWarning = (warning) => t.fail(warning.kind)
   const options = { requester: wallet.account, onWarning, onGap: ({ error }) => t.error(error) }
   for await (const { requester, decision } of stele.exportAudit(patient.client, options))
-    seen.add(`${toHex(decision.requester)} ${requester.name}`)
+    seen.add(`${toHex(decision.requester)} ${requester.name}, ${requester.accountName}`)
   t.same(
-    [...seen],
-    [signIn, wallet].map(({ id }) => `${id} Dr Ingrid Solberg`),
-    'one name, also in the earlier entries',
+    [...seen].sort(),
+    [
+      `${signIn.id} I. Solberg, undefined`,
+      `${signIn.id} Dr Ingrid Solberg, I. Solberg`,
+      `${wallet.id} Dr Ingrid Solberg, undefined`,
+    ].sort(),
+    'one name from the link on, and the earlier entries keep theirs',
   )
 })
 

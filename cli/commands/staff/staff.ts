@@ -68,7 +68,7 @@ network can read it. The institution's own node must be running.`,
 This does not end the account's access. \`stele staff left\` does both.`,
   )
     .requiredOption('--account <person>', 'name, account id or id prefix', staffId)
-    .option('--forget', 'delete the entry, so that old audit entries lose the name too')
+    .option('--forget', 'delete the entry, so that old audit entries say that the name was deleted')
     .action(remove)
 
   command('list', "show the institution's directory", '').action(list)

@@ -80,6 +80,13 @@ export const text: typeof en.text = {
   recovered: (who, what) => `${who} recuperó las claves de ${what}.`,
 
   requestCount: (count) => counted(count, 'solicitud', 'solicitudes'),
+  signedInAs: (name) => `Entró como ${name}.`,
+  nameChanges: {
+    changed: 'El hospital cambió este nombre después.',
+    deleted: 'El hospital borró el nombre después.',
+    added: 'El hospital agregó este nombre después.',
+  },
+  hospitalRenamed: 'El hospital tenía otro nombre entonces.',
   newKey: (day) => `Este sistema recibió una clave nueva el ${day}.`,
   alsoListed: (count) => `De ${count} más solo se mostró el título.`,
 }
