@@ -29,6 +29,7 @@ import { adoptConfirmedAccounts } from './identity/read-back-upgrade.ts'
 import { identityV2 } from './identity/version-2.ts'
 import { identityV3 } from './identity/version-3.ts'
 import { identityV4 } from './identity/version-4.ts'
+import { identityV5 } from './identity/version-5.ts'
 import { announce } from './membership/announce.ts'
 import { MEMBERSHIP_V5_CODES } from './membership/codes.ts'
 import { membership } from './membership/contract.ts'
@@ -86,7 +87,7 @@ const THIRD: readonly Contract[] = [
 const FOURTH: readonly Contract[] = [chartsV3, consentV4, identityV4]
 
 /** The versions that protocol 5 adds. */
-const FIFTH: readonly Contract[] = [chartsV4, consentV5]
+const FIFTH: readonly Contract[] = [chartsV4, consentV5, identityV5]
 
 /** A network may skip a protocol, so each brings the newest version of every changed contract. */
 const over = (older: readonly Contract[], newer: readonly Contract[]): Contract[] => [

@@ -60,6 +60,7 @@ import {
   searchText,
 } from './patients/identity-claims.ts'
 import { bareRowsAnswer, rowsAnswer, rowsRequest } from './messages/studies.ts'
+import { reviewList } from './patients/identity-reviews.ts'
 import { reviewAnswer, reviewRequest } from './messages/reviews.ts'
 import { indexCommand, indexStatus } from './messages/index-status.ts'
 import { tombstoneAnswer, tombstoneRequest } from './messages/tombstones.ts'
@@ -293,8 +294,24 @@ export const REQUESTS = {
     request: reviewRequest,
     answer: tagged('reviews', reviewAnswer),
     timeoutMs: ({ kind }) =>
-      kind === 'unchecked' || kind === 'claimant' ? TIMEOUT_MS.scan : TIMEOUT_MS.usual,
+      ['unchecked', 'claimant', 'decide'].includes(kind) ? TIMEOUT_MS.scan : TIMEOUT_MS.usual,
     method: 'custom',
+  }),
+  /** The reviews of accounts that are merged with an erased one. */
+  erasureReviews: defineRequest({
+    request: empty,
+    answer: tagged('erasureReviews', reviewList),
+    timeoutMs: TIMEOUT_MS.scan,
+    ifUnknown: () => [],
+  }),
+  /** Erases what moved visits left in this chart, if their patients have erased it since. */
+  eraseFirstCopies: defineRequest({
+    request: oneAccount,
+    answer: done,
+    timeoutMs: TIMEOUT_MS.scan,
+    servesErased: true,
+    needsBackup: false,
+    ifUnknown: () => undefined,
   }),
   /** Pairs of accounts that have one record number. */
   duplicates: defineRequest({

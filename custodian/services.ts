@@ -20,6 +20,8 @@ import { FactStore } from './candidates/fact-store.ts'
 import { Compactor } from './compaction/compactor.ts'
 import type { CustodianConfig } from '../custodian-api/config/config.ts'
 import { dueErasuresTask } from './erasure/due-erasures.ts'
+import { eraseFirstCopies, listDestinations } from './erasure/first-copies.ts'
+import { MergedErasures } from './erasure/merged-erasures.ts'
 import { withoutMergedDuplicates } from './patients/duplicates.ts'
 import { IdentityChecker } from './patients/identity-checker.ts'
 import { erasesOnlyCopies, ErasureFollower } from './erasure/erasure-follower.ts'
@@ -194,6 +196,12 @@ export function createServices(
   const updates = new Updates({ client, door: custodian, member, packs }, signal)
   const repair = new PackRepair({ ...options, packsPerSecond: config.repairPacksPerSecond }, parts)
   const compactor = new Compactor({ ...options, masterKey }, parts)
+  const mergedErasures = new MergedErasures({ ...parts, member, door: custodian })
+  const followUps = {
+    askAboutMerged: (log: ChartLog) => mergedErasures.ask(log),
+    listDestinations: (subject: Uint8Array) => listDestinations(parts, subject),
+    eraseFirstCopies: (subject: Uint8Array) => eraseFirstCopies(parts, subject),
+  }
   const linker = new Linker(
     { directory, masterKey },
     {
@@ -201,6 +209,7 @@ export function createServices(
       member,
       door: custodian,
       isInheriting,
+      followUps,
       async restoreLevels(logs) {
         const { restoreLevels } = await import('./links/restore-levels.ts')
         await restoreLevels({ client, door: custodian, member, keys, packs }, logs)
@@ -245,6 +254,7 @@ export function createServices(
     backups,
     addOns: addOnServices,
     erasures,
+    mergedErasures,
     tombstones,
     identity,
     indexer,

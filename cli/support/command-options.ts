@@ -89,7 +89,7 @@ export interface Person {
   /** Changes the wallet file, and `wallet` with it. */
   change(change: (wallet: Wallet) => void): Promise<void>
   /** Removes the relation's tag key and meanings from the wallet file. */
-  eraseTagKey(): Promise<void>
+  eraseTagKey(relation?: number): Promise<void>
 }
 
 /** Throws `CLIENT_CHAIN_MISMATCH` for a wallet of another chain. */
@@ -128,7 +128,7 @@ export async function openPerson(options: PersonOptions): Promise<Person> {
   return {
     client, wallet, relation,
     change: (change) => changeWallet(options.wallet, passphrase, change).then(() => change(wallet)),
-    eraseTagKey: () => changeWallet(options.wallet, passphrase, (now) => now.eraseTagKey(relation)),
+    eraseTagKey: (index = relation) => changeWallet(options.wallet, passphrase, (now) => now.eraseTagKey(index)),
     remember: async (meanings, index = relation) => {
       if (meanings.length > 0) await changeWallet(options.wallet, passphrase, (now) => { for (const meaning of meanings) now.tags(index).add(meaning) })
     },

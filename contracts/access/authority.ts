@@ -24,7 +24,7 @@ import type { Labelled } from '../../primitives/calls/condition-bits.ts'
 import { OPENING_ACTIONS } from '../../primitives/calls/labels.ts'
 import { isInternal } from '../../primitives/calls/pack-labels.ts'
 import { LINKS_PROTOCOL, PLANS_PROTOCOL } from '../../primitives/protocol.ts'
-import { custodianMember, hasChart, isChartClosed } from '../charts/read.ts'
+import { custodianMember, hasChart } from '../charts/read.ts'
 import { RECOVERY_TIMES } from '../charts/custody.ts'
 import { successionKeyFor } from '../charts/succession.ts'
 import { heads, recoveries } from '../charts/tables.ts'
@@ -40,6 +40,7 @@ import { LinkJudge, type LabelJudge } from './link-judge.ts'
 import { asOverseer } from './oversight.ts'
 import { NOT_FOUND, RESTRICTED } from './verdict.ts'
 import type { Ground, UseSources, Verdict } from './verdict.ts'
+import { isClosedToReaders } from '../identity/merges/erasures.ts'
 
 export type { Ground, UseSources }
 
@@ -139,7 +140,7 @@ function decideByLabels(
   if (subject === undefined || !hasChart(subject)) return deny('not-found')
   if (reader.get(heads, use.subject)?.erased === true) return deny('not-found')
   // A recovery must still bring back the keys of a chart whose erasure may be undone.
-  if (use.capacity !== 'recovery' && isChartClosed(reader, sources.protocol, use.subject)) {
+  if (use.capacity !== 'recovery' && isClosedToReaders(reader, sources.protocol, use.subject)) {
     return deny('not-found')
   }
 

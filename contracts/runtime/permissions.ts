@@ -28,6 +28,7 @@ export const COIN_WRITES = {
  */
 export const PERMISSIONS = {
   identity: {
+    'identity.spared': 'write', 'charts.rows': 'read',
     ...MERGE_READS, 'identity.merges': 'write', 'identity.mergeHistory': 'write', 'identity.restatements': 'write', 'charts.heads': 'read', 'charts.closedCharts': 'read', 'charts.successors': 'read',
     'guardians.families': 'write', 'guardians.keyChanges': 'write',
     'identity.keyHandovers': 'write',
@@ -52,6 +53,7 @@ export const PERMISSIONS = {
     'charts.heads': 'read', 'charts.marks': 'read',
   },
   access: {
+    'identity.spared': 'read',
     'charts.successionKeys': 'read', 'charts.openSuccessions': 'read',
     'guardians.approvalHeights': 'read',
     'charts.citations': 'read', 'charts.olderCitations': 'read', 'charts.versionLimits': 'read',

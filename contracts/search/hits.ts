@@ -15,7 +15,7 @@ import { selectEntries } from '../access/selection.ts'
 import { NOT_FOUND } from '../access/verdict.ts'
 import type { UseSources, Verdict } from '../access/verdict.ts'
 import { foldRecords } from '../charts/fold-records.ts'
-import { custodianMember, isChartClosed } from '../charts/read.ts'
+import { custodianMember } from '../charts/read.ts'
 import { heads } from '../charts/tables.ts'
 import { accounts } from '../identity/accounts.ts'
 import type { Account } from '../identity/accounts.ts'
@@ -23,6 +23,7 @@ import { policyJudge } from '../policy/judge.ts'
 import type { Reader } from '../runtime/table.ts'
 import { handleKeys, openSearches } from './tables.ts'
 import type { OpenSearch } from './tables.ts'
+import { isClosedToReaders } from '../identity/merges/erasures.ts'
 
 /** Undefined once the permit has ended, or while the requester is suspended. */
 export function openSearchOf(
@@ -74,7 +75,7 @@ export function disclosureOf(
   const { kind, purpose, fields } = search
   if (account === undefined || kind === 'enrolment') return undefined
   if (kind === 'emergency') {
-    if (isChartClosed(sources.reader, sources.protocol, subject)) return undefined
+    if (isClosedToReaders(sources.reader, sources.protocol, subject)) return undefined
     return inEmergency(sources, requester, search, subject, account)
   }
   const asked = { action: 'query', part: 'descriptor', capacity: 'self' } as const

@@ -16,7 +16,13 @@ import { accountList } from './identity-claims.ts'
 const id32 = fixedBytes(32)
 const many = { max: 1_000_000 }
 
-export const REVIEW_REASONS = ['duplicate', 'deceased', 'deceased-elsewhere', 'disputed'] as const
+export const REVIEW_REASONS = [
+  'duplicate',
+  'deceased',
+  'deceased-elsewhere',
+  'disputed',
+  'erased-merge',
+] as const
 export type ReviewReason = (typeof REVIEW_REASONS)[number]
 
 const doubtFields = {

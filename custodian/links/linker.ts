@@ -2,6 +2,7 @@
  * Decides when the custodian completes the labels of stored records: their place in the emergency
  * summary, and from protocol 4 on their links. It also erases what the links show to be left over,
  * and takes the names of other records out of stored ones.
+ * The same passes follow erasures to merged accounts, and to the charts that moved visits have left.
  *
  * It scans every chart once, and again after the votes for protocols 4 and 5.
  * In between it follows the ledger's changes,
@@ -16,7 +17,12 @@ import type { Changes } from '../../host/changes.ts'
 import type { Task } from '../../host/tasks.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
-import { CHARTS_PROTOCOL, LINKS_PROTOCOL, NAMES_PROTOCOL } from '../../primitives/protocol.ts'
+import {
+  AUTHORITY_PROTOCOL,
+  CHARTS_PROTOCOL,
+  LINKS_PROTOCOL,
+  NAMES_PROTOCOL,
+} from '../../primitives/protocol.ts'
 import { sleep } from '../../primitives/retry.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import { eraseLeftovers, hasErasure } from './leftovers.ts'
@@ -42,6 +48,13 @@ export interface LinkerParts extends LinkParts, NameParts {
   readonly erasuresApplied: () => Promise<void>
   /** Whether an inherited chart is not whole yet. */
   readonly isPending?: (subject: Uint8Array) => Promise<boolean>
+  readonly followUps?: {
+    /** Returns the merged accounts that wait for staff to decide on their erasure. */
+    askAboutMerged(log: ChartLog): Promise<readonly string[]>
+    /** Returns the accounts to which visits were moved from this one. */
+    listDestinations(subject: Uint8Array): Promise<readonly string[]>
+    eraseFirstCopies(subject: Uint8Array): Promise<void>
+  }
   /** The scan waits while this is true, because inherited charts would fail one by one. */
   readonly isInheriting?: () => boolean
   /** Closes what cites a record whose level the custodian has lost. The scan calls it. */
@@ -83,7 +96,15 @@ export class Linker {
 
   /** For an erasure, which does not wait for the scan to reach its chart. */
   async eraseLinked(subject: Uint8Array): Promise<void> {
-    if ((await this.#readProtocol()) < LINKS_PROTOCOL) return
+    if ((await this.#readProtocol()) >= LINKS_PROTOCOL) await this.#linkNow(subject)
+    // The ledger's changes leave out a chart that is erased altogether.
+    await this.#withLogs(toHex(subject), async ([log]) => {
+      if (log?.head.erased) await this.#followErasures(log)
+      return true
+    })
+  }
+
+  async #linkNow(subject: Uint8Array): Promise<void> {
     const { feed, scan, failed, hasLinks } = this.#progress
     const account = toHex(subject)
     const since = hasLinks && scan === null && !failed.includes(account) ? (feed?.height ?? 0) : 0
@@ -190,6 +211,7 @@ export class Linker {
   /** Completes the entries that changed above a height. Returns whether none is left. */
   #settle(account: string, since: number): Promise<boolean> {
     return this.#withLogs(account, async (logs) => {
+      if (logs[0] !== undefined) await this.#followErasures(logs[0])
       const isLinked = !this.#progress.hasLinks || (await this.#link(account, logs, since))
       if (since === 0) await this.#parts.restoreLevels?.(logs)
       const isSummarized = await completeSummary(this.#parts, logs, BigInt(since))
@@ -197,6 +219,29 @@ export class Linker {
       const isUnnamed = !this.#progress.hasLinks || (await removeNames(this.#parts, logs, names))
       return isLinked && isSummarized && isUnnamed
     })
+  }
+
+  async #followErasures(log: ChartLog): Promise<void> {
+    const { followUps } = this.#parts
+    // Before protocol 3, nothing is merged, and an erasure has no delay in which to undo it.
+    if (followUps === undefined || this.#protocol < AUTHORITY_PROTOCOL) return
+    const { movedFrom } = this.#progress
+    const { subject, waiting, isClosed } = log.chart
+    const account = toHex(subject)
+    const undecided = await followUps.askAboutMerged(log)
+    const hasMisfiled = log.rows.some(
+      ({ change }) => change.kind === 'withdrawal' && change.value.reason === 'wrong-patient',
+    )
+    if (hasMisfiled) {
+      // Noted first, so that an erasure is either seen below or finds the note.
+      for (const to of await followUps.listDestinations(subject))
+        movedFrom[to] = [...new Set([...(movedFrom[to] ?? []), account])]
+      await followUps.eraseFirstCopies(subject)
+    }
+    if (!hasErasure(log) && !isClosed && waiting.size === 0) return
+    const group = [account, ...(log.merged ?? []), ...undecided]
+    for (const source of new Set(group.flatMap((each) => movedFrom[each] ?? [])))
+      await followUps.eraseFirstCopies(fromHex(source))
   }
 
   async #link(account: string, logs: readonly ChartLog[], since: number): Promise<boolean> {

@@ -20,12 +20,19 @@ export interface LinkProgress {
   scan: { from: RpcCustodySubjects['next']; done: number; total: number } | null
   /** The accounts to try again, in hex, the longest waiting first. */
   failed: string[]
+  /** An account → the accounts from which visits were moved to it, in hex. */
+  readonly movedFrom: Record<string, string[]>
 }
 
 const NAME = 'links'
 const BYTES_MAX = 16 * 1024 * 1024
 
-export const noProgress = (): LinkProgress => ({ feed: null, scan: null, failed: [] })
+export const noProgress = (): LinkProgress => ({
+  feed: null,
+  scan: null,
+  failed: [],
+  movedFrom: {},
+})
 
 /** It is encrypted, because it names accounts. */
 export class ProgressFile {
@@ -43,7 +50,9 @@ export class ProgressFile {
       const name = toHex(this.#cipher.mac('name', utf8Bytes(NAME)))
       const { value } = this.#cipher.decrypt(name, await readFile(this.#path))
       this.#saved = new TextDecoder().decode(value)
-      return JSON.parse(this.#saved) as LinkProgress
+      const saved = JSON.parse(this.#saved) as LinkProgress
+      // Earlier releases followed no erasure to another chart.
+      return 'movedFrom' in saved ? saved : noProgress()
     } catch (error) {
       if (isMissing(error) || errorCode(error) === 'KEY_STORE_DAMAGED') return noProgress()
       throw error

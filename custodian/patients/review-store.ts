@@ -23,7 +23,7 @@ const VALUE_BYTES_MAX = 8 * 1024 * 1024
 
 /** A decision covers these identifiers and this reason, and no others. */
 function keyOf({ reason, about, identity }: Doubt): Uint8Array {
-  const terms = reason === 'disputed' ? [] : identityTerms(identity)
+  const terms = reason === 'disputed' || reason === 'erased-merge' ? [] : identityTerms(identity)
   return sha256(new TextEncoder().encode(JSON.stringify([reason, [...about], terms])))
 }
 
@@ -80,12 +80,23 @@ export class ReviewStore {
     return all.sort((a, b) => Number(a.openedMs - b.openedMs))
   }
 
+  async find(id: Uint8Array): Promise<Review | undefined> {
+    const [key] = await this.#reviews.first(toHex(id), 1)
+    const stored = key && (await this.#reviews.get(key))
+    return stored && decodeReview(stored)
+  }
+
+  remove(outdated: Doubt): Promise<void> {
+    return this.#lock.run('reviews', async () => {
+      await this.#reviews.delete(keyOf(outdated))
+      this.revision++
+    })
+  }
+
   /** Undefined if there is no such review. A later decision replaces an earlier one. */
   decide(id: Uint8Array, status: ReviewDecision, nowMs: number): Promise<Review | undefined> {
     return this.#lock.run('reviews', async () => {
-      const [key] = await this.#reviews.first(toHex(id), 1)
-      const stored = key && (await this.#reviews.get(key))
-      const found = stored && decodeReview(stored)
+      const found = await this.find(id)
       if (found === undefined || found.status === status) return found
       return this.#put({ ...found, status, decidedMs: BigInt(nowMs) })
     })

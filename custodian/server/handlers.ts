@@ -33,6 +33,8 @@ import { readAliasMemos } from './alias-memos.ts'
 import { answerMark } from './gateway-marks.ts'
 import { readHeld } from './held-messages.ts'
 import { answerReviewRequest } from './review-requests.ts'
+import type { MergedErasures } from '../erasure/merged-erasures.ts'
+import { eraseAlongMoves } from '../erasure/first-copies.ts'
 
 export interface HandlerParts {
   readonly config: CustodianConfig
@@ -40,6 +42,7 @@ export interface HandlerParts {
   readonly keys: CustodianKeys
   readonly backups: Backups
   readonly tombstones: Tombstones
+  readonly mergedErasures: MergedErasures
   readonly indexer: Indexer
   readonly linker: Linker
   readonly candidates: CandidateIndex
@@ -57,6 +60,7 @@ export interface HandlerParts {
   /** Leaves out the duplicates that the ledger has merged. */
   readonly distinct: (accounts: Uint8Array[]) => Promise<Uint8Array[]>
   readonly logger: Logger
+  readonly signal: AbortSignal
 }
 
 export type Handlers = {
@@ -165,7 +169,9 @@ export const HANDLERS: Handlers = {
   findInSystem: ({ system }, { keys }) => keys.patients.everyone.findInSystem(system),
   claimIdentity: claim,
   claimNoted: claim,
-  reviews: (request, { keys, logger }) => answerReviewRequest(keys, logger, request),
+  reviews: (request, services) => answerReviewRequest(services, request),
+  erasureReviews: (_, { mergedErasures }) => mergedErasures.list(),
+  eraseFirstCopies: ({ subject }, services) => eraseAlongMoves(services, subject),
   duplicates: (_, { keys }) => findDuplicates(keys.patients),
   likelyDuplicates: ({ year }, { keys }) => findLikelyDuplicates(keys.patients.everyone, year),
   contactDetails: async ({ subject }, { client, keys }) =>

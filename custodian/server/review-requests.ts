@@ -1,13 +1,19 @@
 /** The requests on the custodian's socket that concern identity reviews and checks. */
 import { toHex } from '../../primitives/bytes.ts'
 import type { Logger } from '../../primitives/ports.ts'
+import type { MergedErasures } from '../erasure/merged-erasures.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import { identityTerms } from '../../custodian-api/patients/patient-identity.ts'
 import type { ReviewRequest, ReviewAnswer } from '../../custodian-api/messages/reviews.ts'
 
+interface ReviewParts {
+  readonly keys: CustodianKeys
+  readonly logger: Logger
+  readonly mergedErasures: MergedErasures
+}
+
 export async function answerReviewRequest(
-  keys: CustodianKeys,
-  logger: Logger,
+  { keys, logger, mergedErasures }: ReviewParts,
   { kind, value }: ReviewRequest,
 ): Promise<ReviewAnswer> {
   const { reviews } = keys
@@ -16,10 +22,18 @@ export async function answerReviewRequest(
       if (value.account !== null) await keys.requireNotErased(value.account)
       return { kind, value: await reviews.open(value, Date.now()) }
     }
-    case 'list':
-      return { kind, value: await reviews.list() }
+    case 'list': {
+      // Released programs cannot decode this reason, so `erasureReviews` lists those.
+      const all = await reviews.list()
+      return { kind, value: all.filter(({ reason }) => reason !== 'erased-merge') }
+    }
     case 'decide': {
-      const decided = await reviews.decide(value.id, value.status, Date.now())
+      const isOfErasure = (await reviews.find(value.id))?.reason === 'erased-merge'
+      const decided = await (isOfErasure ? mergedErasures : reviews).decide(
+        value.id,
+        value.status,
+        Date.now(),
+      )
       if (decided !== undefined) {
         const fields = { review: toHex(value.id), reason: decided.reason, status: value.status }
         logger.warn(fields, 'the operator decided an identity review')

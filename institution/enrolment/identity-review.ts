@@ -12,6 +12,7 @@ export const REASON_TEXT: Readonly<Record<ReviewReason, string>> = {
   'deceased-elsewhere':
     'an identifier belongs to a patient whom another institution records as dead',
   disputed: 'a patient of another institution has the same identifier, and disputes this enrolment',
+  'erased-merge': 'this account is merged with that of a patient who has had everything erased',
 }
 
 /** `samePerson` answers for a duplicate, but not for a death. */

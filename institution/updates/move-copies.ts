@@ -28,7 +28,7 @@ const copyName = ({ record, resource }: Stored): string =>
   `${typeOf(resource)}/moved-${uuidOf(toHex(record))}`
 
 /** Any other id may be taken, or name the old account. Its layout must not be a converter's. */
-const copyId = ({ record, resource }: Stored): string =>
+export const copyId = ({ record, resource }: Pick<Stored, 'record' | 'resource'>): string =>
   originOf(resource) ? idOf(resource) : uuidOf(toHex(record)).replace(/(?<=^.{14})5/, '4')
 
 export async function draftCopies(

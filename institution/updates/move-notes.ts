@@ -4,7 +4,12 @@
  * "visit VISIT ACCOUNT MESSAGE". Merges compare `other` with accounts, and so never see it.
  */
 import { textAt } from '../../clinical/json.ts'
-import { NO_IDENTITY, notesOf, withNotes } from '../../custodian-api/patients/patient-identity.ts'
+import {
+  NO_IDENTITY,
+  notesOf,
+  withNotes,
+  type PatientIdentity,
+} from '../../custodian-api/patients/patient-identity.ts'
 import { mergedAccounts } from '../../client/actions/merges.ts'
 import type { ImportRun } from '../writes/import-run.ts'
 import { digestOf } from '../../interop/updates/state.ts'
@@ -48,8 +53,13 @@ export async function readMoves(
   accounts: readonly Uint8Array[],
 ): Promise<MoveNote[]> {
   const patients = await Promise.all(accounts.map((account) => door.patient(account)))
-  return patients
-    .flatMap(({ identity }) => notesOf(identity).links)
+  return movesNotedIn(patients.map(({ identity }) => identity))
+}
+
+/** As `readMoves`, for a caller that has the patients' files. */
+export function movesNotedIn(identities: readonly PatientIdentity[]): MoveNote[] {
+  return identities
+    .flatMap((identity) => notesOf(identity).links)
     .flatMap(({ other, atMs }) => {
       const [kind, visit = '', to = '', message = ''] = other.split(' ')
       return kind === 'visit' ? { visit, to, message, atMs: Number(atMs) } : []

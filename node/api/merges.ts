@@ -11,8 +11,27 @@ import { mergedField, mergedForReader, mergedWith } from '../charts/merged-accou
 import { presentSources } from './chart-reader.ts'
 import { maySeeChart, overseesChart } from './chart.ts'
 import type { NodeView } from './node-view.ts'
+import type { UseSources } from '../../contracts/access/authority.ts'
+import { findReachingErasures, isWhollyErased } from '../../contracts/identity/merges/erasures.ts'
+import { PLANS_PROTOCOL } from '../../primitives/protocol.ts'
+import type { MergeStatus } from '../../rpc/shapes/merge.ts'
 
 const HISTORY_PAGE = 500
+
+/** The field `erasure` of a status, which is absent unless staff have an account to decide on. */
+function erasureField(
+  { reader, protocol }: UseSources,
+  subject: Uint8Array,
+): Pick<MergeStatus, 'erasure'> {
+  const reached = mergeRowOf(reader, subject)
+    .group.filter(({ account }) => !isWhollyErased(reader, account))
+    .map(({ account }) => ({ account, by: findReachingErasures(reader, account) }))
+    .filter(({ by }) => by.length > 0)
+  if (reached.length === 0) return {}
+  const erased = [...new Set(reached.flatMap(({ by }) => by.map(toHex)))]
+  const undecided = reached.map(({ account }) => toHex(account))
+  return { erasure: { erased, undecided, areClosed: protocol >= PLANS_PROTOCOL } }
+}
 
 export function nodeMerges(node: NodeView<'clock' | 'world'>): MergePort {
   function isKeeper(subject: Uint8Array, caller: Caller): boolean {
@@ -51,6 +70,7 @@ export function nodeMerges(node: NodeView<'clock' | 'world'>): MergePort {
       const length = Math.min(HISTORY_PAGE, changes - from)
       return {
         ...mergedField(subject, mergedWith(reader, subject)),
+        ...erasureField(sources, subject),
         revision,
         questions: [...new Set(asked)].map((other) => ({
           other,

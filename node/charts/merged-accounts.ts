@@ -1,13 +1,13 @@
 /** Tells a caller which accounts are one patient. A reader learns only of those that it may open. */
 import { authorityFor, type ChartUse, type UseSources } from '../../contracts/access/authority.ts'
 import { capacityOf } from '../../contracts/access/capacities.ts'
-import { isChartClosed } from '../../contracts/charts/read.ts'
 import { closedCharts, heads } from '../../contracts/charts/tables.ts'
 import { groupOf, isClaimed } from '../../contracts/identity/merges/groups.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { refusesBreakGlass } from '../../contracts/search/hits.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { OPENING_ACTIONS } from '../../primitives/calls/labels.ts'
+import { isClosedToReaders } from '../../contracts/identity/merges/erasures.ts'
 
 const ANY_PART = { part: 'descriptor', readerKey: new Uint8Array(32) } as const
 
@@ -54,7 +54,7 @@ export function mergedForReader(
   // The clinician must declare for each account, and so learns what an emergency lookup would find.
   return all.filter(
     (id) =>
-      !isChartClosed(sources.reader, sources.protocol, id) &&
+      !isClosedToReaders(sources.reader, sources.protocol, id) &&
       !refusesBreakGlass(sources, use.requester, id),
   )
 }

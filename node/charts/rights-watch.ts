@@ -7,6 +7,8 @@ import { policyInForce } from '../../contracts/policy/in-force.ts'
 import type { StateView } from '../../contracts/runtime/ports.ts'
 import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
 import { NO_END } from '../../primitives/calls/directives.ts'
+import { isClosedByMerge } from '../../contracts/identity/merges/erasures.ts'
+import { groupOf } from '../../contracts/identity/merges/groups.ts'
 
 const MINUTE_MS = 60_000n
 
@@ -19,6 +21,8 @@ export class RightsWatch {
   bytes = 0
   readonly #rows = new Map<string, readonly [key: Uint8Array, value: Uint8Array | undefined]>()
   #untilMs: bigint = NO_END
+  /** Set if the account is merged. The other accounts' erasures show only in their heads. */
+  #merged: { readonly subject: Uint8Array; readonly protocol: number } | undefined
 
   /** Undefined if a request would be denied. */
   static start(view: StateView, use: ChartUse, nowMs: bigint): RightsWatch | undefined {
@@ -26,7 +30,9 @@ export class RightsWatch {
     const sources = sourcesAt(watch.#recorder(view, nowMs), nowMs)
     const authority = authorityFor(sources, use)
     if (typeof authority === 'string') return undefined
-    const { reader, parameters } = sources
+    const { reader, parameters, protocol } = sources
+    const { subject } = use
+    if (groupOf(readerOf(view), subject).length > 1) watch.#merged = { subject, protocol }
     const asksPolicy = authority.policyVersion !== null
     // A policy sees the time in whole minutes.
     if (asksPolicy && compile(policyInForce(reader, parameters).policy).uses('time'))
@@ -40,6 +46,8 @@ export class RightsWatch {
       const now = view.get(key)
       if (now !== was && !(now && was && equalBytes(now, was))) return false
     }
+    const merged = this.#merged
+    if (merged && isClosedByMerge(readerOf(view), merged.protocol, merged.subject)) return false
     return nowMs < this.#untilMs
   }
 

@@ -17,6 +17,7 @@ import { Empty } from '../ui/states.tsx'
 import { InvitationLink } from './invitation-link.tsx'
 import { PatientForm, StaffForm } from './invite-forms.tsx'
 import { explainWith, useStaff } from './use-staff.ts'
+import { ErasureReviews } from './erasure-reviews.tsx'
 
 type Step =
   | { readonly name: 'start' | 'staff' }
@@ -33,6 +34,7 @@ export default function Invite(): JSX.Element {
   if (step.name === 'link') return <InvitationLink invitation={step.invitation} onDone={onBack} />
   return (
     <Page title={text.title} lead={text.lead}>
+      <ErasureReviews />
       <div class="actions">
         <Button kind="primary" icon="invite" onClick={() => setStep({ name: 'patient' })}>
           {text.patient}

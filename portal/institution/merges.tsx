@@ -23,6 +23,7 @@ import { Card, Note, Page } from '../ui/page.tsx'
 import { Empty } from '../ui/states.tsx'
 import { SuggestedMerges } from './suggested-merges.tsx'
 import { explainWith, useStaff } from './use-staff.ts'
+import { ErasureReviews } from './erasure-reviews.tsx'
 
 const CONTACT_FIELDS = ['sex', 'address', 'phone'] as const
 const explain = explainWith(text.refused)
@@ -63,6 +64,7 @@ export default function Merges(): JSX.Element {
   }
   return (
     <Page title={text.title} lead={text.lead}>
+      <ErasureReviews />
       <Card>
         <Picker label={text.sides.from} value={from} onChange={setFrom} />
         <Picker label={text.sides.into} value={into} onChange={setInto} />

@@ -2,9 +2,14 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { erasePatient, toHex } from 'stele'
-import { CARRYING_PROTOCOL, explainErasures, type ExplainedErasure } from 'stele/portal'
+import {
+  CARRYING_PROTOCOL,
+  eraseMergedAccounts,
+  explainErasures,
+  type ExplainedErasure,
+} from 'stele/portal'
 import { useNetwork, useSession, type OwnAccount, type Session } from '../app/session.ts'
-import { UnheldAccounts } from '../sharing/merges.tsx'
+import { UndecidedAccounts } from '../sharing/merges.tsx'
 import { text } from '../text/records.ts'
 import { Button } from '../ui/button.tsx'
 import { List, Row } from '../ui/list.tsx'
@@ -56,7 +61,15 @@ export default function Erase(): JSX.Element {
         session.wallet.eraseTagKey(own.relation)
         await session.save()
       }
-      setDone((isFinal ? text.allDone : text.allDelayed)(placeOf(own)))
+      const held = session.patientAccounts.map(({ account }) => account)
+      const { erased, undecided } = await eraseMergedAccounts(own.client, own.account.id, held)
+      for (const { account } of erased.filter((each) => each.isFinal)) {
+        session.wallet.eraseTagKey(session.patientAccounts[held.indexOf(account)]!.relation)
+        await session.save()
+      }
+      const areFinal = isFinal && erased.every((each) => each.isFinal)
+      if (undecided.length > 0) setDone(areFinal ? text.fileDone : text.fileDelayed)
+      else setDone((areFinal ? text.allDone : text.allDelayed)(placeOf(own)))
     } finally {
       // The records may be gone even if a later step failed.
       forgetChart(session)
@@ -79,7 +92,6 @@ export default function Erase(): JSX.Element {
   }
   return (
     <Page title={text.eraseTitle} lead={text.eraseLead}>
-      <UnheldAccounts />
       <Card title={text.goes}>
         <Points points={text.goesList} />
         <h2>{text.stays}</h2>
@@ -105,6 +117,7 @@ export default function Erase(): JSX.Element {
               </List>
               <div role="status" class="status">
                 {done && <Note tone="good">{done}</Note>}
+                <UndecidedAccounts key={list.length} />
               </div>
             </Card>
             <History list={list} />

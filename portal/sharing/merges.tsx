@@ -30,6 +30,21 @@ function Unheld({ load }: { readonly load: Load<OwnMerge[]> }): JSX.Element | nu
 
 export const UnheldAccounts = (): JSX.Element => <Unheld load={useMerges()} />
 
+/** Says where a merged file of hers is not erased yet, for as long as staff have not decided. */
+export function UndecidedAccounts(): JSX.Element | null {
+  const { value = [], error } = useMerges()
+  const places = usePlaces()
+  if (error !== undefined) return <p class="muted">{text.unread}</p>
+  const waiting = value.filter(({ erasure }) => erasure !== undefined)
+  if (waiting.length === 0) return null
+  return (
+    <Note>
+      {text.undecided(places(waiting.map(({ at }) => at.member)))}{' '}
+      {waiting[0]!.erasure!.areClosed && text.closedMeanwhile}
+    </Note>
+  )
+}
+
 export function Merges({ onChange }: { readonly onChange: () => void }): JSX.Element {
   const load = useMerges()
   const session = useSession()

@@ -4,9 +4,13 @@ export const text = {
   unread: 'We could not check whether a hospital has joined files of yours.',
   unheld: (places: string): string =>
     `${places} has another file of yours. ` +
-    'Your sharing does not cover it, and you cannot see or erase it here. ' +
+    'Your sharing does not cover it, and you cannot see it here. ' +
     'Anyone you have refused anything is kept out of all of it. ' +
     'To add it, ask the hospital for a new invitation.',
+  undecided: (places: string): string =>
+    `${places} had joined another file to yours, which is not erased yet. ` +
+    'Staff are asked to check that it is yours, and then to erase it.',
+  closedMeanwhile: 'Until then, nobody can open it.',
   question: (id: string): string =>
     `The hospital thinks that file ${id} is yours too. Someone has already signed up with it. Was that you?`,
   ownNumber: (id: string): string => `This file has the number ${id}.`,

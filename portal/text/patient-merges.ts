@@ -40,6 +40,31 @@ export const text = {
   kept:
     'Refusals of one patient still close the other’s chart. ' +
     'The patient or the holder of the governance key can release them.',
+  erasures: {
+    title: 'Erasures that need your answer',
+    lead:
+      'Each chart below is merged with that of a patient who has had everything erased. ' +
+      'Check in your registration system whether the merge was right. ' +
+      'Answer today, because a chart that waits may be closed even in an emergency.',
+    since: (day: string) => `Waiting since ${day}`,
+    same: {
+      answer: 'Same person',
+      question: 'Erase this chart too?',
+      effect:
+        'Its records are destroyed after the usual delay. Care that was recorded after the patient’s erasure stays.',
+      confirm: 'Erase chart',
+      done: 'The erasure has begun.',
+    },
+    other: {
+      answer: 'Another person',
+      question: 'Was the merge a mistake?',
+      effect: 'The merge is undone. This chart keeps its records, and opens again.',
+      confirm: 'Undo merge',
+      done: 'The merge is undone, and the chart is open.',
+    },
+    unread: 'We could not check whether an erasure needs your answer.',
+    failed: (reason: string) => `Your answer was not recorded: ${reason}.`,
+  },
   likely: 'Likely duplicates',
   likelyLead: 'Their names and dates of birth are alike. Choose a pair to compare it.',
   both: (one: string, other: string) => `${one} and ${other}`,

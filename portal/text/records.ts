@@ -45,6 +45,9 @@ export const text = {
   confirm: 'Erase for good',
   erasing: 'Erasing…',
   allDone: (place: string): string => `Everything at ${place} is erased. This is final.`,
+  fileDone: 'Your file is erased. This is final.',
+  fileDelayed:
+    'Your file is closed. Your account has new keys, so the erasure waits before it is final.',
   eraseRecord: 'Erase this record',
   recordQuestion: 'Erase this record?',
   recordWarning: (title: string, place: string): string =>

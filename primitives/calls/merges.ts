@@ -16,6 +16,7 @@ export const restatement = struct({ refusal: directiveVersion, copy: directiveVe
 export const mergeCalls = {
   merge: mergePair,
   unmerge: mergePair,
+  spareMerged: struct({ account: accountId }),
   /** `revision` is that of the sender's account. Each unmerge and each refused merge raises it. */
   answerMerge: struct({ revision: u32, other: accountId, agrees: boolean }),
   /** The sender states that each copy, a directive of another account, stands for its refusal. */

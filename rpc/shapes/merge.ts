@@ -28,6 +28,15 @@ export const mergeStatus = record({
   }),
   inherited: count('refusals of merged accounts that are not yet signed again for this one'),
   kept: count('refusals that an unmerge has left on this account'),
+  erasure: Type.Optional(
+    record({
+      erased: Type.Array(accountId, { description: 'the erased accounts that reach the others' }),
+      undecided: Type.Array(accountId, {
+        description: 'the merged accounts that staff must erase too, or separate',
+      }),
+      areClosed: Type.Boolean({ description: 'nobody can read those; false before protocol 5' }),
+    }),
+  ),
   changes: count('the length of the whole history'),
   history: Type.Array(mergeEntry, { description: 'oldest first, at most 500' }),
 })

@@ -137,6 +137,7 @@ function* merges(world) {
     return { id: world.must(by, 'consent.direct', args), version: 1 }
   })
   yield ['identity.restateRefusals', { items: [{ refusal, copy }] }, orElse('RESTATEMENT_INVALID')]
+  yield ['identity.spareMerged', { account }, invalid]
   yield ['identity.unmerge', pair, invalid]
   const release = { account, revision: 1 }
   const unapproved = orElse('RELEASE_NOT_APPROVED')

@@ -126,6 +126,12 @@ async function* office(scene) {
   yield call('comparePatients', pair)
   yield call('mergePatients', pair)
   yield call('listPatientMerges')
+  yield call('listErasureReviews')
+  yield call(
+    'decideErasureReview',
+    { id: random(6), isSamePerson: false },
+    { stopsAt: 'GATEWAY_NOT_FOUND' },
+  )
   yield call('listDuplicatePatients', { skip: 0 })
   yield call('suggestDuplicatePatients', { year: 1900, skip: 0 })
   yield call('unmergePatients', pair)

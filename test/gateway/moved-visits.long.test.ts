@@ -1,9 +1,11 @@
 // A visit that was filed under the wrong patient moves (A45), and a shortened name is recognised.
+// An erasure follows moves and merges.
 import { randomUUID } from 'node:crypto'
+import { writeFileSync } from 'node:fs'
 import t from 'tap'
 import { freePorts } from '../../cli/devnet/free-ports.ts'
-import { withdrawRecords } from '../../client/actions/all.ts'
-import { eraseRecords } from '../../client/actions/erase.ts'
+import { mergeAccounts, withdrawRecords } from '../../client/actions/all.ts'
+import { erasePatient, eraseRecords, listErasures } from '../../client/actions/erase.ts'
 import { getChartLog } from '../../client/actions/get-chart-log.ts'
 import { listWithdrawals, reopenRecords } from '../../client/actions/reopen-records.ts'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
@@ -18,19 +20,31 @@ import { SeededRandom } from '../../interop/fhir/seeded-random.ts'
 import { convertMessage } from '../../interop/hl7v2/convert.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { readGovernanceKey } from '../../keystore/governance-key.ts'
-import { fromHex } from '../../primitives/bytes.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { flagsOf, historyOf, tagsOf } from '../../primitives/calls/chart-log.ts'
 import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
 import { sendAll } from '../helpers/feed.ts'
 import { msh, obx, segment } from '../helpers/hl7v2.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { bySize } from '../helpers/size.ts'
+import { undoErasure } from '../../client/actions/waiting-erasures.ts'
+import { eventually } from '../helpers/dev.ts'
+import { skipDelay } from '../helpers/erasure.ts'
+import { createWallet } from '../../client/wallet.ts'
+import { claimAccount } from '../../institution/enrolment/unclaimed.ts'
+import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
+import { saveWallet } from '../../keystore/wallet-store.ts'
+import { ed25519KeyId } from '../../primitives/signature.ts'
+import { CommandLine } from '../helpers/command-lines.ts'
+import { testDirectory } from '../helpers/directory.ts'
 
 t.setTimeout(0)
 t.jobs = 8
 /** tap writes into the options of a case, so cases that run at once cannot share them. */
 const long = () => ({ timeout: 600_000 })
-const { fhir, folderOf, institution, restartGateway } = await startSampleNetwork(t, { members: 1 })
+const { network, fhir, folderOf, institution, restartGateway } = await startSampleNetwork(t, {
+  members: 1,
+})
 const [port] = await freePorts(1)
 await restartGateway(1, { mllp: { port, client: 'development' } })
 const hospital = institution(1)
@@ -127,6 +141,138 @@ t.test('a poller is told that a result has left the wrong chart', long(), async 
     entries.map(({ request }) => request),
     [{ method: 'DELETE', url: `Observation/${id}` }],
   )
+})
+
+const config = loadCustodianConfig(`${folderOf(1)}/custodian.yaml`)
+const governanceKey = await readGovernanceKey(`${folderOf(1)}/governance.json`, undefined, config)
+/** As `stele record reopen` does it. */
+async function reopen({ subject }) {
+  const withdrawals = await listWithdrawals(hospital.client, { subject })
+  await hospital.door.eraseFirstCopies({ subject })
+  await reopenRecords(hospital.client, withdrawals, { governanceKey })
+}
+async function eraseEverything({ subject }) {
+  const { erasures } = await erasePatient(hospital.client, { subject })
+  await skipDelay(hospital.client, folderOf(1), erasures[0].id)
+}
+function awaitReview({ id }) {
+  const find = async () =>
+    (await hospital.door.erasureReviews({})).find(({ about }) => toHex(about) === id)
+  return eventually(find, Boolean)
+}
+async function eraseLines(person, ...lines) {
+  const found = (await chartOf(person)).filter((it) => lines.includes(LINES[it.resourceType]?.(it)))
+  await eraseRecords(
+    hospital.client,
+    found.map(({ id }) => fromHex(id)),
+    { subject: person.subject },
+  )
+}
+
+t.test('erasing everything reaches her first copies, and no others', long(), async (t) => {
+  const [nora, tom] = await twoPatients()
+  const sam = await register('Alder^Sam')
+  await asFile(admission(nora, 'V7'), result(nora, 'V7', 'K1', 81.25), admission(nora, 'V8'))
+  await asFile(move(nora, tom, 'V7'), move(nora, sam, 'V8'))
+  await eraseEverything(tom)
+  await eventually(
+    () => listErasures(hospital.client, { subject: nora.subject }),
+    (all) => all.length > 0,
+  )
+  await reopen(nora)
+  t.same(await linesOf(nora), ['DV8', 'V8'])
+  t.notMatch(await textOf(nora), /81\.25|V7/)
+})
+
+t.test('erasing one record follows two moves, and a twin', long(), async (t) => {
+  const [nora, tom] = await twoPatients()
+  const sam = await register('Alder^Sam')
+  await asFile(...[1, 2, 3].map((n) => result(nora, 'V7', `K${n}`, 80.25 + n)))
+  await asFile(result(tom, 'V7', 'K2', 4, 'C'), move(nora, tom, 'V7'), move(tom, sam, 'V7'))
+  await eraseLines(sam, 'K1=81.25', 'K2=4')
+  await reopen(nora)
+  const text = await textOf(nora)
+  t.notMatch(text, /8[12]\.25/)
+  t.match(text, '83.25')
+})
+
+t.test('staff can keep the first copy after a mistaken move', long(), async (t) => {
+  const [nora, tom] = await twoPatients()
+  const { subject } = nora
+  await asFile(admission(nora, 'V7'), move(nora, tom, 'V7'))
+  await eraseLines(tom, 'DV7')
+  await hospital.door.eraseFirstCopies({ subject })
+  const [{ id }] = await listErasures(hospital.client, { subject })
+  await undoErasure(hospital.client, id, { governanceKey })
+  await reopen(nora)
+  await eraseEverything(tom)
+  await hospital.door.eraseFirstCopies({ subject })
+  t.same(await linesOf(nora), ['DV7', 'V7'])
+})
+
+t.test('staff decide on each account that is merged with an erased one', long(), async (t) => {
+  const [nora, ...others] = await Promise.all([1, 2, 3, 4].map(() => register('Quill^Nora')))
+  const [duplicate, stranger, returned] = others
+  for (const [at, each] of others.entries()) {
+    await ingest(admission(each, `V${at}`))
+    await mergeAccounts(hospital.client, { from: each.subject, into: nora.subject })
+  }
+  const read = async ({ id }) => (await fhir(1, 'GET', `Patient/${id}/$everything`)).text
+  t.match(await read(duplicate), 'Illness V0')
+  await eraseEverything(nora)
+  for (const each of others) t.notMatch(await read(each), /Illness|Quill/)
+  await ingest(admission(returned, 'V9'))
+
+  async function decide(person, status) {
+    const { id } = await awaitReview(person)
+    return hospital.door.reviews('decide', { id, status })
+  }
+  await decide(stranger, 'rejected')
+  t.equal(await decide(stranger, 'approved'), null, 'the question no longer stands')
+  t.same(await linesOf(stranger), ['DV1', 'V1'])
+  await decide(returned, 'approved')
+  t.same(await linesOf(returned), ['DV9', 'V9'], 'her new care stays')
+  await decide(duplicate, 'approved')
+  t.match(await listErasures(hospital.client, { subject: duplicate.subject }), [{ all: true }])
+})
+
+t.test('the commands tell her what waits, and ask staff', long(), async (t) => {
+  const [nora, tom] = await twoPatients()
+  const duplicate = await register(tom.name, 'M')
+  const wallet = createWallet({ chain: hospital.client.chain.id })
+  wallet.addRelation(1)
+  const { signer, sealKeys } = wallet.keys(0)
+  const keys = { signKey: ed25519KeyId(signer.publicKey), sealKey: sealKeys.publicKey }
+  await claimAccount(hospital.client, { account: tom.subject, ...keys })
+  wallet.setAccount(0, tom.subject, { checked: true })
+  const folder = testDirectory(t)
+  await saveWallet(`${folder}/tom.json`, wallet, tom.number, { cost: KEYSTORE_TEST_COST })
+  writeFileSync(`${folder}/passphrase`, tom.number)
+  const commands = new CommandLine(folder, {})
+  t.teardown(() => commands.stop())
+  async function stele(...args) {
+    const { code, stdout, stderr } = await commands.run(...args)
+    if (code !== 0) throw new Error(stderr)
+    return stdout
+  }
+  const asStaff = (...args) => stele(...args, '--config', `${folderOf(1)}/custodian.yaml`)
+  const nodes = ['--genesis', `${network.directory}/genesis.json`, '--rpc', network.nodes[0].rpc]
+  const asTom = [...nodes, '--wallet', 'tom.json', '--passphrase-file', 'passphrase']
+
+  await asFile(admission(duplicate, 'V1'), admission(nora, 'V7'), result(nora, 'V7', 'K1', 81.25))
+  await ingest(message('ADT^A40', tom, `MRG|${duplicate.number}`), move(nora, tom, 'V7'))
+  t.match(
+    await stele('patient', 'erase', '--yes', ...asTom),
+    `${duplicate.id} is closed to everyone, but not erased yet`,
+  )
+  const governance = ['--governance', `${folderOf(1)}/governance.json`, '--yes']
+  await asStaff('record', 'reopen', '--subject', nora.id, ...governance)
+  t.notMatch(await textOf(nora), /81\.25|V7/)
+
+  const { id } = await awaitReview(duplicate)
+  t.match(await asStaff('identity', 'review', 'list'), `review approve ${toHex(id)}`)
+  await asStaff('identity', 'review', 'approve', toHex(id))
+  t.match(await listErasures(hospital.client, { subject: duplicate.subject }), [{ all: true }])
 })
 
 t.test('all of a visit moves, and nothing of the wrong patient', long(), async (t) => {
@@ -276,10 +422,7 @@ t.test('a move joins what came ahead of it, and a resend finishes it', long(), a
     ['stopped'],
   )
   // Undoing the withdrawal leaves what a crash before it would.
-  const config = loadCustodianConfig(`${folderOf(1)}/custodian.yaml`)
-  const governanceKey = await readGovernanceKey(`${folderOf(1)}/governance.json`, undefined, config)
-  const withdrawals = await listWithdrawals(hospital.client, { subject: nora.subject })
-  await reopenRecords(hospital.client, withdrawals, { governanceKey })
+  await reopen(nora)
   t.equal((await linesOf(nora)).length, lines.length)
   await ingest(sent)
   t.same([await linesOf(nora), await linesOf(tom)], [[], lines])

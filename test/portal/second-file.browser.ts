@@ -1,12 +1,13 @@
 // A patient learns of a merge, takes the other account into her wallet, and signs her choices for it.
-import { randomUUID } from 'node:crypto'
+import { randomInt } from 'node:crypto'
 import t from 'tap'
-import { mergeAccounts, mergedAccounts } from '../../client/index.ts'
+import { listErasures, mergeAccounts, mergedAccounts } from '../../client/index.ts'
 import { createInvitation } from '../../main/sdk/portal.ts'
 import { fromHex } from '../../primitives/bytes.ts'
-import { checkScreen, goTo, handOn, see, startBrowser } from '../helpers/browser.ts'
+import { checkScreen, goTo, handOn, see, signInAs, startBrowser } from '../helpers/browser.ts'
 import { addPasskeyDevice, identify, joinWithPasskey, press } from '../helpers/portal-join.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { eventually } from '../helpers/dev.ts'
 
 t.setTimeout(0)
 const BORN = '1977-09-30'
@@ -21,11 +22,13 @@ t.test('a second file', { timeout: 600_000 }, async (t) => {
       { member: 1, portal },
       { kind: 'patient', name: 'Ida Brandt', birthDate: BORN, ...known },
     )
-  const register = () => invite({ identifier: { system: 'urn:example:mrn', value: randomUUID() } })
+  const register = () =>
+    invite({ identifier: { system: 'urn:example:mrn', value: `M-${randomInt(1e9)}` } })
   const first = await register()
   const second = await register()
   const [from, into] = [first, second].map(({ account }) => fromHex(account))
-  const page = await (await startBrowser(t))(portal)
+  const open = await startBrowser(t)
+  const page = await open(portal)
   await addPasskeyDevice(page)
   await joinWithPasskey(page, first.link, BORN)
 
@@ -48,5 +51,29 @@ t.test('a second file', { timeout: 600_000 }, async (t) => {
   t.same((await mergedAccounts(client, from)).accounts, [into, from])
   await goTo(page, '/activity')
   await see(page, 'Your hospital joined your file')
+
+  const third = fromHex((await register()).account)
+  await mergeAccounts(client, { from: third, into })
+  const countErasures = async (subject) => (await listErasures(client, { subject })).length
+  await goTo(page, '/erase')
+  await page.getByRole('button', { name: 'Erase everything' }).first().click()
+  await page.getByLabel('Type ERASE').fill('ERASE')
+  await press(page, 'Erase for good')
+  await see(page, 'Until then, nobody can open it.')
+  t.same(await Promise.all([from, into, third].map(countErasures)), [1, 1, 0])
   await handOn(page)
+
+  const { door } = net.institution()
+  await eventually(
+    () => door.erasureReviews({}),
+    (all) => all.length > 0,
+  )
+  const office = await open(portal)
+  await signInAs(office, 'Kim Adler', '/invite')
+  await press(office, 'Same person')
+  await checkScreen(t, office, 'erasure-review')
+  await press(office, 'Erase chart')
+  await see(office, 'The erasure has begun.')
+  t.equal(await countErasures(third), 1)
+  await handOn(office)
 })

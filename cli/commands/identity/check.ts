@@ -42,7 +42,10 @@ async function run(institution: Institution, { json }: Options): Promise<void> {
     },
   })
   const hasDisputes = await collectDisputesOrWarn(institution)
-  const all = await institution.door.reviews('list', {})
+  const all = [
+    ...(await institution.door.reviews('list', {})),
+    ...(await institution.door.erasureReviews({})),
+  ]
   const reviews = all.filter(({ status }) => status === 'pending').length
   if (json === true) printJson({ checked, left, claims, reviews, causes })
   else {

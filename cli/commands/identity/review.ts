@@ -1,4 +1,4 @@
-/** `stele identity review`: the queue of enrolments and identifiers that were stopped. */
+/** `stele identity review`: the queue of enrolments and identifiers that were stopped, and of erasures that reach a merged account. */
 import type { Command } from 'commander'
 import { REVIEW_ID_BYTES } from '../../../custodian-api/patients/identity-reviews.ts'
 import type { Review, ReviewDecision } from '../../../custodian-api/patients/identity-reviews.ts'
@@ -29,19 +29,23 @@ Examples:
   stele identity review approve 3fa85c01d2e7 --config city-hospital/custodian.yaml
 
 Then repeat the command that was stopped. An approval covers one card or account, with exactly the
-identifiers listed. It merges no accounts.`
+identifiers listed. It merges no accounts.
+
+For an account that is merged with an erased one, an approval erases it too, after the usual delay.`
 
 const REJECT_HELP = `
 Examples:
   stele identity review reject 3fa85c01d2e7 --config city-hospital/custodian.yaml
 
 The command that was stopped stays refused. An account that exists already is not changed: suspend
-it with \`stele identity suspend\`.`
+it with \`stele identity suspend\`.
+
+For an account that is merged with an erased one, a rejection undoes the merge and opens it again.`
 
 export function registerReview(identity: Command): void {
   const review = identity
     .command('review')
-    .description('list and decide enrolments that were stopped as possible identity fraud')
+    .description('decide on doubtful enrolments, and on accounts merged with an erased one')
     .addHelpText('after', LIST_HELP)
   institutionOptions(review.command('list'))
     .description('list the reviews that wait for a decision')
@@ -64,7 +68,10 @@ async function list(options: Options & { readonly all?: boolean }): Promise<void
   const institution = await openDesk(options)
   try {
     if (!(await collectDisputesOrWarn(institution))) process.exitCode = EXIT.incomplete
-    const all = await institution.door.reviews('list', {})
+    const all = [
+      ...(await institution.door.reviews('list', {})),
+      ...(await institution.door.erasureReviews({})),
+    ]
     const reviews = all.filter(({ status }) => options.all === true || status === 'pending')
     if (options.json === true) printJson({ reviews: reviews.map(reviewJson) })
     else print(reviews.map(reviewText).join('\n\n') || 'nothing to review')
@@ -80,13 +87,21 @@ async function decide(id: Uint8Array, status: ReviewDecision, options: Options):
     .finally(() => institution.close())
   if (review === null) {
     const details = { review: toHex(id) }
-    throw new SteleError({ code: 'REVIEW_UNKNOWN', message: 'there is no such review', details })
+    throw new SteleError({
+      code: 'REVIEW_UNKNOWN',
+      message: 'there is no such review, or it is settled',
+      details,
+    })
   }
   if (options.json === true) printJson(reviewJson(review))
   else print(`review ${toHex(id)} ${status}${nextStepAfter(review)}`)
 }
 
 function nextStepAfter({ status, reason, account }: Review): string {
+  if (reason === 'erased-merge')
+    return status === 'approved'
+      ? '; the records from before the erasure go after the delay, see `stele erasure list`'
+      : '; the merge is undone, and the account is open again'
   if (status === 'approved')
     return reason === 'disputed' || (reason === 'deceased-elsewhere' && account !== null)
       ? ''
@@ -112,6 +127,12 @@ function reviewText({ id, status, reason, account, others, identity, openedMs }:
     ...others.map((other) => `other account ${toHex(other)}`),
     ...identityText(identity).split('\n'),
   ]
+  if (reason === 'erased-merge' && status === 'pending')
+    lines.push(
+      'Was the merge right? Check it in your registration system.',
+      `  same person, erase this account too: stele identity review approve ${toHex(id)}`,
+      `  another person, undo the merge:      stele identity review reject ${toHex(id)}`,
+    )
   const opened = new Date(Number(openedMs)).toISOString().slice(0, 16).replace('T', ' ')
   return [`${toHex(id)}  ${status}  ${opened} UTC`, ...lines.map((line) => `  ${line}`)].join('\n')
 }

@@ -3,7 +3,7 @@ import type { Command } from 'commander'
 import { erasePatient, listErasures } from '../../../client/actions/erase.ts'
 import { explainErasures } from '../../../client/links/follow-ups.ts'
 import { mergedAccounts } from '../../../client/actions/merges.ts'
-import { toHex } from '../../../primitives/bytes.ts'
+import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import {
   confirmErasure,
   ERASURE_DELAY_HELP,
@@ -15,6 +15,7 @@ import type { Actor, ErasureOptions } from '../../support/erasure-options.ts'
 import { countOf, reportErasures } from '../../support/erasure-report.ts'
 import { registerFind } from './patient-find.ts'
 import { registerMerges } from './patient-merge.ts'
+import { eraseMergedAccounts, type MergedErasure } from '../../../client/portal/erase-merged.ts'
 
 export function register(program: Command): void {
   const patient = program
@@ -46,6 +47,7 @@ Examples:
   stele patient erase --config city-hospital/custodian.yaml --subject HEX --yes --wait 60
 
 A patient has one account at each institution, and this erases one. The account takes no new records.
+Merged accounts of the same wallet are erased with it, and others once staff confirm the merge.
 With --wallet it also revokes the account's consents and removes its tag key from the wallet.
 The custodian need not be running. Repeating the command is safe.
 ${ERASURE_DELAY_HELP}`,
@@ -85,7 +87,7 @@ async function erase(options: ErasureOptions, command: Command): Promise<void> {
     if (options.yes !== true) {
       await listErasures(client, { subject }) // Asks nobody to confirm what would then be refused.
       await confirmErasure(
-        `This erases every record of ${account}, and who the patient is. The account takes no new records.`,
+        `This erases every record of ${account}, and who the patient is. The account takes no new records. The erasure also reaches merged accounts.`,
       )
     }
     const { accounts } = await mergedAccounts(client, subject)
@@ -94,15 +96,67 @@ async function erase(options: ErasureOptions, command: Command): Promise<void> {
     // An erasure that waits may be undone, and the records then need the tag key.
     const isFinal = erasures.some(({ waiting }) => !waiting)
     if (isFinal) await person?.eraseTagKey()
+    const merged = await eraseMerged(actor)
     const first = isNew ? `Erased everything of ${account}.` : `Already erased: ${account}.`
-    const left = others.map((id) => `A merged account of this patient is not erased: ${id}`)
-    const text = [first, ...aftermath(actor, revoked.length, isFinal), ...left].join('\n')
-    const fields = { isNew, revoked, ...(others.length > 0 && { merged: others }) }
+    const left = describeMerged(actor, merged, others)
+    const text = [first, ...aftermath(actor, revoked.length, isFinal, merged), ...left].join('\n')
+    const fields = {
+      isNew,
+      revoked,
+      ...(merged.undecided.length > 0 && { undecided: merged.undecided }),
+      ...(others.length > 0 && { merged: others }),
+    }
     await reportErasures(actor, erasures, options, { text, fields })
   })
 }
 
-function aftermath({ person }: Actor, revoked: number, isFinal: boolean): string[] {
+async function eraseMerged({
+  client,
+  subject,
+  person,
+  accounts = [],
+}: Actor): Promise<MergedErasure> {
+  const merged = await eraseMergedAccounts(client, subject, accounts)
+  for (const {
+    account: { id },
+  } of merged.erased.filter(({ isFinal }) => isFinal)) {
+    const relation = person?.wallet.relations.find(
+      ({ account }) => account && equalBytes(account, id),
+    )
+    if (relation) await person?.eraseTagKey(relation.index)
+  }
+  return merged
+}
+
+function describeMerged(
+  { person }: Actor,
+  merged: MergedErasure,
+  others: readonly string[],
+): string[] {
+  const { erased, undecided, areClosed } = merged
+  const reached = [...undecided, ...erased.map(({ account }) => toHex(account.id))]
+  const state = areClosed ? 'is closed to everyone, but not erased yet' : 'is not erased yet'
+  const next = person
+    ? 'The hospital is asked to confirm that it is yours, and then erases it.'
+    : 'Confirm that it is the same person: see `stele identity review list`.'
+  return [
+    ...erased.map(
+      ({ account, isFinal }) =>
+        `Also erased your merged account ${toHex(account.id)}.${isFinal ? '' : ' That erasure waits before it is final.'}`,
+    ),
+    ...undecided.map((id) => `The merged account ${id} ${state}. ${next}`),
+    ...others
+      .filter((id) => !reached.includes(id))
+      .map((id) => `This erasure does not reach the merged account ${id}.`),
+  ]
+}
+
+function aftermath(
+  { person }: Actor,
+  revoked: number,
+  isFinal: boolean,
+  { erased }: MergedErasure,
+): string[] {
   if (person === undefined) {
     return [
       "The patient's consents stay on the ledger and open nothing. The patient's wallet still has the tag key.",
@@ -113,6 +167,7 @@ function aftermath({ person }: Actor, revoked: number, isFinal: boolean): string
     : 'The wallet keeps its tag key while the erasure waits. Repeat the command afterwards.'
   const others = person.wallet.relations
     .filter(({ index, account, tagKey }) => index !== person.relation && account && tagKey)
+    .filter(({ account }) => !erased.some((each) => equalBytes(each.account.id, account!)))
     .map(({ index }) => `--relation ${index}`)
   return [
     `Revoked ${countOf(revoked, 'consent')}. ${tagKey}`,

@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import { listWithdrawals, reopenRecords } from '../../../client/actions/reopen-records.ts'
 import type { Reopened, Withdrawal } from '../../../client/actions/reopen-records.ts'
-import { toHex } from '../../../primitives/bytes.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { timeText } from '../../support/audit-text.ts'
 import { integer, openDesk } from '../../support/command-options.ts'
 import { institutionOptions } from '../../support/network-options.ts'
@@ -47,8 +47,9 @@ Examples:
   stele record reopen --config city-hospital/custodian.yaml --since 5120 --except 3fa9c2 --governance governance.json --yes
 
 Read the listing first: undoing a rightful withdrawal opens a misfiled record again. A record that is
-erased, or waits for its erasure, stays closed. It is safe to repeat. Exits with 5 if a chart changed
-meanwhile: run it again.`,
+erased, or waits for its erasure, stays closed. So does a moved record that its patient has erased; the
+custodian checks that, and so must be running to undo a withdrawal for the wrong patient.
+It is safe to repeat. Exits with 5 if a chart changed meanwhile: run it again.`,
     )
     .action(reopen)
 }
@@ -106,6 +107,10 @@ async function reopen(options: ReopenOptions): Promise<void> {
     if (governanceKey === undefined) {
       return json ? printJson({ withdrawals }) : printListing(withdrawals)
     }
+    // The custodian may not have followed a recent erasure to these charts yet.
+    const misfiled = withdrawals.filter(({ reason }) => reason === 'wrong-patient')
+    for (const account of new Set(misfiled.map((each) => toHex(each.subject))))
+      await desk.door.eraseFirstCopies({ subject: fromHex(account) })
     const outcome = await reopenRecords(desk.client, withdrawals, { governanceKey })
     if (outcome.skipped.length > 0) process.exitCode = EXIT.incomplete
     if (json) printJson(outcome)

@@ -7,7 +7,6 @@ import { decode, encode, type Infer } from '../../../primitives/codec.ts'
 import { NEWEST_PROTOCOL } from '../../../primitives/protocol.ts'
 import type { SignatureItem } from '../../../primitives/signature.ts'
 import { isCustodianOf } from '../../charts/read.ts'
-import { closedCharts, heads } from '../../charts/tables.ts'
 import { liveVersion } from '../../consent/inherited.ts'
 import { noticeRows } from '../../guardians/notices.ts'
 import { unrestrictedRepresentatives } from '../../guardians/oversight.ts'
@@ -19,7 +18,8 @@ import { accounts } from '../accounts.ts'
 import { MERGE_CODES } from '../codes.ts'
 import { announce, awaitAgreement, bothGroups, groupOf, isClaimed, isWithin } from './groups.ts'
 import { join, mayJoin, planSplit, putGroup, requestsOf, split, update } from './groups.ts'
-import { memberOf, MERGE_LIMITS, mergeRowOf, restatements } from './tables.ts'
+import { memberOf, MERGE_LIMITS, mergeRowOf, restatements, spared } from './tables.ts'
+import { isClosedByMerge, isWhollyErased } from './erasures.ts'
 
 const refuse = refuserOf(MERGE_CODES)
 
@@ -33,11 +33,11 @@ const areOwnPatients = (context: CheckContext, { from, into }: MergePair): boole
       isCustodianOf(context, id, context.caller) && context.get(accounts, id)!.kind === 'patient',
   )
 
-function joinFault(reader: Reader, pair: MergePair): keyof typeof MERGE_CODES | undefined {
+function joinFault(context: CheckContext, pair: MergePair): keyof typeof MERGE_CODES | undefined {
   const isErased = (id: Uint8Array): boolean =>
-    reader.get(heads, id)?.erased === true || reader.get(closedCharts, id) !== undefined
+    isWhollyErased(context, id) || isClosedByMerge(context, context.block.protocol, id)
   if (isErased(pair.from) || isErased(pair.into)) return 'MERGE_INVALID'
-  return bothGroups(reader, pair).length > MERGE_LIMITS.accounts ? 'MERGES_TOO_MANY' : undefined
+  return bothGroups(context, pair).length > MERGE_LIMITS.accounts ? 'MERGES_TOO_MANY' : undefined
 }
 
 const areTogether = (reader: Reader, pair: MergePair): boolean =>
@@ -182,6 +182,21 @@ const releaseRefusals = call({
     if (kept.length === 0) return
     update(context, account, () => ({ kept: [] }))
     announce(context, 'released', { from: kept[0]!.patient, into: account })
+  },
+})
+
+/** Opens an account that a merged one's erasure has closed. Unlike an unmerge, it lifts no refusal. */
+export const spareMerged = call({
+  args: mergeCalls.spareMerged,
+  check(context, { account }) {
+    if (!isCustodianOf(context, account, context.caller)) return refuse('MERGE_INVALID')
+    if (!isClosedByMerge(context, context.block.protocol, account)) return pass([])
+    // Staff may erase the group's unclaimed accounts next, which must not close this one again.
+    const others = groupOf(context, account).map((each) => each.account)
+    return pass(others.filter((id) => isWhollyErased(context, id) || !isClaimed(context, id)))
+  },
+  apply(context, { account }, others) {
+    for (const other of others) context.put(spared, [account, other], context.block.height)
   },
 })
 

@@ -10,6 +10,7 @@ import type { Reader, Table } from '../../runtime/table.ts'
 import { accounts } from '../accounts.ts'
 import { memberOf, MERGE_LIMITS, mergeHistory, mergeRowOf, merges } from './tables.ts'
 import type { Member, MergeRow } from './tables.ts'
+import { spareNewcomers } from './erasures.ts'
 
 export const groupOf = (reader: Reader, id: Uint8Array): Member[] => mergeRowOf(reader, id).group
 
@@ -87,8 +88,12 @@ export function putGroup(context: ApplyContext, members: readonly Member[]): voi
 }
 
 export function join(context: ApplyContext, pair: MergePair): void {
-  const [root, ...rest] = groupOf(context, pair.from)
-  putGroup(context, [...groupOf(context, pair.into), { ...root!, into: pair.into }, ...rest])
+  const joining = groupOf(context, pair.from)
+  const joined = groupOf(context, pair.into)
+  spareNewcomers(context, joining, joined)
+  spareNewcomers(context, joined, joining)
+  const [root, ...rest] = joining
+  putGroup(context, [...joined, { ...root!, into: pair.into }, ...rest])
   announce(context, 'merged', pair)
 }
 

@@ -62,6 +62,15 @@ export const restatements = defineTable({
   value: struct({ item: restatement, height: u64 }),
 })
 
+/** (account, a merged account) → the height from which the second's erasure spares the first. */
+export const spared = defineTable({
+  contract,
+  name: 'spared',
+  number: 24,
+  key: [idPart, idPart],
+  value: u64,
+})
+
 const UNCHANGED = { sinceHeight: 0n, sinceMs: 0n, revision: 0, changes: 0 }
 
 export const mergeRowOf = (reader: Reader, account: Uint8Array): MergeRow =>

@@ -18,6 +18,10 @@ const page = Type.Object({ skip: Type.Integer({ minimum: 0 }) }, CLOSED)
 const year = Type.Integer({ minimum: 0, maximum: 9999 })
 const place = Type.Object({ ...page.properties, year }, CLOSED)
 const accounts = Type.Object({ from: hex32, into: hex32 }, CLOSED)
+const decision = Type.Object(
+  { id: Type.String({ pattern: '^[0-9a-f]{12}$' }), isSamePerson: Type.Boolean() },
+  CLOSED,
+)
 
 export function serveMerges(api: PortalApi, context: GatewayContext): void {
   const define = methodsFor(RECORDS_OFFICE, api)
@@ -52,4 +56,26 @@ export function serveMerges(api: PortalApi, context: GatewayContext): void {
   define('listDuplicatePatients', page, ({ skip }) => listDuplicates(context, skip))
   define('suggestDuplicatePatients', place, (asked) => suggestDuplicates(context, asked))
   define('listPatientMerges', nothing, async () => ({ items: await listMerges(context) }))
+
+  define('listErasureReviews', nothing, async () => {
+    const all = await institution.door.erasureReviews({})
+    const pending = all.filter(({ status }) => status === 'pending')
+    const items = pending.map(({ id, about, identity, openedMs }) => {
+      const { names, birthDates, identifiers, deceased } = identity
+      const details = { account: toHex(about), names, birthDates, identifiers, deceased }
+      return { id: toHex(id), openedMs: Number(openedMs), patient: details }
+    })
+    return { items }
+  })
+  define('decideErasureReview', decision, async ({ id, isSamePerson }, { account }) => {
+    const settled = notFound('there is no such review, or it is settled')
+    // The queue's other reviews are for the operator alone.
+    const all = await institution.door.erasureReviews({})
+    if (!all.some((each) => toHex(each.id) === id)) throw settled
+    const status = isSamePerson ? 'approved' : 'rejected'
+    const decided = await institution.door.reviews('decide', { id: fromHex(id), status })
+    if (decided === null) throw settled
+    context.logger.info({ by: toHex(account), review: id, status }, 'an erasure review was decided')
+    return {}
+  })
 }

@@ -4,7 +4,10 @@ export const text: typeof en.text = {
   title: (place) => `Sus expedientes en ${place}`,
   unread: 'No pudimos consultar si un hospital unió expedientes suyos.',
   unheld: (places) =>
-    `Hay otro expediente suyo en ${places}. Lo que usted comparte no lo incluye, y no puede verlo ni borrarlo aquí. Si prohibió algo a alguien, esa persona no puede ver nada de ese expediente. Para agregarlo, pida al hospital una nueva invitación.`,
+    `Hay otro expediente suyo en ${places}. Lo que usted comparte no lo incluye, y no puede verlo aquí. Si prohibió algo a alguien, esa persona no puede ver nada de ese expediente. Para agregarlo, pida al hospital una nueva invitación.`,
+  undecided: (places) =>
+    `En ${places} se unió al suyo otro expediente, que aún no se ha borrado. Se pide al personal que compruebe que es suyo y que luego lo borre.`,
+  closedMeanwhile: 'Hasta entonces, nadie puede abrirlo.',
   question: (id) =>
     `El hospital cree que el expediente ${id} también es de usted. Alguien ya se inscribió con él. ¿Fue usted?`,
   ownNumber: (id) => `Este expediente tiene el número ${id}.`,

@@ -47,6 +47,9 @@ export const text: typeof en.text = {
   confirm: 'Borrar para siempre',
   erasing: 'Borrando…',
   allDone: (place) => `Se borró todo en ${place}. Es definitivo.`,
+  fileDone: 'Se borró su expediente. Es definitivo.',
+  fileDelayed:
+    'Su expediente está cerrado. Su cuenta tiene claves nuevas, así que hay una espera antes del borrado definitivo.',
   eraseRecord: 'Borrar este registro',
   recordQuestion: '¿Borrar este registro?',
   recordWarning: (title, place) =>

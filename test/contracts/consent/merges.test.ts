@@ -375,8 +375,45 @@ t.test('suspension and erasure of one account lift nothing at the other', async 
   send(world.hospital, 'resume', { account, without: [] })
   world.wait(8n * DAY_MS)
   world.send(a, 'charts', 'eraseAll', { subject: account })
+  t.equal(reads(b, colleague), 'deny', 'until staff decide')
+  send(world.hospital, 'spareMerged', { account: b.account })
   t.same([reads(b), reads(b, colleague), group(b)], ['deny', NORMAL, 'b'])
   t.equal(merge(unclaimed('c'), a), 'MERGE_INVALID')
+})
+
+t.test('an erasure closes the merged accounts until staff decide on each', async (t) => {
+  const { world, a, b, send, unclaimed, merge, unmerge, declare, reads, status } = scene()
+  const [c, d, spare] = ['c', 'd', 'spare'].map(unclaimed)
+  const erase = (by, { account }) => world.send(by, 'charts', 'eraseAll', { subject: account })
+  for (const each of [b, c, spare]) merge(each, a)
+  erase(world.hospital, spare)
+  t.same([reads(a), reads(b)], [NORMAL, NORMAL], 'erasing a duplicate reaches nobody')
+
+  world.wait(8n * DAY_MS)
+  declare(b)
+  const asked = { part: 'body', action: 'read', purpose: 'TREAT', capacity: 'self' }
+  const use = {
+    ...asked,
+    subject: b.account,
+    requester: world.doctor.account,
+    readerKey: world.fresh(),
+  }
+  const watch = ReadSessionWatch.start(world.state, use, world.timeMs)
+  t.not(reads(b, world.doctor, EMERGENCY), 'deny')
+  erase(a, a)
+  t.same([reads(b), reads(c), reads(b, world.doctor, EMERGENCY)], ['deny', 'deny', 'deny'])
+  t.notOk(watch.advance(world.state, world.timeMs), "a gateway's cache ends too")
+  t.same(
+    (await status(a)).erasure.undecided,
+    [b, c].map(({ account }) => toHex(account)),
+  )
+  t.equal(merge(b, d), 'MERGE_INVALID')
+
+  unmerge(c, a)
+  t.same([reads(b), reads(c)], ['deny', NORMAL])
+  send(world.hospital, 'spareMerged', { account: b.account })
+  merge(d, b)
+  t.same([reads(b), reads(d), (await status(a)).erasure], [NORMAL, NORMAL, undefined])
 })
 
 t.test('a reader learns only of the accounts that it may open', async (t) => {

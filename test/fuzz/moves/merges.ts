@@ -37,6 +37,10 @@ function agreeOn(s, pair) {
 export const merging = {
   'identity.merge': (s, d) => onPair(s, pairOf(s, d)),
   'identity.unmerge': often(0.5, (s, d) => onPair(s, pairOf(s, d))),
+  'identity.spareMerged': often(0.2, (s, d) => {
+    const subject = patient(s, d)
+    return { by: s.custodian(subject), args: { account: subject.id } }
+  }),
   'identity.answerMerge': (s, d) => answer(s, pairOf(s, d), d.chance(0.8)),
   'identity.releaseRefusals'(s, d) {
     const by = patient(s, d)

@@ -1,0 +1,184 @@
+/**
+ * Erases the first copy of a moved record when its patient erases the second (ADR 0147).
+ *
+ * It works from the wrong patient's side, because an erasure of everything destroys the right
+ * patient's notes of the move. It remembers nothing, so it can be repeated at any time. After
+ * several moves, each erasure that it announces is followed in turn by the chart before.
+ */
+import { listErasures } from '../../client/actions/erase.ts'
+import type { ChartLog } from '../../client/actions/get-chart-log.ts'
+import { everTagged } from '../../institution/charts/log-index.ts'
+import { mergedLogs } from '../../institution/charts/merged-charts.ts'
+import {
+  instanceOf,
+  taggerOf,
+  typeAndCodes,
+  type Tagger,
+} from '../../institution/charts/resource-entry.ts'
+import { isOriginal, isReusable } from '../../institution/tombstones/fingerprints.ts'
+import { copyId } from '../../institution/updates/move-copies.ts'
+import { isSameVisit, movesNotedIn, type MoveNote } from '../../institution/updates/move-notes.ts'
+import { dateFacets } from '../../interop/fhir/facets.ts'
+import { mainCodings, recordDate } from '../../interop/fhir/fields.ts'
+import { typeOf } from '../../interop/updates/elements.ts'
+import { bytesToText, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
+import { announcedBy, undoneBy } from '../../primitives/calls/announcements.ts'
+import { newestOf, recordIdOf, tagsOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { createTagDictionary } from '../../privacy/tags.ts'
+import { eraseInBatches, type FollowUpParts } from './erase-in-batches.ts'
+import { listMisfiled, readLeftVisit, type FirstCopy, type LeftVisit } from './left-visits.ts'
+import { findErasureHeight, findUndecided } from './merged-erasures.ts'
+
+/** A chart in which single records are erased. */
+interface PartlyErased {
+  readonly log: ChartLog
+  readonly tagOf: Tagger
+  /** Record, by `bytesToText` → the height at which its erasure began. */
+  readonly heights: ReadonlyMap<string, number>
+}
+
+/** A patient to whom visits were moved, and who has erased something. */
+interface Destination {
+  readonly account: string
+  /** The height at which she erased everything, or Infinity. */
+  readonly allHeight: number
+  readonly charts: readonly PartlyErased[]
+}
+
+/** The accounts, in hex, to which visits were moved from this one. */
+export async function listDestinations(
+  { keys }: FollowUpParts,
+  subject: Uint8Array,
+): Promise<string[]> {
+  return movesNotedIn([await keys.patients.identity(subject)]).map(({ to }) => to)
+}
+
+/** Announces the erasure of this chart's first copies whose second copies are erased. */
+export async function eraseFirstCopies(parts: FollowUpParts, subject: Uint8Array): Promise<void> {
+  const [log] = await mergedLogs(parts, subject)
+  if (log === undefined || log.head.erased || log.chart.isClosed) return
+  const notes = movesNotedIn([await parts.keys.patients.identity(subject)])
+  const accounts = [...new Set(notes.map(({ to }) => to))]
+  const destinations = (
+    await Promise.all(accounts.map((each) => readDestination(parts, each)))
+  ).filter(({ allHeight, charts }) => allHeight < Infinity || charts.length > 0)
+  if (destinations.length === 0) return
+
+  const undos = indexUndos(log)
+  for (const versions of listMisfiled(log)) {
+    const visit = await readLeftVisit(parts, log, versions)
+    const moves = findMoves(visit, notes)
+    const due = visit.copies.filter((copy) =>
+      destinations
+        .flatMap((destination) => listErasureHeights(copy, moves, destination))
+        .some((height) => !isKeptOnPurpose(copy, height, undos)),
+    )
+    await eraseInBatches(
+      parts,
+      subject,
+      due.map(({ record }) => record),
+    )
+  }
+}
+
+/** Does at once what would take one background pass for each move: the farthest chart goes first. */
+export async function eraseAlongMoves(parts: FollowUpParts, subject: Uint8Array): Promise<void> {
+  // The iteration also visits what it adds.
+  const accounts = new Set([toHex(subject)])
+  for (const account of accounts) {
+    for (const to of await listDestinations(parts, fromHex(account))) accounts.add(to)
+  }
+  for (const account of [...accounts].reverse()) await eraseFirstCopies(parts, fromHex(account))
+}
+
+async function readDestination(parts: FollowUpParts, account: string): Promise<Destination> {
+  const { client, keys, signal } = parts
+  const charts: PartlyErased[] = []
+  for (const log of await mergedLogs(parts, fromHex(account))) {
+    const { subject } = log.chart
+    const heights = new Map<string, number>()
+    for (const { records, height } of await listErasures(client, { subject, signal }))
+      for (const record of records) heights.set(bytesToText(record), height)
+    if (heights.size === 0 || log.head.erased) continue
+    const tagKey = await keys.tagKey(subject)
+    if (tagKey) charts.push({ log, heights, tagOf: taggerOf(createTagDictionary(tagKey)) })
+  }
+  const merged = (await findUndecided(parts, fromHex(account)))?.erased ?? []
+  return { account, charts, allHeight: await findErasureHeight(parts, [account, ...merged]) }
+}
+
+/** The moves of this visit, newest first. A withdrawal that staff made for another cause has none. */
+function findMoves(
+  { names, isIncomplete }: LeftVisit,
+  notes: readonly MoveNote[],
+): readonly MoveNote[] {
+  if (names.length === 0 && isIncomplete) return notes
+  return notes.filter(({ visit }) => names.some((name) => isSameVisit(name, visit)))
+}
+
+/** The heights of this patient's erasures that cover the record's second copy. */
+function listErasureHeights(
+  copy: FirstCopy,
+  moves: readonly MoveNote[],
+  { account, allHeight, charts }: Destination,
+): number[] {
+  // A visit that has moved back is no longer hers.
+  const hasVisit = moves.some(
+    (move) => moves.find(({ visit }) => isSameVisit(visit, move.visit))!.to === account,
+  )
+  const single = charts.flatMap((chart) => {
+    const named = findSecondCopies(copy, chart)
+    const entries = named.length === 0 && hasVisit ? findTwins(copy, chart) : named
+    return entries.flatMap(
+      (entry) => chart.heights.get(bytesToText(recordIdOf(chart.log.chart, entry))) ?? [],
+    )
+  })
+  return hasVisit && allHeight < Infinity ? [allHeight, ...single] : single
+}
+
+function findSecondCopies(
+  { record, resource }: FirstCopy,
+  { log, tagOf }: PartlyErased,
+): readonly ChartEntry[] {
+  if (resource === undefined) return []
+  return everTagged(log, tagOf(instanceOf(`${typeOf(resource)}/${copyId({ record, resource })}`)))
+}
+
+/** A move joins a record to one that came ahead of it. Once that is erased, only its tags tell. */
+function findTwins({ resource }: FirstCopy, { log, tagOf }: PartlyErased): ChartEntry[] {
+  if (resource === undefined || isOriginal(resource) || isReusable(typeOf(resource))) return []
+  const type = typeOf(resource)
+  const date = recordDate(type, resource)
+  const [typeTag, ...codeTags] = typeAndCodes(type, mainCodings(type, resource)).map(tagOf)
+  const dayTags = date === undefined ? [] : dateFacets(date).slice(0, 1).map(tagOf)
+  const fits = (entry: ChartEntry, wanted: readonly Uint8Array[]): boolean =>
+    wanted.length === 0 || tagsOf(entry).some((tag) => wanted.some((each) => equalBytes(each, tag)))
+  return everTagged(log, typeTag!).filter((entry) => fits(entry, codeTags) && fits(entry, dayTags))
+}
+
+/** Record, by `bytesToText` → the height at which its withdrawal, or its erasure, was last undone. */
+type Undos = Readonly<Record<'withdrawals' | 'erasures', ReadonlyMap<string, number>>>
+
+function indexUndos({ rows }: ChartLog): Undos {
+  const heights = new Map<string, number>()
+  for (const row of rows)
+    for (const undone of undoneBy(row) ?? []) heights.set(bytesToText(undone), Number(row.height))
+  const undos = { withdrawals: new Map<string, number>(), erasures: new Map<string, number>() }
+  for (const row of rows) {
+    const height = heights.get(bytesToText(row.transaction))
+    if (height === undefined || row.change.kind !== 'withdrawal') continue
+    const index = announcedBy(row) ? undos.erasures : undos.withdrawals
+    for (const record of row.change.value.records) index.set(bytesToText(record), height)
+  }
+  return undos
+}
+
+/**
+ * A move can be a mistake too. The first copy stays if staff have undone its erasure, if they had
+ * reopened it before she erased, or if the record has got a new version in its first chart.
+ */
+function isKeptOnPurpose({ record, entry }: FirstCopy, erasedAt: number, undos: Undos): boolean {
+  const name = bytesToText(record)
+  if ((undos.erasures.get(name) ?? 0) > erasedAt) return true
+  return newestOf(entry).state === 'live' && (undos.withdrawals.get(name) ?? 0) < erasedAt
+}

@@ -1,0 +1,81 @@
+/** Reads what moved visits left behind in the wrong patient's chart, where it is only withdrawn. */
+import type { ChartLog } from '../../client/actions/get-chart-log.ts'
+import { readEntries } from '../../institution/charts/read-entries.ts'
+import { parseResource } from '../../institution/tombstones/fingerprints.ts'
+import { isMessage, visitNumbersIn } from '../../institution/updates/move-excerpts.ts'
+import { visitName } from '../../institution/updates/move-notes.ts'
+import { visitsNamedIn } from '../../institution/updates/visit-records.ts'
+import type { Resource } from '../../interop/updates/view.ts'
+import { bytesToText } from '../../primitives/bytes.ts'
+import { historyOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { CHART_LIMITS } from '../../primitives/calls/charts.ts'
+import type { FollowUpParts } from './erase-in-batches.ts'
+
+export interface WithdrawnVersion {
+  readonly record: Uint8Array
+  readonly entry: ChartEntry
+}
+
+export interface FirstCopy extends WithdrawnVersion {
+  /** Undefined if it is no FHIR resource, or cannot be opened. */
+  readonly resource: Resource | undefined
+}
+
+export interface LeftVisit {
+  /** Those that are not erased, and do not wait for that. */
+  readonly copies: readonly FirstCopy[]
+  /** The visit numbers in its records, from `visitName`. */
+  readonly names: readonly string[]
+  /** Some of its records no longer open, so its number may be unknown. */
+  readonly isIncomplete: boolean
+}
+
+/** What each withdrawal for the wrong patient closed, even if it was undone since. */
+export function listMisfiled({ chart, rows }: ChartLog): WithdrawnVersion[][] {
+  const withdrawals: WithdrawnVersion[][] = []
+  // A large visit takes several calls, of which all but the last are full.
+  let isContinued = false
+  for (const [position, { change }] of rows.entries()) {
+    if (change.kind !== 'withdrawal' || change.value.reason !== 'wrong-patient') continue
+    if (!isContinued) withdrawals.push([])
+    for (const record of change.value.records) {
+      const entry = historyOf(chart, record).findLast((each) => each.position < position)
+      if (entry !== undefined) withdrawals.at(-1)!.push({ record, entry })
+    }
+    isContinued = change.value.records.length === CHART_LIMITS.recordsPerCallMax
+  }
+  return withdrawals
+}
+
+export async function readLeftVisit(
+  { client, keys, signal }: FollowUpParts,
+  { chart }: ChartLog,
+  versions: readonly WithdrawnVersion[],
+): Promise<LeftVisit> {
+  const kept = versions.filter(({ entry }) => entry.state !== 'erased')
+  const entries = kept.map(({ entry }) => entry)
+  const opened = new Map<ChartEntry, Resource | undefined>()
+  for await (const { entry, bytes } of readEntries({ client, packs: keys.packs, signal }, entries))
+    opened.set(entry, bytes && parseUnlessFile(bytes))
+  return {
+    copies: kept
+      .filter(({ record }) => !chart.waiting.has(bytesToText(record)))
+      .map((version) => ({ ...version, resource: opened.get(version.entry) })),
+    names: [...new Set([...opened.values()].flatMap((each) => (each ? listVisitNames(each) : [])))],
+    isIncomplete: opened.size < versions.length,
+  }
+}
+
+function parseUnlessFile(bytes: Uint8Array): Resource | undefined {
+  try {
+    return parseResource({ bytes })
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined
+    throw error
+  }
+}
+
+const listVisitNames = (resource: Resource): string[] =>
+  isMessage(resource)
+    ? visitNumbersIn(resource).map((value) => visitName({ value }))
+    : visitsNamedIn(resource)

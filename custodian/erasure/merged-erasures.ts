@@ -1,0 +1,169 @@
+/**
+ * Asks staff whether an account that is merged with an erased one is the same patient's, and
+ * carries out their answer (ADR 0147). The ledger says which accounts are undecided. The review
+ * queue only mirrors that, so it can be lost, and an answer to an outdated question erases nothing.
+ */
+import { erasePatient, listErasures } from '../../client/actions/erase.ts'
+import type { ChartLog } from '../../client/actions/get-chart-log.ts'
+import { getMergeStatus, unmergeAccounts } from '../../client/actions/merges.ts'
+import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
+import type {
+  Doubt,
+  Review,
+  ReviewDecision,
+} from '../../custodian-api/patients/identity-reviews.ts'
+import { splitNotes } from '../../custodian-api/patients/patient-identity.ts'
+import { everTagged } from '../../institution/charts/log-index.ts'
+import { taggerOf, typeAndCodes } from '../../institution/charts/resource-entry.ts'
+import {
+  readStoredChart,
+  type PackParts,
+  type StoredChart,
+} from '../../institution/charts/stored-chart.ts'
+import { PROVIDER_TYPES } from '../../interop/labels/elements.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { announcedBy } from '../../primitives/calls/announcements.ts'
+import {
+  isStoredAsInternal,
+  recordIdOf,
+  type ChartEntry,
+} from '../../primitives/calls/chart-log.ts'
+import type { RpcMergeStatus } from '../../primitives/rpc-types.ts'
+import { createTagDictionary } from '../../privacy/tags.ts'
+import { KeyedLock } from '../../storage/keyed-lock.ts'
+import { eraseInBatches, type FollowUpParts } from './erase-in-batches.ts'
+
+type GroupErasure = NonNullable<RpcMergeStatus['erasure']>
+
+/** Later care may cite these. A drug goes by itself once all records that cite it are erased. */
+const CITED_TYPES = ['Patient', 'Medication', ...PROVIDER_TYPES]
+
+async function readGroupErasure(
+  { client, signal }: FollowUpParts,
+  account: Uint8Array,
+): Promise<GroupErasure | undefined> {
+  return (await getMergeStatus(client, account, { signal, consistency: 'linearizable' })).erasure
+}
+
+/** The erasure in the account's group, if staff have yet to decide on this account. */
+export async function findUndecided(
+  parts: FollowUpParts,
+  account: Uint8Array,
+): Promise<GroupErasure | undefined> {
+  const erasure = await readGroupErasure(parts, account)
+  return erasure?.undecided.includes(toHex(account)) ? erasure : undefined
+}
+
+/** The height at which the first of these accounts was closed for its erasure, or Infinity. */
+export async function findErasureHeight(
+  { client, signal }: FollowUpParts,
+  accounts: readonly string[],
+): Promise<number> {
+  const lists = await Promise.all(
+    accounts.map((account) => listErasures(client, { subject: fromHex(account), signal })),
+  )
+  return Math.min(
+    ...lists
+      .flat()
+      .filter(({ all }) => all)
+      .map(({ height }) => height),
+  )
+}
+
+export class MergedErasures {
+  readonly #parts: FollowUpParts & PackParts
+  readonly #lock = new KeyedLock()
+
+  constructor(parts: FollowUpParts & PackParts) {
+    this.#parts = parts
+  }
+
+  /** Opens a review for each undecided account of this chart's group, and returns those accounts. */
+  async ask({ head, rows, chart }: ChartLog): Promise<readonly string[]> {
+    // An announcement that was undone counts, because the account may be undecided again.
+    if (!head.erased && !rows.some((row) => announcedBy(row)?.length === 0)) return []
+    return this.#lock.run('reviews', async () => {
+      const undecided = (await readGroupErasure(this.#parts, chart.subject))?.undecided ?? []
+      for (const account of undecided) await this.#open(fromHex(account))
+      return undecided
+    })
+  }
+
+  /** Lists the reviews, and drops the questions that an undo, an unmerge or an erasure has settled. */
+  list(): Promise<Review[]> {
+    const { reviews } = this.#parts.keys
+    return this.#lock.run('reviews', async () => {
+      const current: Review[] = []
+      for (const review of await reviews.list()) {
+        if (review.reason !== 'erased-merge') continue
+        const isOutdated =
+          review.status === 'pending' && !(await findUndecided(this.#parts, review.about))
+        if (isOutdated) await reviews.remove(review)
+        else current.push(review)
+      }
+      return current
+    })
+  }
+
+  /** Undefined if the question no longer stands. After a failure, the review is still pending. */
+  decide(id: Uint8Array, status: ReviewDecision, nowMs: number): Promise<Review | undefined> {
+    const { reviews } = this.#parts.keys
+    return this.#lock.run('reviews', async () => {
+      const review = await reviews.find(id)
+      if (review === undefined) return undefined
+      const erasure = await findUndecided(this.#parts, review.about)
+      if (erasure === undefined) return review.status === status ? review : undefined
+      if (status === 'approved') await this.#erase(review.about, erasure)
+      else await this.#separate(review.about, erasure)
+      return reviews.decide(id, status, nowMs)
+    })
+  }
+
+  async #open(account: Uint8Array): Promise<void> {
+    const { patients, reviews } = this.#parts.keys
+    const { identity } = splitNotes(await patients.identity(account))
+    const doubt: Doubt = { reason: 'erased-merge', about: account, account, identity, others: [] }
+    const { status } = await reviews.open(doubt, Date.now())
+    if (status === 'pending') return
+    await reviews.remove(doubt)
+    await reviews.open(doubt, Date.now())
+  }
+
+  async #separate(from: Uint8Array, { erased }: GroupErasure): Promise<void> {
+    const { client, signal } = this.#parts
+    for (const into of erased.map(fromHex))
+      await unmergeAccounts(client, { from, into }, { signal })
+  }
+
+  /** Erases the account. If it has taken new care since her erasure, only the older records go. */
+  async #erase(subject: Uint8Array, { erased, areClosed }: GroupErasure): Promise<void> {
+    const { client, signal } = this.#parts
+    const height = await findErasureHeight(this.#parts, erased)
+    const stored = await readStoredChart(this.#parts, subject)
+    const { chart, rows } = stored.log
+    const isOlder = (first: ChartEntry): boolean => rows[first.position]!.height <= height
+    const care = await this.#listCare(stored)
+    if (care.every(isOlder)) {
+      await erasePatient(client, { subject, signal })
+      return
+    }
+    await eraseInBatches(this.#parts, subject, [
+      ...care.filter(isOlder).map((first) => recordIdOf(chart, first)),
+      ...[...stored.originals.keys()].map(fromHex),
+    ])
+    if (!areClosed) return
+    const call = { contract: 'identity', call: 'spareMerged', args: { account: subject } } as const
+    await sendAndWait(client, call, { signal })
+  }
+
+  /** The first version of each record of care that began in a pack. */
+  async #listCare({ log }: StoredChart): Promise<ChartEntry[]> {
+    const tagKey = await this.#parts.keys.tagKey(log.chart.subject)
+    const meanings = CITED_TYPES.flatMap((type) => typeAndCodes(type, []))
+    const tags = tagKey ? meanings.map(taggerOf(createTagDictionary(tagKey))) : []
+    const cited = new Set(tags.flatMap((tag) => everTagged(log, tag)))
+    return log.chart.entries.filter(
+      (entry) => entry.version === 1 && !isStoredAsInternal(entry) && !cited.has(entry),
+    )
+  }
+}
