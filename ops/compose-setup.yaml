@@ -84,10 +84,13 @@ services:
   backup:
     <<: *service
     command: [backup, run, --config, /data/config.yaml]
+    # It counts the custodian's format 1 keys, and must not reach the socket beside that folder.
+    tmpfs: [*hide-secrets, *hide-link, '/data/custodian:uid=1000,gid=1000,mode=0700']
     secrets:
       - { source: backup-passphrase, target: /data/secrets/backup-passphrase }
     volumes:
       - *folder
+      - { <<: *folder, source: '${STELE_DIR}/custodian/data', target: /data/custodian/data }
       - { <<: *bind, source: '${STELE_DIR}/backup-state', target: /data/backup-state }
       - <<: *bind
         source: ${STELE_BACKUPS:-${STELE_DIR}/backups}

@@ -64,8 +64,15 @@ services:
     profiles: [backup]
     command: [backup, run, --config, /data/config.yaml]
     secrets: [backup-passphrase]
+    # It counts the custodian's format 1 keys, and must not reach the socket beside that folder.
+    tmpfs: ['/data/custodian:uid=1000,gid=1000,mode=0700']
     volumes:
       - ${STELE_HOME}/institution:/data:ro
+      - type: bind
+        source: ${STELE_HOME}/institution/custodian/keys
+        target: /data/custodian/keys
+        read_only: true
+        bind: { create_host_path: false }
       - ${STELE_HOME}/institution/backup-state:/data/backup-state
       - ${STELE_HOME}/backups:/backups
       - backup-tmp:/tmp

@@ -40,9 +40,12 @@ export async function runSetupFolder(t, image, home, compose) {
   function start(name) {
     const { command, environment, volumes, tmpfs, secrets } = compose.services[name]
     const root = join(home, name)
-    for (const { type, source, target } of volumes)
+    // Docker mounts a folder before the folders inside it.
+    const mounts = [...volumes, ...tmpfs.map((each) => ({ target: each.split(':')[0] }))]
+    for (const { type, source, target } of mounts.toSorted(
+      (a, b) => a.target.length - b.target.length,
+    ))
       mount(root, target, type === 'bind' ? source : emptyFolder())
-    for (const each of tmpfs) mount(root, each.split(':')[0], emptyFolder())
     for (const { source, target } of secrets) mount(root, target, compose.secrets[source].file)
     running[name] = runIn(image, root, [...image.ENTRYPOINT, ...command], environment)
     return running[name].ready()
@@ -73,7 +76,8 @@ export async function runSetupFolder(t, image, home, compose) {
     backup: ['backup-passphrase'],
   })
   const hasSocket = (name) => fs.existsSync(join(home, name, 'data/custodian/custodian.sock'))
-  t.same(['node', 'gateway'].filter(hasSocket), ['gateway'])
+  t.same(['node', 'gateway', 'backup'].filter(hasSocket), ['gateway'])
+  t.ok(fs.existsSync(join(home, 'backup/data/custodian/data/keys/check')))
   for (const { child } of Object.values(running)) child.kill('SIGTERM')
   for (const { ended } of Object.values(running)) t.match(await ended, { code: 0 })
 }

@@ -81,6 +81,7 @@ t.test('each service gets the proxy, and a temporary folder on disk', SLOW, asyn
       t.hasStrict(services[name].environment, { ...proxy, ...derived })
       t.has(mountAt(name, '/tmp'), { type: 'volume', source: `${name}-tmp` })
     }
+    t.match(services.backup.tmpfs.at(-1), /^\/data\/custodian:/, 'the socket is hidden')
     if (file === 'compose-setup.yaml') t.has(mountAt('backup', '/mnt/far'), { source: '/mnt/far' })
   }
 })
@@ -93,7 +94,13 @@ t.test('the image runs node, custodian and gateway', SLOW, async (t) => {
   const [rpc, portal, fhir] = [rpcPort, portalPort, fhirPort].map((n) => `https://127.0.0.1:${n}`)
 
   const keys = ['governance', 'node', 'operator', 'master']
-  for (const name of ['secrets', 'tmp', 'institution/data', 'institution/gateway'])
+  for (const name of [
+    'secrets',
+    'tmp',
+    'institution/data',
+    'institution/custodian/keys',
+    'institution/gateway',
+  ])
     fs.mkdirSync(join(home, name), { recursive: true })
   for (const key of keys)
     fs.writeFileSync(join(home, `secrets/${key}-passphrase`), `the ${key} one`)
