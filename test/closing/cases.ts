@@ -33,18 +33,25 @@ export const KNOWN_CASES = [
   ...known('Binary in the chart', 'letter', ERASED_OR_WITHDRAWN, { isHasty: true }),
 ]
 
-/** So that even a short run has each worklist, and both kinds of application. */
+/** So that even a short run has each worklist and application, names, a move, a merge and a return. */
 const FIXED_CASES = [
   ...KNOWN_CASES,
   ...known('worklist entry', 'visit', ['she erases the record'], { siblingKind: 'task' }),
   ...known('worklist entry', 'task', ['she stops sharing'], { siblingKind: 'appointment' }),
   ...known("patient's application", 'result', ['she erases the record'], { siblingKind: 'letter' }),
   ...known("clinician's application", 'problem', ['she refuses its topic']),
+  ...known('problem that a prescription names', 'problem', [
+    'she erases the record',
+    'she refuses its code',
+  ]),
+  ...known('ORU of a moved visit', 'result', ['she refuses a doctor, and erases everything']),
+  ...known('ORU that a merged duplicate has too', 'result', ['she erases everything']),
 ]
 
 function fits({ route, kind, closing }) {
   const { needs, fits: holds = () => true } = CLOSINGS[closing]
-  return !ROUTES[route].lacks?.includes(needs) && holds(ROUTES[route], route, kind)
+  const { lacks = [], suits = () => true } = ROUTES[route]
+  return !lacks.includes(needs) && suits(CLOSINGS[closing]) && holds(ROUTES[route], route, kind)
 }
 
 const COMBINATIONS = Object.entries(ROUTES)

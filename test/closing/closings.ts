@@ -58,13 +58,16 @@ async function command(scene, ...args) {
 }
 const named = ({ patient, fact }) => ['--subject', patient.id, '--record', fact.record]
 
+export function refuse({ client, tags }, rule) {
+  const terms = stele.compileDirective({ effect: 'deny', ...rule }, tags, Date.now())
+  return stele.setDirective(client, terms)
+}
+
 const refusal = (binds, ruleOf, more) => ({
   binds,
   covers: ['consent.direct'],
   async close(_scene, story) {
-    const { client, tags } = story.patient
-    const terms = stele.compileDirective({ effect: 'deny', ...ruleOf(story) }, tags, Date.now())
-    story.refusal = (await stele.setDirective(client, terms)).consent
+    story.refusal = (await refuse(story.patient, ruleOf(story))).consent
   },
   undo: (_scene, story) => stele.revokeConsent(story.patient.client, story.refusal),
   ...more,
@@ -138,6 +141,17 @@ export const CLOSINGS = {
     async close(scene, story) {
       await optOut(scene, story)
       await stele.erasePatient(story.patient.client)
+    },
+  },
+  'she refuses a doctor, and erases everything': {
+    ...ERASURE,
+    reach: 'chart',
+    forbidsNewTest: true,
+    covers: ['charts.eraseAll'],
+    async close(_scene, { patient, doctor, newTest }) {
+      await refuse(patient, { actors: [{ account: doctor.account.id }] })
+      await refuse(patient, { actions: ['collect'], codes: [newTest.coding] })
+      await stele.erasePatient(patient.client)
     },
   },
   'the hospital erases the record': {

@@ -201,22 +201,47 @@ export function documentOf(story, copy) {
   }
 }
 
-const hl7Time = (time, laterMs = 0) =>
+export const hl7Time = (time, laterMs = 0) =>
   `${new Date(Date.parse(time) + laterMs).toISOString().slice(0, 19).replaceAll(/\D/g, '')}+0000`
 
-function messageOf({ number, given, time }, type, id, segments, laterMs = 0) {
+const hl7Number = (number) => `${number}^^^&${NUMBERS_OID}&ISO^MR`
+
+export function messageOf({ number, given, time }, type, id, segments, laterMs = 0) {
   return [
     `MSH|^~\\&|LAB|City|Stele|Hub|${hl7Time(time, laterMs)}||${type}|${number}-${id}|P|2.5.1`,
-    `PID|1||${number}^^^&${NUMBERS_OID}&ISO^MR||Aldous^${given}||19790402`,
+    `PID|1||${hl7Number(number)}||Aldous^${given}||19790402`,
     ...segments,
   ].join('\r')
 }
+
+export const visitOf = (number, time) => segment('PV1', { 2: 'I', 19: number, 44: hl7Time(time) })
+
+/** Merges the patient with the number `from` into this one. */
+export const mergeOf = (patient, from) =>
+  messageOf(patient, 'ADT^A40', 'merge', [`MRG|${hl7Number(from)}`])
+
+/** Moves a visit from the patient with the number `from` to this one. */
+export const moveOf = (patient, from, visit) =>
+  messageOf(patient, 'ADT^A45', `move-${visit}`, [
+    `MRG|${hl7Number(from)}||||${visit}`,
+    segment('PV1', { 2: 'I', 19: visit }),
+  ])
+
+/** A prescription that repeats the name of its reason, beside the reference and in its narrative. */
+export const citing = (prescription, reference, display) => ({
+  ...prescription,
+  reasonReference: [{ reference, display }],
+  text: {
+    status: 'generated',
+    div: `<div xmlns="http://www.w3.org/1999/xhtml">Prescribed for ${display}</div>`,
+  },
+})
 
 const embedded = (fact, fields) =>
   obx('ED', `^AP^PDF^Base64^${pdfWith(fact).toString('base64')}`, fields)
 
 /** One report for each fact. A letter is an embedded PDF, and a printout repeats the result in one. */
-export function oruOf(story, copy, { isCorrection = false, withPrintout = false } = {}) {
+export function oruOf(story, copy, { isCorrection = false, withPrintout = false, visit } = {}) {
   const status = isCorrection ? 'C' : 'F'
   const laterMs = isCorrection ? 3_600_000 : 0
   const times = { 7: hl7Time(story.time), 22: hl7Time(story.time, laterMs) }
@@ -229,12 +254,13 @@ export function oruOf(story, copy, { isCorrection = false, withPrintout = false 
     const printout = embedded(fact, { 1: '2', 3: '11502-2^Laboratory report^LN' })
     return withPrintout && at === 0 ? [report, result, printout] : [report, result]
   })
-  return messageOf(story, 'ORU^R01', `${status}${copy}`, segments, laterMs)
+  const stay = visit === undefined ? [] : [visitOf(visit, story.time)]
+  return messageOf(story, 'ORU^R01', `${status}${copy}`, [...stay, ...segments], laterMs)
 }
 
 export const adtOf = (story, copy) =>
   messageOf(story, 'ADT^A01', copy, [
-    segment('PV1', { 2: 'I', 19: `V${story.number}`, 44: hl7Time(story.time) }),
+    visitOf(`V${story.number}`, story.time),
     ...story.facts.map(({ coding, text }, at) =>
       segment('DG1', { 1: `${at + 1}`, 3: `${coding.code}^${text}^SCT`, 5: hl7Time(story.time) }),
     ),

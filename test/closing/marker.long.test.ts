@@ -4,12 +4,15 @@ import t from 'tap'
 import { eventually } from '../helpers/dev.ts'
 import { bySize } from '../helpers/size.ts'
 import { planCases } from './cases.ts'
+import { compareRuns } from './history-runs.ts'
+import { planHistories } from './histories.ts'
 import { playRound } from './round.ts'
 import { startScene } from './scene.ts'
 import { openStores } from './stores.ts'
 import { playLevelCases } from './levels.ts'
 
 const CASES_PER_ROUND = 100
+const LONG = { timeout: 3_600_000 }
 
 function numbersIn(variable: string): number[] | undefined {
   const text = process.env[variable]
@@ -18,16 +21,23 @@ function numbersIn(variable: string): number[] | undefined {
 }
 
 const [seed] = numbersIn('STELE_TEST_SEED') ?? [1]
-const [count] = numbersIn('STELE_MARKER_CASES') ?? [bySize({ usual: 30, full: 500 })]
-const only = numbersIn('STELE_MARKER_ONLY')
-const plans = only
-  ? planCases(seed, Math.max(...only) + 1).filter(({ index }) => only.includes(index))
-  : planCases(seed, count)
+const isChosen = Object.keys(process.env).some((name) => /^STELE_(?:MARKER|HISTORY)_/.test(name))
+
+/** Once a variable chooses cases, no others run. */
+function chosen(prefix, plan, usual) {
+  const only = numbersIn(`${prefix}_ONLY`)
+  if (only) return plan(seed, Math.max(...only) + 1).filter(({ index }) => only.includes(index))
+  const [count] = numbersIn(`${prefix}_CASES`) ?? [isChosen ? 0 : bySize({ usual, full: 500 })]
+  return plan(seed, count)
+}
+
+const plans = chosen('STELE_MARKER', planCases, 30)
+const histories = chosen('STELE_HISTORY', planHistories, 10)
 
 t.setTimeout(0)
+const started = await startScene(t)
 
-await t.test(`${plans.length} cases of seed ${seed}`, { timeout: 3_600_000 }, async (t) => {
-  const started = await startScene(t)
+await t.test(`${plans.length} cases of seed ${seed}`, LONG, async (t) => {
   const scene = { ...started, searchStores: await openStores(started.net) }
   for (let first = 0; first < plans.length; first += CASES_PER_ROUND) {
     // They share the first round's recovery.
@@ -47,4 +57,15 @@ await t.test(`${plans.length} cases of seed ${seed}`, { timeout: 3_600_000 }, as
   }
   const { unopened } = await eventually(() => scene.searchStores([]), Boolean)
   t.same(unopened, [], 'stores.ts knows every file of the custodians and gateways')
+})
+
+await t.test(`${histories.length} histories of seed ${seed}`, LONG, async (t) => {
+  let closedMore = 0
+  await compareRuns(started, histories, ({ index, title }, { faults, closed, log }) => {
+    if (closed.length > 0) closedMore += 1
+    if (t.same(faults, [], title)) return
+    for (const line of log) t.comment(line)
+    t.comment(`repeat with STELE_TEST_SEED=${seed} STELE_HISTORY_ONLY=${index}`)
+  })
+  t.ok(closedMore >= Math.floor(histories.length / 8), `${closedMore} closings hid a fact`)
 })

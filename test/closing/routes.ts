@@ -2,7 +2,7 @@
 //
 // `kinds` are the facts that a route can carry, and `covers` its entries in surface.ts. A route
 // `lacks` what some closings need: a `code`, a `label` and an identifier that the sender has chosen,
-// or a sensitive `topic`.
+// or a sensitive `topic`. With `suits`, it takes only some closings.
 import assert from 'node:assert/strict'
 import { grantConsent, publishDirectory } from '../../client/index.ts'
 import * as portal from '../../main/sdk/portal.ts'
@@ -16,7 +16,7 @@ import * as facts from './facts.ts'
 const ANY = ['result', 'problem', 'letter', 'prescription']
 const HL7 = 'x-application/hl7-v2+er7'
 
-async function write({ net }, ...request) {
+export async function write({ net }, ...request) {
   const answer = await net.fhir(1, ...request)
   assert.ok(answer.status < 500 && answer.status !== 429, `${answer.status} ${answer.text}`)
   return { ...answer, isRefused: answer.status >= 400 }
@@ -218,6 +218,34 @@ async function sendHeld(scene, story, copy) {
   return [answer]
 }
 
+/** Each problem is the reason of a prescription, which is sent even if the problem was refused. */
+const sendCited = (scene, story) =>
+  inOrder(story.facts, async (fact) => {
+    const path = `${fact.type}/${fact.id}`
+    const answer = await write(scene, 'PUT', path, { ...resourceOf(story, fact), id: fact.id })
+    const drug = facts.factOf('prescription', `drug ${fact.id.slice(1)}`)
+    const prescription = facts.citing(resourceOf(story, drug), path, fact.text)
+    const citer = await write(scene, 'PUT', `${drug.type}/${drug.id}`, {
+      ...prescription,
+      id: drug.id,
+    })
+    assert.ok(story.isClosed || !citer.isRefused, citer.text)
+    return answer
+  })
+
+/** The first time, registration sends `messagesOf(story, number)`, which use a second number. */
+const misregistered = (covers, messagesOf) => ({
+  kinds: ['result'],
+  lacks: ['label'],
+  covers,
+  send(scene, story, copy) {
+    const isFirst = story.secondNumber === undefined
+    story.secondNumber = `W${story.index}`
+    const messages = isFirst ? messagesOf(story, story.secondNumber) : [facts.oruOf(story, copy)]
+    return inOrder(messages, (message) => ingest(scene, message))
+  },
+})
+
 export const ROUTES = {
   create: CREATE,
   'worklist entry': { ...CREATE, kinds: ['visit', 'appointment', 'task'], lacks: ['code'] },
@@ -297,6 +325,30 @@ export const ROUTES = {
   ...by('RDE', '$ingest'),
   ...by('MDM', 'MLLP'),
   ...by('C-CDA', '$ingest', 'record put', 'portal import'),
+  'problem that a prescription names': {
+    kinds: ['problem'],
+    covers: ['PUT /fhir/:type/:id'],
+    send: sendCited,
+  },
+  // The first copy stays in a stranger's chart, where only an erasure has to reach it.
+  'ORU of a moved visit': {
+    ...misregistered(['POST /fhir/$ingest'], (story, number) => {
+      const stranger = { ...story, number, given: `B${story.given.slice(1)}` }
+      const visit = `V${number}`
+      const admission = facts.adtOf({ ...stranger, facts: [] }, 0)
+      return [admission, facts.oruOf(stranger, 0, { visit }), facts.moveOf(story, number, visit)]
+    }),
+    suits: ({ isBeforehand }) => !isBeforehand,
+  },
+  'ORU that a merged duplicate has too': {
+    ...misregistered(['identity.merge', 'listErasureReviews', 'decideErasureReview'], (story, number) => [
+      facts.oruOf(story, 0),
+      facts.oruOf({ ...story, number }, 0),
+      facts.mergeOf(story, number),
+    ]),
+    hasDuplicate: true,
+    suits: ({ destroys, reach }) => destroys === true && reach === 'chart',
+  },
   'held ORU': {
     kinds: ['result'],
     covers: ['feed.held', 'feed.decide'],

@@ -46,6 +46,7 @@ export class Story {
     this.fact = factOf(kind, word('fact'), { isSensitive: this.isSensitive })
     this.allergy = factOf('allergy', word('allergy'))
     this.newResult = factOf('result', word('new care'))
+    this.newTest = factOf('result', word('new test'), { isSibling: true })
     const siblings = siblingKind ? [factOf(siblingKind, word('sibling'), { isSibling: true })] : []
     this.facts = [this.fact, ...siblings]
     this.controls = [...siblings, this.allergy]
@@ -161,18 +162,20 @@ export class Story {
     if (this.erasesChart) this.account = (await newAccountsOf(this.scene, this))[0] ?? this.account
   }
 
-  /** After the erasure of everything, a new result makes a new account, where her opt-out holds. */
+  /** After the erasure of everything, a new result makes a new account, where her choices hold. */
   async giveNewCare(when) {
-    const { scene, newResult } = this
-    const visit = { ...this, time: new Date().toISOString(), facts: [newResult] }
+    const { scene, newResult, newTest } = this
+    const visit = { ...this, time: new Date().toISOString(), facts: [newResult, newTest] }
     const answer = await ingest(scene, oruOf(visit, 'new'))
     const accounts = await newAccountsOf(scene, this)
     assert.equal(accounts.length, 1, `new care makes one account: ${answer.text}`)
     this.account = accounts[0]
-    const sees = async (name) =>
-      (await READERS[name].read(scene, this)).placesOf(newResult.word).length > 0
+    const sees = async (name, { word } = newResult) =>
+      (await READERS[name].read(scene, this)).placesOf(word).length > 0
     if (!(await sees("her hospital's system"))) this.faults.push(`${when}: it is not stored`)
-    if (await sees('break-glass')) this.faults.push(`${when}: break-glass ignores her opt-out`)
+    if (await sees('break-glass')) this.faults.push(`${when}: break-glass ignores her refusal`)
+    if (this.closing.forbidsNewTest && (await sees("her hospital's system", newTest)))
+      this.faults.push(`${when}: a test that she forbade is stored`)
   }
 
   /** Afterwards hospital 2 must get the fact, in every record that held it. */

@@ -73,8 +73,8 @@ export const EXCUSED = {
     stele emergency allow-restricted-allergies, stele erasure undo`,
 
   'It needs two accounts of one person, and a case has one.': `
-    identity.merge, identity.unmerge, identity.answerMerge, identity.restateRefusals,
-    identity.spareMerged, listErasureReviews, decideErasureReview,
+    identity.unmerge, identity.answerMerge, identity.restateRefusals,
+    identity.spareMerged,
     identity.releaseRefusals, merge_accounts, merge_status, comparePatients, mergePatients,
     unmergePatients, listPatientMerges, listDuplicatePatients, POST /fhir/Patient/$merge,
     GET /fhir/Patient/:id/$conflicts, stele patient merge, stele patient unmerge, stele patient merges,
