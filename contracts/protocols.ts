@@ -40,6 +40,7 @@ import { recordsV2 } from './records/version-2.ts'
 import type { Contract, ProofRight } from './runtime/contract.ts'
 import { search } from './search/contract.ts'
 import { searchV2 } from './search/version-2.ts'
+import { searchV3 } from './search/version-3.ts'
 import { trials } from './trials/contract.ts'
 import { trialsV2 } from './trials/version-2.ts'
 
@@ -87,7 +88,7 @@ const THIRD: readonly Contract[] = [
 const FOURTH: readonly Contract[] = [chartsV3, consentV4, identityV4]
 
 /** The versions that protocol 5 adds. */
-const FIFTH: readonly Contract[] = [chartsV4, consentV5, identityV5]
+const FIFTH: readonly Contract[] = [chartsV4, consentV5, identityV5, searchV3]
 
 /** A network may skip a protocol, so each brings the newest version of every changed contract. */
 const over = (older: readonly Contract[], newer: readonly Contract[]): Contract[] => [

@@ -107,6 +107,7 @@ const contracts: Rows = {
   'guardians.veto': ['anyPatient', 'whileSuspended'],
 
   'search.deal': ['institution', '(for its own index)'],
+  'search.dealWithNames': ['institution', '(for its own index)'],
   'search.publish': ['institution', '(for its own index)'],
   'search.stage': ['institution', '(for its own index)'],
   'search.assemble': ['institution', '(for its own index)'],
@@ -116,6 +117,7 @@ const contracts: Rows = {
     'anyClinician',
     '(the policy decides by purpose, also for anonymous accounts)',
   ],
+  'search.requestByName': ['anyClinician', '(who could declare an emergency)'],
   'search.claim': ['institution', '(the one that searched)'],
   'search.answer': ['patient', 'anyRepresentative'],
 

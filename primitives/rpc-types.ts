@@ -1389,6 +1389,8 @@ export interface RpcIndexState {
   readonly answering: readonly number[]
   /** with `survey`: those that have shares of the current dealing */
   readonly holding: readonly number[]
+  /** from protocol 5: whether that dealing has the key of names */
+  readonly hasNameKey?: boolean
   readonly target?: {
     /** with `survey`, from protocol 5: the voters that a new dealing goes to */
     readonly voters: readonly number[]

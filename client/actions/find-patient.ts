@@ -5,21 +5,24 @@ import { purposeCovers } from '../../primitives/calls/purposes.ts'
 import type { CLAIM_ANSWERS } from '../../primitives/calls/search.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { detailsHash } from '../../privacy/audit-details.ts'
+import { OWN_NUMBER_SYSTEM } from '../../privacy/search/terms.ts'
 import type { ChartSource } from '../charts/types.ts'
 import type { Client } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 import { allHandles } from '../search/all-handles.ts'
 import { discloseHandle } from '../search/disclose.ts'
 import { openSearch } from '../search/open-search.ts'
-import type { DisclosureInput, SearchOptions, SearchResult } from '../search/types.ts'
+import type { DisclosureInput, NamedPerson, SearchOptions, SearchResult } from '../search/types.ts'
 import { mergedAccounts } from './on-demand.ts'
 import { checkAuditors } from './request-access.ts'
 import { sendAndWait } from './wait-for-receipt.ts'
 import type { ConfirmedReceipt } from './wait-for-receipt.ts'
 
 export interface FindPatientInput extends DisclosureInput {
-  /** `system|value` */
-  readonly identifier: string
+  /** `system|value`. With one hospital in `hospitals`, its own number needs no system. */
+  readonly identifier?: string | undefined
+  /** In place of an identifier, in an emergency. The accounts may be those of namesakes. */
+  readonly person?: NamedPerson | undefined
   /** Finds the patient without a consent, for a clinician who could break the glass. */
   readonly emergency?: boolean | undefined
   /** A treatment purpose. Default: `TREAT`. An emergency is always `BTG`. */
@@ -43,7 +46,7 @@ export interface FoundPatient extends Omit<SearchResult, 'hits' | 'next'> {
 }
 
 /**
- * Looks an identifier up at every hospital. It opens no record. Check `complete`. Throws
+ * Looks a patient up at every hospital. It opens no record. Check `complete`. Throws
  * `SEARCH_TERM_INVALID`, CLIENT_SEARCH_* and `UPGRADE_VOTE_MISSING`.
  */
 export async function findPatient(
@@ -51,18 +54,22 @@ export async function findPatient(
   input: FindPatientInput,
   options: SearchOptions = {},
 ): Promise<FoundPatient> {
-  const { identifier, emergency = false, hospitals } = input
+  const { identifier, person, emergency = false, hospitals } = input
   const purpose = input.purpose ?? (emergency ? 'BTG' : 'TREAT')
   // Bad input must not cost budget.
-  if (typeof identifier !== 'string') throw invalid('identifier', 'must be one system|value')
+  if (person && (!emergency || identifier !== undefined))
+    throw invalid('person', 'needs an emergency, and no identifier')
+  if (!person && typeof identifier !== 'string')
+    throw invalid('identifier', 'must be one system|value')
   if (emergency ? purpose !== 'BTG' : !purposeCovers('TREAT', purpose))
     throw invalid('purpose', emergency ? 'must be BTG in an emergency' : 'must be for treatment')
   checkAuditors(input)
   detailsHash(new Uint8Array(32), input.details)
 
   const kind = emergency ? 'emergency' : 'patient'
-  const where = [{ identifier }]
-  const opened = await openSearch(client, { kind, purpose, where, hospitals }, options)
+  const isOwn = hospitals?.length === 1 && identifier?.includes('|') === false
+  const where = [{ identifier: isOwn ? `${OWN_NUMBER_SYSTEM}|${identifier}` : identifier! }]
+  const opened = await openSearch(client, { kind, purpose, where, person, hospitals }, options)
   const { handles, faults, failed } = await allHandles(opened)
   const disclosed = await Promise.all(
     handles.map(async (handle): Promise<FoundAccount[]> => {

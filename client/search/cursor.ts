@@ -3,7 +3,7 @@ import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { domainBytes, hash } from '../../primitives/hash.ts'
 import { searchError } from '../../privacy/search/errors.ts'
 import type { Account } from '../account.ts'
-import { parseQuery } from './query.ts'
+import { parseQuery, type ParsedQuery } from './query.ts'
 import type { OpenSearchInput } from './types.ts'
 
 const CHECK_DIGITS = 16
@@ -16,9 +16,12 @@ export interface Cursors {
 }
 
 /** The check is keyed, so that a cursor in a log or a URL does not let anyone test guessed terms. */
-export function cursorsOf({ id, signer }: Account, input: OpenSearchInput): Cursors {
+export function cursorsOf(
+  { id, signer }: Account,
+  input: OpenSearchInput,
+  { clauses, cover }: ParsedQuery = parseQuery(input),
+): Cursors {
   const { kind = 'records', purpose, hospitals } = input
-  const { clauses, cover } = parseQuery(input)
   const terms = clauses.map((clause) => clause.map(({ field, value }) => [field, value]).sort())
   const members = hospitals && [...new Set(hospitals)].sort((a, b) => a - b)
   const query = JSON.stringify([kind, purpose, terms.sort(), cover, members])

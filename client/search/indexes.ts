@@ -2,9 +2,9 @@
 import { successorKey, successorRow } from '../../primitives/audit-rows.ts'
 import { concatBytes, u32Bytes } from '../../primitives/bytes.ts'
 import { memberRow } from '../../primitives/calls/membership.ts'
-import { indexGap, indexRow } from '../../primitives/calls/search.ts'
+import { indexGap, indexRow, nameKeyRow, withNameKey } from '../../primitives/calls/search.ts'
 import type { IndexGap, SearchIndex } from '../../primitives/calls/search.ts'
-import { LARGE_INDEX_PROTOCOL } from '../../primitives/protocol.ts'
+import { LARGE_INDEX_PROTOCOL, NAME_SEARCH_PROTOCOL } from '../../primitives/protocol.ts'
 import { stateKeyOf } from '../../primitives/state-key.ts'
 import type { ChartSource } from '../charts/types.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
@@ -17,10 +17,13 @@ export interface Hospital {
   readonly gap: IndexGap | undefined
 }
 
-const indexKey = (member: number): Uint8Array =>
-  concatBytes(Uint8Array.of(0x0b, 1), u32Bytes(member))
-const gapKey = (member: number): Uint8Array =>
-  concatBytes(Uint8Array.of(0x0b, 11), u32Bytes(member))
+const keyIn =
+  (table: number) =>
+  (member: number): Uint8Array =>
+    concatBytes(Uint8Array.of(0x0b, table), u32Bytes(member))
+const indexKey = keyIn(1)
+const gapKey = keyIn(11)
+const nameKey = keyIn(12)
 const memberKey = (id: number): Uint8Array => stateKeyOf({ kind: 'member', id })
 
 const ascending = (members: readonly number[]): number[] =>
@@ -31,6 +34,7 @@ export async function provenHospitals(
   client: Client,
   wanted: readonly number[] | undefined,
   options: SignedOptions,
+  isByName = false,
 ): Promise<Hospital[]> {
   const refuse = (rule: string): Error =>
     clientError('CLIENT_CALL_INVALID', { details: { path: 'hospitals', rule } })
@@ -43,11 +47,12 @@ export async function provenHospitals(
   const keys = (protocol: number): Uint8Array[] => [
     ...members.flatMap((member) => [indexKey(member), memberKey(member), successorKey(member)]),
     ...(protocol >= LARGE_INDEX_PROTOCOL ? members.map(gapKey) : []),
+    ...(isByName && protocol >= NAME_SEARCH_PROTOCOL ? members.map(nameKey) : []),
   ]
   const read = await provenPolicyRows(client, keys, options)
   // Verifying the proof may have brought news of further members.
-  if (known().length > members.length) return provenHospitals(client, wanted, options)
-  return members.flatMap((member) => {
+  if (known().length > members.length) return provenHospitals(client, wanted, options, isByName)
+  return members.flatMap((member): Hospital[] => {
     const named =
       read(memberRow, memberKey(member)) ??
       chain.genesis.members.find((each) => each.member === member)
@@ -59,6 +64,13 @@ export async function provenHospitals(
     // The successor's index has these patients, and the nodes delete the old one.
     if (read(successorRow, successorKey(member)) !== undefined)
       return wanted === undefined ? [] : [{ source, index: undefined, gap: undefined }]
+    if (isByName && index !== undefined) {
+      const dealing = withNameKey(index.dealing, read(nameKeyRow, nameKey(member)))
+      // Until it has dealt the key of names, a hospital counts as not searched.
+      if (dealing === index.dealing)
+        return [{ source, index: { ...index, segments: [] }, gap: 'backlog' }]
+      return [{ source, index: { ...index, dealing }, gap }]
+    }
     return isPresent || index !== undefined || wanted !== undefined ? [{ source, index, gap }] : []
   })
 }

@@ -68,11 +68,12 @@ export async function requestPermit(
       dealing: dealing.number,
       segments,
     })),
-    fields: terms.map(({ field }) => field),
+    fields: terms.map(({ field }) => (field === 'name' ? 'identifier' : field)),
     dated: query.cover !== undefined,
     blinded: permitHash(signer.publicKey, elements),
   }
-  const call = { contract: 'search', call: 'request', args } as const
+  const isByName = terms[0]!.field === 'name'
+  const call = { contract: 'search', call: isByName ? 'requestByName' : 'request', args } as const
   const { events } = await sendAndWait(client, call, { ...options, until: 'final' })
   const event = events.find(({ name }) => name === 'searched')!.data as SearchedEvent
   const details = { search: toHex(event.search), purpose }

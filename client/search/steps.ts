@@ -11,6 +11,7 @@ import { resultOf } from '../failed-call.ts'
 import { cursorsOf } from './cursor.ts'
 import { provenHospitals, type Hospital } from './indexes.ts'
 import { cursorText, lookUp, parsePage } from './look-up.ts'
+import { parseNameTerm } from './name-term.ts'
 import { requestPermit } from './permit.ts'
 import { parseQuery } from './query.ts'
 import type { ParsedQuery } from './query.ts'
@@ -26,9 +27,13 @@ export async function runSteps(
   options: SearchOptions,
   proven?: readonly Hospital[],
 ): Promise<OpenedSearch> {
-  const query = parseQuery(input)
+  const query = input.person
+    ? { clauses: [[parseNameTerm(input.person)]], cover: undefined }
+    : parseQuery(input)
   const isForRecords = (input.kind ?? 'records') === 'records'
-  const misfit = query.clauses.flat().find(({ field }) => (field === 'identifier') === isForRecords)
+  const misfit = query.clauses
+    .flat()
+    .find(({ field }) => ['identifier', 'name'].includes(field) === isForRecords)
   if (misfit !== undefined) {
     const rule = isForRecords ? 'finds patients, not records' : 'finds records, not patients'
     const { field } = misfit
@@ -50,7 +55,7 @@ async function openOnce(
 ): Promise<OpenedSearch> {
   const signed = signedOf(options)
   const [all, group] = await Promise.all([
-    proven ?? provenHospitals(client, input.hospitals, signed),
+    proven ?? provenHospitals(client, input.hospitals, signed, input.person !== undefined),
     loadGroup(),
   ])
   const hospitals = all.flatMap(({ source, index }) => (index === undefined ? [] : [source]))
@@ -78,7 +83,7 @@ async function openOnce(
   const signature = signer.sign(queryBytes(search, query))
   const question = { search, queryKey: signer.publicKey, elements, query, signature }
   const sourceOf = (id: number): ChartSource => hospitals.find(({ member }) => member === id)!
-  const cursors = cursorsOf(client.signer(options.account), input)
+  const cursors = cursorsOf(client.signer(options.account), input, parsed)
   const page: OpenedSearch['page'] = async ({ limit, after } = {}) => {
     const place = { limit, after: cursors.unbind(after) }
     const found = await lookUp(client, { ...question, ...parsePage(place) }, signed)

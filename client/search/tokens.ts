@@ -1,5 +1,5 @@
 /** Has the holders evaluate a permit's elements, verifies their proofs, and derives the tokens. */
-import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
+import { INDEX_FIELDS } from '../../primitives/calls/search.ts'
 import { encode } from '../../primitives/codec.ts'
 import type { Group } from '../../privacy/search/group.ts'
 import { batchesOf, evaluateQuestion, evaluations } from '../../privacy/search/messages.ts'
@@ -22,7 +22,7 @@ export async function deriveQuery(
   const elements = blinded.map(({ element }) => element)
   const asked = { search: event.search, queryKey: signer.publicKey, elements }
   const answers = new Answers('evaluate', encode(evaluateQuestion, asked), evaluations)
-  const batches = batchesOf(event)
+  const batches = batchesOf({ ...event, fields: terms.map(({ field }) => field) })
   /** For each target, the valid evaluations of its batches, by node. */
   const valid = targets.map(() => new Map<number, readonly Evaluation[]>())
   const checked = new Set<number>()
@@ -31,7 +31,7 @@ export async function deriveQuery(
   const isValid = (node: number, target: number, given: readonly Evaluation[]): boolean =>
     given.length === batches[target]!.length &&
     batches[target]!.every(({ field, positions }, i) => {
-      const commitments = targets[target]!.dealing.commitments[SEARCH_FIELDS.indexOf(field)]!
+      const commitments = targets[target]!.dealing.commitments[INDEX_FIELDS.indexOf(field)]!
       const inputs = positions.map((position) => elements[position]!)
       return isEvaluationValid(group, publicShare(group, commitments, node), inputs, given[i]!)
     })

@@ -21,7 +21,15 @@ export interface SearchCriteria {
   readonly until?: string | undefined
 }
 
+export interface NamedPerson {
+  readonly name: string
+  /** `YYYY-MM-DD` */
+  readonly birthDate: string
+}
+
 export interface OpenSearchInput extends SearchCriteria {
+  /** In place of the criteria, for the kind `emergency` alone. */
+  readonly person?: NamedPerson | undefined
   /** Default: `records`. The other kinds take only identifiers. */
   readonly kind?: SearchKind
   readonly purpose: Purpose

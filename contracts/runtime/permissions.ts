@@ -99,7 +99,7 @@ export const PERMISSIONS = {
     ...POLICY_READS, 'membership.nodes': 'read', 'membership.roster': 'read', 'charts.heads': 'read', 'charts.successors': 'read', 'emergency.unreviewed': 'read', 'guardians.families': 'read',
     'search.indexes': 'write', 'search.segments': 'write', 'search.handleKeys': 'write', 'search.open': 'write',
     'search.accountSpending': 'write', 'search.memberSpending': 'write', 'search.claims': 'write', 'search.newestClaims': 'write',
-    'search.partOwners': 'write', 'search.drafts': 'write', 'search.gaps': 'write',
+    'search.partOwners': 'write', 'search.drafts': 'write', 'search.gaps': 'write', 'search.nameKeys': 'write',
   },
   trials: {
     'membership.members': 'read', 'trials.trials': 'write', 'trials.versions': 'write', 'trials.participants': 'write', 'trials.entries': 'write',

@@ -26,7 +26,7 @@ import type { SegmentRow } from './tables.ts'
 type DealArgs = Infer<typeof searchCalls.deal>
 
 /** Empty unless the holders are distinct voters, in ascending order. */
-function holderProofs(
+export function holderProofs(
   reader: Reader,
   { chainId, member }: { chainId: Uint8Array; member: number },
   { dealing, receipts }: DealArgs,

@@ -3,7 +3,7 @@ import { purpose } from '../../primitives/calls/labels.ts'
 import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
 import { RECORD_LIMITS } from '../../primitives/calls/records.ts'
 import { claimRow, indexRow, SEARCH_KINDS, SEARCH_LIMITS } from '../../primitives/calls/search.ts'
-import { indexGap, segmentId } from '../../primitives/calls/search.ts'
+import { indexGap, nameKeyRow, segmentId } from '../../primitives/calls/search.ts'
 import { array, fixedBytes, oneOf, optional, struct, u32, u64 } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import { defineTable, idPart, u32Part, wordPart } from '../runtime/table.ts'
@@ -136,4 +136,13 @@ export const gaps = defineTable({
   number: 11,
   key: [u32Part],
   value: indexGap,
+})
+
+/** member → the commitments to its key of names. They count only with the dealing of that number. */
+export const nameKeys = defineTable({
+  contract,
+  name: 'nameKeys',
+  number: 12,
+  key: [u32Part],
+  value: nameKeyRow,
 })

@@ -1,4 +1,5 @@
 /** The search keys, encrypted under the master key. */
+import { hkdfSync } from 'node:crypto'
 import { join } from 'node:path'
 import { utf8Bytes } from '../../primitives/bytes.ts'
 import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
@@ -19,6 +20,13 @@ export function intact(files: EncryptedFiles, id: Uint8Array): Promise<Uint8Arra
   })
 }
 
+/** Appends the key of names. It is a hash of the others, so their shares tell nothing about it. */
+function withKeyOfNames(keys: readonly bigint[]): bigint[] {
+  const bytes = (length: number): Uint8Array =>
+    new Uint8Array(hkdfSync('sha512', encodeScalars(keys), '', 'stele/search-name-key/v1', length))
+  return [...keys, randomScalar({ bytes })]
+}
+
 export class IndexFiles {
   readonly #files: EncryptedFiles
 
@@ -33,15 +41,15 @@ export class IndexFiles {
     await this.#files.delete(PROGRESS)
   }
 
-  /** One for each of `SEARCH_FIELDS`. Undefined if they were never made, or are lost. */
+  /** One for each of `INDEX_FIELDS`. Undefined if they were never made, or are lost. */
   async keys(): Promise<bigint[] | undefined> {
     const value = await intact(this.#files, KEYS)
-    return value && decodeScalars(value)
+    return value && withKeyOfNames(decodeScalars(value))
   }
 
   async newKeys(random: Pick<Random, 'bytes'>): Promise<bigint[]> {
     const keys = SEARCH_FIELDS.map(() => randomScalar(random))
     await this.#files.put(KEYS, encodeScalars(keys))
-    return keys
+    return withKeyOfNames(keys)
   }
 }

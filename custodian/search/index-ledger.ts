@@ -43,6 +43,8 @@ export interface LedgerIndex {
   readonly row: SearchIndex | undefined
   /** Undefined before protocol 3. */
   readonly details: RpcIndexState['details']
+  /** Undefined before protocol 5. */
+  readonly hasNameKey?: boolean | undefined
 }
 
 const parseRow = (row: string | null): SearchIndex | undefined =>
@@ -53,7 +55,7 @@ export async function areKeysOf(
   row: Pick<SearchIndex, 'dealing'>,
 ): Promise<boolean> {
   const group = await loadGroup()
-  return keys.every((key, i) => equalBytes(group.base(key), row.dealing.commitments[i]![0]!))
+  return row.dealing.commitments.every(([key], i) => equalBytes(group.base(keys[i]!), key!))
 }
 
 export class IndexLedger {
@@ -70,8 +72,12 @@ export class IndexLedger {
   async state(): Promise<LedgerIndex> {
     const params = { consistency: 'linearizable' } as const
     const options = { ...this.#call, retries: 1 }
-    const { row, details } = await this.#client.callSigned('index_state', params, options)
-    return { row: parseRow(row), details }
+    const { row, details, hasNameKey } = await this.#client.callSigned(
+      'index_state',
+      params,
+      options,
+    )
+    return { row: parseRow(row), details, hasNameKey }
   }
 
   /** Null for an account that is not to be indexed. */

@@ -40,6 +40,8 @@ interface Notes {
   readonly revision: number
   /** The last dealing of the search keys. The ledger names only the nodes that signed for it. */
   readonly dealt: DealingNote
+  /** What patients are indexed by. A change starts a scan. */
+  readonly patients: 'numbers' | 'names'
 }
 
 /** Why records of a chart are not in the index. With `identity`, her identifiers are not. */

@@ -10,8 +10,7 @@ import { readLog } from '../../institution/charts/row-rounds.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { bytesToText, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
-import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
-import { SEARCH_LIMITS } from '../../primitives/calls/search.ts'
+import { INDEX_FIELDS, SEARCH_LIMITS } from '../../primitives/calls/search.ts'
 import type { SearchIndex } from '../../primitives/calls/search.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
@@ -30,11 +29,12 @@ import { IndexFiles } from './index-files.ts'
 import { areKeysOf, IndexLedger } from './index-ledger.ts'
 import type { ChartState, DeliveredKeys } from './index-ledger.ts'
 import { IndexProgress } from './index-progress.ts'
-import { patientTerms, weightOf } from './item-terms.ts'
+import { weightOf } from './item-terms.ts'
 import type { KeySurvey } from './key-survey.ts'
 import { PART_SIZES, WEIGHT_MAX } from './merge-plan.ts'
 import type { PartSizes } from './merge-plan.ts'
 import { identityDigest, versionName } from './patient-block.ts'
+import { patientTerms } from './patient-terms.ts'
 import { readingAhead } from './read-ahead.ts'
 import { currentEntries, isCurrent, readItems } from './read-items.ts'
 import { SegmentSet } from './segment-set.ts'
@@ -107,7 +107,7 @@ export class IndexWriter {
       ledger: this.ledger,
       random: client.random,
       outputOf: (field, input) =>
-        evaluate(this.#group!, this.#keys![SEARCH_FIELDS.indexOf(field)]!, input),
+        evaluate(this.#group!, this.#keys![INDEX_FIELDS.indexOf(field)]!, input),
       pause: () => setImmediate(undefined, { signal }),
       async chartOf(subject) {
         const { chart, head } = await readLog(client, subject)
@@ -159,7 +159,7 @@ export class IndexWriter {
     const group = await loadGroup()
     const tokens: Uint8Array[][] = []
     for (const { field, value } of request.terms) {
-      const key = keys[SEARCH_FIELDS.indexOf(field)]!
+      const key = keys[INDEX_FIELDS.indexOf(field)]!
       const outputs = request.segments.map((id) => evaluate(group, key, termInput(id, value)))
       tokens.push(outputs.map((output) => tokenOf(output, undefined).key))
       await setImmediate()
@@ -184,6 +184,11 @@ export class IndexWriter {
   async sync(): Promise<void> {
     await this.#set.refresh()
     const { row } = this
+    const patients = this.#set.state.hasNameKey === undefined ? 'numbers' : 'names'
+    if (this.progress.noted('patients') !== patients) {
+      this.progress.startScan('asked')
+      this.progress.note('patients', patients)
+    }
     if (row !== undefined) this.#group ??= await loadGroup()
     if (row !== undefined && !(this.#keys && (await areKeysOf(this.#keys, row)))) {
       this.#parts.logger.warn({}, 'the search index starts again under new keys')
@@ -214,11 +219,18 @@ export class IndexWriter {
   async redeal({ helps }: KeySurvey): Promise<boolean> {
     await this.sync()
     if (this.row === undefined) return false
-    const delivered = await this.ledger.deliver(this.#keys!, this.row.dealing.number + 1)
+    const delivered = await this.#deliver(this.#set.state.hasNameKey === true)
     const signers = delivered.args.receipts.map(({ node }) => node)
     if (!helps(signers, delivered.recipients)) return false
     await this.#register(delivered)
     return true
+  }
+
+  /** Waits for the scan that adds the names, so that no search by name misses a patient unawares. */
+  async addNameKey(): Promise<void> {
+    await this.sync()
+    const isScanned = this.progress.noted('scan')!.kind === 'sweep'
+    if (isScanned && this.#set.state.hasNameKey === false) await this.#deal()
   }
 
   /** Publishes what the index lacks of these accounts. Returns those that did not fit in. */
@@ -284,7 +296,7 @@ export class IndexWriter {
       if (held === undefined) this.progress.setGap(name, 'identity', 1)
     })
     if (!identity) return undefined
-    const terms = patientTerms(identity)
+    const terms = patientTerms(identity, this.progress.noted('patients') === 'names')
     const isSame = held ? equalBytes(held, identityDigest(terms)) : terms.terms.length === 0
     return isSame ? undefined : { subject, key: PATIENT_KEY, version: 0, ...terms }
   }
@@ -351,12 +363,17 @@ export class IndexWriter {
   async #deal(): Promise<void> {
     if (this.#keys === undefined) await this.replaceKeys()
     this.#group ??= await loadGroup()
-    const number = (this.row?.dealing.number ?? 0) + 1
-    await this.#register(await this.ledger.deliver(this.#keys!, number))
+    await this.#register(await this.#deliver(this.#set.state.hasNameKey !== undefined))
+  }
+
+  #deliver(withNames: boolean): Promise<DeliveredKeys> {
+    const keys = withNames ? this.#keys! : this.#keys!.slice(0, -1)
+    return this.ledger.deliver(keys, (this.row?.dealing.number ?? 0) + 1)
   }
 
   async #register({ args, recipients }: DeliveredKeys): Promise<void> {
-    await this.ledger.send('deal', args)
+    const withNames = args.dealing.commitments.length === INDEX_FIELDS.length
+    await this.ledger.send(withNames ? 'dealWithNames' : 'deal', args)
     this.progress.note('dealt', { number: args.dealing.number, recipients })
     await this.#set.refresh()
   }

@@ -383,7 +383,9 @@ export class Indexer {
   }
 
   async #checkHolders(): Promise<void> {
-    if (this.#writer.row === undefined || !(await this.#writer.survey())?.isDue) return
+    const survey = this.#writer.row && (await this.#writer.survey())
+    if (survey?.lacksNameKey) await this.#step(() => this.#writer.addNameKey())
+    if (!survey?.isDue) return
     // The step before this one may be a dealing, so the voters are asked again.
     await this.#step(async () => this.#dealIfDue(await this.#writer.survey()))
   }

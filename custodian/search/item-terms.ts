@@ -1,14 +1,12 @@
-/** Derives the terms under which a record or a patient is found. */
+/** Derives the terms under which a record is found. */
 import type { Descriptor } from '../../client/packs/descriptor.ts'
 import { readCoding } from '../../interop/fhir/codings.ts'
 import { categoryFacets } from '../../interop/fhir/facets.ts'
 import { asObject, valuesAt } from '../../interop/fhir/json.ts'
 import type { JsonObject } from '../../interop/fhir/json.ts'
 import { drugOf } from '../../interop/fhir/medication.ts'
-import type { IndexedItem, Term } from '../../privacy/search/segment.ts'
+import type { IndexedItem } from '../../privacy/search/segment.ts'
 import { ANY_RECORD, codingTerms, typeTerms } from '../../privacy/search/terms.ts'
-import { identityTerms } from '../../custodian-api/patients/patient-identity.ts'
-import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
 
 export const RECORD_TERMS_MAX = 10_000
 /** Longer than any FHIR instant. */
@@ -41,11 +39,6 @@ export function recordTerms(
     terms: [...distinct.values()].slice(0, RECORD_TERMS_MAX),
     date: date?.slice(0, DATE_CHARACTERS_MAX),
   }
-}
-
-export function patientTerms(identity: PatientIdentity): ItemTerms {
-  const terms = identityTerms(identity).map((value): Term => ({ field: 'identifier', value }))
-  return { terms, flagged: identity.deceased }
 }
 
 /** A long term counts more, so that a segment's weight also bounds the file of its terms. */

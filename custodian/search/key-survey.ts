@@ -12,6 +12,8 @@ export interface KeySurvey {
   readonly isDue: boolean
   /** A planned change of members need not wait for these keys. */
   readonly isReady: boolean
+  /** The network can search by name, and this index cannot be searched so yet. */
+  readonly lacksNameKey: boolean
   /** Whether a new dealing with these signers and recipients is better. */
   readonly helps: (signers: readonly number[], recipients: string | undefined) => boolean
 }
@@ -36,6 +38,7 @@ export function judgeDealing(
       : isRepairable(holding, { voters, answering: signers })
   return {
     isOutdated,
+    lacksNameKey: state.hasNameKey === false,
     isDue: helps(answering, target?.recipients),
     isReady:
       !isOutdated && (target?.awaited ?? voters).every((node) => state.holding.includes(node)),

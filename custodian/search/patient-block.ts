@@ -1,6 +1,6 @@
 /** One patient's items in one segment, as the custodian keeps them for later merges. */
 import { bytesToText, equalBytes, fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
-import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
+import { INDEX_FIELDS } from '../../primitives/calls/search.ts'
 import { bytes, fixedBytes, optional, struct, u32 } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import { sha256 } from '../../primitives/hash.ts'
@@ -68,7 +68,7 @@ export function blockOf(
     version,
     date ?? null,
     flagged === true ? 1 : 0,
-    terms.map(({ field, value }) => `${SEARCH_FIELDS.indexOf(field)}${value}`),
+    terms.map(({ field, value }) => `${INDEX_FIELDS.indexOf(field)}${value}`),
   ])
   return {
     subject,
@@ -88,6 +88,6 @@ export function itemsIn({ subject, items }: PatientBlock): IndexedItem[] {
     version,
     date: date ?? undefined,
     flagged: flag === 1,
-    terms: terms.map((term) => ({ field: SEARCH_FIELDS[Number(term[0])]!, value: term.slice(1) })),
+    terms: terms.map((term) => ({ field: INDEX_FIELDS[Number(term[0])]!, value: term.slice(1) })),
   }))
 }

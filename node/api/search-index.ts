@@ -7,12 +7,17 @@ import type { Reader } from '../../contracts/index.ts'
 import { protocolAt } from '../../contracts/membership/protocol.ts'
 import { indexedPatient } from '../../contracts/search/hits.ts'
 import { drafts, gaps, indexes, segments } from '../../contracts/search/tables.ts'
+import { dealingOf } from '../../contracts/search/version-3.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
-import { indexRow, keyDealing } from '../../primitives/calls/search.ts'
+import { INDEX_FIELDS, indexRow, keyDealing } from '../../primitives/calls/search.ts'
 import type { KeyDealing } from '../../primitives/calls/search.ts'
 import { decode, encode } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { LARGE_INDEX_PROTOCOL, PLANS_PROTOCOL } from '../../primitives/protocol.ts'
+import {
+  LARGE_INDEX_PROTOCOL,
+  NAME_SEARCH_PROTOCOL,
+  PLANS_PROTOCOL,
+} from '../../primitives/protocol.ts'
 import { digestRecipients } from '../../privacy/search/key-messages.ts'
 import type { IndexPort, SealedKeyShares } from '../../rpc/methods/search-index.ts'
 import type { Caller } from '../../rpc/ports.ts'
@@ -56,7 +61,9 @@ export class NodeIndex implements IndexPort {
       draft: draft === undefined ? null : { id: toHex(draft.id), parts: draft.parts },
       gap: reader.get(gaps, member) ?? null,
     }
-    const answers = survey && row ? (await this.#holder.survey(row.dealing)).answers : []
+    const dealing = dealingOf(reader, member)
+    const hasNameKey = dealing?.commitments.length === INDEX_FIELDS.length
+    const answers = survey && dealing ? (await this.#holder.survey(dealing)).answers : []
     return {
       row: row === undefined ? null : toHex(encode(indexRow, row)),
       voters: this.#node.parts.rules.members.voters.map(({ node }) => node),
@@ -65,6 +72,7 @@ export class NodeIndex implements IndexPort {
       ...(survey &&
         protocol >= PLANS_PROTOCOL && { target: describeTarget(this.#node.parts.rules) }),
       ...(protocol >= LARGE_INDEX_PROTOCOL && { details }),
+      ...(protocol >= NAME_SEARCH_PROTOCOL && { hasNameKey }),
     }
   }
 

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { readerOf } from '../../contracts/index.ts'
 import { protocolAt } from '../../contracts/membership/protocol.ts'
-import { indexes } from '../../contracts/search/tables.ts'
+import { dealingOf } from '../../contracts/search/version-3.ts'
 import { keyDealing, keyReceiptBytes } from '../../primitives/calls/search.ts'
 import type { KeyDealing } from '../../primitives/calls/search.ts'
 import {
@@ -240,6 +240,6 @@ export class SearchKeyHolder {
   }
 
   #current(member: number): KeyDealing | undefined {
-    return readerOf(this.#parts.world.view()).get(indexes, member)?.dealing
+    return dealingOf(readerOf(this.#parts.world.view()), member)
   }
 }

@@ -1,7 +1,7 @@
 /** Opens a segment for one search. A segment without parts is read as its own only part. */
 import type { Reader } from '../../contracts/index.ts'
 import { partOwners, segments } from '../../contracts/search/tables.ts'
-import type { SearchField } from '../../primitives/calls/policy.ts'
+import type { IndexField } from '../../primitives/calls/search.ts'
 import type { BlobRef } from '../../privacy/blob.ts'
 import { beginsHead, Head, partKey } from '../../privacy/search/parts.ts'
 import type { PartEntry } from '../../privacy/search/parts.ts'
@@ -12,7 +12,7 @@ import type { SegmentCache } from './segment-cache.ts'
 export interface OpenPart {
   readonly tables: SegmentTables
   /** As `Segment.find`. */
-  find(field: SearchField, token: Token): Promise<Map<number, boolean>>
+  find(field: IndexField, token: Token): Promise<Map<number, boolean>>
 }
 
 export interface OpenSegment extends Pick<Head, 'mayHave'> {

@@ -3,13 +3,15 @@ import { readerOf } from '../../contracts/index.ts'
 import { openSearchOf } from '../../contracts/search/hits.ts'
 import type { OpenSearch } from '../../contracts/search/tables.ts'
 import { searchedEvent } from '../../primitives/calls/search.ts'
-import type { SearchedEvent } from '../../primitives/calls/search.ts'
+import type { IndexField, SearchedEvent } from '../../primitives/calls/search.ts'
 import { decode } from '../../primitives/codec.ts'
 import { finalEvents } from '../charts/permits.ts'
 import type { PermitParts } from '../charts/permits.ts'
 import { searchRefusal } from './codes.ts'
 
-export interface SearchPermit extends SearchedEvent {
+export interface SearchPermit extends Omit<SearchedEvent, 'fields'> {
+  /** The key that evaluates each term. */
+  readonly fields: readonly IndexField[]
   readonly open: OpenSearch
 }
 
@@ -26,5 +28,6 @@ export async function searchPermit(parts: PermitParts, search: Uint8Array): Prom
   const now = { reader: readerOf(parts.world.view()), timeMs: BigInt(parts.clock.nowMs()) }
   const open = openSearchOf(now, event.requester, search)
   if (open === undefined) throw noPermit()
-  return { ...event, open }
+  const isByName = events.some(({ contract, name }) => contract === 'search' && name === 'byName')
+  return { ...event, fields: event.fields.map((field) => (isByName ? 'name' : field)), open }
 }

@@ -3,11 +3,10 @@ import { LRUCache } from 'lru-cache'
 import { entriesUpTo } from '../../primitives/cache-limit.ts'
 import { readerOf } from '../../contracts/index.ts'
 import { sourcesAt } from '../../contracts/access/sources.ts'
-import { indexes } from '../../contracts/search/tables.ts'
+import { dealingOf } from '../../contracts/search/version-3.ts'
 import { FULL_SPEED, gently, type Pause } from '../../host/gently.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
-import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
-import { blindedHash } from '../../primitives/calls/search.ts'
+import { INDEX_FIELDS, blindedHash } from '../../primitives/calls/search.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { verify } from '../../primitives/signature.ts'
@@ -103,7 +102,8 @@ export class SearchResponder {
         positions.some((position) => !equalBytes(elements[position]!, NOT_ASKED)),
       )
       const shares = isAsked ? await this.#shares(member, dealing) : undefined
-      if (shares === undefined) {
+      const lacksKey = permit.fields.includes('name') && shares?.length !== INDEX_FIELDS.length
+      if (shares === undefined || lacksKey) {
         answer.push(null)
         continue
       }
@@ -111,7 +111,7 @@ export class SearchResponder {
       for (const { field, positions } of batches[i]!) {
         const blinded = positions.map((position) => elements[position]!)
         done.push(
-          evaluateBlinded(group, shares[SEARCH_FIELDS.indexOf(field)]!, blinded, systemRandom),
+          evaluateBlinded(group, shares[INDEX_FIELDS.indexOf(field)]!, blinded, systemRandom),
         )
         await pause()
       }
@@ -153,7 +153,7 @@ export class SearchResponder {
   /** An abandoned dealing can have the same number, so the ledger's is preferred while it is there. */
   #shares(member: number, number: number): Promise<readonly bigint[] | undefined> {
     const { keys, parts } = this.#with
-    const { dealing } = readerOf(parts.world.view()).get(indexes, member)!
+    const dealing = dealingOf(readerOf(parts.world.view()), member)!
     return dealing.number === number
       ? keys.shares(member, dealing)
       : keys.sharesByNumber(member, number)

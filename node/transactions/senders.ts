@@ -66,6 +66,7 @@ function emergencyIn(reader: Reader, { body }: Transaction): Uint8Array | undefi
       case 'access.requestVolume':
         return ifBreakGlass(decode(accessCalls.requestVolume, args).request)
       case 'search.request':
+      case 'search.requestByName':
         return decode(searchCalls.request, args).kind === 'emergency' ? body.account : undefined
       case 'access.requestHit': {
         const { search } = decode(accessCalls.requestHit, args)

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { findPatient } from 'stele'
-import type { FoundPatient } from 'stele'
+import type { FindPatientInput, FoundPatient } from 'stele'
 import { parseEmergencyCard } from 'stele/emergency'
 import { navigate } from '../app/router.ts'
 import { useNetwork, useSession } from '../app/session.ts'
@@ -17,11 +17,18 @@ import { Card, Note, Page } from '../ui/page.tsx'
 import { UserError } from '../ui/states.tsx'
 import { emergencyTarget, openEmergency } from './emergency.ts'
 import { SearchGaps, useIdentifier } from './fields.tsx'
+import { lastMatches, MatchList, type Matches } from './matches.tsx'
 import { accountOf, MyEmergencies } from './my-emergencies.tsx'
 import { explain } from './problems.ts'
-import { personWords, placesOf, REASON_MAX, type RequestedPatient } from './target.ts'
+import {
+  personWords,
+  placesOf,
+  REASON_MAX,
+  type PatientAccount,
+  type RequestedPatient,
+} from './target.ts'
 
-type Way = 'chosen' | 'card' | 'number'
+type Way = 'chosen' | 'card' | 'number' | 'name'
 type Found = RequestedPatient & Partial<Pick<FoundPatient, 'failed'>>
 
 export default function BreakGlass(): JSX.Element {
@@ -34,20 +41,36 @@ export default function BreakGlass(): JSX.Element {
   useEffect(() => () => emergencyTarget.set(undefined), [])
   const [card, setCard] = useState('')
   const identifier = useIdentifier()
+  const [name, setName] = useState('')
+  const [birthDate, setBirthDate] = useState('')
   const [reason, setReason] = useState('')
   const [found, setFound] = useState<Found>()
   const finding = useChange('read')
 
-  async function find(): Promise<Found> {
+  async function find(): Promise<Found | undefined> {
     if (!/[\p{L}\p{N}]/u.test(reason)) throw new UserError(text.whyNeeded)
+    lastMatches.set(undefined)
     if (way === 'chosen') return chosen!
     if (way === 'card') {
       const { accounts } = parseEmergencyCard(card, client.chain.id)
       return { accounts: await Promise.all(accounts.map((id) => accountOf(network, client, id))) }
     }
+    const number = way === 'number' ? identifier.value() : undefined
+    if (!number && (name.trim() === '' || birthDate === '')) throw new UserError(text.personNeeded)
+    const person = { name, birthDate }
+    const result = await lookUp(number ?? { person })
+    if (number && !number.hospitals) return result
+    lastMatches.set({ ...result, reason, sought: number?.identifier ?? personWords(person) })
+    if (result.accounts.length === 1) return result
+    // The list of matches stands above the form.
+    scrollTo(0, 0)
+    return undefined
+  }
+  async function lookUp(
+    sought: Partial<FindPatientInput>,
+  ): Promise<Omit<Matches, 'sought' | 'reason'>> {
     const details = { ...session.details, reason }
-    const input = { identifier: identifier.value(), emergency: true, details }
-    const { accounts, failed } = await findPatient(client, input)
+    const { accounts, failed } = await findPatient(client, { ...sought, emergency: true, details })
     if (accounts.length > 0) return { accounts: withPlaceNames(network, accounts), failed }
     const unsearched = placesOf(
       failed.map(({ member }) => ({ source: network.institution(member) })),
@@ -58,7 +81,12 @@ export default function BreakGlass(): JSX.Element {
     ...(chosen ? [{ value: 'chosen' as const, ...wordsOf(chosen) }] : []),
     { value: 'card' as const, label: text.byCard },
     { value: 'number' as const, label: text.byNumber },
+    { value: 'name' as const, label: text.byName },
   ]
+  function choose(account: PatientAccount, given: string): void {
+    setReason(given)
+    setFound({ accounts: [account] })
+  }
   function reopen(target: RequestedPatient): void {
     emergencyTarget.set(target)
     setWay('chosen')
@@ -66,6 +94,9 @@ export default function BreakGlass(): JSX.Element {
   }
   return (
     <Page title={text.breakGlass} lead={text.breakGlassLead}>
+      <div aria-live="polite">
+        <MatchList onChoose={choose} />
+      </div>
       <Card>
         <Form onSubmit={() => finding.run(() => find().then(setFound, explain))}>
           <Choice<Way> label={text.which} options={ways} value={way} onChange={setWay} />
@@ -73,6 +104,23 @@ export default function BreakGlass(): JSX.Element {
             <Field label={text.card} hint={text.cardHint} value={card} onInput={setCard} />
           )}
           {way === 'number' && identifier.fields}
+          {way === 'name' && (
+            <>
+              <Field
+                label={text.fullName}
+                hint={text.fullNameHint}
+                value={name}
+                onInput={setName}
+                maxLength={200}
+              />
+              <Field
+                type="date"
+                label={text.dateOfBirth}
+                value={birthDate}
+                onInput={setBirthDate}
+              />
+            </>
+          )}
           <Field
             type="multiline"
             label={text.why}

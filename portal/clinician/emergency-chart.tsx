@@ -11,6 +11,7 @@ import { Dialog } from '../ui/dialog.tsx'
 import { Note, Page } from '../ui/page.tsx'
 import { Countdown } from './countdown.tsx'
 import { closeEmergency, emergency, openEmergency, type Emergency } from './emergency.ts'
+import { MatchNotice } from './matches.tsx'
 import { PatientChart } from './patient-chart.tsx'
 
 const BACK = '/break-glass'
@@ -43,6 +44,7 @@ function Opened({ open }: { readonly open: Emergency }): JSX.Element {
         <Countdown untilMs={untilMs} />
       </p>
       <p>{chart.caution}</p>
+      <MatchNotice {...target} />
       {isUnchecked && <p>{text.notChecked}</p>}
     </Note>
   )

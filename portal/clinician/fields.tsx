@@ -1,7 +1,7 @@
 /** Fields and notes that several of the clinician's forms share. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import type { SearchResult } from 'stele'
+import type { FindPatientInput, SearchResult } from 'stele'
 import { useNetwork } from '../app/session.ts'
 import { withPlaceNames } from '../chart/sources.ts'
 import { text } from '../text/clinician.ts'
@@ -49,11 +49,16 @@ export function UseFields(props: {
   )
 }
 
-/** The fields of an identifier. `value` gives `system|value`, or throws what is missing. */
-export function useIdentifier(): { readonly fields: JSX.Element; value(): string } {
-  const hasSamples = useNetwork().settings.hasSamples === true
+export type SoughtNumber = Pick<FindPatientInput, 'hospitals'> & { readonly identifier: string }
+
+/** The fields of an identifier. `value` gives them as a lookup takes them, or throws what is missing. */
+export function useIdentifier(): { readonly fields: JSX.Element; value(): SoughtNumber } {
+  const network = useNetwork()
+  const { hasSamples = false, institutions, departed = [] } = network.settings
+  const hospitals = [...institutions, ...departed]
   const options = [
     ...(hasSamples ? [{ value: SAMPLE_SYSTEM, label: text.sampleSystem }] : []),
+    ...hospitals.map(({ member, name }) => ({ value: String(member), label: text.numberAt(name) })),
     ...optionsOf(text.systems),
     { value: '', label: text.otherSystem },
   ]
@@ -69,10 +74,13 @@ export function useIdentifier(): { readonly fields: JSX.Element; value(): string
       <Field label={text.number} value={number} onInput={setNumber} maxLength={200} />
     </>
   )
-  function value(): string {
+  function value(): SoughtNumber {
     const system = known || other.trim().replace(/^(?=\d+(?:\.\d+)+$)/, 'urn:oid:')
     if (system === '' || number.trim() === '') throw new UserError(text.numberNeeded)
-    return `${system}|${number.trim()}`
+    const hospital = hospitals.find(({ member }) => String(member) === known)
+    if (hospital === undefined) return { identifier: `${system}|${number.trim()}` }
+    // A departed member's patients are in its successor's index.
+    return { identifier: number.trim(), hospitals: [network.institution(hospital.member).member] }
   }
   return { fields, value }
 }

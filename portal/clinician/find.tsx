@@ -34,7 +34,7 @@ export default function Find(): JSX.Element {
   const found = lastLookup.use()
   async function find(): Promise<void> {
     lastLookup.set(undefined)
-    const input = { identifier: identifier.value(), details: { ...details, reason } }
+    const input = { ...identifier.value(), details: { ...details, reason } }
     const result = await findPatient(staff!.client, { ...input, survivors: true }).catch(explain)
     lastLookup.set({ ...result, reason, number: input.identifier.replace(/^[^|]*\|/, '') })
   }

@@ -53,16 +53,29 @@ const field = oneOf(...SEARCH_FIELDS)
 export const segmentRecord = (member: number, id: Uint8Array): Uint8Array =>
   hash('search-segment', u32Bytes(member), id)
 
-/** One split of an institution's keys: `threshold` Feldman commitments for each of `SEARCH_FIELDS`. */
-export const keyDealing = struct({
-  number: u32,
-  threshold: u32,
-  commitments: array(array(fixedBytes(32), { min: 1, max: HOLDERS_MAX }), {
-    min: SEARCH_FIELDS.length,
-    max: SEARCH_FIELDS.length,
-  }),
-})
+/** The fields that have keys. Policy does not know `name`, which only an emergency may use. */
+export const INDEX_FIELDS = [...SEARCH_FIELDS, 'name'] as const
+export type IndexField = (typeof INDEX_FIELDS)[number]
+
+const commitments = array(fixedBytes(32), { min: 1, max: HOLDERS_MAX })
+const dealingUpTo = (max: number) =>
+  struct({
+    number: u32,
+    threshold: u32,
+    commitments: array(commitments, { min: SEARCH_FIELDS.length, max }),
+  })
+
+/** One split of an institution's keys: `threshold` Feldman commitments for each field that it has. */
+export const keyDealing = dealingUpTo(INDEX_FIELDS.length)
 export type KeyDealing = Infer<typeof keyDealing>
+const dealingWithoutNames = dealingUpTo(SEARCH_FIELDS.length)
+
+export const nameKeyRow = struct({ number: u32, commitments })
+
+export const withNameKey = (dealing: KeyDealing, row?: Infer<typeof nameKeyRow>): KeyDealing =>
+  row?.number === dealing.number
+    ? { ...dealing, commitments: [...dealing.commitments, row.commitments] }
+    : dealing
 
 /** A holder signs this once it has checked its shares against the commitments, and stored them. */
 export const keyReceiptBytes = (chain: Uint8Array, member: number, value: KeyDealing): Uint8Array =>
@@ -70,7 +83,7 @@ export const keyReceiptBytes = (chain: Uint8Array, member: number, value: KeyDea
 
 /** What a searcher needs to know about one institution's index. Any account can have it proven. */
 export const indexRow = struct({
-  dealing: keyDealing,
+  dealing: dealingWithoutNames,
   holders: array(nodeId, { min: 1, max: HOLDERS_MAX }),
   /** Rises with every change of `segments` or of their parts. */
   revision: u32,
@@ -144,13 +157,16 @@ const storedSegment = struct({
 })
 export type StoredSegment = Infer<typeof storedSegment>
 
+const dealt = {
+  receipts: array(struct({ node: nodeId, signature: signature64 }), { min: 1, max: HOLDERS_MAX }),
+  handleKey: fixedBytes(32),
+}
+
 export const searchCalls = {
   /** Other public keys than before start an empty index. `handleKey` is then replaced too. */
-  deal: struct({
-    dealing: keyDealing,
-    receipts: array(struct({ node: nodeId, signature: signature64 }), { min: 1, max: HOLDERS_MAX }),
-    handleKey: fixedBytes(32),
-  }),
+  deal: struct({ dealing: dealingWithoutNames, ...dealt }),
+  /** As `deal`, with the key of names. */
+  dealWithNames: struct({ dealing: keyDealing, ...dealt }),
   /** Adds a segment after all others, retires some, or does both. */
   publish: struct({
     revision: u32,
@@ -172,6 +188,8 @@ export const searchCalls = {
   /** Tells searchers what the index lacks. */
   report: struct({ gap: optional(indexGap) }),
   request: searchRequest,
+  /** As a `request` of kind `emergency`, whose terms are names with birth dates. */
+  requestByName: searchRequest,
   /** By the institution that made the search of kind `enrolment`. */
   claim: struct(hit),
   /** By the patient or a representative. A later answer replaces an earlier one. */
@@ -199,6 +217,8 @@ export const searchEvents = {
   published: struct({ member: memberId, revision: u32 }),
   reported: struct({ member: memberId, gap: optional(indexGap) }),
   searched: searchedEvent,
+  /** Follows `searched`. Holders then use the key of names in place of that of identifiers. */
+  byName: struct({ search: transactionId }),
   claimed: struct(claimed),
   answered: struct({ ...claimed, answer: oneOf(...CLAIM_ANSWERS) }),
 } as const

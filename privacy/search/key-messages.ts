@@ -3,7 +3,7 @@ import { bytesToNumberLE } from '@noble/curves/utils.js'
 import { concatBytes, equalBytes, toHex, u32Bytes } from '../../primitives/bytes.ts'
 import { HOLDERS_MAX } from '../../primitives/calls/charts.ts'
 import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
-import { keyReceiptBytes } from '../../primitives/calls/search.ts'
+import { INDEX_FIELDS, keyReceiptBytes } from '../../primitives/calls/search.ts'
 import type { KeyDealing } from '../../primitives/calls/search.ts'
 import { array, bytes, decode, encode, fixedBytes, struct, u32 } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
@@ -28,9 +28,9 @@ export function digestRecipients(
   return toHex(sha256(concatBytes(...parts)))
 }
 
-const scalars = array(fixedBytes(32), { min: SEARCH_FIELDS.length, max: SEARCH_FIELDS.length })
+const scalars = array(fixedBytes(32), { min: SEARCH_FIELDS.length, max: INDEX_FIELDS.length })
 
-/** One scalar for each of `SEARCH_FIELDS`. */
+/** One scalar for each field. */
 export const encodeScalars = (values: readonly bigint[]): Uint8Array =>
   encode(
     scalars,
@@ -74,10 +74,13 @@ export function areSharesOf(
   node: number,
   shares: readonly bigint[],
 ): boolean {
-  return commitments.every(
-    (list, i) =>
-      list.length === threshold &&
-      isNonZeroScalar(shares[i]!) &&
-      equalBytes(group.base(shares[i]!), publicShare(group, list, node)),
+  return (
+    shares.length === commitments.length &&
+    commitments.every(
+      (list, i) =>
+        list.length === threshold &&
+        isNonZeroScalar(shares[i]!) &&
+        equalBytes(group.base(shares[i]!), publicShare(group, list, node)),
+    )
   )
 }

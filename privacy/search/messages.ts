@@ -1,9 +1,7 @@
 /** What a searcher asks the nodes under a permit, and what they answer (docs/reference/spec/search.md). */
 import { fromHex, u32Bytes } from '../../primitives/bytes.ts'
-import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
-import type { SearchField } from '../../primitives/calls/policy.ts'
-import { blindedHash, handle, SEARCH_LIMITS } from '../../primitives/calls/search.ts'
-import type { SearchRequest } from '../../primitives/calls/search.ts'
+import { INDEX_FIELDS, blindedHash, handle, SEARCH_LIMITS } from '../../primitives/calls/search.ts'
+import type { IndexField, SearchRequest } from '../../primitives/calls/search.ts'
 import { array, boolean, bytes, CODEC_LIMITS, encode, fixedBytes } from '../../primitives/codec.ts'
 import { oneOf, optional, struct, u32, u64 } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
@@ -46,7 +44,7 @@ export const permitHash = (queryKey: Uint8Array, elements: Uint8Array): Uint8Arr
 /** For each target, one evaluation for each of its `batchesOf`. Null: the node has no shares, or was not asked. */
 export const evaluations = array(
   optional(
-    array(struct({ elements: points, proof: fixedBytes(64) }), { max: SEARCH_FIELDS.length }),
+    array(struct({ elements: points, proof: fixedBytes(64) }), { max: INDEX_FIELDS.length }),
   ),
   { max: TARGETS_MAX },
 )
@@ -54,7 +52,7 @@ export type Evaluations = Infer<typeof evaluations>
 
 /** The elements that one key evaluates, by their positions among all elements of the search. */
 export interface Batch {
-  readonly field: SearchField
+  readonly field: IndexField
   readonly positions: readonly number[]
 }
 
@@ -62,10 +60,10 @@ export interface Batch {
 export function batchesOf({
   targets,
   fields,
-}: Pick<SearchRequest, 'targets' | 'fields'>): Batch[][] {
+}: Pick<SearchRequest, 'targets'> & { readonly fields: readonly IndexField[] }): Batch[][] {
   let position = 0
   return targets.map(({ segments }) => {
-    const byField = new Map(fields.map((field): [SearchField, number[]] => [field, []]))
+    const byField = new Map(fields.map((field): [IndexField, number[]] => [field, []]))
     for (const field of fields) byField.get(field)!.push(...segments.map(() => position++))
     return [...byField].map(([field, positions]) => ({ field, positions }))
   })
@@ -78,7 +76,7 @@ const token = struct({
 
 export const searchQuery = struct({
   /** The terms of the permit, in its order. A hit has at least one term of each clause. */
-  terms: array(struct({ field: oneOf(...SEARCH_FIELDS), clause: u32 }), { min: 1, max: termsMax }),
+  terms: array(struct({ field: oneOf(...INDEX_FIELDS), clause: u32 }), { min: 1, max: termsMax }),
   /** By target, then by term, then by segment. Null leaves a target out. */
   tokens: array(optional(array(array(token, { max: segmentsMax }), { max: termsMax })), {
     max: TARGETS_MAX,

@@ -6,9 +6,8 @@ import {
   equalBytes,
   utf8Bytes,
 } from '../../primitives/bytes.ts'
-import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
-import type { SearchField } from '../../primitives/calls/policy.ts'
-import { SEARCH_LIMITS } from '../../primitives/calls/search.ts'
+import type { IndexField } from '../../primitives/calls/search.ts'
+import { INDEX_FIELDS, SEARCH_LIMITS } from '../../primitives/calls/search.ts'
 import { decryptOnce, encryptOnce } from '../../primitives/cipher.ts'
 import { bytes, decode, encode, struct } from '../../primitives/codec.ts'
 import { hash } from '../../primitives/hash.ts'
@@ -20,7 +19,7 @@ import { searchError } from './errors.ts'
 
 /** `value` is in the canonical form of its field. */
 export interface Term {
-  readonly field: SearchField
+  readonly field: IndexField
   readonly value: string
 }
 
@@ -89,9 +88,9 @@ export function tokenOf(output: Uint8Array, cover: readonly string[] | undefined
   return { key, dates: concatBytes(...tags.sort(compareBytes)) }
 }
 
-function keysOf(field: SearchField, key: Uint8Array): { mask: Uint8Array; list: Uint8Array } {
+function keysOf(field: IndexField, key: Uint8Array): { mask: Uint8Array; list: Uint8Array } {
   const derive = (use: number): Uint8Array =>
-    hash('search-list', Uint8Array.of(use, SEARCH_FIELDS.indexOf(field)), key)
+    hash('search-list', Uint8Array.of(use, INDEX_FIELDS.indexOf(field)), key)
   return { mask: derive(0), list: derive(1) }
 }
 
@@ -155,7 +154,7 @@ function itemTables(items: readonly Item[]): { subjects: Uint8Array; items: Uint
 
 export interface SegmentSources {
   /** The OPRF output under the field's key. */
-  readonly outputOf: (field: SearchField, input: Uint8Array) => Uint8Array
+  readonly outputOf: (field: IndexField, input: Uint8Array) => Uint8Array
   readonly random: Pick<Random, 'bytes'>
   /** Lets the caller do other work during a long build. */
   readonly pause?: () => Promise<void>
@@ -170,7 +169,7 @@ export async function buildSegment(
   const items = [...given].sort(
     (a, b) => compareBytes(a.subject, b.subject) || compareBytes(a.key, b.key),
   )
-  const byField = new Map(SEARCH_FIELDS.map((field) => [field, new Map<string, number[]>()]))
+  const byField = new Map(INDEX_FIELDS.map((field) => [field, new Map<string, number[]>()]))
   const distinct: (Term & { positions: number[] })[] = []
   for (const [position, { terms }] of items.entries()) {
     for (const { field, value } of terms) {
@@ -268,7 +267,7 @@ export class SegmentTables {
 
   /** Where the term's list is among the lists, and its key. */
   locate(
-    field: SearchField,
+    field: IndexField,
     key: Uint8Array,
   ): { at: number; length: number; key: Uint8Array } | undefined {
     const { directory } = this.#parts
@@ -297,7 +296,7 @@ export class Segment extends SegmentTables {
   }
 
   /** The positions of the items with this term, each with its flag. Empty for a wrong token. */
-  find(field: SearchField, { key, dates }: Token): Map<number, boolean> {
+  find(field: IndexField, { key, dates }: Token): Map<number, boolean> {
     const list = this.locate(field, key)
     if (list === undefined) return new Map()
     return postingsIn(this.#lists.subarray(list.at, list.at + list.length), list.key, dates)

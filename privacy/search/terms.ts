@@ -9,6 +9,9 @@ export const TERM_CHARACTERS_MAX = 512
 /** Every record has it, so that a date range can be searched alone. */
 export const ANY_RECORD: Term = { field: 'date', value: 'any' }
 
+/** Stands for whichever system the searched hospital has a patient's number in. */
+export const OWN_NUMBER_SYSTEM = 'urn:stele:own-number'
+
 const ICD = /^http:\/\/(hl7\.org\/fhir\/sid\/icd-|fhir\.de\/CodeSystem\/\w+\/icd-)/
 
 const isUsable = (text: string): boolean =>

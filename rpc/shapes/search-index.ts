@@ -11,6 +11,9 @@ export const indexState = record({
   voters: nodes('the present voters'),
   answering: nodes('with `survey`: the voters that answered'),
   holding: nodes('with `survey`: those that have shares of the current dealing'),
+  hasNameKey: Type.Optional(
+    Type.Boolean({ description: 'from protocol 5: whether that dealing has the key of names' }),
+  ),
   target: Type.Optional(
     record({
       voters: nodes('with `survey`, from protocol 5: the voters that a new dealing goes to'),

@@ -191,6 +191,8 @@ function* reading(world) {
   yield ['access.requestVolume', { request: world.requestArgs(), volume }, OPENED]
   yield ['charts.advanceIndex', { subject: world.patient.account, volumeBytes: null }]
   yield ['search.deal', argsOf(world, () => world.deal()), orElse('KEY_DEALING_INVALID')]
+  const withNames = argsOf(world, () => world.deal({ withNames: true }))
+  yield ['search.dealWithNames', withNames, orElse('KEY_DEALING_INVALID')]
   yield ['search.publish', argsOf(world, () => world.publish()), orElse('INDEX_CHANGED')]
   const segment = world.stored()
   const part = world.stored()
@@ -208,6 +210,8 @@ function* reading(world) {
   const search = yield ['search.request', asked, permitIn(searchedEvent, 'outcome')]
   const hit = { ...world.handle({ search }, ['lab']), readerKey: hash, detailsHash: hash }
   yield ['access.requestHit', hit, DECISION]
+  const byName = argsOf(world, () => world.searchByName())
+  yield ['search.requestByName', byName, permitIn(searchedEvent, 'outcome')]
   const found = world.search(world.institution(3), { kind: 'enrolment', fields: ['identifier'] })
   const claim = yield ['search.claim', world.handle(found, []), { at: [3] }]
   yield ['search.answer', { claim, answer: 'confirmed' }]

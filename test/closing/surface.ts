@@ -51,6 +51,7 @@ export const EXCUSED = {
     charts.confirmErasure, charts.startRecovery, charts.endRecovery, charts.endRecoveryDelay,
     charts.nameSuccessionKey, charts.endSuccession,
     charts.voteSuccessor, search.deal, search.publish, search.stage, search.assemble, search.amend,
+    search.dealWithNames, search.requestByName,
     search.report, chart_access, chart_gaps, chart_records, chart_holders, chart_deal, chart_stage,
     chart_keep, chart_commit, visit_check, visit_add, visit_rows, index_*, custody_*, vault_*,
     PUT /vault/:blob/:index, GET /vault/:blob/:index, stele search index, stele custody status,

@@ -11,7 +11,7 @@ import * as stele from '../../client/index.ts'
 import { dealings } from '../../contracts/charts/tables.ts'
 import { readerOf, readGovernance, readRoster } from '../../contracts/index.ts'
 import { awaitedMembers } from '../../contracts/membership/plan.ts'
-import { indexes } from '../../contracts/search/tables.ts'
+import { dealingOf } from '../../contracts/search/version-3.ts'
 import { readKeys } from '../../keystore/keys.ts'
 import { KEYSTORE_TEST_COST as cost } from '../../keystore/keystore.ts'
 import { createCard } from '../../keystore/member-card.ts'
@@ -62,7 +62,7 @@ const state = () => readerOf(world.view())
 const vaultOf = (id) =>
   startedVaults.findLast(({ replicator }) => !replicator.choose(chain.id, [id]).length)
 const vaults = new Map([1, 2, 3, 4, 5].map((id) => [id, vaultOf(id)]))
-const keyDealing = () => state().get(indexes, 1).dealing
+const keyDealing = () => dealingOf(state(), 1)
 
 let custodian = { stop: scene.stopCustodians }
 let replacement

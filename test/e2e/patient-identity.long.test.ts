@@ -12,6 +12,7 @@ import { listNotices } from '../../client/emergency/index.ts'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { identityTerms, toIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { IDENTITY_CHECKS } from '../../custodian/patients/identity-checker.ts'
+import { setEmergencyChoices } from '../../client/actions/emergency-choices.ts'
 import { cardOf } from '../../institution/enrolment/card-file.ts'
 import { checkElsewhere, lookElsewhere } from '../../institution/enrolment/identity-elsewhere.ts'
 import { enrolUnclaimed } from '../../institution/enrolment/unclaimed.ts'
@@ -113,6 +114,61 @@ t.test('the first hospital enrols three patients, of whom one dies', async (t) =
     })
   }
   await Promise.all([ana.save(), rao.save()])
+})
+
+t.test("an emergency finds a patient by her name, or by a hospital's own number", async (t) => {
+  const people = [
+    [city, 'Zoë Maria Müller'],
+    [lake, 'MUELLER, Zoe'],
+    [city, 'Zoe Muller'],
+  ]
+  const [first, second, optedOut] = await Array.fromAsync(people, async ([hospital, name], at) => {
+    const person = newPerson(`zoe${at}`, hospital)
+    const number = `urn:oid:1.2.3.${at}|R-${at === 2 ? 78 : 77}`
+    await person.enrol('--name', name, '--birth-date', '1990-02-03', '--identifier', number)
+    return person
+  })
+  await setEmergencyChoices(optedOut.client, { optedOut: true })
+  await Promise.all([city.indexed(), lake.indexed()])
+  const find = (...args) => rao.run('patient', 'find', ...args, '--reason', 'unconscious')
+  const idsOf = async (sought) => {
+    const found = await stele.findPatient(rao.client, { ...sought, emergency: true, details })
+    t.ok(found.complete)
+    return found.accounts.map(({ subject }) => toHex(subject))
+  }
+  const person = { name: 'zoe muller', birthDate: '1990-02-03' }
+  t.same(await idsOf({ person }), [first.id, second.id])
+  t.same(await idsOf({ person: { ...person, birthDate: '1990-03-02' } }), [])
+  t.same(await idsOf({ person: { ...person, name: 'Muller' } }), [])
+  t.same(await idsOf({ identifier: 'r 77', hospitals: [lake.member] }), [second.id])
+  t.same(await idsOf({ identifier: 'R-78', hospitals: [city.member] }), [])
+  t.same(await idsOf({ identifier: '1990-02-03|muller zo' }), [], 'an identifier finds no name')
+  await eventually(
+    () => stele.listAudit(first.client),
+    ({ entries }) => entries.length === 1,
+  )
+
+  const listed = await find(person.name, '--born', person.birthDate, '--emergency')
+  t.match(listed, {
+    code: 0,
+    stdout: new RegExp(`${first.id}[^]*${second.id}`),
+    stderr: /namesakes/,
+  })
+  t.match(await find(person.name, '--born', person.birthDate), { stderr: /only --emergency/ })
+  await t.rejects(idsOf({ person: { ...person, birthDate: '1990-02-30' } }), {
+    code: 'SEARCH_TERM_INVALID',
+  })
+  for (const [client, kind] of [
+    [rao.client, 'patient'],
+    [lake.client, 'enrolment'],
+  ]) {
+    const search = stele.openSearch(client, { kind, purpose: 'TREAT', person })
+    await t.rejects(
+      search,
+      { details: { result: 'SEARCH_INVALID' } },
+      `no search of kind ${kind} takes a name`,
+    )
+  }
 })
 
 t.test('a physician finds a patient under a consent, or in an emergency', async (t) => {

@@ -3,7 +3,12 @@ import { handleKeys, indexes } from '../../contracts/search/tables.ts'
 import { concatBytes } from '../../primitives/bytes.ts'
 import { storageReceiptBytes } from '../../primitives/calls/index.ts'
 import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
-import { keyReceiptBytes, searchedEvent, segmentRecord } from '../../primitives/calls/search.ts'
+import {
+  INDEX_FIELDS,
+  keyReceiptBytes,
+  searchedEvent,
+  segmentRecord,
+} from '../../primitives/calls/search.ts'
 import { decode } from '../../primitives/codec.ts'
 import { sealHandle } from '../../privacy/search/handle.ts'
 import { ConsentWorld } from './consent-world.ts'
@@ -30,14 +35,14 @@ export class SearchWorld extends ConsentWorld {
     return this.reader.get(indexes, 1)
   }
 
-  deal({ key = 'first', nodes = [1, 2, 3], threshold = 3 } = {}) {
-    const commitments = SEARCH_FIELDS.map((field) =>
+  deal({ key = 'first', nodes = [1, 2, 3], threshold = 3, withNames = false } = {}) {
+    const commitments = (withNames ? INDEX_FIELDS : SEARCH_FIELDS).map((field) =>
       Array.from({ length: threshold }, (_, i) => (i === 0 ? bytes32(key + field) : this.fresh())),
     )
     const dealing = { number: (this.index?.dealing.number ?? 0) + 1, threshold, commitments }
     const receipts = signedBy(nodes, keyReceiptBytes(this.chain, 1, dealing))
     const args = { dealing, receipts, handleKey: this.fresh() }
-    return this.send(this.hospital, 'search', 'deal', args).code
+    return this.send(this.hospital, 'search', withNames ? 'dealWithNames' : 'deal', args).code
   }
 
   stored(id = this.fresh(16), { nodes = [1, 2, 3], size = 100n } = {}) {
@@ -52,9 +57,9 @@ export class SearchWorld extends ConsentWorld {
   }
 
   /** The `searched` event, or the code of a failure. */
-  search(actor = this.doctor, changes = {}) {
+  search(actor = this.doctor, changes = {}, call = 'request') {
     const { dealing, segments } = this.index
-    const { code, events } = this.call(actor, 'search', 'request', {
+    const { code, events } = this.call(actor, 'search', call, {
       kind: 'records',
       purpose: 'TREAT',
       targets: [{ member: 1, dealing: dealing.number, segments: [...segments] }],
@@ -64,6 +69,11 @@ export class SearchWorld extends ConsentWorld {
       ...changes,
     })
     return code === 'OK' ? decode(searchedEvent, events[0].data) : code
+  }
+
+  searchByName(actor = this.doctor, changes = {}) {
+    const lookup = { kind: 'emergency', purpose: 'BTG', fields: ['identifier'] }
+    return this.search(actor, { ...lookup, ...changes }, 'requestByName')
   }
 
   /** What a node would return for these records, had it skipped the consent check. */

@@ -32,6 +32,7 @@ const HELP = `
 It needs an active licence, and lasts 4 hours. The patient, their guardians and the privacy officers
 are notified at once, and a review follows. Repeating the command uses the same emergency.
 If a part cannot be read, the rest is still shown, and the exit code is 5.
+Without a card, \`stele patient find --emergency\` gives the account for a number or a name.
 
 Examples:
   stele emergency open ana --as rao --reason "unconscious after a fall"
@@ -70,7 +71,11 @@ async function subjectsOf(
   const people = context && equalBytes(context.chain, client.chain.id) ? context.people : []
   const saved = people.find(({ name }) => name === text.toLowerCase())?.accounts ?? []
   if (saved.length > 0) return saved.map(({ account }) => account)
-  const parts = await partsOfNotes(client, text, 'give the text of their card or their account ids')
+  const parts = await partsOfNotes(
+    client,
+    text,
+    'give the text of their card or their account ids, which `stele patient find --emergency` looks up',
+  )
   return parts.map(({ subject }) => subject)
 }
 

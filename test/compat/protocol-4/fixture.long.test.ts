@@ -5,6 +5,7 @@ import { compareReadings, TIMEOUT } from '../full/compare.ts'
 import { MEMBERS, type Fixture } from '../full/open.ts'
 import { waitUntil } from '../network.ts'
 import { readChart, valuesIn } from '../protocol-3/requests.ts'
+import { findByName } from './lookups.ts'
 import * as readings from './readings.ts'
 import { READER } from './requests.ts'
 import { CODES, EMERGENCY_CHOICES, governanceFlags, importWeight, SUCCESSOR } from './requests.ts'
@@ -63,5 +64,8 @@ t.test("today's code reads a network of bb52f782", TIMEOUT, async (t) => {
   )
   await t.test('the version that names it is closed', TIMEOUT, (t) =>
     namesNoDiagnosis(t, fixture, 1),
+  )
+  await t.test('an emergency then finds its patients by name', TIMEOUT, (t) =>
+    findByName(t, fixture),
   )
 })

@@ -6,7 +6,7 @@ import { yesBallot } from '../../../primitives/calls/features.ts'
 import { storageReceiptBytes } from '../../../primitives/calls/index.ts'
 import { firstHalf } from '../../../primitives/calls/pack-labels.ts'
 import { SEARCH_FIELDS } from '../../../primitives/calls/policy.ts'
-import { keyReceiptBytes, segmentRecord } from '../../../primitives/calls/search.ts'
+import { INDEX_FIELDS, keyReceiptBytes, segmentRecord } from '../../../primitives/calls/search.ts'
 import { releaseQuorum } from '../../../primitives/signed-head.ts'
 import {
   commitToSecret,
@@ -46,16 +46,38 @@ function hitOf(s, d, fits) {
   return { by, subject, args: { search, member, handle } }
 }
 
+function dealingOf(s, d, fields) {
+  const by = s.custodian(patient(s, d))
+  const threshold = releaseQuorum(s.roster.nodes.length)
+  const key = d.of('usual', 'usual', 'usual', 'other')
+  const commitments = fields.map((field) => times(threshold, () => bytes32(key + field)))
+  const dealing = { number: (indexOf(s, by)?.dealing.number ?? 0) + 1, threshold, commitments }
+  const receipts = s.signedByNodes(() => keyReceiptBytes(s.chain, by.member, dealing))
+  return { by, args: { dealing, receipts, handleKey: d.bytes() } }
+}
+
+function requestOf(s, d, { subject, purpose, ...asker }) {
+  const usual = purpose === 'BTG' ? 'emergency' : d.of('records', 'records', 'patient')
+  const kind = d.chance(0.2) ? 'enrolment' : usual
+  const by = kind === 'enrolment' ? institution(s, d) : asker.by
+  const { member } = s.custodian(subject)
+  const { dealing, segments = [] } = indexOf(s, { member }) ?? {}
+  const args = {
+    kind,
+    purpose: kind === 'enrolment' ? 'TREAT' : purpose,
+    targets: [{ member, dealing: dealing?.number ?? 1, segments: segments.slice(-2) }],
+    fields: times(d.of(1, 1, 16), () => (kind === 'records' ? 'code' : 'identifier')),
+    dated: false,
+    blinded: d.bytes(),
+  }
+  const done = ({ id, events }) =>
+    events.searched.outcome === 'permit' && s.add('search', { id, by, subject, kind })
+  return { by, args, done }
+}
+
 export const search = {
-  'search.deal'(s, d) {
-    const by = s.custodian(patient(s, d))
-    const threshold = releaseQuorum(s.roster.nodes.length)
-    const key = d.of('usual', 'usual', 'usual', 'other')
-    const commitments = SEARCH_FIELDS.map((field) => times(threshold, () => bytes32(key + field)))
-    const dealing = { number: (indexOf(s, by)?.dealing.number ?? 0) + 1, threshold, commitments }
-    const receipts = s.signedByNodes(() => keyReceiptBytes(s.chain, by.member, dealing))
-    return { by, args: { dealing, receipts, handleKey: d.bytes() } }
-  },
+  'search.deal': (s, d) => dealingOf(s, d, SEARCH_FIELDS),
+  'search.dealWithNames': (s, d) => dealingOf(s, d, INDEX_FIELDS),
   'search.publish': often(2, (s, d) => {
     const by = s.custodian(patient(s, d))
     const { revision = 0, segments = [] } = indexOf(s, by) ?? {}
@@ -88,25 +110,8 @@ export const search = {
     by: institution(s, d),
     args: { gap: d.of(null, 'backlog', 'records') },
   }),
-  'search.request': often(4, (s, d) => {
-    const { subject, purpose, ...asker } = askerOf(s, d)
-    const usual = purpose === 'BTG' ? 'emergency' : d.of('records', 'records', 'patient')
-    const kind = d.chance(0.2) ? 'enrolment' : usual
-    const by = kind === 'enrolment' ? institution(s, d) : asker.by
-    const { member } = s.custodian(subject)
-    const { dealing, segments = [] } = indexOf(s, { member }) ?? {}
-    const args = {
-      kind,
-      purpose: kind === 'enrolment' ? 'TREAT' : purpose,
-      targets: [{ member, dealing: dealing?.number ?? 1, segments: segments.slice(-2) }],
-      fields: times(d.of(1, 1, 16), () => (kind === 'records' ? 'code' : 'identifier')),
-      dated: false,
-      blinded: d.bytes(),
-    }
-    const done = ({ id, events }) =>
-      events.searched.outcome === 'permit' && s.add('search', { id, by, subject, kind })
-    return { by, args, done }
-  }),
+  'search.request': often(4, (s, d) => requestOf(s, d, askerOf(s, d))),
+  'search.requestByName': (s, d) => requestOf(s, d, { ...askerOf(s, d), purpose: 'BTG' }),
   'access.requestHit': often(4, (s, d) => {
     const { by, args } = hitOf(s, d, ({ kind }) => kind !== 'enrolment')
     return { by, args: { ...args, readerKey: d.bytes(), detailsHash: d.bytes() } }
@@ -126,6 +131,12 @@ search['an index is built and searched'] = inTurn(search, [
   'search.publish',
   'search.request',
   'access.requestHit',
+])
+
+search['an index is searched by name'] = inTurn(search, [
+  'search.dealWithNames',
+  'search.publish',
+  'search.requestByName',
 ])
 
 search['a segment is built in parts'] = inTurn(search, [
