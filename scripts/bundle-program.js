@@ -14,7 +14,7 @@ const COMMAND_LIST = 'cli/main.ts'
  * the `dependencies` of package.json, or an installation would lack it.
  */
 const EXTERNAL =
-  /^(?:@medplum\/definitions|classic-level|libsodium-wrappers-sumo|msgpackr|sodium-native|unpdf)(?:\/|$)/
+  /^(?:@medplum\/definitions|classic-level|libsodium-sumo|msgpackr|sodium-native|unpdf)(?:\/|$)/
 /** These are not installed. The libraries that try to load them work without them. */
 const OPTIONAL = ['bufferutil', 'pg-native', 'utf-8-validate']
 const COMMAND_IMPORT = 'import(`./commands/${path}.ts`)'

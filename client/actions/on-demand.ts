@@ -3,8 +3,10 @@
  * charts does not download it.
  */
 import type * as actions from './rarely-used.ts'
+import type * as writing from './store-entries.ts'
 
 export type * from './rarely-used.ts'
+export type * from './store-entries.ts'
 
 type Actions = typeof actions
 type Action = (client: unknown, ...rest: unknown[]) => Promise<unknown>
@@ -14,6 +16,10 @@ function onDemand<Name extends keyof Actions>(name: Name): Actions[Name] {
     ((await import('./rarely-used.ts'))[name] as Action)(client, ...rest)
   return action as Actions[Name]
 }
+
+/** Only an institution writes packs, so a patient's erasure does not load this code. */
+export const storeEntries: typeof writing.storeEntries = async (client, ...rest) =>
+  (await import('./store-entries.ts')).storeEntries(client, ...rest)
 
 export const listAlerts: Actions['listAlerts'] = onDemand('listAlerts')
 export const watchAlerts: Actions['watchAlerts'] = onDemand('watchAlerts')
@@ -46,7 +52,6 @@ export const markOnlyAccount: Actions['markOnlyAccount'] = onDemand('markOnlyAcc
 export const listWaitingErasures: Actions['listWaitingErasures'] = onDemand('listWaitingErasures')
 export const undoErasure: Actions['undoErasure'] = onDemand('undoErasure')
 export const skipErasureDelay: Actions['skipErasureDelay'] = onDemand('skipErasureDelay')
-export const storeEntries: Actions['storeEntries'] = onDemand('storeEntries')
 export const mergedAccounts: Actions['mergedAccounts'] = onDemand('mergedAccounts')
 export const getMergeStatus: Actions['getMergeStatus'] = onDemand('getMergeStatus')
 export const listMergeHistory: Actions['listMergeHistory'] = onDemand('listMergeHistory')

@@ -36,9 +36,9 @@ t.test('the client bundles for browsers with no Node built-in and with the porta
   const { bytes, hpke, rare } = await bytesAtStart()
   t.ok(bytes < 367_500, `${bytes} bytes minified`)
   const onSearch = result.outputFiles[0]!.contents.length - bytes - hpke - rare
-  t.ok(onSearch < 565_000, `${onSearch} bytes more for a search`)
+  t.ok(onSearch < 475_000, `${onSearch} bytes more for a search and for writing packs`)
   t.ok(rare < 43_000, `${rare} bytes for the rarely used actions`)
-  t.ok(bytes + hpke + rare + onSearch < 1_000_000, `the whole client, with ${hpke} bytes for HPKE`)
+  t.ok(bytes + hpke + rare + onSearch < 900_000, `the whole client, with ${hpke} bytes for HPKE`)
 
   // The browser's globals and nothing else: a reference to Buffer or process would fail here.
   const page = createContext({ TextEncoder, TextDecoder, crypto, URL, AbortSignal, AbortController, fetch, setTimeout, clearTimeout, WebSocket, Uint8Array })
