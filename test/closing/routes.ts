@@ -246,6 +246,16 @@ const misregistered = (covers, messagesOf) => ({
   },
 })
 
+/** The office confirms that the merged account is hers, which erases it too. */
+async function confirmDuplicate(scene, { given }) {
+  async function findReview() {
+    const reviews = await portal.listErasureReviews(scene.office, scene.portal)
+    return reviews.find(({ patient }) => patient.name.includes(given))
+  }
+  const { id } = await eventually(findReview, Boolean)
+  await portal.decideErasureReview(scene.office, scene.portal, { id, isSamePerson: true })
+}
+
 export const ROUTES = {
   create: CREATE,
   'worklist entry': { ...CREATE, kinds: ['visit', 'appointment', 'task'], lacks: ['code'] },
@@ -346,7 +356,7 @@ export const ROUTES = {
       facts.oruOf({ ...story, number }, 0),
       facts.mergeOf(story, number),
     ]),
-    hasDuplicate: true,
+    afterClosing: confirmDuplicate,
     suits: ({ destroys, reach }) => destroys === true && reach === 'chart',
   },
   'held ORU': {

@@ -124,6 +124,7 @@ export class Story {
 
   async close() {
     await this.closing.close(this.scene, this)
+    await this.route.afterClosing?.(this.scene, this)
     this.isClosed = true
   }
 
