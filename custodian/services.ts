@@ -20,7 +20,6 @@ import { FactStore } from './candidates/fact-store.ts'
 import { Compactor } from './compaction/compactor.ts'
 import type { CustodianConfig } from '../custodian-api/config/config.ts'
 import { dueErasuresTask } from './erasure/due-erasures.ts'
-import { eraseFirstCopies, listDestinations } from './erasure/first-copies.ts'
 import { MergedErasures } from './erasure/merged-erasures.ts'
 import { withoutMergedDuplicates } from './patients/duplicates.ts'
 import { IdentityChecker } from './patients/identity-checker.ts'
@@ -197,10 +196,14 @@ export function createServices(
   const repair = new PackRepair({ ...options, packsPerSecond: config.repairPacksPerSecond }, parts)
   const compactor = new Compactor({ ...options, masterKey }, parts)
   const mergedErasures = new MergedErasures({ ...parts, member, door: custodian })
+  // It brings the update rules with it, which a start does not need.
+  const loadMoves = () => import('./erasure/first-copies.ts')
   const followUps = {
     askAboutMerged: (log: ChartLog) => mergedErasures.ask(log),
-    listDestinations: (subject: Uint8Array) => listDestinations(parts, subject),
-    eraseFirstCopies: (subject: Uint8Array) => eraseFirstCopies(parts, subject),
+    listDestinations: async (subject: Uint8Array) =>
+      (await loadMoves()).listDestinations(parts, subject),
+    eraseFirstCopies: async (subject: Uint8Array) =>
+      (await loadMoves()).eraseFirstCopies(parts, subject),
   }
   const linker = new Linker(
     { directory, masterKey },

@@ -34,7 +34,6 @@ import { answerMark } from './gateway-marks.ts'
 import { readHeld } from './held-messages.ts'
 import { answerReviewRequest } from './review-requests.ts'
 import type { MergedErasures } from '../erasure/merged-erasures.ts'
-import { eraseAlongMoves } from '../erasure/first-copies.ts'
 
 export interface HandlerParts {
   readonly config: CustodianConfig
@@ -171,7 +170,8 @@ export const HANDLERS: Handlers = {
   claimNoted: claim,
   reviews: (request, services) => answerReviewRequest(services, request),
   erasureReviews: (_, { mergedErasures }) => mergedErasures.list(),
-  eraseFirstCopies: ({ subject }, services) => eraseAlongMoves(services, subject),
+  eraseFirstCopies: async ({ subject }, services) =>
+    (await import('../erasure/first-copies.ts')).eraseAlongMoves(services, subject),
   duplicates: (_, { keys }) => findDuplicates(keys.patients),
   likelyDuplicates: ({ year }, { keys }) => findLikelyDuplicates(keys.patients.everyone, year),
   contactDetails: async ({ subject }, { client, keys }) =>
