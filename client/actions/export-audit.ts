@@ -73,7 +73,7 @@ export async function* exportAudit(
     return described.entries.map((entry) => ({
       ...entry,
       chain: client.chain.id,
-      source: patient?.(entry.decision.subject, undefined) ?? null,
+      source: patient?.(entry.decision.subject, entry.timeMs) ?? null,
     }))
   }
 

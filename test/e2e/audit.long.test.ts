@@ -144,6 +144,7 @@ const opening = (access) => ['--request', toHex(access.request).slice(0, 10)]
 const entryOf = async (viewer, access) =>
   JSON.parse(await stele('audit', ...viewer, ...opening(access), '--json'))[0]
 
+await stele('staff', 'publish', ...config(2), '--institution', 'Lakeside Clinic')
 const okafor = await hire('okafor', 1, 'auditor', '--name', 'Ms Okafor')
 const role = { account: rao.id, attribute: 'role', untilMs: Date.now() + 86_400_000 }
 await certifyAttribute(clinic, { ...role, value: 'physician' })
@@ -164,7 +165,6 @@ const SENTENCE =
   'Dr Rao, physician at Lakeside Clinic, read 71 records (52 test results, 12 medications, 7 conditions) for treatment.'
 
 await t.test('enrolling with a name publishes it, and any account finds it', async (t) => {
-  await stele('staff', 'publish', ...config(2), '--institution', 'Lakeside Clinic')
   t.match(await stele('staff', 'list', ...config(2)), /Dr Rao +Head of cardiology +current/)
   t.match(await findStaff(patient.client, 'RAO'), [
     { account: rao.id, name: 'Dr Rao', member: 2, institution: 'Lakeside Clinic' },
@@ -424,10 +424,10 @@ await t.test('listed auditors get the details of format 1 requests and of denial
 })
 
 await t.test('an old entry keeps its name, or says what became of it', async (t) => {
-  const { id: account, client } = await enrol(2, 'clinician')
+  const { id: account, client } = await enrol(3, 'clinician')
   async function publish(change) {
     await cluster.catchUp()
-    await publishDirectory(clinic, change)
+    await publishDirectory(institutions[2], change)
   }
   const rename = (name) => publish({ add: [{ account, name }] })
   async function readers() {
@@ -444,7 +444,8 @@ await t.test('an old entry keeps its name, or says what became of it', async (t)
   await rename('Dr Aas')
   t.same(await readers(), ['Dr Aas', 'Dr Aas (name changed later)'])
   t.match(await stele('audit', 'export', ...asAna), /"name": ?"Dr Aas \(name changed later\)"/)
-  await publish({ forget: [account] })
+  await publish({ name: 'South Lab' })
+  t.match(await stele('audit', ...asAna), 'at South Lab (renamed later)')
 })
 
 await t.test('after a rotation of the operator key, one command publishes again', async (t) => {
