@@ -107,7 +107,7 @@ t.test('a repacked record loses its keys in both formats, and of failed attempts
   t.same(await versions(), [toHex(other)])
 })
 
-t.test('the patient file forgets an erased resource and its verdicts', async (t) => {
+t.test('the patient file keeps only a remnant of an erased resource', async (t) => {
   const { world, subject, keys, follower, store, erase } = await scene(t)
   await store(['Encounter/1', 'Condition/2'])
   const resource = (name) => ({
