@@ -3,8 +3,11 @@
  * After a release, a rule that takes in more records needs a new `SUMMARY_RULE`.
  */
 import { groupBy } from '../primitives/group-by.ts'
+import { isAdministrativeAlert } from './administrative-alerts.ts'
+import { bloodGroup } from './blood-group.ts'
+import { isPersonalContact } from './contacts.ts'
 import { statusOf } from './course.ts'
-import { emergencyKindOf } from './emergency-kind.ts'
+import { summaryKindOf } from './lasting-devices.ts'
 import { objectOf, textAt, valuesAt, type Json } from './json.ts'
 import { Links, type Entry } from './links.ts'
 import { ANTIMICROBIAL, isCulture, isSusceptibility } from './microbiology.ts'
@@ -39,9 +42,12 @@ const isOfCulture = (json: Json): boolean =>
     (each) => isCulture(each) || isSusceptibility(each),
   )
 
+const isBloodGroup = (json: Json): boolean =>
+  json['resourceType'] === 'Observation' && Object.keys(bloodGroup(json)).length > 0
+
 /** By the resource alone. A condition without a clinical status counts as active unless it has ended. */
 export function isInSummary(json: Json): boolean {
-  if (isFromPatientsApplication(json)) return false
+  if (isFromPatientsApplication(json) || isAdministrativeAlert(json)) return false
   // Before R4 a status was a plain code.
   const codes = (name: string): unknown[] => [json[name], ...valuesAt(json, `${name}.coding.code`)]
   if ([json['status'], ...codes('verificationStatus')].some((code) => UNTRUE.has(code)))
@@ -54,7 +60,9 @@ export function isInSummary(json: Json): boolean {
         : codes('clinicalStatus').some((code) => PAST_CONDITION.has(code))
     if (!hasEnded) return true
   }
-  return isOfCulture(json) || emergencyKindOf(json) !== undefined
+  if (json['resourceType'] === 'RelatedPerson')
+    return 'telecom' in json && json['active'] !== false && isPersonalContact(json)
+  return isBloodGroup(json) || isOfCulture(json) || summaryKindOf(json) !== undefined
 }
 
 /** The references by which a record may bring others into the summary, or be brought in itself. */
@@ -105,7 +113,7 @@ export function summaryRecords<T extends Resource>(records: readonly T[]): Set<T
     .filter(({ json }) => isInSummary(json))
     .flatMap((record) => {
       if (isOfCulture(record.json)) return [record, ...partsOfCulture(record)]
-      return emergencyKindOf(record.json) === 'implant'
+      return summaryKindOf(record.json) === 'implant'
         ? [record, ...cited(record, IMPLANT_PATHS)]
         : [record]
     })

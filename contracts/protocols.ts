@@ -22,7 +22,8 @@ import { drugs } from './drugs/contract.ts'
 import { drugsV2 } from './drugs/version-2.ts'
 import { emergency } from './emergency/contract.ts'
 import { emergencyV2 } from './emergency/version-2.ts'
-import { features, featuresV2 } from './features/contract.ts'
+import { emergencyV3 } from './emergency/version-3.ts'
+import { features, featuresV2, featuresV3 } from './features/contract.ts'
 import { guardians } from './guardians/contract.ts'
 import { guardiansV2 } from './guardians/version-2.ts'
 import { adoptConfirmedAccounts } from './identity/read-back-upgrade.ts'
@@ -88,7 +89,14 @@ const THIRD: readonly Contract[] = [
 const FOURTH: readonly Contract[] = [chartsV3, consentV4, identityV4]
 
 /** The versions that protocol 5 adds. */
-const FIFTH: readonly Contract[] = [chartsV4, consentV5, identityV5, searchV3]
+const FIFTH: readonly Contract[] = [
+  chartsV4,
+  consentV5,
+  emergencyV3,
+  featuresV3,
+  identityV5,
+  searchV3,
+]
 
 /** A network may skip a protocol, so each brings the newest version of every changed contract. */
 const over = (older: readonly Contract[], newer: readonly Contract[]): Contract[] => [

@@ -213,6 +213,7 @@ export function createServices(
       door: custodian,
       isInheriting,
       followUps,
+      findFormerAccounts: (group) => tombstones.findFormerAccounts(group),
       async restoreLevels(logs) {
         const { restoreLevels } = await import('./links/restore-levels.ts')
         await restoreLevels({ client, door: custodian, member, keys, packs }, logs)

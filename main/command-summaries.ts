@@ -43,7 +43,7 @@ export const SUMMARIES: Readonly<Record<string, string>> = {
   doctor: "check clock, disks, permissions, certificates, peers, key shares and versions",
   member: "list the member institutions, and propose or vote on changes",
   policy: "show, test and vote on the consortium's access policy",
-  feature: "switch an add-on, or the deletion of old audit entries, on or off by vote",
+  feature: "switch an add-on, or a rule of the consortium, on or off by vote",
   backup: "make or verify an encrypted backup of a running institution",
   restore: "restore a backup for a new node, and print the votes and commands that remain",
   vault: "move a node's ciphertext between its disk and an S3 bucket",

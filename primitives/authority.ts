@@ -86,6 +86,8 @@ const contracts: Rows = {
   'charts.endSuccession': ['institution', '(the successor)'],
 
   'emergency.declare': ['anyClinician'],
+  'emergency.answer': ['patient', 'anyRepresentative', '(a representative cannot undo her no)'],
+  'emergency.askFirst': ['institution', '(it opens nothing)'],
   'emergency.extend': ['author', '(each read is still judged by the policy)'],
   'emergency.review': [
     'auditor',
@@ -134,6 +136,7 @@ const contracts: Rows = {
   'policy.certify': ['institution'],
   'policy.decertify': ['institution'],
   'features.vote': ['governance'],
+  'features.voteOnRule': ['governance'],
   'features.voteOnSwitch': ['governance'],
 
   'anonymization.define': ['institution', '(the owner; any member for a new data set)'],

@@ -40,6 +40,9 @@ export const LINKS_PROTOCOL = 4
 /** The first protocol in which the packs of several patients share a dealing and a transaction. */
 export const ROUNDS_PROTOCOL = 4
 
+/** The first protocol in which break-glass opens current medicines and a current pregnancy. */
+export const CURRENT_PROTOCOL = 5
+
 /** The first protocol in which a change of members waits for its dealing, and names a successor. */
 export const PLANS_PROTOCOL = 5
 

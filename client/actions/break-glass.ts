@@ -4,7 +4,7 @@ import { SteleError } from '../../primitives/error.ts'
 import { DETAILS_LIMITS } from '../../privacy/audit-details.ts'
 import { checkFilter } from '../charts/filter.ts'
 import type { ChartFilter } from '../charts/filter.ts'
-import type { ChartInput, ChartOptions } from '../charts/types.ts'
+import type { ChartInput, ChartOptions, ChartResource } from '../charts/types.ts'
 import type { Client } from '../create-client.ts'
 import { CARD_ACCOUNTS_MAX } from '../emergency/card.ts'
 import {
@@ -87,6 +87,19 @@ function checkInput(input: BreakGlassInput): void {
   checkAuditors(input)
 }
 
+/** A care plan is in the summary only for its code status, so the rest waits for the second step. */
+async function trimCarePlans(
+  resources: MergedChart['resources'],
+  emergencies: readonly Declaration[],
+): Promise<MergedChart['resources']> {
+  const isDue = ({ subject, descriptor }: ChartResource): boolean =>
+    descriptor.resourceType === 'CarePlan' &&
+    !emergencies.some((each) => each.full && equalBytes(each.subject, subject))
+  if (!resources.some(isDue)) return resources
+  const { withOnlyCodeStatus } = await import('../emergency/care-plans.ts')
+  return resources.map((each) => (isDue(each) ? withOnlyCodeStatus(each) : each))
+}
+
 async function readAfter(
   step: typeof firstStep,
   client: Client,
@@ -142,6 +155,7 @@ async function readAfter(
   added.push(...(chart.added ?? []).filter(({ subject }) => !distinct.has(toHex(subject))))
   return {
     ...chart,
+    resources: await trimCarePlans(chart.resources, emergencies),
     failed,
     ...(added.length > 0 && { added }),
     emergencies,

@@ -15,6 +15,7 @@ import { revokeConsent } from './consent.ts'
 import type { ConsentOptions, ForPatient } from './consent.ts'
 import { listDirectives, setDirective } from './directives.ts'
 import type { ListedDirective } from './directives.ts'
+import { readCurrentAnswer, sendCurrentAnswer } from '../emergency/current-answer.ts'
 
 export interface EmergencyChoices {
   /** Break-glass opens nothing. */
@@ -23,9 +24,16 @@ export interface EmergencyChoices {
   readonly level: 'N' | 'R' | 'V'
   /** From protocol 3 on, `N` also opens allergies at level R, unless this is set. */
   readonly allergiesRefused?: boolean
+  /**
+   * From protocol 5 on, whether `N` also opens current medicines and a current pregnancy. It has no
+   * effect while allergies are refused.
+   */
+  readonly currentAllowed?: boolean
 }
 
 export interface ShownEmergencyChoices extends EmergencyChoices {
+  /** Set in place of `currentAllowed` if those records stay closed until the patient answers. */
+  readonly isUnasked?: true
   /** Other directives that name an emergency purpose. They may open or close more. */
   readonly others: readonly Uint8Array[]
 }
@@ -67,6 +75,7 @@ export async function getEmergencyChoices(
   options: Options = {},
 ): Promise<ShownEmergencyChoices> {
   const { directives, isWithdrawn } = await readChoices(client, options)
+  const answer = await readCurrentAnswer(client, options)
   const made = directives.map(choiceOf)
   const others = directives.filter(
     ({ terms }, i) =>
@@ -82,6 +91,8 @@ export async function getEmergencyChoices(
     ),
     level,
     ...(isRefused && { allergiesRefused: true }),
+    ...(typeof answer === 'boolean' && { currentAllowed: answer }),
+    ...(answer === 'unasked' && { isUnasked: true }),
     others: others.map(({ id }) => id),
   }
 }
@@ -115,6 +126,7 @@ export async function setEmergencyChoices(
   // What closes data comes first, in case a later step fails.
   if (optedOut === true) await ensure('optOut', true)
   if (allergiesRefused === true) await ensure('noAllergies', true)
+  if (choices.currentAllowed === false) await sendCurrentAnswer(client, false, options)
   if (level !== undefined) {
     for (const other of ['V', 'R'] as const) if (other !== level) await ensure(other, false)
     if (level !== 'N') await ensure(level, true)
@@ -127,6 +139,7 @@ export async function setEmergencyChoices(
       await revokeConsent(client, consent, options)
     }
   }
+  if (choices.currentAllowed === true) await sendCurrentAnswer(client, true, options)
   if (optedOut === false) await ensure('optOut', false)
   return getEmergencyChoices(client, options)
 }

@@ -18,6 +18,7 @@ import type { ReaderOptions, SilentNode, Source } from '../notices/sources.ts'
 import { sleep } from '../platform.ts'
 import { unlessSilent } from '../transports/silence.ts'
 import type { Subscription } from '../transports/transport.ts'
+import { sensitiveNotices } from '../notices/sensitive.ts'
 
 export interface NoticeOptions extends ReaderOptions {
   readonly sinceMs?: number | undefined
@@ -49,6 +50,8 @@ export type DescribedNotice = Notice & {
   readonly next: NoticeStep | null
   /** Set for an erasure of only the originals, files and drugs of the reader's erased records. */
   readonly isFollowUp?: true
+  /** Set for a step of break-glass that opened restricted records of the reader's own. */
+  readonly hasOpenedSensitive?: true
 }
 
 /** Longer than any petition can stay open. */
@@ -173,11 +176,16 @@ export async function describeNotices(
     if (source !== undefined) members.set(source.member, source.name)
   }
   const followUps = await followUpNotices(client, notices, { ...options, wallet }, attempt)
+  const sensitive = await sensitiveNotices(client, notices, { ...options, wallet }, attempt)
   const steps = nextSteps(notices, client.nowMs())
   const described = notices.map((notice) => ({
     ...notice,
-    sentence: noticeSentence(notice, personAt, members) + (followUps.has(notice) ? FOLLOW_UP : ''),
+    sentence:
+      noticeSentence(notice, personAt, members) +
+      (followUps.has(notice) ? FOLLOW_UP : '') +
+      (sensitive.has(notice) ? ' Sensitive records were opened.' : ''),
     ...(followUps.has(notice) && { isFollowUp: true as const }),
+    ...(sensitive.has(notice) && { hasOpenedSensitive: true as const }),
     next: steps.get(notice) ?? null,
   }))
   return { notices: described, gaps }

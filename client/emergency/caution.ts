@@ -7,7 +7,7 @@ export const EMERGENCY_CAUTION =
 
 /** Also shown with every summary. */
 export const SUMMARY_CAUTION =
-  'Results other than cultures open with the full chart. So do documents and visits, so an order or diagnosis here may belong to a visit that has ended. A pregnancy is usually restricted, and then hidden at both steps unless the patient allows it.'
+  'Results other than cultures and the blood group open with the full chart. So do documents and visits, so an order or diagnosis here may belong to a visit that has ended. Very restricted medicines and allergies, such as those for addiction or HIV, usually need the full chart too. The patient’s choices may hide a pregnancy or a sensitive medicine at both steps.'
 
 export const OLDER_CAUTION =
   'Older (format 1) records open only with the full chart, even allergies, medication and code status.'

@@ -18,6 +18,7 @@ import { sendAndWait } from '../actions/wait-for-receipt.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { resultOf } from '../failed-call.ts'
 import { provenPolicyRows } from '../policy-rows.ts'
+import type { CallArgs } from '../../primitives/calls/index.ts'
 
 export { FEATURES } from '../../primitives/calls/features.ts'
 export type { Feature, FeatureRow, SettingsOf }
@@ -92,6 +93,12 @@ export interface FeatureVote {
   readonly tally?: { readonly votes: number; readonly needed: number }
 }
 
+/** Each takes the arguments of protocol 2's `vote`, for a switch that came later. */
+const LATER_CALLS: Partial<Record<Switch, string>> = {
+  trailDeletion: 'voteOnSwitch',
+  emergencyOptIn: 'voteOnRule',
+}
+
 /** For an institution's own account. Safe to repeat. */
 export async function voteOnFeature(
   client: Client,
@@ -105,11 +112,12 @@ export async function voteOnFeature(
   const id = changeId(change)
   const args = { change, signature: governanceKey.sign(yesBallot(client.chain.id, id)) }
   try {
-    // Protocol 2 has only `vote`, which takes the same arguments for the features that it knows.
-    const call = (
-      wanted.settings.kind === 'trailDeletion' ? 'voteOnSwitch' : 'vote'
-    ) as 'voteOnSwitch'
-    const { events } = await sendAndWait(client, { contract: 'features', call, args })
+    const call = LATER_CALLS[wanted.settings.kind] ?? 'vote'
+    const { events } = await sendAndWait(client, {
+      contract: 'features',
+      call: call as 'vote',
+      args: args as CallArgs<'features', 'vote'>,
+    })
     const { votes, needed } = events[0]!.data as { votes: number; needed: number }
     return { change: id, inForce: votes >= needed, tally: { votes, needed } }
   } catch (error) {

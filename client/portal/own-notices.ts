@@ -8,6 +8,7 @@ import { followUpNotices } from '../notices/follow-ups.ts'
 import { nextSteps, type NoticeStep } from '../notices/next-steps.ts'
 import type { Notice } from '../notices/notice.ts'
 import type { Wallet } from '../wallet.ts'
+import { sensitiveNotices } from '../notices/sensitive.ts'
 
 export type OwnNotice = Notice & {
   /** The clinician of an emergency. Null for other notices, and if the lookup failed. */
@@ -15,6 +16,8 @@ export type OwnNotice = Notice & {
   readonly next: NoticeStep | null
   /** Set for an erasure of only the originals, files and drugs of records erased before. */
   readonly isFollowUp?: true
+  /** Set for a step of break-glass that opened restricted records of the reader's own. */
+  readonly hasOpenedSensitive?: true
 }
 
 /** Newest first. `isComplete` is false if notices or names may be missing. */
@@ -32,6 +35,7 @@ export async function listOwnNotices(
     loadRequesters(client, ids, attempt, { signal }),
   )
   const followUps = await followUpNotices(client, own, { wallet, signal }, attempt)
+  const sensitive = await sensitiveNotices(client, own, { wallet, signal }, attempt)
   const steps = nextSteps(own, client.nowMs())
   const notices = own.map((notice) => {
     const { event, timeMs } = notice
@@ -41,6 +45,7 @@ export async function listOwnNotices(
       clinician: clinician ?? null,
       next: steps.get(notice) ?? null,
       ...(followUps.has(notice) && { isFollowUp: true as const }),
+      ...(sensitive.has(notice) && { hasOpenedSensitive: true as const }),
     }
   })
   return { notices: notices.reverse(), isComplete: !stale && unread.length + gaps.length === 0 }

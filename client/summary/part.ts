@@ -1,6 +1,6 @@
 /** Prepares a part of a chart for a summary that the patient hands over. */
 import type { ChartResource } from '../charts/types.ts'
-import { summaryKindOf } from '../../clinical/summary/lasting-devices.ts'
+import { summaryKindOf } from '../../clinical/lasting-devices.ts'
 import { textsAt } from '../../clinical/json.ts'
 import { Links } from '../../clinical/links.ts'
 import { text } from '../../clinical/words/words.ts'

@@ -1,6 +1,7 @@
 /** Whom to call and the blood group, for the patient's heading. */
 import { groupBy } from '../../primitives/group-by.ts'
 import { bloodGroup } from '../blood-group.ts'
+import { isPersonalContact, rankContact } from '../contacts.ts'
 import type { RecordFacts } from '../facts.ts'
 import {
   compare,
@@ -19,22 +20,6 @@ import { flagWords, sourceOf } from './lines.ts'
 import { disputedGroups, ownBloodGroups } from './results.ts'
 import { isType } from './stated.ts'
 import type { Line } from './types.ts'
-
-const FOR_EMERGENCY = /^(?:C|EP|ECON|EMC)$|emergenc/i
-const NEXT_OF_KIN = /^(?:N|NOK|GUARD|GRD)$|next.of.kin|guardian/i
-/** Employers, insurers, agencies and billing contacts. */
-const ADMINISTRATIVE = /^(?:[EFI]|BP|EMR)$|employer|insur|agency|billing/i
-const RANKS = [FOR_EMERGENCY, NEXT_OF_KIN]
-
-const hasRole = (contact: Json, role: RegExp): boolean =>
-  valuesAt(contact, 'relationship')
-    .flatMap((each) => [...codesOf(each), conceptWords(each)])
-    .some((each) => role.test(each))
-
-function rankContact(contact: Json): number {
-  const rank = RANKS.findIndex((role) => hasRole(contact, role))
-  return rank < 0 ? RANKS.length : rank
-}
 
 const isInUse = (json: Json, nowMs: number): boolean =>
   json['active'] !== false && json['use'] !== 'old' && !hasPassed(textAt(json, 'period.end'), nowMs)
@@ -66,7 +51,7 @@ export function contactLines(readings: readonly RecordFacts[], nowMs: number): L
       return isReachable ? [{ record, json: record.json! }] : []
     })
     .filter(({ json }) => isInUse(json, nowMs))
-    .filter(({ json }) => rankContact(json) < RANKS.length || !hasRole(json, ADMINISTRATIVE))
+    .filter(({ json }) => isPersonalContact(json))
     .sort((a, b) => rankContact(a.json) - rankContact(b.json))
   return [...groupBy(contacts, ({ json }) => contactWords(json, nowMs))]
     .filter(([words]) => words !== '')

@@ -22,7 +22,7 @@ const dueMs = ({ json, concept }: RecordFacts): number =>
     : -Infinity
 
 /** Undefined for an answer such as "unknown". */
-function saysPregnant(reading: RecordFacts): boolean | undefined {
+export function saysPregnant(reading: RecordFacts): boolean | undefined {
   const { json = {}, concept, value } = reading
   const isAnswered = isType(reading, 'Observation') && value !== ''
   const terms = termsOf(isAnswered ? (json['valueCodeableConcept'] ?? value) : concept)
@@ -31,24 +31,37 @@ function saysPregnant(reading: RecordFacts): boolean | undefined {
   return isSaid || isAffirmed(json) || dueMs(reading) > -Infinity ? true : undefined
 }
 
-function hasRunOut(reading: RecordFacts, nowMs: number): boolean {
-  if (dueMs(reading) > -Infinity) return dueMs(reading) + OVERDUE_MS < nowMs
-  const latestMs = reading.ms + (VAGUE_DAYS[reading.date.length] ?? 0) * DAY_MS
-  const weeks = Math.min(TERM_WEEKS, Number(/^(\d\d?) weeks/.exec(reading.title)?.[1] ?? 0))
-  return latestMs > -Infinity && latestMs + (TERM_WEEKS - weeks) * WEEK_MS + OVERDUE_MS < nowMs
+const weeksIn = ({ title }: RecordFacts): number =>
+  Number(/^(?:pregnancy,? )?(\d\d?) weeks/i.exec(title)?.[1] ?? 0)
+
+/** Whether it says how far the pregnancy has come. */
+export const datesPregnancy = (reading: RecordFacts): boolean =>
+  dueMs(reading) > -Infinity || weeksIn(reading) > 0
+
+/** The last moment that its date may mean. */
+export const latestMs = ({ ms, date }: RecordFacts): number =>
+  ms + (VAGUE_DAYS[date.length] ?? 0) * DAY_MS
+
+/** When the pregnancy passes 44 weeks at the latest. -Infinity for a record without a date. */
+export function runsOutMs(reading: RecordFacts): number {
+  if (dueMs(reading) > -Infinity) return dueMs(reading) + OVERDUE_MS
+  return latestMs(reading) + Math.max(0, TERM_WEEKS - weeksIn(reading)) * WEEK_MS + OVERDUE_MS
 }
+
+const hasRunOut = (reading: RecordFacts, nowMs: number): boolean =>
+  runsOutMs(reading) > -Infinity && runsOutMs(reading) < nowMs
 
 /** A diagnosis that says no more than that she is pregnant is not on the problem list too. */
 export const isPregnancyOnly = (each: RecordFacts): boolean =>
   isType(each, 'Condition') && isAbout(PREGNANT, termsOf(each.concept)) && !!saysPregnant(each)
 
-function endMs(each: RecordFacts): number {
+export function endMs(each: RecordFacts): number {
   const left = isOfVisit(each) ? textAt(each.visit, 'period.end') : ''
   return Math.max(each.ms, instantOf(textAt(each.json, 'abatementDateTime') || left))
 }
 
 /** The day on which an earlier birth was written into her history says nothing of this pregnancy. */
-const isDatedEvent = (each: RecordFacts): boolean =>
+export const isDatedEvent = (each: RecordFacts): boolean =>
   !isType(each, 'Condition') ||
   isOfVisit(each) ||
   textAt(each.json, 'onsetDateTime', 'abatementDateTime') !== ''

@@ -79,6 +79,23 @@ export const IN_PREGNANCY: Topic = {
   names: '(first|second|third) trimester, antepartum, hyperemesis gravidarum',
   unless: 'history, newborn',
 }
+/** What can endanger a pregnant patient. Some of these also occur after the birth. */
+export const PREGNANCY_COMPLICATION: Topic = {
+  snomed: '398254007, 15938005, 11687002, 48194001',
+  icd10: 'O00, O1, O2[0-5], O266, O3[0-4], O36[015], O4[0-8], O600, O88, O903, O99[01245]',
+  icd9: '633, 64[0-5], 648[0-28], 651',
+  names: `(pre)?eclampsia, pra?eklampsie, hellp, gestational, gestacional, placenta[a-z]*, pra?evia, hyperemesis,
+    (in|of|during|complicating) pregnancy, pregnancy (induced|related), (ectopic|tubal) pregnancy,
+    (preterm|premature) (labou?r|rupture), (poly|oligo)hydramnios, obstetric cholestasis, peripartum,
+    cervical (insufficiency|incompetence), growth restriction, threatened (abortion|miscarriage)`,
+  unless: 'newborn',
+}
+/** Diagnoses of a pregnancy that tell of an earlier one, or of another sensitive matter. */
+export const BEYOND_PREGNANCY: Topic = {
+  icd10: 'O07, O09[0-2A], O262, O35, O98, O993, O9A, Z35[0-2], Z640',
+  icd9: '6463, 647, 648[34], 655, V23[0-25]',
+  names: 'history, hx, h o, previous, prior, recurrent, habitual, unwanted, termination',
+}
 export const PREGNANCY_STATUS: Topic = {
   loinc: '82810-3, 11449-6, 2106-3, 2118-8',
   names: 'pregnancy (status|test)',
@@ -90,14 +107,15 @@ export const DUE_DATE: Topic = {
 export const PREGNANCY_END: Topic = {
   snomed: '60001007, 11466000, 17369002, 48782003, 66348005',
   loinc: 'LA26683-5',
-  icd10: 'O0[34], O8[0-4], Z37, Z39, Z332',
-  icd9: '63[45], 650, V24, V27',
+  icd10: 'O0[234], O364, O8[0-4], Z37, Z39, Z332',
+  icd9: '63[2457], 6564, 650, V24, V27',
   pcs: '10[AE]0, 10D0',
   names: `not pregnant, ^childbirth, (vaginal|normal|spontaneous|forceps|vacuum|preterm) delivery,
     ^delivery( normal)?$, ca?esar[ei]an, c section, live ?birth, stillbirth, birth of newborn, miscarriage,
-    abortion, termination of pregnancy, postpartum (care|state|visit), ^parto, cesarea`,
+    abortion, termination of pregnancy, postpartum (care|state|visit), ^parto, cesarea,
+    pregnancy loss, fo?etal (death|demise), aborto, fehlgeburt`,
   unless: `history, hx, h o, previous, prior, past, threatened, recurrent, habitual, risk, scar,
-    planned, class(es)?, failed`,
+    planned, class(es)?, failed, amenaza, drohende`,
 }
 
 /** Illnesses that still matter when they are over. */

@@ -131,7 +131,7 @@ export function asClinician(sources: UseSources, use: Use, only: Only): Judgemen
   )
 }
 
-/** No consent is needed, but restricted data other than allergies needs one for emergencies. */
+/** No consent is needed, but restricted data other than allergies and current items needs one. */
 export function inEmergency(
   sources: UseSources,
   use: Use,
@@ -149,6 +149,7 @@ export function inEmergency(
   const asked = { ...use, implicit: 'deny', emergency, scope: 'emergency' } as const
   const consents = consentJudge(sources, asked, isSubjectSuspended ? [] : undefined)
   const opened: Verdict = { cause: 'break-glass', ground }
+  const openedAsCurrent: Verdict = { ...opened, isOnlyAsCurrent: true }
   const allowedBy = memoize(({ consent }: Verdict): Verdict => ({ ...opened, consent: consent! }))
   const isNormal = isUpTo('N')
   return underPolicy(policyJudge(sources, { ...use, emergency: true }), {
@@ -157,6 +158,7 @@ export function inEmergency(
       const verdict = consents.on(items)
       if (verdict.cause === 'refusal') return verdict
       if (!emergency.full && !items.every(isInSummary)) return NOT_IN_SUMMARY
+      if (verdict.isOnlyAsCurrent) return openedAsCurrent
       if (items.every(isNormal) || verdict.cause === 'implicit') return opened
       return verdict.ground === undefined ? RESTRICTED : allowedBy(verdict)
     },

@@ -1,10 +1,6 @@
 /** What a patient's grants and directives say about one use, with the implicit policy behind them. */
 import { equalBytes } from '../../primitives/bytes.ts'
-import {
-  hasWithdrawnRestricted,
-  isAllergyRefusal,
-  isRestrictedAllergy,
-} from '../../primitives/calls/allergy-mark.ts'
+import { isAllergyRefusal } from '../../primitives/calls/allergy-mark.ts'
 import { ROLES } from '../../primitives/calls/attributes.ts'
 import { directiveMatcher, isInForce } from '../../primitives/calls/directive-matcher.ts'
 import type { RuleUse, Ruling } from '../../primitives/calls/directive-matcher.ts'
@@ -20,12 +16,7 @@ import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
 import { liveConsents } from '../consent/basis.ts'
 import type { Basis } from '../consent/basis.ts'
 import { coversUse } from '../consent/coverage.ts'
-import {
-  directives as directiveRows,
-  isStopped,
-  liveDirectives,
-  revokedTerms,
-} from '../consent/directives.ts'
+import { directives as directiveRows, isStopped, liveDirectives } from '../consent/directives.ts'
 import type { ListedDirective } from '../consent/directives.ts'
 import {
   inheritedRefusals,
@@ -38,11 +29,12 @@ import { consents } from '../consent/tables.ts'
 import { namesPerson } from '../guardians/oversight.ts'
 import { keyChanges } from '../guardians/tables.ts'
 import { accounts, certifiedValue } from '../identity/accounts.ts'
-import { bindersIn, storedMergeRow } from '../identity/merges/tables.ts'
+import { storedMergeRow } from '../identity/merges/tables.ts'
 import { lendersIn, personRowOf } from '../identity/persons.ts'
 import { authorLimit, isAuthorInDoubt } from './authors.ts'
 import { byPreference, entryMatcher } from './entry-matcher.ts'
 import { withKeptLimits } from './kept-limits.ts'
+import { sensitiveJudge } from './sensitive-judge.ts'
 import { NO_CONSENT } from './verdict.ts'
 import type { UseSources, Verdict } from './verdict.ts'
 import type { ConsentJudge } from './verdict.ts'
@@ -107,7 +99,7 @@ export function consentJudge(
     merged && use.scope === 'emergency' ? withoutStrangers(inherited, merged) : inherited
   const exact = binding.filter(({ terms }) => isAllergyRefusal(terms))
   const blurred = binding.filter((each) => !exact.includes(each))
-  const opensAllergies =
+  const opensSensitive =
     use.scope === 'emergency' &&
     sources.protocol >= AUTHORITY_PROTOCOL &&
     mayRestOn(IMPLICIT_BASIS) &&
@@ -116,6 +108,12 @@ export function consentJudge(
     grantsJudge(sources, use, isGround),
     directivesJudge(sources, use, directives, (each) => isGround(each.id) && isAuthorFree(each)),
   ]
+  const judgeSensitive = (): ConsentJudge => {
+    const asked = ruleUse(sources, use, [...directives, ...blurred])
+    const isSecondStep = use.emergency?.full === true
+    const facts = { subject: use.subject, isSecondStep, asked, own: directives, exact, blurred }
+    return sensitiveJudge(sources, facts, IMPLICIT_BASIS)
+  }
   const judge = strongestOf([
     ...consentJudges(mayRestOn),
     inheritedJudge(
@@ -124,7 +122,7 @@ export function consentJudge(
       blurred.filter((each) => !isStopped(each)),
     ),
     directivesJudge(sources, use, exact, () => false),
-    opensAllergies ? allergyJudge(sources, use, directives, blurred) : undefined,
+    opensSensitive ? judgeSensitive() : undefined,
     isOverridden || !mayRestOn(IMPLICIT_BASIS) ? undefined : implicitJudge(sources, use),
   ])
   const stopped = { own: directives.filter(isStopped), inherited: blurred.filter(isStopped) }
@@ -259,39 +257,6 @@ function directivesJudge(
     overall: combine([matcher.overall]),
     on: (items) => combine(items.map(matcher.rulingsOn), items),
   }
-}
-
-/**
- * Opens allergies at level R to break-glass. Unlike normal data, they stay closed under a standing
- * refusal that does not name emergencies. The limits of a permit for someone are no such refusal.
- */
-function allergyJudge(
-  sources: UseSources,
-  use: ConsentUse,
-  own: readonly ListedDirective[],
-  inherited: readonly ListedDirective[],
-): ConsentJudge {
-  const isStanding = ({ terms: { rules } }: ListedDirective): boolean =>
-    rules[0]!.effect === 'deny' || rules[0]!.actors.length === 0
-  const asked = { ...ruleUse(sources, use, [...own, ...inherited]), scope: 'all' } as const
-  const elsewhere = rulingsOnAnything(inherited.filter(isStanding), asked)
-  // Not metered, so that the cost does not count allergies. Each entry has paid for these rules once.
-  const { rulingsOn } = directiveMatcher(
-    own.filter(isStanding).map(({ terms }) => terms),
-    asked,
-  )
-  const isWithdrawn = memoize((subject: Uint8Array): boolean =>
-    [subject, ...bindersIn(storedMergeRow(sources, subject)?.group ?? [], subject)].some((each) =>
-      hasWithdrawnRestricted(revokedTerms(sources, each)),
-    ),
-  )
-  const opens = (item: Labelled): boolean =>
-    isNormal(item) ||
-    (isRestrictedAllergy(item) &&
-      !isWithdrawn(use.subject) &&
-      [...elsewhere, ...rulingsOn(item)].every(({ effect }) => effect !== 'deny'))
-  const opened: Verdict = { cause: 'implicit', ground: { id: IMPLICIT_BASIS, until: undefined } }
-  return { overall: NO_CONSENT, on: (items) => (items.every(opens) ? opened : NO_CONSENT) }
 }
 
 /** The base policies of IHE PCF. None of them opens restricted data. */

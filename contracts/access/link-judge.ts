@@ -26,7 +26,7 @@ import { ChartIndex } from '../charts/volumes/chart-index.ts'
 import { linkedIndex } from '../charts/volumes/citations.ts'
 import { IndexedEntries, indexOfEntry } from '../charts/volumes/entries.ts'
 import { mergeRowOf } from '../identity/merges/tables.ts'
-import { NO_CONSENT, NOT_FOUND, type UseSources, type Verdict } from './verdict.ts'
+import { NO_CONSENT, NOT_FOUND, RESTRICTED, type UseSources, type Verdict } from './verdict.ts'
 
 /** In cost units. Part of consensus. */
 const WORK = {
@@ -177,6 +177,7 @@ export class LinkJudge {
     for (const made of madeFrom(original, this.#merged)) {
       const verdict = this.#verdictOn(made, depth)
       if (verdict.ground === undefined) return closedBy(verdict)
+      if (verdict.isOnlyAsCurrent) return closedBy(RESTRICTED)
       relied.push(made)
     }
     const isWhole = relied.length === (marksOf(original.entry)?.madeCount ?? 0)
@@ -187,7 +188,10 @@ export class LinkJudge {
   #asCited(cited: Linked, own: Verdict, depth: number): Outcome {
     let closed: Verdict | undefined
     for (const citer of citersOf(cited, this.#merged)) {
-      const verdict = this.#verdictOn(citer, depth)
+      const onCiter = this.#verdictOn(citer, depth)
+      // A current medicine brings its drug with it, but no file.
+      const verdict =
+        onCiter.isOnlyAsCurrent && marksOf(cited.entry)?.needsCiter ? RESTRICTED : onCiter
       if (verdict.ground !== undefined) return { closed: undefined, relied: [citer] }
       if (closed === undefined || closed === NOT_FOUND) closed = verdict
     }

@@ -36,6 +36,8 @@ export interface Verdict {
   readonly ground?: Ground
   readonly consent?: NonNullable<Finding['consent']>
   readonly policyRules?: readonly string[]
+  /** Only its mark as a current item opens the entry, so its originals and files stay closed. */
+  readonly isOnlyAsCurrent?: true
 }
 
 export const NO_CONSENT: Verdict = { cause: 'no-consent' }

@@ -37,6 +37,7 @@ import {
 } from './directives.ts'
 import { indexRows as grantRows, proofRights as grantRights } from './queries.ts'
 import { consents, tombstones } from './tables.ts'
+import { noteDirective } from '../emergency/answers.ts'
 
 const codes = { ...CONSENT_CODES, ...CONSENT_V2_CODES }
 type Code = keyof typeof codes
@@ -167,6 +168,7 @@ export function applyDirection(
     context.put(directiveLists, [patient, count], id)
     context.put(directiveCounts, [patient], count + 1)
   }
+  noteDirective(context, patient, terms)
   context.emit('directed', consentEvents.directed, { consent: id, patient, author, version })
 }
 

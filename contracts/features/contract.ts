@@ -63,3 +63,10 @@ export const featuresV2 = defineContract({
   version: 2,
   calls: { ...features.calls, voteOnSwitch },
 })
+
+/** Version 3 adds the vote on the default for emergencies. */
+export const featuresV3 = defineContract({
+  ...featuresV2,
+  version: 3,
+  calls: { ...featuresV2.calls, voteOnRule: { ...voteOnSwitch, args: featuresCalls.voteOnRule } },
+})

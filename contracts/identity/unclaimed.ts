@@ -6,6 +6,7 @@ import { accounts, type Account } from './accounts.ts'
 import { IDENTITY_CODES, IDENTITY_V2_CODES } from './codes.ts'
 import { noteKeyHandover } from './handovers.ts'
 import { rulingMember } from './ruling-member.ts'
+import { noteJoined } from '../emergency/answers.ts'
 
 const refuse = refuserOf({ ...IDENTITY_CODES, ...IDENTITY_V2_CODES })
 
@@ -55,6 +56,7 @@ export const claim = call({
     const keys = { signKeys: [{ key: signKey, from }], sealKeys: [{ key: sealKey, from }] }
     context.put(accounts, [account], { ...found, ...keys })
     noteKeyHandover(context, account)
+    noteJoined(context, account)
     context.emit('claimed', identityEvents.claimed, { account })
   },
 })

@@ -8,6 +8,7 @@ import { IDENTITY_CODES, IDENTITY_V2_CODES } from './codes.ts'
 import { identity } from './contract.ts'
 import { groups, setGroup } from './groups.ts'
 import { claim, enrollUnclaimed } from './unclaimed.ts'
+import { noteJoined } from '../emergency/answers.ts'
 
 const first = identity.calls['enroll']!
 
@@ -16,6 +17,7 @@ const enroll: Call<unknown, unknown> = {
   apply(context, args, prepared) {
     first.apply(context, args, prepared)
     const { kind, member } = context.get(accounts, context.transactionId)!
+    if (kind === 'patient') noteJoined(context, context.transactionId)
     if (kind !== 'auditor') return
     const listed = context.get(auditors, member) ?? []
     if (listed.length >= CHART_LIMITS.auditorsMax) return

@@ -33,11 +33,13 @@ export const PERMISSIONS = {
     'guardians.families': 'write', 'guardians.keyChanges': 'write',
     'identity.keyHandovers': 'write',
     'membership.members': 'read', 'identity.accounts': 'write', 'identity.attributes': 'write', 'identity.sequences': 'write', 'identity.suspensions': 'write',
+    'emergency.answers': 'write',
     'identity.interventions': 'write', 'identity.groups': 'write', 'charts.auditors': 'write',
     'identity.readBackApprovals': 'write', 'identity.readBackUpgrades': 'write',
     'identity.persons': 'write', 'identity.withdrawn': 'write', 'identity.resumptions': 'write', 'identity.newClientKeys': 'write',
   },
   consent: {
+    'emergency.answers': 'write',
     ...MERGE_READS,
     'identity.persons': 'read', 'consent.keptLimits': 'write',
     'consent.carried': 'write', 'consent.origins': 'write', 'charts.successors': 'read',
@@ -56,6 +58,7 @@ export const PERMISSIONS = {
     'identity.spared': 'read',
     'charts.successionKeys': 'read', 'charts.openSuccessions': 'read',
     'guardians.approvalHeights': 'read',
+    'emergency.answers': 'read', 'features.features': 'read',
     'charts.citations': 'read', 'charts.olderCitations': 'read', 'charts.versionLimits': 'read',
     'charts.progress': 'read', 'charts.newestVersions': 'read', 'charts.olderVersions': 'read', 'charts.newLabels': 'read', 'charts.closings': 'read',
     'charts.closingRows': 'read', 'charts.undoHeights': 'read', 'charts.olderClosings': 'read', 'charts.volumes': 'read', 'charts.volumeNumbers': 'read',
@@ -84,6 +87,7 @@ export const PERMISSIONS = {
     'charts.recoveries': 'write', 'charts.recoveryDelay': 'read', 'charts.successorVotes': 'write', 'charts.successors': 'write', 'charts.auditors': 'write',
   },
   emergency: {
+    'emergency.answers': 'write', 'identity.sequences': 'write', 'guardians.families': 'read',
     ...POLICY_READS, 'charts.successors': 'read', 'emergency.emergencies': 'write', 'emergency.newest': 'write', 'emergency.unreviewed': 'write', 'emergency.bars': 'write',
   },
   guardians: {

@@ -61,7 +61,7 @@ export function completeSummary(
 }
 
 /** False if it must be tried again, because a record did not open or the chart is being written. */
-async function carryOut(
+export async function carryOut(
   parts: LinkParts,
   logs: readonly ChartLog[],
   plan: (accounts: readonly AccountToLink[]) => Promise<LinkPlan>,

@@ -3,8 +3,9 @@ import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import type { Descriptor } from '../../client/packs/descriptor.ts'
 import { divideLabels, type EntryLabels } from '../../client/packs/plan-packs.ts'
 import type { PackParts } from '../../institution/charts/stored-chart.ts'
-import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
-import type { LabelKind } from '../../primitives/calls/pack-labels.ts'
+import { flagsOf, recordIdOf, tagsOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { decodeFlags, type LabelKind } from '../../primitives/calls/pack-labels.ts'
+import { groupBy } from '../../primitives/group-by.ts'
 import { BACKUP_TIMES } from '../backup/backups.ts'
 
 /** What it takes to store a new version. */
@@ -63,3 +64,22 @@ export function callsOf(
 /** Whether a change of the chart would drop an import that is under way. */
 export const isBeingImported = (client: PackParts['client'], { head, rows }: ChartLog): boolean =>
   head.pending !== null && client.nowMs() - Number(rows.at(-1)!.timeMs) < BACKUP_TIMES.overdueMs
+
+/** The calls that change some labels of these entries, and keep the rest. */
+export function relabelCalls(
+  { chart }: ChartLog,
+  entries: readonly ChartEntry[],
+  change: (entry: ChartEntry) => Partial<EntryLabels>,
+): LinkCall[] {
+  return [...groupBy(entries, ({ labels }) => labels.kinds.join()).values()].flatMap((alike) => {
+    const records = alike.map((entry) => ({
+      ...decodeFlags(flagsOf(entry)),
+      tags: tagsOf(entry),
+      record: recordIdOf(chart, entry),
+      version: entry.version,
+      changedAt: entry.changedAt,
+      ...change(entry),
+    }))
+    return callsOf(chart.subject, alike[0]!.labels.kinds, records)
+  })
+}

@@ -1,7 +1,7 @@
 /**
  * Decides when the custodian completes the labels of stored records: their place in the emergency
  * summary, and from protocol 4 on their links. It also erases what the links show to be left over,
- * and takes the names of other records out of stored ones.
+ * and takes the names of other records out of stored ones. From protocol 5 on, it marks current items.
  * The same passes follow erasures to merged accounts, and to the charts that moved visits have left.
  *
  * It scans every chart once, and again after the votes for protocols 4 and 5.
@@ -20,16 +20,19 @@ import { fromHex, toHex } from '../../primitives/bytes.ts'
 import {
   AUTHORITY_PROTOCOL,
   CHARTS_PROTOCOL,
+  CURRENT_PROTOCOL,
   LINKS_PROTOCOL,
   NAMES_PROTOCOL,
 } from '../../primitives/protocol.ts'
 import { sleep } from '../../primitives/retry.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
+import { AGEING_SCHEDULE, visitDaily } from './ageing.ts'
+import { hasMarks, markCurrent, type MarkParts } from './mark-current.ts'
 import { eraseLeftovers, hasErasure } from './leftovers.ts'
 import { isInstitutionChart } from '../../institution/charts/institution-tag-key.ts'
 import { mergedLogs } from '../../institution/charts/merged-charts.ts'
 import { SUMMARY_RULE } from '../../institution/charts/summary-rule.ts'
-import { completeSummary, linkPatient, removeNames, type LinkParts } from './link-patient.ts'
+import { completeSummary, linkPatient, removeNames } from './link-patient.ts'
 import type { NameParts } from './link-plan.ts'
 import { noProgress, ProgressFile } from './progress.ts'
 
@@ -43,7 +46,7 @@ export interface LinkerOptions {
   readonly masterKey: Uint8Array
 }
 
-export interface LinkerParts extends LinkParts, NameParts {
+export interface LinkerParts extends MarkParts, NameParts {
   /** Resolves once the folder, which may be an old copy, has caught up with erasures. */
   readonly erasuresApplied: () => Promise<void>
   /** Whether an inherited chart is not whole yet. */
@@ -81,7 +84,14 @@ export class Linker {
     this.#file = new ProgressFile(directory, masterKey)
     const { changes } = parts
     const failure = 'stored records could not be linked'
-    this.background = [{ schedule: SCHEDULE, failure, pass: () => this.pass(), changes }]
+    this.background = [
+      { schedule: SCHEDULE, failure, pass: () => this.pass(), changes },
+      {
+        schedule: AGEING_SCHEDULE,
+        failure: 'ended items could not be closed to break-glass',
+        pass: () => this.age(),
+      },
+    ]
   }
 
   /** Call it once, before the background task runs and before erasures are applied. */
@@ -141,6 +151,17 @@ export class Linker {
     }
   }
 
+  /** Takes the mark from the current items that have run out. The next `pass` saves the progress. */
+  async age(): Promise<void> {
+    if (this.#protocol < CURRENT_PROTOCOL || this.#parts.isInheriting?.() === true) return
+    const recheck = async (logs: ChartLog[]): Promise<boolean> =>
+      !logs.some(hasMarks) || markCurrent(this.#parts, logs, 0n)
+    const visit = (account: string): Promise<void> =>
+      this.#attempt(account, Infinity, () => this.#withLogs(account, recheck))
+    for await (const ageing of visitDaily(this.#parts, this.#progress.ageing, visit))
+      this.#progress.ageing = ageing
+  }
+
   async #readProtocol(): Promise<number> {
     if (this.#protocol < NAMES_PROTOCOL)
       this.#protocol = (await this.#parts.client.call('node_info', {}, this.#call)).protocol ?? 1
@@ -189,12 +210,16 @@ export class Linker {
     if (failed.length === before) this.#retryAtMs = performance.now() + FAILED.everyMs
   }
 
-  /** Notes a chart that fails, unless the fault is the network's. */
-  async #attempt(account: string, since: number): Promise<void> {
+  /** Notes a chart that fails, unless the fault is the network's. Only work since 0 clears that note. */
+  async #attempt(
+    account: string,
+    since: number,
+    work = () => this.#settle(account, since),
+  ): Promise<void> {
     const { logger, signal } = this.#parts
     const { failed } = this.#progress
     let code: string | undefined
-    const isDone = await this.#settle(account, since).catch((error: unknown) => {
+    const isDone = await work().catch((error: unknown) => {
       if (signal.aborted || isRetryable(error)) throw error
       // Only the code, since another error's message may quote a record.
       code = causeOf(error) ?? 'INTERNAL'
@@ -217,7 +242,10 @@ export class Linker {
       const isSummarized = await completeSummary(this.#parts, logs, BigInt(since))
       const names = { since: BigInt(since), canLimit: this.#progress.limitsVersions === true }
       const isUnnamed = !this.#progress.hasLinks || (await removeNames(this.#parts, logs, names))
-      return isLinked && isSummarized && isUnnamed
+      // Last, so that a current medicine no longer names its diagnosis when it opens.
+      const isMarked =
+        this.#protocol < CURRENT_PROTOCOL || (await markCurrent(this.#parts, logs, BigInt(since)))
+      return isLinked && isSummarized && isUnnamed && isMarked
     })
   }
 

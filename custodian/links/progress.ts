@@ -18,6 +18,8 @@ export interface LinkProgress {
   feed: { readonly height: number; readonly inherited: number } | null
   /** The pass over all charts, while it runs. `from` is null for its first page. */
   scan: { from: RpcCustodySubjects['next']; done: number; total: number } | null
+  /** The UTC day of the last check of current items' age, and its next page while it runs. */
+  ageing?: { readonly day: number; readonly next: RpcCustodySubjects['next'] }
   /** The accounts to try again, in hex, the longest waiting first. */
   failed: string[]
   /** An account → the accounts from which visits were moved to it, in hex. */

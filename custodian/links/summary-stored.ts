@@ -1,7 +1,9 @@
 /**
  * Plans the relabellings that put stored records into the emergency summary (ADR 0117). They set
- * that flag on the newest versions of open records, and change nothing else.
+ * that flag on the newest versions of open records, take it from administrative alerts, and change
+ * nothing else.
  */
+import { isAdministrativeAlert } from '../../clinical/administrative-alerts.ts'
 import { isInSummary, summaryRecords, summaryReferences } from '../../clinical/emergency-summary.ts'
 import { resourceOf, textsAt, type Json } from '../../clinical/json.ts'
 import type { Entry } from '../../clinical/links.ts'
@@ -11,12 +13,11 @@ import { JUDGED_TYPES, mayBringOthers } from '../../institution/charts/summary-r
 import { RELATED_TYPES, SUMMARY_RULE } from '../../institution/charts/summary-rule.ts'
 import { localName } from '../../interop/fhir/references.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { flagsOf, newestOf, recordIdOf, tagsOf } from '../../primitives/calls/chart-log.ts'
+import { flagsOf, newestOf } from '../../primitives/calls/chart-log.ts'
 import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
 import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
 import { hasTag } from '../../primitives/calls/record-links.ts'
-import { groupBy } from '../../primitives/group-by.ts'
-import { callsOf, type AccountToLink, type LinkCall, type LinkPlan } from './link-plan.ts'
+import { relabelCalls, type AccountToLink, type LinkPlan } from './link-plan.ts'
 import { StoredAccount } from './stored-account.ts'
 
 const OBSERVATION = ['Observation']
@@ -36,6 +37,7 @@ export async function planSummary(source: AccountToLink, since: bigint): Promise
   const account = new StoredAccount(source)
   const kept = new Map<ChartEntry, Stored>()
   const unread = new Set<ChartEntry>()
+  const leaving = new Set<ChartEntry>()
 
   /** A chart may be larger than memory, so ordinary results are dropped unless something cites them. */
   async function read(entries: readonly ChartEntry[], areCited: boolean): Promise<Stored[]> {
@@ -46,6 +48,7 @@ export async function planSummary(source: AccountToLink, since: bigint): Promise
       if (bytes !== undefined) unread.delete(entry)
       const json = resourceOf(bytes)
       if (json === undefined) continue
+      if (hasFlag(entry) && isAdministrativeAlert(json)) leaving.add(entry)
       const isIncluded = isInSummary(json)
       const references = textsAt(summaryReferences(json, isIncluded || areCited), 'reference')
       const place = { source: '', record: toHex(entry.key), fullUrl: descriptor.fullUrl }
@@ -66,7 +69,10 @@ export async function planSummary(source: AccountToLink, since: bigint): Promise
     ...[...needed].filter(({ json }) => !isInSummary(json)),
     ...all.filter(({ json }) => isInSummary(json)),
   ].flatMap(({ entry }) => (hasFlag(entry) || !isCurrent(entry) ? [] : [entry]))
-  return { calls: callsFor(account, due), isComplete: unread.size === 0 }
+  const calls = relabelCalls(account.log, [...due, ...leaving], (entry) => ({
+    summary: !leaving.has(entry),
+  }))
+  return { calls, isComplete: unread.size === 0 }
 }
 
 function unsettled(account: StoredAccount, since: bigint): ChartEntry[] {
@@ -105,18 +111,4 @@ function citedBy(account: StoredAccount, citers: readonly Stored[]): ChartEntry[
   return [...cited].filter(
     (each) => isCurrent(each) && account.isKept(each) && account.isOf(RELATED_TYPES, each),
   )
-}
-
-function callsFor({ log: { chart } }: StoredAccount, due: readonly ChartEntry[]): LinkCall[] {
-  return [...groupBy(due, ({ labels }) => labels.kinds.join()).values()].flatMap((alike) => {
-    const records = alike.map((entry) => ({
-      ...decodeFlags(flagsOf(entry)),
-      summary: true,
-      tags: tagsOf(entry),
-      record: recordIdOf(chart, entry),
-      version: entry.version,
-      changedAt: entry.changedAt,
-    }))
-    return callsOf(chart.subject, alike[0]!.labels.kinds, records)
-  })
 }

@@ -193,6 +193,13 @@ export class Tombstones {
     return key === undefined ? names.map(() => 0) : levelsInBlocks(key, blocks, names)
   }
 
+  /** The erased or lost accounts of the patient who has these merged accounts. */
+  async findFormerAccounts(group: readonly Uint8Array[]): Promise<Uint8Array[]> {
+    await this.#catchUp()
+    if (this.#byAccount.size === 0) return []
+    return (await this.#precede(group)).map(({ account }) => account)
+  }
+
   #fitting(claim: PatientIdentity): Tombstone[] {
     const accounts = searchBlocks(claim).flatMap((block) => this.#accountsByBlock.get(block) ?? [])
     return [...new Set(accounts)]

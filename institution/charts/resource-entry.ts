@@ -2,6 +2,7 @@
 import { withCanonicalCodes } from '../../client/canonical-codes.ts'
 import { encodeDescriptor, type Authorship } from '../../client/packs/descriptor.ts'
 import type { EntryInput } from '../../client/packs/plan-packs.ts'
+import { findEndMonth } from '../../clinical/current/pregnancy-ends.ts'
 import { summaryRecords } from '../../clinical/emergency-summary.ts'
 import { resourceOf } from '../../clinical/json.ts'
 import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
@@ -15,6 +16,7 @@ import { PACK_BYTES } from '../../privacy/packs/pack-format.ts'
 import type { TagDictionary, TagMeaning } from '../../privacy/tags.ts'
 import type { RecordScope } from './record-lookup.ts'
 import { JUDGED_TYPES, mayBringOthers, RELATED_TYPES, SUMMARY_RULE } from './summary-rule.ts'
+import { endsPregnancyIn, PREGNANCY_TYPES } from './summary-rule.ts'
 
 /** So many tags fit in a pack that holds nothing else. */
 const ENTRY_TAGS_MAX = 2000
@@ -80,6 +82,12 @@ export function withAllergyMark<T extends Pick<EntryInput, 'tags' | 'confidentia
   return { ...labels, tags: isDue ? [...tags, ALLERGY_MARK] : tags }
 }
 
+function pregnancyEndTags({ resourceType, bytes }: FhirResource): TagMeaning[] {
+  if (!PREGNANCY_TYPES.includes(resourceType)) return []
+  const month = findEndMonth(resourceOf(bytes) ?? {})
+  return month === undefined ? [] : [endsPregnancyIn(month)]
+}
+
 /** With a `source`, it looks for every kind of label. Throws `IMPORT_RESOURCE_TOO_LARGE`. */
 export function resourceEntry(
   resource: FhirResource & {
@@ -117,6 +125,7 @@ export function resourceEntry(
       return Array.isArray(names) ? names.map((value: string) => ({ ...facet, value })) : []
     }),
     ...(isSettled && JUDGED_TYPES.includes(resourceType) ? [SUMMARY_RULE] : []),
+    ...(summary ? pregnancyEndTags(resource) : []),
     ...(source === undefined ? [] : [{ kind: 'source', ...source } as const]),
     ...(by?.writerAccount === undefined ? [] : [writtenBy(by.writerAccount)]),
   ]

@@ -6,7 +6,7 @@ import type { TagMeaning } from '../../privacy/tags.ts'
  * Tags an entry whose flag today's rule has settled, so that the custodian need not open it. With a
  * new value, every custodian goes through its stored records again.
  */
-export const SUMMARY_RULE: TagMeaning = { kind: 'source', system: 'urn:stele:summary', value: '2' }
+export const SUMMARY_RULE: TagMeaning = { kind: 'source', system: 'urn:stele:summary', value: '3' }
 
 /** The types whose records may need others in the summary, or be needed. */
 export const RELATED_TYPES: readonly string[] =
@@ -15,9 +15,19 @@ export const RELATED_TYPES: readonly string[] =
 /** The types to which an earlier release may have given another flag. */
 export const JUDGED_TYPES: readonly string[] = [
   ...RELATED_TYPES,
-  ...'CarePlan Condition Consent Flag Immunization ServiceRequest'.split(' '),
+  ...'CarePlan Condition Consent Flag Immunization RelatedPerson ServiceRequest'.split(' '),
 ]
 
 /** A specimen that opened without its restricted culture would give that culture away. */
 export const mayBringOthers = (labels: { readonly confidentiality: Confidentiality }): boolean =>
   labels.confidentiality !== 'R' && labels.confidentiality !== 'V'
+
+/** The types that can state a pregnancy or its end. */
+export const PREGNANCY_TYPES: readonly string[] = ['Condition', 'Observation', 'Procedure']
+
+/** Outlives the record, so that its erasure does not bring a pregnancy back. '' is an unknown month. */
+export const endsPregnancyIn = (month: string): TagMeaning => ({
+  kind: 'source',
+  system: 'urn:stele:pregnancy-end',
+  value: month || 'unknown',
+})

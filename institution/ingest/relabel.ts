@@ -24,6 +24,7 @@ import { ImportRun } from '../writes/import-run.ts'
 import type { ResourceDraft } from '../writes/pack-import.ts'
 import { levelOf, type StoredChart } from '../charts/stored-chart.ts'
 import { withErasedLevels } from '../writes/erased-levels.ts'
+import { withoutCurrentMark } from '../../primitives/calls/current-mark.ts'
 
 export interface RelabelOptions {
   readonly isPreview: boolean
@@ -138,7 +139,7 @@ export async function relabelChart(
       if (isSame && !getsStayCopy) return []
       const change = { record: toHex(record), resource: now?.resourceType ?? '', from, to }
       result.changed.push({ ...change, ...(getsStayCopy && { getsStayCopy }) })
-      return isSame ? [] : [next]
+      return isSame ? [] : [{ ...next, tags: withoutCurrentMark(next.tags) }]
     })
     if (!isPreview) await sendLabels(parts, chart, due)
     return { outcome: result, stays: lackingCopy }

@@ -12,6 +12,7 @@ import type { Need, OpenRecord } from './earlier-labels.ts'
 import type { RecordScope } from '../charts/record-lookup.ts'
 import { withAllergyMark } from '../charts/resource-entry.ts'
 import { latestVersion, type PackParts, type StoredChart } from '../charts/stored-chart.ts'
+import { withoutCurrentMark } from '../../primitives/calls/current-mark.ts'
 
 export type Relabelling = EntryLabels & { readonly kinds: readonly LabelKind[] }
 
@@ -53,7 +54,9 @@ export function planClosing(
       .filter((tag) => !now.tags.some((each) => equalBytes(each, tag)))
     const confidentiality = highest(now.confidentiality, needed)
     if (missing.length === 0 && confidentiality === now.confidentiality) continue
-    raised.set(toHex(record), { ...now, confidentiality, tags: [...now.tags, ...missing] })
+    // The custodian decides again whether it may open as current.
+    const tags = [...withoutCurrentMark(now.tags), ...missing]
+    raised.set(toHex(record), { ...now, confidentiality, tags })
   }
   return {
     raised: [...raised.values()].map((each) => withAllergyMark(each, scope.tags)),

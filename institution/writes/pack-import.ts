@@ -35,6 +35,7 @@ import { SUMMARY_RULE } from '../charts/summary-rule.ts'
 import { afterTombstones, findBarred, type Moved } from '../tombstones/consult.ts'
 import { fingerprintTags } from '../tombstones/fingerprints.ts'
 import { findBar, hasPlace, versionsByName, type ClosedVersion } from '../charts/version-rules.ts'
+import { withoutCurrentMark } from '../../primitives/calls/current-mark.ts'
 
 export interface PackImportOptions {
   /** Called for each new record version, once it is visible. */
@@ -348,7 +349,7 @@ function withFirstTags(
 ): readonly Uint8Array[] {
   if (first === undefined || recordIdIn(name) === undefined) return tags
   const own = `${resourceType}/${id}`
-  const before = new Set(tagsOf(first).map(toHex))
+  const before = new Set(withoutCurrentMark(tagsOf(first)).map(toHex))
   const names = [own, ...(otherNames?.[own] ?? [])]
   if (names.some((each) => before.has(toHex(tagOf(instanceOf(each)))))) return tags
   // It held for the first version only.

@@ -2,13 +2,15 @@
 import type { Reader } from '../../contracts/index.ts'
 import { bytesToText } from '../../primitives/bytes.ts'
 import { undoneBy } from '../../primitives/calls/announcements.ts'
-import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { flagsOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
 import type { ChartRow } from '../../primitives/calls/chart-row.ts'
 import type { Labelled } from '../../primitives/calls/condition-bits.ts'
 import { isLinkTag, tagsIn } from '../../primitives/calls/link-tags.ts'
-import { SUMMARY_BIT } from '../../primitives/calls/pack-labels.ts'
+import { decodeFlags, SUMMARY_BIT } from '../../primitives/calls/pack-labels.ts'
 import { hasTag, storedLabels } from '../../primitives/calls/record-links.ts'
 import { isOneImport, keysOf, revisionOf, stepAt } from './chart-walk.ts'
+import { CURRENT_MARK } from '../../primitives/calls/current-mark.ts'
+import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
 
 interface LastChange {
   labelled: Labelled
@@ -19,18 +21,26 @@ interface LastChange {
 const addsLinks = (before: Labelled, after: Labelled): boolean =>
   tagsIn(after).some((tag) => isLinkTag(tag) && !hasTag(before, tag))
 
+const changesCurrentMark = (a: Labelled, b: Labelled): boolean =>
+  hasTag(a, CURRENT_MARK) !== hasTag(b, CURRENT_MARK)
+
 const changedFlags = (a: Labelled, b: Labelled): number =>
   a.labels.flags[a.at]! ^ b.labels.flags[b.at]!
 
 function onlyCompletes(before: Labelled, after: Labelled): boolean {
   const changed = changedFlags(before, after)
-  return changed === SUMMARY_BIT || (changed === 0 && addsLinks(before, after))
+  if (changed !== 0) return changed === SUMMARY_BIT
+  return addsLinks(before, after) || changesCurrentMark(before, after)
 }
 
 export function wasCompletedLater(entry: ChartEntry): boolean {
   if (entry.labels === entry.pack.labels) return false
   const stored = storedLabels(entry)
-  return addsLinks(stored, entry) || (changedFlags(stored, entry) & SUMMARY_BIT) !== 0
+  // A mark that was set and removed again leaves no trace in the labels.
+  const mayBeMarked = !isWithinConfidentiality(decodeFlags(flagsOf(entry)).confidentiality, 'N')
+  return (
+    mayBeMarked || addsLinks(stored, entry) || (changedFlags(stored, entry) & SUMMARY_BIT) !== 0
+  )
 }
 
 /**

@@ -14,9 +14,11 @@ import { UserError } from '../ui/states.tsx'
 import { requireAll } from './accounts.ts'
 
 /** Where hospitals differ, the form starts from the choices that open least. */
-function strictestOf(all: readonly EmergencyChoices[]): EmergencyChoices {
+function strictestOf(all: readonly ShownEmergencyChoices[]): EmergencyChoices {
   const level = (['N', 'R', 'V'] as const).find((each) => all.some((one) => one.level === each))
+  const hasQuestion = all.some((each) => each.isUnasked || each.currentAllowed !== undefined)
   return {
+    ...(hasQuestion && { currentAllowed: all.every(({ currentAllowed }) => currentAllowed) }),
     optedOut: all.some(({ optedOut }) => optedOut),
     level: level ?? 'N',
     allergiesRefused: all.some(({ allergiesRefused }) => allergiesRefused),
@@ -52,8 +54,12 @@ function ChoicesForm(props: {
   const { patientAccounts } = useSession()
   const [chosen, setChosen] = useState(() => strictestOf(all))
   const change = useChange()
-  const { optedOut, level } = chosen
+  const { optedOut, level, currentAllowed } = chosen
   const allergiesRefused = level === 'N' && chosen.allergiesRefused === true
+  const asksCurrent =
+    currentAllowed !== undefined && !optedOut && level === 'N' && !allergiesRefused
+  // A box that she cannot see is no answer.
+  const answers = { optedOut, level, allergiesRefused, ...(asksCurrent && { currentAllowed }) }
   const choose = (part: Partial<EmergencyChoices>): void => {
     if (change.isPending) return setChosen({ ...chosen })
     change.reset()
@@ -63,7 +69,7 @@ function ChoicesForm(props: {
     change.run(async () => {
       const outcomes = await Promise.all(
         patientAccounts.map(({ client, member }) =>
-          setEmergencyChoices(client, { ...chosen, allergiesRefused }).then(
+          setEmergencyChoices(client, answers).then(
             (now) => ({ member, isRefused: now.optedOut }),
             (error: unknown) => ({ member, isRefused: false, error }),
           ),
@@ -76,7 +82,12 @@ function ChoicesForm(props: {
       props.onDone?.()
     })
   const differs =
-    new Set(all.map((each) => `${each.optedOut} ${each.level} ${each.allergiesRefused}`)).size > 1
+    new Set(
+      all.map(
+        (each) =>
+          `${each.optedOut} ${each.level} ${each.allergiesRefused} ${asksCurrent && each.currentAllowed}`,
+      ),
+    ).size > 1
   return (
     <Form onSubmit={save}>
       {differs && <Note tone="warning">{text.differs}</Note>}
@@ -93,6 +104,14 @@ function ChoicesForm(props: {
             hint={text.allergiesHint}
             checked={!allergiesRefused}
             onChange={(on) => choose({ allergiesRefused: !on })}
+          />
+        )}
+        {asksCurrent && (
+          <Check
+            label={text.current}
+            hint={text.currentHint}
+            checked={currentAllowed}
+            onChange={(on) => choose({ currentAllowed: on })}
           />
         )}
         {!optedOut && (

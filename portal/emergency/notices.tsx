@@ -105,7 +105,10 @@ export function NoticeList(props: {
                     : 'people'
               }
               tone={isEmergency ? 'danger' : undefined}
-              title={sentenceOf(notice, network)}
+              title={
+                sentenceOf(notice, network) +
+                (notice.hasOpenedSensitive ? ` ${text.said.sensitive}` : '')
+              }
               detail={detailOf(notice)}
             >
               {notice.kind === 'emergency.declared' && (

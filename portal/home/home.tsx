@@ -42,17 +42,20 @@ export default function Home(): JSX.Element {
 /** Its large script waits for the other cards, so that it never delays stopping a sharing. */
 function Health({ mayLoad }: { readonly mayLoad: boolean }): JSX.Element {
   const { value, error } = useLoad(
-    async () => (mayLoad ? import('./own-summary.tsx') : undefined),
+    async () => (mayLoad ? import('./later-cards.ts') : undefined),
     [mayLoad],
   )
   return (
-    <Card title={text.health}>
-      {value ? <value.OwnSummary /> : error === undefined && <Loading />}
-      {error !== undefined && <Note tone="warning">{text.healthUnread}</Note>}
-      <Button kind="quiet" to="/records">
-        {text.seeRecords}
-      </Button>
-    </Card>
+    <>
+      {value && <value.EmergencyQuestion />}
+      <Card title={text.health}>
+        {value ? <value.OwnSummary /> : error === undefined && <Loading />}
+        {error !== undefined && <Note tone="warning">{text.healthUnread}</Note>}
+        <Button kind="quiet" to="/records">
+          {text.seeRecords}
+        </Button>
+      </Card>
+    </>
   )
 }
 

@@ -24,19 +24,29 @@ export const text = {
 
   choices: 'Emergency access',
   choicesLead:
-    'In an emergency, a doctor, nurse, midwife or paramedic can open your records for 4 hours without asking. They first see a summary: your allergies, medicines, health problems, serious past illnesses, operations, implants, vaccines, tests for germs, alerts and wishes about life support. They usually see a pregnancy only if you include sensitive records. You are told, and a privacy officer checks each use.',
+    'In an emergency, a doctor, nurse, midwife or paramedic can open your records for 4 hours without asking. They first see a summary: your allergies, medicines, health problems, serious past illnesses, operations, implants, vaccines, tests for germs, alerts, blood group, whom to call and wishes about life support. You are told, and a privacy officer checks each use.',
   allow: 'Allow emergency access',
   refusing:
     'If this is off, doctors cannot see your allergies or medicines, even to save your life.',
   allergies: 'Include allergies that are sensitive',
   allergiesHint:
-    'Such as an allergy to a medicine for depression. This works once your hospitals have agreed to it. The most private ones, such as to an HIV medicine, stay closed.',
+    'Such as an allergy to a medicine for depression. This works once your hospitals have agreed to it. If this is off, all sensitive records stay closed.',
+  current: 'Include all medicines I take now, and a current pregnancy',
+  currentHint:
+    'A medicine’s name or notes can show what it is for, such as depression. The most private medicines and allergies, such as those for addiction or HIV, open only if the doctor asks for the rest of your records.',
+  currentQuestion:
+    'In an emergency, may doctors see all your allergies, all the medicines you take now, and whether you are pregnant? This can save your life, but it can also show a private illness, such as depression, addiction or HIV.',
+  currentYes: 'Yes, show them',
+  currentNo: 'No, show no more than today',
+  currentSaved: 'Your answer is saved.',
+  choicesUnread: 'We could not check your choices for an emergency.',
   question: 'What may doctors see in an emergency?',
   changeLater: 'You can change this at any time under Emergency.',
   saveAndGoOn: 'Save and continue',
   later: 'Decide later',
   sensitive: 'Include sensitive records',
-  sensitiveHint: 'Such as mental health and sexual health.',
+  sensitiveHint:
+    'Such as mental health and sexual health, past and present. The most private records then need the next box, even medicines.',
   mostPrivate: 'Also include the most private records',
   mostPrivateHint: 'Those that a hospital has marked as very restricted.',
   differs: 'Your choices are not the same at all your hospitals. Save them to make them the same.',
@@ -97,6 +107,7 @@ export const text = {
     extended: (who: string): string => `${who} asked for the rest of your records in an emergency.`,
     reviewed: (who: string, wasNeeded: boolean): string =>
       `A privacy officer checked the emergency access by ${who}. ${wasNeeded ? 'It was needed.' : 'It was not allowed, and has ended.'}`,
+    sensitive: 'Sensitive records were opened.',
     named: 'You changed your emergency contacts.',
     appointed: 'You chose someone to act for you.',
     dismissed: 'Someone can no longer act for you.',

@@ -43,6 +43,10 @@ export const emergencyCalls = {
   declare: struct({ subject: accountId }),
   extend: struct({ emergency: transactionId }),
   review: struct({ emergency: transactionId, outcome }),
+  /** From protocol 5: whether break-glass may open her current items at levels R and V. */
+  answer: struct({ seq: u64, patient: accountId, opens: boolean }),
+  /** From protocol 5: her institution keeps those items closed until she has answered. */
+  askFirst: struct({ patient: accountId }),
 } as const
 
 const parties = { emergency: transactionId, subject: accountId, clinician: accountId }

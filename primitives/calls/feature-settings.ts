@@ -57,5 +57,11 @@ const trailDeletion = struct({
   years: where(u32, (years) => years >= 1 && years <= 150, 'must be from 1 to 150'),
 })
 
+/** What protocol 3 lets members vote on. */
+export const SWITCH_SETTINGS = { ...FEATURE_SETTINGS, trailDeletion } as const
+
+/** From protocol 5. With `emergencyOptIn`, current items open only for a patient who has said yes. */
+export const RULE_SETTINGS = { emergencyOptIn: struct({}) } as const
+
 /** All that members vote on. The order is part of the state's keys, so add at the end. */
-export const VOTED_SETTINGS = { ...FEATURE_SETTINGS, trailDeletion } as const
+export const VOTED_SETTINGS = { ...SWITCH_SETTINGS, ...RULE_SETTINGS } as const

@@ -1,11 +1,16 @@
 /** Calls, events, rows and state keys of the `features` contract. */
 import { concatBytes, u32Bytes } from '../bytes.ts'
 import { boolean, encode, oneOf, struct, u32, u64, variant } from '../codec.ts'
-import type { Infer } from '../codec.ts'
+import type { Infer, Schema } from '../codec.ts'
 import { hash } from '../hash.ts'
 import { hash32, memberId, signature64 } from '../ids.ts'
 import { BLOCK_DAY_MS } from '../time.ts'
-import { FEATURE_SETTINGS, VOTED_SETTINGS } from './feature-settings.ts'
+import {
+  FEATURE_SETTINGS,
+  RULE_SETTINGS,
+  SWITCH_SETTINGS,
+  VOTED_SETTINGS,
+} from './feature-settings.ts'
 import { ballotBytes } from './membership.ts'
 
 export type Feature = keyof typeof FEATURE_SETTINGS
@@ -45,13 +50,15 @@ export const featureKeys = {
 
 const feature = oneOf(...SWITCHES)
 
+const voteOn = <Settings>(settings: Schema<Settings>) =>
+  struct({ change: struct({ revision: u32, on: boolean, settings }), signature: signature64 })
+
 export const featuresCalls = {
-  vote: struct({
-    change: struct({ revision: u32, on: boolean, settings: variant(FEATURE_SETTINGS) }),
-    signature: signature64,
-  }),
+  vote: voteOn(variant(FEATURE_SETTINGS)),
   /** From protocol 3. */
-  voteOnSwitch: struct({ change: featureRow, signature: signature64 }),
+  voteOnSwitch: voteOn(variant(SWITCH_SETTINGS)),
+  /** From protocol 5. */
+  voteOnRule: voteOn(variant(RULE_SETTINGS)),
 } as const
 
 export const featuresEvents = {

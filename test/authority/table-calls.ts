@@ -215,6 +215,8 @@ function* reading(world) {
   const found = world.search(world.institution(3), { kind: 'enrolment', fields: ['identifier'] })
   const claim = yield ['search.claim', world.handle(found, []), { at: [3] }]
   yield ['search.answer', { claim, answer: 'confirmed' }]
+  yield ['emergency.askFirst', { patient: world.patient.account }]
+  yield ['emergency.answer', { seq: world.seq, patient: world.patient.account, opens: true }]
   const emergency = yield ['emergency.declare', { subject: world.patient.account }]
   yield ['emergency.extend', { emergency }]
   yield ['emergency.review', { emergency, outcome: 'justified' }]
@@ -441,6 +443,12 @@ function* votes(world) {
   const ballot = yesBallot(world.chain, changeId(off))
   for (const call of ['features.vote', 'features.voteOnSwitch'])
     yield [call, (caller) => ({ change: off, signature: keyOf(caller).sign(ballot) })]
+  const optIn = { revision: 1, on: true, settings: { kind: 'emergencyOptIn', value: {} } }
+  const forOptIn = yesBallot(world.chain, changeId(optIn))
+  yield [
+    'features.voteOnRule',
+    (caller) => ({ change: optIn, signature: keyOf(caller).sign(forOptIn) }),
+  ]
 
   const source =
     '// stele:attribute employment = staff, locum\n@id("all")\npermit (principal, action, resource);'

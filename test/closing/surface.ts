@@ -68,6 +68,9 @@ export const EXCUSED = {
     stele record get, stele record reopen, stele emergency open, stele emergency extend,
     stele emergency opt-out, stele emergency deny-restricted, stele erasure skip-delay`,
 
+  'It decides on current items (test/contracts/consent/emergency-current.test.ts).': `
+    emergency.answer, emergency.askFirst, stele emergency allow-current, stele emergency deny-current`,
+
   'It opens data on purpose.': `
     consent.liftLimits, stele consent lift-limits,
     stele consent anonymous, stele emergency opt-in, stele emergency allow-restricted,

@@ -125,6 +125,9 @@ const ALONE = [
   of('Condition', 'cancer', 'Breast cancer', resolved),
   of('Immunization', 'tetanus', ''),
   of('Procedure', 'spleen', 'Splenectomy'),
+  of('Observation', 'group', 'ABO and Rh group', { valueString: 'O negative' }),
+  of('RelatedPerson', 'spouse', '', { telecom: [{ system: 'phone', value: '555 0100' }] }),
+  of('Flag', 'language', 'Interpreter needed', { category: [coded('admin')] }),
 ]
 /** Each comes after those that it cites. */
 const RELATED = [
@@ -156,6 +159,10 @@ const LATER = [
   of('Procedure', 'talk', 'Medication reconciliation'),
   of('Flag', 'mistake', 'Difficult airway', { status: 'entered-in-error' }),
   of('Specimen', 'swab', ''),
+  of('RelatedPerson', 'donor', ''),
+  of('RelatedPerson', 'employer', '', { relationship: [coded('E')], telecom: [{ value: '555' }] }),
+  of('Flag', 'bills', 'Unpaid bills, refer to collections'),
+  of('Flag', 'parking', 'Has a parking permit', { category: [coded('admin')] }),
 ]
 const RESTRICTED = of('Observation', 'private', 'Culture', {
   level: 'R',
@@ -253,6 +260,17 @@ t.test(
     t.same([(await news(height)).length, (await news(height - 1)).length], [0, 1])
   },
 )
+
+t.test('an administrative alert loses the flag that release 0.4.0 gave it', async (t) => {
+  const hospital = new Hospital()
+  hospital.write([of('Flag', 'bills', 'Unpaid bills')])
+  hospital.store(
+    [...hospital.stored.values()].map((each) => ({ ...asReleased(each), summary: true })),
+  )
+  t.same(hospital.openIds, ['bills'])
+  await hospital.complete()
+  t.same(hospital.openIds, [])
+})
 
 t.test('an organism opens after a correction, and when it is cited by its fullUrl', async (t) => {
   const hospital = new Hospital()

@@ -123,6 +123,26 @@ t.test('the officer sees the name and the reason, and can end the access', SLOW,
   })
 })
 
+t.test('the first step opens a current medicine, and the patient is told', SLOW, async (t) => {
+  const common = { subject: allergy('').patient, status: 'active', intent: 'order' }
+  const resources = [
+    { resourceType: 'MedicationRequest', medicationCodeableConcept: { text: 'Lithium carbonate' } },
+    { resourceType: 'CarePlan', description: 'Full code. His brother no longer visits.' },
+  ]
+  const entry = resources.map((each, at) => ({ resource: { ...common, ...each, id: `now-${at}` } }))
+  await put({ resourceType: 'Bundle', id: 'current', type: 'collection', entry })
+  const shown = () => stele(...step('open', ben))
+  await eventually(shown, (text) => text.includes('Lithium'))
+  t.match(await stele('notices', '--as', 'ben'), 'Sensitive records were opened.')
+  await stele(...step('open', ben), '--out', 'first.json')
+  t.notMatch(readFileSync(join(folder, 'first.json'), 'utf8'), 'brother')
+  t.match(await json('emergency', 'deny-current', '--as', 'ben'), [{ currentAllowed: false }])
+  const refused = await shown()
+  t.notMatch(refused, 'Lithium')
+  t.match(refused, /^Code status: Full code/m)
+  t.match(await stele('emergency', 'allow-current', '--as', 'ben'), 'current medicines')
+})
+
 t.test('older records need the second step, and allergies can be refused', SLOW, async (t) => {
   const caution = async () => (await json(...step('open', ben))).caution
   const { patient: subject, ...restricted } = allergy('private', 'R')

@@ -11,6 +11,7 @@ import { createClient } from '../../client/create-client.ts'
 import { createWallet } from '../../client/wallet.ts'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
+import { hasMarks } from '../../custodian/links/mark-current.ts'
 import { findOwnPatients } from '../../gateway/core/own-patients.ts'
 import { sendChartCall } from '../../institution/writes/chart-writes.ts'
 import { claimAccount } from '../../institution/enrolment/unclaimed.ts'
@@ -250,6 +251,7 @@ export async function checkTombstones(t, { net, hospital, doctor, shell, config 
     toIdentity({ identifiers: identifierOf(cleo.number) }),
     'add',
   )
+  await setEmergencyChoices(cleo.client, { currentAllowed: false })
   await eraseAndWait(cleo)
   await eventually(
     () => getChartLog(hospital.client, hospital.client.signer().id),
@@ -284,5 +286,20 @@ export async function checkTombstones(t, { net, hospital, doctor, shell, config 
     t.match(await fhir('PUT', `Patient/${cleo.number}`, personOf(cleo.number)), { status: 410 })
     const { json } = await send('POST', 'Patient', personOf(cleo.number))
     t.equal(await opensInEmergency(doctor, fromHex(json.id)), true, 'she had not opted out')
+    await send('POST', 'MedicationRequest', {
+      ...{ resourceType: 'MedicationRequest', status: 'active', intent: 'order' },
+      subject: { reference: `Patient/${json.id}` },
+      authoredOn: inAMinute(),
+      medicationCodeableConcept: { text: 'Lithium' },
+    })
+    await eventually(() => getChartLog(hospital.client, fromHex(json.id)), hasMarks)
+    const { resources } = await breakGlass(doctor.client, {
+      subjects: [fromHex(json.id)],
+      details: DETAILS,
+    })
+    t.notOk(
+      resources.some(({ descriptor }) => descriptor.resourceType === 'MedicationRequest'),
+      'but had refused to show current medicines',
+    )
   })
 }

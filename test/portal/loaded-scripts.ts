@@ -6,7 +6,7 @@ import { PORTAL_FOLDER } from '../../host/portal-build.ts'
 import { PHONE, signInAs } from '../helpers/browser.ts'
 
 /** Home asks for this script once its other cards are shown. */
-const SUMMARY = /assets\/own-summary-[\w-]+\.js/
+const SUMMARY = /assets\/later-cards-[\w-]+\.js/
 
 /** The contents of the scripts that the lines of `page.sent` name. */
 export const scriptsOf = (sent) =>

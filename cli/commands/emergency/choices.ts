@@ -44,9 +44,17 @@ Example:
   }))
   add(
     'allow-restricted-allergies',
-    'let break-glass open allergies at level R (the default)',
+    'undo deny-restricted, so that allergies at level R open again (the default)',
     () => ({ allergiesRefused: false }),
   )
+  add(
+    'allow-current',
+    'let break-glass open sensitive allergies, current medicines and a current pregnancy',
+    () => ({ allergiesRefused: false, currentAllowed: true }),
+  )
+  add('deny-current', 'keep sensitive medicines and a pregnancy closed in emergencies', () => ({
+    currentAllowed: false,
+  }))
 }
 
 async function run(change: Change, options: ChoiceOptions, command: Command): Promise<void> {
@@ -66,6 +74,10 @@ async function run(change: Change, options: ChoiceOptions, command: Command): Pr
       say(
         'In an emergency, this also overrides refusals that do not name emergencies or the clinician.',
       )
+    if (change.currentAllowed === false && choices.some(({ level }) => level !== 'N')) {
+      say('incomplete: allow-restricted still opens them; run `stele emergency deny-restricted`')
+      process.exitCode = EXIT.incomplete
+    }
     if (change.optedOut === false && choices.some(({ optedOut }) => optedOut)) {
       say('incomplete: another consent still refuses break-glass; amend or revoke it')
       process.exitCode = EXIT.incomplete

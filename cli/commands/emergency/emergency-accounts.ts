@@ -77,16 +77,25 @@ const LEVEL_WORDS = {
   V: 'it also opens restricted and very restricted data',
 }
 
-export function choicesText({
-  hospital,
-  optedOut,
+function openedWords({
   level,
   allergiesRefused,
-  others,
+  currentAllowed,
+  isUnasked,
 }: AccountChoices): string {
+  if (allergiesRefused) return 'restricted data stays closed, even allergies'
+  if (level !== 'N') return LEVEL_WORDS[level]
+  if (currentAllowed)
+    return 'restricted data stays closed, except allergies, current medicines and a current pregnancy'
+  if (!isUnasked) return LEVEL_WORDS.N
+  return `${LEVEL_WORDS.N}\n  may it open sensitive current medicines and a pregnancy? Answer with \`stele emergency allow-current\` or \`deny-current\``
+}
+
+export function choicesText(choices: AccountChoices): string {
+  const { hospital, optedOut, others } = choices
   const choice = optedOut
     ? 'opted out, so break-glass opens nothing'
-    : `break-glass is allowed; ${allergiesRefused ? 'restricted data stays closed, even allergies' : LEVEL_WORDS[level]}`
+    : `break-glass is allowed; ${openedWords(choices)}`
   if (others.length === 0) return `${hospital}: ${choice}`
   const ids = others.map(short).join(', ')
   return `${hospital}: ${choice}\n  other consents also decide about emergencies: ${ids} (see \`stele consent list\`)`

@@ -22,7 +22,7 @@ With "on: false" in it, the file switches the feature off. See docs/add-ons/READ
 export function register(program: Command): void {
   const feature = program
     .command('feature')
-    .description('switch an add-on, or the deletion of old audit entries, on or off by vote')
+    .description('switch an add-on, or a rule of the consortium, on or off by vote')
     .addHelpText('after', HELP)
   readerOptions(feature.command('list').description("show each feature's settings and open votes"))
     .addHelpText('after', HELP)
@@ -49,7 +49,8 @@ async function list(client: Client, { json }: ReaderOptions): Promise<void> {
   if (json === true) return printJson({ needed, features })
   for (const { feature, on, settings, votes } of features) {
     print(`${feature}: ${on ? 'on' : 'off'}`)
-    if (on) print(yamlText(settings!).trimEnd().replaceAll(/^/gm, '  '))
+    if (on && Object.keys(settings!).length > 0)
+      print(yamlText(settings!).trimEnd().replaceAll(/^/gm, '  '))
     for (const { change, members: yes } of votes)
       print(`  change ${short(change)} has ${yes.length} of ${needed} votes: members ${yes}`)
   }

@@ -8,7 +8,7 @@ import {
   isConfirmationText,
   stagedId,
 } from '../../../primitives/calls/read-back.ts'
-import { AUTHORITY_PROTOCOL } from '../../../primitives/protocol.ts'
+import { AUTHORITY_PROTOCOL, CURRENT_PROTOCOL } from '../../../primitives/protocol.ts'
 import type { Signer } from '../../../primitives/signature.ts'
 import { collect, openDesk } from '../../support/command-options.ts'
 import { print, printJson, say } from '../../support/output.ts'
@@ -29,6 +29,9 @@ interface Options extends ConfirmOptions {
 
 const ALLERGIES = `Protocol 3 also lets break-glass open restricted allergies (level R), unless the patient has refused.
 To decline that, pass a policy first: docs/operators/upgrading.md#allergies-and-labels.`
+
+const CURRENT_ITEMS = `Protocol 5 lets break-glass open current restricted medicines and a pregnancy of unclaimed and new patients.
+To decline that, see docs/operators/upgrading.md#current-medicines-in-an-emergency.`
 
 const HELP = `
 Examples:
@@ -80,6 +83,7 @@ export function registerUpgrade(
         const { client, member } = institution
         const { protocol = 1 } = await client.call('node_info', {})
         if (protocol < AUTHORITY_PROTOCOL) say(`note: ${ALLERGIES}`)
+        if (protocol < CURRENT_PROTOCOL) say(`note: ${CURRENT_ITEMS}`)
         let key: Promise<Signer> | undefined
         const openKey = (): Promise<Signer> => (key ??= governanceKey(options))
         const confirmation = new ReadBackConfirmation(institution, options)

@@ -26,19 +26,29 @@ export const text: typeof en.text = {
 
   choices: 'Acceso de emergencia',
   choicesLead:
-    'En una emergencia, el personal médico, paramédico, de enfermería o de partos puede abrir sus registros durante 4 horas sin pedir permiso. Primero ve un resumen: sus alergias, medicamentos, problemas de salud, enfermedades graves anteriores, operaciones, implantes, vacunas, cultivos, alertas y deseos sobre la reanimación. Por lo general, solo ve un embarazo si usted incluye los registros delicados. Usted recibe un aviso, y un responsable de privacidad revisa cada uso.',
+    'En una emergencia, el personal médico, paramédico, de enfermería o de partos puede abrir sus registros durante 4 horas sin pedir permiso. Primero ve un resumen: sus alergias, medicamentos, problemas de salud, enfermedades graves anteriores, operaciones, implantes, vacunas, cultivos, alertas, grupo sanguíneo, a quién llamar y deseos sobre la reanimación. Usted recibe un aviso, y un responsable de privacidad revisa cada uso.',
   allow: 'Permitir el acceso de emergencia',
   refusing:
     'Si lo desactiva, los médicos no podrán ver sus alergias ni sus medicamentos, ni siquiera para salvarle la vida.',
   allergies: 'Incluir alergias sobre temas delicados',
   allergiesHint:
-    'Como una alergia a un medicamento para la depresión. Se aplica cuando sus hospitales lo hayan acordado. Las más privadas, como a un medicamento para el VIH, siguen cerradas.',
+    'Como una alergia a un medicamento para la depresión. Se aplica cuando sus hospitales lo hayan acordado. Si lo desactiva, todos los registros delicados siguen cerrados.',
+  current: 'Incluir todos los medicamentos que tomo ahora y un embarazo actual',
+  currentHint:
+    'El nombre o las notas de un medicamento pueden revelar para qué es, como la depresión. Los medicamentos y alergias más privados, como los de una adicción o el VIH, solo se abren si el médico pide el resto de sus registros.',
+  currentQuestion:
+    'En una emergencia, ¿pueden los médicos ver todas sus alergias, todos los medicamentos que toma ahora y si hay un embarazo? Esto puede salvarle la vida, pero también puede revelar una enfermedad privada, como depresión, adicción o VIH.',
+  currentYes: 'Sí, mostrarlos',
+  currentNo: 'No, no mostrar más que ahora',
+  currentSaved: 'Su respuesta está guardada.',
+  choicesUnread: 'No pudimos comprobar sus opciones para una emergencia.',
   question: '¿Qué pueden ver los médicos en una emergencia?',
   changeLater: 'Puede cambiarlo cuando quiera en Emergencia.',
   saveAndGoOn: 'Guardar y continuar',
   later: 'Decidir después',
   sensitive: 'Incluir registros delicados',
-  sensitiveHint: 'Como los de salud mental y salud sexual.',
+  sensitiveHint:
+    'Como los de salud mental y salud sexual, pasados y actuales. Los más privados necesitan entonces la casilla siguiente, incluso los medicamentos.',
   mostPrivate: 'Incluir también los registros más privados',
   mostPrivateHint: 'Los que un hospital marcó como muy restringidos.',
   differs: 'Sus opciones no son iguales en todos sus hospitales. Guárdelas para que lo sean.',
@@ -98,6 +108,7 @@ export const text: typeof en.text = {
     extended: (who) => `${who} pidió el resto de sus registros en una emergencia.`,
     reviewed: (who, wasNeeded) =>
       `${who} usó el acceso de emergencia, y un responsable de privacidad lo revisó. ${wasNeeded ? 'Era necesario.' : 'No estaba permitido y ya terminó.'}`,
+    sensitive: 'Se abrieron registros delicados.',
     named: 'Usted cambió sus contactos de emergencia.',
     appointed: 'Usted eligió a alguien para actuar en su nombre.',
     dismissed: 'Alguien ya no puede actuar en nombre de usted.',

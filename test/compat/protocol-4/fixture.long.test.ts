@@ -1,13 +1,17 @@
 /** Opens the network that release 0.4.0 wrote, and uses all of it with today's code. */
 import t from 'tap'
+import { getChartLog } from '../../../client/actions/get-chart-log.ts'
+import { hasMarks } from '../../../custodian/links/mark-current.ts'
 import { NEWEST_PROTOCOL } from '../../../primitives/protocol.ts'
+import { eventually } from '../../helpers/dev.ts'
+import released from '../bb52f782/expected.json' with { type: 'json' }
 import { compareReadings, TIMEOUT } from '../full/compare.ts'
 import { MEMBERS, type Fixture } from '../full/open.ts'
 import { waitUntil } from '../network.ts'
 import { readChart, valuesIn } from '../protocol-3/requests.ts'
 import { findByName } from './lookups.ts'
 import * as readings from './readings.ts'
-import { READER } from './requests.ts'
+import { asPatient, READER } from './requests.ts'
 import { CODES, EMERGENCY_CHOICES, governanceFlags, importWeight, SUCCESSOR } from './requests.ts'
 
 t.setTimeout(TIMEOUT.timeout)
@@ -52,6 +56,30 @@ async function switchProtocol(t, f: Fixture): Promise<void> {
   t.strictSame((await readings.departedChart(f)).values, [51.5, 52.5, 53.5, 54.5])
 }
 
+/** The custodian marks the stored records, which then open only where the default covers her. */
+async function openCurrentItems(t, f: Fixture): Promise<void> {
+  const glass = (name) => readings.breakGlass(f, f.notes.accounts[name])
+  const { unclaimed: _, ...before } = released['break-glass']
+  for (const name of Object.keys(before)) {
+    const { client } = await f.person(name)
+    await eventually(() => getChartLog(client, client.signer().id), hasMarks)
+    t.strictSame((await glass(name)).second, before[name].second, name)
+  }
+  t.match(await asPatient(f, 'undecided', 'emergency allow-current'), [{ currentAllowed: true }])
+  for (const name of ['unclaimed', 'undecided']) {
+    const { second } = await eventually(
+      () => glass(name),
+      ({ second }) => second.includes('lithium'),
+    )
+    // The stored pregnancy grows older with every run.
+    t.strictSame(
+      second.filter((each) => each !== 'pregnancy'),
+      ['abacavir', 'dolutegravir', 'lithium', 'sertraline', 'warfarin'],
+      name,
+    )
+  }
+}
+
 t.test("today's code reads a network of bb52f782", TIMEOUT, async (t) => {
   const fixture = await compareReadings(t, 'bb52f782', readings, (f) =>
     t.test('the absent holder opens its box', TIMEOUT, (t) => openBox(t, f)),
@@ -67,5 +95,8 @@ t.test("today's code reads a network of bb52f782", TIMEOUT, async (t) => {
   )
   await t.test('an emergency then finds its patients by name', TIMEOUT, (t) =>
     findByName(t, fixture),
+  )
+  await t.test('an earlier patient reveals no more until she answers', TIMEOUT, (t) =>
+    openCurrentItems(t, fixture),
   )
 })

@@ -6,6 +6,7 @@ import { levels, ruleOf, termsOf } from '../../helpers/consent-world.ts'
 import { CLASSES, level, TAGS } from './charts.ts'
 import { anyOf, institution, lead, often, patient, PURPOSES, recent, until } from './choices.ts'
 import { GROUPS } from './identity.ts'
+import { featureVote } from './governance.ts'
 
 export const STUDY = localPurposeId('urn:example', 'study')
 
@@ -150,6 +151,19 @@ export const stopping = {
     s.send({ call: 'consent.revoke', by, args: { seq: s.seq(by), consent: id } })
   },
   'consent.liftLimits': consenting['consent.revokeFor'],
+  'emergency.answer': often(0.2, (s, d) => {
+    const patient = anyOf(s, d, 'patient')
+    const by = writerFor(s, d, patient)
+    return { by, args: { seq: s.seq(by), patient: patient.id, opens: d.chance(0.5) } }
+  }),
+  'emergency.askFirst': often(0.2, (s, d) => {
+    const patient = anyOf(s, d, 'patient')
+    return { by: s.custodian(patient), args: { patient: patient.id } }
+  }),
+  'features.voteOnRule': often(0.2, (s, d) => ({
+    ...featureVote(s, anyOf(s, d, 'institution'), 'emergencyOptIn', d.chance(0.5), {}),
+    call: 'features.voteOnRule',
+  })),
   'identity.reportClientKey': often(0.2, (s, d) => {
     const { id, member } = anyOf(s, d, 'service')
     return { by: s.institution(member), args: { account: id } }

@@ -13,6 +13,7 @@ import { checkScreen, goTo, handOn } from '../../helpers/browser.ts'
 import { CommandLine } from '../../helpers/command-lines.ts'
 import { enrolPhysician } from '../../helpers/physician.ts'
 import { addPasskeyDevice, identify, keepRecoveryCode, press } from '../../helpers/portal-join.ts'
+import { eventually } from '../../helpers/dev.ts'
 
 const note = (id, contentType, text) => ({
   resourceType: 'DocumentReference',
@@ -114,7 +115,11 @@ export async function safetySteps(t, net, openDevice) {
   await allergies.check()
   await press(page, 'Save my choices')
   await see('Saved at all your hospitals')
-  t.equal(await inEmergency(), 'ssri')
+  t.equal(
+    await eventually(inEmergency, (ids) => ids !== 'ssri'),
+    'now ssri',
+    'and her current medicine',
+  )
 
   // A labeller that takes a note for any other resource understands no negative answer.
   const present = createLabeller()

@@ -1,11 +1,11 @@
 /** Recognises the devices that stay with a patient although no record calls them implants. */
-import { deviceTerms, emergencyKindOf, type EmergencyKind } from '../emergency-kind.ts'
-import { isDeviceData } from '../facts.ts'
-import { textAt, type Json } from '../json.ts'
-import { isFromPatientsApplication } from '../origin.ts'
-import { MENTION } from '../terminology/conditions.ts'
-import { NOT_IMPLANTED } from '../terminology/procedures.ts'
-import { isAbout, termsOf, type Terms, type Topic } from '../terminology/topics.ts'
+import { deviceTerms, emergencyKindOf, type EmergencyKind } from './emergency-kind.ts'
+import { isDeviceData } from './facts.ts'
+import { textAt, type Json } from './json.ts'
+import { isFromPatientsApplication } from './origin.ts'
+import { MENTION } from './terminology/conditions.ts'
+import { NOT_IMPLANTED } from './terminology/procedures.ts'
+import { isAbout, termsOf, type Terms, type Topic } from './terminology/topics.ts'
 
 /** In ICD-10-PCS, the third character is the operation. The sixth is the device that stays, or Z. */
 const LEAVES_DEVICE: Topic = { pcs: '0.[147GHLRSUV]..[^Z], X[2HNR][7GHRSUV]' }
@@ -41,8 +41,8 @@ export function isLastingDevice(terms: Terms): boolean {
 }
 
 /**
- * The list of the summary that a record belongs in. It knows more implants than `emergencyKindOf`,
- * which also decides what break-glass opens, and so changes only with a new `SUMMARY_RULE`.
+ * The list of the summary that a record belongs in. It knows more implants than `emergencyKindOf`.
+ * It also decides what break-glass opens, and so changes only with a new `SUMMARY_RULE`.
  */
 export function summaryKindOf(json: Json): EmergencyKind | undefined {
   const kind = emergencyKindOf(json)

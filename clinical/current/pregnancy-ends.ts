@@ -1,0 +1,44 @@
+/** Which records can end a pregnancy, and when. */
+import { emergencyKindOf } from '../emergency-kind.ts'
+import { hasFlag, read, type RecordFacts } from '../facts.ts'
+import { textAt, type Json } from '../json.ts'
+import { Links } from '../links.ts'
+import {
+  datesPregnancy,
+  endMs,
+  isPregnancyOnly,
+  latestMs,
+  runsOutMs,
+  saysPregnant,
+} from '../summary/pregnancy.ts'
+import { isDenied, isLapsed, isOfVisit, isVoid } from '../summary/stated.ts'
+
+/** Later than any record, so that an end counts however far ahead it lies. */
+const END_OF_TIME_MS = Date.UTC(9999, 0)
+
+export const isOfPregnancy = (each: RecordFacts): boolean =>
+  emergencyKindOf(each.json!) === 'pregnancy' && !isVoid(each) && !hasFlag(each, 'other-subject')
+
+/** A test may be falsely negative, so it ends nothing. */
+export const endsPregnancy = (each: RecordFacts): boolean =>
+  (saysPregnant(each) === false && !isDenied(each.json!)) ||
+  (isPregnancyOnly(each) && isLapsed(each))
+
+/** Whether its own 44 weeks also bound the pregnancy's other records. */
+export const boundsPregnancy = (each: RecordFacts): boolean =>
+  datesPregnancy(each) || (isPregnancyOnly(each) && textAt(each.json, 'onsetDateTime') !== '')
+
+export const lastEndMs = (each: RecordFacts): number => Math.max(endMs(each), latestMs(each))
+
+export const monthOf = (ms: number): string => new Date(ms).toISOString().slice(0, 7)
+
+/** The month in which a resource ends a pregnancy, '' if it alone does not say when, or undefined if it ends none. */
+export function findEndMonth(json: Json): string | undefined {
+  if (emergencyKindOf(json) !== 'pregnancy') return undefined
+  const one = read({ json, source: '', record: '' }, new Links([]), { nowMs: END_OF_TIME_MS })
+  const isEnd = endsPregnancy(one)
+  if (!isOfPregnancy(one) || (!isEnd && !boundsPregnancy(one))) return undefined
+  const ms = isEnd ? lastEndMs(one) : runsOutMs(one)
+  const isVague = isEnd && (isOfVisit(one) || one.date.length < 10)
+  return isVague || ms === -Infinity ? '' : monthOf(ms)
+}

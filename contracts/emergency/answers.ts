@@ -1,0 +1,76 @@
+/** Which patients let break-glass open their current items at levels R and V (ADR 0153). */
+import { answerRow, type AnswerRow } from '../../primitives/calls/current-mark.ts'
+import { isRefusal, type DirectiveTerms } from '../../primitives/calls/directives.ts'
+import { CURRENT_PROTOCOL } from '../../primitives/protocol.ts'
+import { settingsOf } from '../features/tables.ts'
+import { accounts } from '../identity/accounts.ts'
+import { mergeRowOf } from '../identity/merges/tables.ts'
+import type { ApplyContext } from '../runtime/contract.ts'
+import { defineTable, idPart, type Reader } from '../runtime/table.ts'
+
+/** patient → her answer, or why she has none. */
+export const answers = defineTable({
+  contract: 'emergency',
+  name: 'answers',
+  number: 5,
+  key: [idPart],
+  value: answerRow,
+})
+
+export function putState(
+  context: ApplyContext,
+  patient: Uint8Array,
+  state: 'joined' | 'unasked',
+): void {
+  context.put(answers, [patient], { state, isByPatient: false, height: context.block.height })
+}
+
+/** Call it when a patient's account gets its first keys. */
+export function noteJoined(context: ApplyContext, patient: Uint8Array): void {
+  if (context.block.protocol < CURRENT_PROTOCOL) return
+  if (context.get(answers, patient) === undefined) putState(context, patient, 'joined')
+}
+
+/**
+ * Asks her again when she limits collection. The limit may keep out the record that ends an item,
+ * and would then keep that item open.
+ */
+export function noteDirective(
+  context: ApplyContext,
+  patient: Uint8Array,
+  terms: DirectiveTerms,
+): void {
+  if (context.block.protocol < CURRENT_PROTOCOL) return
+  const limitsCollection =
+    isRefusal(terms) && terms.rules.some(({ actions }) => actions.includes('collect'))
+  if (limitsCollection && context.get(answers, patient)?.state !== 'no')
+    putState(context, patient, 'unasked')
+}
+
+/** An unclaimed account has the default, like one that joins now. */
+export function readAnswer(reader: Reader, patient: Uint8Array): AnswerRow {
+  const row = reader.get(answers, patient)
+  if (row !== undefined) return row
+  const isClaimed = reader.get(accounts, patient)!.signKeys.length > 0
+  return { state: isClaimed ? 'unasked' : 'joined', isByPatient: false, height: 0n }
+}
+
+/**
+ * Whether her answer or the default opens an account's current items. Among merged accounts a no
+ * holds for all. So does an open question, until a later yes at one of them.
+ */
+export function allowsCurrent(reader: Reader, subject: Uint8Array): boolean {
+  const group = mergeRowOf(reader, subject).group.map(({ account, waiting }) => ({
+    ...readAnswer(reader, account),
+    waiting,
+  }))
+  if (group.some(({ state }) => state === 'no')) return false
+  // An account that waits for agreement may be a stranger's, so no other wallet answers for it.
+  if (group.some(({ state, waiting }) => waiting && state === 'unasked')) return false
+  const unasked = group.filter(({ state }) => state === 'unasked')
+  const hasAgreed = group.some(
+    ({ state, height, waiting }) =>
+      state === 'yes' && !waiting && unasked.every((each) => each.height < height),
+  )
+  return hasAgreed || (unasked.length === 0 && settingsOf(reader, 'emergencyOptIn') === undefined)
+}

@@ -1,0 +1,77 @@
+/** Version 3 of `emergency`: a patient says whether break-glass may open her current items. */
+import { equalBytes } from '../../primitives/bytes.ts'
+import { emergencyCalls } from '../../primitives/calls/emergency.ts'
+import { isCustodianOf } from '../charts/read.ts'
+import {
+  CONSENT_CODES,
+  CONSENT_V2_CODES,
+  CONSENT_V3_CODES,
+  CONSENT_V4_CODES,
+} from '../consent/codes.ts'
+import { writerFault } from '../consent/version-2.ts'
+import { representativeFault } from '../consent/version-3.ts'
+import { mayRepresent } from '../guardians/read.ts'
+import { accounts, writeSequence } from '../identity/accounts.ts'
+import { call, defineContract, pass, refuserOf } from '../runtime/contract.ts'
+import { answers, putState, readAnswer } from './answers.ts'
+import { emergencyV2 } from './version-2.ts'
+
+/** An answer is signed like a consent, and fails in the same ways. */
+const codes = {
+  CALLER_NOT_PATIENT: CONSENT_CODES.CALLER_NOT_PATIENT,
+  SEQ_TOO_LOW: CONSENT_CODES.SEQ_TOO_LOW,
+  SEQ_TOO_HIGH: CONSENT_CODES.SEQ_TOO_HIGH,
+  NOT_REPRESENTATIVE: CONSENT_V2_CODES.NOT_REPRESENTATIVE,
+  REFUSAL_OF_PATIENT: CONSENT_V2_CODES.REFUSAL_OF_PATIENT,
+  PATIENT_SUSPENDED: CONSENT_V3_CODES.PATIENT_SUSPENDED,
+  NOT_OWN_PATIENT: CONSENT_V4_CODES.NOT_OWN_PATIENT,
+}
+const refuse = refuserOf(codes)
+
+const answer = call({
+  args: emergencyCalls.answer,
+  check(context, { seq, patient, opens }) {
+    const code =
+      writerFault(context, patient, seq) ?? representativeFault(context, { patient })?.code
+    if (code !== undefined) return { code }
+    if (equalBytes(context.caller.account, patient)) return pass({ isByPatient: true })
+    const before = readAnswer(context, patient)
+    const hasRefused = before.state === 'no' && before.isByPatient
+    return hasRefused && opens ? refuse('REFUSAL_OF_PATIENT') : pass({ isByPatient: hasRefused })
+  },
+  apply(context, { seq, patient, opens }, { isByPatient }) {
+    writeSequence(context, context.caller.account, seq)
+    const { height } = context.block
+    context.put(answers, [patient], { state: opens ? 'yes' : 'no', isByPatient, height })
+  },
+})
+
+/** Takes the default from a patient who did not have it at a former account. It changes no answer. */
+const askFirst = call({
+  args: emergencyCalls.askFirst,
+  check(context, { patient }) {
+    const isOwn =
+      isCustodianOf(context, patient, context.caller) &&
+      context.get(accounts, patient)?.kind === 'patient'
+    return isOwn ? pass(undefined) : refuse('NOT_OWN_PATIENT')
+  },
+  apply(context, { patient }) {
+    if (readAnswer(context, patient).state === 'joined') putState(context, patient, 'unasked')
+  },
+})
+
+export const emergencyV3 = defineContract({
+  ...emergencyV2,
+  version: 3,
+  codes: { ...emergencyV2.codes, ...codes },
+  calls: { ...emergencyV2.calls, answer, askFirst },
+  proofRights: [
+    ...emergencyV2.proofRights!,
+    {
+      table: answers,
+      allows: (reader, patient, { account }, nowMs) =>
+        equalBytes(patient, account) || mayRepresent(reader, patient, account, nowMs),
+      whileSuspended: () => true,
+    },
+  ],
+})

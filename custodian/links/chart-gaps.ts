@@ -1,0 +1,82 @@
+/** Tells from their labels what a patient's erased, withdrawn and unreadable records may have ended. */
+import type { ChartLog } from '../../client/actions/get-chart-log.ts'
+import { PREGNANCY_MS, type ChartHistory } from '../../clinical/current/current-items.ts'
+import { monthOf } from '../../clinical/current/pregnancy-ends.ts'
+import {
+  endsPregnancyIn,
+  PREGNANCY_TYPES,
+  SUMMARY_RULE,
+} from '../../institution/charts/summary-rule.ts'
+import { bytesToText } from '../../primitives/bytes.ts'
+import { flagsOf, newestOf, recordIdOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
+import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
+import { hasTag } from '../../primitives/calls/record-links.ts'
+import { memoize } from '../../primitives/memoize.ts'
+import { DAY_MS } from '../../primitives/time.ts'
+import type { StoredAccount } from './stored-account.ts'
+
+export const isRestricted = (entry: ChartEntry): boolean =>
+  !isWithinConfidentiality(decodeFlags(flagsOf(entry)).confidentiality, 'N')
+
+/** A record that bears on a pregnancy has the summary's flag. One of release 0.3.0 may have only its level. */
+export const mayBeOfPregnancy = (account: StoredAccount, entry: ChartEntry): boolean =>
+  (decodeFlags(flagsOf(entry)).summary || isRestricted(entry)) &&
+  account.isOf(PREGNANCY_TYPES, entry)
+
+export const storedMsOf = ({ rows }: ChartLog, { position }: ChartEntry): number =>
+  Number(rows[position]!.timeMs)
+
+/** Another patient's record ended nothing. The log also shows an erasure that waits as a withdrawal. */
+function wasMisfiled({ chart }: ChartLog, entry: ChartEntry): boolean {
+  const awaitsErasure = chart.isClosed || chart.waiting.has(bytesToText(recordIdOf(chart, entry)))
+  return entry.state === 'withdrawn' && entry.reason === 'wrong-patient' && !awaitsErasure
+}
+
+function monthsBetween(fromMs: number, untilMs: number): string[] {
+  const months = new Set([monthOf(untilMs)])
+  for (let ms = fromMs; ms < untilMs; ms += 28 * DAY_MS) months.add(monthOf(ms))
+  return [...months]
+}
+
+/** `erased` are the merged accounts that were erased altogether, whose tags say nothing any more. */
+export function findGaps(
+  accounts: readonly StoredAccount[],
+  erased: readonly ChartLog[],
+  nowMs: number,
+): Omit<ChartHistory, 'storedMs'> {
+  const gaps = accounts.flatMap((account) =>
+    account.log.chart.entries
+      .filter((entry) => newestOf(entry) === entry && entry.labels.kinds.includes('instance'))
+      .filter(
+        (entry) => entry.state !== 'live' || !account.isKept(entry) || account.unread.has(entry),
+      )
+      .filter((entry) => !wasMisfiled(account.log, entry))
+      .map((entry) => ({ account, entry })),
+  )
+  const possibleEnds = gaps.filter(({ account, entry }) => mayBeOfPregnancy(account, entry))
+  return {
+    hasGap: memoize((type) => {
+      const types = [type]
+      // A report has at least the level of the test that it lists.
+      return gaps.some(
+        ({ account, entry }) =>
+          account.isOf(types, entry) && (type !== 'DiagnosticReport' || isRestricted(entry)),
+      )
+    }),
+    mayHaveEndedSince(ms) {
+      // A day on either side allows for dates without a time.
+      const sinceMs = ms - DAY_MS
+      const months = monthsBetween(Math.max(sinceMs, nowMs - 3 * PREGNANCY_MS), nowMs + DAY_MS)
+      const isLater = (log: ChartLog, entry: ChartEntry): boolean =>
+        storedMsOf(log, entry) >= sinceMs
+      if (erased.some((log) => log.chart.entries.some((entry) => isLater(log, entry)))) return true
+      return possibleEnds.some(({ account: { log, tagOf }, entry }) => {
+        const endsIn = (month: string): boolean => hasTag(entry, tagOf(endsPregnancyIn(month)))
+        // Without today's rule, its importer may not have looked for an end.
+        const isUnknown = endsIn('') || !hasTag(entry, tagOf(SUMMARY_RULE))
+        return months.some(endsIn) || (isUnknown && isLater(log, entry))
+      })
+    },
+  }
+}

@@ -1,0 +1,51 @@
+/** Keeps a patient who returns in a new account from getting a wider default for emergencies than she had. */
+import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
+import type { Client } from '../../client/create-client.ts'
+import { permitsOnlyLevelR } from '../../contracts/access/sensitive-judge.ts'
+import { liveDirectives, revokedTerms } from '../../contracts/consent/directives.ts'
+import { allowsCurrent, readAnswer } from '../../contracts/emergency/answers.ts'
+import { mergeRowOf } from '../../contracts/identity/merges/tables.ts'
+import type { Reader } from '../../contracts/runtime/table.ts'
+import { remoteState } from '../../datasets/remote-state.ts'
+import { hasWithdrawnRestricted, isAllergyRefusal } from '../../primitives/calls/allergy-mark.ts'
+import { CURRENT_PROTOCOL } from '../../primitives/protocol.ts'
+
+/** Her refusals are carried to the new account. Her answer and her permits are not. */
+export function hadWholeDefault(reader: Reader, former: Uint8Array): boolean {
+  const hasNarrowed = (account: Uint8Array): boolean => {
+    const live = liveDirectives(reader, account).map(({ terms }) => terms)
+    // An erasure revokes her permits.
+    const revoked = [...revokedTerms({ reader, protocol: CURRENT_PROTOCOL }, account)]
+    return (
+      live.some(isAllergyRefusal) ||
+      hasWithdrawnRestricted(revoked) ||
+      [...live, ...revoked].some(permitsOnlyLevelR)
+    )
+  }
+  return (
+    allowsCurrent(reader, former) &&
+    !mergeRowOf(reader, former).group.some(({ account }) => hasNarrowed(account))
+  )
+}
+
+/** Call it before any record of the accounts in `group` is marked as current. Safe to repeat. */
+export async function keepFormerDefault(
+  { client, signal }: { readonly client: Client; readonly signal: AbortSignal },
+  group: readonly Uint8Array[],
+  formers: readonly Uint8Array[],
+): Promise<void> {
+  if (formers.length === 0) return
+  const due = await remoteState(client, 'linearizable', { signal }).read((reader) => {
+    const hasState = (state: string) => (account: Uint8Array) =>
+      readAnswer(reader, account).state === state
+    const isSettled =
+      group.some(hasState('yes')) || formers.every((former) => hadWholeDefault(reader, former))
+    return isSettled ? [] : group.filter(hasState('joined'))
+  })
+  for (const patient of due)
+    await sendAndWait(
+      client,
+      { contract: 'emergency', call: 'askFirst', args: { patient } },
+      { signal },
+    )
+}

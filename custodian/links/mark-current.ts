@@ -1,0 +1,45 @@
+/** Brings the marks of one patient's current items up to date. It is safe to repeat. */
+import type { ChartLog } from '../../client/actions/get-chart-log.ts'
+import { CURRENT_MARK } from '../../primitives/calls/current-mark.ts'
+import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
+import { flagsOf, newestOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
+import { hasTag } from '../../primitives/calls/record-links.ts'
+import { carryOut, type LinkParts } from './link-patient.ts'
+import { keepFormerDefault } from './former-default.ts'
+
+export interface MarkParts extends LinkParts {
+  /** The erased or lost accounts of the patient who has these merged accounts. */
+  readonly findFormerAccounts: (group: readonly Uint8Array[]) => Promise<Uint8Array[]>
+}
+
+function mayOpenByMark(entry: ChartEntry): boolean {
+  const { confidentiality, summary } = decodeFlags(flagsOf(entry))
+  return (
+    summary &&
+    !isWithinConfidentiality(confidentiality, 'N') &&
+    entry.state === 'live' &&
+    newestOf(entry) === entry
+  )
+}
+
+export const hasMarks = ({ chart }: ChartLog): boolean =>
+  chart.entries.some((entry) => mayOpenByMark(entry) && hasTag(entry, CURRENT_MARK))
+
+/** False if it must be tried again. Call it after the summary's flags are complete. */
+export async function markCurrent(
+  parts: MarkParts,
+  logs: readonly ChartLog[],
+  since: bigint,
+): Promise<boolean> {
+  if (!logs.some(({ chart }) => chart.entries.some(mayOpenByMark))) return true
+  return carryOut(parts, logs, async (accounts) => {
+    const { planMarks } = await import('./plan-marks.ts')
+    const erased = logs.filter(({ head }) => head.erased)
+    const plan = await planMarks(accounts, { since, nowMs: parts.client.nowMs(), erased })
+    const group = logs.filter(({ head }) => !head.erased).map(({ chart }) => chart.subject)
+    if (plan.hasCurrent)
+      await keepFormerDefault(parts, group, await parts.findFormerAccounts(group))
+    return plan
+  })
+}

@@ -1,0 +1,193 @@
+/** Plans the relabellings that give the mark to a patient's current restricted records, and take it from all others. */
+import type { ChartLog } from '../../client/actions/get-chart-log.ts'
+import {
+  findCurrentItems,
+  namesComplication,
+  type CurrentKind,
+} from '../../clinical/current/current-items.ts'
+import { emergencyKindOf } from '../../clinical/emergency-kind.ts'
+import { resourceOf, textAt, type Json } from '../../clinical/json.ts'
+import type { Entry } from '../../clinical/links.ts'
+import { topicFacets } from '../../interop/fhir/facets.ts'
+import { SENSITIVITY_BY_TOPIC, TOPICS } from '../../interop/labels/verdict.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { isRestrictedAllergy } from '../../primitives/calls/allergy-mark.ts'
+import {
+  flagsOf,
+  newestOf,
+  recordIdOf,
+  tagsOf,
+  type ChartEntry,
+} from '../../primitives/calls/chart-log.ts'
+import { CURRENT_MARK, withoutCurrentMark } from '../../primitives/calls/current-mark.ts'
+import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
+import { hasTag } from '../../primitives/calls/record-links.ts'
+import { relabelCalls, type AccountToLink, type LinkCall, type LinkPlan } from './link-plan.ts'
+import { StoredAccount } from './stored-account.ts'
+import { findGaps, isRestricted, mayBeOfPregnancy, storedMsOf } from './chart-gaps.ts'
+
+const MARKED_TYPES = [
+  'AllergyIntolerance',
+  'Condition',
+  'Observation',
+  'Medication',
+  'MedicationAdministration',
+  'MedicationRequest',
+  'MedicationStatement',
+]
+/** A change to one of these can end a restricted item, or show who the patient was before. */
+const CONTEXT_TYPES = ['Encounter', 'Medication', 'Patient']
+const VISIT = ['Encounter']
+const DRUG = ['Medication']
+const REPORT = ['DiagnosticReport']
+const OTHER_TOPICS = topicFacets(
+  TOPICS.filter((topic) => topic !== 'reproductive-health').map(
+    (topic) => SENSITIVITY_BY_TOPIC[topic],
+  ),
+)
+
+export interface MarkOptions {
+  /** The height up to which the charts are done. With 0, they are judged in any case. */
+  readonly since: bigint
+  readonly nowMs: number
+  /** The merged accounts that were erased altogether. */
+  readonly erased: readonly ChartLog[]
+}
+
+export interface MarkPlan extends LinkPlan {
+  /** Whether it has judged the records, and found one current. */
+  readonly hasCurrent: boolean
+}
+
+interface StoredRecord extends Entry {
+  readonly json: Json
+  readonly storedMs: number
+}
+
+type Selector = (account: StoredAccount, entry: ChartEntry) => boolean
+
+const isMarked = (entry: ChartEntry): boolean => hasTag(entry, CURRENT_MARK)
+const idOf = ({ log }: StoredAccount, entry: ChartEntry): string =>
+  toHex(recordIdOf(log.chart, entry))
+
+/** An allergy with its own mark opens without this one. */
+const isCandidate: Selector = (account, entry) =>
+  isRestricted(entry) &&
+  decodeFlags(flagsOf(entry)).summary &&
+  !isRestrictedAllergy(entry) &&
+  account.isOf(MARKED_TYPES, entry)
+
+const liveEntries = (account: StoredAccount): ChartEntry[] =>
+  account.ofTypes(undefined, 0n).filter((each) => each.state === 'live' && newestOf(each) === each)
+
+function hasNews(account: StoredAccount, since: bigint): boolean {
+  const bearsOnMarks = (entry: ChartEntry): boolean =>
+    isRestricted(entry) || mayBeOfPregnancy(account, entry) || account.isOf(CONTEXT_TYPES, entry)
+  return (
+    account.log.rows.some(({ height, change }) => height > since && change.kind !== 'pack') ||
+    account.ofTypes(undefined, since).some(bearsOnMarks)
+  )
+}
+
+/** Notes in the account's `unread` those that do not open. */
+async function readEntries(
+  source: AccountToLink,
+  account: StoredAccount,
+  entries: readonly ChartEntry[],
+): Promise<StoredRecord[]> {
+  const records: StoredRecord[] = []
+  for (const each of entries) account.unread.add(each)
+  for await (const { entry, descriptor, content } of source.open(entries)) {
+    const bytes = await content()
+    if (bytes !== undefined) account.unread.delete(entry)
+    const json = resourceOf(bytes)
+    if (json === undefined) continue
+    const place = { source: toHex(account.log.chart.subject), record: idOf(account, entry) }
+    const storedMs = storedMsOf(account.log, entry.history[0]!)
+    records.push({ ...place, fullUrl: descriptor.fullUrl, json, storedMs })
+  }
+  return records
+}
+
+/** Selects the other records that decide whether these are current. */
+function contextFor(candidates: readonly StoredRecord[]): Selector {
+  const has = (element: string): boolean =>
+    candidates.some(
+      ({ json }) => element in json && textAt(json, 'resourceType').startsWith('Medication'),
+    )
+  const needsPregnancy = candidates.some(
+    ({ json }) => emergencyKindOf(json) === 'pregnancy' || namesComplication(json),
+  )
+  const needsVisits = needsPregnancy || has('encounter') || has('context')
+  const needsDrugs = has('medicationReference')
+  return (account, entry) => {
+    if (isCandidate(account, entry)) return false
+    if (needsVisits && account.isOf(VISIT, entry)) return true
+    if (needsDrugs && account.isOf(DRUG, entry)) return true
+    if (!needsPregnancy) return false
+    return mayBeOfPregnancy(account, entry) || (isRestricted(entry) && account.isOf(REPORT, entry))
+  }
+}
+
+/** The ledger cannot tell the kinds apart, so a pregnancy at level V or with a second topic gets no mark. */
+function mayOpenAs(kind: CurrentKind, { tagOf }: StoredAccount, entry: ChartEntry): boolean {
+  if (kind !== 'pregnancy') return true
+  const hasOtherTopic = OTHER_TOPICS.some((topic) => hasTag(entry, tagOf(topic)))
+  return decodeFlags(flagsOf(entry)).confidentiality === 'R' && !hasOtherTopic
+}
+
+function callsFor(
+  account: StoredAccount,
+  entries: readonly ChartEntry[],
+  current: ReadonlyMap<string, CurrentKind>,
+): LinkCall[] {
+  const isDue = (entry: ChartEntry): boolean => {
+    const kind = isCandidate(account, entry) ? current.get(idOf(account, entry)) : undefined
+    return kind !== undefined && mayOpenAs(kind, account, entry)
+  }
+  const ended = entries.filter((each) => isMarked(each) && !isDue(each))
+  const begun = entries.filter((each) => !isMarked(each) && isDue(each))
+  // What closes comes first, in case only some of the calls are sent.
+  return relabelCalls(account.log, [...ended, ...begun], (entry) => ({
+    tags: isMarked(entry) ? withoutCurrentMark(tagsOf(entry)) : [...tagsOf(entry), CURRENT_MARK],
+  }))
+}
+
+/** Takes all of a merged patient's accounts, since a record in one can end a pregnancy in another. */
+export async function planMarks(
+  sources: readonly AccountToLink[],
+  { since, nowMs, erased }: MarkOptions,
+): Promise<MarkPlan> {
+  const accounts = sources.map((source) => new StoredAccount(source))
+  // A merge changes no log, so merged accounts are always judged.
+  if (accounts.length + erased.length === 1 && !hasNews(accounts[0]!, since))
+    return { calls: [], isComplete: true, hasCurrent: false }
+  // The logs advance in place, and a version that arrives meanwhile must not get an older one's mark.
+  const entries = accounts.map(liveEntries)
+
+  async function read(isWanted: Selector): Promise<StoredRecord[]> {
+    const lists = accounts.map((account, at) =>
+      readEntries(
+        sources[at]!,
+        account,
+        entries[at]!.filter((each) => isWanted(account, each)),
+      ),
+    )
+    return (await Promise.all(lists)).flat()
+  }
+
+  const candidates = await read(isCandidate)
+  const records = [...candidates, ...(await read(contextFor(candidates)))]
+  const storedTimes = new Map(records.map(({ record, storedMs }) => [record, storedMs]))
+  const storedMs = (record: string): number => storedTimes.get(record)!
+  const current = findCurrentItems(
+    records,
+    { ...findGaps(accounts, erased, nowMs), storedMs },
+    nowMs,
+  )
+  return {
+    calls: accounts.flatMap((account, at) => callsFor(account, entries[at]!, current)),
+    isComplete: accounts.every(({ unread }) => unread.size === 0),
+    hasCurrent: current.size > 0,
+  }
+}
