@@ -59,7 +59,9 @@ const choiceOf = ({ terms }: ListedDirective): Choice | undefined =>
 async function readChoices(client: Client, options: Options) {
   const listed = await listDirectives(client, { ...options, consistency: 'linearizable' })
   const nowMs = BigInt(client.nowMs())
-  const revoked = listed.filter(({ status }) => status === 'revoked').map(({ terms }) => terms)
+  const revoked = listed
+    .filter(({ status, carried }) => status === 'revoked' && !carried)
+    .map(({ terms }) => terms)
   return {
     directives: listed.filter(
       ({ status, keepsLimits, terms }) =>

@@ -16,7 +16,7 @@ import { directiveCounts, directiveLists, directives, liveLists } from './direct
 const refuse = refuserOf(CONSENT_V4_CODES)
 
 /** The very terms that a wallet signs, so that every release shows them as an opt-out. */
-const OPT_OUT: DirectiveTerms = {
+export const OPT_OUT: DirectiveTerms = {
   active: true,
   exclusive: false,
   document: null,

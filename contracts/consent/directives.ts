@@ -38,7 +38,8 @@ export const liveLists = defineTable({
   number: 9,
   key: [idPart],
   value: array(struct({ id: fixedBytes(32), rules: u32, bytes: u32 }), {
-    max: DIRECTIVE_LIMITS.perPatientMax,
+    // One more for the stand-in of carried-room.ts.
+    max: DIRECTIVE_LIMITS.perPatientMax + 1,
   }),
 })
 
@@ -127,7 +128,9 @@ export function* revokedTerms(
     const isRevoked =
       !live.some((each) => equalBytes(each.id, id)) ||
       (protocol >= STOPPING_PROTOCOL && reader.get(keptLimits, id) !== undefined)
-    if (isRevoked) yield reader.get(directives, id)!.terms
+    const row = isRevoked ? reader.get(directives, id)! : undefined
+    // A revocation adds a version. With only one, it was carried over as stopped.
+    if (row !== undefined && row.version > 1) yield row.terms
   }
 }
 

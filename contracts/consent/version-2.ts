@@ -112,12 +112,12 @@ export interface PlannedDirection {
   readonly list: readonly { id: Uint8Array; rules: number; bytes: number }[]
 }
 
-/** Whether one patient can have directives of these sizes. */
+/** Whether one patient can have directives of these sizes. Only a stand-in has none (carried-room.ts). */
 export function fitsLimits(list: readonly { rules: number; bytes: number }[]): boolean {
   const total = (field: 'rules' | 'bytes'): number =>
     list.reduce((sum, each) => sum + each[field], 0)
   return (
-    list.length <= DIRECTIVE_LIMITS.perPatientMax &&
+    list.filter(({ rules }) => rules > 0).length <= DIRECTIVE_LIMITS.perPatientMax &&
     total('rules') <= DIRECTIVE_LIMITS.rulesPerPatientMax &&
     total('bytes') <= DIRECTIVE_LIMITS.bytesPerPatientMax
   )

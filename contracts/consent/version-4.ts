@@ -117,7 +117,9 @@ const audienceOf = ({ rules: [root] }: DirectiveTerms): string =>
 /** The kept limits that give way in a full list: those that have ended, or that `terms` replace. */
 function outdatedLimits(context: CheckContext, { patient, terms }: Direction): Uint8Array[] {
   const { account } = context.caller
+  // Only protocol 5 has stopped refusals. A new refusal adds to those, and replaces none.
   const isReplaced = (stopped: Directive): boolean =>
+    isSharing(stopped.terms) &&
     audienceOf(stopped.terms) === audienceOf(terms) &&
     (equalBytes(account, patient) || equalBytes(account, stopped.author))
   return liveDirectives(context, patient)

@@ -7,17 +7,17 @@
  */
 import { equalBytes } from '../../primitives/bytes.ts'
 import { consentCalls, consentEvents } from '../../primitives/calls/consent.ts'
-import { areRulesValid, directiveTerms, isRefusal } from '../../primitives/calls/directives.ts'
-import { encode } from '../../primitives/codec.ts'
+import { areRulesValid, isRefusal } from '../../primitives/calls/directives.ts'
 import { custodianMember } from '../charts/read.ts'
 import { accounts } from '../identity/accounts.ts'
 import { call, defineContract, pass, refuserOf } from '../runtime/contract.ts'
+import { roomFor } from './carried-room.ts'
 import { carried, origins } from './carried.ts'
 import { CONSENT_CODES, CONSENT_V2_CODES, CONSENT_V4_CODES, CONSENT_V5_CODES } from './codes.ts'
 import { NAMING_COST } from './contract.ts'
 import { directiveCounts, directiveLists, directives, keptLimits, liveLists } from './directives.ts'
 import { isSharing } from './limits.ts'
-import { areActorsKnown, DIRECT_COST, fitsLimits } from './version-2.ts'
+import { areActorsKnown, DIRECT_COST } from './version-2.ts'
 import { applyStop, checkStop, consentV4 } from './version-4.ts'
 
 const refuse = refuserOf({
@@ -39,10 +39,10 @@ const carryRefusal = call({
     if (!areRulesValid(terms.rules)) return refuse('RULES_INVALID')
     if (!isRefusal(terms)) return refuse('NOT_A_REFUSAL')
     if (!areActorsKnown(context, terms)) return refuse('GRANTEE_UNKNOWN')
-    const size = { rules: terms.rules.length, bytes: encode(directiveTerms, terms).length }
     const earlier = context.get(liveLists, patient) ?? []
-    const list = [...earlier, { id: context.transactionId, ...size }]
-    return fitsLimits(list) ? pass(list) : refuse('DIRECTIVES_TOO_MANY')
+    const size = roomFor(earlier, terms)
+    if (size === undefined) return refuse('DIRECTIVES_TOO_MANY')
+    return pass([...earlier, { id: context.transactionId, ...size }])
   },
   apply(context, args, list) {
     const { patient, terms } = args

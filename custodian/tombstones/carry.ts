@@ -1,19 +1,21 @@
 /** Carries a patient's refusals from her former accounts to a new one (ADR 0146). */
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import type { Client } from '../../client/create-client.ts'
-import { compileDirective } from '../../client/directives/choices.ts'
 import { sendMeanings } from '../../client/directives/meanings.ts'
 import { meansTheSame } from '../../client/directives/stored.ts'
 import { resultOf } from '../../client/failed-call.ts'
 import { origins } from '../../contracts/consent/carried.ts'
 import { directiveCounts, liveLists } from '../../contracts/consent/directives.ts'
-import { fitsLimits } from '../../contracts/consent/version-2.ts'
+import {
+  hasStandIn,
+  leavesHerRoom,
+  sizeOf,
+  STAND_IN,
+} from '../../contracts/consent/carried-room.ts'
 import { accounts } from '../../contracts/identity/accounts.ts'
 import type { Reader } from '../../contracts/runtime/table.ts'
 import { remoteState, type RemoteState } from '../../datasets/remote-state.ts'
-import { directiveTerms } from '../../primitives/calls/directives.ts'
 import { isOptOut } from '../../primitives/calls/opt-out.ts'
-import { encode } from '../../primitives/codec.ts'
 import { CARRYING_PROTOCOL, OPT_OUT_PROTOCOL } from '../../primitives/protocol.ts'
 import { fingerprintKeyOf } from '../../privacy/fingerprint-key.ts'
 import type { TagDictionary } from '../../privacy/tags.ts'
@@ -130,26 +132,21 @@ function neverHad(
   return due
 }
 
-const sizeOf = ({ terms }: Restated): { rules: number; bytes: number } => ({
-  rules: terms.rules.length,
-  bytes: encode(directiveTerms, terms).length,
-})
-
 /** Several accounts can hold more refusals than one. A refusal of all reading stands in for the rest. */
-function withinRoom(reader: Reader, patient: Uint8Array, due: Copy[], tags: TagDictionary): Copy[] {
+export function withinRoom(
+  reader: Reader,
+  patient: Uint8Array,
+  due: Copy[],
+  tags: TagDictionary,
+): Copy[] {
   const listed = reader.get(liveLists, patient) ?? []
-  const fit = (copies: readonly Copy[]): boolean => fitsLimits([...listed, ...copies.map(sizeOf)])
-  if (fit(due)) return due
-  const exceptions = [{ effect: 'deny', purposes: ['BTG'] }] as const
-  const chosen: Copy[] = [
-    {
-      terms: compileDirective({ effect: 'deny', exceptions }, undefined, 0),
-      carried: 'widened',
-      origin: originOf(fingerprintKeyOf(tags), patient),
-    },
-  ]
+  const fit = (copies: readonly Copy[]): boolean =>
+    leavesHerRoom([...listed, ...copies.map(({ terms }) => sizeOf(terms))])
+  const chosen: Copy[] = []
   for (const copy of due) if (fit([...chosen, copy])) chosen.push(copy)
-  return chosen
+  if (chosen.length === due.length || hasStandIn(listed)) return chosen
+  const origin = originOf(fingerprintKeyOf(tags), patient)
+  return [{ terms: STAND_IN, carried: 'widened', origin }, ...chosen]
 }
 
 async function sendCopy(client: Client, patient: Uint8Array, copy: Copy): Promise<void> {

@@ -138,7 +138,9 @@ function holdingRefusals(
       isWidened: howCarried(reader, each) === 'widened',
     }))
   // Taking back her permit for restricted data in emergencies also refused restricted allergies.
-  const ended = listed.filter(isEndedByHer).map(({ terms }) => terms)
+  const ended = listed
+    .filter((each) => isEndedByHer(each) && each.version > 1)
+    .map(({ terms }) => terms)
   const hasPermitAgain = listed.some(
     (each) => !isEndedByHer(each) && hasWithdrawnRestricted([each.terms]),
   )

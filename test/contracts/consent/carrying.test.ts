@@ -4,10 +4,14 @@ import t from 'tap'
 import { compileDirective } from '../../../client/directives/choices.ts'
 import { findMeanings, openMeanings, sealMeanings } from '../../../client/directives/meanings.ts'
 import { directivesAsOf } from '../../../contracts/anonymization/person-directives.ts'
+import { STAND_IN } from '../../../contracts/consent/carried-room.ts'
+import { revokedTerms } from '../../../contracts/consent/directives.ts'
 import { refusalsOf } from '../../../contracts/guardians/oversight.ts'
 import { sourcesAt } from '../../../contracts/index.ts'
+import { withinRoom } from '../../../custodian/tombstones/carry.ts'
 import { restate } from '../../../custodian/tombstones/restate.ts'
 import { toHex } from '../../../primitives/bytes.ts'
+import { hasWithdrawnRestricted } from '../../../primitives/calls/allergy-mark.ts'
 import { directiveMatcher } from '../../../primitives/calls/directive-matcher.ts'
 import { areRulesValid } from '../../../primitives/calls/directives.ts'
 import { fingerprintKeyOf } from '../../../privacy/fingerprint-key.ts'
@@ -56,6 +60,62 @@ t.test('a refusal with an exception opens nothing, and binds her later consents'
   s.send(world.hospital, 'resume', { account: bea.account, without: [] })
   s.revoke(bea, copy)
   t.equal(s.reads(bea), 'lab,topic,secret')
+})
+
+const NOT_OTHER = [ruleOf('deny', { actors: [person(other)] })]
+function direct(by, rules) {
+  const args = { seq: ++by.seq, patient: by.account, replaces: null, terms: termsOf(rules) }
+  return world.send(by, 'consent', 'direct', args)
+}
+function countUntilFull(add) {
+  const codes = Array.from({ length: 33 }, () => add().code)
+  return codes.indexOf('DIRECTIVES_TOO_MANY')
+}
+
+t.test('carried refusals leave her room, and a full list takes the stand-in', async (t) => {
+  const cleo = s.claimed('cleo')
+  t.equal(
+    countUntilFull(() => carry(cleo, NOT_OTHER)),
+    28,
+  )
+  const own = direct(cleo, NOT_OTHER)
+  t.equal(
+    countUntilFull(() => direct(cleo, NOT_OTHER)),
+    3,
+  )
+  const tags = createTagDictionary(bytes32('cleo'))
+  const due = () => withinRoom(world.reader, cleo.account, [{ terms: termsOf(NOT_OTHER) }], tags)
+  t.same(
+    due().map(({ terms }) => terms),
+    [STAND_IN],
+  )
+  t.equal(s.reads(cleo), 'lab,topic')
+  t.equal(
+    countUntilFull(() => carry(cleo, STAND_IN.rules)),
+    1,
+  )
+  t.same([s.reads(cleo), due()], ['deny', []])
+  s.revoke(cleo, own)
+  t.equal(direct(cleo, NOT_OTHER).code, 'OK', 'the stand-in takes no place of hers')
+})
+
+t.test('a new refusal does not push a carried one out of a full list', async (t) => {
+  const dora = s.claimed('dora')
+  carry(dora, [ruleOf('deny'), ruleOf('permit', { actors: [person(other)] })])
+  countUntilFull(() => direct(dora, NOT_OTHER))
+  t.equal(direct(dora, [ruleOf('deny', { labels: tagged('dora') })]).code, 'DIRECTIVES_TOO_MANY')
+  t.equal(s.reads(dora), 'deny')
+})
+
+t.test('only she can withdraw a permit for emergencies', async (t) => {
+  const eva = s.claimed('eva')
+  const rules = [ruleOf('permit', { purposes: ['BTG'] }), ...NOT_OTHER]
+  const isWithdrawn = () =>
+    hasWithdrawnRestricted(revokedTerms(sourcesAt(world.reader, world.timeMs), eva.account))
+  t.equal(carry(eva, rules).code, 'OK')
+  t.notOk(isWithdrawn())
+  s.revoke(eva, s.direct(eva, rules))
+  t.ok(isWithdrawn())
 })
 
 const anyRules = fc.array(
