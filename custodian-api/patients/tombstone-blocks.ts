@@ -18,11 +18,14 @@ import { isUnnamed, mainNumber } from './patient-matching.ts'
 export type Block = string
 
 export const PAYLOAD_BYTES = FINGERPRINT_KEY_BYTES
-const KIND = { hash: '0001', key: '0002' } as const
+const KIND = { hash: '0001', key: '0002', check: '0003' } as const
 /** See `labels/level-blocks.ts`. */
 export const LEVEL_KIND = '0010'
 /** These bound what each backup copy adds to the ledger. The most telling values come first. */
 const LIMITS = { numbers: 16, sourceIds: 4, details: 3 } as const
+
+/** A tombstone from a release that wrote no check has fewer tags, because it has no levels. */
+const UNCHECKED_TAGS_LIMIT = 1_000
 
 export { fingerprintKeyOf }
 
@@ -39,6 +42,15 @@ export function fingerprintKeyIn(blocks: Iterable<Block>): Uint8Array | undefine
   const block = [...blocks].find(isKeyBlock)
   return block === undefined ? undefined : fromHex(block.slice(KIND.key.length))
 }
+
+const checkOf = (keyBlock: Block): Block =>
+  KIND.check + toHex(sha256(fromHex(keyBlock)).subarray(0, PAYLOAD_BYTES))
+
+/** The key goes last, after its check, so a ledger that has the key has every block. */
+export const inStoringOrder = (blocks: readonly Block[]): Block[] => [
+  ...blocks.filter((block) => !isKeyBlock(block)),
+  ...blocks.filter(isKeyBlock).flatMap((block) => [checkOf(block), block]),
+]
 
 const hashOf = (...parts: string[]): Block =>
   KIND.hash + toHex(sha256(utf8Bytes(JSON.stringify(parts))).subarray(0, PAYLOAD_BYTES))
@@ -116,15 +128,32 @@ export function sealBlocks(
   return blocks.map((block) => new Uint8Array(cipher.update(fromHex(block))))
 }
 
-/** Leaves out the tags that were sealed under another key. */
+/**
+ * Tries each keeper's key on each tag. Under a wrong key, one tag in 65,536 looks like a block of a
+ * given kind. A false hash or level matches nothing, but a fingerprint key must be confirmed.
+ */
 export function openBlocks(
-  institutionKey: Uint8Array,
+  institutionKeys: readonly Uint8Array[],
   account: Uint8Array,
   tags: readonly Uint8Array[],
 ): Block[] {
-  const decipher = createDecipheriv('aes-256-ecb', sealingKey(institutionKey, account), null)
-  decipher.setAutoPadding(false)
-  return tags
-    .map((tag) => toHex(decipher.update(tag)))
-    .filter((block) => [...Object.values(KIND), LEVEL_KIND].includes(block.slice(0, 4)))
+  const deciphers = institutionKeys.map((key) =>
+    createDecipheriv('aes-256-ecb', sealingKey(key, account), null).setAutoPadding(false),
+  )
+  const readings = tags.map((tag) => deciphers.map((each) => toHex(each.update(tag))))
+  const others = readings.flat().filter((block) => isHash(block) || block.startsWith(LEVEL_KIND))
+  return [...others, ...confirmedKeys(readings)]
+}
+
+const isHash = (block: Block): boolean => block.startsWith(KIND.hash)
+
+/** `readings` has, for each tag, what each key makes of it. */
+function confirmedKeys(readings: readonly (readonly Block[])[]): Block[] {
+  const all = readings.flat()
+  const checked = all.filter((block) => isKeyBlock(block) && all.includes(checkOf(block)))
+  if (checked.length > 0 || readings.length >= UNCHECKED_TAGS_LIMIT) return checked
+  // Without a check, the key is a tag that is no hash, in a tombstone whose hashes open.
+  const rest = readings.filter((each) => !each.some(isHash))
+  const opens = rest.length < readings.length || rest.every((each) => each.some(isKeyBlock))
+  return opens ? rest.flat().filter(isKeyBlock) : []
 }

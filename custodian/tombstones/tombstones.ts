@@ -43,6 +43,7 @@ import type { PatientIdentity } from '../../custodian-api/patients/patient-ident
 import {
   fingerprintKeyIn,
   fitsClaim,
+  inStoringOrder,
   openBlocks,
   sealBlocks,
   searchBlocks,
@@ -286,7 +287,7 @@ export class Tombstones {
     return damaged.length > 0 ? undefined : accounts
   }
 
-  /** Whether the ledger has all of a tombstone. Its fingerprint key goes there with its last blocks. */
+  /** Whether the ledger has all of a tombstone. Its fingerprint key goes there last. */
   async #isOnLedger(account: Uint8Array): Promise<boolean> {
     const { client, signal } = this.#parts
     const ledger = await readTombstone(client, account, { signal })
@@ -320,9 +321,10 @@ export class Tombstones {
     })
     if (!file?.ledger) return
     const name = toHex(account)
-    const onLedger = await this.#open(account, file.ledger)
-    const lacking = file.blocks.map(toHex).filter((block) => !onLedger.includes(block))
-    const blocks = new Set([...onLedger, ...lacking])
+    const onLedger = new Set(await this.#open(account, file.ledger))
+    const lacking = file.blocks.map(toHex).filter((block) => !onLedger.has(block))
+    // The file's own key is certain, so it comes first.
+    const blocks = new Set([...file.blocks.map(toHex), ...onLedger])
     this.#byAccount.set(name, { account, erasedMs: file.ledger.erasedMs, blocks })
     for (const block of blocks)
       this.#accountsByBlock.set(block, [...(this.#accountsByBlock.get(block) ?? []), name])
@@ -335,7 +337,11 @@ export class Tombstones {
       institutionTagKeyOf(keys, client.signer()),
       ...keepers.slice(1).map((predecessor) => keys.tagKey(predecessor)),
     ])
-    return institutionKeys.flatMap((key) => (key ? openBlocks(key, account, sealed) : []))
+    return openBlocks(
+      institutionKeys.filter((key) => key !== undefined),
+      account,
+      sealed,
+    )
   }
 
   /** Returns the key of the blocks, and has it backed up: a successor cannot derive it. */
@@ -362,7 +368,7 @@ export class Tombstones {
     const key = await this.#keepInstitutionKey()
     for (const [name, lacking] of this.#unsecured) {
       const account = fromHex(name)
-      const tags = sealBlocks(key, account, lacking)
+      const tags = sealBlocks(key, account, inStoringOrder(lacking))
       await storeSupplement({ client, packs: keys.packs, member }, account, tags, signal)
       await keys.tombstones.add(account)
       this.#unsecured.delete(name)

@@ -10,6 +10,7 @@ import {
   fitsClaim,
 } from '../../custodian-api/patients/tombstone-blocks.ts'
 import {
+  inStoringOrder,
   keyBlockOf,
   openBlocks,
   sealBlocks,
@@ -385,7 +386,7 @@ await t.test(
     const blocks = blocksOf(person('A1', 'Ana Lima', '1980-02-03'))
     t.equal(fingerprintKeyIn(blocks), undefined, 'a backup copy allows no guess at her records')
     const sealed = sealBlocks(institutionKey, account, blocks)
-    const opened = new Set(openBlocks(institutionKey, account, sealed))
+    const opened = new Set(openBlocks([institutionKey], account, sealed))
     for (const [fits, ...details] of [
       [true, 'a1', 'Ana Souza', '1980-02-03'],
       [true, 'A1', '', ''],
@@ -428,4 +429,26 @@ t.test('a date that was shifted into the future is no sign of new care', async (
   t.same((await send(chart, [reworded])).closed, ['erased'])
   eraseAll(chart)
   t.same((await send(newChart(), [reworded])).closed, ['erased'])
+})
+
+await t.test('a fingerprint key is stored last, and no other tag passes for it', async (t) => {
+  const [first, successor, account] = [1, 2, 3].map((byte) => new Uint8Array(32).fill(byte))
+  const [key, wrong] = [first, successor].map(keyBlockOf)
+  const levels = Array.from({ length: 1_500 }, (_, at) => `0010${`${at}`.padStart(28, '0')}`)
+  const sealed = sealBlocks(first, account, inStoringOrder([key, ...levels]))
+  const lookalike = sealBlocks(successor, account, [wrong])
+  const keyIn = (keys, ...tags) => fingerprintKeyIn(openBlocks(keys, account, tags.flat()))
+  const expected = fingerprintKeyIn([key])
+  t.same(keyIn([successor, first], lookalike, sealed), expected)
+  t.equal(keyIn([successor], lookalike, sealed), undefined)
+  t.equal(keyIn([successor], lookalike, sealed.slice(0, 9)), undefined)
+  t.equal(keyIn([successor, first], lookalike, sealed.slice(0, -1)), undefined, 'a part has no key')
+  const hashes = sealBlocks(first, account, [`0001${'7'.repeat(28)}`])
+  for (const keeper of [first, successor])
+    for (const rest of [hashes, []])
+      t.same(
+        keyIn([successor, first], rest, sealBlocks(keeper, account, [key])),
+        expected,
+        'as released',
+      )
 })
