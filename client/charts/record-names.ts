@@ -17,6 +17,7 @@ export const MASKED = {
 /** Takes a record id in hex. Undefined if the reader may not open that record. */
 export type FindName = (record: string) => string | undefined
 
+const NARRATIVE = /"div"\s*:\s*"[^"\\]*(?:\\.[^"\\]*)*/g
 const IN_REFERENCE =
   /"_display"(\s*:\s*)\{"extension":\[\{"url":"urn:stele:name-of","valueString":"(\w{64})"\}\]\}/g
 
@@ -37,7 +38,9 @@ export const hasPlaceholders = (bytes: Uint8Array | undefined): boolean =>
 
 /** Returns a stored resource with its placeholders filled in. No other byte changes. */
 export function fillNames(bytes: Uint8Array, findName: FindName): Uint8Array {
-  const text = fillNarrative(new TextDecoder().decode(bytes), findName)
+  const text = new TextDecoder()
+    .decode(bytes)
+    .replace(NARRATIVE, (div) => fillNarrative(div, findName))
   return utf8Bytes(
     text.replace(IN_REFERENCE, (_, colon: string, record: string) => {
       const name = findName(record)

@@ -2,9 +2,12 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
+import { MASKED } from '../../client/charts/record-names.ts'
 import { markIfUnchecked, unconfirmedWriter } from '../../clinical/order-marks.ts'
 import { bundleEntries, ipsOf } from '../../clinical/summary/ips.ts'
 import { summarize } from '../../clinical/summary/summarize.ts'
+import { checkContent } from '../../gateway/fhir/write/app-content.ts'
+import { rulesFor } from '../../gateway/fhir/write/app-rules.ts'
 import { attributeToWriter, withoutAttribution } from '../../gateway/fhir/write/orders.ts'
 import { fingerprintsOf } from '../../institution/tombstones/fingerprints.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
@@ -145,4 +148,65 @@ t.test('the names in the marks close no order to an emergency', async (t) => {
       levelOf(sent),
       role,
     )
+})
+
+t.test("a nurse can complete a physician's order, and change nothing else unmarked", async (t) => {
+  const strict = { refuseUnconfirmed: true }
+  const changes = [
+    { intent: 'proposal' },
+    { status: 'draft' },
+    { status: 'completed', priority: 'stat' },
+  ]
+  const cases = [drug, dnr].flatMap((json) => changes.map((change) => [json, change]))
+  cases.push([dnr, { status: 'completed' }], [observed, { code: { text: 'Pain' } }])
+  for (const [json, change] of cases) {
+    const next = { ...json, ...change }
+    const marked = await attributeToWriter(next, nurse, {}, { json })
+    for (const replaced of [{ json }, { json: marked }, { json: undefined, isInSummary: true }]) {
+      t.ok(await isUnconfirmed(next, nurse, {}, replaced))
+      t.notOk(await isUnconfirmed(next, doctor, {}, replaced))
+      await t.rejects(attributeToWriter(next, nurse, strict, replaced), { status: 403 })
+    }
+  }
+  const json = await attributeToWriter({ ...drug, requester: DOCTOR[3] }, doctor)
+  const done = { ...withoutAttribution(json), status: 'completed' }
+  const { meta, ...stored } = await attributeToWriter(done, nurse, strict, { json })
+  t.same([stored, meta.tag.map(({ display }) => display)], [done, [nurse.name]])
+  t.ok(await isUnconfirmed(done, nurse, {}, { json: { ...json, status: 'draft' } }))
+})
+
+t.test(
+  'a nurse can record whether an advance directive exists, but not what it decides',
+  async (t) => {
+    const asked = { ...observed, code: { text: 'Advance directive' } }
+    const coded = (system, value) => ({ coding: [{ system, code: value }] })
+    for (const [isOrder, answer] of [
+      [false, { valueBoolean: true }],
+      [false, { valueString: 'Yes, copy on file' }],
+      [false, { code: coded('http://loinc.org', '75320-2'), valueCodeableConcept: { text: 'No' } }],
+      [true, { valueString: 'Let her go' }],
+      [true, { valueCodeableConcept: coded('http://snomed.info/sct', '304253006') }],
+      [true, { valueBoolean: true, note: [code] }],
+      [true, { valueBoolean: true, code: { text: 'Advance directive: DNR' } }],
+      [true, { valueString: 'No', code: { text: 'CPR status' } }],
+    ])
+      t.equal(await isUnconfirmed({ ...asked, ...answer }, nurse), isOrder, JSON.stringify(answer))
+  },
+)
+
+t.test('no person can write a placeholder, but she can send back a masked name', async (t) => {
+  const forged = { ...observed, code: { text: `[urn:stele:name-of:${'a'.repeat(64)}]` } }
+  const masked = { resourceType: 'Procedure', reasonReference: [{ _display: MASKED }] }
+  t.throws(() => checkContent(forged, false), { status: 403 })
+  t.doesNotThrow(() => checkContent(masked, false))
+  const client = { signer: () => ({ id: new Uint8Array(32) }) }
+  const caller = { client, grant: { profile: { kind: 'clinician', ...nurse } } }
+  for (const isRelay of [false, true]) {
+    const writes = [forged, masked].map((resource) => ({ resource, type: resource.resourceType }))
+    await rulesFor({ context: { config: {} }, caller, isRelay }).admit(writes)
+    t.same(
+      writes.map(({ refusal }) => refusal?.status),
+      [403, undefined],
+    )
+  }
 })

@@ -2,6 +2,7 @@
  * What an application's resource may hold and cite. A reference is not harmless: it opens a file or
  * a drug, passes a label on to a panel's members, and shows the label of its target.
  */
+import { NAME_OF } from '../../../client/charts/record-names.ts'
 import { textAt } from '../../../clinical/json.ts'
 import { isPatientReported } from '../../../clinical/origin.ts'
 import { referenceNames } from '../../../interop/fhir/citations.ts'
@@ -39,8 +40,15 @@ export function patientOf(resource: JsonObject, siblings: Siblings): string {
   return account
 }
 
+/** A reader would fill it with words that no check has seen. The gateway serves none. */
+export function refusePlaceholders(resource: JsonObject): void {
+  if (JSON.stringify(resource).includes(NAME_OF))
+    throw forbidden(`only the server writes ${NAME_OF}; send the name itself, or leave it out`)
+}
+
 /** For a resource without the gateway's marks. */
 export function checkContent(resource: JsonObject, isPatient: boolean): void {
+  refusePlaceholders(resource)
   if (RESERVED.test(JSON.stringify(resource)))
     throw forbidden('an application cannot use a system or an extension under urn:stele:')
   if (isPatientReported(resource))

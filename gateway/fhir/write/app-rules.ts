@@ -9,6 +9,7 @@
  * 3. `count` charges a patient for the versions that are about to be stored.
  */
 import { requestChart } from '../../../client/actions/request-chart.ts'
+import { ORDERER_ELEMENTS } from '../../../clinical/order-marks.ts'
 import { latestVersion } from '../../../institution/charts/stored-chart.ts'
 import type { JsonObject } from '../../../interop/fhir/json.ts'
 import { judgeInThread } from '../../../interop/labels/document-thread.ts'
@@ -32,14 +33,24 @@ import { noPatient, recordClosed } from './refusals.ts'
 import type { Siblings } from './siblings.ts'
 import type { Deleted } from './withdrawals.ts'
 import { refusing, uuidOf, type Write } from './write.ts'
-import { checkContent, citedBy, patientOf, type Cited } from './app-content.ts'
+import { checkContent, citedBy, patientOf, refusePlaceholders, type Cited } from './app-content.ts'
 import { APPLICATION_LIMITS, ApplicationLimits, checkPatientsResource } from './app-limits.ts'
 import { dropsOrderMark, isOwn, isPatients, mark, markAsRelayed, unmark } from './app-marks.ts'
-import { attributeToWriter, holdsOrder, withoutAttribution, type Writer } from './orders.ts'
+import {
+  attributeToWriter,
+  holdsOrder,
+  kindsReplaced,
+  withoutAttribution,
+  type Writer,
+} from './orders.ts'
+import { readReplaced } from './replaced.ts'
+import type { WriteTarget } from './targets.ts'
 
 /** Each step gives the writes that break a rule their `refusal`. */
 export interface WriteRules {
   admit(writes: readonly Write[]): Promise<void>
+  /** Runs once a write's records are known, and before it is drafted. It throws its refusal. */
+  readonly checkReplaced?: (write: Write, targets: readonly WriteTarget[]) => Promise<void>
   checkTargets(preparation: Preparation): Promise<void>
   count?(preparation: Preparation): Promise<void>
 }
@@ -83,21 +94,38 @@ function describeWriter({ caller, lookups, siblings }: RuleParts): Writer {
  * A member of staff gives her own orders, whereas a system passes on those of others.
  */
 function rulesForOthers(parts: RuleParts): WriteRules {
-  const { context, caller, isRelay } = parts
-  const isPerson = caller.grant.profile.kind === 'clinician' && !isRelay
+  const { context, caller, lookups, isRelay } = parts
+  const { orders } = context.config
+  const isPerson = caller.grant.profile.kind === 'clinician'
   const writer = describeWriter(parts)
   const checkedOrders = new Set<Write>()
+  /** The writes that may replace an order, as they were sent. */
+  const replacing = new Map<Write, JsonObject>()
   return {
     async admit(writes) {
       for (const write of writes) {
         markAsRelayed(write.resource)
-        if (!isPerson || write.refusal || !holdsOrder(write.resource)) continue
-        checkedOrders.add(write)
+        if (!isPerson || write.refusal) continue
         await refusing([write], async () => {
+          if (!write.isCopy) refusePlaceholders(write.resource)
+          if (isRelay) return
           const sent = withoutAttribution(write.resource)
-          write.resource = await attributeToWriter(sent, writer, context.config.orders)
+          if (ORDERER_ELEMENTS.has(write.type)) replacing.set(write, sent)
+          // An update may only complete another's order, which `checkReplaced` can tell.
+          if (!holdsOrder(sent) || (write.isUpdate && replacing.has(write))) return
+          checkedOrders.add(write)
+          write.resource = await attributeToWriter(sent, writer, orders)
         })
       }
+    },
+    async checkReplaced(write, targets) {
+      const sent = replacing.get(write)
+      if (sent === undefined) return
+      const target = targets.find(({ place }) => latestVersion(place) > 0)
+      const replaced = target && (await readReplaced(caller, lookups, target))
+      if (!holdsOrder(sent) && !(replaced && kindsReplaced(write.type, replaced).length > 0)) return
+      checkedOrders.add(write)
+      write.resource = await attributeToWriter(sent, writer, orders, replaced)
     },
     async checkTargets({ targets }) {
       for (const [write, all] of targets) {

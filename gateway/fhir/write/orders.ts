@@ -2,6 +2,8 @@
  * Checks the orders that a person writes, and names her in what she writes (ADR 0150).
  * An order is confirmed if her role may give it, and it names nobody else as its giver.
  */
+import { isDeepStrictEqual } from 'node:util'
+import { saysOnlyWhetherDirectiveExists } from '../../../clinical/directive-presence.ts'
 import { emergencyKindOf } from '../../../clinical/emergency-kind.ts'
 import { listOf, objectOf, textAt, valuesAt, type Json } from '../../../clinical/json.ts'
 import {
@@ -9,6 +11,7 @@ import {
   markUnconfirmed,
   ORDER_SYSTEM,
   ORDERER_ELEMENTS,
+  unconfirmedWriter,
 } from '../../../clinical/order-marks.ts'
 import { withClaimedNames, withTag, WRITER_SYSTEM } from '../../../clinical/order-marks.ts'
 import { foldedWords, nameWords } from '../../../clinical/values.ts'
@@ -23,6 +26,16 @@ export interface Writer {
   readonly reference: string
   /** Finds the Practitioner or PractitionerRole behind a reference, if she may read it. */
   readonly findProvider: (reference: string) => Promise<Json | undefined>
+}
+
+/** The version that a write replaces. */
+export interface Replaced {
+  /** As the gateway serves it. Undefined if the writer cannot read it. */
+  readonly json: Json | undefined
+  /** Its flag on the ledger, which every code status has. */
+  readonly isInSummary?: boolean
+  /** For a patch: the served form of each reference that it has put back into its stored form. */
+  readonly servedAs?: ReadonlyMap<unknown, string>
 }
 
 interface CheckedOrder {
@@ -47,7 +60,8 @@ function classifyOrder(json: Json): OrderKind | 'other' | undefined {
   // The summary shows neither as in force. It does list a request whose intent is `plan`.
   if (isRequest && (json['intent'] === 'proposal' || json['status'] === 'draft')) return 'other'
   if (type === 'MedicationRequest') return 'medicines'
-  if (emergencyKindOf(json) === 'code-status') return 'codeStatus'
+  if (emergencyKindOf(json) === 'code-status' && !saysOnlyWhetherDirectiveExists(json))
+    return 'codeStatus'
   if (isRequest) return 'services'
   return ORDERER_ELEMENTS.has(type) && textAt(json, 'intent').endsWith('order')
     ? 'other'
@@ -133,20 +147,51 @@ async function checkOrder(
   return { resource, fault }
 }
 
+/** The kinds of order that a writer must be allowed to give, to replace this version unmarked. */
+export function kindsReplaced(type: string, { json, isInSummary }: Replaced): OrderKind[] {
+  const kinds = (json ? [json, ...containedIn(json)] : [])
+    .map(classifyOrder)
+    .filter((kind) => kind !== undefined && kind !== 'other')
+  if (kinds.length > 0 || (json && unconfirmedWriter(json) === undefined)) return kinds
+  // It is unknown, or it may be an order that an earlier update has turned into something else.
+  if (type === 'MedicationRequest') return ['medicines']
+  if (SERVICE_TYPE.test(type)) return [isInSummary ? 'codeStatus' : 'services']
+  return type !== 'Task' && (json || isInSummary) ? ['codeStatus'] : []
+}
+
+/** Whether it says only that a confirmed order was carried out. That would end a code status. */
+function onlyCompletes(next: Json, { json: before, servedAs }: Replaced): boolean {
+  if (before === undefined || unconfirmedWriter(before) !== undefined) return false
+  if (next['status'] !== 'completed' || classifyOrder(before) === 'codeStatus') return false
+  if (/^(?:draft|cancelled|revoked|stopped|entered-in-error)$/.test(textAt(before, 'status')))
+    return false
+  const contentOf = ({ id: _id, meta: _meta, status: _status, ...rest }: Json): unknown =>
+    JSON.parse(JSON.stringify(rest), (name, value: unknown) =>
+      name === 'reference' ? (servedAs?.get(value) ?? value) : value,
+    )
+  return isDeepStrictEqual(contentOf(next), contentOf(withoutAttribution(before)))
+}
+
 /**
- * Returns the resource with its writer's name, and marked if it is or contains an unconfirmed order.
- * Throws a 403 instead if the gateway refuses such orders.
+ * Returns the resource with its writer's name, and marked if it is or contains an unconfirmed order,
+ * or replaces an order that she may not give. Throws a 403 instead if the gateway refuses such orders.
  */
 export async function attributeToWriter(
   json: Json,
   writer: Writer,
   config: OrdersConfig = {},
+  replaced?: Replaced,
 ): Promise<Json> {
+  const tag = { system: WRITER_SYSTEM, code: 'clinician', display: writer.name }
+  if (replaced && onlyCompletes(json, replaced)) return withTag(json, tag)
   const own = await checkOrder(json, json, writer, config)
   const parts: CheckedOrder[] = []
   for (const each of containedIn(json)) parts.push(await checkOrder(each, json, writer, config))
-  const fault = [own, ...parts].find((each) => each.fault)?.fault
-  const tag = { system: WRITER_SYSTEM, code: 'clinician', display: writer.name }
+  const earlier = replaced ? kindsReplaced(textAt(json, 'resourceType'), replaced) : []
+  const beyondHer = earlier.find((kind) => findRoleFault(kind, writer, config))
+  const fault = beyondHer
+    ? `only a role that may ${ACTIONS[beyondHer]} can change this record (the gateway's setting orders.${beyondHer}); create a new request with the intent proposal`
+    : [own, ...parts].find((each) => each.fault)?.fault
   if (fault === undefined) return withTag(json, tag)
   if (config.refuseUnconfirmed) throw forbidden(fault)
   const contained = parts.map((each) =>

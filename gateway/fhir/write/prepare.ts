@@ -38,6 +38,10 @@ import { keepLevels } from './left-out.ts'
 const AT_ONCE = 8
 
 export interface PrepareParts {
+  /** May mark the write's resource, or throw its refusal. */
+  readonly checkReplaced?:
+    | ((write: Write, targets: readonly WriteTarget[]) => Promise<void>)
+    | undefined
   readonly context: GatewayContext
   readonly lookups: Lookups
   readonly ids: ChosenIds
@@ -90,6 +94,7 @@ export class Preparation {
         found.push(await findTarget(homed, chart, { lookups, takesAnyId, keepsPatient }))
       }
       const { write } = homed
+      await this.#parts.checkReplaced?.(write, found)
       if (found[0]!.keeps && write.condition === undefined)
         this.warn(write, `it exists, and stays as it is without the scope ${write.type}.u`)
       this.targets.set(write, found)

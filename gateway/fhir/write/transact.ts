@@ -333,6 +333,7 @@ class Run {
   #prepareParts(patients: Patients): PrepareParts {
     const { security = [], isImport = false, patient } = this.#options
     return {
+      checkReplaced: this.rules.checkReplaced,
       context: this.#context,
       lookups: this.#lookups,
       ids: new ChosenIds(this.#context, this.#caller, this.#lookups),
