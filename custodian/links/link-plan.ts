@@ -2,6 +2,7 @@
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import type { Descriptor } from '../../client/packs/descriptor.ts'
 import { divideLabels, type EntryLabels } from '../../client/packs/plan-packs.ts'
+import type { Institution } from '../../institution/core/institution.ts'
 import type { PackParts } from '../../institution/charts/stored-chart.ts'
 import { flagsOf, recordIdOf, tagsOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
 import { decodeFlags, type LabelKind } from '../../primitives/calls/pack-labels.ts'
@@ -10,6 +11,7 @@ import { BACKUP_TIMES } from '../backup/backups.ts'
 
 /** What it takes to store a new version. */
 export interface NameParts extends PackParts {
+  readonly door: Institution['door']
   readonly signal: AbortSignal
 }
 

@@ -11,12 +11,14 @@ import type { EntryInput } from '../../client/packs/plan-packs.ts'
 import { resourceOf } from '../../clinical/json.ts'
 import { readMemo, withMemo } from '../../custodian-api/labels/memo.ts'
 import { decodeNote, encodeNote, keyedDigest } from '../../institution/charts/entry-note.ts'
+import { otherAccounts } from '../../institution/charts/merged-charts.ts'
 import { hasStayCopy, openStayCopy, stayCopySealer } from '../../institution/charts/stay-copies.ts'
 import { readStoredChart, type StoredChart } from '../../institution/charts/stored-chart.ts'
 import { KEEPS_DISPLAY } from '../../institution/writes/named-targets.ts'
 import { UNKNOWN_RECORD, withPlaceholders } from '../../institution/links/placeholders.ts'
 import { appendEntries } from '../../institution/writes/chart-writes.ts'
 import { collectionRule } from '../../institution/writes/collection.ts'
+import { refusedFinder, type FindRefused } from '../../institution/writes/refused-names.ts'
 import { distinct, fitsInEntry } from '../../institution/links/chart-links.ts'
 import { findNamedReferences } from '../../interop/fhir/displays.ts'
 import { flagsOf, historyOf, newestOf } from '../../primitives/calls/chart-log.ts'
@@ -25,6 +27,7 @@ import { NAMED_MAX, type VersionLimit } from '../../primitives/calls/charts.ts'
 import { decodeFlags, firstHalf } from '../../primitives/calls/pack-labels.ts'
 import { hasTag, linkedFold, madeFrom } from '../../primitives/calls/record-links.ts'
 import { groupBy } from '../../primitives/group-by.ts'
+import { memoize } from '../../primitives/memoize.ts'
 import type { Random } from '../../primitives/ports.ts'
 import { retry } from '../../primitives/retry.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
@@ -47,6 +50,19 @@ const isCurrent = ({ entry }: NamingVersion): boolean =>
   entry.state === 'live' && entry === newestOf(entry)
 const mentionedIn = (versions: readonly NamingVersion[]): ChartEntry[] =>
   versions.flatMap(({ mentions }) => mentions.flatMap((each) => each?.entries ?? []))
+const namesRefused = (versions: readonly NamingVersion[]): boolean =>
+  versions.some(({ mentions }) => mentions.some((each) => each?.entries.length === 0))
+
+/** Reads her limits only once a record is missing. */
+function lazyFinder(parts: NameParts, { log, tagKey }: AccountToLink): FindRefused {
+  const { subject } = log.chart
+  const load = memoize<void, Promise<FindRefused>>(async () => {
+    const rules = await collectionRule(parts, subject)
+    const others = await otherAccounts(parts, subject)
+    return refusedFinder(parts, { subject, tags: createTagDictionary(tagKey), rules, others })
+  })
+  return async (missing, kinds) => (await load())(missing, kinds)
+}
 
 /** Returns the relabellings that mark the versions whose named record may still come. */
 export async function rewriteNames(
@@ -61,12 +77,13 @@ export async function rewriteNames(
     if (chart.isClosed) continue
     const names = new StoredNames(
       [source, ...accounts.filter((each) => each !== source)],
-      async () => (await collectionRule(parts, chart.subject)).length > 0,
+      lazyFinder(parts, source),
     )
     const records = await names.find(since)
     const naming = records.map((versions) => versions.filter(hasMention))
     const hasChanged = (versions: readonly NamingVersion[]): boolean =>
       versions.some((each) => isCurrent(each) || each.entry.changedAt > since) ||
+      namesRefused(versions) ||
       mentionedIn(versions).some((each) => each.changedAt > since || each.state !== 'live')
     if (canLimit) await sendLimits(parts, source, naming.filter(hasChanged))
     const due = naming.flat().filter((each) => isCurrent(each) && keepsItsLinks(source, each.entry))
@@ -94,9 +111,8 @@ function planLimit({ log }: AccountToLink, versions: readonly NamingVersion[]): 
     (a, b) => Number(a.state === 'live') - Number(b.state === 'live'),
   )
   const keys = distinct(closedFirst.map(({ key }) => key))
-  const lacksOne = versions.some(({ mentions }) => mentions.some((it) => it?.entries.length === 0))
   // A key that no record has leaves the versions to the patient alone.
-  const isWhole = keys.length <= NAMED_MAX && !lacksOne
+  const isWhole = keys.length <= NAMED_MAX && !namesRefused(versions)
   const named = isWhole ? keys : [...keys.slice(0, NAMED_MAX - 1), firstHalf(UNKNOWN_RECORD)]
   return { record: recordIdOf(log.chart, last), upTo: last.version, named }
 }

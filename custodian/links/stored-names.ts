@@ -11,6 +11,7 @@ import { writtenBy } from '../../institution/charts/resource-entry.ts'
 import { findInAccounts, KEEPS_DISPLAY } from '../../institution/writes/named-targets.ts'
 import { NamedTargets } from '../../institution/writes/named-targets.ts'
 import type { Citer, StoredTarget } from '../../institution/writes/named-targets.ts'
+import type { FindRefused } from '../../institution/writes/refused-names.ts'
 import { UNKNOWN_RECORD } from '../../institution/links/placeholders.ts'
 import { findNamedReferences, hasPrivateName } from '../../interop/fhir/displays.ts'
 import type { NamedReference } from '../../interop/fhir/displays.ts'
@@ -19,6 +20,7 @@ import { localName } from '../../interop/fhir/references.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { undoneBy } from '../../primitives/calls/announcements.ts'
 import { newestOf, recordIdOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { LABEL_KINDS } from '../../primitives/calls/pack-labels.ts'
 import { hasTag } from '../../primitives/calls/record-links.ts'
 import { memoize } from '../../primitives/memoize.ts'
 import { RESOURCE_TYPES } from '../../primitives/resource-types.ts'
@@ -27,6 +29,8 @@ import type { AccountToLink } from './link-plan.ts'
 import { readSenderNames } from './sender-names.ts'
 import { StoredAccount } from './stored-account.ts'
 
+/** Earlier releases noted no refusals, so a record that their versions miss may have had any code. */
+const KINDS_BUT_CODE = LABEL_KINDS.filter((kind) => kind !== 'code')
 const FILE_TYPES = ['Binary']
 const PRIVATE_TYPES = RESOURCE_TYPES.filter(hasPrivateName)
 
@@ -58,16 +62,16 @@ export class StoredNames {
   isComplete = true
   readonly #sources: readonly AccountToLink[]
   readonly #targets: readonly NamedTargets[]
-  readonly #limitsCollection: () => Promise<boolean>
+  readonly #findRefused: FindRefused
 
   /** It looks at the first of `sources`. The others are the accounts that are merged with it. */
-  constructor(sources: readonly AccountToLink[], limitsCollection: () => Promise<boolean>) {
+  constructor(sources: readonly AccountToLink[], findRefused: FindRefused) {
     this.account = new StoredAccount(sources[0]!)
     this.#sources = sources
     this.#targets = sources.map(
       ({ log, tagKey }) => new NamedTargets(log, createTagDictionary(tagKey)),
     )
-    this.#limitsCollection = memoize<void, Promise<boolean>>(limitsCollection)
+    this.#findRefused = findRefused
   }
 
   /** Returns the versions with such displays, by record and oldest first. */
@@ -127,8 +131,9 @@ export class StoredNames {
     for (const named of citing.references) {
       const targets = await this.#findTargets(named, entry, citing)
       if (targets === undefined) {
-        const mayBeRefused = await this.#limitsCollection()
-        mentions.push(mayBeRefused ? { record: UNKNOWN_RECORD, entries: [] } : undefined)
+        const isMarked = hasTag(entry, this.account.tagOf(KEEPS_DISPLAY))
+        const refused = await this.#findRefused([named], isMarked ? LABEL_KINDS : KINDS_BUT_CODE)
+        mentions.push(refused.has(named) ? { record: UNKNOWN_RECORD, entries: [] } : undefined)
         isWaiting = true
         continue
       }

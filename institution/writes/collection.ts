@@ -19,7 +19,7 @@ import type { Institution } from '../core/institution.ts'
 import { InputLinks } from '../links/input-links.ts'
 import { otherAccounts } from '../charts/merged-charts.ts'
 import type { RecordScope } from '../charts/record-lookup.ts'
-import { resourceEntry, taggerOf, typeAndCodes } from '../charts/resource-entry.ts'
+import { resourceEntry, taggerOf, typeAndCodes, type Tagger } from '../charts/resource-entry.ts'
 import { sharesRows } from '../charts/row-rounds.ts'
 import { askedChart, readStoredChart } from '../charts/stored-chart.ts'
 import { retry } from '../core/retry.ts'
@@ -36,7 +36,7 @@ interface Asker extends SharedAnswers {
 }
 
 /** Each rule goes by the tags of `owner`: the patient's account, or one that is merged with it. */
-type Rules = readonly { readonly owner: Uint8Array; readonly isRefused: Refusal }[]
+export type Rules = readonly { readonly owner: Uint8Array; readonly isRefused: Refusal }[]
 
 /** A network without directives, or another institution's patient, for whom the ledger will decide. */
 const UNLISTED = ['UPGRADE_VOTE_MISSING', 'RPC_METHOD_UNKNOWN', 'RPC_NOT_FOUND']
@@ -85,7 +85,10 @@ async function rulesOf(parts: Asker, subject: Uint8Array): Promise<Rules> {
 }
 
 /** Decides as the ledger will. */
-function refusalOf({ client, member }: Asker, directives: readonly DirectiveTerms[]): Refusal {
+export function refusalOf(
+  { client, member }: Asker,
+  directives: readonly DirectiveTerms[],
+): Refusal {
   const account = client.signer().id
   const matcher = directiveMatcher(directives, {
     timeMs: BigInt(client.nowMs()),
@@ -133,11 +136,7 @@ export async function collectable(
   const citing = chart ? await withErasedLevels(chart, scope, resources) : resources
   const final = await new EarlierLabels(scope, parts, others).preview(citing)
   const verdicts = rules.map(async ({ owner, isRefused }) => {
-    // An erased account has no tag key, and then no tag of its refusals matches.
-    const key = equalBytes(owner, scope.subject)
-      ? undefined
-      : await retry(parts.client, () => parts.door.tagKey(owner))
-    const tagOf = taggerOf(key ? createTagDictionary(key) : scope.tags)
+    const tagOf = await taggerFor(parts, scope, owner)
     const labelling = { source: scope.source, tagOf, resolve }
     return final.map((resource) => {
       if (format === 2)
@@ -151,6 +150,16 @@ export async function collectable(
   const forbidden = new Set(resources.filter((_, at) => refused.some((each) => each[at])))
   const following = new InputLinks(resources).following(forbidden)
   return resources.filter((each) => !forbidden.has(each) && !following.has(each))
+}
+
+/** For the rules of `owner`. An erased account has no tag key, and then none of its tags matches. */
+export async function taggerFor(
+  { client, door }: Pick<Institution, 'client' | 'door'>,
+  { subject, tags }: Pick<RecordScope, 'subject' | 'tags'>,
+  owner: Uint8Array,
+): Promise<Tagger> {
+  const key = equalBytes(owner, subject) ? undefined : await retry(client, () => door.tagKey(owner))
+  return taggerOf(key ? createTagDictionary(key) : tags)
 }
 
 /** Resolves references among `resources`, including those that are then left out. */

@@ -19,7 +19,8 @@ import { EarlierLabels, type Need, type OpenRecord } from './earlier-labels.ts'
 import { requireTagKey } from '../enrolment/identity-check.ts'
 import type { Institution } from '../core/institution.ts'
 import { otherAccounts } from '../charts/merged-charts.ts'
-import { areAwaited } from './input-names.ts'
+import { areAwaited, keepsDisplays } from './input-names.ts'
+import { noteRefused, refusedFinder } from './refused-names.ts'
 import { planEntries, type PackImportOptions, type VersionPlan } from './pack-import.ts'
 import { seemPlain } from './plain-citations.ts'
 import { importResources, type StoredRecord } from './record-import.ts'
@@ -182,6 +183,7 @@ export class ImportRun {
     const labels = new EarlierLabels(scope, this.parts)
     const allowed = await this.#allowed(scope, selected, 1)
     await labels.leaveOut(without(selected, allowed))
+    await noteRefused(this.parts, scope.subject, without(selected, allowed))
     const resources = await labels.apply(allowed)
     this.refused += selected.length - resources.length
     this.countOffered(scope.subject, resources)
@@ -212,10 +214,12 @@ export class ImportRun {
     const citing = await withErasedLevels(before, scope, own)
     const ofForbidden = await labels.leaveOut(basis.forbidden ?? [])
     const { allowed, needs } = await this.#withoutForbidden(scope, labels, citing, basis)
+    const refused = [...(basis.forbidden ?? []), ...without(citing, allowed)]
+    await noteRefused(parts, subject, refused)
 
     // 2. Raise each resource to the level of what it cites, even if that is left out.
-    const hasLimits = (await collectionRule(parts, subject)).length > 0
-    if (hasLimits || before.log.chart.lastErasure >= 0) labels.markResources()
+    const rules = await collectionRule(parts, subject)
+    if (rules.length > 0 || before.log.chart.lastErasure >= 0) labels.markResources()
     const isPartial = allowed.length < own.length || ofForbidden.length > 0
     const isAssumed =
       others.length === 0 && !isPartial && (await this.#seemPlain(parts, scope, allowed))
@@ -224,13 +228,13 @@ export class ImportRun {
     const areFinal = atRevision === undefined && !isAssumed
     if (areFinal) this.countOffered(subject, labels.resources)
 
-    let wereAwaited = false
+    let wereAwaited = refused.length > 0 && (others.length > 0 || keepsDisplays(before, scope))
     const write = async (chart: StoredChart): Promise<VersionPlan['closed']> => {
       // 3. Plan the versions that the chart lacks, unless a preview has done so.
       const planned = await planEntries(chart, scope, recognise(labels.resources), {
         ...this.#callbacks(subject),
         resolve: allowed.length < own.length ? resolverAmong(own, resolve) : resolve,
-        limitsCollection: async () => (await collectionRule(parts, subject)).length > 0,
+        findRefused: refusedFinder(parts, { ...scope, rules, others }),
         describe: (resource, entry) => labels.describe(resource, entry, route.tagKey),
         onStored: (resource, stored) => {
           labels.stored(resource)
@@ -260,7 +264,7 @@ export class ImportRun {
     else this.stillOpen.push(await this.#finish(scope, labels, erased as PlannedResource[]))
     if (!sharesLater) await this.shareLabels([subject, ...others])
 
-    // 6. Take the new records' names out of those that came before them.
+    // 6. Take the names of new and refused records out of those that came before them.
     if (wereAwaited) await retry(parts.client, () => this.parts.door.removeNames({ subject }))
   }
 
@@ -286,10 +290,15 @@ export class ImportRun {
     const others = await otherAccounts(this.parts, scope.subject)
     const labels = new EarlierLabels(scope, this.parts, others)
     const needs = await labels.leaveOut(await withErasedLevels(chart, scope, resources))
+    const refused = without(resources, await this.#allowed(scope, resources, 2))
+    await noteRefused(this.parts, scope.subject, refused)
     // A remnant without a level closes nothing yet, and is backed up in the background.
-    if (needs.length === 0) return
-    await this.#closeStoredVersions(scope, needs)
-    await this.closeCiters(route)
+    if (needs.length > 0) {
+      await this.#closeStoredVersions(scope, needs)
+      await this.closeCiters(route)
+    }
+    if (refused.length > 0 && (others.length > 0 || keepsDisplays(chart, scope)))
+      await retry(this.parts.client, () => this.parts.door.removeNames({ subject: scope.subject }))
   }
 
   /** Raises the records of an account, and of those merged with it, to what the custodian knows. */

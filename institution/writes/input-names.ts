@@ -28,7 +28,8 @@ import { parseResource } from '../tombstones/fingerprints.ts'
 import { citableNames } from '../links/input-links.ts'
 import { awaitsRecord, KEEPS_DISPLAY } from './named-targets.ts'
 import { findInAccounts, NamedTargets, type StoredTarget } from './named-targets.ts'
-import { UNKNOWN_RECORD, withPlaceholders } from '../links/placeholders.ts'
+import { UNKNOWN_RECORD, withPlaceholders, type NamedRecord } from '../links/placeholders.ts'
+import type { FindRefused } from './refused-names.ts'
 
 /** Further missing records are left to the custodian's next pass. */
 const AWAITED_MAX = 16
@@ -43,7 +44,7 @@ export interface NamingInput {
   /** Also knows the resources that were left out before, such as practitioners. */
   readonly resolve: Resolver
   /** If the patient forbids collecting something, a missing record may be a refused one. */
-  readonly limitsCollection: (() => Promise<boolean>) | undefined
+  readonly findRefused: FindRefused | undefined
   /** The tags of a resource's links. An original opens only with the records that they list. */
   readonly findLinks: (resource: FhirResource) => readonly Uint8Array[]
   readonly by: Authorship | undefined
@@ -59,7 +60,7 @@ export interface Unnamed {
 type Written = FhirResource & { readonly by?: Authorship }
 
 type Outcome =
-  | { readonly kind: 'not clinical' | 'not found' }
+  | { readonly kind: 'not clinical' | 'uncertain' | 'not found' }
   | { readonly kind: 'replace' | 'untitled'; readonly record: Uint8Array }
   | ({ readonly kind: 'stored' } & StoredTarget)
 
@@ -77,8 +78,7 @@ export async function takeOutNames(
   const results = new Map<FhirResource, Unnamed>()
   if (naming.length === 0) return results
 
-  const limitsCollection = (await input.limitsCollection?.()) === true
-  const judge = outcomeFinder(input, await openAccounts(input), limitsCollection)
+  const judge = outcomeFinder(input, await openAccounts(input))
   const judged = naming.map(({ resource, json, references }) => {
     const linked = new Set(input.findLinks(resource).map(toHex))
     const outcomes = references
@@ -89,11 +89,18 @@ export async function takeOutNames(
   })
   const stored = judged.flatMap(({ outcomes }) => outcomes.filter((each) => each.kind === 'stored'))
   const titled = await findTitled(input.chart, stored)
+  const refused = await input.findRefused?.(
+    judged.flatMap(({ outcomes }) => outcomes.filter(({ kind }) => kind === 'not found')),
+  )
   for (const { resource, json, outcomes } of judged) {
-    const replaced = outcomes
-      .filter((each) => 'record' in each)
-      .filter(({ kind, record }) => kind === 'replace' || titled.has(toHex(record)))
-    const missing = outcomes.filter(({ kind, reference }) => kind === 'not found' && reference)
+    const replaced = outcomes.flatMap((each): NamedRecord[] => {
+      if (refused?.has(each)) return [{ ...each, record: UNKNOWN_RECORD }]
+      if (!('record' in each)) return []
+      return each.kind === 'replace' || titled.has(toHex(each.record)) ? [each] : []
+    })
+    const missing = outcomes.filter(
+      (each) => !('record' in each) && each.reference && !refused?.has(each),
+    )
     const awaited = missing.slice(0, AWAITED_MAX).map(({ reference }) => awaitsRecord(reference))
     results.set(resource, {
       content: replaced.length > 0 ? withPlaceholders(resource.bytes, json, replaced) : undefined,
@@ -102,6 +109,9 @@ export async function takeOutNames(
   }
   return results
 }
+
+export const keepsDisplays = ({ log }: StoredChart, { tags }: RecordScope): boolean =>
+  everTagged(log, tags.tagOf(KEEPS_DISPLAY)).length > 0
 
 /** Whether a stored version has the display of one of these new records. */
 export function areAwaited(
@@ -131,7 +141,6 @@ async function openAccounts({ chart, scope }: NamingInput): Promise<NamedTargets
 function outcomeFinder(
   { chart, scope, resources, closed, resolve, by }: NamingInput,
   accounts: readonly NamedTargets[],
-  limitsCollection: boolean,
 ): (named: NamedReference, from: Written) => Outcome {
   const findInInput = inputFinder(resources)
   const judgeInInput = memoize((known: KnownResource): Outcome => {
@@ -150,8 +159,8 @@ function outcomeFinder(
     const account = (from.by ?? by)?.writerAccount
     const writer = account ? writtenBy(account) : ({ kind: 'source', ...scope.source } as const)
     const [target] = findInAccounts(accounts, named, { writer, fullUrl: from.reference })
-    if (target === undefined && limitsCollection) return { kind: 'replace', record: UNKNOWN_RECORD }
-    if (target?.isCertain !== true) return { kind: 'not found' }
+    if (target === undefined) return { kind: 'not found' }
+    if (!target.isCertain) return { kind: 'uncertain' }
     if (target.entry.state !== 'live') return { kind: 'replace', record: target.record }
     return { kind: 'stored', ...target }
   }

@@ -22,6 +22,7 @@ import { encodeNote, keyedDigest } from '../charts/entry-note.ts'
 import type { ChartLinks } from '../links/chart-links.ts'
 import type { Linkable } from '../links/input-links.ts'
 import { takeOutNames, type Unnamed } from './input-names.ts'
+import type { FindRefused } from './refused-names.ts'
 import { applyLinks } from '../links/left-out.ts'
 import { secretOf, type RecordScope } from '../charts/record-lookup.ts'
 import { recordIdIn } from '../charts/record-names.ts'
@@ -48,8 +49,8 @@ export interface PackImportOptions {
   readonly resolve?: Resolver | undefined
   /** Gives the descriptor to store in place of the entry's own. */
   readonly describe?: ((resource: FhirResource, entry: EntryInput) => Uint8Array) | undefined
-  /** Tells whether the patient forbids collecting something. */
-  readonly limitsCollection?: () => Promise<boolean>
+  /** Tells which references name what the patient forbids collecting. */
+  readonly findRefused?: FindRefused
   /** Who writes. Default: the source. */
   readonly by?: Authorship | undefined
   /** The resources hold only at this revision of the chart. See `changeChart`. */
@@ -262,7 +263,7 @@ export async function planEntries(
       resolve,
       by: options.by,
       closed: new Set(plan.closed.map(({ resource }) => resource)),
-      limitsCollection: options.limitsCollection,
+      findRefused: options.findRefused,
       findLinks: (resource) => plan.links.withTags(resource, []),
     },
     plan.versions.map(({ known }) => known.resource),

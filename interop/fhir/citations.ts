@@ -154,6 +154,6 @@ export function namesOf({ resourceType, resource, reference, id, key }: Omit<Cit
   return [...names]
 }
 
-function identifierName(type: string | undefined, { system, value }: Identifier): string {
+export function identifierName(type: string | undefined, { system, value }: Identifier): string {
   return `${type ?? ''}?identifier=${systemKey(system)}|${value}`
 }

@@ -237,6 +237,15 @@ const CASES = {
     await isNotNamed(t, her)
   },
 
+  async 'the forbidden diagnosis comes after the prescription'(t, her) {
+    await her.refuse({ actions: ['collect'], codes: [CODING] })
+    await put(her.prescription)
+    t.match(await her.stored(), NAMED, 'nothing shows yet that the limit covers it')
+    await assert.rejects(put(her.condition), /403/)
+    await her.rewritten()
+    await isNotNamed(t, her)
+  },
+
   async 'release 0.4.0 stored both, and she forbids collecting any more'(t, her) {
     const entries = entriesByUrn(her)
     await storeAsReleased(her, entries)

@@ -3,9 +3,17 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
 import { fillNames } from '../../client/charts/record-names.ts'
+import { compileDirective } from '../../client/directives/choices.ts'
+import { LabelGraph } from '../../custodian-api/labels/graph.ts'
 import { withPlaceholders } from '../../institution/links/placeholders.ts'
+import { refusalOf } from '../../institution/writes/collection.ts'
+import { noteRefused, refusedFinder } from '../../institution/writes/refused-names.ts'
 import { findNamedReferences } from '../../interop/fhir/displays.ts'
 import { phraseReplacer } from '../../interop/fhir/narrative-phrases.ts'
+import { planImport } from '../../interop/fhir/plan.ts'
+import { memorySpool } from '../../interop/fhir/resource-store.ts'
+import { createLabeller } from '../../interop/labels/labeller.ts'
+import { createTagDictionary } from '../../privacy/tags.ts'
 
 const record = new Uint8Array(32).fill(7)
 
@@ -81,4 +89,61 @@ t.test("a name is text in a narrative, and the record's own drug stays there", a
   )
   t.equal(JSON.parse(filled(stored)).text.div, '<div>Warfarin for […]</div>')
   t.equal(JSON.parse(filled(stored, '<b>"')).text.div, '<div>Warfarin for &#60;b&#62;&#34;</div>')
+})
+
+t.test('only a narrative is filled', async (t) => {
+  const placeholder = `[urn:stele:name-of:${'a'.repeat(64)}]`
+  const code = { text: `"div":"${placeholder}` }
+  const saying = (name) => JSON.stringify({ text: { div: `<p id="a">${name}</p>\\` }, code })
+  t.equal(filled(Buffer.from(saying(placeholder)), 'Gout'), saying('Gout'))
+})
+
+t.test('a limit on collection takes only the names of what it refuses', async (t) => {
+  const tags = createTagDictionary(record)
+  const client = { signer: () => ({ id: record }), nowMs: () => 1 }
+  let graph = new LabelGraph()
+  const door = {
+    async addLabels({ labels, isPreview }) {
+      const next = LabelGraph.of(labels, graph)
+      if (!isPreview) graph = next
+      return next.about(labels.resources)
+    },
+  }
+  const identifier = { system: 'urn:test', value: 'g-1' }
+  const fullUrl = 'urn:uuid:0c3151bd-1cbf-4d64-b04d-cd9187a4c6e0'
+  const missing = findNamedReferences({
+    reasonReference: [
+      { reference: 'Procedure/1', display: 'Mechanical mitral valve' },
+      { reference: 'Condition/2', display: 'Opioid dependence' },
+      { reference: 'Condition/3', display: 'Gout' },
+      { reference: fullUrl, display: 'Gout' },
+      { identifier, display: 'Gout' },
+    ],
+  })
+  async function dropped(limit, kinds) {
+    const terms = compileDirective({ effect: 'deny', actions: ['collect'], ...limit }, tags, 0)
+    const rules = [{ owner: record, isRefused: refusalOf({ client, member: 1 }, [terms]) }]
+    const find = refusedFinder({ client, door }, { subject: record, tags, rules, others: [] })
+    return [...(await find(missing, kinds))].map((each) => missing.indexOf(each))
+  }
+  const gout = { codes: [{ system: 'http://snomed.info/sct', code: '90560007' }] }
+  t.same(await dropped({ topics: ['substance-use'] }), [1])
+  t.same(await dropped({ types: ['Procedure'] }), [0])
+  t.same(await dropped(gout), [])
+  t.same(await dropped(gout, []), [0, 1, 2, 3, 4], 'where the code may have been any')
+
+  const subject = { reference: 'Patient/1' }
+  const resource = { resourceType: 'Condition', id: '3', identifier: [identifier], subject }
+  const bundle = { resourceType: 'Bundle', type: 'collection', entry: [{ fullUrl, resource }] }
+  async function* open() {
+    yield Buffer.from(JSON.stringify(bundle))
+  }
+  const plan = await planImport([{ name: 'input', open }], {
+    labeller: createLabeller(),
+    spool: memorySpool(),
+  })
+  await noteRefused({ client, door }, record, plan.allResources())
+  t.same(await dropped(gout), [2, 3, 4], 'a refused record at level N, by each of its names')
+  t.equal(graph.levelUnder(['Condition/3']), 0)
+  t.notMatch(JSON.stringify([...graph.items()]), /Condition|urn:/)
 })

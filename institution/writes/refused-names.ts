@@ -1,0 +1,108 @@
+/**
+ * Tells whether a reference to a missing record names something that the patient forbids collecting.
+ * A refused record leaves a verdict under the hash of each of its names, with the qualifier `refused`.
+ * No resource cites those, so they change no level.
+ */
+import { hashName, QUALIFIER } from '../../custodian-api/labels/names.ts'
+import type { RememberedVerdict } from '../../custodian-api/patients/patient-file.ts'
+import { identifierName, referenceNames } from '../../interop/fhir/citations.ts'
+import { coarseClass } from '../../interop/fhir/classes.ts'
+import type { NamedReference } from '../../interop/fhir/displays.ts'
+import { topicFacets } from '../../interop/fhir/facets.ts'
+import type { PlannedResource } from '../../interop/fhir/plan.ts'
+import { localName } from '../../interop/fhir/references.ts'
+import type { Labeller } from '../../interop/labels/labeller.ts'
+import { LABEL_KINDS, type LabelKind } from '../../primitives/calls/pack-labels.ts'
+import { memoize } from '../../primitives/memoize.ts'
+import type { RecordScope } from '../charts/record-lookup.ts'
+import { instanceOf, typeAndCodes } from '../charts/resource-entry.ts'
+import type { Institution } from '../core/institution.ts'
+import { retry } from '../core/retry.ts'
+import { citableNames } from '../links/input-links.ts'
+import { taggerFor, type Rules } from './collection.ts'
+
+type Parts = Pick<Institution, 'client' | 'door'>
+
+interface LimitedChart extends Pick<RecordScope, 'subject' | 'tags'> {
+  readonly rules: Rules
+  /** The accounts that are merged with it. */
+  readonly others: readonly Uint8Array[]
+}
+
+/** Returns those whose displays must go. A limit by a kind of label outside `kinds` counts as met. */
+export type FindRefused = (
+  missing: readonly NamedReference[],
+  kinds?: readonly LabelKind[],
+) => Promise<ReadonlySet<NamedReference>>
+
+const loadLabeller = memoize<void, Promise<Labeller>>(async () =>
+  (await import('../../interop/labels/labeller.ts')).createLabeller(),
+)
+
+const asRefused = (names: readonly string[]): string[] =>
+  [...new Set(names)]
+    .filter((name) => name !== '' && !QUALIFIER.test(name))
+    .map((name) => hashName(`refused ${name}`))
+
+export async function noteRefused(
+  { client, door }: Parts,
+  subject: Uint8Array,
+  resources: readonly PlannedResource[],
+): Promise<void> {
+  if (resources.length === 0) return
+  const names = resources.flatMap((each) => [
+    localName(each.reference),
+    ...citableNames(each),
+    ...each.citedAs,
+    ...(each.alsoCitedAs ?? []),
+  ])
+  const verdicts = asRefused(names).map((name): RememberedVerdict => ({
+    name,
+    confidentiality: 'N',
+    sensitivities: [],
+  }))
+  const labels = { verdicts, resources: [] }
+  await retry(client, () => door.addLabels({ subject, labels, isPreview: false }))
+}
+
+/** Asks what a resource would inherit if it cited the verdicts of each reference. */
+async function findNoted(
+  { client, door }: Parts,
+  subject: Uint8Array,
+  missing: readonly NamedReference[],
+): Promise<NamedReference[]> {
+  const resources = missing.map(({ reference, identifier, type }, at) => {
+    const byIdentifier = identifier ? [identifierName(type, identifier)] : []
+    const cites = asRefused([localName(reference), ...referenceNames(reference), ...byIdentifier])
+    return { source: '', name: `${at}`, citedAs: [], cites, storedAt: null, keys: [] }
+  })
+  const asked = { subject, labels: { verdicts: [], resources }, isPreview: true }
+  const { inherited } = await retry(client, () => door.addLabels(asked))
+  return inherited.map(({ resource }) => missing[Number(resource.name)]!)
+}
+
+/** A reference counts if its record was refused, or if its type, id or words meet a limit. */
+export function refusedFinder(parts: Parts, chart: LimitedChart): FindRefused {
+  return async (missing, kinds = LABEL_KINDS) => {
+    if (chart.rules.length === 0 || missing.length === 0) return new Set()
+    const accounts = [chart.subject, ...chart.others]
+    const noted = await Promise.all(accounts.map((each) => findNoted(parts, each, missing)))
+    const refused = new Set(noted.flat())
+    const labeller = await loadLabeller()
+    for (const { owner, isRefused } of chart.rules) {
+      const tagOf = await taggerFor(parts, chart, owner)
+      for (const named of missing) {
+        const { type, reference, display: text } = named
+        const { confidentiality, sensitivities } = labeller.judge('Condition', { code: { text } })
+        const tags = [
+          ...(type ? typeAndCodes(type, []) : []),
+          ...(reference ? [instanceOf(localName(reference))] : []),
+          ...topicFacets(sensitivities),
+        ].map(tagOf)
+        const labels = { class: coarseClass(type ?? '', {}), confidentiality, tags }
+        if (isRefused(labels, kinds)) refused.add(named)
+      }
+    }
+    return refused
+  }
+}
