@@ -322,6 +322,31 @@ t.test('only an administrator renames a person, and entries keep their name', LO
   t.same(await trail(), { listed: ['Siri Aas', 'Siri Vik'], stated: ['Siri Aas', 'Siri Vik'] })
 })
 
+t.test("a nurse's update is judged by the order that it replaces", LONG, async (t) => {
+  const { account, client } = await newAccount('patient')
+  const rule = { effect: 'permit', actors: [{ member: MEMBER }], purposes: ['TREAT'] }
+  await setDirective(client, compileDirective(rule, undefined, Date.now()))
+  const doctor = await staff('toth', 'Imre Toth', 'physician')
+  const nurse = await staff('aalto', 'Tove Aalto', 'nurse')
+  const { json: order } = await doctor('POST', 'MedicationRequest', {
+    resourceType: 'MedicationRequest',
+    status: 'active',
+    intent: 'order',
+    subject: { reference: `Patient/${toHex(account)}` },
+    medicationCodeableConcept: { text: 'Amoxicillin' },
+    requester: { display: 'Imre Toth' },
+  })
+  const path = `MedicationRequest/${order.id}`
+  async function update(change) {
+    const { json: before } = await nurse('GET', path)
+    const { json } = await nurse('PUT', path, { ...before, ...change })
+    return [json.requester?.display, ...json.meta.tag.map(({ display }) => display)]
+  }
+  t.same(await update({ status: 'completed' }), ['Imre Toth', 'Tove Aalto'])
+  const proposal = await update({ intent: 'proposal', requester: undefined })
+  t.equal(proposal.at(-1), 'Unconfirmed order, written by Tove Aalto')
+})
+
 t.test('a person keeps her account when the id claim changes', LONG, async (t) => {
   t.equal(await signIn('liv@hospital.example', 'Liv Holm', 'physician'), 200)
   await suspend(await accountNamed('Liv Holm'))
