@@ -250,7 +250,7 @@ const misregistered = (covers, messagesOf) => ({
 async function confirmDuplicate(scene, { given }) {
   async function findReview() {
     const reviews = await portal.listErasureReviews(scene.office, scene.portal)
-    return reviews.find(({ patient }) => patient.name.includes(given))
+    return reviews.find(({ patient }) => patient.names[0].includes(given))
   }
   const { id } = await eventually(findReview, Boolean)
   await portal.decideErasureReview(scene.office, scene.portal, { id, isSamePerson: true })
