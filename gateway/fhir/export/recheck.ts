@@ -42,6 +42,21 @@ export async function stillPermitted(
   return permitted
 }
 
+/** Returns the ids of records that the caller may read now, in whichever version. */
+export async function findOpenRecords(
+  context: GatewayContext,
+  caller: Caller,
+  records: readonly { readonly subject: string; readonly record: string }[],
+): Promise<Set<string>> {
+  const distinct = new Map(
+    records.map(({ subject, record }) => [record, { subject, version: record }]),
+  )
+  const permitted = await stillPermitted(context, caller, [...distinct.values()])
+  return new Set(
+    [...permitted.values()].flatMap((keys) => [...keys].map((key) => key.split('/', 1)[0]!)),
+  )
+}
+
 function* inCalls(
   lines: readonly Required<Asked>[],
 ): Generator<{ subject: string; records: string[] }[]> {

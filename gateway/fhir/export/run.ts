@@ -11,6 +11,7 @@ import { outcomeOf, type OutcomeIssue } from '../http.ts'
 import { locate } from '../locate.ts'
 import { streamEverything } from '../interactions/everything.ts'
 import { RequestReading } from '../read/reading.ts'
+import { filledNamesOf } from '../read/record-names.ts'
 import { mayHaveLinks } from '../read/scope-links.ts'
 import { updatedMs, type Served } from '../read/served.ts'
 import { allAccountsOf, readableCharts, versionKey } from '../readable.ts'
@@ -78,8 +79,16 @@ export async function runExport(context: GatewayContext, run: Run): Promise<void
           const tie = toHex(home) === subject ? { version: key } : { shared: id }
           // Only a packed version has a time, and only such a version has links.
           const links = mayHaveLinks(type) && timeMs !== undefined && { mayHaveLinks: true }
+          const names = filledNamesOf(json)
           const [copy] = copiesAmong([served])
-          await spool.add(type, { text: JSON.stringify(json), subject, copy, ...tie, ...links })
+          await spool.add(type, {
+            text: JSON.stringify(json),
+            subject,
+            copy,
+            names,
+            ...tie,
+            ...links,
+          })
           written.add(key)
         }
       }

@@ -6,7 +6,8 @@ import type { Ended } from '../../core/lifetime.ts'
 import { Refusal } from '../../core/refusal.ts'
 import type { Store } from '../../core/store.ts'
 import { ServedCopies, type Copy } from '../copies/served-copies.ts'
-import { outsideScopes, stillPermitted } from './recheck.ts'
+import type { FilledNames } from '../read/record-names.ts'
+import { findOpenRecords, outsideScopes, stillPermitted } from './recheck.ts'
 
 const PART_CHARACTERS = 1024 * 1024
 /** A part ends with the line that fills it, and one resource may be very large. */
@@ -26,6 +27,8 @@ export interface Line {
   readonly mayHaveLinks?: boolean
   /** What the caller holds once it has downloaded the line. */
   readonly copy?: Copy | undefined
+  /** The other records that it names. */
+  readonly names?: FilledNames | undefined
   /** In the file of deletions: the type whose scope the download needs. */
   readonly deletedType?: string
 }
@@ -46,12 +49,23 @@ function isErased({ text, subject, version }: Line, ended: Ended): boolean {
   return !(Date.parse(meta?.lastUpdated ?? '') > erasedAtMs)
 }
 
+function withoutErasedNames({ names, ...line }: Line, ended: Ended): Line {
+  const namesErased = names?.records.some(
+    ({ subject, record }) => ended.erasedAtMs(subject, record) > 0,
+  )
+  return namesErased ? { ...line, text: names!.masked } : { ...line, ...(names && { names }) }
+}
+
 /** A part that has lost all its lines stays, because a missing one means that the export has ended. */
 export const partsOf = (context: GatewayContext): Promise<Store<Line[]>> =>
   context.store('export-parts', {
     bytesMax: PART_BYTES_MAX,
-    patientsOf: (lines) => lines.flatMap(({ subject }) => subject ?? []),
-    without: (lines, ended) => lines.filter((line) => !isErased(line, ended)),
+    patientsOf: (lines) =>
+      lines
+        .flatMap((line) => [line, ...(line.names?.records ?? [])])
+        .flatMap(({ subject }) => subject ?? []),
+    without: (lines, ended) =>
+      lines.filter((line) => !isErased(line, ended)).map((line) => withoutErasedNames(line, ended)),
   })
 
 /** Whether one job may store this much. */
@@ -132,6 +146,11 @@ export async function* download(
     const lines = await store.get(`${job.id} ${number}`)
     if (lines === undefined) throw new Refusal(404, 'GATEWAY_NOT_FOUND', 'the export has ended')
     const permittedOf = await stillPermitted(context, caller, lines)
+    const open = await findOpenRecords(
+      context,
+      caller,
+      lines.flatMap(({ names }) => names?.records ?? []),
+    )
     let text = ''
     const copies: Copy[] = []
     for (const [subject, own] of Map.groupBy(lines, (line) => line.subject)) {
@@ -143,13 +162,14 @@ export async function* download(
       if (linked.length > 0)
         for (const key of await outsideScopes(context, caller, subject!, linked))
           permitted!.delete(key)
-      for (const { text: json, version, shared, copy, deletedType } of own) {
+      for (const { text: json, version, shared, copy, names, deletedType } of own) {
         if (deletedType !== undefined && !caller.scopes.allows(deletedType, 'r')) continue
         if (version !== undefined && permitted?.has(version) !== true) continue
         if (shared !== undefined && sent.has(shared)) continue
         if (shared !== undefined) sent.add(shared)
         if (copy !== undefined) copies.push(copy)
-        text += `${json}\n`
+        const namesClosed = names?.records.some(({ record }) => !open.has(record))
+        text += `${namesClosed ? names!.masked : json}\n`
       }
     }
     await context.service(ServedCopies).note(caller, copies)

@@ -38,8 +38,22 @@ interface Slot {
   readonly at: number
 }
 
+/** What a copy that is kept for later needs, in case one of the named records closes meanwhile. */
+export interface FilledNames {
+  readonly records: readonly { readonly subject: string; readonly record: string }[]
+  /** The resource as JSON, without any of these names. */
+  readonly masked: string
+}
+
+const filled = new WeakMap<FhirJson, () => FilledNames>()
+
+export const filledNamesOf = (json: FhirJson): FilledNames | undefined => filled.get(json)?.()
+
 const UNKNOWN_ID = toHex(UNKNOWN_RECORD)
 const isIn = (chart: Chart, id: string): boolean => id.endsWith(chart.hex.slice(0, 32))
+
+const chartOf = (charts: readonly Chart[], id: string): Chart =>
+  charts.find((chart) => isIn(chart, id)) ?? charts[0]!
 
 /** Changes the resources in place, as linking does. */
 export async function nameRecords(list: readonly Served[], sources: NameSources): Promise<void> {
@@ -52,12 +66,19 @@ export async function nameRecords(list: readonly Served[], sources: NameSources)
     const isUntitled = ({ holder, id }: Slot): boolean =>
       !('display' in holder) && permitted.has(id) && permitted.get(id)!.title === undefined
     const earlier = slots.some(isUntitled) ? await earlierDisplays(served, sources.charts[0]!) : []
+    const mask = maskerOf(served.json)
     fill(served.json, slots, ({ holder, id, at }) => {
       const descriptor = permitted.get(id)
       if (descriptor === undefined) return undefined
       const written = textAt(holder, 'display')
       return written || descriptor.title || earlier[at] || nameInDescriptor(descriptor)
     })
+    const shown = slots.filter(({ id }) => permitted.has(id))
+    const records = shown.map(({ id }) => ({
+      subject: chartOf(sources.charts, id).hex,
+      record: id,
+    }))
+    if (shown.length > 0) filled.set(served.json, () => ({ records, masked: mask(shown) }))
   })
 }
 
@@ -85,7 +106,7 @@ async function describePermitted(
 ): Promise<Map<string, Descriptor>> {
   const permitted = new Map<string, Descriptor>()
   const known = [...ids].filter((id) => id !== UNKNOWN_ID)
-  const byChart = groupBy(known, (id) => charts.find((chart) => isIn(chart, id)) ?? charts[0]!)
+  const byChart = groupBy(known, (id) => chartOf(charts, id))
   for (const [chart, own] of byChart) {
     const rows = await chart.rowsInScope(own)
     const withheld = await scopeLinks?.withheldRows(chart.hex, rows)
@@ -113,6 +134,29 @@ async function earlierDisplays({ record, version }: Served, chart: Chart): Promi
   return present.map((holder) => displays.get(targetOf(holder)) ?? '')
 }
 
+/** Call it before `fill`, while the narratives have their placeholders. */
+function maskerOf(json: FhirJson): (slots: readonly Slot[]) => string {
+  const stored = (findNarratives(json) as FhirJson[]).map((each) => [each, { ...each }] as const)
+  return (slots) => {
+    const hide = narrativeEditor(json, slots.map(asWithheld))
+    const masked = new Map<unknown, FhirJson>()
+    for (const [narrative, before] of stored)
+      masked.set(narrative, {
+        ...before,
+        div: fillNarrative(hide(String(before['div'])), () => undefined),
+      })
+    for (const { holder } of slots)
+      masked.set(holder, { ...holder, display: undefined, _display: MASKED })
+    return JSON.stringify(json, (_key, value: unknown) => masked.get(value) ?? value)
+  }
+}
+
+const asWithheld = ({ holder }: Slot) => ({
+  holder,
+  display: textAt(holder, 'display'),
+  record: UNKNOWN_RECORD,
+})
+
 function fill(
   json: FhirJson,
   slots: readonly Slot[],
@@ -121,7 +165,7 @@ function fill(
   const named = slots.map((slot) => ({ ...slot, name: findName(slot) }))
   const withheld = named
     .filter(({ holder, name }) => name === undefined && 'display' in holder)
-    .map(({ holder }) => ({ holder, display: textAt(holder, 'display'), record: UNKNOWN_RECORD }))
+    .map(asWithheld)
   const hideWithheld = withheld.length > 0 ? narrativeEditor(json, withheld) : String
   const names = new Map(named.map(({ storedId, name }) => [storedId, name]))
   names.delete(UNKNOWN_ID)
