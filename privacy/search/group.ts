@@ -36,11 +36,9 @@ async function load(): Promise<Group> {
   })
   if (sodium._sodium_init() < 0) throw new Error('libsodium did not start')
   const result = sodium._malloc(3 * POINT_BYTES)
-  const [first, second, end] = [
-    result + POINT_BYTES,
-    result + 2 * POINT_BYTES,
-    result + 3 * POINT_BYTES,
-  ]
+  const first = result + POINT_BYTES
+  const second = first + POINT_BYTES
+  const end = second + POINT_BYTES
 
   /** libsodium refuses an invalid point, and a product that is the identity. */
   function run(

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import * as stele from '../../client/index.ts'
 import { findOwnPatients } from '../../main/sdk/portal.ts'
+import { eventually } from '../helpers/dev.ts'
 import { obx, segment } from '../helpers/hl7v2.ts'
 import { ORDINARY_CONSENT, refuse } from './closings.ts'
 import * as facts from './facts.ts'
@@ -198,7 +199,11 @@ export class Run {
     const { id, ...planted } = facts.factOf(KINDS[step.kind], wordOfStep(this.history, step))
     const fact = { ...step, ...planted, step: step.kind, id: id + this.side, time: this.#now() }
     this.#facts.set(step.name, fact)
-    const answer = await this.#send(fact)
+    // Her return is refused, with the advice to send it again, until the custodian has erased her.
+    const answer = await eventually(
+      () => this.#send(fact),
+      ({ text }) => step.name !== 'return' || !text.includes('are being erased'),
+    )
     if (step.file === 'duplicate' || step.name === 'return') await this.#findAccounts(step.file)
     return answer
   }
@@ -207,7 +212,7 @@ export class Run {
   async #findAccounts(file) {
     const { office, portal } = this.scene
     const found = await findOwnPatients(office, portal, this.#file(file).number)
-    assert.ok(found.length > 0, `her ${file} file has an account`)
+    assert.ok(found.length > 0, 'the admission has made an account')
     for (const { account } of found) {
       if (file === 'her' && !this.#accounts.has(account)) this.account = account
       this.#accounts.add(account)

@@ -351,11 +351,14 @@ export const ROUTES = {
     suits: ({ isBeforehand }) => !isBeforehand,
   },
   'ORU that a merged duplicate has too': {
-    ...misregistered(['identity.merge', 'listErasureReviews', 'decideErasureReview'], (story, number) => [
-      facts.oruOf(story, 0),
-      facts.oruOf({ ...story, number }, 0),
-      facts.mergeOf(story, number),
-    ]),
+    ...misregistered(
+      ['identity.merge', 'listErasureReviews', 'decideErasureReview'],
+      (story, number) => [
+        facts.oruOf(story, 0),
+        facts.oruOf({ ...story, number }, 0),
+        facts.mergeOf(story, number),
+      ],
+    ),
     afterClosing: confirmDuplicate,
     suits: ({ destroys, reach }) => destroys === true && reach === 'chart',
   },

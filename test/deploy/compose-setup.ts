@@ -32,6 +32,7 @@ export async function runSetupFolder(t, image, home, compose) {
   await foundAlone(dir)
   for (const name of /\$STELE_DIR\/\{(.*)\}/.exec(GUIDE)[1].split(','))
     fs.mkdirSync(join(dir, name))
+  fs.mkdirSync(join(dir, /\} \$STELE_DIR\/(\S+)/.exec(GUIDE)[1]))
   fs.writeFileSync(join(dir, 'link/authority.pem'), 'only for the custodian')
   giveToUser(home)
 
