@@ -16,8 +16,8 @@ type RequestsNode = NodeView<'clock' | 'executor' | 'rules' | 'verifier' | 'worl
 /** Reads that stay open to a suspended patient, since revoking does: they tell the consents, and with them the sequence number that the next revocation needs. Notices stay open because a veto does. `mayProveAll` proves nothing to them but these and their own account. */
 const OPEN_WHILE_SUSPENDED: ReadonlySet<string> = new Set(['consent_list', 'family_petitions', 'consent_directives', 'chain_proof', 'notice_list'])
 
-/** These tell an institution's staff about its patients without a request on the ledger. */
-const CLOSED_TO_LIMITED: ReadonlySet<string> = new Set(['access_patients', 'chart_changes', 'chart_access', 'policy_chartPurposes', 'merge_status'])
+/** These tell an institution's staff about its patients and colleagues without a request on the ledger. */
+const CLOSED_TO_LIMITED: ReadonlySet<string> = new Set(['access_patients', 'chart_changes', 'chart_access', 'policy_chartPurposes', 'policy_purposes', 'merge_status'])
 
 /** Checks signed private reads: key of the account, fresh, used once. */
 export class NodeRequests implements RequestVerifier {
