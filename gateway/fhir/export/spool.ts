@@ -168,7 +168,9 @@ export async function* download(
         if (shared !== undefined && sent.has(shared)) continue
         if (shared !== undefined) sent.add(shared)
         if (copy !== undefined) copies.push(copy)
-        const namesClosed = names?.records.some(({ record }) => !open.has(record))
+        const namesClosed =
+          names?.records.some(({ record }) => !open.has(record)) ||
+          names?.types.some((named) => !caller.scopes.allows(named, 'r'))
         text += `${namesClosed ? names!.masked : json}\n`
       }
     }

@@ -41,6 +41,8 @@ interface Slot {
 /** What a copy that is kept for later needs, in case one of the named records closes meanwhile. */
 export interface FilledNames {
   readonly records: readonly { readonly subject: string; readonly record: string }[]
+  /** The types whose scopes the names need. */
+  readonly types: readonly string[]
   /** The resource as JSON, without any of these names. */
   readonly masked: string
 }
@@ -78,7 +80,8 @@ export async function nameRecords(list: readonly Served[], sources: NameSources)
       subject: chartOf(sources.charts, id).hex,
       record: id,
     }))
-    if (shown.length > 0) filled.set(served.json, () => ({ records, masked: mask(shown) }))
+    const types = [...new Set(shown.flatMap(({ id }) => permitted.get(id)!.resourceType ?? []))]
+    if (shown.length > 0) filled.set(served.json, () => ({ records, types, masked: mask(shown) }))
   })
 }
 
