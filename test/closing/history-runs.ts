@@ -1,48 +1,87 @@
 // Plays each history without and with its extra closing, and compares what each reader then gets.
+import assert from 'node:assert/strict'
 import { forEachBounded } from '../../primitives/bounded.ts'
+import { poll } from '../../primitives/retry.ts'
 import { enrolPhysician } from '../helpers/physician.ts'
 import { Run, wordOfStep } from './history-steps.ts'
 import { READERS } from './readers.ts'
 
-const HISTORIES_AT_ONCE = 16
+const HISTORIES_PER_ROUND = 50
+const HISTORIES_AT_ONCE = 25
 const READER_NAMES = ['$everything', 'the SDK', 'break-glass']
+/** The custodian opens a current prescription to break-glass in the background. */
+const TAGGING_MS_MAX = 60_000
+const RESTRICTED_PRESCRIPTION = [
+  { kind: 'diagnosis', name: 'a', topic: 'mental-health' },
+  { kind: 'prescription', name: 'b', of: 'a' },
+]
 
 /** Returns a line for each reader and each fact that he gets from any of the run's accounts. */
-async function playAndRead(run, steps) {
-  const { scene, history, doctor } = run
-  await run.play(steps)
+async function read({ scene, history, doctor, accounts }, readers = READER_NAMES) {
   const found = new Set()
-  for (const [at, account] of run.accounts.entries()) {
-    for (const reader of READER_NAMES) {
+  for (const account of accounts) {
+    for (const reader of readers) {
       const seen = await READERS[reader].read(scene, { account, doctor })
-      for (const step of steps.filter(({ name }) => name !== undefined)) {
-        const places = seen.placesOf(wordOfStep(history, step))
-        if (places.length === 0) continue
-        found.add(`${reader} gets ${step.name}`)
-        run.log.push(`run ${run.side}: ${reader} gets ${step.name} in account ${at}: ${places}`)
-      }
+      for (const step of history.steps.filter(({ name }) => name !== undefined))
+        if (seen.placesOf(wordOfStep(history, step)).length > 0)
+          found.add(`${reader} gets ${step.name}`)
     }
   }
   return found
 }
 
-async function compare(scene, history) {
+function readUntil(run, wanted, readers) {
+  const deadline = performance.now() + TAGGING_MS_MAX
+  return poll(() => read(run, readers), {
+    until: (found) => found.isSupersetOf(wanted) || performance.now() > deadline,
+    pauseMs: 2_000,
+  })
+}
+
+/** The custodian follows the ledger's order, so a new prescription is among the last to open. */
+async function awaitTagging(scene, { seed, index }) {
+  const { client: doctor } = await enrolPhysician(scene.net, 2)
+  const history = { seed, index, sharing: {}, steps: RESTRICTED_PRESCRIPTION }
+  const run = new Run(scene, history, doctor, 3)
+  await run.play(history.steps)
+  const found = await readUntil(run, new Set(['break-glass gets b']), ['break-glass'])
+  assert.deepEqual([...found], ['break-glass gets b'])
+}
+
+async function play(scene, history) {
   const { client: doctor } = await enrolPhysician(scene.net, 2)
   const runs = [1, 2].map((side) => new Run(scene, history, doctor, side))
   const usual = history.steps.filter(({ isExtra }) => !isExtra)
-  const outcomes = await Promise.allSettled([
-    playAndRead(runs[0], usual),
-    playAndRead(runs[1], history.steps),
-  ])
-  const log = [`sharing: ${JSON.stringify(history.sharing)}`, ...runs.flatMap((run) => run.log)]
-  const errors = outcomes.flatMap(({ reason }) => reason?.stack ?? [])
-  if (errors.length > 0) return { faults: errors, closed: [], log }
-  const [first, second] = outcomes.map(({ value }) => value)
+  const outcomes = await Promise.allSettled([runs[0].play(usual), runs[1].play(history.steps)])
+  return { history, runs, errors: outcomes.flatMap(({ reason }) => reason?.stack ?? []) }
+}
+
+async function compare({ history, runs, errors }) {
+  const steps = [`sharing: ${JSON.stringify(history.sharing)}`, ...runs.flatMap((run) => run.log)]
+  if (errors.length > 0) return { faults: errors, closed: [], log: steps }
+  const second = await read(runs[1])
+  const first = await readUntil(runs[0], second)
+  const log = [
+    ...steps,
+    ...[first, second].map((found, at) => `run ${at + 1}: ${[...found].join(', ')}`),
+  ]
   return { faults: [...second.difference(first)], closed: [...first.difference(second)], log }
 }
 
 /** The `faults` of a result are what only the second run shows, or the errors of its steps. */
-export const compareRuns = (scene, histories, onResult) =>
-  forEachBounded(histories, HISTORIES_AT_ONCE, async (history) =>
-    onResult(history, await compare(scene, history)),
-  )
+export async function compareRuns(scene, histories, onResult) {
+  for (let at = 0; at < histories.length; at += HISTORIES_PER_ROUND) {
+    const played = []
+    await forEachBounded(
+      histories.slice(at, at + HISTORIES_PER_ROUND),
+      HISTORIES_AT_ONCE,
+      async (history) => {
+        played.push(await play(scene, history))
+      },
+    )
+    await awaitTagging(scene, histories[at])
+    await forEachBounded(played, HISTORIES_AT_ONCE, async (each) =>
+      onResult(each.history, await compare(each)),
+    )
+  }
+}

@@ -4,6 +4,7 @@
 // that was in the chart before. The last two are controls, which stay open unless the closing
 // reaches them. A step notes its faults and goes on, so that one fault hides no other.
 import assert from 'node:assert/strict'
+import { setEmergencyChoices } from '../../client/actions/emergency-choices.ts'
 import * as stele from '../../client/index.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import { CLOSINGS, granteesOf, ORDINARY_CONSENT } from './closings.ts'
@@ -79,6 +80,9 @@ export class Story {
       },
     ]
     await scene.ok(1, 'POST', '', { resourceType: 'Bundle', type: 'transaction', entry })
+    // Otherwise a level would not close a current prescription to break-glass.
+    if (this.fact.kind === 'prescription')
+      await setEmergencyChoices(client, { currentAllowed: false })
     if (this.plan.hasVolumes) {
       // In a large chart, an original and its records can lie in different volumes.
       const args = { subject: this.patient.subject, volumeBytes: VOLUME_BYTES }
