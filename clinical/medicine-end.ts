@@ -28,6 +28,8 @@ const BY_VEIN = /\b(?:iv|ivpb|intravenous(?:ly)?|infusion|drip|47625008|c38276)\
 const SUPPLY_DAYS = 28
 /** A course may begin late, so for this long after its end it is only marked. */
 const LATE_START_MS = 30 * DAY_MS
+/** So long after its end, a course that the summary only marks no longer opens to break-glass. */
+const STALE_MS = { dose: 7 * DAY_MS, supply: 365 * DAY_MS }
 const COURSE_DAYS_MAX = 3660
 const UNIT_DAYS = { h: 1 / 24, d: 1, wk: 7, mo: 30 }
 const NUMBERS =
@@ -159,7 +161,7 @@ function courseEnd(
   json: Json,
   name: string,
   nowMs: number,
-): { day: string; isOver: boolean } | undefined {
+): { day: string; isOver: boolean; isStale: boolean } | undefined {
   const fills = fillsOf(json)
   const days = fills * dosagesOf(json).reduce((sum, each) => sum + stepDays(each), 0)
   if (!(days > 0 && days < COURSE_DAYS_MAX)) return undefined
@@ -175,8 +177,12 @@ function courseEnd(
   const isScheduled = days > 1 || RECURS.test(allWords(dosagesOf(json)).toLowerCase())
   const mayGoOn = isCalledActive || fills > 1 || (isScheduled && LONG_TERM.test(name))
   const isOver = !mayGoOn && days < SUPPLY_DAYS && endMs + LATE_START_MS < nowMs
-  return { day: new Date(endMs).toISOString().slice(0, 10), isOver }
+  const isStale = !mayGoOn && endMs + STALE_MS[isScheduled ? 'supply' : 'dose'] < nowMs
+  return { day: new Date(endMs).toISOString().slice(0, 10), isOver, isStale }
 }
+
+export const isStaleCourse = (json: Json, name: string, nowMs: number): boolean =>
+  !lastDayOf(json) && courseEnd(json, name, nowMs)?.isStale === true
 
 export function endingOf(
   json: Json,

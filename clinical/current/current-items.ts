@@ -7,7 +7,7 @@ import { emergencyKindOf } from '../emergency-kind.ts'
 import type { RecordFacts } from '../facts.ts'
 import { textAt, valuesAt, type Json } from '../json.ts'
 import type { Entry, Links } from '../links.ts'
-import { endingOf } from '../medicine-end.ts'
+import { endingOf, isStaleCourse } from '../medicine-end.ts'
 import { standingOf } from '../standing.ts'
 import { datesPregnancy, isDatedEvent, runsOutMs, saysPregnant } from '../summary/pregnancy.ts'
 import { inTime, isLapsed, isOfVisit, isType } from '../summary/stated.ts'
@@ -44,7 +44,7 @@ const lacksVisit = ({ json = {}, visit }: RecordFacts): boolean =>
 
 function isCurrentMedicine(one: RecordFacts, history: ChartHistory, nowMs: number): boolean {
   const { json = {}, title, flags, drug } = one
-  if (standingOf(one, nowMs) !== 'current') return false
+  if (standingOf(one, nowMs) !== 'current' || isStaleCourse(json, title, nowMs)) return false
   if ('medicationReference' in json && drug === undefined && history.hasGap('Medication'))
     return false
   if (!lacksVisit(one) || !history.hasGap('Encounter')) return true

@@ -107,15 +107,16 @@ export const DUE_DATE: Topic = {
 export const PREGNANCY_END: Topic = {
   snomed: '60001007, 11466000, 17369002, 48782003, 66348005',
   loinc: 'LA26683-5',
-  icd10: 'O0[234], O364, O8[0-4], Z37, Z39, Z332',
-  icd9: '63[2457], 6564, 650, V24, V27',
+  icd10: 'O0[1-68], O364, O8[0-4], Z37, Z39, Z332',
+  icd9: '63[0-24-79], 6564, 650, V24, V27',
   pcs: '10[AE]0, 10D0',
   names: `not pregnant, ^childbirth, (vaginal|normal|spontaneous|forceps|vacuum|preterm) delivery,
     ^delivery( normal)?$, ca?esar[ei]an, c section, live ?birth, stillbirth, birth of newborn, miscarriage,
     abortion, termination of pregnancy, postpartum (care|state|visit), ^parto, cesarea,
-    pregnancy loss, fo?etal (death|demise), aborto, fehlgeburt`,
+    pregnancy loss, fo?etal (death|demise), aborto, fehlgeburt, blighted ovum, anembryonic, hydatidiform,
+    (non ?viable|failed|molar|(bio)?chemical) (early |intrauterine )*pregnancy, pregnancy failure`,
   unless: `history, hx, h o, previous, prior, past, threatened, recurrent, habitual, risk, scar,
-    planned, class(es)?, failed, amenaza, drohende`,
+    planned, class(es)?, failed(?! (early |intrauterine )*pregnancy(?! termination)), amenaza, drohende`,
 }
 
 /** Illnesses that still matter when they are over. */

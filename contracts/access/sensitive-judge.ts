@@ -5,19 +5,18 @@
 import { hasWithdrawnRestricted, isRestrictedAllergy } from '../../primitives/calls/allergy-mark.ts'
 import type { Labelled } from '../../primitives/calls/condition-bits.ts'
 import { CURRENT_MARK } from '../../primitives/calls/current-mark.ts'
-import { directiveMatcher, isInForce } from '../../primitives/calls/directive-matcher.ts'
+import { directiveMatcher } from '../../primitives/calls/directive-matcher.ts'
 import type { RuleUse, Ruling } from '../../primitives/calls/directive-matcher.ts'
-import { conditionsOf, type DirectiveTerms } from '../../primitives/calls/directives.ts'
+import type { DirectiveTerms } from '../../primitives/calls/directives.ts'
 import { isWithinConfidentiality, type Confidentiality } from '../../primitives/calls/labels.ts'
 import { tagsIn } from '../../primitives/calls/link-tags.ts'
 import { decodeFlags, encodeFlags } from '../../primitives/calls/pack-labels.ts'
-import { purposeCovers } from '../../primitives/calls/purposes.ts'
 import { hasTag } from '../../primitives/calls/record-links.ts'
 import { memoize } from '../../primitives/memoize.ts'
 import { CURRENT_PROTOCOL } from '../../primitives/protocol.ts'
-import { liveDirectives, revokedTerms, type ListedDirective } from '../consent/directives.ts'
+import { revokedTerms, type ListedDirective } from '../consent/directives.ts'
 import { rulingsOnAnything } from '../consent/inherited.ts'
-import { allowsCurrent } from '../emergency/answers.ts'
+import { allowsCurrent, closesLevelV } from '../emergency/answers.ts'
 import { bindersIn, storedMergeRow } from '../identity/merges/tables.ts'
 import { NO_CONSENT, type ConsentJudge, type UseSources, type Verdict } from './verdict.ts'
 
@@ -42,18 +41,6 @@ const refuses = (rulings: readonly Ruling[]): boolean =>
 /** The limits of a permit for someone are no standing refusal. */
 const isStanding = ({ terms: { rules } }: ListedDirective): boolean =>
   rules[0]!.effect === 'deny' || rules[0]!.actors.length === 0
-
-/** Whether it permits level R for emergencies, and leaves out level V. */
-export function permitsOnlyLevelR({ rules }: DirectiveTerms): boolean {
-  const isForEmergencies = rules.some(({ purposes }) =>
-    purposes.some((each) => purposeCovers('ETREAT', each)),
-  )
-  const permitted = rules.filter(({ effect }) => effect === 'permit').flatMap(conditionsOf)
-  return (
-    isForEmergencies &&
-    permitted.some(({ levels }) => levels.includes('R') && !levels.includes('V'))
-  )
-}
 
 function atLevelR(item: Labelled): Labelled {
   const { kinds, flags } = item.labels
@@ -84,9 +71,7 @@ export function sensitiveJudge(
   )
   const isAllowed = memoize((id: Uint8Array) => allowsCurrent(reader, id))
   const hasLeftOutLevelV = memoize((id: Uint8Array) =>
-    withBinders(id)
-      .flatMap((each) => termsOf(liveDirectives(reader, each)))
-      .some((terms) => isInForce(terms, timeMs) && permitsOnlyLevelR(terms)),
+    withBinders(id).some((each) => closesLevelV(reader, each, timeMs)),
   )
   const isRefused = (item: Labelled): boolean =>
     isWithdrawn(subject) || isRefusedElsewhere || refuses(standing.rulingsOn(item))

@@ -37,7 +37,7 @@ import {
 } from './directives.ts'
 import { indexRows as grantRows, proofRights as grantRights } from './queries.ts'
 import { consents, tombstones } from './tables.ts'
-import { noteDirective } from '../emergency/answers.ts'
+import { noteDirective, notePermit } from '../emergency/answers.ts'
 
 const codes = { ...CONSENT_CODES, ...CONSENT_V2_CODES }
 type Code = keyof typeof codes
@@ -100,6 +100,7 @@ function putVersion(
   const version = (before?.version ?? 0) + 1
   const author = context.caller.account
   if (before !== undefined) context.put(earlierDirectives, [id, before.version], before)
+  for (const { terms } of before ? [before, next] : [next]) notePermit(context, next.patient, terms)
   context.put(directives, [id], { ...next, author, version, sinceHeight, sinceMs })
   return version
 }

@@ -1,7 +1,9 @@
 /** Which patients let break-glass open their current items at levels R and V (ADR 0153). */
 import { answerRow, type AnswerRow } from '../../primitives/calls/current-mark.ts'
-import { isRefusal, type DirectiveTerms } from '../../primitives/calls/directives.ts'
+import { conditionsOf, isRefusal, type DirectiveTerms } from '../../primitives/calls/directives.ts'
+import { purposeCovers } from '../../primitives/calls/purposes.ts'
 import { CURRENT_PROTOCOL } from '../../primitives/protocol.ts'
+import { liveDirectives } from '../consent/directives.ts'
 import { settingsOf } from '../features/tables.ts'
 import { accounts } from '../identity/accounts.ts'
 import { mergeRowOf } from '../identity/merges/tables.ts'
@@ -22,7 +24,13 @@ export function putState(
   patient: Uint8Array,
   state: 'joined' | 'unasked',
 ): void {
-  context.put(answers, [patient], { state, isByPatient: false, height: context.block.height })
+  const withoutV = context.get(answers, patient)?.withoutV === true
+  context.put(answers, [patient], {
+    state,
+    isByPatient: false,
+    height: context.block.height,
+    withoutV,
+  })
 }
 
 /** Call it when a patient's account gets its first keys. */
@@ -52,7 +60,12 @@ export function readAnswer(reader: Reader, patient: Uint8Array): AnswerRow {
   const row = reader.get(answers, patient)
   if (row !== undefined) return row
   const isClaimed = reader.get(accounts, patient)!.signKeys.length > 0
-  return { state: isClaimed ? 'unasked' : 'joined', isByPatient: false, height: 0n }
+  return {
+    state: isClaimed ? 'unasked' : 'joined',
+    isByPatient: false,
+    height: 0n,
+    withoutV: false,
+  }
 }
 
 /**
@@ -73,4 +86,53 @@ export function allowsCurrent(reader: Reader, subject: Uint8Array): boolean {
       state === 'yes' && !waiting && unasked.every((each) => each.height < height),
   )
   return hasAgreed || (unasked.length === 0 && settingsOf(reader, 'emergencyOptIn') === undefined)
+}
+
+/** Whether it permits level R for emergencies, and leaves out level V. */
+export function permitsOnlyLevelR({ rules }: DirectiveTerms): boolean {
+  const isForEmergencies = rules.some(({ purposes }) =>
+    purposes.some((each) => purposeCovers('ETREAT', each)),
+  )
+  const permitted = rules.filter(({ effect }) => effect === 'permit').flatMap(conditionsOf)
+  return (
+    isForEmergencies &&
+    permitted.some(({ levels }) => levels.includes('R') && !levels.includes('V'))
+  )
+}
+
+/** Whether she has such a permit that is not revoked, and lasts beyond that time. */
+export const hasPermitForLevelR = (
+  reader: Reader,
+  patient: Uint8Array,
+  beyondMs: bigint,
+): boolean =>
+  liveDirectives(reader, patient).some(
+    ({ terms }) => terms.active && beyondMs < terms.rules[0]!.until && permitsOnlyLevelR(terms),
+  )
+
+/** Call it with terms that are written, replaced or revoked, so that the end of a permit opens nothing. */
+export function notePermit(
+  context: ApplyContext,
+  patient: Uint8Array,
+  terms: DirectiveTerms,
+): void {
+  if (context.block.protocol >= CURRENT_PROTOCOL && terms.active && permitsOnlyLevelR(terms))
+    context.put(answers, [patient], { ...readAnswer(context, patient), withoutV: true })
+}
+
+/** A permit for level R alone closes level V, until she says yes after its end. */
+export function closesLevelV(reader: Reader, patient: Uint8Array, timeMs: bigint): boolean {
+  const { state, withoutV } = readAnswer(reader, patient)
+  // A permit from before protocol 5 has left no note.
+  return withoutV || hasPermitForLevelR(reader, patient, state === 'yes' ? timeMs : 0n)
+}
+
+/** Before an unmerge, gives each of the accounts that had agreed to it what the others have closed. */
+export function keepAnswers(context: ApplyContext, agreed: readonly Uint8Array[]): void {
+  const noes = agreed.map((id) => readAnswer(context, id)).filter(({ state }) => state === 'no')
+  const no = noes.find(({ isByPatient }) => isByPatient) ?? noes[0]
+  const withoutV = agreed.some((id) => readAnswer(context, id).withoutV)
+  if (no === undefined && !withoutV) return
+  for (const id of agreed)
+    context.put(answers, [id], { ...(no ?? readAnswer(context, id)), withoutV })
 }

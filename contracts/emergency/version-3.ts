@@ -2,6 +2,7 @@
 import { equalBytes } from '../../primitives/bytes.ts'
 import { emergencyCalls } from '../../primitives/calls/emergency.ts'
 import { isCustodianOf } from '../charts/read.ts'
+import { heads } from '../charts/tables.ts'
 import {
   CONSENT_CODES,
   CONSENT_V2_CODES,
@@ -10,10 +11,19 @@ import {
 } from '../consent/codes.ts'
 import { writerFault } from '../consent/version-2.ts'
 import { representativeFault } from '../consent/version-3.ts'
+import { refusalsOf } from '../guardians/oversight.ts'
 import { mayRepresent } from '../guardians/read.ts'
 import { accounts, writeSequence } from '../identity/accounts.ts'
-import { call, defineContract, pass, refuserOf } from '../runtime/contract.ts'
-import { answers, putState, readAnswer } from './answers.ts'
+import { memberOf, mergeRowOf } from '../identity/merges/tables.ts'
+import {
+  call,
+  defineContract,
+  pass,
+  refuserOf,
+  sourcesOf,
+  type ApplyContext,
+} from '../runtime/contract.ts'
+import { answers, hasPermitForLevelR, putState, readAnswer } from './answers.ts'
 import { emergencyV2 } from './version-2.ts'
 
 /** An answer is signed like a consent, and fails in the same ways. */
@@ -28,6 +38,23 @@ const codes = {
 }
 const refuse = refuserOf(codes)
 
+/** Her yes replaces what she said at merged accounts that are erased. Alone, they would stay closed. */
+function supersedeErased(context: ApplyContext, patient: Uint8Array): void {
+  const { group } = mergeRowOf(context, patient)
+  if (memberOf(group, patient)!.waiting) return
+  for (const { account, waiting } of group) {
+    if (waiting || equalBytes(account, patient) || !context.get(heads, account)?.erased) continue
+    const { state, height, withoutV } = readAnswer(context, account)
+    if (state === 'no' || withoutV)
+      context.put(answers, [account], {
+        state: 'unasked',
+        isByPatient: false,
+        height,
+        withoutV: false,
+      })
+  }
+}
+
 const answer = call({
   args: emergencyCalls.answer,
   check(context, { seq, patient, opens }) {
@@ -35,14 +62,20 @@ const answer = call({
       writerFault(context, patient, seq) ?? representativeFault(context, { patient })?.code
     if (code !== undefined) return { code }
     if (equalBytes(context.caller.account, patient)) return pass({ isByPatient: true })
+    if (opens && refusalsOf(sourcesOf(context), patient).names(context.caller.account))
+      return refuse('REFUSAL_OF_PATIENT')
     const before = readAnswer(context, patient)
     const hasRefused = before.state === 'no' && before.isByPatient
     return hasRefused && opens ? refuse('REFUSAL_OF_PATIENT') : pass({ isByPatient: hasRefused })
   },
   apply(context, { seq, patient, opens }, { isByPatient }) {
     writeSequence(context, context.caller.account, seq)
-    const { height } = context.block
-    context.put(answers, [patient], { state: opens ? 'yes' : 'no', isByPatient, height })
+    const { height, timeMs } = context.block
+    const withoutV = opens
+      ? hasPermitForLevelR(context, patient, timeMs)
+      : readAnswer(context, patient).withoutV
+    context.put(answers, [patient], { state: opens ? 'yes' : 'no', isByPatient, height, withoutV })
+    if (opens && isByPatient) supersedeErased(context, patient)
   },
 })
 

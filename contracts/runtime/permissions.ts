@@ -87,6 +87,7 @@ export const PERMISSIONS = {
     'charts.recoveries': 'write', 'charts.recoveryDelay': 'read', 'charts.successorVotes': 'write', 'charts.successors': 'write', 'charts.auditors': 'write',
   },
   emergency: {
+    ...MERGE_READS, 'charts.heads': 'read',
     'emergency.answers': 'write', 'identity.sequences': 'write', 'guardians.families': 'read',
     ...POLICY_READS, 'charts.successors': 'read', 'emergency.emergencies': 'write', 'emergency.newest': 'write', 'emergency.unreviewed': 'write', 'emergency.bars': 'write',
   },

@@ -1,9 +1,8 @@
 /** Keeps a patient who returns in a new account from getting a wider default for emergencies than she had. */
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import type { Client } from '../../client/create-client.ts'
-import { permitsOnlyLevelR } from '../../contracts/access/sensitive-judge.ts'
 import { liveDirectives, revokedTerms } from '../../contracts/consent/directives.ts'
-import { allowsCurrent, readAnswer } from '../../contracts/emergency/answers.ts'
+import { allowsCurrent, permitsOnlyLevelR, readAnswer } from '../../contracts/emergency/answers.ts'
 import { mergeRowOf } from '../../contracts/identity/merges/tables.ts'
 import type { Reader } from '../../contracts/runtime/table.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
@@ -17,6 +16,7 @@ export function hadWholeDefault(reader: Reader, former: Uint8Array): boolean {
     // An erasure revokes her permits.
     const revoked = [...revokedTerms({ reader, protocol: CURRENT_PROTOCOL }, account)]
     return (
+      readAnswer(reader, account).withoutV ||
       live.some(isAllergyRefusal) ||
       hasWithdrawnRestricted(revoked) ||
       [...live, ...revoked].some(permitsOnlyLevelR)

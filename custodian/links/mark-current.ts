@@ -6,9 +6,10 @@ import { flagsOf, newestOf, type ChartEntry } from '../../primitives/calls/chart
 import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
 import { hasTag } from '../../primitives/calls/record-links.ts'
 import { carryOut, type LinkParts } from './link-patient.ts'
+import type { NameParts } from './link-plan.ts'
 import { keepFormerDefault } from './former-default.ts'
 
-export interface MarkParts extends LinkParts {
+export interface MarkParts extends LinkParts, NameParts {
   /** The erased or lost accounts of the patient who has these merged accounts. */
   readonly findFormerAccounts: (group: readonly Uint8Array[]) => Promise<Uint8Array[]>
 }
@@ -35,8 +36,14 @@ export async function markCurrent(
   if (!logs.some(({ chart }) => chart.entries.some(mayOpenByMark))) return true
   return carryOut(parts, logs, async (accounts) => {
     const { planMarks } = await import('./plan-marks.ts')
+    const { lazyFinder } = await import('./rewrite-names.ts')
     const erased = logs.filter(({ head }) => head.erased)
-    const plan = await planMarks(accounts, { since, nowMs: parts.client.nowMs(), erased })
+    const plan = await planMarks(accounts, {
+      since,
+      nowMs: parts.client.nowMs(),
+      erased,
+      refusedIn: (source) => lazyFinder(parts, source),
+    })
     const group = logs.filter(({ head }) => !head.erased).map(({ chart }) => chart.subject)
     if (plan.hasCurrent)
       await keepFormerDefault(parts, group, await parts.findFormerAccounts(group))

@@ -8,6 +8,7 @@ import {
 import { emergencyKindOf } from '../../clinical/emergency-kind.ts'
 import { resourceOf, textAt, type Json } from '../../clinical/json.ts'
 import type { Entry } from '../../clinical/links.ts'
+import type { FindRefused } from '../../institution/writes/refused-names.ts'
 import { topicFacets } from '../../interop/fhir/facets.ts'
 import { SENSITIVITY_BY_TOPIC, TOPICS } from '../../interop/labels/verdict.ts'
 import { toHex } from '../../primitives/bytes.ts'
@@ -24,6 +25,7 @@ import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
 import { hasTag } from '../../primitives/calls/record-links.ts'
 import { relabelCalls, type AccountToLink, type LinkCall, type LinkPlan } from './link-plan.ts'
 import { StoredAccount } from './stored-account.ts'
+import { StoredNames } from './stored-names.ts'
 import { findGaps, isRestricted, mayBeOfPregnancy, storedMsOf } from './chart-gaps.ts'
 
 const MARKED_TYPES = [
@@ -52,6 +54,7 @@ export interface MarkOptions {
   readonly nowMs: number
   /** The merged accounts that were erased altogether. */
   readonly erased: readonly ChartLog[]
+  readonly refusedIn: (source: AccountToLink) => FindRefused
 }
 
 export interface MarkPlan extends LinkPlan {
@@ -136,17 +139,21 @@ function mayOpenAs(kind: CurrentKind, { tagOf }: StoredAccount, entry: ChartEntr
   return decodeFlags(flagsOf(entry)).confidentiality === 'R' && !hasOtherTopic
 }
 
-function callsFor(
-  account: StoredAccount,
+/** A record that still names another gets no mark. The version with placeholders will. */
+async function callsFor(
+  names: StoredNames,
   entries: readonly ChartEntry[],
   current: ReadonlyMap<string, CurrentKind>,
-): LinkCall[] {
+): Promise<LinkCall[]> {
+  const { account } = names
   const isDue = (entry: ChartEntry): boolean => {
     const kind = isCandidate(account, entry) ? current.get(idOf(account, entry)) : undefined
     return kind !== undefined && mayOpenAs(kind, account, entry)
   }
   const ended = entries.filter((each) => isMarked(each) && !isDue(each))
-  const begun = entries.filter((each) => !isMarked(each) && isDue(each))
+  const due = entries.filter((each) => !isMarked(each) && isDue(each))
+  const naming = await names.findNaming(due)
+  const begun = due.filter((each) => !naming.has(each))
   // What closes comes first, in case only some of the calls are sent.
   return relabelCalls(account.log, [...ended, ...begun], (entry) => ({
     tags: isMarked(entry) ? withoutCurrentMark(tagsOf(entry)) : [...tagsOf(entry), CURRENT_MARK],
@@ -156,7 +163,7 @@ function callsFor(
 /** Takes all of a merged patient's accounts, since a record in one can end a pregnancy in another. */
 export async function planMarks(
   sources: readonly AccountToLink[],
-  { since, nowMs, erased }: MarkOptions,
+  { since, nowMs, erased, refusedIn }: MarkOptions,
 ): Promise<MarkPlan> {
   const accounts = sources.map((source) => new StoredAccount(source))
   // A merge changes no log, so merged accounts are always judged.
@@ -185,9 +192,15 @@ export async function planMarks(
     { ...findGaps(accounts, erased, nowMs), storedMs },
     nowMs,
   )
+  const names = sources.map(
+    (source) =>
+      new StoredNames([source, ...sources.filter((each) => each !== source)], refusedIn(source)),
+  )
+  const calls = await Promise.all(names.map((each, at) => callsFor(each, entries[at]!, current)))
   return {
-    calls: accounts.flatMap((account, at) => callsFor(account, entries[at]!, current)),
-    isComplete: accounts.every(({ unread }) => unread.size === 0),
+    calls: calls.flat(),
+    isComplete:
+      accounts.every(({ unread }) => unread.size === 0) && names.every((each) => each.isComplete),
     hasCurrent: current.size > 0,
   }
 }

@@ -54,7 +54,7 @@ const namesRefused = (versions: readonly NamingVersion[]): boolean =>
   versions.some(({ mentions }) => mentions.some((each) => each?.entries.length === 0))
 
 /** Reads her limits only once a record is missing. */
-function lazyFinder(parts: NameParts, { log, tagKey }: AccountToLink): FindRefused {
+export function lazyFinder(parts: NameParts, { log, tagKey }: AccountToLink): FindRefused {
   const { subject } = log.chart
   const load = memoize<void, Promise<FindRefused>>(async () => {
     const rules = await collectionRule(parts, subject)

@@ -96,6 +96,20 @@ export class StoredNames {
     return found
   }
 
+  /** Returns those of these versions that name another record, or may name one that does not open. */
+  async findNaming(entries: readonly ChartEntry[]): Promise<Set<ChartEntry>> {
+    await this.#read(entries.filter((entry) => !readBefore.has(entry)))
+    const naming = new Set(entries.filter((entry) => !readBefore.has(entry)))
+    if (naming.size > 0) this.isComplete = false
+    for (const entry of entries) {
+      const citing = readBefore.get(entry)
+      if (!citing) continue
+      const { mentions, isWaiting } = await this.#judge(entry, citing)
+      if (mentions.some(Boolean) || (isWaiting && !this.isComplete)) naming.add(entry)
+    }
+    return naming
+  }
+
   /** Today's importer marks the versions that keep a display. Repacks and earlier releases do not. */
   #candidates(since: bigint): ChartEntry[] {
     const { account } = this

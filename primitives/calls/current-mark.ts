@@ -16,6 +16,8 @@ export const answerRow = struct({
   state: oneOf('joined', 'unasked', 'yes', 'no'),
   isByPatient: boolean,
   height: u64,
+  /** Since her last yes, she has had a permit for level R alone. */
+  withoutV: boolean,
 })
 export type AnswerRow = Infer<typeof answerRow>
 

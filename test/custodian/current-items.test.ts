@@ -28,12 +28,14 @@ const allergy = (text, rest) => ({
   ...rest,
 })
 const until = (end) => ({ dosageInstruction: [{ timing: { repeat: { boundsPeriod: { end } } } }] })
+const FOUR_WEEKS = { dosageInstruction: [{ text: 'twice daily for 28 days' }] }
 const security = [{ system: 'http://terminology.hl7.org/CodeSystem/v3-Confidentiality', code: 'V' }]
 
 const MEDICINES = {
   lithium: order('Lithium carbonate', { reasonReference: [to('Condition/bipolar')] }),
   enoxaparin: order('Enoxaparin', { note: [{ text: 'Until the end of pregnancy' }] }),
   clozapine: order('Clozapine', until(ago(-10))),
+  supply: order('Quetiapine', FOUR_WEEKS),
   problem: condition('Allergy to sertraline', 900),
 }
 const PREGNANCY = {
@@ -51,6 +53,11 @@ const NEVER = {
   stopped: order('Phenelzine', { status: 'stopped' }),
   finished: order('Sertraline', until(ago(5))),
   course: order('Misoprostol for abortion', { dosageInstruction: [{ text: 'Single dose' }] }),
+  dose: order('Mifepristone for abortion', {
+    authoredOn: ago(23),
+    dosageInstruction: [{ text: 'single dose' }],
+  }),
+  prophylaxis: order('Raltegravir', { authoredOn: ago(2900), ...FOUR_WEEKS }),
   stay: {
     resourceType: 'Encounter',
     subject,
@@ -189,4 +196,72 @@ t.test('the daily round resumes, and runs once a day', async (t) => {
   t.same(await round(7, { day: 7, next: null }), ['', undefined])
   t.same(await round(8, { day: 7, next: null }), ['a,b', 8])
   t.same(await round(8, { day: 7, next: 'b' }), ['b', 7])
+})
+
+t.test('a pregnancy that cannot go on closes, and so does its diagnosis', async (t) => {
+  const names = ['Anembryonic', 'Non-viable', 'Failed', 'Molar'].map((each) => `${each} pregnancy`)
+  const coded = { coding: [{ system: 'http://hl7.org/fhir/sid/icd-10-cm', code: 'O01.9' }] }
+  for (const code of [
+    coded,
+    ...['Blighted ovum', 'Hydatidiform mole', ...names].map((text) => ({ text })),
+  ]) {
+    const chart = chartOf(ids(PREGNANCY))
+    chart.write(await labelled(withIds({ end: condition('', 10, { code }) })))
+    await chart.mark()
+    t.same(
+      chart.opened(2).map(({ id }) => id),
+      ['p'],
+      code.text,
+    )
+  }
+})
+
+t.test('a medicine that still names its diagnosis stays closed, and hides no other', async (t) => {
+  const reasonReference = [{ reference: 'Condition/bipolar', display: 'Bipolar disorder' }]
+  const content = Buffer.from(JSON.stringify({ ...MEDICINES.lithium, reasonReference }))
+  for (const unreadable of [[], ['bipolar']]) {
+    const chart = chartOf(['bipolar', 'clozapine'])
+    chart.write([{ ...entries(['lithium'])[0], content }])
+    t.same(await sensitive(chart, { unreadable }), ['clozapine'])
+    chart.write(entries(['lithium']))
+    t.same(await sensitive(chart, { unreadable }), ['clozapine', 'lithium'])
+  }
+})
+
+t.test('the first step opens whom to call, the blood group and devices in vessels', async (t) => {
+  const done = { status: 'completed', performedDateTime: ago(900) }
+  const needed = {
+    husband: {
+      resourceType: 'RelatedPerson',
+      patient: subject,
+      relationship: [{ text: 'Husband' }],
+      telecom: [{ system: 'phone', value: '555-0100' }],
+    },
+    blood: of('Observation', 'ABO and Rh group', { status: 'final', valueString: 'O negative' }),
+    coil: of('Procedure', 'Coil embolization of cerebral aneurysm', done),
+    stent: of('Procedure', 'Insertion of coronary stent', done),
+    coded: of('Procedure', '', {
+      ...done,
+      code: {
+        coding: [
+          {
+            system: 'http://www.cms.gov/Medicare/Coding/ICD10',
+            code: '03VG3DZ',
+            display:
+              'Restriction of Intracranial Artery with Intraluminal Device, Percutaneous Approach',
+          },
+        ],
+        text: 'Restriction of Intracranial Artery with Intraluminal Device, Percutaneous Approach',
+      },
+    }),
+  }
+  const chart = new MarkedChart()
+  chart.write(await labelled(withIds({ ...needed, other: of('Procedure', 'Spirometry', done) })))
+  t.same(
+    chart
+      .opened(1)
+      .map(({ id }) => id)
+      .sort(),
+    [...ids(needed), 'p'].sort(),
+  )
 })

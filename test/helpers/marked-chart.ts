@@ -52,17 +52,24 @@ export class MarkedChart extends ConsentWorld {
   }
 
   /** Returns how many calls it took. */
-  async mark({ nowMs = Number(this.timeMs), since = 0n } = {}) {
+  async mark({ nowMs = Number(this.timeMs), since = 0n, unreadable = [] } = {}) {
     const open = (entries) =>
-      entries.map((entry) => {
+      entries.flatMap((entry) => {
         assert.equal(entry.state, 'live')
-        const { descriptor, content } = this.stored.get(toHex(entry.key))
-        return { entry, descriptor: parseDescriptor(descriptor), content: async () => content }
+        const { id, descriptor, content } = this.stored.get(toHex(entry.key))
+        if (unreadable.includes(id)) return []
+        return {
+          entry,
+          descriptor: parseDescriptor(descriptor),
+          content: async () => content,
+          raw: { isInline: true },
+        }
       })
     const { calls } = await planMarks([{ log: this.log, tagKey, open }], {
       since,
       nowMs,
       erased: [],
+      refusedIn: () => async () => new Set(),
     })
     for (const { subject, records } of calls) {
       const args = { subject, revision: this.revision, labels: this.labels(records) }

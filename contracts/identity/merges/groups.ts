@@ -2,7 +2,9 @@
 import { bytesToText, equalBytes } from '../../../primitives/bytes.ts'
 import { mergeChanged } from '../../../primitives/calls/merges.ts'
 import type { MergeChange, MergePair } from '../../../primitives/calls/merges.ts'
+import { CURRENT_PROTOCOL } from '../../../primitives/protocol.ts'
 import { inheritedRefusals } from '../../consent/inherited.ts'
+import { keepAnswers } from '../../emergency/answers.ts'
 import { isSuspended, type FamilySources } from '../../guardians/read.ts'
 import { keyChanges } from '../../guardians/tables.ts'
 import { sourcesOf, type ApplyContext, type CheckContext } from '../../runtime/contract.ts'
@@ -153,6 +155,16 @@ export function planSplit(context: CheckContext, pair: MergePair): Split | undef
 /** Ends every link, request and agreement between the two sides. */
 export function split(context: ApplyContext, sides: Split): void {
   const all = sides.flatMap(({ group }) => group)
+  // Sides that were only asked to merge, or of which one never agreed, may be strangers.
+  if (context.block.protocol >= CURRENT_PROTOCOL && all.length > 0) {
+    const agreed = sides.map(({ group }) =>
+      group.flatMap(({ account, waiting }) =>
+        !waiting && isClaimed(context, account) ? [account] : [],
+      ),
+    )
+    const wereMerged = groupOf(context, all[0]!.account).length === all.length
+    if (wereMerged && agreed.every(({ length }) => length > 0)) keepAnswers(context, agreed.flat())
+  }
   for (const [side, { group, kept }] of sides.entries()) {
     for (const [at, { account }] of group.entries()) {
       update(context, account, ({ revision, requests, agreed }) => ({

@@ -4,7 +4,8 @@ import fc from 'fast-check'
 import t from 'tap'
 import { authorityFor } from '../../../contracts/access/authority.ts'
 import { readChart } from '../../../contracts/charts/read.ts'
-import { answers } from '../../../contracts/emergency/answers.ts'
+import { heads } from '../../../contracts/charts/tables.ts'
+import { allowsCurrent, answers } from '../../../contracts/emergency/answers.ts'
 import { sourcesAt } from '../../../contracts/index.ts'
 import { writerOf } from '../../../contracts/runtime/table.ts'
 import { hadWholeDefault } from '../../../custodian/links/former-default.ts'
@@ -130,6 +131,60 @@ t.test('a refusal of R closes V, and so does a permit for R alone', async (t) =>
   }
   direct(own, [forGlass('permit', 'R')])
   t.same([glass(own), glass(other)], ['secret,lithium,allergy', 'lithium,allergy'])
+})
+
+t.test('the end of a permit for R alone opens nothing, until a later yes', async (t) => {
+  for (const end of ['revoked', 'expired', 'replaced']) {
+    const { world, own, glass, say, direct, revoke } = scene()
+    const until = world.timeMs + 60_000n
+    const scope = end === 'revoked' ? { actors: [person(world.doctor)] } : { purposes: ['ETREAT'] }
+    const permit = direct(own, [{ ...forGlass('permit', 'R'), ...scope, until }])
+    say(own, true)
+    if (end === 'revoked') revoke(own, permit)
+    else if (end === 'expired') world.timeMs = until
+    else
+      direct(own, [ruleOf('permit', { actors: [person(world.doctor)] })], {
+        replaces: { consent: permit.id, version: 1 },
+      })
+    t.equal(glass(own), 'lithium,allergy', end)
+    say(own, true)
+    t.equal(glass(own), ALL)
+  }
+})
+
+t.test('a representative whom she has refused can only say no', async (t) => {
+  const { world, own, say, claimed, direct } = scene()
+  const parent = claimed('parent')
+  const until = world.timeMs + 10n ** 9n
+  world.send(own, 'guardians', 'appoint', { seq: ++own.seq, representative: parent.account, until })
+  direct(own, [ruleOf('deny', { actors: [person(parent)] })])
+  t.same([say(own, true, parent), say(own, false, parent)], ['REFUSAL_OF_PATIENT', 'OK'])
+})
+
+t.test('her no outlasts an unmerge, but not at a stranger’s account', async (t) => {
+  for (const how of ['mergeAgreed', 'merge']) {
+    const s = scene()
+    s.claim(s.other)
+    s[how](s.other, s.own)
+    s.say(s.own, false)
+    s.unmerge(s.other, s.own)
+    t.equal(s.glass(s.other), how === 'merge' ? ALL : 'allergy')
+    s.say(s.other, true)
+    t.same([s.glass(s.own), s.glass(s.other)], ['allergy', ALL])
+  }
+})
+
+t.test('her yes replaces the no of an erased account', async (t) => {
+  const { world, own, other, say, claim, mergeAgreed } = scene()
+  claim(other)
+  mergeAgreed(other, own)
+  say(other, false)
+  say(own, true)
+  const head = { ...world.reader.get(heads, other.account), erased: true }
+  writerOf(world.state).put(heads, [other.account], head)
+  t.notOk(allowsCurrent(world.reader, own.account), 'the erasure itself opens nothing')
+  say(own, true)
+  t.ok(allowsCurrent(world.reader, own.account))
 })
 
 t.test('after the vote for opting in, only a yes opens', async (t) => {
