@@ -61,7 +61,7 @@ import {
 } from './patients/identity-claims.ts'
 import { bareRowsAnswer, rowsAnswer, rowsRequest } from './messages/studies.ts'
 import { reviewList } from './patients/identity-reviews.ts'
-import { reviewAnswer, reviewRequest } from './messages/reviews.ts'
+import { reviewAnswer, reviewRequest, decidedReview, signedDecision } from './messages/reviews.ts'
 import { indexCommand, indexStatus } from './messages/index-status.ts'
 import { tombstoneAnswer, tombstoneRequest } from './messages/tombstones.ts'
 
@@ -294,7 +294,7 @@ export const REQUESTS = {
     request: reviewRequest,
     answer: tagged('reviews', reviewAnswer),
     timeoutMs: ({ kind }) =>
-      ['unchecked', 'claimant', 'decide'].includes(kind) ? TIMEOUT_MS.scan : TIMEOUT_MS.usual,
+      ['unchecked', 'claimant'].includes(kind) ? TIMEOUT_MS.scan : TIMEOUT_MS.usual,
     method: 'custom',
   }),
   /** The reviews of accounts that are merged with an erased one. */
@@ -303,6 +303,11 @@ export const REQUESTS = {
     answer: tagged('erasureReviews', reviewList),
     timeoutMs: TIMEOUT_MS.scan,
     ifUnknown: () => [],
+  }),
+  decideErasureReview: defineRequest({
+    request: signedDecision,
+    answer: tagged('erasureReview', decidedReview),
+    timeoutMs: TIMEOUT_MS.scan,
   }),
   /** Erases what moved visits left in this chart, if their patients have erased it since. */
   eraseFirstCopies: defineRequest({

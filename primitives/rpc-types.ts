@@ -1885,6 +1885,14 @@ export interface SignedMethods {
         readonly untilMs: number
         readonly change: 'changed' | 'deleted' | 'added'
       }>
+      /** what this node's copy of the directory says: former names, and then the present one */
+      readonly names: readonly {
+        /** account id */
+        readonly account: string
+        readonly name: string
+        /** ms since the epoch, UTC */
+        readonly untilMs: number
+      }[]
     }
   }
   /** Lists the grants of a patient account. */

@@ -115,12 +115,14 @@ export async function loadRequesters(
     )
     const staff = isStaffOf(member, account) ? found?.staff : undefined
     const entry = entryOfPerson(linkedThen, staff)
-    const [name = null, accountName] = [entry, staff?.get(toHex(id))].map(
-      (each) => each && nameAt(each, found?.former ?? [], timeMs),
-    )
-    const changeOf = (named: Uint8Array): NameChange | undefined =>
-      findNameChange(found?.reports ?? [], named, timeMs)
-    const nameChange = linkedThen.map(changeOf).find(Boolean)
+    const nameOf = (each: typeof entry): string | undefined =>
+      each && nameAt(each, found?.former ?? [], timeMs)
+    const [name = null, accountName] = [entry, staff?.get(toHex(id))].map(nameOf)
+    const changeOf = (named: Uint8Array, shown: string | null = null): NameChange | undefined =>
+      findNameChange(found?.reports ?? [], named, timeMs, found?.directory && shown)
+    const nameChange = linkedThen
+      .map((each) => changeOf(each, nameOf(staff?.get(toHex(each)))))
+      .find(Boolean)
     const row = roles?.(roleKey(id, member))
     const certified = row === undefined ? undefined : decode(roleRow, row)
     const holds = certified !== undefined && (timeMs ?? 0) < certified.until
@@ -136,7 +138,9 @@ export async function loadRequesters(
       name,
       ...(accountName && accountName !== name && { accountName }),
       ...(nameChange && { nameChange }),
-      ...(changeOf(INSTITUTION_ENTRY) === 'changed' && { isInstitutionRenamed: true }),
+      ...(changeOf(INSTITUTION_ENTRY, found?.directory?.name) === 'changed' && {
+        isInstitutionRenamed: true,
+      }),
       ...(linked.length > 1 && { accounts: linked.map(toHex) }),
       title: entry?.title ?? null,
       left: entry?.left ?? false,

@@ -16,6 +16,11 @@ export interface NameReport {
     readonly untilMs: number
     readonly change: NameChange
   }[]
+  readonly names: readonly {
+    readonly account: string
+    readonly name: string
+    readonly untilMs: number
+  }[]
 }
 
 /** Empty if the nodes are of a release that keeps no history. */
@@ -34,7 +39,11 @@ export function fetchNameReports(
         await node.callSigned('directory_changes', { member, accounts }, { ...own, ...options }),
       )
     }
-    return { ...pages[0]!, items: pages.flatMap(({ items }) => items) }
+    return {
+      ...pages[0]!,
+      items: pages.flatMap(({ items }) => items),
+      names: pages.flatMap(({ names }) => names ?? []),
+    }
   }).catch((error: unknown) => {
     if (errorCode(error) !== 'RPC_METHOD_UNKNOWN') throw error
     return []
@@ -45,21 +54,46 @@ export function fetchNameReports(
  * A change counts if at least half of the nodes report it, because a node that was offline saw an
  * honest rename late. The silence of a node that was not watching at the time does not count.
  * An entry without a time may be of any time at which the account had a name.
+ *
+ * `shown` is the name that the reader's directory gives, or null if it gives none. A node vouches
+ * only for the name in its own copy. Leave `shown` out if the reader has no directory.
  */
 export function findNameChange(
   reports: readonly NameReport[],
   id: Uint8Array,
   timeMs: number | undefined,
+  shown?: string | null,
 ): NameChange | undefined {
   const wanted = toHex(id)
-  const found = reports.map(({ items }) =>
-    items.find(
-      ({ account, fromMs, untilMs, change }) =>
-        account === wanted &&
-        (timeMs === undefined ? change !== 'added' : fromMs <= timeMs && timeMs < untilMs),
-    ),
+  const found = reports.map(
+    ({ items, names }) =>
+      items.find(
+        ({ account, fromMs, untilMs, change }) =>
+          account === wanted &&
+          (timeMs === undefined ? change !== 'added' : fromMs <= timeMs && timeMs < untilMs),
+      )?.change ??
+      compareCopy(
+        names.filter(({ account }) => account === wanted),
+        timeMs,
+        shown,
+      ),
   )
   const reported = found.filter(Boolean)
   const denials = reports.filter(({ sinceMs }, at) => !found[at] && sinceMs <= (timeMs ?? sinceMs))
-  return reported.length >= denials.length ? reported[0]?.change : undefined
+  return reported.length >= denials.length ? reported[0] : undefined
+}
+
+/** Reads a node's names for one account by the rule of `nameAt`. */
+function compareCopy(
+  names: NameReport['names'],
+  timeMs: number | undefined,
+  shown: string | null | undefined,
+): NameChange | undefined {
+  const held =
+    timeMs === undefined
+      ? [...new Set(names.map(({ name }) => name))].join(' / ')
+      : names.find(({ untilMs }) => timeMs < untilMs)?.name
+  if (shown === undefined || shown === (held || null)) return undefined
+  if (!held) return 'added'
+  return shown ? 'changed' : 'deleted'
 }

@@ -24,10 +24,11 @@ import { typeOf } from '../../interop/updates/elements.ts'
 import { bytesToText, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { announcedBy, undoneBy } from '../../primitives/calls/announcements.ts'
 import { newestOf, recordIdOf, tagsOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { SteleError } from '../../primitives/error.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import { eraseInBatches, type FollowUpParts } from './erase-in-batches.ts'
 import { listMisfiled, readLeftVisit, type FirstCopy, type LeftVisit } from './left-visits.ts'
-import { findErasureHeight, findUndecided } from './merged-erasures.ts'
+import { findErasureHeight } from './merged-erasures.ts'
 
 /** A chart in which single records are erased. */
 interface PartlyErased {
@@ -53,20 +54,28 @@ export async function listDestinations(
   return movesNotedIn([await keys.patients.identity(subject)]).map(({ to }) => to)
 }
 
-/** Announces the erasure of this chart's first copies whose second copies are erased. */
-export async function eraseFirstCopies(parts: FollowUpParts, subject: Uint8Array): Promise<void> {
+/**
+ * Announces the erasure of this chart's first copies whose second copies are erased.
+ * Returns false if it must be repeated, because a record did not open.
+ */
+export async function eraseFirstCopies(
+  parts: FollowUpParts,
+  subject: Uint8Array,
+): Promise<boolean> {
   const [log] = await mergedLogs(parts, subject)
-  if (log === undefined || log.head.erased || log.chart.isClosed) return
+  if (log === undefined || log.head.erased || log.chart.isClosed) return true
   const notes = movesNotedIn([await parts.keys.patients.identity(subject)])
   const accounts = [...new Set(notes.map(({ to }) => to))]
   const destinations = (
     await Promise.all(accounts.map((each) => readDestination(parts, each)))
   ).filter(({ allHeight, charts }) => allHeight < Infinity || charts.length > 0)
-  if (destinations.length === 0) return
+  if (destinations.length === 0) return true
 
   const undos = indexUndos(log)
+  let isComplete = true
   for (const versions of listMisfiled(log)) {
     const visit = await readLeftVisit(parts, log, versions)
+    isComplete &&= !visit.isIncomplete
     const moves = findMoves(visit, notes)
     const due = visit.copies.filter((copy) =>
       destinations
@@ -79,6 +88,7 @@ export async function eraseFirstCopies(parts: FollowUpParts, subject: Uint8Array
       due.map(({ record }) => record),
     )
   }
+  return isComplete
 }
 
 /** Does at once what would take one background pass for each move: the farthest chart goes first. */
@@ -88,7 +98,11 @@ export async function eraseAlongMoves(parts: FollowUpParts, subject: Uint8Array)
   for (const account of accounts) {
     for (const to of await listDestinations(parts, fromHex(account))) accounts.add(to)
   }
-  for (const account of [...accounts].reverse()) await eraseFirstCopies(parts, fromHex(account))
+  for (const account of [...accounts].reverse()) {
+    if (await eraseFirstCopies(parts, fromHex(account))) continue
+    const message = `a withdrawn record of account ${account} does not open, so it is unknown whether its patient has erased it`
+    throw new SteleError({ code: 'CLIENT_CHUNK_UNAVAILABLE', message })
+  }
 }
 
 async function readDestination(parts: FollowUpParts, account: string): Promise<Destination> {
@@ -103,16 +117,12 @@ async function readDestination(parts: FollowUpParts, account: string): Promise<D
     const tagKey = await keys.tagKey(subject)
     if (tagKey) charts.push({ log, heights, tagOf: taggerOf(createTagDictionary(tagKey)) })
   }
-  const merged = (await findUndecided(parts, fromHex(account)))?.erased ?? []
-  return { account, charts, allHeight: await findErasureHeight(parts, [account, ...merged]) }
+  // Only its own erasure counts: until staff decide, a merged account may be a stranger's.
+  return { account, charts, allHeight: await findErasureHeight(parts, [account]) }
 }
 
 /** The moves of this visit, newest first. A withdrawal that staff made for another cause has none. */
-function findMoves(
-  { names, isIncomplete }: LeftVisit,
-  notes: readonly MoveNote[],
-): readonly MoveNote[] {
-  if (names.length === 0 && isIncomplete) return notes
+export function findMoves({ names }: LeftVisit, notes: readonly MoveNote[]): readonly MoveNote[] {
   return notes.filter(({ visit }) => names.some((name) => isSameVisit(name, visit)))
 }
 

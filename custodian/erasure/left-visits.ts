@@ -7,7 +7,7 @@ import { visitName } from '../../institution/updates/move-notes.ts'
 import { visitsNamedIn } from '../../institution/updates/visit-records.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { bytesToText } from '../../primitives/bytes.ts'
-import { historyOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { historyOf, placeNumberOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
 import { CHART_LIMITS } from '../../primitives/calls/charts.ts'
 import type { FollowUpParts } from './erase-in-batches.ts'
 
@@ -26,7 +26,7 @@ export interface LeftVisit {
   readonly copies: readonly FirstCopy[]
   /** The visit numbers in its records, from `visitName`. */
   readonly names: readonly string[]
-  /** Some of its records no longer open, so its number may be unknown. */
+  /** A record that is neither erased nor lost did not open, so a later attempt may find more. */
   readonly isIncomplete: boolean
 }
 
@@ -49,7 +49,7 @@ export function listMisfiled({ chart, rows }: ChartLog): WithdrawnVersion[][] {
 
 export async function readLeftVisit(
   { client, keys, signal }: FollowUpParts,
-  { chart }: ChartLog,
+  { chart, lost }: ChartLog,
   versions: readonly WithdrawnVersion[],
 ): Promise<LeftVisit> {
   const kept = versions.filter(({ entry }) => entry.state !== 'erased')
@@ -62,7 +62,7 @@ export async function readLeftVisit(
       .filter(({ record }) => !chart.waiting.has(bytesToText(record)))
       .map((version) => ({ ...version, resource: opened.get(version.entry) })),
     names: [...new Set([...opened.values()].flatMap((each) => (each ? listVisitNames(each) : [])))],
-    isIncomplete: opened.size < versions.length,
+    isIncomplete: entries.some((entry) => !opened.has(entry) && !lost?.has(placeNumberOf(entry))),
   }
 }
 

@@ -13,30 +13,15 @@ import type {
   ReviewDecision,
 } from '../../custodian-api/patients/identity-reviews.ts'
 import { splitNotes } from '../../custodian-api/patients/patient-identity.ts'
-import { everTagged } from '../../institution/charts/log-index.ts'
-import { taggerOf, typeAndCodes } from '../../institution/charts/resource-entry.ts'
-import {
-  readStoredChart,
-  type PackParts,
-  type StoredChart,
-} from '../../institution/charts/stored-chart.ts'
-import { PROVIDER_TYPES } from '../../interop/labels/elements.ts'
+import { readStoredChart, type PackParts } from '../../institution/charts/stored-chart.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { announcedBy } from '../../primitives/calls/announcements.ts'
-import {
-  isStoredAsInternal,
-  recordIdOf,
-  type ChartEntry,
-} from '../../primitives/calls/chart-log.ts'
 import type { RpcMergeStatus } from '../../primitives/rpc-types.ts'
-import { createTagDictionary } from '../../privacy/tags.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import { eraseInBatches, type FollowUpParts } from './erase-in-batches.ts'
+import { splitCare } from './older-care.ts'
 
 type GroupErasure = NonNullable<RpcMergeStatus['erasure']>
-
-/** Later care may cite these. A drug goes by itself once all records that cite it are erased. */
-const CITED_TYPES = ['Patient', 'Medication', ...PROVIDER_TYPES]
 
 async function readGroupErasure(
   { client, signal }: FollowUpParts,
@@ -46,7 +31,7 @@ async function readGroupErasure(
 }
 
 /** The erasure in the account's group, if staff have yet to decide on this account. */
-export async function findUndecided(
+async function findUndecided(
   parts: FollowUpParts,
   account: Uint8Array,
 ): Promise<GroupErasure | undefined> {
@@ -78,14 +63,13 @@ export class MergedErasures {
     this.#parts = parts
   }
 
-  /** Opens a review for each undecided account of this chart's group, and returns those accounts. */
-  async ask({ head, rows, chart }: ChartLog): Promise<readonly string[]> {
+  /** Opens a review for each undecided account of this chart's group. */
+  async ask({ head, rows, chart }: ChartLog): Promise<void> {
     // An announcement that was undone counts, because the account may be undecided again.
-    if (!head.erased && !rows.some((row) => announcedBy(row)?.length === 0)) return []
+    if (!head.erased && !rows.some((row) => announcedBy(row)?.length === 0)) return
     return this.#lock.run('reviews', async () => {
       const undecided = (await readGroupErasure(this.#parts, chart.subject))?.undecided ?? []
       for (const account of undecided) await this.#open(fromHex(account))
-      return undecided
     })
   }
 
@@ -110,9 +94,11 @@ export class MergedErasures {
     const { reviews } = this.#parts.keys
     return this.#lock.run('reviews', async () => {
       const review = await reviews.find(id)
-      if (review === undefined) return undefined
+      if (review?.reason !== 'erased-merge') return undefined
       const erasure = await findUndecided(this.#parts, review.about)
-      if (erasure === undefined) return review.status === status ? review : undefined
+      // A signed decision works once, even if its effect was undone since.
+      if (erasure === undefined || review.status !== 'pending')
+        return review.status === status ? review : undefined
       if (status === 'approved') await this.#erase(review.about, erasure)
       else await this.#separate(review.about, erasure)
       return reviews.decide(id, status, nowMs)
@@ -140,30 +126,18 @@ export class MergedErasures {
     const { client, signal } = this.#parts
     const height = await findErasureHeight(this.#parts, erased)
     const stored = await readStoredChart(this.#parts, subject)
-    const { chart, rows } = stored.log
-    const isOlder = (first: ChartEntry): boolean => rows[first.position]!.height <= height
-    const care = await this.#listCare(stored)
-    if (care.every(isOlder)) {
+    const { older, hasNewer } = await splitCare(
+      stored,
+      await this.#parts.keys.tagKey(subject),
+      height,
+    )
+    if (!hasNewer) {
       await erasePatient(client, { subject, signal })
       return
     }
-    await eraseInBatches(this.#parts, subject, [
-      ...care.filter(isOlder).map((first) => recordIdOf(chart, first)),
-      ...[...stored.originals.keys()].map(fromHex),
-    ])
+    await eraseInBatches(this.#parts, subject, older)
     if (!areClosed) return
     const call = { contract: 'identity', call: 'spareMerged', args: { account: subject } } as const
     await sendAndWait(client, call, { signal })
-  }
-
-  /** The first version of each record of care that began in a pack. */
-  async #listCare({ log }: StoredChart): Promise<ChartEntry[]> {
-    const tagKey = await this.#parts.keys.tagKey(log.chart.subject)
-    const meanings = CITED_TYPES.flatMap((type) => typeAndCodes(type, []))
-    const tags = tagKey ? meanings.map(taggerOf(createTagDictionary(tagKey))) : []
-    const cited = new Set(tags.flatMap((tag) => everTagged(log, tag)))
-    return log.chart.entries.filter(
-      (entry) => entry.version === 1 && !isStoredAsInternal(entry) && !cited.has(entry),
-    )
   }
 }

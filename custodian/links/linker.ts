@@ -52,11 +52,12 @@ export interface LinkerParts extends MarkParts, NameParts {
   /** Whether an inherited chart is not whole yet. */
   readonly isPending?: (subject: Uint8Array) => Promise<boolean>
   readonly followUps?: {
-    /** Returns the merged accounts that wait for staff to decide on their erasure. */
-    askAboutMerged(log: ChartLog): Promise<readonly string[]>
+    /** Asks staff about the accounts that are merged with an erased one. */
+    askAboutMerged(log: ChartLog): Promise<void>
     /** Returns the accounts to which visits were moved from this one. */
     listDestinations(subject: Uint8Array): Promise<readonly string[]>
-    eraseFirstCopies(subject: Uint8Array): Promise<void>
+    /** Returns false if it must be repeated. */
+    eraseFirstCopies(subject: Uint8Array): Promise<boolean>
   }
   /** The scan waits while this is true, because inherited charts would fail one by one. */
   readonly isInheriting?: () => boolean
@@ -236,7 +237,7 @@ export class Linker {
   /** Completes the entries that changed above a height. Returns whether none is left. */
   #settle(account: string, since: number): Promise<boolean> {
     return this.#withLogs(account, async (logs) => {
-      if (logs[0] !== undefined) await this.#followErasures(logs[0])
+      const isFollowed = logs[0] === undefined || (await this.#followErasures(logs[0]))
       const isLinked = !this.#progress.hasLinks || (await this.#link(account, logs, since))
       if (since === 0) await this.#parts.restoreLevels?.(logs)
       const isSummarized = await completeSummary(this.#parts, logs, BigInt(since))
@@ -245,18 +246,19 @@ export class Linker {
       // Last, so that a current medicine no longer names its diagnosis when it opens.
       const isMarked =
         this.#protocol < CURRENT_PROTOCOL || (await markCurrent(this.#parts, logs, BigInt(since)))
-      return isLinked && isSummarized && isUnnamed && isMarked
+      return isFollowed && isLinked && isSummarized && isUnnamed && isMarked
     })
   }
 
-  async #followErasures(log: ChartLog): Promise<void> {
+  /** False if this chart must be tried again. Another chart that must is noted as failed. */
+  async #followErasures(log: ChartLog): Promise<boolean> {
     const { followUps } = this.#parts
     // Before protocol 3, nothing is merged, and an erasure has no delay in which to undo it.
-    if (followUps === undefined || this.#protocol < AUTHORITY_PROTOCOL) return
-    const { movedFrom } = this.#progress
+    if (followUps === undefined || this.#protocol < AUTHORITY_PROTOCOL) return true
+    const { movedFrom, failed } = this.#progress
     const { subject, waiting, isClosed } = log.chart
     const account = toHex(subject)
-    const undecided = await followUps.askAboutMerged(log)
+    await followUps.askAboutMerged(log)
     const hasMisfiled = log.rows.some(
       ({ change }) => change.kind === 'withdrawal' && change.value.reason === 'wrong-patient',
     )
@@ -264,12 +266,15 @@ export class Linker {
       // Noted first, so that an erasure is either seen below or finds the note.
       for (const to of await followUps.listDestinations(subject))
         movedFrom[to] = [...new Set([...(movedFrom[to] ?? []), account])]
-      await followUps.eraseFirstCopies(subject)
     }
-    if (!hasErasure(log) && !isClosed && waiting.size === 0) return
-    const group = [account, ...(log.merged ?? []), ...undecided]
-    for (const source of new Set(group.flatMap((each) => movedFrom[each] ?? [])))
-      await followUps.eraseFirstCopies(fromHex(source))
+    const isDone = !hasMisfiled || (await followUps.eraseFirstCopies(subject))
+    if (!hasErasure(log) && !isClosed && waiting.size === 0) return isDone
+    const group = [account, ...(log.merged ?? [])]
+    for (const source of new Set(group.flatMap((each) => movedFrom[each] ?? []))) {
+      const isComplete = await followUps.eraseFirstCopies(fromHex(source))
+      if (!isComplete && !failed.includes(source)) failed.push(source)
+    }
+    return isDone
   }
 
   async #link(account: string, logs: readonly ChartLog[], since: number): Promise<boolean> {

@@ -49,18 +49,32 @@ const TYPE_BY_ELEMENT = new Map([
 /** From this time on, a record of these types and this packed level may be missing. */
 export interface Gap {
   readonly sinceMs: number
+  /** When a limit on collection was amended or revoked. */
+  readonly untilMs?: number
   readonly types: readonly string[]
   readonly level: number
   /** An identifier would find the record, so one that finds none means another. */
   readonly hasFingerprints?: boolean
 }
 
+export interface DirectiveVersion {
+  readonly terms: DirectiveTerms
+  readonly sinceMs: number
+  readonly isBinding: boolean
+}
+
+/** Takes all versions of one directive, oldest first. Each held until the next. */
+export function gapsOfVersions(versions: readonly DirectiveVersion[], tagOf: Tagger): Gap[] {
+  return versions.flatMap(({ terms, sinceMs, isBinding }, at) => {
+    const untilMs = versions[at + 1]?.sinceMs ?? Infinity
+    return isBinding
+      ? gapsOfDirective(terms, sinceMs, tagOf).map((gap) => ({ ...gap, untilMs }))
+      : []
+  })
+}
+
 /** A guess has no topic, which would be a false statement, and could forbid the record's updates. */
-export function gapsOfDirective(
-  { active, rules }: DirectiveTerms,
-  sinceMs: number,
-  tagOf: Tagger,
-): Gap[] {
+function gapsOfDirective({ active, rules }: DirectiveTerms, sinceMs: number, tagOf: Tagger): Gap[] {
   const conditions = rules
     .filter(({ effect, actions }) => active && effect === 'deny' && actions.includes('collect'))
     .flatMap(({ labels, filters }) => (labels ? [labels, ...filters] : filters))
@@ -97,8 +111,11 @@ export async function guessLevels(
 ): Promise<[name: string, level: number][]> {
   const entry = keys.flatMap((key) => chart.stored.byKey(key)?.packed ?? []).at(-1)
   if (entry?.state !== 'live' || cites.includes(KEEPS_REMNANTS)) return []
-  const storedMs = Number(chart.stored.log.rows[entry.position]!.timeMs)
-  const earlier = gaps.filter(({ sinceMs }) => sinceMs <= storedMs)
+  // A later version may only repeat a reference that was stored under the limit.
+  const times = entry.history.map(({ position }) => Number(chart.stored.log.rows[position]!.timeMs))
+  const earlier = gaps.filter(({ sinceMs, untilMs = Infinity }) =>
+    times.some((storedMs) => sinceMs <= storedMs && storedMs <= untilMs),
+  )
   if (earlier.length === 0) return []
   const names = cites.filter((name) => qualifierOf(name) === '' && isDangling(name))
   const [opened] = names.every(typeIn) ? [] : await chart.read([entry])

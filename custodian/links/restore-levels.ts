@@ -4,6 +4,7 @@
  */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import { collectPages } from '../../client/pages.ts'
+import { provenValues } from '../../client/proven-rows.ts'
 import { verdictUnder } from '../../custodian-api/labels/items.ts'
 import { hashName, termOf } from '../../custodian-api/labels/names.ts'
 import { fingerprintKeyOf } from '../../custodian-api/patients/tombstone-blocks.ts'
@@ -15,14 +16,15 @@ import { findErasedLevels } from '../../institution/tombstones/consult.ts'
 import { entriesNamed, type LogKeys } from '../../institution/tombstones/logged-levels.ts'
 import { ImportRun } from '../../institution/writes/import-run.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
-import { directiveTerms } from '../../primitives/calls/directives.ts'
+import { directiveRow, directiveTerms } from '../../primitives/calls/directives.ts'
 import { decode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
+import { earlierDirectiveKey } from '../../primitives/family-rows.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import {
-  gapsOfDirective,
   gapsOfErasures,
+  gapsOfVersions,
   guessLevels,
   REASON_TYPES,
   type Gap,
@@ -105,10 +107,22 @@ async function gapsOf({ client }: Parts, { log, tagOf }: Account): Promise<Gap[]
     if (errorCode(error) !== 'RPC_NOT_FOUND') throw error
     return []
   })
+  const earlierKeys = directives.map(({ id, version }) =>
+    Array.from({ length: version - 1 }, (_, at) => earlierDirectiveKey(fromHex(id), at + 1)),
+  )
+  const rowOf = await provenValues(client, earlierKeys.flat(), {})
   return directives
-    .filter(({ status, keepsLimits }) => status === 'active' || keepsLimits)
-    .flatMap(({ terms, changedAtMs }) =>
-      gapsOfDirective(decode(directiveTerms, fromHex(terms)), changedAtMs, tagOf),
-    )
+    .flatMap(({ status, keepsLimits = false, terms, changedAtMs }, at) => {
+      const earlier = earlierKeys[at]!.flatMap((key) => rowOf(key) ?? [])
+        .map((bytes) => decode(directiveRow, bytes))
+        // A revocation is the last version, so each of these was in force.
+        .map((row) => ({ terms: row.terms, sinceMs: Number(row.sinceMs), isBinding: true }))
+      const newest = {
+        terms: decode(directiveTerms, fromHex(terms)),
+        sinceMs: changedAtMs,
+        isBinding: status === 'active' || keepsLimits,
+      }
+      return gapsOfVersions([...earlier, newest], tagOf)
+    })
     .concat(gapsOfErasures(log, tagOf))
 }

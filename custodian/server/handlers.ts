@@ -32,7 +32,7 @@ import { findTitledRecords } from './titled-records.ts'
 import { readAliasMemos } from './alias-memos.ts'
 import { answerMark } from './gateway-marks.ts'
 import { readHeld } from './held-messages.ts'
-import { answerReviewRequest } from './review-requests.ts'
+import { answerReviewRequest, decideErasureReview } from './review-requests.ts'
 import type { MergedErasures } from '../erasure/merged-erasures.ts'
 
 export interface HandlerParts {
@@ -170,6 +170,7 @@ export const HANDLERS: Handlers = {
   claimNoted: claim,
   reviews: (request, services) => answerReviewRequest(services, request),
   erasureReviews: (_, { mergedErasures }) => mergedErasures.list(),
+  decideErasureReview: (request, services) => decideErasureReview(services, request),
   eraseFirstCopies: async ({ subject }, services) =>
     (await import('../erasure/first-copies.ts')).eraseAlongMoves(services, subject),
   duplicates: (_, { keys }) => findDuplicates(keys.patients),

@@ -1,4 +1,9 @@
 /** The requests on the custodian's socket that concern identity reviews and checks. */
+import type { Client } from '../../client/create-client.ts'
+import { decisionBytes, type SignedDecision } from '../../custodian-api/messages/reviews.ts'
+import type { Review } from '../../custodian-api/patients/identity-reviews.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { verify } from '../../primitives/signature.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import type { MergedErasures } from '../erasure/merged-erasures.ts'
@@ -7,18 +12,20 @@ import { identityTerms } from '../../custodian-api/patients/patient-identity.ts'
 import type { ReviewRequest, ReviewAnswer } from '../../custodian-api/messages/reviews.ts'
 
 interface ReviewParts {
+  readonly client: Client
   readonly keys: CustodianKeys
   readonly logger: Logger
   readonly mergedErasures: MergedErasures
 }
 
 export async function answerReviewRequest(
-  { keys, logger, mergedErasures }: ReviewParts,
+  { keys, logger }: ReviewParts,
   { kind, value }: ReviewRequest,
 ): Promise<ReviewAnswer> {
   const { reviews } = keys
   switch (kind) {
     case 'open': {
+      if (value.reason === 'erased-merge') throw notOperator()
       if (value.account !== null) await keys.requireNotErased(value.account)
       return { kind, value: await reviews.open(value, Date.now()) }
     }
@@ -28,16 +35,9 @@ export async function answerReviewRequest(
       return { kind, value: all.filter(({ reason }) => reason !== 'erased-merge') }
     }
     case 'decide': {
-      const isOfErasure = (await reviews.find(value.id))?.reason === 'erased-merge'
-      const decided = await (isOfErasure ? mergedErasures : reviews).decide(
-        value.id,
-        value.status,
-        Date.now(),
-      )
-      if (decided !== undefined) {
-        const fields = { review: toHex(value.id), reason: decided.reason, status: value.status }
-        logger.warn(fields, 'the operator decided an identity review')
-      }
+      if ((await reviews.find(value.id))?.reason === 'erased-merge') throw notOperator()
+      const decided = await reviews.decide(value.id, value.status, Date.now())
+      if (decided !== undefined) logDecision(logger, decided)
       return { kind, value: decided ?? null }
     }
     case 'check':
@@ -53,6 +53,27 @@ export async function answerReviewRequest(
     case 'unchecked':
       return { kind, value: await uncheckedAccounts(keys) }
   }
+}
+
+export async function decideErasureReview(
+  { client, logger, mergedErasures }: ReviewParts,
+  { decision, signature }: SignedDecision,
+): Promise<Review | null> {
+  const { publicKey } = client.signer().signer
+  if (!verify(publicKey, decisionBytes(decision), signature)) throw notOperator()
+  const decided = await mergedErasures.decide(decision.id, decision.status, Date.now())
+  if (decided !== undefined) logDecision(logger, decided)
+  return decided ?? null
+}
+
+function notOperator(): SteleError {
+  const message =
+    "the review of an erasure takes only a decision that the custodian's operator key has signed"
+  return new SteleError({ code: 'CUSTODIAN_NOT_OPERATOR', message })
+}
+
+function logDecision(logger: Logger, { id, reason, status }: Review): void {
+  logger.warn({ review: toHex(id), reason, status }, 'the operator decided an identity review')
 }
 
 function isChecked({ patients, reviews }: CustodianKeys, account: Uint8Array): Promise<boolean> {

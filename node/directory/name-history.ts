@@ -71,6 +71,12 @@ export interface NameChanges {
   /** For earlier times, this node has taken the word of the first directory that it got. */
   readonly sinceMs: number
   readonly items: (NameChange & { readonly account: string })[]
+  /** What was compared with the history. A reader may have got another document elsewhere. */
+  readonly names: { readonly account: string; readonly name: string; readonly untilMs: number }[]
+}
+
+interface Listed extends Pick<StaffEntry, 'account' | 'name'> {
+  readonly former: readonly FormerName[]
 }
 
 export class NameHistory {
@@ -131,7 +137,18 @@ export class NameHistory {
         ).map((change) => ({ account, ...change })),
       )
     })
-    return { sinceMs: this.#sinceMs, items }
+    const names = [...byPart]
+      .flatMap(([part, wanted]) => [
+        ...this.#readListed({ member, part }, (account) => wanted.includes(account)),
+      ])
+      .flatMap(([account, listed]) =>
+        [...listed.former, { name: listed.name, untilMs: Infinity }].map(({ name, untilMs }) => ({
+          account,
+          name,
+          untilMs: Math.min(Number(untilMs), Number.MAX_SAFE_INTEGER),
+        })),
+      )
+    return { sinceMs: this.#sinceMs, items, names }
   }
 
   async #load(): Promise<void> {
@@ -181,6 +198,11 @@ export class NameHistory {
     place: Place,
     isWanted: (account: string) => boolean = () => true,
   ): Map<string, Timeline> {
+    const listed = [...this.#readListed(place, isWanted)]
+    return new Map(listed.map(([account, entry]) => [account, this.#hashNames(entry)]))
+  }
+
+  #readListed(place: Place, isWanted: (account: string) => boolean): Map<string, Listed> {
     const { stores } = this.#parts
     const main = stores.main.get(place.member)?.directory
     const part = stores.parts.get(slotOf(PARTS, place))?.directory
@@ -192,12 +214,12 @@ export class NameHistory {
     return new Map(
       entries.map((entry) => {
         const account = toHex(entry.account)
-        return [account, this.#hashNames(entry, former.get(account) ?? [])]
+        return [account, { ...entry, former: former.get(account) ?? [] }]
       }),
     )
   }
 
-  #hashNames(entry: Pick<StaffEntry, 'account' | 'name'>, former: readonly FormerName[]): Timeline {
+  #hashNames(entry: Listed): Timeline {
     const hash = (name: string): string =>
       createHmac('sha256', this.#hashKey)
         .update(entry.account)
@@ -206,7 +228,7 @@ export class NameHistory {
         .slice(0, 24)
     const periods = []
     let fromMs = 0
-    for (const { name, untilMs } of former) {
+    for (const { name, untilMs } of entry.former) {
       if (untilMs <= fromMs) continue
       periods.push({ fromMs, name: hash(name) })
       fromMs = Math.min(Number(untilMs), Number.MAX_SAFE_INTEGER)

@@ -150,6 +150,10 @@ const nameChanges = record({
       change: oneOf(['changed', 'deleted', 'added']),
     }),
   ),
+  names: Type.Array(record({ account: accountId, name: Type.String(), untilMs: timeMs }), {
+    description:
+      "what this node's copy of the directory says: former names, and then the present one",
+  }),
 })
 
 const changes = defineMethod({
@@ -169,7 +173,7 @@ const changes = defineMethod({
     {
       name: 'no name was rewritten',
       params: { member: 2, accounts: ['00'.repeat(32)], auth: SAMPLE.auth },
-      result: { sinceMs: 1_750_000_000_000, items: [] },
+      result: { sinceMs: 1_750_000_000_000, items: [], names: [] },
     },
   ],
   access: 'signed',

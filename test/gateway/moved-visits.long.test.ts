@@ -9,6 +9,7 @@ import { erasePatient, eraseRecords, listErasures } from '../../client/actions/e
 import { getChartLog } from '../../client/actions/get-chart-log.ts'
 import { listWithdrawals, reopenRecords } from '../../client/actions/reopen-records.ts'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
+import { signDecision } from '../../custodian-api/messages/reviews.ts'
 import { IMPORTER } from '../../institution/charts/record-lookup.ts'
 import { levelOf, readStoredChart } from '../../institution/charts/stored-chart.ts'
 import { resolvePatient } from '../../institution/identity/resolve.ts'
@@ -225,7 +226,9 @@ t.test('staff decide on each account that is merged with an erased one', long(),
 
   async function decide(person, status) {
     const { id } = await awaitReview(person)
-    return hospital.door.reviews('decide', { id, status })
+    return hospital.door.decideErasureReview(
+      signDecision(hospital.client.signer().signer, { id, status }),
+    )
   }
   await decide(stranger, 'rejected')
   t.equal(await decide(stranger, 'approved'), null, 'the question no longer stands')

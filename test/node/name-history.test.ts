@@ -27,8 +27,8 @@ function scene(t) {
   const shown = (ms) => directory.staff[0] && nameAt(directory.staff[0], directory.former, ms)
   return { directory, clock, start, shown }
 }
-const markAt = (history, ms) =>
-  findNameChange([history.findChanges(1, [toHex(account)])], account, ms)
+const markAt = (history, ms, shown?) =>
+  findNameChange([history.findChanges(1, [toHex(account)])], account, ms, shown)
 
 t.test('an entry is marked exactly if its name is not the one of its time', async (t) => {
   for (const seed of [1, 2, 3, 4]) {
@@ -51,11 +51,22 @@ t.test('an entry is marked exactly if its name is not the one of its time', asyn
       if (random.below(5) === 0) history = await start()
       else await history.note(directory)
       const wrong = [...truth].filter(
-        ([ms, name]) => (shown(ms) !== name) !== (markAt(history, ms) !== undefined),
+        ([ms, name]) =>
+          (shown(ms) !== name) !== (markAt(history, ms, shown(ms) ?? null) !== undefined),
       )
       t.same(wrong, [], `seed ${seed}, step ${step}`)
     }
   }
+})
+
+t.test('a name from a document that the node never got is marked', async (t) => {
+  const { directory, start } = scene(t)
+  directory.staff = [{ account, name: 'Aas' }]
+  directory.former = [{ account, name: 'Vik', untilMs: 50n }]
+  const history = await start()
+  const marks = (ms, ...names) => names.map((name) => markAt(history, ms, name))
+  t.strictSame(marks(40, 'Vik', 'Aas', null), [undefined, 'changed', 'deleted'])
+  t.strictSame(marks(undefined, 'Vik / Aas', 'Aas'), [undefined, 'changed'])
 })
 
 t.test('a flood of renames clears no mark', async (t) => {
@@ -71,8 +82,8 @@ t.test('a flood of renames clears no mark', async (t) => {
 
 t.test('one late node marks nothing, and new nodes hide nothing', async (t) => {
   const items = [{ account: toHex(account), fromMs: 0, untilMs: 20, change: 'changed' }]
-  const reporting = { sinceMs: 0, items }
-  const silent = (sinceMs) => ({ sinceMs, items: [] })
+  const reporting = { sinceMs: 0, items, names: [] }
+  const silent = (sinceMs) => ({ sinceMs, items: [], names: [] })
   t.equal(findNameChange([reporting, silent(0), silent(0)], account, 10), undefined)
   t.equal(findNameChange([reporting, silent(15), silent(15)], account, 10), 'changed')
   t.equal(findNameChange([reporting], account, undefined), 'changed', 'a pruned entry')

@@ -1,9 +1,11 @@
 /** `stele identity review`: the queue of enrolments and identifiers that were stopped, and of erasures that reach a merged account. */
 import type { Command } from 'commander'
+import { signDecision } from '../../../custodian-api/messages/reviews.ts'
 import { REVIEW_ID_BYTES } from '../../../custodian-api/patients/identity-reviews.ts'
 import type { Review, ReviewDecision } from '../../../custodian-api/patients/identity-reviews.ts'
+import type { Institution } from '../../../institution/core/institution.ts'
 import { REASON_TEXT } from '../../../institution/enrolment/identity-review.ts'
-import { toHex } from '../../../primitives/bytes.ts'
+import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { hexBytes, openDesk } from '../../support/command-options.ts'
 import { institutionOptions } from '../../support/network-options.ts'
@@ -80,11 +82,20 @@ async function list(options: Options & { readonly all?: boolean }): Promise<void
   }
 }
 
+async function sendDecision(
+  { client, door }: Institution,
+  id: Uint8Array,
+  status: ReviewDecision,
+): Promise<Review | null> {
+  const isOfErasure = (await door.erasureReviews({})).some((each) => equalBytes(each.id, id))
+  return isOfErasure
+    ? door.decideErasureReview(signDecision(client.signer().signer, { id, status }))
+    : door.reviews('decide', { id, status })
+}
+
 async function decide(id: Uint8Array, status: ReviewDecision, options: Options): Promise<void> {
   const institution = await openDesk(options)
-  const review = await institution.door
-    .reviews('decide', { id, status })
-    .finally(() => institution.close())
+  const review = await sendDecision(institution, id, status).finally(() => institution.close())
   if (review === null) {
     const details = { review: toHex(id) }
     throw new SteleError({

@@ -2,6 +2,7 @@
 import { Type } from 'typebox'
 import { getDirectories } from '../../../client/actions/get-directories.ts'
 import type { PatientDetails } from '../../../client/portal/patient-merges.ts'
+import { signDecision } from '../../../custodian-api/messages/reviews.ts'
 import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
 import type { PortalApi } from '../../core/api.ts'
 import type { GatewayContext } from '../../core/context.ts'
@@ -69,11 +70,9 @@ export function serveMerges(api: PortalApi, context: GatewayContext): void {
   })
   define('decideErasureReview', decision, async ({ id, isSamePerson }, { account }) => {
     const settled = notFound('there is no such review, or it is settled')
-    // The queue's other reviews are for the operator alone.
-    const all = await institution.door.erasureReviews({})
-    if (!all.some((each) => toHex(each.id) === id)) throw settled
     const status = isSamePerson ? 'approved' : 'rejected'
-    const decided = await institution.door.reviews('decide', { id: fromHex(id), status })
+    const signed = signDecision(institution.client.signer().signer, { id: fromHex(id), status })
+    const decided = await institution.door.decideErasureReview(signed)
     if (decided === null) throw settled
     context.logger.info({ by: toHex(account), review: id, status }, 'an erasure review was decided')
     return {}
