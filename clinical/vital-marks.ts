@@ -1,10 +1,13 @@
 /**
  * Marks an adult's vital signs that lie in the outermost bands of the National Early Warning Score 2
  * (Royal College of Physicians, 2017, chart 1, with oxygen scale 1). No score is computed.
+ * Around a pregnancy, it also marks a blood pressure in the severe range of ACOG (2019).
  */
+import { isOfPregnancy } from './current/pregnancy-ends.ts'
 import type { RecordFacts } from './facts.ts'
 import type { Flag } from './flags.ts'
 import { joined, listOf, objectOf, textAt, type Json } from './json.ts'
+import { saysPregnant } from './summary/pregnancy.ts'
 import { isAbout, termsOf, type Topic } from './terminology/topics.ts'
 import { numberIn, quantityOf, usualRanges } from './units/quantities.ts'
 import { conceptWords, numberWords, writtenMs } from './values.ts'
@@ -29,6 +32,22 @@ const TEMPERATURE: Topic = {
   snomed: '386725007, 276885007',
   names: '^(body |oral )?temp(eratur[ea])?$',
 }
+const SYSTOLIC: Topic = {
+  loinc: '8480-6, 8459-0, 8460-8, 8461-6',
+  snomed: '271649006',
+  names: '^systolic( blood pressure| bp)?$',
+}
+const DIASTOLIC: Topic = {
+  loinc: '8462-4, 8453-3, 8454-1, 8455-8',
+  snomed: '271650006',
+  names: '^diastolic( blood pressure| bp)?$',
+}
+const MM_HG = { unit: 'mmHg', spellings: /^(?:mmhg|)$/i }
+const NEAR_PREGNANCY_MS = 44 * 7 * 86_400_000
+const OBSTETRIC_SIGNS: readonly Sign[] = [
+  { ...SYSTOLIC, ...MM_HG, low: 0, high: 160 },
+  { ...DIASTOLIC, ...MM_HG, low: 0, high: 110 },
+]
 const SIGNS: readonly Sign[] = [
   {
     loinc: '8867-4, 8893-0, 8889-8',
@@ -57,15 +76,7 @@ const SIGNS: readonly Sign[] = [
     unit: '%',
     spellings: /^(?:percent|)$/i,
   },
-  {
-    loinc: '8480-6, 8459-0, 8460-8, 8461-6',
-    snomed: '271649006',
-    names: '^systolic( blood pressure| bp)?$',
-    low: 90,
-    high: 220,
-    unit: 'mmHg',
-    spellings: /^(?:mmhg|)$/i,
-  },
+  { ...SYSTOLIC, ...MM_HG, low: 90, high: 220 },
   {
     ...TEMPERATURE,
     low: 35,
@@ -85,13 +96,13 @@ const SIGNS: readonly Sign[] = [
 ]
 
 /** The mark of one value, or ''. A range from the sender may be this patient's own target, so it wins. */
-function markWords(part: Json): string {
+function markWords(part: Json, signs: readonly Sign[]): string {
   const quantity = quantityOf(part)
   const value = numberIn(quantity)
   // Senders write 0 for "not measured", and 0.97 for a saturation of 97 %.
   if (!(value > 1) || usualRanges(part).some(({ low, high }) => low || high)) return ''
   const unit = textAt(quantity, 'code', 'unit').replaceAll(/\W/g, '')
-  const exceeded = SIGNS.filter(
+  const exceeded = signs.filter(
     ({ low, high, spellings }) => (value <= low || value >= high) && spellings.test(unit),
   )
   if (exceeded.length === 0) return ''
@@ -103,11 +114,12 @@ function markWords(part: Json): string {
   const isLow = value <= sign.low
   if (textAt(quantity, 'comparator').startsWith(isLow ? '>' : '<')) return ''
   const limit = `${numberWords(isLow ? sign.low : sign.high)} ${sign.unit}`
+  if (OBSTETRIC_SIGNS.includes(sign)) return text.results.severeInPregnancy(limit)
   return isLow ? text.results.veryLow(limit) : text.results.veryHigh(limit)
 }
 
 /** When the patient came of age, by the latest birth date on record. Infinity if there is none. */
-export function adultSinceMs(records: readonly Pick<RecordFacts, 'json'>[]): number {
+function adultSinceMs(records: readonly Pick<RecordFacts, 'json'>[]): number {
   const patients = records.filter(({ json }) => json?.['resourceType'] === 'Patient')
   const birthDates = patients.map(({ json }) => textAt(json, 'birthDate')).sort()
   const born = new Date(writtenMs(birthDates.at(-1) ?? ''))
@@ -115,14 +127,28 @@ export function adultSinceMs(records: readonly Pick<RecordFacts, 'json'>[]): num
   return Number.isNaN(ms) ? Infinity : ms
 }
 
-/** Adds the marks to a measurement taken from `adultMs` on, unless its sender has marked it. */
-export function withVitalMarks(reading: RecordFacts, adultMs: number): RecordFacts {
-  const { json, ms, flags } = reading
-  if (json?.['resourceType'] !== 'Observation' || ms < adultMs) return reading
+/** Adds the marks to one patient's measurements, except to those that the sender has marked. */
+export function withVitalMarks(readings: readonly RecordFacts[]): RecordFacts[] {
+  const adultMs = adultSinceMs(readings)
+  const pregnancies = readings.filter(
+    (each) => each.json && isOfPregnancy(each) && saysPregnant(each),
+  )
+  return readings.map((reading) => {
+    const mayBePregnant = pregnancies.some(
+      ({ date, ms }) => !date || !reading.date || Math.abs(reading.ms - ms) <= NEAR_PREGNANCY_MS,
+    )
+    const byAge = reading.ms < adultMs ? [] : SIGNS
+    return withMarks(reading, mayBePregnant ? [...byAge, ...OBSTETRIC_SIGNS] : byAge)
+  })
+}
+
+function withMarks(reading: RecordFacts, signs: readonly Sign[]): RecordFacts {
+  const { json, flags } = reading
+  if (json?.['resourceType'] !== 'Observation' || signs.length === 0) return reading
   if (flags.some(({ code, negates }) => negates || code === 'abnormal' || code === 'other-subject'))
     return reading
   const marks = [json, ...listOf(json['component']).map(objectOf)].flatMap((part): Flag[] => {
-    const mark = markWords(part)
+    const mark = markWords(part, signs)
     if (mark === '') return []
     const name = part === json ? '' : conceptWords(part['code'])
     return [{ code: 'abnormal', words: joined([name, mark], ': '), tone: 'warning' }]

@@ -9,6 +9,7 @@ import type { Client } from '../create-client.ts'
 import { CARD_ACCOUNTS_MAX } from '../emergency/card.ts'
 import {
   EMERGENCY_CAUTION,
+  MEDICINES_CAUTION,
   MISSING_CAUTION,
   OLDER_CAUTION,
   SUMMARY_CAUTION,
@@ -147,7 +148,13 @@ async function readAfter(
   const later = isFull ? [] : [SUMMARY_CAUTION, hasOlder && OLDER_CAUTION]
   const identityConflict = identityConflictOf(chart.resources)
   const gap = chart.missing.length > 0 && MISSING_CAUTION
-  const caution = [identityConflict?.warning, gap, EMERGENCY_CAUTION, ...later]
+  const caution = [
+    identityConflict?.warning,
+    gap,
+    !isFull && MEDICINES_CAUTION,
+    EMERGENCY_CAUTION,
+    ...later,
+  ]
     .filter(Boolean)
     .join(' ')
   for (const each of chart.failed)

@@ -5,9 +5,13 @@
 export const EMERGENCY_CAUTION =
   'This may be incomplete. Restricted or refused data may be hidden, so a missing entry does not mean that the patient has no such allergy, medication or condition.'
 
+/** Leads the standing cautions of every summary, whatever the patient takes. */
+export const MEDICINES_CAUTION =
+  'For any patient, more medicines and allergies, such as methadone or HIV drugs, may open with the full chart.'
+
 /** Also shown with every summary. */
 export const SUMMARY_CAUTION =
-  'Results other than cultures and the blood group open with the full chart. So do documents and visits, so an order or diagnosis here may belong to a visit that has ended. Very restricted medicines and allergies, such as those for addiction or HIV, usually need the full chart too. The patient’s choices may hide a pregnancy or a sensitive medicine at both steps.'
+  'Results other than cultures and the blood group open with the full chart. So do documents and visits, so an order or diagnosis here may belong to a visit that has ended. The patient’s choices may hide a pregnancy or a sensitive medicine at both steps.'
 
 export const OLDER_CAUTION =
   'Older (format 1) records open only with the full chart, even allergies, medication and code status.'

@@ -4,7 +4,7 @@ import type { ReadOptions } from '../../clinical/flags.ts'
 import { distinct, objectOf, resourceOf, textAt, textOf, valuesAt } from '../../clinical/json.ts'
 import { containedIn, Links, type Entry } from '../../clinical/links.ts'
 import { conceptWords, instantOf } from '../../clinical/values.ts'
-import { adultSinceMs, withVitalMarks } from '../../clinical/vital-marks.ts'
+import { withVitalMarks } from '../../clinical/vital-marks.ts'
 import { text } from '../../clinical/words/words.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { ChartResource } from '../charts/types.ts'
@@ -73,10 +73,10 @@ export function itemsOf(
 ): Item[] {
   const entries = resources.map((resource, at) => ({ ...entryOf(resource), at }))
   const links = new Links(entries)
-  const adultMs = adultSinceMs(entries)
+  const readings = withVitalMarks(entries.map((one) => read(one, links, { nowMs, convert })))
   const items = resources.map((resource, at): Item => {
     const { descriptor, record, section } = resource
-    const reading = withVitalMarks(read(entries[at]!, links, { nowMs, convert }), adultMs)
+    const reading = readings[at]!
     const { json, title, flags } = reading
     const isClosed = descriptor.confidentiality === 'R' || descriptor.confidentiality === 'V'
     const date = descriptor.date ?? reading.date

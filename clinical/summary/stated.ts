@@ -62,9 +62,13 @@ export function ended(reading: RecordFacts, date: string): RecordFacts {
 }
 
 export function whenStated(reading: RecordFacts): string {
-  if (!isOfVisit(reading)) return reading.date && text.summary.dated(dateWords(reading.date))
-  const date = textAt(reading.visit, 'period.start') || reading.date
-  return text.lists.atVisit(dateWords(date))
+  const dated = reading.date && text.summary.dated(dateWords(reading.date))
+  if (!isOfVisit(reading)) return dated
+  const start = textAt(reading.visit, 'period.start')
+  if (start) return text.lists.atVisit(dateWords(start))
+  // A diagnosis is often coded days after its visit, so its own date is not the visit's.
+  if (dated) return `${dated}, ${text.lists.ofVisit}`
+  return reading.visit ? text.lists.atVisit('') : text.lists.atUnopenedVisit
 }
 
 export const notesOf = (all: readonly RecordFacts[]): string[] =>

@@ -6,7 +6,7 @@ import { compare, objectOf, textAt, valuesAt, type Json } from '../json.ts'
 import { isFromPatientsApplication } from '../origin.ts'
 import { dateWords } from '../values.ts'
 import { text } from '../words/words.ts'
-import { adultSinceMs, withVitalMarks } from '../vital-marks.ts'
+import { withVitalMarks } from '../vital-marks.ts'
 import { bloodGroupLine, contactLines } from './heading.ts'
 import { summaryKindOf } from '../lasting-devices.ts'
 import { conflictOf, firstOfEach, sourceOf } from './lines.ts'
@@ -62,8 +62,7 @@ export function readAll(records: readonly Entry[], options: ReadOptions): ReadCh
     .sort((a, b) => compare(a.source, b.source) || compare(a.record, b.record))
     .flatMap(withContained)
   const links = new Links(entries, isCited)
-  const adultMs = adultSinceMs(entries)
-  const readings = entries.map((one) => withVitalMarks(read(one, links, options), adultMs))
+  const readings = withVitalMarks(entries.map((one) => read(one, links, options)))
   return { readings: withVisits(readings), links }
 }
 

@@ -6,6 +6,7 @@ export const results = {
   zero: '0 may mean not measured',
   veryLow: (limit: string): string =>
     `Very low (≤ ${limit}, by NEWS2 of the Royal College of Physicians)`,
+  severeInPregnancy: (limit: string): string => `Very high if pregnant (≥ ${limit}, by ACOG)`,
   veryHigh: (limit: string): string =>
     `Very high (≥ ${limit}, by NEWS2 of the Royal College of Physicians)`,
   otherPanel: 'Other results',

@@ -120,6 +120,8 @@ export const text = {
     maybeImplanted: 'not known whether implanted',
     pregnancyEnded: (by: string): string => `A pregnancy has ended: ${by}`,
     atVisit: (day: string): string => (day ? `at the visit of ${day}` : 'at a visit'),
+    ofVisit: 'for a visit',
+    atUnopenedVisit: 'at a visit whose date may be in the full chart',
     earlier: (count: number): string => `and ${count} earlier`,
     seeAlerts: 'The section Alerts says what these records mean.',
     /** The further sections of an International Patient Summary. */

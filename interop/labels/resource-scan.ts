@@ -232,6 +232,7 @@ export class ResourceScan {
       owner.type.startsWith('Immunization'),
       (term, rule) => this.#findings.add('word', path, term, rule),
       NOTE_TYPE.test(owner.type) || path.startsWith('presentedForm'),
+      owner.type.startsWith('Medication'),
     )
     for (const code of text.match(ICD_10_IN_TEXT) ?? [])
       this.#judgeCode('ICD-10', code, path, owner)

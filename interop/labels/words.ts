@@ -3,17 +3,22 @@ import type { Sensitivity } from '../fhir/sensitivity-table.ts'
 import { DRUG_NAMES, HARMLESS_DRUG_PHRASES } from './data/drug-names.ts'
 import { HARMLESS_CONTEXTS, HARMLESS_PHRASES, VACCINE_TARGETS, WORDS } from './data/words.ts'
 import type { WordList } from './lists.ts'
+import { withoutPharmacyWarnings } from './pharmacy-warnings.ts'
 import { withoutNegativeScreening } from './screening.ts'
 import { ruleOf, type Rule } from './verdict.ts'
 import { WordMatcher, type Term } from './word-matcher.ts'
 
-/** `vaccination` says that the text belongs to an immunization record, and `isNote` to a note. */
+/** `vaccination` says that the text belongs to an immunization record, `isNote` to a note, and `isMedicine` to a medicine. */
 export type FindWords = (
   text: string,
   vaccination: boolean,
   report: (term: string, rule: Rule) => void,
   isNote?: boolean,
+  isMedicine?: boolean,
 ) => void
+
+/** Its groups can spell "EDD" or "CD4". */
+const GUID = /\b[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}\b/gi
 
 let builtIn: WordMatcher | undefined
 
@@ -25,7 +30,8 @@ export function createWordFinder(lists: readonly WordList[]): FindWords {
       : new WordMatcher(
           lists.flatMap((rule) => rule.words.map((text) => ({ text, matchCase: false, rule }))),
         )
-  return (text, vaccination, report, isNote) => {
+  return (source, vaccination, report, isNote, isMedicine) => {
+    const text = (isMedicine ? withoutPharmacyWarnings(source) : source).replace(GUID, '0')
     builtIn ??= new WordMatcher(builtInTerms())
     let hasWords = false
     if (isNote) builtIn.scan(text, () => (hasWords = true))
@@ -36,7 +42,7 @@ export function createWordFinder(lists: readonly WordList[]): FindWords {
         return
       report(term, rule)
     })
-    own?.scan(text, ({ term, rule }) => report(term, rule))
+    own?.scan(source, ({ term, rule }) => report(term, rule))
   }
 }
 

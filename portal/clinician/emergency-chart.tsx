@@ -43,7 +43,7 @@ function Opened({ open }: { readonly open: Emergency }): JSX.Element {
         <strong>{isFull ? text.fullChart : text.summary}</strong>
         <Countdown untilMs={untilMs} />
       </p>
-      <p>{chart.caution}</p>
+      <Caution words={chart.caution ?? ''} />
       <MatchNotice {...target} />
       {isUnchecked && <p>{text.notChecked}</p>}
     </Note>
@@ -73,6 +73,19 @@ function Opened({ open }: { readonly open: Emergency }): JSX.Element {
           </div>
         </Dialog>
       )}
+    </>
+  )
+}
+
+/** The most urgent sentence comes first, and stands apart. */
+function Caution({ words }: { readonly words: string }): JSX.Element {
+  const [first, ...rest] = words.split(/(?<=\.) /)
+  return (
+    <>
+      <p>
+        <strong>{first}</strong>
+      </p>
+      <p>{rest.join(' ')}</p>
     </>
   )
 }

@@ -33,9 +33,9 @@ export const text = {
     'Such as an allergy to a medicine for depression. This works once your hospitals have agreed to it. If this is off, all sensitive records stay closed.',
   current: 'Include all medicines I take now, and a current pregnancy',
   currentHint:
-    'A medicine’s name or notes can show what it is for, such as depression. The most private medicines and allergies, such as those for addiction or HIV, open only if the doctor asks for the rest of your records.',
+    'Doctors see a medicine’s name, its notes and why you take it, such as for depression. The most private medicines and allergies, such as those for addiction or HIV, open only if the doctor asks for the rest of your records.',
   currentQuestion:
-    'In an emergency, may doctors see all your allergies, all the medicines you take now, and whether you are pregnant? This can save your life, but it can also show a private illness, such as depression, addiction or HIV.',
+    'In an emergency, may doctors see all your allergies, all the medicines you take now and why, and whether you are pregnant? This can save your life, but it can also show a private illness, such as depression, addiction or HIV.',
   currentYes: 'Yes, show them',
   currentNo: 'No, show no more than today',
   currentSaved: 'Your answer is saved.',

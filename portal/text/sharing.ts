@@ -57,7 +57,8 @@ export const text = {
       `They may still read the records, because the patient also shares with: ${names}.`,
   },
   carried: {
-    exact: 'The hospital carried this over from your earlier records. It lets nobody read.',
+    exact:
+      'The hospital carried this over from your earlier records. What it refuses still holds. It gives no new access.',
     widened:
       'Please choose again. The hospital carried this over from your earlier records, but no longer knows which kinds you meant. So it closes more than you chose, and a limit on storing may not hold. Make your choice again, and then remove this one.',
   },

@@ -172,6 +172,10 @@ cases('the diagnoses of visits stand apart, the gravest first', [
     problem('Cough', ofVisit),
     problem('Heart failure', ofVisit),
   ],
+  [
+    { visitDiagnoses: 'Cough; dated 9 Mar 2020, for a visit' },
+    problem('Cough', { ...ofVisit, recordedDate: '2020-03-09' }),
+  ],
   [{ visitDiagnoses: 'at a visit' }, problem('Cough', ofVisit)],
   [{ visitDiagnoses: '2020' }, visit('in-progress', '2020'), problem('Cough', ofVisit)],
   [
@@ -224,7 +228,7 @@ cases('no code status hides another', [
     flag('Refuses blood', { category: [{ text: 'Advance directive' }] }),
   ],
   [
-    { codeStatus: 'Do not resuscitate; at a visit' },
+    { codeStatus: 'Do not resuscitate; at a visit whose date may be in the full chart' },
     problem(coded('Z66', undefined, ICD_10), ofVisit),
   ],
   [

@@ -251,3 +251,21 @@ t.test('the heading says whom to call, and the blood group with its date', async
     'Records disagree, see conflicts',
   )
 })
+
+t.test('a blood pressure in the severe range is marked around a pregnancy', async (t) => {
+  function isMarked(code, value, onsetDateTime = '2020-01-01') {
+    const valueQuantity = { value, unit: 'mmHg' }
+    const sign = observed(loinc(code), { valueQuantity, effectiveDateTime: '2020-06-01' })
+    const pregnancy = { resourceType: 'Condition', code: { text: 'Pregnant' }, onsetDateTime }
+    return ofRecords(pregnancy, sign).results[0].text.includes('Very high if pregnant')
+  }
+  t.strictSame(
+    [159, 160, 195].filter((value) => isMarked('8480-6', value)),
+    [160, 195],
+  )
+  t.strictSame(
+    [109, 110].filter((value) => isMarked('8462-4', value)),
+    [110],
+  )
+  t.notOk(isMarked('8480-6', 195, '2015-01-01'), 'years later')
+})

@@ -321,7 +321,9 @@ t.test('an import leaves out what the patient forbids to collect', async (t) => 
   t.match(refusal.stderr, 'older format 1 (5 records)')
 
   const eva = await patientWithChart('eva')
-  await eva.consent('deny', '--collection', '--topic', 'hiv')
+  const limited = await eva.consent('deny', '--collection', '--topic', 'hiv')
+  t.match(limited.stderr, /warning: .*stele emergency allow-current/)
+  t.notMatch(refusal.stderr, 'allow-current')
   const hiv = { coding: [{ system: SNOMED, code: '86406008' }] }
   const file = bundle('eva', [
     { resourceType: 'Condition', id: 'forbidden', code: hiv },

@@ -9,7 +9,11 @@ import { revokeConsent } from '../../client/actions/consent.ts'
 import { listDirectives, setDirective } from '../../client/actions/directives.ts'
 import { getEmergencyChoices, setEmergencyChoices } from '../../client/actions/emergency-choices.ts'
 import { compileDirective } from '../../client/directives/choices.ts'
-import { EMERGENCY_CAUTION, SUMMARY_CAUTION } from '../../client/emergency/caution.ts'
+import {
+  EMERGENCY_CAUTION,
+  MEDICINES_CAUTION,
+  SUMMARY_CAUTION,
+} from '../../client/emergency/caution.ts'
 import { appointRepresentative } from '../../client/family/index.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
@@ -71,7 +75,7 @@ t.test(
     t.match(await cli.run(...step('extend', text)), { code: 1, stderr: /CLIENT_NO_EMERGENCY/ })
     const shown = await stele(...step('open', text))
     t.match(shown, /Record of Ana Silva, born 1984-06-02, at city-hospital/)
-    t.match(shown, `${EMERGENCY_CAUTION} ${SUMMARY_CAUTION}`)
+    t.match(shown, `${MEDICINES_CAUTION} ${EMERGENCY_CAUTION} ${SUMMARY_CAUTION}`)
     t.notMatch(shown, 'format 1')
     const again = await json(...step('open', 'ana'))
     t.match(again.emergencies, { length: 2, 0: { isNew: false }, 1: { isNew: false, full: false } })

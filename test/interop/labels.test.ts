@@ -501,3 +501,21 @@ t.test('wording from problem lists and histories closes, and its look-alikes do 
     Right hypochondrial pain => N`
   for (const [text, expected] of rows(table)) t.equal(worded(text), expected, text)
 })
+
+t.test(
+  "a pharmacy's warning or a GUID closes nothing, but a statement beside it does",
+  async (t) => {
+    const table = `
+    Daily. Avoid alcoholic drinks while on it. => N
+    Do not consume alcoholic beverages => N
+    Do not use if you are pregnant or plan to become pregnant. => N
+    Order 1A22EDD3-0000-4000-8000-0000000CD4AA => N
+    Avoid alcoholic drinks. He is an alcoholic. => V
+    Avoid alcoholic drinks with disulfiram => V
+    Do not take, because you are pregnant. => R
+    Stop if pregnant again. => R
+    Do not use if pregnant. EDD 3 May => R`
+    for (const [text, level] of rows(table))
+      t.equal(summary('MedicationRequest', { dosageInstruction: [{ text }] })[0], level, text)
+  },
+)

@@ -301,7 +301,7 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
     await heading(doctor, 'Ana Silva').waitFor()
     t.match(
       await shown(doctor),
-      /0[34]:\d\d:\d\d left[^]*may be incomplete[^]*Allergy to penicillin/,
+      /0[34]:\d\d:\d\d left[^]*such as methadone[^]*may be incomplete[^]*Allergy to penicillin/,
     )
     await see(doctor, 'Results open with the full chart')
     t.notMatch(await shown(doctor), 'format 1')

@@ -159,3 +159,17 @@ t.test('dosages', async (t) => {
     { text: /dosis actuales no coinciden/ },
   ])
 })
+
+t.test('both languages say that reasons open, and that a carried refusal holds', async (t) => {
+  for (const [folder, why, holds] of [
+    ['', 'and why', 'What it refuses still holds'],
+    ['es/', 'y por qué', 'Lo que rechaza sigue vigente'],
+  ]) {
+    const { text } = await import(`${CATALOGUE}/${folder}emergency.ts`)
+    for (const words of [text.currentQuestion, text.currentHint]) {
+      t.match(words, why)
+      t.equal(words.match(/[.?]/g).length, 2)
+    }
+    t.match((await import(`${CATALOGUE}/${folder}sharing.ts`)).text.carried.exact, holds)
+  }
+})

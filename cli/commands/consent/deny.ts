@@ -42,6 +42,9 @@ All options must hold at once: --topic hiv --type Observation refuses only HIV t
 "this or that", run the command twice. A refusal lasts until you revoke it, unless you give an end.
 Emergency access overrides it, unless it names the clinician or the purpose BTG.`
 
+const COLLECTION_WARNING =
+  'a new limit on collection withdraws the choice that lets break-glass open sensitive current medicines and a pregnancy; to allow that, run `stele emergency allow-current` afterwards'
+
 export function registerDeny(consent: Command): void {
   const command = consent
     .command('deny')
@@ -95,7 +98,10 @@ async function deny(options: DenyOptions, command: Command): Promise<void> {
       at,
       terms: compileDirective(choices, at.tags, nowMs),
     }))
-    const warnings = await scopeWarnings(patient, changes[0]!.at, command)
+    const warnings = [
+      ...(await scopeWarnings(patient, changes[0]!.at, command)),
+      ...(actions?.includes('collect') ? [COLLECTION_WARNING] : []),
+    ]
     return saveChanges(patient, { changes, warnings }, options)
   }
   await withPatient(options, command, refuse, 'all')

@@ -75,7 +75,7 @@ function adviceOn(directive: StoredConsent, nowMs: number): string[] {
   const holds = isCurrent(directive, nowMs) || isLimiting(directive, nowMs)
   if (carried === undefined || !holds) return []
   const lines: string[] = []
-  if (keepsLimits) lines.push('Only what it refuses holds. It lets nobody read.')
+  if (keepsLimits) lines.push('Only what it refuses holds. It gives no access of its own.')
   if (carried === 'widened')
     lines.push(
       'The hospital no longer knows which records you meant, so this closes more, and a limit on storing may not hold.',

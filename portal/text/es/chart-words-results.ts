@@ -3,6 +3,7 @@ import type * as en from '../chart-words.ts'
 export const results: typeof en.text.results = {
   language: 'es',
   veryLow: (limit) => `Muy bajo (≤ ${limit}, según NEWS2 del Royal College of Physicians)`,
+  severeInPregnancy: (limit) => `Muy alto si hay embarazo (≥ ${limit}, según ACOG)`,
   veryHigh: (limit) => `Muy alto (≥ ${limit}, según NEWS2 del Royal College of Physicians)`,
   zero: '0 puede indicar que no se midió',
   otherPanel: 'Otros resultados',

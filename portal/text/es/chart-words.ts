@@ -139,6 +139,8 @@ export const text: typeof en.text = {
     maybeImplanted: 'no se sabe si está implantado',
     pregnancyEnded: (by) => `Un embarazo terminó: ${by}`,
     atVisit: (day) => (day ? `en la visita del ${day}` : 'en una visita'),
+    ofVisit: 'por una visita',
+    atUnopenedVisit: 'en una visita cuya fecha puede estar en los registros completos',
     earlier: (count) => `y ${count} antes`,
     seeAlerts: 'La sección Alertas explica estos registros.',
     sections: {

@@ -35,9 +35,9 @@ export const text: typeof en.text = {
     'Como una alergia a un medicamento para la depresión. Se aplica cuando sus hospitales lo hayan acordado. Si lo desactiva, todos los registros delicados siguen cerrados.',
   current: 'Incluir todos los medicamentos que tomo ahora y un embarazo actual',
   currentHint:
-    'El nombre o las notas de un medicamento pueden revelar para qué es, como la depresión. Los medicamentos y alergias más privados, como los de una adicción o el VIH, solo se abren si el médico pide el resto de sus registros.',
+    'Los médicos ven el nombre de un medicamento, sus notas y por qué lo toma, como por depresión. Los medicamentos y alergias más privados, como los de una adicción o el VIH, solo se abren si el médico pide el resto de sus registros.',
   currentQuestion:
-    'En una emergencia, ¿pueden los médicos ver todas sus alergias, todos los medicamentos que toma ahora y si hay un embarazo? Esto puede salvarle la vida, pero también puede revelar una enfermedad privada, como depresión, adicción o VIH.',
+    'En una emergencia, ¿pueden los médicos ver todas sus alergias, todos los medicamentos que toma ahora y por qué, y si hay un embarazo? Esto puede salvarle la vida, pero también puede revelar una enfermedad privada, como depresión, adicción o VIH.',
   currentYes: 'Sí, mostrarlos',
   currentNo: 'No, no mostrar más que ahora',
   currentSaved: 'Su respuesta está guardada.',

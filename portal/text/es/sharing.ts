@@ -60,7 +60,8 @@ export const text: typeof en.text = {
       `Quizá aún pueda leer los registros, porque el paciente también comparte con: ${names}.`,
   },
   carried: {
-    exact: 'El hospital conservó esto de sus registros anteriores. No permite leer a nadie.',
+    exact:
+      'El hospital conservó esto de sus registros anteriores. Lo que rechaza sigue vigente. No da ningún acceso nuevo.',
     widened:
       'Vuelva a decidir. El hospital conservó esto de sus registros anteriores, pero ya no sabe a qué tipos se refería. Por eso cierra más de lo que eligió, y puede que un límite a lo que se guarda no valga. Tome su decisión de nuevo y después quite esta.',
   },
