@@ -6,11 +6,12 @@ import type { Signer } from '../../primitives/signature.ts'
 import {
   accountIds,
   doubt,
+  enrolmentReview,
+  enrolmentReviewList,
   identityCheck,
   review,
   reviewDecision,
   reviewId,
-  reviewList,
 } from '../patients/identity-reviews.ts'
 
 const id = fixedBytes(32)
@@ -46,9 +47,9 @@ export type ReviewRequest = Infer<typeof reviewRequest>
 
 /** Each request has the answer of the same name. */
 export const reviewAnswer = variant({
-  open: review,
-  list: reviewList,
-  decide: decidedReview,
+  open: enrolmentReview,
+  list: enrolmentReviewList,
+  decide: optional(enrolmentReview),
   check: identityCheck,
   keepCheck: struct({}),
   claimant: optional(id),

@@ -16,17 +16,13 @@ import { accountList } from './identity-claims.ts'
 const id32 = fixedBytes(32)
 const many = { max: 1_000_000 }
 
-export const REVIEW_REASONS = [
-  'duplicate',
-  'deceased',
-  'deceased-elsewhere',
-  'disputed',
-  'erased-merge',
-] as const
+/** The request `reviews` is released with these, and can take no other. */
+const ENROLMENT_REASONS = ['duplicate', 'deceased', 'deceased-elsewhere', 'disputed'] as const
+export const REVIEW_REASONS = [...ENROLMENT_REASONS, 'erased-merge'] as const
 export type ReviewReason = (typeof REVIEW_REASONS)[number]
 
 const doubtFields = {
-  reason: oneOf(...REVIEW_REASONS),
+  reason: oneOf<ReviewReason[]>(...ENROLMENT_REASONS),
   /** What a decision applies to: a card, an account or, for a dispute, the claim. */
   about: id32,
   /** Null until the person is enrolled. */
@@ -43,14 +39,17 @@ export const reviewId = fixedBytes(REVIEW_ID_BYTES)
 export const reviewDecision = oneOf('approved', 'rejected')
 export type ReviewDecision = Infer<typeof reviewDecision>
 
-export const review = struct({
+const reviewFields = {
   /** Random, because it appears in errors and logs. */
   id: reviewId,
   ...doubtFields,
   status: oneOf('pending', 'approved', 'rejected'),
   openedMs: u64,
   decidedMs: optional(u64),
-})
+}
+export const enrolmentReview = struct(reviewFields)
+export const enrolmentReviewList = array(enrolmentReview, many)
+export const review = struct({ ...reviewFields, reason: oneOf(...REVIEW_REASONS) })
 export type Review = Infer<typeof review>
 export const reviewList = array(review, many)
 

@@ -25,7 +25,6 @@ export async function answerReviewRequest(
   const { reviews } = keys
   switch (kind) {
     case 'open': {
-      if (value.reason === 'erased-merge') throw notOperator()
       if (value.account !== null) await keys.requireNotErased(value.account)
       return { kind, value: await reviews.open(value, Date.now()) }
     }

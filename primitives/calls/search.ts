@@ -68,7 +68,7 @@ const dealingUpTo = (max: number) =>
 /** One split of an institution's keys: `threshold` Feldman commitments for each field that it has. */
 export const keyDealing = dealingUpTo(INDEX_FIELDS.length)
 export type KeyDealing = Infer<typeof keyDealing>
-const dealingWithoutNames = dealingUpTo(SEARCH_FIELDS.length)
+export const dealingWithoutNames = dealingUpTo(SEARCH_FIELDS.length)
 
 export const nameKeyRow = struct({ number: u32, commitments })
 

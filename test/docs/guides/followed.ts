@@ -112,6 +112,7 @@ export const USUAL: Guide[] = [
     fill: { ID: /^[0-9a-f]{64}$/m },
     shows: [/genetic/, /revoked/i],
   },
+  { page: 'clinicians/emergency.md', shows: [/city-hospital/, /namesakes/] },
   { page: 'staff/emergency.md', shows: [/penicillin/, /Dr Rao/] },
   { page: 'staff/portal.md', shows: [/http:\/\/localhost/] },
   { page: 'staff/merging.md', shows: [/merged/i] },
