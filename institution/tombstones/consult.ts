@@ -90,6 +90,10 @@ async function tombstonesOf(
   return [...all, ...erased]
 }
 
+/** Whether a whole chart of this person was erased. */
+export const hasErasedChart = async (chart: StoredChart, scope: RecordScope): Promise<boolean> =>
+  (await tombstonesOf(chart, scope)).some((each) => each instanceof ErasedChart)
+
 /**
  * The packed levels that a person's erased records pass on under these names, as far as the label log
  * of this account may lack them. `listNames` is called only if she has a tombstone.

@@ -24,6 +24,7 @@ import type { RecordScope } from '../charts/record-lookup.ts'
 import { taggerOf, writtenBy } from '../charts/resource-entry.ts'
 import { readStoredChart, type StoredChart } from '../charts/stored-chart.ts'
 import { retry } from '../core/retry.ts'
+import { hasErasedChart } from '../tombstones/consult.ts'
 import { parseResource } from '../tombstones/fingerprints.ts'
 import { citableNames } from '../links/input-links.ts'
 import { awaitsRecord, KEEPS_DISPLAY } from './named-targets.ts'
@@ -89,9 +90,14 @@ export async function takeOutNames(
   })
   const stored = judged.flatMap(({ outcomes }) => outcomes.filter((each) => each.kind === 'stored'))
   const titled = await findTitled(input.chart, stored)
-  const refused = await input.findRefused?.(
-    judged.flatMap(({ outcomes }) => outcomes.filter(({ kind }) => kind === 'not found')),
+  const unknown = judged.flatMap(({ outcomes }) =>
+    outcomes.filter(({ kind }) => kind === 'not found'),
   )
+  // The ids of an erased chart's records are gone, so any missing record may be one of them.
+  const mayBeErased = unknown.length > 0 && (await hasErasedChart(input.chart, input.scope))
+  const refused = mayBeErased
+    ? new Set<NamedReference>(unknown)
+    : await input.findRefused?.(unknown)
   for (const { resource, json, outcomes } of judged) {
     const replaced = outcomes.flatMap((each): NamedRecord[] => {
       if (refused?.has(each)) return [{ ...each, record: UNKNOWN_RECORD }]

@@ -18,7 +18,7 @@ const DIAGNOSIS = { kind: 'diagnosis', name: 'a', topic: 'hiv' }
 const PRESCRIPTION = { kind: 'prescription', name: 'b', of: 'a' }
 const RETURN = { kind: 'admission', name: 'return', file: 'her' }
 
-/** Faults of release 0.4.0, with which every run begins. */
+/** Every run begins with these, which have failed before. */
 const KNOWN = [
   [extra(forbid('substance-use')), ADMISSION, NOTE],
   [ADMISSION, extra({ kind: 'erase', of: 'a' }), NOTE],
@@ -29,6 +29,12 @@ const KNOWN = [
     extra({ kind: 'eraseAll' }),
     RETURN,
     { kind: 'result', name: 'b', of: 'return' },
+  ],
+  [
+    { kind: 'encounter', name: 'a', topic: 'hiv' },
+    extra({ kind: 'eraseAll' }),
+    RETURN,
+    { kind: 'observation', name: 'b', of: 'a', hasDisplay: true },
   ],
 ]
 

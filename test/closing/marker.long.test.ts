@@ -32,7 +32,7 @@ function chosen(prefix, plan, usual) {
 }
 
 const plans = chosen('STELE_MARKER', planCases, 30)
-const histories = chosen('STELE_HISTORY', planHistories, 10)
+const histories = chosen('STELE_HISTORY', planHistories, 8)
 
 t.setTimeout(0)
 const started = await startScene(t)
