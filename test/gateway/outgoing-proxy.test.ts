@@ -85,7 +85,8 @@ t.test('key sets and notifications pass the proxy, and its refusal is named', as
   tunnels.length = 0
   await keyAt('login.far.test')
   await keyAt('app.far.test', fetchPublic)
-  await send(new URL('https://hook.far.test/'), { header: [] }, {}, new AbortController().signal)
+  const match = { type: 'Observation', json: { resourceType: 'Observation', id: 'one' } }
+  await send(new URL('https://hook.far.test/'), { header: [] }, match, new AbortController().signal)
   t.same(tunnels, ['login.far.test:443', 'app.far.test:443', 'hook.far.test:443'])
   for (const get of [undefined, fetchPublic])
     await t.rejects(keyAt('denied.far.test', get), /the proxy answered with the status 403$/)
