@@ -117,7 +117,8 @@ export async function loadRequesters(
     const entry = entryOfPerson(linkedThen, staff)
     const nameOf = (each: typeof entry): string | undefined =>
       each && nameAt(each, found?.former ?? [], timeMs)
-    const [name = null, accountName] = [entry, staff?.get(toHex(id))].map(nameOf)
+    const name = nameOf(entry) ?? null
+    const accountName = nameOf(staff?.get(toHex(id)))
     const changeOf = (named: Uint8Array, shown: string | null = null): NameChange | undefined =>
       findNameChange(found?.reports ?? [], named, timeMs, found?.directory && shown)
     const nameChange = linkedThen

@@ -530,7 +530,11 @@ t.test('erasing a patient leaves nothing of them, and all of another patient', a
   t.same(await search(strangers.record), EVERYWHERE)
   t.same(await blobs(), strangersBlobs)
   t.equal(await own.door.tagKey(subject), undefined)
-  for (const store of ['patients', 'patient-index', 'enrolments', 'relations', 'keys']) {
+  // The level of her erased diagnosis is backed up in the institution's own chart, which needs a key.
+  const institution = hospital.signer().id
+  await eventually(() => own.door.tagKey(institution), Boolean)
+  t.same((await Array.fromAsync(own.keys.subjects())).map(toHex), [toHex(institution)])
+  for (const store of ['patients', 'patient-index', 'enrolments', 'keys']) {
     const names = readdirSync(join(own.dataDir, store, 'files'), { recursive: true })
     t.same(
       names.filter((name) => name.includes('/')),

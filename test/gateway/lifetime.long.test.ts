@@ -404,7 +404,7 @@ await t.test(
     const taken = (await stepsOf(feed)).filter((step) => step !== 'findAccounts')
     t.same(taken, [
       ...['visit_rows', 'matchPatients', 'update'],
-      ...['patient', 'visit_rows', 'tagKey', 'addLabels', 'tombstones'],
+      ...['patient', 'visit_rows', 'tagKey', 'tombstones', 'addLabels'],
       ...['keepPack', 'chart_round', 'chart_commit', 'finishLabels'],
     ])
   },
