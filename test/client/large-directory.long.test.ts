@@ -68,8 +68,10 @@ async function openNode(folder) {
     identity_members: () => ({ items: [{ member, account: toHex(institution), name: 'clinic' }] }),
     directory_get: () => api.get(member),
     directory_parts: (params) => api.parts(member, params.parts),
-    directory_publish: ({ directory }) => main.keeper.take(fromHex(directory)),
-    directory_publishPart: ({ part }) => parts.keeper.take(fromHex(part)),
+    directory_publish: ({ directory }) =>
+      main.keeper.take(fromHex(directory)).then(() => ({ copies: 1 })),
+    directory_publishPart: ({ part }) =>
+      parts.keeper.take(fromHex(part)).then(() => ({ copies: 1 })),
   })
 }
 

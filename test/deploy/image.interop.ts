@@ -255,7 +255,7 @@ t.test('the image runs node, custodian and gateway', SLOW, async (t) => {
   for (const { ended } of Object.values(running)) t.match(await ended, { code: 0 })
   t.same(
     fs.readdirSync(own()).filter((name) => !before.includes(name)),
-    ['custodian', 'custodian.key.json'],
+    ['custodian.key.json'],
     'the node and the gateway write only to their writable mounts',
   )
 })

@@ -11,11 +11,11 @@ const fix = (bug, seed, file, find, put, keep) => ({
 export const FAIRNESS_FIXES = {
   'own-disputes': fix(
     "One party of a claim uses up the patient's disputes.",
-    16319,
+    16376,
     'contracts/claims/version-2.ts',
     'isDisputable({ ...row, disputesLeft })',
     'isDisputable(row)',
-    [16, 17, 18],
+    [156, 165, 180, 207],
   ),
   'one-reference': fix(
     'One reference serves a held payment and another payment.',

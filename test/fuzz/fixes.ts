@@ -69,7 +69,7 @@ export const FIXES = {
     bug: 'Merged accounts inherit no refusal.',
     check: 'permit',
     seed: 29,
-    keep: [86, 92],
+    keep: [31, 43],
     edits: [
       {
         file: 'contracts/access/consent-judge.ts',
@@ -81,8 +81,8 @@ export const FIXES = {
   'compacted-shares': {
     bug: 'A compacted pack keeps the shares of erased records.',
     check: 'shares',
-    seed: 6,
-    keep: [3, 144, 225, 275, 292],
+    seed: 46,
+    keep: [85, 96, 128],
     edits: [
       {
         file: 'contracts/charts/kept-packs.ts',

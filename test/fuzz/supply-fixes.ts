@@ -6,7 +6,7 @@ export const SUPPLY_FIXES = {
     bug: 'A recalled or expired case is shipped.',
     check: 'recall',
     seed: 97,
-    keep: [135],
+    keep: [20],
     edits: [{ file: STEPS, find: '[...item.contents, ...cases]', put: 'item.contents' }],
   },
   'returned-packs': {
