@@ -27,7 +27,7 @@ export function putState(
   const withoutV = context.get(answers, patient)?.withoutV === true
   context.put(answers, [patient], {
     state,
-    isByPatient: false,
+    isOwn: false,
     height: context.block.height,
     withoutV,
   })
@@ -62,7 +62,7 @@ export function readAnswer(reader: Reader, patient: Uint8Array): AnswerRow {
   const isClaimed = reader.get(accounts, patient)!.signKeys.length > 0
   return {
     state: isClaimed ? 'unasked' : 'joined',
-    isByPatient: false,
+    isOwn: false,
     height: 0n,
     withoutV: false,
   }
@@ -130,7 +130,7 @@ export function closesLevelV(reader: Reader, patient: Uint8Array, timeMs: bigint
 /** Before an unmerge, gives each of the accounts that had agreed to it what the others have closed. */
 export function keepAnswers(context: ApplyContext, agreed: readonly Uint8Array[]): void {
   const noes = agreed.map((id) => readAnswer(context, id)).filter(({ state }) => state === 'no')
-  const no = noes.find(({ isByPatient }) => isByPatient) ?? noes[0]
+  const no = noes.find(({ isOwn }) => isOwn) ?? noes[0]
   const withoutV = agreed.some((id) => readAnswer(context, id).withoutV)
   if (no === undefined && !withoutV) return
   for (const id of agreed)

@@ -48,7 +48,7 @@ function supersedeErased(context: ApplyContext, patient: Uint8Array): void {
     if (state === 'no' || withoutV)
       context.put(answers, [account], {
         state: 'unasked',
-        isByPatient: false,
+        isOwn: false,
         height,
         withoutV: false,
       })
@@ -61,21 +61,21 @@ const answer = call({
     const code =
       writerFault(context, patient, seq) ?? representativeFault(context, { patient })?.code
     if (code !== undefined) return { code }
-    if (equalBytes(context.caller.account, patient)) return pass({ isByPatient: true })
+    if (equalBytes(context.caller.account, patient)) return pass({ isOwn: true })
     if (opens && refusalsOf(sourcesOf(context), patient).names(context.caller.account))
       return refuse('REFUSAL_OF_PATIENT')
     const before = readAnswer(context, patient)
-    const hasRefused = before.state === 'no' && before.isByPatient
-    return hasRefused && opens ? refuse('REFUSAL_OF_PATIENT') : pass({ isByPatient: hasRefused })
+    const hasRefused = before.state === 'no' && before.isOwn
+    return hasRefused && opens ? refuse('REFUSAL_OF_PATIENT') : pass({ isOwn: hasRefused })
   },
-  apply(context, { seq, patient, opens }, { isByPatient }) {
+  apply(context, { seq, patient, opens }, { isOwn }) {
     writeSequence(context, context.caller.account, seq)
     const { height, timeMs } = context.block
     const withoutV = opens
       ? hasPermitForLevelR(context, patient, timeMs)
       : readAnswer(context, patient).withoutV
-    context.put(answers, [patient], { state: opens ? 'yes' : 'no', isByPatient, height, withoutV })
-    if (opens && isByPatient) supersedeErased(context, patient)
+    context.put(answers, [patient], { state: opens ? 'yes' : 'no', isOwn, height, withoutV })
+    if (opens && isOwn) supersedeErased(context, patient)
   },
 })
 

@@ -14,7 +14,7 @@ export const withoutCurrentMark = (tags: readonly Uint8Array[]): Uint8Array[] =>
  */
 export const answerRow = struct({
   state: oneOf('joined', 'unasked', 'yes', 'no'),
-  isByPatient: boolean,
+  isOwn: boolean,
   height: u64,
   /** Since her last yes, she has had a permit for level R alone. */
   withoutV: boolean,

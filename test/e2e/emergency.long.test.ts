@@ -265,8 +265,10 @@ t.test('a suspended patient follows notices', SLOW, async (t) => {
       (text) => pattern.test(text),
       120_000,
     )
-  t.match(await printed(/waiting for new notices/), /second step/)
+  // The notices and this line come through two pipes, in either order.
+  await printed(/waiting for new notices/)
+  t.equal((await printed(/second step/)).match(/used break-glass/g).length, 1)
   await stele(...step('open', 'ben', 'castellano'))
-  await printed(/waiting for new notices[^]*used break-glass.*\n.*stele audit/)
+  await printed(/used break-glass[^]*used break-glass.*\n.*stele audit/)
   t.equal(output.match(/used break-glass/g).length, 2, 'no notice is printed twice')
 })

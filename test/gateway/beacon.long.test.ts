@@ -461,7 +461,10 @@ t.test('merged accounts count once, and a "no" at one holds for both', WAIT, asy
   await actions.setDirective(old.client, stele.compileDirective(refusal, old.tags, Date.now()))
   t.same(await counted(), { alleles: 0, rows: 0 }, 'a refusal')
   const erased = await scene.run('patient', 'erase', '--subject', stele.toHex(old.account), '--yes')
-  t.match(erased.stdout, new RegExp(`not erased: ${stele.toHex(kept.account)}`))
+  t.match(
+    erased.stdout,
+    new RegExp(`${stele.toHex(kept.account)} is closed to everyone, but not erased yet`),
+  )
 })
 
 t.test('without noise, the counts are the expected ones', WITH_CORPUS, async (t) => {

@@ -29,6 +29,6 @@ export async function questionSteps(t, net, openDevice) {
   await press(page, 'Yes, show them')
   await page.getByText('Your answer is saved').waitFor()
   const answer = await remoteState(client, 'linearizable').read((rows) => readAnswer(rows, patient))
-  t.has(answer, { state: 'yes', isByPatient: true })
+  t.has(answer, { state: 'yes', isOwn: true })
   await page.context().close()
 }
