@@ -14,6 +14,7 @@ export const withoutCurrentMark = (tags: readonly Uint8Array[]): Uint8Array[] =>
  */
 export const answerRow = struct({
   state: oneOf('joined', 'unasked', 'yes', 'no'),
+  /** She gave the answer herself, and not through a representative. */
   isOwn: boolean,
   height: u64,
   /** Since her last yes, she has had a permit for level R alone. */
