@@ -6,6 +6,7 @@
  */
 import { createReadStream, statSync } from 'node:fs'
 import { basename } from 'node:path'
+import { pipeline } from 'node:stream'
 import { StringDecoder } from 'node:string_decoder'
 import { createGunzip } from 'node:zlib'
 import { csvRows } from '../../client/code-set.ts'
@@ -92,7 +93,9 @@ export async function scanTable(path: string, scan: Scan, reporter: Reporter): P
   let decoder: StringDecoder | undefined
   let rest = ''
   try {
-    for await (const chunk of /\.gz$/i.test(name) ? file.compose(createGunzip()) : file) {
+    // The loop gets the pipeline's errors. With `compose`, it can wait for ever on a cut-off file.
+    const chunks = /\.gz$/i.test(name) ? pipeline(file, createGunzip(), () => {}) : file
+    for await (const chunk of chunks) {
       decoder ??= new StringDecoder(markedEncoding(chunk) === 'utf-16le' ? 'utf16le' : 'utf8')
       const lines = (rest + decoder.write(chunk)).split('\n')
       rest = lines.pop()!
