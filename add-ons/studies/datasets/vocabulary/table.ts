@@ -93,7 +93,7 @@ export async function scanTable(path: string, scan: Scan, reporter: Reporter): P
   let decoder: StringDecoder | undefined
   let rest = ''
   try {
-    // The loop gets the pipeline's errors. With `compose`, it can wait for ever on a cut-off file.
+    // The loop gets the pipeline's errors. With `compose`, that of a cut-off file can go unhandled.
     const chunks = /\.gz$/i.test(name) ? pipeline(file, createGunzip(), () => {}) : file
     for await (const chunk of chunks) {
       decoder ??= new StringDecoder(markedEncoding(chunk) === 'utf-16le' ? 'utf16le' : 'utf8')
