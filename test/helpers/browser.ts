@@ -25,8 +25,8 @@ const VIEWS = [
   [PHONE, 'dark'],
   [DESKTOP, 'light'],
 ]
-/** Only ends a hang. */
-const WAIT_MS = 90_000
+/** Only ends a hang. Shorten it while you write a test. */
+const WAIT_MS = Number(process.env['STELE_BROWSER_WAIT_MS'] ?? 90_000)
 const SHOWN_CHARACTERS = 600
 /** A page that is stuck in a loop never tells what it shows. */
 const SHOWN_WAIT_MS = 10_000

@@ -1,0 +1,20 @@
+// The events of a life, in Chromium against a real network. STELE_LIFE_ONLY is a pattern that
+// chooses cases by their titles.
+import t from 'tap'
+import { startBrowser } from '../helpers/browser.ts'
+import { startSampleNetwork } from '../helpers/sample-network.ts'
+
+/** Each case takes `(t, scene)`, and makes the patients that it changes. */
+const CASES = {}
+
+const only = new RegExp(process.env['STELE_LIFE_ONLY'] ?? '')
+
+t.setTimeout(0)
+const net = await startSampleNetwork(t, { members: 2 })
+await startBrowser(t)
+
+for (const [title, play] of Object.entries(CASES).filter(([each]) => only.test(each))) {
+  await t.test(title, { timeout: 900_000 }, async (t) => {
+    await play(t, { net, openDevice: await startBrowser(t) })
+  })
+}
