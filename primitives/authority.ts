@@ -406,6 +406,7 @@ const portal: Rows = {
   listDuplicatePatients: OFFICE,
   suggestDuplicatePatients: OFFICE,
   patientDetails: STEWARDS,
+  lookUpPatients: [...STEWARDS, 'clerk'],
   document_patients: [...OFFICE, ...CLINICIANS, '(a clinician needs an active licence)'],
   document_add: [
     ...OFFICE,

@@ -9,26 +9,32 @@ import { isUnclaimed } from '../../institution/enrolment/unclaimed.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 
 /** Leaves out a patient who is being erased. The custodian knows her until that is final. */
-export async function findOwnPatients(
-  { client, door: custodian }: Institution,
-  text: string,
-): Promise<OwnPatient[]> {
-  const matches = await custodian.searchPatients(text.trim().slice(0, 200).toWellFormed())
+export async function withoutErased<T extends { readonly account: Uint8Array }>(
+  { client }: Institution,
+  matches: readonly T[],
+): Promise<T[]> {
   const areErased = await remoteState(client, 'linearizable').readEach(
     matches,
     (reader, { account }) =>
       reader.get(closedCharts, account) !== undefined ||
       reader.get(heads, account)?.erased === true,
   )
+  return matches.filter((_, at) => !areErased[at])
+}
+
+export async function findOwnPatients(
+  institution: Institution,
+  text: string,
+): Promise<OwnPatient[]> {
+  const { client, door: custodian } = institution
+  const matches = await custodian.searchPatients(text.trim().slice(0, 200).toWellFormed())
   return Promise.all(
-    matches
-      .filter((_, at) => !areErased[at])
-      .map(async ({ account, name, birthDate }) => ({
-        account: toHex(account),
-        name,
-        birthDate,
-        hasJoined: !(await isUnclaimed(client, account)),
-      })),
+    (await withoutErased(institution, matches)).map(async ({ account, name, birthDate }) => ({
+      account: toHex(account),
+      name,
+      birthDate,
+      hasJoined: !(await isUnclaimed(client, account)),
+    })),
   )
 }
 

@@ -1,6 +1,7 @@
 /** Menu entries. They are apart from their screens' words, because every page loads them. */
 export const menus = {
   invite: 'Invite',
+  desk: 'Patient desk',
   import: 'Import',
   merges: 'Merges',
   feed: 'Feed',

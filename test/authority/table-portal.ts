@@ -114,6 +114,7 @@ async function* office(scene) {
   })
   yield call('reviewProposal', { proposal: toHex(proposal) })
   yield call('findOwnPatients', { text: MRN })
+  yield call('lookUpPatients', { text: MRN })
   const duplicate = async () =>
     (
       await scene.net.fhir(1, 'POST', 'Patient', {

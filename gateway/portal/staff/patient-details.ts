@@ -1,13 +1,23 @@
-/** Tells a privacy officer which of the institution's own patients a review is about. */
+/** Tells staff who the institution's own patients are, by account, name or number. */
 import { Type } from 'typebox'
 import type { PortalApi } from '../../core/api.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { patientDetails } from '../../core/merges.ts'
 import { findPatientAccount } from '../../core/own-patients.ts'
 import { CLOSED, hex32 } from '../../core/schemas.ts'
-import { requireSteward } from '../../core/staff-methods.ts'
+import { requireRole } from '../../core/signatures.ts'
+import { isPrivacyOfficer, RECORDS_OFFICE, requireSteward } from '../../core/staff-methods.ts'
+import { lookUpPatients } from './patient-lookup.ts'
+
+const search = Type.Object({ text: Type.String({ maxLength: 256 }) }, CLOSED)
 
 export function servePatientDetails(api: PortalApi, context: GatewayContext): void {
+  api.signed('lookUpPatients', search, async ({ text }, signer) => {
+    if (!(await isPrivacyOfficer(context, signer)))
+      requireRole(signer, ['privacy-officer', ...RECORDS_OFFICE])
+    return lookUpPatients(context.institution, text)
+  })
+
   api.signed(
     'patientDetails',
     Type.Object({ account: hex32 }, CLOSED),

@@ -2,6 +2,7 @@ import type * as en from '../staff-menus.ts'
 
 export const menus: typeof en.menus = {
   invite: 'Invitar',
+  desk: 'Atención al paciente',
   import: 'Importar',
   merges: 'Fusiones',
   feed: 'Mensajes',

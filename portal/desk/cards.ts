@@ -1,0 +1,14 @@
+/** The cards of the staff's patient page, in order. The gateway and the ledger check roles again. */
+import type { ComponentType } from 'preact'
+import type { CardProps } from './card.ts'
+import { DetailsCard } from './details-card.tsx'
+import type { DeskRole } from './roles.ts'
+
+interface DeskCard {
+  readonly Card: ComponentType<CardProps>
+  readonly roles: readonly DeskRole[]
+}
+
+export const CARDS: readonly DeskCard[] = [
+  { Card: DetailsCard, roles: ['privacy-officer', 'administrator', 'clerk'] },
+]
