@@ -22,11 +22,13 @@ export interface WalletFile {
     readonly account?: string
     readonly accountChecked?: true
     readonly recovered?: true
+    readonly acting?: true
     readonly tagKey?: string
     readonly meanings?: readonly { readonly kind: string; readonly system: string; readonly value: string }[]
   }[]
   readonly wards?: readonly {
     readonly label: string
+    readonly holder?: Holder
     readonly account: string
     readonly member: number
     readonly relation: number
@@ -57,12 +59,13 @@ export function importWallet(json: unknown, random: Random = webRandom): Wallet 
 }
 
 function toFile(wallet: Wallet, withTagKeys: boolean): WalletFile {
-  const relations = wallet.relations.map(({ index, member, seed, laterSeeds, account, accountChecked, recovered, tagKey }) => ({
+  const relations = wallet.relations.map(({ index, member, seed, laterSeeds, account, accountChecked, recovered, acting, tagKey }) => ({
     index, member, seed: toHex(seed),
     ...(laterSeeds && { laterSeeds: laterSeeds.map(toHex) }),
     ...(account && { account: toHex(account) }),
     ...(accountChecked && { accountChecked }),
     ...(recovered && { recovered }),
+    ...(acting && { acting }),
     ...(tagKey && withTagKeys && { tagKey: toHex(tagKey), meanings: meaningsOf(wallet, index) }),
   }))
   const wards = wallet.wards.list().map(({ tagKey, account, ...ward }) => {
@@ -81,28 +84,31 @@ function meaningsOf(wallet: Wallet, index: number): readonly TagMeaning[] {
 
 function readRelation(json: unknown, at: number): RelationState {
   const path = `relations[${at}]`
-  const { index, member, seed, laterSeeds, account, accountChecked, recovered, tagKey, meanings } = members(path, json, ['index', 'member', 'seed', 'laterSeeds', 'account', 'accountChecked', 'recovered', 'tagKey', 'meanings'])
+  const { index, member, seed, laterSeeds, account, accountChecked, recovered, acting, tagKey, meanings } = members(path, json, ['index', 'member', 'seed', 'laterSeeds', 'account', 'accountChecked', 'recovered', 'acting', 'tagKey', 'meanings'])
   if (index !== at) throw invalid(`${path}.index`, `must be ${at}`)
   if (typeof member !== 'number' || !Number.isInteger(member) || member < 1 || member > 0xffffffff) throw invalid(`${path}.member`, 'must be a member number from 1')
   if (accountChecked !== undefined && (accountChecked !== true || account === undefined)) throw invalid(`${path}.accountChecked`, 'must be true, beside an account, or missing')
   if (recovered !== undefined && recovered !== true) throw invalid(`${path}.recovered`, 'must be true or missing')
+  if (acting !== undefined && acting !== true) throw invalid(`${path}.acting`, 'must be true or missing')
   return {
     index, member, seed: hex(`${path}.seed`, seed, WALLET_LIMITS.seedBytes),
     ...(laterSeeds !== undefined && { laterSeeds: list(`${path}.laterSeeds`, laterSeeds, ROTATIONS_MAX).map((item) => hex(`${path}.laterSeeds`, item, WALLET_LIMITS.seedBytes)) }),
     ...(account !== undefined && { account: hex(`${path}.account`, account, 32) }),
     ...(accountChecked === true && { accountChecked }),
     ...(recovered === true && { recovered }),
+    ...(acting === true && { acting }),
     ...(tagKey !== undefined && { tagKey: hex(`${path}.tagKey`, tagKey, WALLET_LIMITS.tagKeyBytes) }),
     ...(meanings !== undefined && { meanings: list(`${path}.meanings`, meanings, WALLET_LIMITS.meaningsMax).map((item, i) => readMeaning(`${path}.meanings[${i}]`, item)) }),
   }
 }
 
 function readWard(path: string, json: unknown, relations: number): WardState {
-  const { label, account, member, relation, tagKey, meanings = [] } = members(path, json, ['label', 'account', 'member', 'relation', 'tagKey', 'meanings'])
+  const { label, holder, account, member, relation, tagKey, meanings = [] } = members(path, json, ['label', 'holder', 'account', 'member', 'relation', 'tagKey', 'meanings'])
   if (typeof member !== 'number' || !Number.isInteger(member) || member < 1 || member > 0xffffffff) throw invalid(`${path}.member`, 'must be a member number from 1')
   if (typeof relation !== 'number' || !Number.isInteger(relation) || relation < 0 || relation >= relations) throw invalid(`${path}.relation`, 'must be the number of a relation')
   return {
     label: checkLabel(label), account: hex(`${path}.account`, account, 32), member, relation,
+    ...(holder !== undefined && { holder: checkHolder(members(`${path}.holder`, holder, ['name', 'birthDate'])) }),
     ...(tagKey !== undefined && { tagKey: hex(`${path}.tagKey`, tagKey, WALLET_LIMITS.tagKeyBytes) }),
     meanings: list(`${path}.meanings`, meanings, WALLET_LIMITS.meaningsMax).map((item, i) => readMeaning(`${path}.meanings[${i}]`, item)),
   }

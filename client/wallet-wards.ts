@@ -3,6 +3,7 @@ import { equalBytes, toHex } from '../primitives/bytes.ts'
 import { createTagDictionary, TAG_LIMITS } from '../privacy/tags.ts'
 import type { TagDictionary, TagMeaning } from '../privacy/tags.ts'
 import { clientError } from './errors.ts'
+import type { Holder } from './wallet-holder.ts'
 
 export const WARD_LIMITS = { wardsMax: 1024, labelMax: 64 } as const
 
@@ -10,6 +11,8 @@ export const WARD_LIMITS = { wardsMax: 1024, labelMax: 64 } as const
 export interface Ward {
   /** The owner's name for the person. All of one person's accounts have the same. */
   readonly label: string
+  /** The name and birth date that the person's hospital gave to her representative. */
+  readonly holder?: Holder
   readonly account: Uint8Array
   /** The institution that enrolled the account. */
   readonly member: number
@@ -58,7 +61,7 @@ export class Wards {
       throw invalid('tagKey', `must be ${TAG_LIMITS.keyBytes} bytes`)
     if (before === undefined && this.#wards.size >= WARD_LIMITS.wardsMax)
       throw invalid('account', `must be one of at most ${WARD_LIMITS.wardsMax}`)
-    this.#wards.set(id, { ...ward, label: checkLabel(ward.label), ...(tagKey && { tagKey }) })
+    this.#wards.set(id, { ...before, ...ward, label: checkLabel(ward.label), ...(tagKey && { tagKey }) })
     if (tagKey === undefined) return
     if (before?.tagKey === undefined || !equalBytes(before.tagKey, tagKey))
       this.#dictionaries.set(id, createTagDictionary(tagKey))

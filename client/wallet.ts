@@ -29,6 +29,8 @@ export interface Relation {
   readonly tagKey?: Uint8Array
   /** These keys replace those of an existing account, by a recovery or a hand-over. */
   readonly recovered?: true
+  /** The account was made only to act for other people, and has no chart. */
+  readonly acting?: true
 }
 
 /**
@@ -50,6 +52,8 @@ export interface Wallet {
   addRelation(member: number, tagKey?: Uint8Array): Relation
   /** Draws keys that are to replace those of an account at `member`. The relation has no tag key until `setTagKey`. */
   addRecovery(member: number): Relation
+  /** Draws the keys of an account at `member` that only acts for other people. It never gets a tag key. */
+  addActing(member: number): Relation
   /** Gives a relation the tag key that it lacks. Throws `CLIENT_WALLET_INVALID` if it has another. */
   setTagKey(index: number, tagKey: Uint8Array): void
   /** Records the account that the institution has enrolled for relation `index`. That it was enrolled with these keys alone, only `checkAccount` knows; from then on the relation keeps it: without its id nobody could revoke there. */
@@ -118,10 +122,14 @@ class SeedWallet implements Wallet {
     return relation
   }
 
-  addRecovery(member: number): Relation {
+  addRecovery(member: number): Relation { return this.#addWithoutTagKey(member, { recovered: true }) }
+
+  addActing(member: number): Relation { return this.#addWithoutTagKey(member, { acting: true }) }
+
+  #addWithoutTagKey(member: number, mark: Pick<Relation, 'recovered' | 'acting'>): Relation {
     const { index } = this.addRelation(member)
     this.eraseTagKey(index)
-    return (this.#relations[index] = { ...this.#relation(index), recovered: true })
+    return (this.#relations[index] = { ...this.#relation(index), ...mark })
   }
 
   setTagKey(index: number, tagKey: Uint8Array): void {

@@ -26,10 +26,12 @@ import { serveStaffPeople } from './portal/staff/staff-people.ts'
 import { serveUpkeep } from './portal/staff/upkeep.ts'
 import { serveVotes } from './portal/staff/votes.ts'
 import { serveWalletCopies } from './portal/invitations/wallet-copies.ts'
+import { serveFamily } from './portal/family/routes.ts'
 
 /** Each adds its methods. They load their heavy modules on first use. */
 export const PARTS: readonly PortalPart[] = [
   serveAccessRequests,
+  serveFamily,
   serveInvitations,
   serveHealthLinks,
   serveApps,

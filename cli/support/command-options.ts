@@ -115,7 +115,7 @@ export async function proveAccount(client: Client, wallet: Wallet, relation: num
 export async function openPerson(options: PersonOptions): Promise<Person> {
   const nodes = await openNodes(options)
   const { wallet, passphrase } = await unlockWallet(options)
-  const { relation = 0 } = options
+  const { relation = wallet.relations.find(({ acting }) => !acting)?.index ?? 0 } = options
   const book = newAddressBook(nodes)
   const client = signingAs(withTransport(nodes, book.transport(nodes.transport.nodes(), fallback)), wallet, relation)
   if (options.addsAnnounced === true) await fillAddressBook(book, client, options)

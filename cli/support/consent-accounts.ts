@@ -57,8 +57,8 @@ export const forOption = (command: Command): Command =>
   )
 
 export function ownAccountsOf(wallet: Wallet): ConsentAccount[] {
-  return wallet.relations.flatMap(({ index: relation, member, account: patient, tagKey }) => {
-    if (patient === undefined) return []
+  return wallet.relations.flatMap(({ index: relation, member, account: patient, tagKey, acting }) => {
+    if (patient === undefined || acting) return []
     const tags = tagKey && wallet.tags(relation)
     return [{ relation, member, patient, account: wallet.account(relation), tags }]
   })

@@ -85,7 +85,7 @@ export async function withActor(
   const own = client.signer().id
   const isOwn = subject === undefined || equalBytes(subject, own)
   const accounts = person.wallet.relations
-    .filter(({ account }) => account !== undefined)
+    .filter(({ account, acting }) => account && !acting)
     .map(({ index }) => person.wallet.account(index))
   return work({ client, subject: subject ?? own, accounts, ...(isOwn && { person }) }).finally(() =>
     client.transport.close(),

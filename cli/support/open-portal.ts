@@ -108,9 +108,9 @@ export async function withPortal<T>(
 
 /** The wallet's accounts at institutions that have a portal. */
 export const ownAccounts = (portal: OpenPortal): { client: Client; at: PortalAddress }[] =>
-  portal.wallet.relations.flatMap(({ index, member, account }) => {
+  portal.wallet.relations.flatMap(({ index, member, account, acting }) => {
     const at = portal.portals.find((each) => each.member === member)
-    if (account === undefined || at?.portal === undefined) return []
+    if (account === undefined || acting || at?.portal === undefined) return []
     return [{ client: signingAs(portal.client, portal.wallet, index), at }]
   })
 

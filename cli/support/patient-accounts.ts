@@ -21,7 +21,7 @@ export const isRelationGiven = (command: Command): boolean =>
 /** For a command that acts at all accounts: the wallet's first card may never have been enrolled. */
 export async function openWholeWallet(options: PersonOptions): Promise<Person> {
   const { wallet } = await unlockWallet(options)
-  const relation = wallet.relations.find(({ account }) => account !== undefined)?.index ?? 0
+  const relation = wallet.relations.find(({ account, acting }) => account && !acting)?.index ?? 0
   // The same object, because it remembers the passphrase.
   return openPerson(Object.assign(options, { relation }))
 }

@@ -82,8 +82,9 @@ async function idOf(reference: Reference, lookup: Lookup): Promise<Uint8Array | 
 async function relationOf(reference: Reference, lookup: Lookup): Promise<number> {
   const member = await lookup.member(reference.text)
   const { wallet } = await unlockWallet(lookup.options as PersonOptions)
-  const matches = wallet.relations
-    .filter((relation) => relation.member === member)
+  const atMember = wallet.relations.filter((relation) => relation.member === member)
+  const own = atMember.filter(({ acting }) => !acting)
+  const matches = (own.length > 0 ? own : atMember)
     .map(({ index }) => ({ id: String(index), label: `account at ${reference.text}` }))
   return Number(onlyMatch(reference, matches, '`stele wallet show` lists your accounts').id)
 }

@@ -107,7 +107,7 @@ export async function vetoPetitionsEverywhere(
   options: FamilyEverywhereOptions = {},
 ): Promise<FamilyOutcome<number>[]> {
   const enrolled = wallet.relations
-    .filter(({ account }) => account !== undefined)
+    .filter(({ account, acting }) => account && !acting)
     .map(({ index: relation, member }) => ({ relation, member, account: wallet.account(relation) }))
   const outcomes = await atEach(chosenOf(enrolled, options), options, async ({ account }) => {
     return (await vetoPetitions(client, signedOf({ ...options, account }))).height

@@ -8,11 +8,13 @@ import { isNoteSigned, openNote, patientNote } from '../../privacy/patient-note.
 import type { PatientNote } from '../../privacy/patient-note.ts'
 import { linkAccounts, matchesNote } from '../charts/link-accounts.ts'
 import type { OpenedNote } from '../charts/link-accounts.ts'
-import { provenAccount, signedOf, sourceFinder } from '../charts/sources.ts'
+import { provenAccount, provenCustodian, signedOf, sourceFinder } from '../charts/sources.ts'
 import type { ChartSource } from '../charts/types.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 import { bytesOf } from '../hex.ts'
+import { provenMembers } from '../proven-rows.ts'
+import type { Account } from '../../primitives/calls/identity.ts'
 
 const NOTES_MAX = 100_000
 const PROOFS_AT_ONCE = 4
@@ -67,8 +69,13 @@ export async function listPatients(
   await forEachBounded(bySender, PROOFS_AT_ONCE, async (notes) => {
     const row = await provenAccount(client, notes[0]!.account, signed)
     const source = await sourceOf(row.member)
-    for (const each of notes)
-      if (isNoteSigned(client.chain.id, each.note, row)) verified.push({ ...each, source })
+    for (const each of notes) {
+      // The patient's institution signs the note of a consent that was written for her.
+      const isSigned =
+        isNoteSigned(client.chain.id, each.note, row) ||
+        isNoteSigned(client.chain.id, each.note, await provenKeeper(client, row.member, signed))
+      if (isSigned) verified.push({ ...each, source })
+    }
   })
   const idOf = ({ accounts }: ListedPatient): string => toHex(accounts[0]!.subject)
   return {
@@ -77,6 +84,13 @@ export async function listPatients(
       .sort((a, b) => a.name.localeCompare(b.name) || idOf(a).localeCompare(idOf(b))),
     unreadable: total - opened.length + candidates.length - verified.length,
   }
+}
+
+/** The account of the institution that keeps the charts of the patients whom `enroller` enrolled. */
+async function provenKeeper(client: Client, enroller: number, signed: SignedOptions): Promise<Account> {
+  const keeper = await provenCustodian(client, enroller, signed)
+  const members = await provenMembers(client, [keeper], signed)
+  return provenAccount(client, members.get(keeper)!.account, signed)
 }
 
 async function openNotes(

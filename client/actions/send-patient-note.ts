@@ -17,12 +17,16 @@ export interface PatientNoteInput {
   readonly holder?: Holder | undefined
   /** The patient's accounts. A reader merges two only if the note of each names the other. */
   readonly accounts?: readonly Uint8Array[]
+  /** For a consent that was written for a patient. Her institution must sign that note. */
+  readonly patient?: Uint8Array | undefined
+  /** Takes the place of `note_put`, for a representative who sends the note through her institution. */
+  readonly relay?: ((params: { note: string }) => Promise<{ stored: boolean; sequence: number }>) | undefined
 }
 
 /** Replaces an earlier note of the consent. Throws `NOTE_REFUSED` and `NOTE_TOO_FEW_COPIES`. */
 export async function sendPatientNote(
   client: Client,
-  { consent, grantee, holder, accounts = [] }: PatientNoteInput,
+  { consent, grantee, holder, accounts = [], patient, relay }: PatientNoteInput,
   options: SignedOptions = {},
 ): Promise<void> {
   if (accounts.length > NOTE_LIMITS.accountsMax) {
@@ -33,14 +37,15 @@ export async function sendPatientNote(
   const { name = '', birthDate = '' } = holder === undefined ? {} : checkHolder(holder)
   const content = { name, birthDate, accounts: [...accounts] }
   const signed = signedOf(options)
-  const { id: account, signer } = client.signer(options.account)
+  const { id, signer } = client.signer(options.account)
+  const account = patient ?? id
   // Proven, or the node could name a key of its own and read the note.
   const { sealKeys } = await provenAccount(client, grantee, signed)
   const keys = { signer, recipients: sealKeys.map(({ key }) => key) }
   for (let sequence = 1, n = 0; n < ATTEMPTS; n++) {
     const note = await sealNote(client.chain.id, { account, consent, sequence }, content, keys)
     const params = { note: toHex(encode(patientNote, note)) }
-    const answer = await client.callSigned('note_put', params, signed)
+    const answer = await (relay?.(params) ?? client.callSigned('note_put', params, signed))
     if (answer.stored) return
     sequence = answer.sequence + 1
   }

@@ -39,8 +39,9 @@ export async function attempt<T>(
 }
 
 /**
- * Leaves out staff accounts, and with `withoutErased` those whose chart was erased. An account that
- * the ledger cannot prove now comes with an `error`. Throws `CLIENT_WALLET_INVALID` if none is left.
+ * Leaves out staff accounts, those that only act for others, and with `withoutErased` those whose
+ * chart was erased. An account that the ledger cannot prove now comes with an `error`.
+ * Throws `CLIENT_WALLET_INVALID` if none is left.
  */
 export async function ownAccounts(
   client: Client,
@@ -48,7 +49,7 @@ export async function ownAccounts(
   options: Retrying & { readonly withoutErased?: boolean },
 ): Promise<(OwnAccount & { readonly error?: SteleError })[]> {
   const cancel = options.signal && { signal: options.signal }
-  const enrolled = wallet.relations.filter(({ account }) => account !== undefined)
+  const enrolled = wallet.relations.filter(({ account, acting }) => account && !acting)
   const found = await Promise.all(
     enrolled.map(async ({ index: relation, member }) => {
       const account = wallet.account(relation)

@@ -36,9 +36,11 @@ export async function listAccessRequests(
   client: Client,
   at: PortalAddress,
   signal: AbortSignal,
+  /** A patient whom the client's account represents. */
+  subject?: Uint8Array,
 ): Promise<AccessRequest[]> {
   type Answer = { readonly items: readonly SignedAccessRequest[] }
-  const { items } = await callPortalSigned<Answer>(client, at, 'accessRequest_list', {}, { signal })
+  const { items } = await callPortalSigned<Answer>(client, at, 'accessRequest_list', subject ? { subject: toHex(subject) } : {}, { signal })
   const signed = items.flatMap((item) => {
     const auth = signatureOf(client, at, item)
     return auth === undefined ? [] : [{ ...item, auth }]
@@ -61,7 +63,7 @@ export async function listAccessRequests(
 export async function closeAccessRequest(
   client: Client,
   at: PortalAddress,
-  answer: { readonly id: string; readonly declined: boolean },
+  answer: { readonly id: string; readonly declined: boolean; readonly subject?: string },
 ): Promise<void> {
   await callPortalSigned(client, at, 'accessRequest_close', answer)
 }

@@ -34,7 +34,8 @@ export function mergeWallets(stored: WalletFile, mine: WalletFile, base?: Wallet
     const label = found && (!before || before.label === own.label) ? found.label : own.label
     const relation = places[own.relation]!
     const tags = mergeTags(found, own, before) as Pick<typeof own, keyof Tagged>
-    wards.set(account, { label, account, member, relation, ...tags })
+    const named = own.holder ?? found?.holder
+    wards.set(account, { label, account, member, relation, ...(named && { holder: named }), ...tags })
   }
 
   const isRenamed = base && JSON.stringify(base.holder) !== JSON.stringify(mine.holder)

@@ -32,9 +32,18 @@ export function keeperOf(reader: Reader, patient: Uint8Array): Uint8Array | unde
   return reader.get(members, custodianMember(reader, row.member))?.account
 }
 
-/** Who must sign. Her institution signs only the meanings with number 0, so it cannot replace hers. */
-export const senderOf = (reader: Reader, place: Place): Uint8Array | undefined =>
-  isOfMeanings(place) && place.sequence === 0 ? keeperOf(reader, place.account) : place.account
+/**
+ * Who must have signed. Her institution signs the meanings with number 0, so it cannot replace hers.
+ * It may also sign the note of a directive that somebody else wrote for her.
+ */
+export function senderOf(reader: Reader, head: Place & Pick<NoteHead, 'signer'>): Uint8Array | undefined {
+  const { account, consent, sequence, signer } = head
+  if (isOfMeanings(head)) return sequence === 0 ? keeperOf(reader, account) : account
+  const patient = readAccount(reader, account)
+  if (patient === undefined || hasSignKey(patient, signer)) return account
+  const author = reader.get(directives, consent)?.author ?? account
+  return equalBytes(author, account) ? account : keeperOf(reader, account)
+}
 
 /**
  * Undefined unless the consent is the sender's, is for one account, and has not ended. A note also
@@ -55,7 +64,7 @@ export function standingOf(
   const found = liveConsent(reader, account, consent)
   if (found === undefined || found.until <= BigInt(nowMs)) return undefined
   if (reader.get(heads, account)?.erased === true) return undefined
-  return hasSignKey(readAccount(reader, account)!, signer) ? found : undefined
+  return hasSignKey(readAccount(reader, senderOf(reader, head)!)!, signer) ? found : undefined
 }
 
 function liveConsent(reader: Reader, patient: Uint8Array, id: Uint8Array): Standing | undefined {

@@ -176,8 +176,8 @@ export class NoteService {
     return this.#get(toHex(patient))
   }
 
-  senderOf({ body }: PatientNote): Uint8Array | undefined {
-    return senderOf(this.#reader, body)
+  senderOf({ body, signer }: PatientNote): Uint8Array | undefined {
+    return senderOf(this.#reader, { ...body, signer })
   }
 
   /** The newest executed state: a node that has attested a revocation serves its note no longer. */

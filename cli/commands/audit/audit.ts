@@ -92,7 +92,7 @@ async function run(options: AuditOptions, command: Command): Promise<void> {
   }
   await client.transport.close()
   if (options.json === true) printJson(json)
-  const isOneOfSeveral = !allHospitals && (options.subject ?? options.for) === undefined && wallet.relations.filter(({ account }) => account !== undefined).length > 1
+  const isOneOfSeveral = !allHospitals && (options.subject ?? options.for) === undefined && wallet.relations.filter(({ account, acting }) => account && !acting).length > 1
   if (isOneOfSeveral && !isRelationGiven(command)) say('note: this is the trail of your first account only; --all-hospitals shows them all')
 }
 

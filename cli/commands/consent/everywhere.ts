@@ -30,7 +30,7 @@ export const allHospitalsOption = (help: string): Option =>
   new Option('--all-hospitals', help).conflicts('relation')
 
 const hasSeveral = ({ wallet }: Person): boolean =>
-  wallet.relations.filter(({ account }) => account !== undefined).length > 1
+  wallet.relations.filter(({ account, acting }) => account && !acting).length > 1
 
 export async function grantEverywhere(
   person: Person,

@@ -36,8 +36,8 @@ async function hasPatientAccount(
   { client, wallet, relation }: Person,
   isOne: boolean,
 ): Promise<boolean> {
-  for (const { index, account: id } of wallet.relations) {
-    if (id === undefined || (isOne && index !== relation)) continue
+  for (const { index, account: id, acting } of wallet.relations) {
+    if (id === undefined || acting || (isOne && index !== relation)) continue
     const { kind } = await provenAccount(client, id, { account: wallet.account(index) })
     if (kind === 'patient') return true
   }

@@ -110,10 +110,10 @@ function relationOf({ relations }: Wallet, account: Uint8Array): number {
 async function show({ wallet: path, passphraseFile, json, ...named }: WalletOptions & OptionalNodeOptions): Promise<void> {
   const nodes = await openNodesIfNamed(named)
   const wallet = await openWallet(path, await passphraseOf(passphraseFile))
-  const rows = wallet.relations.map(({ index, member, account, tagKey }) => ({ relation: index, member, account: account === undefined ? null : toHex(account), tagKey: tagKey !== undefined }))
+  const rows = wallet.relations.map(({ index, member, account, tagKey, acting }) => ({ relation: index, member, account: account === undefined ? null : toHex(account), tagKey: tagKey !== undefined, ...(acting && { acting }) }))
   const keys = nodes === undefined ? undefined : await ledgerKeys(nodes, wallet)
   if (json === true) return printJson({ chain: toHex(wallet.chain), relations: rows, ...(wallet.holder && { holder: wallet.holder }), ...(keys && { keys }) })
-  print(table([['RELATION', 'MEMBER', 'ACCOUNT', 'TAGS'], ...rows.map((row) => [String(row.relation), String(row.member), row.account ?? (wallet.relations[row.relation]!.recovered ? 'waiting for recovery' : 'not enrolled'), row.tagKey ? 'readable' : wallet.relations[row.relation]!.recovered ? 'missing' : 'erased'])]))
+  print(table([['RELATION', 'MEMBER', 'ACCOUNT', 'TAGS'], ...rows.map((row) => [String(row.relation), String(row.member), row.account ?? (wallet.relations[row.relation]!.recovered ? 'waiting for recovery' : 'not enrolled'), row.acting ? 'none: acts for others' : row.tagKey ? 'readable' : wallet.relations[row.relation]!.recovered ? 'missing' : 'erased'])]))
   if (keys !== undefined) print(`\n${table([['RELATION', 'KEY', 'SINCE BLOCK', 'WHOSE', 'PUBLIC KEY'], ...keys.map((key) => [String(key.relation), key.kind, String(key.from), key.own ? 'this wallet' : 'ANOTHER', key.key])])}`)
 }
 

@@ -11,10 +11,11 @@ import { toHex } from '../../../primitives/bytes.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { forbidden } from '../../core/refusal.ts'
-import { CLOSED } from '../../core/schemas.ts'
+import { CLOSED, hex32 } from '../../core/schemas.ts'
 import { AccessRequestStore } from './access-requests-store.ts'
 import type { PortalApi } from '../../core/api.ts'
 import type { Signer } from '../../core/signatures.ts'
+import { findPosition } from '../family/callers.ts'
 
 const SWEEP_PAUSE_MS = 5 * 60_000
 
@@ -31,7 +32,9 @@ const sendParams = Type.Object(
   },
   CLOSED,
 )
-const closeParams = Type.Object({ id: Type.String({ maxLength: 64 }), declined: Type.Boolean() })
+/** A representative names the patient. */
+const subject = Type.Optional(hex32)
+const closeParams = Type.Object({ subject, id: Type.String({ maxLength: 64 }), declined: Type.Boolean() })
 
 export function serveAccessRequests(api: PortalApi, context: GatewayContext): void {
   const requests = context.service(AccessRequestStore)
@@ -52,11 +55,11 @@ export function serveAccessRequests(api: PortalApi, context: GatewayContext): vo
     context.spawn('delivering an access request', () => requests.deliver(asker))
     return {}
   })
-  api.signed('accessRequest_list', Type.Object({}), async (_params, signer) => ({
-    items: await requests.list(patientOf(signer)),
+  api.signed('accessRequest_list', Type.Object({ subject }), async (params, signer) => ({
+    items: await requests.list(await findPatient(context, signer, params.subject)),
   }))
   api.signed('accessRequest_close', closeParams, async (answer, signer) => {
-    await requests.close(patientOf(signer), answer)
+    await requests.close(await findPatient(context, signer, answer.subject), answer)
     return {}
   })
 }
@@ -76,7 +79,12 @@ async function purposesToAskFor(
   }
 }
 
-function patientOf({ kind, isOwn, account }: Signer): string {
+async function findPatient(context: GatewayContext, signer: Signer, named: string | undefined): Promise<string> {
+  const { kind, isOwn, account } = signer
+  if (named !== undefined && named !== toHex(account)) {
+    if ((await findPosition(context, signer, named)) === 'representative') return named
+    throw forbidden("only a representative whom no refusal names may see a patient's requests")
+  }
   if (kind !== 'patient' || !isOwn)
     throw forbidden("only this institution's patients have requests")
   return toHex(account)

@@ -1,0 +1,81 @@
+/** The methods by which a patient, the people who help her, and her clinicians learn each other's names. */
+import { Type } from 'typebox'
+import type { FamilyNames } from '../../../client/portal/family/names.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { decode, encode } from '../../../primitives/codec.ts'
+import { errorCode } from '../../../primitives/error.ts'
+import { DIRECTORY_LIMITS, displayText } from '../../../primitives/staff-directory.ts'
+import { patientNote, signNote, type PatientNote } from '../../../privacy/patient-note.ts'
+import type { PortalApi } from '../../core/api.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { closedAmong } from '../../core/contract-calls.ts'
+import { badRequest, forbidden } from '../../core/refusal.ts'
+import { CLOSED, hex32 } from '../../core/schemas.ts'
+import type { Signer } from '../../core/signatures.ts'
+import { requireSteward } from '../../core/staff-methods.ts'
+import { findPosition, requireOwnChart } from './callers.ts'
+import { HelperNames } from './names.ts'
+import { directives } from '../../../contracts/consent/directives.ts'
+import { remoteState } from '../../../datasets/remote-state.ts'
+
+const aboutPatient = Type.Object({ subject: hex32 }, CLOSED)
+const naming = Type.Object({ account: hex32, name: Type.String({ maxLength: 256 }) }, CLOSED)
+const sealedNote = Type.Object({ note: Type.String({ pattern: '^(?:[0-9a-f]{2})+$', maxLength: 65_536 }) }, CLOSED)
+
+export function serveFamily(api: PortalApi, context: GatewayContext): void {
+  const names = context.service(HelperNames)
+  context.keepSwept(names.store())
+
+  api.signed('family_names', aboutPatient, ({ subject }, signer) => listNames(context, signer, subject))
+
+  api.signed('family_nameHelper', naming, async ({ account, name }, signer) => {
+    const patient = await requireOwnChart(context, signer)
+    if (name.trim() === '' || displayText.check(name.trim()) !== undefined)
+      throw badRequest(`name must be one line of 1 to ${DIRECTORY_LIMITS.charactersMax} characters`)
+    await names.set(patient, account, name.trim())
+    return {}
+  })
+
+  api.signed('family_sendNote', sealedNote, ({ note }, signer) => countersign(context, signer, readNote(note)))
+}
+
+async function listNames(context: GatewayContext, signer: Signer, subject: string): Promise<FamilyNames> {
+  const position = await findPosition(context, signer, subject)
+  if (position === 'none') await requireSteward(context, signer)
+  if ((await closedAmong(context, [subject])).size > 0) return { helpers: {} }
+  const isLimited = position === 'contact' || position === 'restricted'
+  const helpers = isLimited ? {} : await context.service(HelperNames).of(subject)
+  // Her own screens need only the helpers, and so keep working while the custodian is down.
+  if (position === 'patient') return { helpers }
+  const { names, birthDates } = await context.institution.door.identity(fromHex(subject))
+  const [name] = names
+  const birthDate = position === 'contact' ? undefined : birthDates[0]
+  if (name === undefined) return { helpers }
+  return { helpers, patient: { name, ...(birthDate !== undefined && { birthDate }) } }
+}
+
+function readNote(hex: string): PatientNote {
+  try {
+    return decode(patientNote, fromHex(hex))
+  } catch (error) {
+    throw badRequest(`note cannot be read (${errorCode(error)})`)
+  }
+}
+
+/**
+ * Signs and sends the note that a representative has sealed for the grantee of his consent. The
+ * grantee may not see who represents the patient, but can verify her institution's key.
+ */
+async function countersign(context: GatewayContext, signer: Signer, { body }: PatientNote): Promise<object> {
+  const { client } = context.institution
+  const position = await findPosition(context, signer, toHex(body.account))
+  if (position !== 'representative' && position !== 'restricted')
+    throw forbidden("only a representative of this institution's patient may do that")
+  const directive = await remoteState(client, 'linearizable', { signal: context.signal }).read(
+    (reader) => reader.get(directives, body.consent),
+  )
+  if (directive === undefined || toHex(directive.author) !== toHex(signer.account))
+    throw forbidden('the note must be for a consent that the caller wrote')
+  const note = signNote(client.chain.id, body, client.signer().signer)
+  return client.callSigned('note_put', { note: toHex(encode(patientNote, note)) })
+}

@@ -1,0 +1,20 @@
+/** Enrols an account with which a person only acts for patients. */
+import type { Card } from './card-file.ts'
+import { enrol, type EnrolDesk } from './enrolment.ts'
+
+/**
+ * On the ledger the account looks like any patient's. The custodian keeps no tag key for it, so it
+ * cannot get a chart. Safe to repeat.
+ */
+export async function enrolActing(
+  { member, client, door: custodian }: EnrolDesk,
+  keys: Pick<Card, 'signKey' | 'sealKey'>,
+): Promise<Uint8Array> {
+  const withoutTagKey: EnrolDesk['door'] = {
+    enrolment: (card) => custodian.enrolment(card),
+    keepEnrolment: (enrolment) => custodian.keepEnrolment({ ...enrolment, tagKey: null }),
+    keepRelation: (...relation) => custodian.keepRelation(...relation),
+  }
+  const card = { signKey: keys.signKey, sealKey: keys.sealKey, tagKey: new Uint8Array(32) }
+  return (await enrol({ member, client, door: withoutTagKey }, 'patient', card)).account
+}
