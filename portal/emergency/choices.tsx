@@ -56,6 +56,7 @@ function ChoicesForm(props: {
   const change = useChange()
   const { optedOut, level, currentAllowed } = chosen
   const allergiesRefused = level === 'N' && chosen.allergiesRefused === true
+  const isOlderNetwork = currentAllowed === undefined
   const asksCurrent =
     currentAllowed !== undefined && !optedOut && level === 'N' && !allergiesRefused
   // A box that she cannot see is no answer.
@@ -101,7 +102,9 @@ function ChoicesForm(props: {
         {!optedOut && level === 'N' && (
           <Check
             label={text.allergies}
-            hint={text.allergiesHint}
+            hint={
+              isOlderNetwork ? `${text.allergiesHint} ${text.mayNotBeOffered}` : text.allergiesHint
+            }
             checked={!allergiesRefused}
             onChange={(on) => choose({ allergiesRefused: !on })}
           />

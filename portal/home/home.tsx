@@ -1,9 +1,7 @@
-/** The patient's first screen: what needs attention, her health, who has access, and recent activity. */
+/** The patient's first screen: what needs attention, her health, who read, and who has access. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import type { Sharing, SharingGroup } from 'stele/portal'
-import { useFeed, type Feed } from '../activity/feed.ts'
-import { EntryRows, FeedState } from '../activity/rows.tsx'
 import { useNetwork } from '../app/session.ts'
 import { ListState } from '../sharing/list-state.tsx'
 import { consentDay, namedGroup } from '../sharing/names.ts'
@@ -12,18 +10,20 @@ import { StopDialog, type Stopping } from '../sharing/stop.tsx'
 import { text } from '../text/home.ts'
 import { text as sharingText } from '../text/sharing.ts'
 import { Button } from '../ui/button.tsx'
-import { formatMoment } from '../ui/format.ts'
 import { List, Row } from '../ui/list.tsx'
 import { Loaded, useLoad, type Load } from '../ui/load.tsx'
 import { Card, Note, Page } from '../ui/page.tsx'
 import { Loading } from '../ui/states.tsx'
 import { Decisions } from './decisions.tsx'
 
-const RECENT = 3
-
 export default function Home(): JSX.Element {
   const sharing = useSharing()
-  const feed = useFeed(false)
+  // The other cards' scripts wait, so that they never delay a veto or stopping a sharing.
+  const mayLoad = (sharing.value ?? sharing.error) !== undefined
+  const { value: later, error } = useLoad(
+    async () => (mayLoad ? import('./later-cards.tsx') : undefined),
+    [mayLoad],
+  )
   const share = (
     <Button kind="primary" icon="plus" to="/sharing/new">
       {sharingText.share}
@@ -32,30 +32,11 @@ export default function Home(): JSX.Element {
   return (
     <Page title={text.title} actions={share}>
       <Decisions />
-      <Health mayLoad={feed.isReady && (sharing.value ?? sharing.error) !== undefined} />
+      {later ? <later.Overview /> : error === undefined && <Loading />}
+      {error !== undefined && <Note tone="warning">{text.restUnread}</Note>}
       <Access load={sharing} />
-      <Recent feed={feed} />
+      {later && <later.Suggestions />}
     </Page>
-  )
-}
-
-/** Its large script waits for the other cards, so that it never delays stopping a sharing. */
-function Health({ mayLoad }: { readonly mayLoad: boolean }): JSX.Element {
-  const { value, error } = useLoad(
-    async () => (mayLoad ? import('./later-cards.ts') : undefined),
-    [mayLoad],
-  )
-  return (
-    <>
-      {value && <value.EmergencyQuestion />}
-      <Card title={text.health}>
-        {value ? <value.OwnSummary /> : error === undefined && <Loading />}
-        {error !== undefined && <Note tone="warning">{text.healthUnread}</Note>}
-        <Button kind="quiet" to="/records">
-          {text.seeRecords}
-        </Button>
-      </Card>
-    </>
   )
 }
 
@@ -110,19 +91,6 @@ function Access({ load }: { readonly load: Load<Sharing> }): JSX.Element {
       {stopping && (
         <StopDialog {...stopping} onChange={load.reload} onClose={() => setStopping(undefined)} />
       )}
-    </Card>
-  )
-}
-
-function Recent({ feed }: { readonly feed: Feed }): JSX.Element {
-  return (
-    <Card title={text.recent}>
-      <FeedState feed={feed}>
-        <EntryRows entries={feed.entries.slice(0, RECENT)} format={formatMoment} />
-        <Button kind="quiet" to="/activity">
-          {text.seeActivity}
-        </Button>
-      </FeedState>
     </Card>
   )
 }

@@ -1,16 +1,16 @@
-/** The patient's summary on Home. */
+/** The patient's short summary on Home. */
 import type { JSX } from 'preact'
 import { useNetwork, useSession } from '../app/session.ts'
 import { Gaps, type ShownChart } from '../chart/gaps.tsx'
 import { useReading } from '../chart/reading.ts'
-import { SummaryView } from '../chart/summary-view.tsx'
-import { useClosed } from '../records/closed.ts'
+import '../chart/language.ts'
 import { homeChart, useFirstPart } from '../records/own-chart.ts'
 import { text as homeText } from '../text/home.ts'
 import { text } from '../text/summary.ts'
 import { useLoad } from '../ui/load.tsx'
 import { Note } from '../ui/page.tsx'
 import { Loading } from '../ui/states.tsx'
+import { shortenSummary } from './short-summary.ts'
 
 export function OwnSummary(): JSX.Element {
   const network = useNetwork()
@@ -24,12 +24,19 @@ export function OwnSummary(): JSX.Element {
 
 function Shown({ chart }: { readonly chart: ShownChart }): JSX.Element {
   const { summary, lacksUnits } = useReading(useNetwork(), chart)
-  const closed = useClosed(chart)
   return (
     <>
       <Gaps chart={chart} />
       {lacksUnits && <Note tone="warning">{text.noUnits}</Note>}
-      <SummaryView everyday summary={summary} chart={{ ...chart, closed }} />
+      {chart.isLoading && <Note>{text.loadingRest}</Note>}
+      {summary.conflicts.length > 0 && <Note tone="warning">{text.hasConflicts}</Note>}
+      <div class="stack tight">
+        {shortenSummary(summary, chart.isLoading).map(([heading, words]) => (
+          <p key={heading}>
+            <b>{heading}:</b> <bdi>{words}</bdi>
+          </p>
+        ))}
+      </div>
     </>
   )
 }

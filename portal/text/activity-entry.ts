@@ -43,11 +43,11 @@ export const text = {
   causes: {
     own: 'you can always read your own records',
     directory: 'a list of staff is open to everyone',
-    'custodian-recovery': 'your hospital was restoring its keys',
+    'custodian-recovery': 'your hospital was repairing its own access',
     consent: 'you chose to share',
     implicit: 'the hospitals allow this unless you refuse it',
     'break-glass': 'they said it was an emergency',
-    guardian: 'your guardians asked, and you did not say no',
+    guardian: 'your emergency contacts asked, and you did not say no',
     representative: 'they have the right to act for you',
     'read-back': 'the hospital that keeps your records may use them',
     refusal: 'you chose to keep this closed',

@@ -62,7 +62,7 @@ export const text = {
   forPurpose: (purpose: string): string => ` for ${purpose}`,
   capacities: {
     emergency: ' in an emergency',
-    guardian: ' as your guardian',
+    guardian: ' as your emergency contact',
     representative: ' while acting for you',
     family: ' while acting for you',
   } as Readonly<Record<string, string>>,
@@ -84,7 +84,7 @@ export const text = {
     `${who} found ${what} in a search${why}.`,
   foundYou: (who: string, why: string): string =>
     `${who} looked you up${why}. No record was opened.`,
-  recovered: (who: string, what: string): string => `${who} restored its keys to ${what}.`,
+  recovered: (who: string, what: string): string => `${who} repaired its own access to ${what}.`,
 
   requestCount: (count: number): string => `${count.toLocaleString('en')} requests`,
   signedInAs: (name: string): string => `They signed in as ${name}.`,

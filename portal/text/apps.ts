@@ -42,7 +42,7 @@ export const text = {
   noHospital: 'Choose at least one hospital.',
   offline: 'It may also do this while I am not using it',
   decrypts: (place: string, app: string): string =>
-    `The gateway of ${place}, a computer that it runs, decrypts these records for ${app}. Both can see them, and the app can keep a copy.`,
+    `A computer at ${place} unlocks these records for ${app}. Both can see them, and the app can keep a copy.`,
   canStop:
     'You can stop it under Sharing, and see what it reads under Activity. These choices replace any that you made for this app before. Your refusals still hold.',
   maybeSaved: 'Your consent may be saved already. Try again, or stop it under Sharing.',

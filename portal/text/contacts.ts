@@ -18,7 +18,7 @@ export const text = {
     `After they agree, you have ${minutes < 120 ? `${minutes} minutes` : `${Math.round(minutes / 60)} hours`} to stop them before they can read.`,
   differs: 'Your contacts are not the same at all your hospitals.',
   makeSame: 'Use this list everywhere',
-  saved: 'Saved. This change is final.',
+  saved: 'Saved.',
   tellNumber: 'Tell your new contact your own check number, so that they know it is you:',
   add: 'Add a contact',
   addLead:

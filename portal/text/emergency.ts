@@ -30,7 +30,8 @@ export const text = {
     'If this is off, doctors cannot see your allergies or medicines, even to save your life.',
   allergies: 'Include allergies that are sensitive',
   allergiesHint:
-    'Such as an allergy to a medicine for depression. This works once your hospitals have agreed to it. If this is off, all sensitive records stay closed.',
+    'Such as an allergy to a medicine for depression. If this is off, all sensitive records stay closed.',
+  mayNotBeOffered: 'Your hospital may not offer this yet, so also carry a note of your allergies.',
   current: 'Include all medicines I take now, and a current pregnancy',
   currentHint:
     'Doctors see a medicine’s name, its notes and why you take it, such as for depression. The most private medicines and allergies, such as those for addiction or HIV, open only if the doctor asks for the rest of your records.',
@@ -48,13 +49,13 @@ export const text = {
   sensitiveHint:
     'Such as mental health and sexual health, past and present. The most private records then need the next box, even medicines.',
   mostPrivate: 'Also include the most private records',
-  mostPrivateHint: 'Those that a hospital has marked as very restricted.',
+  mostPrivateHint: 'Those that a hospital protects most, such as records about HIV or addiction.',
   differs: 'Your choices are not the same at all your hospitals. Save them to make them the same.',
   otherRules: 'One of your sharing choices also has a rule for emergencies. It still applies.',
   stillRefused:
     'One of your sharing choices still blocks emergency access. Change it under Sharing.',
   saveChoices: 'Save my choices',
-  saved: 'Saved at all your hospitals. This change is final.',
+  saved: 'Saved at all your hospitals.',
   notAt: (hospitals: string): string => `This did not work at ${hospitals}. Please try again.`,
   unreadAt: (hospitals: string): string => `We could not check for requests at ${hospitals}.`,
 
@@ -76,7 +77,7 @@ export const text = {
     `Your contacts have taken over your account at ${hospital}.`,
   vetoHint: 'If you do not want this, stop it now. That ends every open request.',
   veto: 'Stop this',
-  vetoed: 'Stopped. This is final.',
+  vetoed: 'Stopped. The request has ended.',
   claim: 'Is this you?',
   claimed: (hospital: string): string => `${hospital} has signed up a patient with your ID number.`,
   claimHint:

@@ -24,7 +24,8 @@ export const text = {
   seeSharing: 'See details',
   health: 'Your health',
   healthUnread: 'Your summary is not available just now.',
-  seeRecords: 'See where this comes from',
+  seeRecords: 'See the full summary',
+  restUnread: 'Part of this page did not load. Load it again, in case something needs your answer.',
   recent: 'Recent activity',
   seeActivity: 'See all activity',
 }

@@ -64,7 +64,7 @@ export const text = {
   importing: 'Importing…',
   progress: (stored: number, all: number): string => `${stored} of ${count(all, 'record')} stored`,
   done: 'Import finished',
-  stored: (n: number): string => `${count(n, 'record')} stored. This is final.`,
+  stored: (n: number): string => `${count(n, 'record')} stored.`,
   alreadyStored: 'Stored earlier',
   enrolled: 'New accounts',
   leftOut: 'Records left out',

@@ -34,7 +34,7 @@ export const text = {
   cancel: 'Cancel',
   done: {
     merged: 'The patients are merged.',
-    waiting: 'Both accounts have a wallet. The merge takes effect when both have agreed.',
+    waiting: 'Both patients have joined. The merge takes effect when both have agreed.',
     separate: 'The merge is undone.',
   },
   kept:

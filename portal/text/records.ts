@@ -47,7 +47,7 @@ export const text = {
   allDone: (place: string): string => `Everything at ${place} is erased. This is final.`,
   fileDone: 'Your file is erased. This is final.',
   fileDelayed:
-    'Your file is closed. Your account has new keys, so the erasure waits before it is final.',
+    'Your file is closed. Your account was set up or moved lately, so the erasure waits, to protect you.',
   eraseRecord: 'Erase this record',
   recordQuestion: 'Erase this record?',
   recordWarning: (title: string, place: string): string =>
@@ -81,9 +81,9 @@ export const text = {
   delayed: (when: string): string =>
     `Nobody can open these records now. They will be erased for good on ${when}. If you do not want that, tell your hospital before then.`,
   allDelayed: (place: string): string =>
-    `Everything at ${place} is closed. Your account has new keys, so the erasure waits before it is final.`,
+    `Everything at ${place} is closed. Your account was set up or moved lately, so the erasure waits, to protect you.`,
   recordDelayed:
-    'The record is closed. Your account has new keys, so the erasure waits before it is final.',
+    'The record is closed. Your account was set up or moved lately, so the erasure waits, to protect you.',
   closed: 'Closed',
   undone: 'Your hospital stopped this erasure.',
   allConfirmed: 'All hospitals have confirmed.',

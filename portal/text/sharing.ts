@@ -48,7 +48,7 @@ export const text = {
     `They may still read your records, because you also share with: ${names}.`,
   stopYes: 'Yes, stop sharing',
   stopping: 'Stopping…',
-  stopped: (name: string): string => `You have stopped sharing with ${name}. This is final.`,
+  stopped: (name: string): string => `You have stopped sharing with ${name}.`,
   forWard: {
     title: (name: string, place: string): string => `You act for ${name} at ${place}`,
     none: 'There is no sharing that you can stop.',
@@ -73,7 +73,7 @@ export const text = {
   liftQuestion: 'Remove this refusal?',
   liftEffect: 'Anyone who may read your records may then see what it kept closed.',
   liftYes: 'Yes, remove it',
-  lifted: 'The refusal is removed. This is final.',
+  lifted: 'The refusal is removed.',
   unfinished: (places: string): string => `This is not finished at ${places}.`,
   finishedAt: (places: string): string => `It is done at ${places}.`,
   noteMissing: 'They have access there, but may not see your name in their list yet.',

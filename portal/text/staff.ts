@@ -63,6 +63,6 @@ export const text = {
   usesYours: 'Uses the consents that name you',
   usesNotYours: 'Cannot use the consents that name you yet',
   isMine: 'This is mine',
-  saved: 'Saved. This change is final.',
+  saved: 'Saved.',
   refused: (reason: string): string => `Nothing was changed: ${reason}.`,
 }

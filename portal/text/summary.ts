@@ -43,9 +43,13 @@ export const text = {
   history: (n: number): string => `${n} records`,
   sources: 'Source records',
   closed: 'Closed unless you share it',
-  partlyClosed: 'Only partly closed',
+  partlyClosed: 'Sensitive, but others may see it',
   closedMeans:
-    'A closed line is sensitive: those you share with see it only if you include it or its topic. The hospital that keeps it can still use it, your emergency choices may open it, and a letter may mention it. A partly closed line also has records that are not sensitive.',
+    '“Closed” means that the people you share with see it only if you include it or its topic. “Others may see it” means that an ordinary record mentions it too. Your hospital can still use both. A letter, or your choices for an emergency, may also show them.',
+  inFullSummary: 'Also in the full summary',
+  withUnusual: (all: number, unusual: number): string =>
+    `${all}, with ${unusual} marked as unusual`,
+  hasConflicts: 'Some of your records disagree. The full summary shows where.',
   closedUnknown: 'We could not check which lines are closed to others.',
   withFullChart: {
     results: 'Results open with the full chart.',

@@ -55,7 +55,7 @@ t.test('applications', { timeout: 3 * LONG.timeout }, async (t) => {
 
     await page.goto(startOf(`${ASKED} patient/Condition.rs`))
     await unlockWithPasskey(page)
-    await see(page, /gateway of Lakeside Clinic.* decrypts these records for Lab Diary/)
+    await see(page, /computer at Lakeside Clinic unlocks these records for Lab Diary/)
     await page.getByRole('checkbox', { name: 'Conditions' }).uncheck()
     await page.getByRole('checkbox', { name: 'City Hospital' }).check()
     await checkScreen(t, page, 'app-approval')

@@ -106,7 +106,7 @@ t.test('a patient reads plain names, her own time, and what is closed', LONG, as
   t.match(results, '3 Aug 2026', 'midnight stands for a day')
   t.notMatch(results, /UTC|Hemoglobin.total/)
   t.match(await textOf('li:has-text("Sertraline")'), 'Closed unless you share it')
-  t.match(await textOf('li:has-text("Lithium")'), 'Only partly closed')
+  t.match(await textOf('li:has-text("Lithium")'), 'Sensitive, but others may see it')
   t.notMatch(await textOf('li:has-text("Coumadin")'), /closed/i)
   await checkScreen(t, page, 'chart-everyday')
   await show([entries])

@@ -71,7 +71,7 @@ t.test(
     await follow(office, 'Import')
     await office.getByLabel('File to import').setInputFiles(chartFile())
     await office.getByRole('button', { name: /^Import \d+ records/ }).click()
-    await see(office, /\d+ records stored\. This is final\./)
+    await see(office, /\d+ records stored\./)
     await follow(phone, 'Records')
     await see(phone, 'Tennis elbow')
 
@@ -104,7 +104,7 @@ t.test(
 
     await phone.getByRole('button', { name: 'Stop sharing with Dr Rao' }).click()
     await press(phone, 'Yes, stop sharing')
-    await see(phone, 'This is final.')
+    await see(phone, 'You have stopped sharing with')
     await press(phone, 'Close')
     await arrive(ward, 'Your access has ended')
     await press(ward, 'Try to open it again')

@@ -5,8 +5,8 @@ import { gzipSync } from 'node:zlib'
 import { PORTAL_FOLDER } from '../../host/portal-build.ts'
 import { PHONE, signInAs } from '../helpers/browser.ts'
 
-/** Home asks for this script once its other cards are shown. */
-const SUMMARY = /assets\/later-cards-[\w-]+\.js/
+/** Home asks for this script once it shows her notices and who has access. */
+const LATER_CARDS = /assets\/later-cards-[\w-]+\.js/
 
 /** The contents of the scripts that the lines of `page.sent` name. */
 export const scriptsOf = (sent) =>
@@ -15,17 +15,16 @@ export const scriptsOf = (sent) =>
   )
 
 /**
- * The compressed size of the scripts that a new patient's Home needs before her summary. An entry
- * in her trail would add the scripts that decrypt it. Reading the summary makes such an entry, so
- * its script is withheld, and the patient stays new for the next measurement.
+ * The compressed size of the scripts that a new patient's Home needs before its later cards.
+ * Their script is withheld, so that nothing is read and she stays new for the next measurement.
  */
 export async function homeScriptBytes(openDevice, portal, name, language) {
   const page = await openDevice(portal, PHONE, { locale: language })
   await page.locator(`html[lang=${language}] .header`).waitFor()
-  await page.route(SUMMARY, (route) => route.abort())
-  await Promise.all([page.waitForRequest(SUMMARY), signInAs(page, name)])
+  await page.route(LATER_CARDS, (route) => route.abort())
+  await Promise.all([page.waitForRequest(LATER_CARDS), signInAs(page, name)])
   await page.context().close()
-  const end = page.sent.findIndex((line) => SUMMARY.test(line))
+  const end = page.sent.findIndex((line) => LATER_CARDS.test(line))
   const sizes = scriptsOf(page.sent.slice(0, end)).map((script) => gzipSync(script).length)
   return sizes.reduce((sum, size) => sum + size)
 }

@@ -189,7 +189,7 @@ t.test('a patient', { timeout: 1_800_000 }, async (t) => {
     await see('cannot be taken back')
     await checkScreen(t, page, 'stop')
     await press(button('Yes, stop sharing'))
-    await see('You have stopped sharing with Dr Rao. This is final.')
+    await see('You have stopped sharing with Dr Rao.')
     await press(button('Close'))
     await see('You are not sharing with anyone')
     for (const relation of [0, 1]) await t.rejects(read(relation), { code: 'CLIENT_ACCESS_DENIED' })
@@ -216,13 +216,13 @@ t.test('a patient', { timeout: 1_800_000 }, async (t) => {
       importFhir(net.institution(1), plan, { subject: ana.id, source }),
     )
 
-    const own = await open('Ana Silva')
+    const own = await open('Ana Silva', 1, '/records')
     const closed = own.locator('.line', { hasText: 'Closed unless you share it' })
     await closed.first().waitFor()
     t.notMatch(
       (await closed.allInnerTexts()).join(),
       /penicillin/i,
-      'Home marks only the sensitive',
+      'the summary marks only the sensitive',
     )
     await handOn(own)
 

@@ -100,7 +100,7 @@ await t.test('the portal for staff, and for emergencies', { timeout: 1_800_000 }
     t.strictSame(await institution().door.searchPatients(family), [], 'a preview stores nothing')
     await checkScreen(t, desk, 'import-preview')
     await button(desk, 'Import 3 records').click()
-    await see(desk, '3 records stored. This is final.')
+    await see(desk, '3 records stored.')
     await checkScreen(t, desk, 'import-done')
 
     const upload = { name: file.name, bytes: file.buffer }
@@ -187,7 +187,7 @@ await t.test('the portal for staff, and for emergencies', { timeout: 1_800_000 }
     t.same(await portal.searchStaff(adler.client, at, 'jo WEB'), { staff: [listed], total: 1 })
     await button(desk, 'Change specialty').click()
     await button(desk, 'Withdraw').click()
-    await see(desk, 'Saved. This change is final.')
+    await see(desk, 'Saved.')
     t.equal(await specialty(), undefined)
   })
 
@@ -471,7 +471,7 @@ await t.test('the portal for staff, and for emergencies', { timeout: 1_800_000 }
     await see(phone, 'Someone is asking to act for you')
     await checkScreen(t, phone, 'emergency')
     await button(phone, 'Stop this').click()
-    await see(phone, 'Stopped. This is final.')
+    await see(phone, 'Stopped. The request has ended.')
     t.notOk((await getFamily(ana.client)).petitions.some(({ open }) => open))
     await button(contact, 'Ask for emergency access').waitFor()
 

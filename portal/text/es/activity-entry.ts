@@ -44,7 +44,7 @@ export const text: typeof en.text = {
   causes: {
     own: 'usted siempre puede leer sus propios registros',
     directory: 'la lista del personal es pública',
-    'custodian-recovery': 'su hospital estaba recuperando las claves',
+    'custodian-recovery': 'su hospital estaba reparando su propio acceso',
     consent: 'usted decidió compartir',
     implicit: 'los hospitales lo permiten si usted no lo prohíbe',
     'break-glass': 'la persona dijo que era una emergencia',

@@ -77,7 +77,7 @@ export const text: typeof en.text = {
   noMatch: 'Ningún registro coincidió.',
   foundRecords: (who, what, why) => `${who} encontró ${what} en una búsqueda${why}.`,
   foundYou: (who, why) => `${who} buscó su expediente${why}. No se abrió ningún registro.`,
-  recovered: (who, what) => `${who} recuperó las claves de ${what}.`,
+  recovered: (who, what) => `${who} reparó su propio acceso a ${what}.`,
 
   requestCount: (count) => counted(count, 'solicitud', 'solicitudes'),
   signedInAs: (name) => `Entró como ${name}.`,

@@ -42,7 +42,7 @@ export const text: typeof en.text = {
   noHospital: 'Elija al menos un hospital.',
   offline: 'También puede hacerlo cuando no la estoy usando',
   decrypts: (place, app) =>
-    `Un servidor de ${place} descifra estos registros para ${app}. Ambos pueden verlos, y la aplicación puede guardar una copia.`,
+    `Un equipo de ${place} abre estos registros para ${app}. Ambos pueden verlos, y la aplicación puede guardar una copia.`,
   canStop:
     'Puede detenerla en Compartir y ver lo que lee en Actividad. Estas opciones sustituyen a las que eligió antes para esta aplicación. Sus prohibiciones siguen vigentes.',
   maybeSaved: 'Puede que su permiso ya esté guardado. Inténtelo de nuevo o retírelo en Compartir.',

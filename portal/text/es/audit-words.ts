@@ -38,7 +38,7 @@ export const PURPOSE_WORDS: typeof en.PURPOSE_WORDS = {
   CLINTRL: 'atención en un ensayo clínico',
   COC: 'coordinar la atención',
   ETREAT: 'tratamiento de emergencia',
-  BTG: 'un acceso de emergencia',
+  BTG: 'atención en una emergencia',
   ERTREAT: 'tratamiento en la sala de emergencias',
   POPHLTH: 'la salud de la población',
   HMARKT: 'publicidad',

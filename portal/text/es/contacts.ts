@@ -19,7 +19,7 @@ export const text: typeof en.text = {
     `Cuando estén de acuerdo, usted tiene ${minutes < 120 ? counted(minutes, 'minuto') : `${Math.round(minutes / 60)} horas`} para impedir que lean.`,
   differs: 'Sus contactos no son los mismos en todos sus hospitales.',
   makeSame: 'Usar esta lista en todos',
-  saved: 'Guardado. El cambio está confirmado.',
+  saved: 'Guardado.',
   tellNumber: 'Dé a su nuevo contacto este número de control, para que sepa que es usted:',
   add: 'Agregar un contacto',
   addLead:

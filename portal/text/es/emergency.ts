@@ -32,7 +32,9 @@ export const text: typeof en.text = {
     'Si lo desactiva, los médicos no podrán ver sus alergias ni sus medicamentos, ni siquiera para salvarle la vida.',
   allergies: 'Incluir alergias sobre temas delicados',
   allergiesHint:
-    'Como una alergia a un medicamento para la depresión. Se aplica cuando sus hospitales lo hayan acordado. Si lo desactiva, todos los registros delicados siguen cerrados.',
+    'Como una alergia a un medicamento para la depresión. Si lo desactiva, todos los registros delicados siguen cerrados.',
+  mayNotBeOffered:
+    'Puede que su hospital aún no ofrezca esto. Lleve también una nota con sus alergias.',
   current: 'Incluir todos los medicamentos que tomo ahora y un embarazo actual',
   currentHint:
     'Los médicos ven el nombre de un medicamento, sus notas y por qué lo toma, como por depresión. Los medicamentos y alergias más privados, como los de una adicción o el VIH, solo se abren si el médico pide el resto de sus registros.',
@@ -50,13 +52,13 @@ export const text: typeof en.text = {
   sensitiveHint:
     'Como los de salud mental y salud sexual, pasados y actuales. Los más privados necesitan entonces la casilla siguiente, incluso los medicamentos.',
   mostPrivate: 'Incluir también los registros más privados',
-  mostPrivateHint: 'Los que un hospital marcó como muy restringidos.',
+  mostPrivateHint: 'Los que un hospital protege más, como los de VIH o adicciones.',
   differs: 'Sus opciones no son iguales en todos sus hospitales. Guárdelas para que lo sean.',
   otherRules:
     'Una de sus opciones en Compartir también tiene una regla para emergencias. Sigue vigente.',
   stillRefused: 'Una de sus opciones aún impide el acceso de emergencia. Cámbiela en Compartir.',
   saveChoices: 'Guardar mis opciones',
-  saved: 'Guardado en todos sus hospitales. El cambio está confirmado.',
+  saved: 'Guardado en todos sus hospitales.',
   notAt: (hospitals) => `Esto no funcionó en ${hospitals}. Inténtelo de nuevo.`,
   unreadAt: (hospitals) => `No pudimos consultar las solicitudes en ${hospitals}.`,
 
@@ -76,7 +78,7 @@ export const text: typeof en.text = {
   takenOver: (hospital) => `Sus contactos tomaron el control de su cuenta en ${hospital}.`,
   vetoHint: 'Si no quiere esto, deténgalo ahora. Así se cancelan todas las solicitudes abiertas.',
   veto: 'Detener esto',
-  vetoed: 'Se detuvo. Está confirmado.',
+  vetoed: 'Se detuvo. La solicitud terminó.',
   claim: '¿Es usted?',
   claimed: (hospital) =>
     `${hospital} inscribió a un paciente con el número de identificación de usted.`,

@@ -25,7 +25,9 @@ export const text: typeof en.text = {
   seeSharing: 'Ver detalles',
   health: 'Su salud',
   healthUnread: 'Su resumen no está disponible ahora.',
-  seeRecords: 'Ver de dónde viene esto',
+  seeRecords: 'Ver el resumen completo',
+  restUnread:
+    'Parte de esta página no se cargó. Cárguela de nuevo, por si algo necesita su respuesta.',
   recent: 'Actividad reciente',
   seeActivity: 'Ver toda la actividad',
 }

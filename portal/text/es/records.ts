@@ -49,7 +49,7 @@ export const text: typeof en.text = {
   allDone: (place) => `Se borró todo en ${place}. Es definitivo.`,
   fileDone: 'Se borró su expediente. Es definitivo.',
   fileDelayed:
-    'Su expediente está cerrado. Su cuenta tiene claves nuevas, así que hay una espera antes del borrado definitivo.',
+    'Su expediente está cerrado. Su cuenta se creó o se trasladó hace poco, así que el borrado espera, por su seguridad.',
   eraseRecord: 'Borrar este registro',
   recordQuestion: '¿Borrar este registro?',
   recordWarning: (title, place) =>
@@ -86,9 +86,9 @@ export const text: typeof en.text = {
   delayed: (when) =>
     `Nadie puede abrir estos registros ahora. Se borrarán para siempre (${when}). Si no quiere eso, avise antes a su hospital.`,
   allDelayed: (place) =>
-    `Todo en ${place} está cerrado. Su cuenta tiene claves nuevas, así que hay una espera antes del borrado definitivo.`,
+    `Todo en ${place} está cerrado. Su cuenta se creó o se trasladó hace poco, así que el borrado espera, por su seguridad.`,
   recordDelayed:
-    'El registro está cerrado. Su cuenta tiene claves nuevas, así que hay una espera antes del borrado definitivo.',
+    'El registro está cerrado. Su cuenta se creó o se trasladó hace poco, así que el borrado espera, por su seguridad.',
   closed: 'Cerrado',
   undone: 'Su hospital detuvo este borrado.',
   allConfirmed: 'Todos los hospitales lo confirmaron.',

@@ -51,7 +51,7 @@ export const text: typeof en.text = {
     `Quizá aún pueda leer sus registros, porque usted también comparte con: ${names}.`,
   stopYes: 'Sí, dejar de compartir',
   stopping: 'Guardando…',
-  stopped: (name) => `Ya no comparte con ${name}. Está confirmado.`,
+  stopped: (name) => `Ya no comparte con ${name}.`,
   forWard: {
     title: (name, place) => `Usted representa a ${name} en ${place}`,
     none: 'No hay nada que usted pueda dejar de compartir.',
@@ -76,7 +76,7 @@ export const text: typeof en.text = {
   liftQuestion: '¿Quitar esta prohibición?',
   liftEffect: 'Quien pueda leer sus registros podría ver lo que estaba cerrado.',
   liftYes: 'Sí, quitarla',
-  lifted: 'Se quitó la prohibición. Está confirmado.',
+  lifted: 'Se quitó la prohibición.',
   unfinished: (places) => `Esto no se completó en ${places}.`,
   finishedAt: (places) => `Se completó en ${places}.`,
   noteMissing: 'Tiene acceso allí, pero quizá aún no vea el nombre de usted en la lista.',

@@ -44,9 +44,12 @@ export const text: typeof en.text = {
   history: (n) => counted(n, 'registro'),
   sources: 'Registros de origen',
   closed: 'Cerrado salvo que lo comparta',
-  partlyClosed: 'Cerrado solo en parte',
+  partlyClosed: 'Sensible, pero otros pueden verlo',
   closedMeans:
-    'Un dato cerrado es sensible: las personas con quienes comparte solo lo ven si usted incluye ese dato o su tema. El hospital que lo guarda puede usarlo, sus opciones de emergencia pueden abrirlo y una carta puede mencionarlo. Un dato cerrado en parte también tiene registros que no son sensibles.',
+    '«Cerrado» significa que las personas con quienes comparte solo lo ven si usted incluye ese dato o su tema. «Otros pueden verlo» significa que un registro común también lo menciona. Su hospital puede usar ambos. Una carta, o sus opciones de emergencia, también pueden mostrarlos.',
+  inFullSummary: 'También en el resumen completo',
+  withUnusual: (all, unusual) => `${all}, con ${unusual} fuera de lo habitual`,
+  hasConflicts: 'Algunos de sus registros no coinciden. El resumen completo muestra cuáles.',
   closedUnknown: 'No pudimos comprobar qué datos están cerrados a otras personas.',
   withFullChart: {
     results: 'Los resultados se abren con el expediente completo.',

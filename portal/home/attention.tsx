@@ -1,0 +1,20 @@
+/** The cards that other screens put on Home. Each renders nothing unless it has something to say. */
+import type { FunctionComponent, JSX } from 'preact'
+import { EmergencyQuestion } from '../emergency/question.tsx'
+
+/** These need an answer, and stand above the summary. The most urgent comes first. */
+const ATTENTION: readonly FunctionComponent[] = [EmergencyQuestion]
+
+/** These can wait, and stand at the foot of the page. */
+const SUGGESTIONS: readonly FunctionComponent[] = []
+
+const renderCards = (cards: readonly FunctionComponent[]): JSX.Element => (
+  <>
+    {cards.map((Card, at) => (
+      <Card key={at} />
+    ))}
+  </>
+)
+
+export const Attention = (): JSX.Element => renderCards(ATTENTION)
+export const Suggestions = (): JSX.Element => renderCards(SUGGESTIONS)

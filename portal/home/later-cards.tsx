@@ -1,0 +1,52 @@
+/** The parts of the patient's first screen that load after the others. */
+import type { JSX } from 'preact'
+import { useFeed } from '../activity/feed.ts'
+import { EntryRows, FeedState } from '../activity/rows.tsx'
+import { text } from '../text/home.ts'
+import { Button } from '../ui/button.tsx'
+import { formatMoment } from '../ui/format.ts'
+import { useLoad } from '../ui/load.tsx'
+import { Card, Note } from '../ui/page.tsx'
+import { Loading } from '../ui/states.tsx'
+import { Attention } from './attention.tsx'
+
+export { Suggestions } from './attention.tsx'
+
+const RECENT = 3
+
+export function Overview(): JSX.Element {
+  return (
+    <>
+      <Attention />
+      <Health />
+      <Recent />
+    </>
+  )
+}
+
+function Health(): JSX.Element {
+  const { value, error } = useLoad(() => import('./own-summary.tsx'), [])
+  return (
+    <Card title={text.health}>
+      {value ? <value.OwnSummary /> : error === undefined && <Loading />}
+      {error !== undefined && <Note tone="warning">{text.healthUnread}</Note>}
+      <Button kind="quiet" to="/records">
+        {text.seeRecords}
+      </Button>
+    </Card>
+  )
+}
+
+function Recent(): JSX.Element {
+  const feed = useFeed(false)
+  return (
+    <Card title={text.recent}>
+      <FeedState feed={feed}>
+        <EntryRows entries={feed.entries.slice(0, RECENT)} format={formatMoment} />
+        <Button kind="quiet" to="/activity">
+          {text.seeActivity}
+        </Button>
+      </FeedState>
+    </Card>
+  )
+}
