@@ -67,15 +67,17 @@ export interface InvitationPreview {
   readonly role?: Role
 }
 
+const INVITING_METHODS: Readonly<Record<Invitee['kind'], string>> = {
+  patient: 'invitePatient',
+  staff: 'inviteStaff',
+}
+
 /** For an administrator, the institution's own account, or a clerk who invites a patient. */
 export const createInvitation = (
   client: Client,
   at: PortalAddress,
   invitee: Invitee,
-): Promise<NewInvitation> =>
-  invitee.kind === 'patient'
-    ? callPortalSigned(client, at, 'invitePatient', invitee)
-    : callPortalSigned(client, at, 'inviteStaff', invitee)
+): Promise<NewInvitation> => callPortalSigned(client, at, INVITING_METHODS[invitee.kind], invitee)
 
 /** Those that have not expired, newest first. A clerk gets only those of patients. */
 export const listInvitations = async (client: Client, at: PortalAddress): Promise<Invitation[]> =>

@@ -76,9 +76,9 @@ export function Identify({ link, onKnown, children }: IdentifyProps): JSX.Elemen
   const first = useLoad(() => previewInvitation(at, { token }).catch(explainRefusal), [token])
   const [birthDate, setBirthDate] = useState('')
   const checking = useChange('read')
-  const submit = (isPatient: boolean): Promise<boolean> =>
+  const submit = (needsBirthDate: boolean): Promise<boolean> =>
     checking.run(async () => {
-      const secret = { token, ...(isPatient && { birthDate }) }
+      const secret = { token, ...(needsBirthDate && { birthDate }) }
       const { kind, name } = await previewInvitation(at, secret).catch(explainRefusal)
       await onKnown({ ...secret, member, kind, name: name! })
     })
@@ -94,8 +94,8 @@ export function Identify({ link, onKnown, children }: IdentifyProps): JSX.Elemen
       {({ kind, name, role }) => (
         <>
           <Card title={text.invitedBy(at.name)}>
-            <Form onSubmit={() => submit(kind === 'patient')}>
-              {kind === 'patient' ? (
+            <Form onSubmit={() => submit(kind !== 'staff')}>
+              {kind !== 'staff' ? (
                 <Field
                   label={text.birthDate}
                   hint={text.birthDateHint}

@@ -18,6 +18,7 @@ import { Protect } from './protect.tsx'
 import { join, type Invited } from './redeem.ts'
 import { Unlock, useLocks } from './unlock.tsx'
 import { currentVault, Vault, type AddLock } from './vault.ts'
+import { JOIN_KINDS } from './join-kinds.ts'
 
 export default function Join(): JSX.Element {
   const arrived = useLink('join')
@@ -106,7 +107,7 @@ function AddHospital({
   const check = (known: Invited): void => {
     const own = vault.keyring.wallet.holder?.birthDate
     // Another person's records would otherwise be shown as part of this person's chart.
-    if (known.kind === 'patient' && own !== undefined && own !== known.birthDate)
+    if (known.kind !== 'staff' && own !== undefined && own !== known.birthDate)
       throw new UserError(text.someoneElse)
     if (known.kind === 'staff' && session!.staff !== undefined)
       throw new UserError(text.hasStaffAccount)
@@ -138,7 +139,11 @@ function Redeem({
   const { name } = portal.network.institution(invited.member)
   const joined = useLoad(async () => {
     await join(portal.network, vault, invited).catch(explainRefusal)
-    return refresh(portal, vault)
+    const hospitals = await refresh(portal, vault)
+    const { nextPath } = JOIN_KINDS[invited.kind]
+    if (nextPath === undefined) return hospitals
+    navigate(nextPath, { replace: true })
+    return undefined
   }, [vault])
   const needsCode = joined.value !== undefined && vault.keyring.isCodeNew
   const isPatient = invited.kind === 'patient'

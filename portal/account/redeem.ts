@@ -1,9 +1,9 @@
 /** Redeems an invitation. The keys are stored first, so it can be repeated after any interruption. */
-import { checkAccount, exportWallet, importWallet, toHex } from 'stele'
-import { finishRecovery } from 'stele/family'
+import { exportWallet, importWallet, toHex } from 'stele'
 import { errorCode, redeemInvitation, type PortalLink } from 'stele/portal'
 import type { Network } from '../app/network.ts'
 import type { Joining, Vault } from './vault.ts'
+import { JOIN_KINDS } from './join-kinds.ts'
 
 export type Invited = Omit<Joining, 'seed'> & Pick<PortalLink, 'member'>
 
@@ -23,8 +23,7 @@ export async function join(network: Network, vault: Vault, invited: Invited): Pr
   await vault.change(({ wallet: file, joinings }) => {
     if (joinings.some(isThis)) return {}
     const wallet = importWallet(file)
-    const { seed } =
-      rest.kind === 'patient' ? wallet.addRecovery(member) : wallet.addRelation(member)
+    const { seed } = JOIN_KINDS[rest.kind].addKeys(wallet, member)
     return { wallet: exportWallet(wallet), joinings: [...joinings, { ...rest, seed: toHex(seed) }] }
   })
   await finishJoining(network, vault, vault.keyring.joinings.find(isThis)!)
@@ -35,7 +34,7 @@ export async function finishJoining(
   vault: Vault,
   joining: Joining,
 ): Promise<void> {
-  const { token, birthDate, kind, name, seed } = joining
+  const { token, birthDate, kind, seed } = joining
   const { wallet, save } = vault.openWallet()
   const { index, member, accountChecked } = wallet.relations.find(
     (each) => toHex(each.seed) === seed,
@@ -51,12 +50,6 @@ export async function finishJoining(
       await vault.change(({ joinings }) => ({ joinings: joinings.filter((j) => j.seed !== seed) }))
     throw error
   })
-  if (kind === 'patient') {
-    await finishRecovery(network.client, wallet, { account, member })
-    wallet.setHolder(wallet.holder ?? { name, birthDate: birthDate! })
-  } else {
-    wallet.setAccount(index, account)
-    await checkAccount(network.client, wallet, index)
-  }
+  await JOIN_KINDS[kind].accept({ network, vault, joining, wallet, index, member, account })
   await save()
 }

@@ -1,5 +1,4 @@
 /** The life of an invitation: issued, tried, redeemed once, and deleted. */
-import { getLinkedAccounts } from '../../../client/actions/staff-links.ts'
 import type {
   Invitation,
   InvitationPreview,
@@ -13,7 +12,7 @@ import { fromHex, toHex, utf8Bytes } from '../../../primitives/bytes.ts'
 import { sha256 } from '../../../primitives/hash.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import { COMPARED } from '../../clients/mark.ts'
-import { mayStillAct, type Actor } from '../../core/acting.ts'
+import { actorOf, mayStillAct, type Actor } from '../../core/acting.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { closedAmong } from '../../core/contract-calls.ts'
 import { NO_PATIENTS } from '../../core/lifetime.ts'
@@ -22,8 +21,10 @@ import type { Store } from '../../core/store.ts'
 import { NetworkMarks } from '../../rollback/network-marks.ts'
 import { once } from '../../rollback/once.ts'
 import { Position } from '../../rollback/position.ts'
-import { alreadyClaimed, claimPatient, enrolStaff, patientAccount } from './invitations-accounts.ts'
+import { alreadyClaimed } from './invitations-accounts.ts'
 import type { PublicKeys } from './invitations-accounts.ts'
+import type { Signer } from '../../core/signatures.ts'
+import { INVITATION_KINDS } from './invitation-kinds.ts'
 
 const VALID_MS = 7 * DAY_MS
 /** After the expiry, a person whose joining was interrupted can finish it for this long. */
@@ -31,14 +32,15 @@ const REPEAT_MS = 30 * DAY_MS
 const TRIES_MAX = 5
 const AUTHORS_AT_ONCE = 4
 
-export const INVITERS = { patient: ['administrator', 'clerk'], staff: ['administrator'] } as const
-
 /** Stored under the hash of its token. */
 interface Stored {
   readonly invitee: Invitee
   /** Release 0.2.0 stored none. Such an invitation lasts until it expires or is cancelled. */
   readonly author?: Actor
+  /** The patient whom it is about, or the account that a member of staff got. */
   readonly account?: string
+  /** The account that the redemption returned. Earlier releases stored only `account`. */
+  readonly joinedAs?: string
   readonly createdMs: number
   readonly wrongTries: number
   /** Written before anything goes to the ledger. From then on, no other keys can redeem it. */
@@ -54,10 +56,9 @@ const endOf = (stored: Stored): number =>
   expiryOf(stored) + (stored.keys === undefined ? 0 : REPEAT_MS)
 const isOver = (stored: Stored): boolean => Date.now() >= endOf(stored)
 const patientsOf = ({ invitee, account }: Stored): string[] =>
-  invitee.kind === 'patient' ? [account!] : []
-/** Staff have no account yet, so their name and role must do. */
+  invitee.kind === 'staff' ? [] : [account!]
 const personOf = ({ invitee, account }: Stored): string =>
-  invitee.kind === 'patient' ? account! : `${invitee.role} ${invitee.name}`
+  INVITATION_KINDS[invitee.kind].personKey(invitee, account)
 
 const unknown = (): Refusal =>
   new Refusal(404, 'INVITATION_UNKNOWN', 'the invitation has ended, or never existed')
@@ -97,19 +98,20 @@ export class Invitations {
   /** Ends the person's earlier invitation. */
   async create(
     invitee: Invitee,
-    author: Actor,
+    signer: Signer,
   ): Promise<{ token: string; invitation: Invitation }> {
     const { client } = this.#context.institution
-    const account = invitee.kind === 'patient' && (await patientAccount(this.#context, invitee))
+    const account = await INVITATION_KINDS[invitee.kind].prepare(this.#context, invitee, signer)
     const stored: Stored = {
       invitee,
-      author,
+      author: actorOf(signer),
       ...(account && { account: toHex(account) }),
       createdMs: Date.now(),
       wrongTries: 0,
     }
     return this.#store.exclusive(personOf(stored), async () => {
-      if (account && !(await isUnclaimed(client, account))) throw alreadyClaimed()
+      if (invitee.kind === 'patient' && !(await isUnclaimed(client, account!)))
+        throw alreadyClaimed()
       for (const [id, earlier] of await this.#all())
         if (personOf(earlier) === personOf(stored) && !earlier.hasJoined) await this.#close(id)
       await this.#context.service(NetworkMarks).confirm()
@@ -152,7 +154,7 @@ export class Invitations {
       const stored = usable(found, undefined)
       if (await this.#endIfOrphaned(id, stored)) throw unknown()
       const { kind, name, role, expiresMs } = describe(id, stored)
-      if (kind === 'patient' && birthDate === undefined) return { kind, expiresMs }
+      if ('birthDate' in stored.invitee && birthDate === undefined) return { kind, expiresMs }
       await this.#checkBirthDate(id, stored, birthDate)
       return { kind, expiresMs, name, ...(role && { role }) }
     })
@@ -160,27 +162,25 @@ export class Invitations {
 
   /** Returns the account, in hex. */
   redeem({ token, birthDate }: InvitationSecret, publicKeys: PublicKeys): Promise<string> {
-    const { institution } = this.#context
     const id = idOf(token)
     const keys = toHex(publicKeys.signKey) + toHex(publicKeys.sealKey)
     return this.#change(id, async (found) => {
       const stored = usable(found, keys)
-      if (stored.hasJoined) return stored.account!
+      if (stored.hasJoined) return stored.joinedAs ?? stored.account!
       if (await this.#endIfOrphaned(id, stored)) throw unknown()
       if (stored.keys === undefined) {
         await this.#checkBirthDate(id, stored, birthDate)
         await this.#store.put(id, { ...stored, keys })
       }
-      // The ledger shows that a patient has joined, but staff could join a second time.
-      if (stored.invitee.kind === 'staff') await this.#mark(id)
-      const account = toHex(
-        stored.invitee.kind === 'patient'
-          ? await claimPatient(institution, fromHex(stored.account!), publicKeys)
-          : await enrolStaff(institution, stored.invitee, publicKeys),
-      )
-      await this.#store.put(id, { ...stored, keys, account, hasJoined: true })
+      const { invitee, author, account: patient } = stored
+      // The ledger shows that a patient has joined, but anyone else could join a second time.
+      if (invitee.kind !== 'patient') await this.#mark(id)
+      const redemption = { invitee, author, patient, keys: publicKeys }
+      const joinedAs = toHex(await INVITATION_KINDS[invitee.kind].redeem(this.#context, redemption))
+      const account = patient ?? joinedAs
+      await this.#store.put(id, { ...stored, keys, account, joinedAs, hasJoined: true })
       this.#watched.delete(id)
-      return account
+      return joinedAs
     })
   }
 
@@ -200,14 +200,14 @@ export class Invitations {
   /** A request must not wait for the next sweep. */
   async #deleteErased(entries: readonly (readonly [string, Stored | undefined])[]): Promise<void> {
     const patients = entries.flatMap(([id, stored]) =>
-      stored?.invitee.kind === 'patient' ? [{ id, account: stored.account! }] : [],
+      stored ? patientsOf(stored).map((account) => ({ id, account, stored })) : [],
     )
     const closed = await closedAmong(
       this.#context,
       patients.map(({ account }) => account),
     )
-    for (const { id, account } of patients) {
-      if (closed.has(account)) await this.#store.exclusive(account, () => this.#close(id))
+    for (const { id, account, stored } of patients) {
+      if (closed.has(account)) await this.#store.exclusive(personOf(stored), () => this.#close(id))
     }
   }
 
@@ -215,7 +215,7 @@ export class Invitations {
   async endOrphaned(): Promise<void> {
     await this.#watchStored()
     const byAuthor = Map.groupBy(this.#watched, ([, { author, invitee }]) =>
-      JSON.stringify([author, invitee.kind, invitee.kind === 'staff' && invitee.sameAs]),
+      JSON.stringify([author, invitee.kind, INVITATION_KINDS[invitee.kind].hasLapsed && invitee]),
     )
     await forEachBounded([...byAuthor.values()], AUTHORS_AT_ONCE, async (group) => {
       if (!(await this.#isOrphaned(group[0]![1]))) return
@@ -237,12 +237,9 @@ export class Invitations {
 
   async #isOrphaned({ author, invitee }: Stored): Promise<boolean> {
     if (author === undefined) return false
-    if (!(await mayStillAct(this.#context, author, INVITERS[invitee.kind]))) return true
-    if (invitee.kind !== 'staff' || invitee.sameAs === undefined) return false
-    // The invited person may have left since.
-    const { client } = this.#context.institution
-    const accounts = await getLinkedAccounts(client, fromHex(invitee.sameAs))
-    return accounts.every(({ suspended }) => suspended)
+    const kind = INVITATION_KINDS[invitee.kind]
+    if (!(await mayStillAct(this.#context, author, kind.inviters))) return true
+    return (await kind.hasLapsed?.(this.#context, invitee)) ?? false
   }
 
   async #end(id: string, { author, account, invitee }: Stored): Promise<void> {
@@ -271,6 +268,7 @@ export class Invitations {
     const { account, keys, createdMs, wrongTries, hasJoined } = stored
     if (hasJoined || wrongTries >= TRIES_MAX) return false
     if (await context.service(NetworkMarks).has(markOf(id, keys))) return true
+    if (stored.invitee.kind !== 'patient') return false
     const isOlder = createdMs < (context.service(Position).wentBackMs ?? 0)
     if (!isOlder || !account || keys !== undefined || this.#compared.has(id)) return false
     if (!(await isUnclaimed(context.institution.client, fromHex(account)))) return true
@@ -284,7 +282,7 @@ export class Invitations {
   }
 
   async #checkBirthDate(id: string, stored: Stored, birthDate: string | undefined): Promise<void> {
-    if (stored.invitee.kind !== 'patient' || stored.invitee.birthDate === birthDate) return
+    if (!('birthDate' in stored.invitee) || stored.invitee.birthDate === birthDate) return
     const wrongTries = stored.wrongTries + 1
     await this.#store.put(id, { ...stored, wrongTries })
     if (wrongTries >= TRIES_MAX) {

@@ -6,49 +6,24 @@ import { redemptionBytes } from '../../../client/portal/invitations.ts'
 import type { Invitation, Invitee, NewInvitation } from '../../../client/portal/invitations.ts'
 import { portalLink } from '../../../client/portal/links.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
-import { ROLES, SPECIALTIES } from '../../../primitives/calls/attributes.ts'
-import type { Role, Specialty } from '../../../primitives/calls/attributes.ts'
 import { keyIdToPublicKey, verify } from '../../../primitives/signature.ts'
 import { DIRECTORY_LIMITS, displayText } from '../../../primitives/staff-directory.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
-import { actorOf } from '../../core/acting.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { badRequest, unauthenticated } from '../../core/refusal.ts'
 import type { PortalApi } from '../../core/api.ts'
 import { addToLog } from '../../core/request-log.ts'
 import { CLOSED, hex, hex32, nothing } from '../../core/schemas.ts'
-import { Invitations, INVITERS } from './invitations-store.ts'
-import { colleagueOf } from '../staff/staff-people.ts'
+import { Invitations } from './invitations-store.ts'
 import { requireRole, type Signer } from '../../core/signatures.ts'
+import { RECORDS_OFFICE } from '../../core/staff-methods.ts'
+import { dateField } from './invitation-kind.ts'
+import { INVITATION_KINDS } from './invitation-kinds.ts'
 
 const AUTHORS_PAUSE_MS = 5_000
 const OPEN = { bodyBytesMax: 1024, perMinute: 120 }
 
-const date = Type.String({ pattern: '^\\d{4}-\\d\\d-\\d\\d$' })
-const text = Type.String({ pattern: '\\S', maxLength: 256 })
-const secret = { token: Type.String({ maxLength: 64 }), birthDate: Type.Optional(date) }
-
-const patient = Type.Object(
-  {
-    kind: Type.Literal('patient'),
-    name: text,
-    birthDate: date,
-    identifier: Type.Optional(Type.Object({ system: text, value: text }, CLOSED)),
-    account: Type.Optional(hex32),
-  },
-  CLOSED,
-)
-const staff = Type.Object(
-  {
-    kind: Type.Literal('staff'),
-    name: text,
-    role: Type.Unsafe<Role>(Type.Enum(Object.keys(ROLES))),
-    specialty: Type.Optional(Type.Unsafe<Specialty>(Type.Enum(Object.keys(SPECIALTIES)))),
-    licensed: Type.Optional(Type.Boolean()),
-    sameAs: Type.Optional(hex32),
-  },
-  CLOSED,
-)
+const secret = { token: Type.String({ maxLength: 64 }), birthDate: Type.Optional(dateField) }
 const redemption = Type.Object(
   { ...secret, signKey: hex(33), sealKey: hex32, signature: hex(64) },
   CLOSED,
@@ -62,33 +37,27 @@ export async function serveInvitations(api: PortalApi, context: GatewayContext):
   )
 
   async function invite(invitee: Invitee, signer: Signer): Promise<NewInvitation> {
-    requireRole(signer, INVITERS[invitee.kind])
-    if (invitee.kind === 'staff' && invitee.sameAs !== undefined) {
-      const person = await colleagueOf(context, signer, invitee.sameAs)
-      const named = person.find(({ account }) => toHex(account) === invitee.sameAs)!
-      if (named.signIn === 'none' || named.suspended)
-        throw badRequest('sameAs must be a gateway sign-in that is not suspended, under protocol 3')
-    }
-    const { token, invitation } = await invitations.create(checkedInvitee(invitee), actorOf(signer))
+    requireRole(signer, INVITATION_KINDS[invitee.kind].inviters)
+    const { token, invitation } = await invitations.create(checkedInvitee(invitee), signer)
     // The inviter holds a link that claims the account.
     addToLog(signer, { invited: invitation.account ?? invitee.kind })
     const { member } = context.institution
     const link = portalLink(context.config.portal!.url, { kind: 'join', member, token })
     return { ...invitation, link }
   }
-  api.signed('invitePatient', patient, invite)
-  api.signed('inviteStaff', staff, invite)
+  for (const { method, schema } of Object.values(INVITATION_KINDS))
+    api.signed(method, schema, (invitee, signer) => invite(invitee as Invitee, signer))
 
   api.signed('listInvitations', nothing, async (_, signer) => {
-    requireRole(signer, INVITERS.patient)
+    requireRole(signer, RECORDS_OFFICE)
     const all = await invitations.list()
-    const items = all.filter(({ kind }) => kind === 'patient' || signer.role !== 'clerk')
+    const items = all.filter(({ kind }) => kind !== 'staff' || signer.role !== 'clerk')
     return { items: await withAuthorNames(context, items) }
   })
 
   api.signed('cancelInvitation', Type.Object({ id: hex32 }, CLOSED), async ({ id }, signer) => {
-    requireRole(signer, INVITERS.patient)
-    await invitations.cancel(id, (kind) => requireRole(signer, INVITERS[kind]))
+    requireRole(signer, RECORDS_OFFICE)
+    await invitations.cancel(id, (kind) => requireRole(signer, INVITATION_KINDS[kind].inviters))
     return {}
   })
 
@@ -137,7 +106,7 @@ function checkedInvitee(invitee: Invitee): Invitee {
     throw badRequest(
       `name must be one line of at most ${DIRECTORY_LIMITS.charactersMax} characters`,
     )
-  if (invitee.kind === 'patient') {
+  if ('birthDate' in invitee) {
     // It may be tomorrow already where the patient was born.
     const isPast = Date.parse(invitee.birthDate) < Date.now() + DAY_MS
     if (!isDate(invitee.birthDate) || !isPast)

@@ -1,0 +1,35 @@
+/** What one kind of invitation adds to the life that all kinds share. */
+import { Type, type TSchema } from 'typebox'
+import type { Invitee } from '../../../client/portal/invitations.ts'
+import type { Role } from '../../../primitives/calls/attributes.ts'
+import type { Actor } from '../../core/acting.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import type { Signer } from '../../core/signatures.ts'
+import type { PublicKeys } from './invitations-accounts.ts'
+
+export const dateField = Type.String({ pattern: '^\\d{4}-\\d\\d-\\d\\d$' })
+export const textField = Type.String({ pattern: '\\S', maxLength: 256 })
+
+export interface Redemption<I extends Invitee> {
+  readonly invitee: I
+  /** The account that `prepare` returned, in hex. */
+  readonly patient: string | undefined
+  readonly author: Actor | undefined
+  readonly keys: PublicKeys
+}
+
+/** If the invitee has a `birthDate`, the invited person must enter it. */
+export interface InvitationKind<I extends Invitee = Invitee> {
+  /** The gateway's method that makes such an invitation. Its parameters are the invitee. */
+  readonly method: string
+  readonly schema: TSchema
+  readonly inviters: readonly Role[]
+  /** Checks a new invitation, and returns the patient whom it is about. It is erased with her. */
+  prepare(context: GatewayContext, invitee: I, signer: Signer): Promise<Uint8Array | undefined>
+  /** A new invitation ends the open one with the same key. */
+  personKey(invitee: I, patient: string | undefined): string
+  /** Whether the invitation must end although its author may still invite. */
+  hasLapsed?(context: GatewayContext, invitee: I): Promise<boolean>
+  /** Returns the account that has the keys, or is to get them. It must be safe to repeat. */
+  redeem(context: GatewayContext, redemption: Redemption<I>): Promise<Uint8Array>
+}

@@ -1,0 +1,44 @@
+/** The invitation with which a member of staff gets an account. */
+import { Type } from 'typebox'
+import { getLinkedAccounts } from '../../../client/actions/staff-links.ts'
+import type { Invitee } from '../../../client/portal/invitations.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { ROLES, SPECIALTIES } from '../../../primitives/calls/attributes.ts'
+import type { Role, Specialty } from '../../../primitives/calls/attributes.ts'
+import { badRequest } from '../../core/refusal.ts'
+import { CLOSED, hex32 } from '../../core/schemas.ts'
+import { colleagueOf } from '../staff/staff-people.ts'
+import { textField, type InvitationKind } from './invitation-kind.ts'
+import { enrolStaff } from './invitations-accounts.ts'
+
+export const staffInvitation: InvitationKind<Extract<Invitee, { kind: 'staff' }>> = {
+  method: 'inviteStaff',
+  schema: Type.Object(
+    {
+      kind: Type.Literal('staff'),
+      name: textField,
+      role: Type.Unsafe<Role>(Type.Enum(Object.keys(ROLES))),
+      specialty: Type.Optional(Type.Unsafe<Specialty>(Type.Enum(Object.keys(SPECIALTIES)))),
+      licensed: Type.Optional(Type.Boolean()),
+      sameAs: Type.Optional(hex32),
+    },
+    CLOSED,
+  ),
+  inviters: ['administrator'],
+  async prepare(context, { sameAs }, signer): Promise<undefined> {
+    if (sameAs === undefined) return
+    const person = await colleagueOf(context, signer, sameAs)
+    const named = person.find(({ account }) => toHex(account) === sameAs)!
+    if (named.signIn === 'none' || named.suspended)
+      throw badRequest('sameAs must be a gateway sign-in that is not suspended, under protocol 3')
+  },
+  // Staff have no account yet, so their name and role must do.
+  personKey: ({ role, name }) => `${role} ${name}`,
+  // The invited person may have left since.
+  async hasLapsed({ institution }, { sameAs }) {
+    if (sameAs === undefined) return false
+    const accounts = await getLinkedAccounts(institution.client, fromHex(sameAs))
+    return accounts.every(({ suspended }) => suspended)
+  },
+  redeem: ({ institution }, { invitee, keys }) => enrolStaff(institution, invitee, keys),
+}
