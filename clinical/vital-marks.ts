@@ -1,8 +1,4 @@
-/**
- * Marks an adult's vital signs that lie in the outermost bands of the National Early Warning Score 2
- * (Royal College of Physicians, 2017, chart 1, with oxygen scale 1). No score is computed.
- * Around a pregnancy, it also marks a blood pressure in the severe range of ACOG (2019).
- */
+/** Marks vital signs far outside the usual for the patient's age, if the sender has not judged them. */
 import { isOfPregnancy } from './current/pregnancy-ends.ts'
 import type { RecordFacts } from './facts.ts'
 import type { Flag } from './flags.ts'
@@ -11,125 +7,149 @@ import { saysPregnant } from './summary/pregnancy.ts'
 import { isAbout, termsOf, type Topic } from './terminology/topics.ts'
 import { numberIn, quantityOf, usualRanges } from './units/quantities.ts'
 import { conceptWords, numberWords, writtenMs } from './values.ts'
+import { isBeyond, limitsAtAge, PREGNANCY_LIMITS } from './vital-limits.ts'
+import type { VitalLimit, VitalSign } from './vital-limits.ts'
 import { text } from './words/words.ts'
 
-interface Sign extends Topic {
-  /** A value at or beyond a limit is marked. */
-  readonly low: number
-  readonly high: number
-  /** Outside these the unit is wrong, as in 36.5 °F. */
-  readonly possible?: readonly [number, number]
-  readonly unit: string
-  /** The spellings of the unit, without signs and spaces. Only a temperature must have one. */
+interface Unit {
+  readonly name: string
+  /** Without signs and spaces. */
   readonly spellings: RegExp
+  /** Outside these the unit is wrong, as in 36.5 °F, or 0 stands for "not measured". */
+  readonly possible: readonly [above: number, most: number]
+  /** Converts a limit to this unit. */
+  readonly convert?: (limit: number) => number
 }
 
-const ADULT_YEARS = 18
-const PER_MINUTE = /^(?:(?:1|beats?|breaths?|counts?|hb)?(?:per)?min(?:ute)?|[blr]pm|)$/i
-const NOT_COMPARABLE: Topic = { names: 'fo?etal, venous, cord, target, goal, exercise, peak' }
-const TEMPERATURE: Topic = {
-  loinc: '8310-5, 8331-1, 8332-9, 8328-7, 8333-7',
-  snomed: '386725007, 276885007',
-  names: '^(body |oral )?temp(eratur[ea])?$',
-}
-const SYSTOLIC: Topic = {
-  loinc: '8480-6, 8459-0, 8460-8, 8461-6',
-  snomed: '271649006',
-  names: '^systolic( blood pressure| bp)?$',
-}
-const DIASTOLIC: Topic = {
-  loinc: '8462-4, 8453-3, 8454-1, 8455-8',
-  snomed: '271650006',
-  names: '^diastolic( blood pressure| bp)?$',
-}
-const MM_HG = { unit: 'mmHg', spellings: /^(?:mmhg|)$/i }
-const NEAR_PREGNANCY_MS = 44 * 7 * 86_400_000
-const OBSTETRIC_SIGNS: readonly Sign[] = [
-  { ...SYSTOLIC, ...MM_HG, low: 0, high: 160 },
-  { ...DIASTOLIC, ...MM_HG, low: 0, high: 110 },
-]
-const SIGNS: readonly Sign[] = [
+const PER_MINUTE: readonly Unit[] = [
   {
+    name: '/min',
+    spellings: /^(?:(?:1|beats?|breaths?|counts?|hb|insp)?(?:per)?min(?:ute)?|[blr]pm|)$/i,
+    possible: [1, Infinity],
+  },
+]
+const PRESSURE: readonly Unit[] = [
+  { name: 'mmHg', spellings: /^(?:mmhg|)$/i, possible: [1, Infinity] },
+  { name: 'kPa', spellings: /^kpa$/i, possible: [1, 50], convert: (mmHg) => mmHg * 0.133322 },
+]
+const SATURATION: readonly Unit[] = [
+  { name: '%', spellings: /^(?:percent|)$/i, possible: [1, 100] },
+  {
+    name: '',
+    spellings: /^(?:percent|1|)$/i,
+    possible: [0, 1],
+    convert: (percent) => percent / 100,
+  },
+]
+const DEGREES: readonly Unit[] = [
+  { name: '°C', spellings: /^(?:deg(?:rees?)?)?(?:c|cel|celsius|)$/i, possible: [10, 50] },
+  {
+    name: '°F',
+    spellings: /^(?:deg(?:rees?)?)?(?:f|fahrenheit|)$/i,
+    possible: [50, 122],
+    convert: (celsius) => celsius * 1.8 + 32,
+  },
+  {
+    name: 'K',
+    spellings: /^k(?:elvin)?$/i,
+    possible: [283, 323],
+    convert: (celsius) => celsius + 273.15,
+  },
+]
+
+const pressureNames = (phase: string): string =>
+  `^${phase}( blood pressure| bp)?$, ^(non invasive |arterial |art |manual )?(blood pressure|bp) ${phase}( left| right)?$`
+
+const SIGNS: Readonly<Record<VitalSign, Topic & { readonly units: readonly Unit[] }>> = {
+  pulse: {
     loinc: '8867-4, 8893-0, 8889-8',
     snomed: '364075005, 78564009',
     names: '^(heart rate|pulse( rate)?)$',
-    low: 40,
-    high: 131,
-    unit: '/min',
-    spellings: PER_MINUTE,
+    units: PER_MINUTE,
   },
-  {
+  breathing: {
     loinc: '9279-1',
     snomed: '86290005',
     names: '^(respirat(ory|ion)|breathing) rate$',
-    low: 8,
-    high: 25,
-    unit: '/min',
-    spellings: PER_MINUTE,
+    units: PER_MINUTE,
   },
-  {
+  oxygen: {
     loinc: '2708-6, 59408-5, 2710-2',
     snomed: '431314004, 103228002',
-    names: '^(spo2|(oxygen|o2) sat(uration)?)$',
-    low: 91,
-    high: Infinity,
-    unit: '%',
-    spellings: /^(?:percent|)$/i,
+    names: '^(spo2|(oxygen|o2) sat(uration)?( pulse ?ox[iy]metry)?)$',
+    units: SATURATION,
   },
-  { ...SYSTOLIC, ...MM_HG, low: 90, high: 220 },
-  {
-    ...TEMPERATURE,
-    low: 35,
-    high: 39.1,
-    possible: [10, 50],
-    unit: '°C',
-    spellings: /^(?:deg(?:rees?)?)?c(?:el(?:sius)?)?$/i,
+  systolic: {
+    loinc: '8480-6, 8459-0, 8460-8, 8461-6',
+    snomed: '271649006',
+    names: pressureNames('systolic'),
+    units: PRESSURE,
   },
-  {
-    ...TEMPERATURE,
-    low: 95,
-    high: 102.38,
-    possible: [50, 122],
-    unit: '°F',
-    spellings: /^(?:deg(?:rees?)?)?f(?:ahrenheit)?$/i,
+  diastolic: {
+    loinc: '8462-4, 8453-3, 8454-1, 8455-8',
+    snomed: '271650006',
+    names: pressureNames('diastolic'),
+    units: PRESSURE,
   },
-]
+  temperature: {
+    loinc: '8310-5, 8331-1, 8332-9, 8328-7, 8333-7',
+    snomed: '386725007, 276885007',
+    names: '^(body |oral )?temp(eratur[ea])?( celsius| fahrenheit)?$',
+    units: DEGREES,
+  },
+}
+const NOT_COMPARABLE: Topic = { names: 'fo?etal, venous, cord, target, goal, exercise, peak' }
+const NEAR_PREGNANCY_MS = 44 * 7 * 86_400_000
 
-/** The mark of one value, or ''. A range from the sender may be this patient's own target, so it wins. */
-function markWords(part: Json, signs: readonly Sign[]): string {
-  const quantity = quantityOf(part)
+/** A sender's range may be this patient's own target, and its "normal" may rest on one. */
+const isJudgedBySender = (part: Json): boolean =>
+  listOf(part['interpretation']).length > 0 ||
+  usualRanges(part).some(({ low, high }) => low || high)
+
+/** The limits that a quantity reaches, each in the quantity's unit, whatever was measured. */
+function findReached(
+  quantity: Json,
+  limits: readonly VitalLimit[],
+): (VitalLimit & { unit: string })[] {
   const value = numberIn(quantity)
-  // Senders write 0 for "not measured", and 0.97 for a saturation of 97 %.
-  if (!(value > 1) || usualRanges(part).some(({ low, high }) => low || high)) return ''
-  const unit = textAt(quantity, 'code', 'unit').replaceAll(/\W/g, '')
-  const exceeded = signs.filter(
-    ({ low, high, spellings }) => (value <= low || value >= high) && spellings.test(unit),
-  )
-  if (exceeded.length === 0) return ''
-  const terms = termsOf(part['code'])
-  const sign = exceeded.find((each) => isAbout(each, terms))
-  if (sign === undefined || isAbout(NOT_COMPARABLE, terms)) return ''
-  const [least, most] = sign.possible ?? [0, Infinity]
-  if (value < least || value > most) return ''
-  const isLow = value <= sign.low
-  if (textAt(quantity, 'comparator').startsWith(isLow ? '>' : '<')) return ''
-  const limit = `${numberWords(isLow ? sign.low : sign.high)} ${sign.unit}`
-  if (OBSTETRIC_SIGNS.includes(sign)) return text.results.severeInPregnancy(limit)
-  return isLow ? text.results.veryLow(limit) : text.results.veryHigh(limit)
+  const spelling = textAt(quantity, 'code', 'unit').replaceAll(/\W/g, '')
+  const comparator = textAt(quantity, 'comparator')
+  return limits.flatMap((limit) => {
+    const unit = SIGNS[limit.sign].units.find(
+      ({ spellings, possible: [above, most] }) =>
+        value > above && value <= most && spellings.test(spelling),
+    )
+    if (unit === undefined || comparator.startsWith(limit.side === 'low' ? '>' : '<')) return []
+    const exact = unit.convert?.(limit.value) ?? limit.value
+    const converted = { ...limit, value: Math.round(exact * 100) / 100, unit: unit.name }
+    return isBeyond(value, converted) ? [converted] : []
+  })
 }
 
-/** When the patient came of age, by the latest birth date on record. Infinity if there is none. */
-function adultSinceMs(records: readonly Pick<RecordFacts, 'json'>[]): number {
+/** The mark of one value, or ''. */
+function markWords(part: Json, limits: readonly VitalLimit[]): string {
+  const reached = findReached(quantityOf(part), limits)
+  if (reached.length === 0 || isJudgedBySender(part)) return ''
+  const terms = termsOf(part['code'])
+  const limit = reached.find(({ sign }) => isAbout(SIGNS[sign], terms))
+  if (limit === undefined || isAbout(NOT_COMPARABLE, terms)) return ''
+  const { side, source, value, unit } = limit
+  const bound = joined([side === 'low' ? '≤' : '≥', numberWords(value), unit], ' ')
+  const { vitalMark, vitalVerdicts } = text.results
+  const verdict = source === 'ACOG' ? vitalVerdicts.ACOG : vitalVerdicts[source][side]
+  return vitalMark(verdict, bound, source)
+}
+
+/** The latest birth date on record. It is not finite if there is none. */
+function findBirthMs(records: readonly Pick<RecordFacts, 'json'>[]): number {
   const patients = records.filter(({ json }) => json?.['resourceType'] === 'Patient')
   const birthDates = patients.map(({ json }) => textAt(json, 'birthDate')).sort()
-  const born = new Date(writtenMs(birthDates.at(-1) ?? ''))
-  const ms = born.setUTCFullYear(born.getUTCFullYear() + ADULT_YEARS)
-  return Number.isNaN(ms) ? Infinity : ms
+  return writtenMs(birthDates.at(-1) ?? '')
 }
 
 /** Adds the marks to one patient's measurements, except to those that the sender has marked. */
 export function withVitalMarks(readings: readonly RecordFacts[]): RecordFacts[] {
-  const adultMs = adultSinceMs(readings)
+  const bornMs = findBirthMs(readings)
   const pregnancies = readings.filter(
     (each) => each.json && isOfPregnancy(each) && saysPregnant(each),
   )
@@ -137,18 +157,19 @@ export function withVitalMarks(readings: readonly RecordFacts[]): RecordFacts[] 
     const mayBePregnant = pregnancies.some(
       ({ date, ms }) => !date || !reading.date || Math.abs(reading.ms - ms) <= NEAR_PREGNANCY_MS,
     )
-    const byAge = reading.ms < adultMs ? [] : SIGNS
-    return withMarks(reading, mayBePregnant ? [...byAge, ...OBSTETRIC_SIGNS] : byAge)
+    const byAge = limitsAtAge(bornMs, reading.ms)
+    return withMarks(reading, mayBePregnant ? [...byAge, ...PREGNANCY_LIMITS] : byAge)
   })
 }
 
-function withMarks(reading: RecordFacts, signs: readonly Sign[]): RecordFacts {
+function withMarks(reading: RecordFacts, limits: readonly VitalLimit[]): RecordFacts {
   const { json, flags } = reading
-  if (json?.['resourceType'] !== 'Observation' || signs.length === 0) return reading
+  if (json?.['resourceType'] !== 'Observation' || listOf(json['interpretation']).length > 0)
+    return reading
   if (flags.some(({ code, negates }) => negates || code === 'abnormal' || code === 'other-subject'))
     return reading
   const marks = [json, ...listOf(json['component']).map(objectOf)].flatMap((part): Flag[] => {
-    const mark = markWords(part, signs)
+    const mark = markWords(part, limits)
     if (mark === '') return []
     const name = part === json ? '' : conceptWords(part['code'])
     return [{ code: 'abnormal', words: joined([name, mark], ': '), tone: 'warning' }]

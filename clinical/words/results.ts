@@ -4,11 +4,13 @@ export const results = {
   /** Chooses among the names in the table of tests. */
   language: 'en' as 'en' | 'es',
   zero: '0 may mean not measured',
-  veryLow: (limit: string): string =>
-    `Very low (≤ ${limit}, by NEWS2 of the Royal College of Physicians)`,
-  severeInPregnancy: (limit: string): string => `Very high if pregnant (≥ ${limit}, by ACOG)`,
-  veryHigh: (limit: string): string =>
-    `Very high (≥ ${limit}, by NEWS2 of the Royal College of Physicians)`,
+  vitalVerdicts: {
+    NEWS2: { low: 'Very low', high: 'Very high' },
+    PEWS: { low: 'Low for the age', high: 'High for the age' },
+    ACOG: 'Very high if pregnant',
+  },
+  vitalMark: (verdict: string, limit: string, source: string): string =>
+    `${verdict} (${limit} by ${source}; marked by Stele, not by the sender)`,
   otherPanel: 'Other results',
   groups: {
     laboratory: 'Other laboratory results',

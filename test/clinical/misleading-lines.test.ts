@@ -189,14 +189,16 @@ t.test("an adult's vital signs are marked in the outermost bands of NEWS2", asyn
   function isMarked(code, value, unit, { birthDate = '1980-01-01', ...more } = {}) {
     const sign = observed(loinc(code), { valueQuantity: { value, unit }, ...more })
     const [{ text, isAbnormal }] = ofRecords({ resourceType: 'Patient', birthDate }, sign).results
-    return isAbnormal && text.includes('NEWS2 of the Royal College of Physicians')
+    return isAbnormal && text.includes('by NEWS2; marked by Stele, not by the sender')
   }
   for (const [code, unit, marked, unmarked] of [
-    ['59408-5', '%', [82, 91], [92, 100, 0.97]],
+    ['59408-5', '%', [82, 91, 0.82], [92, 100, 0.97]],
     ['8867-4', 'beats/minute', [40, 131, 148], [0, 41, 130]],
     ['9279-1', '/min', [8, 25], [9, 24]],
     ['8480-6', 'mm[Hg]', [90, 220], [91, 219]],
-    ['8480-6', 'kPa', [], [22]],
+    ['8480-6', 'kPa', [11, 30], [22, 120]],
+    ['8310-5', 'K', [313], [310]],
+    ['8310-5', '', [39.8, 104], [37, 98.6]],
     ['8310-5', '°C', [35, 39.1, 39.8], [35.1, 39, 98.6]],
     ['8310-5', '[degF]', [95, 102.4], [98.6, 36.5]],
   ])
@@ -211,6 +213,36 @@ t.test("an adult's vital signs are marked in the outermost bands of NEWS2", asyn
   t.notOk(isMarked('59408-5', 89, '%', { referenceRange: [{ text: '88-92' }] }), 'her own target')
   const component = [{ code: loinc('8480-6'), valueQuantity: { value: 70, unit: 'mmHg' } }]
   t.ok(isMarked('85354-9', undefined, undefined, { component }))
+})
+
+t.test('a vital sign is judged by the age at the time, and never against the sender', async (t) => {
+  function isMarked(birthDate, code, value, more) {
+    const sign = observed(loinc(code), {
+      valueQuantity: { value },
+      effectiveDateTime: '2010-06-01',
+      ...more,
+    })
+    return ofRecords({ resourceType: 'Patient', birthDate }, sign).results[0].isAbnormal
+  }
+  for (const [born, code, marked, unmarked] of [
+    ['2010-06-01', '8867-4', [70, 180], [80, 148, 179]],
+    ['2009-06-02', '8867-4', [70], [170]],
+    ['2009-06-01', '8867-4', [170], [70]],
+    ['1995-01-01', '8867-4', [148], [129]],
+    ['2010-05-01', '9279-1', [70], [45]],
+    ['2010-05-01', '8310-5', [38, 35.5], [37]],
+    ['2003-01-01', '8480-6', [65], [88]],
+    ['2003-01-01', '59408-5', [82], [95]],
+    ['', '8867-4', [35, 190], [70, 148]],
+    ['', '59408-5', [82], [95]],
+    ['', '8310-5', [39.8], [38.5]],
+  ])
+    t.strictSame(
+      [...marked, ...unmarked].filter((value) => isMarked(born, code, value)),
+      marked,
+      `${code}, born ${born}`,
+    )
+  t.notOk(isMarked('1980-01-01', '8867-4', 38, { interpretation: [coded('', 'N')] }))
 })
 
 t.test('the heading says whom to call, and the blood group with its date', async (t) => {

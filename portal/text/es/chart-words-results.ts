@@ -2,9 +2,13 @@ import type * as en from '../chart-words.ts'
 
 export const results: typeof en.text.results = {
   language: 'es',
-  veryLow: (limit) => `Muy bajo (≤ ${limit}, según NEWS2 del Royal College of Physicians)`,
-  severeInPregnancy: (limit) => `Muy alto si hay embarazo (≥ ${limit}, según ACOG)`,
-  veryHigh: (limit) => `Muy alto (≥ ${limit}, según NEWS2 del Royal College of Physicians)`,
+  vitalVerdicts: {
+    NEWS2: { low: 'Muy bajo', high: 'Muy alto' },
+    PEWS: { low: 'Bajo para la edad', high: 'Alto para la edad' },
+    ACOG: 'Muy alto si hay embarazo',
+  },
+  vitalMark: (verdict, limit, source) =>
+    `${verdict} (${limit} según ${source}; lo marca Stele, no quien envió el dato)`,
   zero: '0 puede indicar que no se midió',
   otherPanel: 'Otros resultados',
   groups: {
