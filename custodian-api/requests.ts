@@ -269,6 +269,16 @@ export const REQUESTS = {
     timeoutMs: TIMEOUT_MS.search,
     ifUnknown: () => undefined,
   }),
+  /** The identifier systems in use, the commonest first, each with the shape of its numbers. */
+  numberSystems: defineRequest({
+    request: empty,
+    answer: tagged(
+      'numberSystems',
+      array(struct({ system: searchText, shape: searchText }), { max: 20 }),
+    ),
+    timeoutMs: TIMEOUT_MS.search,
+    ifUnknown: () => [],
+  }),
   /** The first accounts with an identifier of this system. */
   findInSystem: defineRequest({
     request: struct({ system: searchText }),

@@ -50,6 +50,11 @@ export interface ImportPreview {
     readonly count: number
     readonly topics: readonly string[]
     readonly reason: string
+    /** The parts of `reason`, for a screen that words it. */
+    readonly finding?: {
+      readonly source: 'code' | 'word' | 'label' | 'attachment' | 'minimum'
+      readonly value: string
+    }
     readonly follows?: string
   }[]
   /** Records that a patient has forbidden to collect. */
@@ -124,4 +129,18 @@ export async function findOwnPatients(
 ): Promise<readonly OwnPatient[]> {
   type Answer = { patients: OwnPatient[] }
   return (await callPortalSigned<Answer>(client, at, 'findOwnPatients', { text })).patients
+}
+
+export interface NumberSystem {
+  readonly system: string
+  /** A number of the system, with A for each letter and 0 for each digit. */
+  readonly shape: string
+}
+
+/** The identifier systems of a sample of the institution's patients, the commonest first. */
+export async function listNumberSystems(
+  client: Client,
+  at: PortalAddress,
+): Promise<readonly NumberSystem[]> {
+  return (await callPortalSigned<{ items: NumberSystem[] }>(client, at, 'numberSystems', {})).items
 }

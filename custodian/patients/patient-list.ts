@@ -99,6 +99,10 @@ export class PatientList {
     return [...found].sort().map(fromHex)
   }
 
+  all(): AsyncGenerator<Row<PatientNote>> {
+    return this.#files.find()
+  }
+
   bornIn(year: number): AsyncGenerator<Row<PatientNote>> {
     return this.#files.find([`year ${year}`])
   }

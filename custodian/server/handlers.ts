@@ -165,6 +165,8 @@ export const HANDLERS: Handlers = {
     return found.filter(({ account }) => accounts.includes(account))
   },
   findByName: (query, { keys }) => keys.patients.everyone.findByName(query),
+  numberSystems: async (_, { keys }) =>
+    (await import('../patients/number-systems.ts')).sampleNumberSystems(keys.patients),
   findInSystem: ({ system }, { keys }) => keys.patients.everyone.findInSystem(system),
   claimIdentity: claim,
   claimNoted: claim,

@@ -1,8 +1,11 @@
 /** What break-glass has opened, with its caution, its countdown and the second step. */
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
+import { EMERGENCY_CAUTION } from 'stele/emergency'
+import { SUMMARY_CAUTION } from 'stele/portal'
 import { navigate } from '../app/router.ts'
 import { useSession } from '../app/session.ts'
+import { usePrinting } from '../chart/printing.ts'
 import { text } from '../text/clinician.ts'
 import { text as common } from '../text/common.ts'
 import { Button } from '../ui/button.tsx'
@@ -77,15 +80,21 @@ function Opened({ open }: { readonly open: Emergency }): JSX.Element {
   )
 }
 
-/** The most urgent sentence comes first, and stands apart. */
+/** Shows the urgent cautions, and folds away the long ones that every chart has. */
 function Caution({ words }: { readonly words: string }): JSX.Element {
-  const [first, ...rest] = words.split(/(?<=\.) /)
+  const standing = [EMERGENCY_CAUTION, SUMMARY_CAUTION].filter((each) => words.includes(each))
+  const urgent = standing.reduce((rest, each) => rest.replace(each, ''), words).trim()
   return (
     <>
-      <p>
-        <strong>{first}</strong>
-      </p>
-      <p>{rest.join(' ')}</p>
+      {urgent && (
+        <p>
+          <strong>{urgent}</strong>
+        </p>
+      )}
+      <details open={usePrinting()}>
+        <summary>{text.mayBeIncomplete}</summary>
+        <p>{standing.join(' ')}</p>
+      </details>
     </>
   )
 }

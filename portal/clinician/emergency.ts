@@ -3,13 +3,14 @@ import { toHex } from 'stele'
 import type { Client } from 'stele'
 import { breakGlass, extendBreakGlass, listEmergencies } from 'stele/emergency'
 import { errorCode } from 'stele/portal'
+import { peopleIn } from 'stele/summary'
 import type { Session } from '../app/session.ts'
 import type { ShownChart } from '../chart/gaps.tsx'
 import { memory } from '../chart/memory.ts'
 import { text } from '../text/clinician.ts'
 import { UserError } from '../ui/states.tsx'
 import { explain } from './problems.ts'
-import { shownOf, type RequestedPatient } from './target.ts'
+import { isOf, personWords, shownOf, type RequestedPatient } from './target.ts'
 
 export interface Emergency {
   readonly target: RequestedPatient
@@ -26,6 +27,9 @@ export interface Emergency {
 export const emergency = memory<Emergency | 'over' | undefined>(undefined)
 /** A patient who was chosen on another screen. */
 export const emergencyTarget = memory<RequestedPatient | undefined>(undefined)
+
+/** The name and birth date in each chart that this session has opened, by account in hex. */
+export const emergencyNames = new Map<string, string>()
 
 const TICK_MS = 1000
 const REVIEW_POLL_MS = 15_000
@@ -52,6 +56,10 @@ export async function openEmergency(
   )
   const { emergencies, caution } = found
   const isFull = emergencies.every(({ full }) => full)
+  for (const subject of subjects) {
+    const [person] = peopleIn(found.resources.filter(isOf(subject)))
+    if (person !== undefined) emergencyNames.set(toHex(subject), personWords(person))
+  }
   closeEmergency()
   emergency.set({
     target,

@@ -5,10 +5,11 @@ import type { FindPatientInput, SearchResult } from 'stele'
 import { useNetwork } from '../app/session.ts'
 import { withPlaceNames } from '../chart/sources.ts'
 import { text } from '../text/clinician.ts'
-import { Field, Select, type Option } from '../ui/form.tsx'
+import { Field, type Option } from '../ui/form.tsx'
 import { Note } from '../ui/page.tsx'
 import { UserError } from '../ui/states.tsx'
 import { placesOf, REASON_MAX, type Use } from './target.ts'
+import { useNumberKind } from './number-kind.tsx'
 import { PurposeField } from './purpose-field.tsx'
 
 const SAMPLE_SYSTEM = 'urn:example:mrn'
@@ -56,28 +57,20 @@ export function useIdentifier(): { readonly fields: JSX.Element; value(): Sought
   const network = useNetwork()
   const { hasSamples = false, institutions, departed = [] } = network.settings
   const hospitals = [...institutions, ...departed]
-  const options = [
+  const { fields: kindFields, kind: system } = useNumberKind([
     ...(hasSamples ? [{ value: SAMPLE_SYSTEM, label: text.sampleSystem }] : []),
     ...hospitals.map(({ member, name }) => ({ value: String(member), label: text.numberAt(name) })),
-    ...optionsOf(text.systems),
-    { value: '', label: text.otherSystem },
-  ]
-  const [known, setKnown] = useState<string>(options[0]!.value)
-  const [other, setOther] = useState('')
+  ])
   const [number, setNumber] = useState('')
   const fields = (
     <>
-      <Select label={text.numberKind} options={options} value={known} onChange={setKnown} />
-      {known === '' && (
-        <Field label={text.system} hint={text.systemHint} value={other} onInput={setOther} />
-      )}
+      {kindFields}
       <Field label={text.number} value={number} onInput={setNumber} maxLength={200} />
     </>
   )
   function value(): SoughtNumber {
-    const system = known || other.trim().replace(/^(?=\d+(?:\.\d+)+$)/, 'urn:oid:')
     if (system === '' || number.trim() === '') throw new UserError(text.numberNeeded)
-    const hospital = hospitals.find(({ member }) => String(member) === known)
+    const hospital = hospitals.find(({ member }) => String(member) === system)
     if (hospital === undefined) return { identifier: `${system}|${number.trim()}` }
     // A departed member's patients are in its successor's index.
     return { identifier: number.trim(), hospitals: [network.institution(hospital.member).member] }

@@ -14,7 +14,7 @@ import { Loaded, useLoad } from '../ui/load.tsx'
 import { Card, Note } from '../ui/page.tsx'
 import { Empty, UserError } from '../ui/states.tsx'
 import { Countdown } from './countdown.tsx'
-import { emergency } from './emergency.ts'
+import { emergency, emergencyNames } from './emergency.ts'
 import type { PatientAccount, RequestedPatient } from './target.ts'
 
 export async function accountOf(
@@ -56,10 +56,13 @@ export function MyEmergencies(props: {
             {isIncomplete && <Note tone="warning">{text.listIncomplete}</Note>}
             {open.length === 0 && <Empty icon="shield" title={text.noneOpen} />}
             <List>
-              {open.map(({ id, subject, source, sinceMs, untilMs }) => (
+              {open.map(({ id, subject, source, sinceMs, untilMs }, at) => (
                 <Row
                   key={toHex(id)}
-                  title={text.patientAt(source.name)}
+                  title={text.patientAt(
+                    emergencyNames.get(toHex(subject)) ?? text.unnamed(open.length - at),
+                    source.name,
+                  )}
                   detail={text.declaredAt(formatMoment(sinceMs))}
                   aside={<Countdown untilMs={untilMs} />}
                   onClick={() =>

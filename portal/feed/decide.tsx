@@ -6,6 +6,7 @@ import type { HeldChoice, HeldMessage, HeldPerson } from 'stele/portal'
 import { dateWords } from 'stele/summary'
 import '../institution/institution.css'
 import { explainWith, useStaff } from '../institution/use-staff.ts'
+import { issuerName } from '../text/clinician.ts'
 import { text as common } from '../text/common.ts'
 import { text } from '../text/feed.ts'
 import { Button } from '../ui/button.tsx'
@@ -13,7 +14,8 @@ import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { Dialog } from '../ui/dialog.tsx'
 import { Field, Form } from '../ui/form.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
-import { Card, Facts, Note, Page } from '../ui/page.tsx'
+import { Badge, Card, Facts, Note, Page } from '../ui/page.tsx'
+import { findDifferences } from './differences.ts'
 
 export function Decide(props: { readonly held: HeldMessage; onDone(): void }): JSX.Element {
   const { held, onDone } = props
@@ -44,13 +46,18 @@ export function Decide(props: { readonly held: HeldMessage; onDone(): void }): J
         {({ patient, candidates, text: segments }) => (
           <div class="columns">
             <Card title={text.message} lead={text.messageLead}>
-              <Person {...patient} />
-              {segments && <pre class="policy-text">{segments}</pre>}
+              <Person who={patient} />
+              {segments && (
+                <details>
+                  <summary>{text.asSent}</summary>
+                  <pre class="policy-text">{segments}</pre>
+                </details>
+              )}
             </Card>
             <Card title={text.candidates} lead={candidates.length === 0 && text.noCandidates}>
               {candidates.map(({ account, ...who }) => (
                 <div class="stack tight" key={account}>
-                  <Person {...who} />
+                  <Person who={who} sent={patient} />
                   <div class="actions">{button({ choice: 'patient', account }, who)}</div>
                 </div>
               ))}
@@ -68,7 +75,7 @@ export function Decide(props: { readonly held: HeldMessage; onDone(): void }): J
       <ChangeStatus change={change} />
       {asking && (
         <Dialog title={text.choices[asking.chosen.choice]} onClose={() => setAsking(undefined)}>
-          {asking.who && <Person {...asking.who} />}
+          {asking.who && <Person who={asking.who} sent={details.value?.patient} />}
           <p>{`${text.effects[asking.chosen.choice]} ${text.recorded}`}</p>
           <div class="actions">
             <Button kind="primary" onClick={() => decide(asking.chosen)}>
@@ -82,11 +89,35 @@ export function Decide(props: { readonly held: HeldMessage; onDone(): void }): J
   )
 }
 
-function Person({ names, birthDates, identifiers }: HeldPerson): JSX.Element {
-  const numbers = identifiers.map(({ system, value }) => (system ? `${value} (${system})` : value))
-  const dates = birthDates.map((date) => dateWords(date))
-  const item = (label: string, all: readonly string[]) =>
-    [label, all.join(', ') || text.none] as const
-  const { name, born, numbers: numbered } = text.person
-  return <Facts items={[item(name, names), item(born, dates), item(numbered, numbers)]} />
+/** Highlights the fields that differ from those that were `sent`. */
+function Person({
+  who,
+  sent = who,
+}: {
+  readonly who: HeldPerson
+  readonly sent?: HeldPerson | undefined
+}): JSX.Element {
+  const differs = findDifferences(who, sent)
+  const numbers = who.identifiers.map(({ system, value }) =>
+    system ? `${value} (${issuerName(system)})` : value,
+  )
+  const dates = who.birthDates.map((date) => dateWords(date))
+  function show(values: readonly string[], isDifferent: boolean): JSX.Element | string {
+    const words = values.join(', ') || text.none
+    if (!isDifferent) return words
+    return (
+      <>
+        <mark>{words}</mark> <Badge tone="warning">{text.differs}</Badge>
+      </>
+    )
+  }
+  return (
+    <Facts
+      items={[
+        [text.person.name, show(who.names, differs.names)],
+        [text.person.born, show(dates, differs.birthDates)],
+        [text.person.numbers, show(numbers, differs.identifiers)],
+      ]}
+    />
+  )
 }

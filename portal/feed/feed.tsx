@@ -4,7 +4,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { listFeedSenders, listHeldDecisions, listHeldMessages } from 'stele/portal'
 import type { FeedSender, HeldMessage } from 'stele/portal'
 import { useStaff } from '../institution/use-staff.ts'
-import { text } from '../text/feed.ts'
+import { messageName, text } from '../text/feed.ts'
 import { formatMoment } from '../ui/format.ts'
 import { List, Row, Table } from '../ui/list.tsx'
 import { Loaded, useLoad, type Load } from '../ui/load.tsx'
@@ -87,7 +87,7 @@ const cellsOf = ({ name, isSilent, last, lastHour, held }: FeedSender) => [
   <>
     {name} {isSilent && <Badge tone="danger">{text.silent}</Badge>}
   </>,
-  last ? `${formatMoment(last.atMs)} · ${last.type}` : text.none,
+  last ? `${formatMoment(last.atMs)} · ${messageName(last.type)}` : text.none,
   lastHour,
   held,
 ]

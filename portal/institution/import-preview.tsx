@@ -18,7 +18,7 @@ const TONES: Readonly<Record<PatientMatch, Tone>> = {
 
 function countRows({ counts }: ImportPreview): string[][] {
   return Object.entries(counts)
-    .sort(([a], [b]) => a.localeCompare(b))
+    .sort(([a], [b]) => text.kind(a).localeCompare(text.kind(b)))
     .map(([type, { R = 0, V = 0, ...open }]) => {
       const ordinary = Object.values(open).reduce((sum, each) => sum + each, 0)
       return [text.kind(type), ...[ordinary, R, V].map(formatNumber)]
@@ -54,13 +54,13 @@ export function Preview({ preview }: { readonly preview: ImportPreview }): JSX.E
       <Card title={text.closed(preview.closed)} lead={text.closedLead}>
         {causes.length > 0 && (
           <List>
-            {causes.map(({ type, count, topics, reason, follows = type }, at) => (
+            {causes.map(({ type, count, topics, finding, follows = type }, at) => (
               <Row
                 key={at}
                 title={[text.kind(type), ...topics.map((each) => text.topics[each] ?? each)].join(
                   ' · ',
                 )}
-                detail={reason === '' ? text.follows(text.kind(follows)) : text.found(reason)}
+                detail={finding ? text.found(finding) : text.follows(text.kind(follows))}
                 aside={formatNumber(count)}
               />
             ))}

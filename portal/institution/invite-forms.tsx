@@ -10,15 +10,13 @@ import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { Check, Field, Form, Select, type Option } from '../ui/form.tsx'
 import { Card, Note, Page } from '../ui/page.tsx'
 import { explainWith, useStaff } from './use-staff.ts'
+import { useOwnNumberKind } from './own-numbers.tsx'
 import { RoleNote } from './role-note.tsx'
 
 interface Props {
   readonly onBack: () => void
   readonly onMade: (invitation: NewInvitation) => void
 }
-
-/** It is the same for most patients of an institution, so the form offers it again. */
-let lastSystem = ''
 
 const optionsOf = <T extends string>(attribute: 'role' | 'specialty'): Option<T>[] =>
   Object.keys(attributeValues(attribute)!)
@@ -62,14 +60,14 @@ export function PatientForm({
     stored?.birthDate.length === 10 ? stored.birthDate : '',
   )
   const [number, setNumber] = useState('')
-  const [system, setSystem] = useState(lastSystem)
+  const { fields: kindFields, kind: system, isLoading } = useOwnNumberKind()
   const hasNumber = number.trim() !== ''
   const invitee: Invitee = {
     kind: 'patient',
     name: name.trim(),
     birthDate,
     ...(stored && { account: stored.account }),
-    ...(hasNumber && { identifier: { system: system.trim(), value: number.trim() } }),
+    ...(hasNumber && { identifier: { system, value: number.trim() } }),
   }
   return (
     <InviteForm {...props} title={text.patient} invitee={invitee}>
@@ -83,18 +81,10 @@ export function PatientForm({
         onInput={setBirthDate}
         required
       />
-      {!stored && (
+      {!stored && !isLoading && (
         <Field label={text.number} hint={text.numberHint} value={number} onInput={setNumber} />
       )}
-      {hasNumber && (
-        <Field
-          label={text.system}
-          hint={text.systemHint}
-          value={system}
-          onInput={(typed) => setSystem((lastSystem = typed))}
-          required
-        />
-      )}
+      {hasNumber && kindFields}
     </InviteForm>
   )
 }

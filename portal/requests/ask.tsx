@@ -5,10 +5,12 @@ import { ACCESS_REQUEST_LIMITS as LIMITS, errorCode } from 'stele/portal'
 import { sendAccessRequest, sharingPurposesIn, type SharingPurpose } from 'stele/portal'
 import { useNetwork, useSession } from '../app/session.ts'
 import { NotAllowed } from '../clinician/fields.tsx'
+import { useNumberKind } from '../clinician/number-kind.tsx'
 import { PurposeField } from '../clinician/purpose-field.tsx'
 import { useAllowed } from '../clinician/purposes.ts'
 import { DEFAULT_DAYS, PERIOD_DAYS } from '../sharing/periods.ts'
 import { usePlaces } from '../sharing/sharer.ts'
+import { text as clinicianText } from '../text/clinician.ts'
 import { ask as text } from '../text/requests.ts'
 import { periodName } from '../text/sharing-steps.ts'
 import { Button } from '../ui/button.tsx'
@@ -19,6 +21,8 @@ import { Card, Note, Page } from '../ui/page.tsx'
 import { problemText, UserError } from '../ui/states.tsx'
 
 const ALL = 0
+/** Each hospital looks among all the numbers of its own patients. */
+const OWN_NUMBER = { value: 'own', label: clinicianText.ownNumber }
 
 export default function Ask(): JSX.Element {
   const load = useAllowed('read')
@@ -41,7 +45,8 @@ function AskForm({ purposes }: { readonly purposes: readonly SharingPurpose[] })
   const sending = useChange()
   const [member, setMember] = useState(settings.member)
   const [value, setValue] = useState('')
-  const [system, setSystem] = useState('')
+  const { fields: kindFields, kind } = useNumberKind([OWN_NUMBER])
+  const system = kind === OWN_NUMBER.value ? '' : kind
   const [purpose, setPurpose] = useState(purposes[0]!)
   const [days, setDays] = useState(DEFAULT_DAYS)
   const [message, setMessage] = useState('')
@@ -50,7 +55,7 @@ function AskForm({ purposes }: { readonly purposes: readonly SharingPurpose[] })
   const hospitals = settings.institutions.filter(({ portal }) => portal !== undefined)
 
   async function send(): Promise<void> {
-    const identifier = { value: value.trim(), ...(system.trim() && { system: system.trim() }) }
+    const identifier = { value: value.trim(), ...(system && { system }) }
     const terms = { identifier, purpose, days, message: message.trim() }
     const chosen = hospitals.filter((each) => member === ALL || each.member === member)
     const answers = await Promise.allSettled(
@@ -96,14 +101,8 @@ function AskForm({ purposes }: { readonly purposes: readonly SharingPurpose[] })
           maxLength={LIMITS.identifierMax}
           error={isRefused && value.trim() === '' ? text.noValue : undefined}
         />
-        <Field
-          label={text.system}
-          hint={text.systemHint}
-          value={system}
-          onInput={setSystem}
-          maxLength={LIMITS.identifierMax}
-        />
-        {member === ALL && system.trim() === '' && <Note tone="warning">{text.anySystem}</Note>}
+        {kindFields}
+        {member === ALL && system === '' && <Note tone="warning">{text.anySystem}</Note>}
         <PurposeField purposes={purposes} value={purpose} onChange={setPurpose} />
         <Select
           label={text.period}

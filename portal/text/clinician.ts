@@ -28,8 +28,10 @@ export const text = {
   sampleSystem: 'Sample number, such as MRN-1001',
   numberAt: (place: string): string => `Record number at ${place}`,
   otherSystem: 'Another kind',
+  ownNumber: 'The hospital’s record number',
+  numberLike: (shape: string, issuer: string): string => `Number like ${shape} (${issuer})`,
   system: 'Who issues the number',
-  systemHint: 'The identifier system, as a URL or OID. Your records office knows it.',
+  systemHint: 'The issuer’s address or code, exactly as in your files. Your IT team knows it.',
   number: 'Patient’s number',
   numberNeeded: 'Enter the number, and who issues it.',
   lookUp: 'Look up',
@@ -160,6 +162,7 @@ export const text = {
   declaring: 'Opening emergency access…',
   summary: 'Emergency summary',
   fullChart: 'Emergency access to the full chart',
+  mayBeIncomplete: 'This may be incomplete. What is missing is not ruled out.',
   timeLeft: (time: string): string => `${time} left`,
   extend: 'Open the full chart',
   extendTitle: 'Open the full chart?',
@@ -169,7 +172,7 @@ export const text = {
   notChecked: 'We cannot check just now whether an officer has ended this access.',
   mine: 'My open emergencies',
   noneOpen: 'You have no open emergency',
-  patientAt: (place: string): string => `Patient at ${place}`,
+  patientAt: (who: string, place: string): string => `${who}, at ${place}`,
   declaredAt: (when: string): string => `Declared: ${when}`,
   listIncomplete: 'No hospital answered, so this list may be incomplete.',
 
@@ -191,4 +194,11 @@ export const text = {
   },
   emergencyDenied:
     'The chart stays closed. The patient may have refused emergency access. Your attempt is on record.',
+}
+
+/** Names an identifier system. One without a known name keeps the telling part of its address. */
+export function issuerName(system: string): string {
+  const known = Object.entries(text.systems).find(([uri]) => uri === system)
+  if (known !== undefined) return known[1]
+  return system.replace(/^(?:https?:\/\/|urn:(?:oid:)?)/, '').replaceAll(/[/:]+/g, ' ')
 }

@@ -1,4 +1,41 @@
 /** Words of the screens for senders and held messages. */
+
+/** By HL7 v2 message type, with or without its trigger event. */
+const MESSAGE_NAMES = new Map(
+  Object.entries({
+    'ADT^A01': 'Admission',
+    'ADT^A02': 'Transfer',
+    'ADT^A03': 'Discharge',
+    'ADT^A04': 'Registration',
+    'ADT^A40': 'Merge of patients',
+    'ADT^A60': 'Allergy update',
+    ADT: 'Patient or visit update',
+    BAR: 'Billing update',
+    DFT: 'Charge',
+    MDM: 'Document',
+    MFN: 'Catalogue update',
+    OMG: 'Order',
+    OMI: 'Imaging order',
+    OML: 'Laboratory order',
+    OMP: 'Prescription',
+    ORM: 'Order',
+    ORU: 'Test result',
+    OUL: 'Test result',
+    PPR: 'Problem list update',
+    RAS: 'Medicine given',
+    RDE: 'Prescription',
+    RDS: 'Medicine dispensed',
+    REF: 'Referral',
+    SIU: 'Appointment',
+    VXU: 'Vaccination',
+  }),
+)
+
+export function messageName(type: string): string {
+  const [code = '', event] = type.split('^')
+  return MESSAGE_NAMES.get(`${code}^${event}`) ?? MESSAGE_NAMES.get(code) ?? `Message (${type})`
+}
+
 export const text = {
   title: 'Feed',
   lead: "Messages from your institution's other systems.",
@@ -6,7 +43,7 @@ export const text = {
   heldLead: (total: number) => `${total} in all. Each patient's first message is listed.`,
   noneHeld: 'No message is held',
   heading: (of: { type: string; controlId: string; sender: string }) =>
-    `${of.type} ${of.controlId} from ${of.sender}`,
+    `${messageName(of.type)} from ${of.sender}, number ${of.controlId}`,
   behind: (count: number) => `${count} waiting behind it`,
   states: { doubt: 'Needs a decision', failed: 'Failed', applying: 'Being applied' },
   senders: 'Senders',
@@ -42,7 +79,8 @@ export const text = {
   } as Readonly<Record<string, string>>,
   otherCause: {
     refused: (code: string) => `The message was not stored. Give your IT team the code ${code}.`,
-    notCharted: (position: string) => `What was sent in ${position} is only in the stored message.`,
+    notCharted: (position: string) =>
+      `One field is only in the stored message. Your IT team knows it as ${position}.`,
   },
   decisions: 'Recent decisions',
   decided: {
@@ -61,6 +99,8 @@ export const text = {
   search: 'Name or record number of another patient',
   find: 'Search',
   person: { name: 'Name', born: 'Born', numbers: 'Numbers' },
+  differs: 'Differs from the message',
+  asSent: 'As it was sent, for your IT team',
   choices: {
     patient: 'This patient',
     new: 'A new patient',

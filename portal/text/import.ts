@@ -1,13 +1,60 @@
 /** Importing a file. */
+import type { ImportPreview } from 'stele/portal'
+
 const count = (n: number, one: string, many = `${one}s`): string =>
   `${n.toLocaleString('en-GB')} ${n === 1 ? one : many}`
+
+/** The FHIR types whose own names do not say what they hold. */
+const KINDS = new Map(
+  Object.entries({
+    AllergyIntolerance: 'Allergy',
+    Basic: 'Other record',
+    Binary: 'File',
+    Claim: 'Bill',
+    Composition: 'Structured document',
+    Coverage: 'Insurance',
+    DeviceUseStatement: 'Device in use',
+    DiagnosticReport: 'Test report',
+    DocumentReference: 'Document',
+    Encounter: 'Visit',
+    ExplanationOfBenefit: 'Insurance statement',
+    FamilyMemberHistory: 'Family history',
+    Flag: 'Alert',
+    Immunization: 'Vaccination',
+    Media: 'Picture or recording',
+    Medication: 'Medicine details',
+    MedicationAdministration: 'Medicine given',
+    MedicationDispense: 'Medicine dispensed',
+    MedicationRequest: 'Prescription',
+    MedicationStatement: 'Medicine taken',
+    Observation: 'Test result or measurement',
+    Patient: 'Personal details',
+    Practitioner: 'Member of staff',
+    PractitionerRole: 'Staff role',
+    Provenance: 'Source of a record',
+    QuestionnaireResponse: 'Completed form',
+    RelatedPerson: 'Relative or contact',
+    ServiceRequest: 'Order or referral',
+  }),
+)
+
+function describeFinding({
+  source,
+  value,
+}: NonNullable<ImportPreview['causes'][number]['finding']>): string {
+  if (source === 'word') return `It mentions “${value.replaceAll('*', '…')}”`
+  if (source === 'code') return `It has the medical code ${value.split('|').at(-1)}`
+  if (source === 'label') return 'The sender marked it as sensitive'
+  if (source === 'attachment') return 'It has a scan or another file that we cannot search'
+  return 'Everything in this import is kept closed'
+}
 
 export const text = {
   title: 'Import records',
   lead: 'Choose a file. You will see what is in it before anything is stored.',
   file: 'File to import',
   fileHint: 'FHIR JSON or NDJSON, HL7 v2 or C-CDA, also gzipped. At most 64 MB.',
-  tooLarge: 'This file is larger than 64 MB. Split it, or import it with the command line.',
+  tooLarge: 'This file is larger than 64 MB. Split it, or ask your IT team to import it.',
   checking: 'Checking the file…',
   unreadable: (reason: string): string =>
     `This file cannot be read: ${reason}. Nothing was stored.`,
@@ -22,18 +69,18 @@ export const text = {
     joined: 'Has an account',
     unclaimed: 'Not joined yet',
     none: 'No account',
-    unidentified: 'No identifier',
+    unidentified: 'No number',
     several: 'Several accounts',
     mismatch: 'Details differ',
   },
   mismatch:
-    'The name, birth date or identifier of a patient differs from their account. Nothing can be imported until the file or the account is corrected.',
-  skipped: 'Records of a patient with several accounts, or with no identifier, are not stored.',
+    'The name, birth date or number of a patient differs from their account. Nothing can be imported until the file or the account is corrected.',
+  skipped: 'Records of a patient with several accounts, or with no number, are not stored.',
   contents: 'What is in the file',
   records: (n: number): string => count(n, 'record'),
   columns: ['Kind', 'Ordinary', 'Restricted', 'Very restricted'],
   kind: (type: string): string =>
-    type.replaceAll(/(?<=[a-z])[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`),
+    KINDS.get(type) ?? type.replaceAll(/(?<=[a-z])[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`),
   closed: (n: number): string => count(n, 'closed record'),
   closedLead:
     'These are shared only if the patient includes sensitive records. The search for them is automatic, and can miss some.',
@@ -46,7 +93,7 @@ export const text = {
     violence: 'Violence and abuse',
     genetics: 'Genetics',
   } as Readonly<Record<string, string>>,
-  found: (reason: string): string => `Found: ${reason}`,
+  found: describeFinding,
   follows: (kind: string): string => `Belongs with a closed record (${kind.toLowerCase()})`,
   refused: (n: number): string =>
     `${count(n, 'record')} will be left out, because the patient forbids their collection.`,

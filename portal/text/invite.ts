@@ -22,8 +22,6 @@ export const text = {
   birthDateHint: 'The patient must enter it to join.',
   number: 'Record number (optional)',
   numberHint: 'Imported files find the patient by it.',
-  system: 'System of the record number',
-  systemHint: 'Exactly as in your files, such as https://hospital.example/mrn.',
   willLink: 'The new account is linked to this person’s hospital sign-in.',
   hasSignIn:
     'If the person is listed under Staff already, invite them from there, so that they stay one person.',

@@ -29,13 +29,11 @@ export const ask = {
   lead: 'The patient sees your request in their portal, with your name and role, and decides.',
   hospital: 'Hospital that knows the patient',
   all: 'All hospitals',
-  value: 'Patient identifier',
+  value: 'Patient’s number',
   valueHint: 'The exact number, such as MRN-1001. A name finds nobody.',
-  noValue: 'Enter the patient’s identifier.',
-  system: 'Identifier system (optional)',
-  systemHint: 'The URI of the numbering scheme, such as urn:example:mrn.',
+  noValue: 'Enter the patient’s number.',
   anySystem:
-    'Without a system, the same number may belong to a different person at another hospital. They would get your request too.',
+    'The same record number may belong to a different person at another hospital. They would get your request too.',
   period: 'Period',
   message: 'Message (optional)',
   messageHint: (max: number): string =>

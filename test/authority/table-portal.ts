@@ -113,6 +113,7 @@ async function* office(scene) {
     signature: toHex(signature),
   })
   yield call('reviewProposal', { proposal: toHex(proposal) })
+  yield call('numberSystems', {})
   yield call('findOwnPatients', { text: MRN })
   yield call('lookUpPatients', { text: MRN })
   const duplicate = async () =>

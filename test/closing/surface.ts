@@ -43,7 +43,7 @@ export const EXCUSED = {
     stele access explain, stele erasure list, stele search log`,
 
   'It stores nothing, and quotes no stored record.': `
-    previewImport, POST /fhir/:type/$validate, POST /fhir/:type/:id/$validate, stele record check,
+    numberSystems, previewImport, POST /fhir/:type/$validate, POST /fhir/:type/:id/$validate, stele record check,
     stele record summary, stele deidentify, stele anonymize`,
 
   'It is an inner step of storing, reading or keeping encrypted records.': `

@@ -60,7 +60,10 @@ t.test(
     await office.getByLabel('Full name').fill(NAME)
     await office.getByLabel('Date of birth').fill(BORN)
     await office.getByLabel('Record number (optional)').fill(NUMBER)
-    await office.getByLabel('System of the record number').fill(SYSTEM)
+    const kinds = office.getByLabel('Kind of number')
+    t.match(await kinds.innerText(), 'Number like AAA-0000 (example mrn)')
+    await kinds.selectOption('Another kind')
+    await office.getByLabel('Who issues the number').fill(SYSTEM)
     await press(office, 'Make the invitation')
     const link = await office.getByLabel('Invitation link', { exact: true }).inputValue()
 

@@ -242,7 +242,7 @@ t.test('a patient', { timeout: 1_800_000 }, async (t) => {
 
     const desk = await open('Dr Rao', 2, '/ask')
     await desk.getByLabel('Hospital that knows').selectOption('All hospitals')
-    await desk.getByLabel('Patient identifier').fill('MRN-1001')
+    await desk.getByLabel('Patient’s number').fill('MRN-1001')
     t.equal(await desk.getByLabel('Purpose').count(), 0)
     await desk.getByLabel('Period').selectOption('1 month')
     await desk.getByLabel('Message').fill(`I am Prof Lindqvist ${MARKUP}`)

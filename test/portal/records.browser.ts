@@ -345,9 +345,9 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
     t.notMatch(await card(doctor, 'Other').innerText(), 'Silva')
     await checkScreen(t, doctor, 'emergency-conflict')
     await goTo(doctor, '/break-glass')
-    await button(doctor, 'Patient at St Brigid Hospital').waitFor()
+    await button(doctor, /Ana Silva · Born .*, at St Brigid Hospital/).waitFor()
     await checkScreen(t, doctor, 'break-glass')
-    await button(doctor, 'Patient at St Brigid Hospital').click()
+    await button(doctor, /Ana Silva · Born .*, at St Brigid Hospital/).click()
     await heading(doctor, 'Ana Silva').waitFor()
     // Four hours pass. A key is pressed every five minutes, or the portal would lock instead.
     await doctor.evaluate(() => {

@@ -97,6 +97,7 @@ await t.test('the portal for staff, and for emergencies', { timeout: 1_800_000 }
     await see(desk, 'No account')
     await see(desk, '1 closed record')
     await see(desk, 'Condition · HIV')
+    await see(desk, /It has the medical code \w+|It mentions “/)
     t.strictSame(await institution().door.searchPatients(family), [], 'a preview stores nothing')
     await checkScreen(t, desk, 'import-preview')
     await button(desk, 'Import 3 records').click()

@@ -103,6 +103,7 @@ function causeOf({
     type: resourceType,
     topics,
     reason: first === undefined ? '' : reasonText(first).slice(0, 300),
+    ...(first && { finding: { source: first.source, value: first.value.slice(0, 300) } }),
     ...(follows !== undefined && { follows: /^[A-Z][A-Za-z]+/.exec(follows)?.[0] ?? resourceType }),
   }
 }

@@ -164,6 +164,10 @@ export async function serveImports(api: PortalApi, context: GatewayContext): Pro
     return statusOf(job)
   })
 
+  methodsFor(RECORDS_OFFICE, api)('numberSystems', Type.Object({}, CLOSED), async () => ({
+    items: await context.institution.door.numberSystems({}),
+  }))
+
   const search = Type.Object({ text: Type.String({ minLength: 1, maxLength: 200 }) }, CLOSED)
   methodsFor(RECORDS_OFFICE, api)('findOwnPatients', search, async ({ text }) => {
     const { findOwnPatients } = await import('../../core/own-patients.ts')

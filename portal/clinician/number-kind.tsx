@@ -1,0 +1,40 @@
+/** Lets staff choose the kind of a patient's number by name. */
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import { text } from '../text/clinician.ts'
+import { Field, Select, type Option } from '../ui/form.tsx'
+
+const OTHER = ''
+
+/**
+ * Offers `local` first, and then the national numbers. `kind` is the chosen option's value, or the
+ * identifier system that was typed. A national number is never the default.
+ */
+export function useNumberKind(local: readonly Option<string>[]): {
+  readonly fields: JSX.Element
+  readonly kind: string
+} {
+  const [chosen = local[0]?.value ?? OTHER, choose] = useState<string>()
+  const [typed, setTyped] = useState('')
+  const options = [
+    ...local,
+    ...Object.entries(text.systems).map(([value, label]) => ({ value, label })),
+    { value: OTHER, label: text.otherSystem },
+  ]
+  const fields = (
+    <>
+      <Select<string> label={text.numberKind} options={options} value={chosen} onChange={choose} />
+      {chosen === OTHER && (
+        <Field
+          label={text.system}
+          hint={text.systemHint}
+          value={typed}
+          onInput={setTyped}
+          required
+        />
+      )}
+    </>
+  )
+  const typedSystem = typed.trim().replace(/^(?=\d+(?:\.\d+)+$)/, 'urn:oid:')
+  return { fields, kind: chosen === OTHER ? typedSystem : chosen }
+}
