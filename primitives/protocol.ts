@@ -67,3 +67,6 @@ export const runsProtocol = ({ activations, asOf }: RpcMembership, protocol: num
     ({ contract, version, height }) =>
       contract === PROTOCOL_CONTRACT && version >= protocol && height <= asOf.height + 1,
   )
+
+/** The first protocol in which a privacy officer copies a chart at the patient's request. */
+export const COPIES_PROTOCOL = 5

@@ -4,7 +4,7 @@ import type { OpenedEvent } from '../../primitives/calls/chart-requests.ts'
 import type { RpcAuditEntry } from '../../primitives/rpc-types.ts'
 
 export interface CapacityFacts {
-  readonly opened?: Pick<OpenedEvent, 'capacity'>
+  readonly opened?: Pick<OpenedEvent, 'capacity'> & Partial<Pick<OpenedEvent, 'localPurpose'>>
   readonly capacity?: RpcAuditEntry['capacity']
 }
 

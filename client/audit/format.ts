@@ -1,8 +1,8 @@
 /** Writes exported audit entries as a FHIR Bundle, as NDJSON or as CSV, piece by piece. */
-import { formatCsvRecord } from '../../primitives/csv-writer.ts'
 import type { ExportedEntry } from './exported-entry.ts'
 import { auditEventOf, type AuditEvent } from './audit-event.ts'
 import { DISCLOSURE_COLUMNS, disclosureOf } from './disclosures.ts'
+import { spreadsheetLine } from './spreadsheet.ts'
 
 export const AUDIT_FORMATS = ['fhir', 'ndjson', 'csv'] as const
 export type AuditFormat = (typeof AUDIT_FORMATS)[number]
@@ -39,16 +39,13 @@ async function* ndjson(entries: Entries): AsyncGenerator<string> {
   for await (const entry of entries) yield `${JSON.stringify(eventOf(entry))}\n`
 }
 
-/** In some locales a spreadsheet splits the line at semicolons, which would start a new cell. */
-const AFTER_SEMICOLON = /;(?=[\s"]*[=+\-@\uff1d\uff0b\uff0d\uff20])/g
-
 async function* csv(entries: Entries): AsyncGenerator<string> {
-  let heading = formatCsvRecord(DISCLOSURE_COLUMNS)
+  let heading = spreadsheetLine(DISCLOSURE_COLUMNS)
   for await (const entry of entries) {
     const row = isEvent(entry) ? undefined : disclosureOf(entry)
     if (row === undefined) continue
-    const cells = DISCLOSURE_COLUMNS.map((column) => row[column].replaceAll(AFTER_SEMICOLON, ";'"))
-    yield heading + formatCsvRecord(cells)
+    const cells = DISCLOSURE_COLUMNS.map((column) => row[column])
+    yield heading + spreadsheetLine(cells)
     heading = ''
   }
   if (heading !== '') yield heading

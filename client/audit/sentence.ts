@@ -2,6 +2,7 @@
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import type { DecisionEvent } from '../../primitives/calls/access.ts'
 import { WHOLE_CHART } from '../../primitives/calls/chart-requests.ts'
+import { copyKindOf } from '../../primitives/calls/copies.ts'
 import type { Action } from '../../primitives/calls/labels.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import type { RpcAlert } from '../../primitives/rpc-types.ts'
@@ -37,6 +38,9 @@ const VERBS: Readonly<Record<Action, { readonly ask: string; readonly did: strin
   export: { ask: 'export', did: 'was allowed to export' },
 }
 
+const COPY = { ask: 'copy', did: 'made a copy of' }
+const PRINTED = { trail: 'audit trail', card: 'emergency card' }
+
 /** Whether a decision is about descriptors only. */
 export const isListing = ({ action, sections }: DecisionEvent): boolean =>
   action === 'query' ||
@@ -64,7 +68,8 @@ function decisionSentence(facts: SentenceFacts, viewer: Uint8Array): string {
   const who = aside === undefined ? name : `${name.replace(/,$/, '')}, ${aside},`
   const isChart = equalBytes(decision.record, WHOLE_CHART)
   const asked = isChart ? `${whose} chart` : 'a record'
-  const verb = VERBS[isListing(decision) ? 'query' : decision.action]
+  const copied = copyKindOf(facts.opened?.localPurpose)
+  const verb = copied === 'records' ? COPY : VERBS[isListing(decision) ? 'query' : decision.action]
   const isRecovery = capacity === 'recovery'
   const needsNoPurpose =
     isRecovery ||
@@ -81,6 +86,8 @@ function decisionSentence(facts: SentenceFacts, viewer: Uint8Array): string {
     if (count > 0) return `${name} found ${recordWords(count, facts.records)} in a search ${why}.`
     return `${name} found ${whose} account in a search by identifier ${why}.`
   }
+  if (count === 0 && copied !== undefined && copied !== 'records')
+    return `${who} printed or saved ${whose} ${PRINTED[copied]}.`
   if (count === null) return `${who} ${conjugate('was allowed')} to ${wish}.`
   if (count === 0) return `${who} ${conjugate('was allowed')} to ${wish}, but no record matched.`
   const records = recordWords(count, facts.records)

@@ -35,6 +35,7 @@ import { takesPart } from '../membership/members.ts'
 import { asClinician, asCustodian, asFamily, inEmergency } from './capacities.ts'
 import type { Judgement } from './capacities.ts'
 import { isUpTo } from './consent-judge.ts'
+import { asCopier } from './copies.ts'
 import type { DenyReason } from './decision.ts'
 import { LinkJudge, type LabelJudge } from './link-judge.ts'
 import { asOverseer } from './oversight.ts'
@@ -197,6 +198,8 @@ function judgementFor(
   if (subject.suspended) return deny('subject-suspended')
   if (capacity === 'guardian') return asFamily(sources, asked, only)
 
+  const copy = subject.kind === 'patient' ? asCopier(sources, asked, only) : undefined
+  if (copy !== undefined) return copy
   const mayReadBack = subject.kind === 'patient' && use.isFormatOne !== true
   const readBack = mayReadBack ? asCustodian(sources, asked, requester.member, only) : undefined
   if (readBack !== undefined) return readBack

@@ -33,7 +33,7 @@ export interface Judgement extends ConsentJudge {
   readonly policyVersion: number | null
 }
 
-interface Use extends Pick<
+export interface Use extends Pick<
   ConsentUse,
   'subject' | 'requester' | 'action' | 'purpose' | 'isAnonymous'
 > {
@@ -50,12 +50,12 @@ const READ_BACK_VERDICT: Verdict = {
   ground: { id: hash('implicit-basis', READ_BACK), until: undefined },
 }
 
-const closed = (overall: Verdict): Judgement => ({
+export const closed = (overall: Verdict): Judgement => ({
   overall,
   policyVersion: null,
   on: () => overall,
 })
-const NO_CAPACITY = closed({ cause: 'no-capacity' })
+export const NO_CAPACITY = closed({ cause: 'no-capacity' })
 
 const isAmong = (only: Only, { id }: Ground): boolean =>
   only?.some((each) => equalBytes(each, id)) ?? true

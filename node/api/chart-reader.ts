@@ -4,6 +4,7 @@ import { authorityFor } from '../../contracts/access/authority.ts'
 import { readerOf, sourcesAt } from '../../contracts/index.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { WHOLE_CHART } from '../../primitives/calls/chart-requests.ts'
+import { copyKindOf } from '../../primitives/calls/copies.ts'
 import { OPENING_ACTIONS } from '../../primitives/calls/labels.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
 import type { ChartAccess, ChartRecords } from '../../rpc/shapes/chart-reader.ts'
@@ -55,8 +56,9 @@ export class ChartReader {
     if (toHex(decision.record) !== toHex(WHOLE_CHART) || opened.capacity === 'recovery')
       throw releaseRefused(decision.request, 'RELEASE_NO_PERMIT')
     await requireInForce(this.#parts, permit)
-    // A request for a format 1 record cannot name a local purpose.
-    if (opened.localPurpose !== null) return { items: [], next: null }
+    // A request for a format 1 record cannot name a local purpose. A copy needs none there.
+    if (opened.localPurpose !== null && copyKindOf(opened.localPurpose) !== 'records')
+      return { items: [], next: null }
     const started = performance.now()
     let atSecondStep = false
     const found = await permittedOlderRecords(

@@ -1,6 +1,6 @@
 /** Words an audit entry for the patient. It uses nothing that the requester typed. */
 import type { AuditRecord } from 'stele'
-import { capacityOf } from 'stele/portal'
+import { capacityOf, copyKindOf } from 'stele/portal'
 import { text } from '../text/activity.ts'
 import { PURPOSE_WORDS, typeNoun } from '../text/audit-words.ts'
 import { roleName } from '../text/common.ts'
@@ -75,15 +75,18 @@ export function entrySentence(entry: Entry): string {
 function decisionSentence(entry: Entry): string {
   const { decision, count, search } = entry
   const capacity = capacityOf(entry)
+  const copied = copyKindOf(entry.opened?.localPurpose)
   const who = whoOf(entry)
   const isListing =
     ['read', 'decrypt'].includes(decision.action) && decision.sections.every((each) => each === 0)
-  const [wish, did] = text.verbs[isListing ? 'query' : decision.action]
+  const [wish, did] =
+    copied === 'records' ? text.verbs.copy : text.verbs[isListing ? 'query' : decision.action]
   const purpose = isOwn(entry) ? '' : text.forPurpose(PURPOSE_WORDS[decision.purpose])
   // Anyone can name a capacity in a request, so a refusal shows it as a claim.
   if (decision.decision === 'deny') return text.denied(who, wish, text.claims[capacity] ?? purpose)
   if (search !== undefined && count !== null)
     return count > 0 ? text.foundRecords(who, whatOf(entry), purpose) : text.foundYou(who, purpose)
+  if (count === 0 && copied !== undefined && copied !== 'records') return text.printed[copied](who)
   const why = text.capacities[capacity] ?? purpose
   if (count === null) return text.allowed(who, wish, why)
   if (count === 0) return `${text.allowed(who, wish, why)} ${text.noMatch}`

@@ -55,8 +55,9 @@ function Connected({ network }: { readonly network: Network }): JSX.Element {
 
 const ENGLISH_ONLY: Route = { path: '', load: () => import('./language-card.tsx') }
 
+/** The patient desk is translated, because staff print there in the patient's language. */
 const isForStaff = ({ path, isFor }: Route, session: Session | undefined): boolean =>
-  path === '/network' || isFor?.({ ...session!, staff: undefined }) === false
+  path === '/network' || (path !== '/desk' && isFor?.({ ...session!, staff: undefined }) === false)
 
 function Current({ path }: { readonly path: string }): JSX.Element {
   const { session } = usePortal()

@@ -35,7 +35,13 @@ export interface Details {
   readonly isCut: boolean
 }
 
-const LIMITS = { depth: 12, values: 3000 } as const
+const { cut: _, ...uncut } = documentText.added
+/** With these words, a note is read to its end. */
+export const UNCUT_WORDS = uncut
+
+const ON_SCREEN = { depth: 12, values: 3000, words: documentText.added }
+const IN_COPY = { depth: 200, values: Infinity, words: UNCUT_WORDS }
+type Limits = typeof IN_COPY
 const SKIPPED = /^(?:id|meta|resourceType|implicitRules|fhir_comments)$/
 const TYPE_SUFFIX =
   /(?<=[a-z])(?:CodeableConcept|Coding|Quantity|Reference|DateTime|Instant|Period|String|Boolean|Integer|Decimal|Money|Attachment|Address|Ratio)$/
@@ -58,9 +64,11 @@ class Reader {
   readonly codes: Detail[] = []
   isCut = false
   readonly #item: Item
+  readonly #limits: Limits
   #values = 0
 
-  constructor(item: Item) {
+  constructor(item: Item, limits: Limits) {
+    this.#limits = limits
     this.#item = item
   }
 
@@ -71,7 +79,7 @@ class Reader {
   }
 
   #field(key: string, value: unknown, depth: number, label = labelOf(key)): Detail[] {
-    if (depth > LIMITS.depth || ++this.#values > LIMITS.values) {
+    if (depth > this.#limits.depth || ++this.#values > this.#limits.values) {
       this.isCut = true
       return []
     }
@@ -81,7 +89,7 @@ class Reader {
     if (!isObject(value)) return line(this.#primitive(key, value, label))
     if (/^(?:modifierE|e)xtension$/.test(key)) return this.#extension(key, value, depth)
     if (typeof value['div'] === 'string')
-      return [{ label, words: '', note: narrativeOf(value['div'], documentText.added) }]
+      return [{ label, words: '', note: narrativeOf(value['div'], this.#limits.words) }]
     if (/(?:^i|I)dentifier$/.test(key)) {
       const words = joined([textOf(value['value']), textOf(value['system'])], ' · ')
       this.codes.push({ label: conceptOrCode(value['type']) || label, words })
@@ -153,19 +161,17 @@ class Reader {
   }
 }
 
-export function detailsOf(item: Item): Details {
+export function detailsOf(item: Item, { isWhole = false } = {}): Details {
+  const limits = isWhole ? IN_COPY : ON_SCREEN
   const { json, title } = item
   const files = filesOf(item)
   if (json === undefined || json['resourceType'] === 'Binary')
     return { facts: [], narrative: [], files, codes: [], isCut: false }
   const { text: written, ...rest } = json
-  const reader = new Reader(item)
+  const reader = new Reader(item, limits)
   const facts = reader
     .fields(rest, 0)
     .filter(({ label, words }) => label !== text.fields.code || words !== title)
-  const narrative = narrativeOf(
-    textOf(objectOf(written)['div']) || textOf(written),
-    documentText.added,
-  )
+  const narrative = narrativeOf(textOf(objectOf(written)['div']) || textOf(written), limits.words)
   return { facts, narrative, files, codes: reader.codes, isCut: reader.isCut }
 }

@@ -7,7 +7,6 @@ import { WARNINGS } from './lines.tsx'
 import { usePageHeader, usePrinting } from './printing.ts'
 import './language.ts'
 import './summary.css'
-import './print.css'
 
 /** What fits two lines of a phone. The first entry is always shown in full. */
 const CHARACTERS = { allergies: 60, warnings: 160, numbers: 36, contacts: 100 }

@@ -2,13 +2,26 @@
 import { useLayoutEffect, useState } from 'preact/hooks'
 import { dayWords } from 'stele/summary'
 import { text } from '../text/summary.ts'
+import './print.css'
 
 /** Preact renders later than a script's `print()` takes the page, so the button announces it. */
 const SOON = 'printsoon'
 
+const DRAWING_PAUSE_MS = 100
+
+const isDrawing = (): boolean =>
+  document.querySelector('[aria-busy=true]') !== null ||
+  [...document.images].some(({ complete }) => !complete)
+
+function printWhenDrawn(): void {
+  if (isDrawing()) setTimeout(printWhenDrawn, DRAWING_PAUSE_MS)
+  else print()
+}
+
+/** Unfolds every list, waits for notes and pictures, and opens the browser's dialog. */
 export function printPage(): void {
   dispatchEvent(new Event(SOON))
-  setTimeout(() => print())
+  setTimeout(printWhenDrawn)
 }
 
 /** True while the page is printed, by `printPage` or from the browser's menu. */
@@ -40,13 +53,17 @@ export const zoneWords = (): string =>
 export function usePageHeader(patient: string): void {
   const isPrinting = usePrinting()
   useLayoutEffect(() => {
-    const { style } = document.documentElement
+    const { style, classList } = document.documentElement
     const properties = Object.entries({
       '--print-header': `${patient}\n${text.printed(momentWords(Date.now()))} ${zoneWords()}`,
       '--print-page': text.page,
       '--print-of': text.pageOf,
     })
     for (const [name, words] of properties) style.setProperty(name, `"${CSS.escape(words)}"`)
-    return () => properties.forEach(([name]) => style.removeProperty(name))
+    classList.add('named-pages')
+    return () => {
+      classList.remove('named-pages')
+      for (const [name] of properties) style.removeProperty(name)
+    }
   }, [patient, isPrinting])
 }

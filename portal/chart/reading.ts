@@ -20,6 +20,7 @@ export interface ScreenReading {
   /** Units differ, and the library that converts them could not be loaded. */
   readonly lacksUnits: boolean
   items(): readonly Item[]
+  withDeviceData(): readonly Item[]
   panels(): readonly Panel[]
   trends(): readonly Trend[]
 }
@@ -54,15 +55,17 @@ export function useReading(network: Network, chart: ShownChart): ScreenReading {
     const nowMs = Date.now()
     // The library is large, so it is loaded only when two units meet.
     const convert = units?.convert ?? ((): undefined => void setNeedsUnits(true))
-    const items = once(() => {
-      const all = itemsOf(resources, nowMs, convert).filter((each) => !isDeviceData(each))
+    const withDeviceData = once(() => {
+      const all = itemsOf(resources, nowMs, convert)
       all.sort((a, b) => b.ms - a.ms || 0)
       return chart.isSelection ? all.map(asHit) : all
     })
+    const items = once(() => withDeviceData().filter((each) => !isDeviceData(each)))
     return {
       summary: summarizeChart(resources, { nowMs, convert }),
       lacksUnits: units !== undefined && units.convert === undefined,
       items,
+      withDeviceData,
       panels: once(() => panelsOf(items(), convert)),
       trends: once(() => (chart.isSelection ? [] : trendsOf(items(), convert))),
     }

@@ -70,6 +70,11 @@ export function ChartViewer(props: Props): JSX.Element {
   const heading = chart.resources.length > 0 && (
     <PatientHeading summary={reading.summary} fallback={props.owner} isLoading={chart.isLoading} />
   )
+  const print = heading && (
+    <Button icon="print" busy={chart.isLoading === true} onClick={printPage}>
+      {summaryText.print}
+    </Button>
+  )
   const cautions = (
     <>
       {notices}
@@ -81,7 +86,7 @@ export function ChartViewer(props: Props): JSX.Element {
   if (chosen.length > 1) {
     const isDrawn = ({ key }: Item): boolean => steps.current!.has(key)
     return (
-      <Page key="sources" title={summaryText.sources} back={() => history.back()}>
+      <Page key="sources" title={summaryText.sources} actions={print} back={() => history.back()}>
         {heading}
         {cautions}
         <Gaps chart={chart} />
@@ -98,6 +103,7 @@ export function ChartViewer(props: Props): JSX.Element {
         title={item.title}
         tabTitle={text.record}
         lead={type}
+        actions={print}
         back={() => history.back()}
       >
         {heading}
@@ -117,11 +123,7 @@ export function ChartViewer(props: Props): JSX.Element {
   }
   const actions = (
     <>
-      {heading && (
-        <Button icon="print" busy={chart.isLoading === true} onClick={printPage}>
-          {summaryText.print}
-        </Button>
-      )}
+      {print}
       {props.actions}
     </>
   )

@@ -1,5 +1,6 @@
 /** The cards of the staff's patient page, in order. The gateway and the ledger check roles again. */
 import type { ComponentType } from 'preact'
+import { AskOfficerCard, CopyCard } from '../copy/desk-card.tsx'
 import type { CardProps } from './card.ts'
 import { DetailsCard } from './details-card.tsx'
 import type { DeskRole } from './roles.ts'
@@ -7,8 +8,12 @@ import type { DeskRole } from './roles.ts'
 interface DeskCard {
   readonly Card: ComponentType<CardProps>
   readonly roles: readonly DeskRole[]
+  /** The others are shown only in English. */
+  readonly isTranslated?: true
 }
 
 export const CARDS: readonly DeskCard[] = [
-  { Card: DetailsCard, roles: ['privacy-officer', 'administrator', 'clerk'] },
+  { Card: DetailsCard, roles: ['privacy-officer', 'administrator', 'clerk'], isTranslated: true },
+  { Card: CopyCard, roles: ['privacy-officer'], isTranslated: true },
+  { Card: AskOfficerCard, roles: ['administrator', 'clerk'], isTranslated: true },
 ]

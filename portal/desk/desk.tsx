@@ -3,15 +3,17 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { lookUpPatients, type DeskPatient, type FoundPatients } from 'stele/portal'
 import { dateWords } from 'stele/summary'
+import { isEnglish, LanguageButtons } from '../app/language.tsx'
 import { useSession } from '../app/session.ts'
 import { useStaff } from '../institution/use-staff.ts'
-import { text } from '../text/desk-staff.ts'
+import { text } from '../text/desk.ts'
 import { Button } from '../ui/button.tsx'
 import { Field, Form } from '../ui/form.tsx'
 import { List, Row } from '../ui/list.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Card, Note, Page } from '../ui/page.tsx'
 import { Empty } from '../ui/states.tsx'
+import '../chart/language.ts'
 import { CARDS } from './cards.ts'
 import { patientName } from './details-card.tsx'
 import { deskRoleOf } from './roles.ts'
@@ -102,11 +104,17 @@ function PatientPage(props: {
     onChange()
   }
   if (page !== undefined) return page
+  const cards = CARDS.filter(
+    ({ roles, isTranslated }) => roles.includes(role) && (isTranslated || isEnglish()),
+  )
   return (
     <Page title={patientName(patient)} tabTitle={text.title} back={onBack}>
-      {CARDS.filter(({ roles }) => roles.includes(role)).map((card, at) => (
+      {cards.map((card, at) => (
         <card.Card key={at} {...{ patient, open, close }} />
       ))}
+      <Card title={text.language} lead={text.languageLead}>
+        <LanguageButtons />
+      </Card>
     </Page>
   )
 }

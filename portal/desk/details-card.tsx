@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import type { DeskPatient } from 'stele/portal'
 import { dateWords } from 'stele/summary'
-import { text } from '../text/desk-staff.ts'
+import { text } from '../text/desk.ts'
 import { Card, Facts } from '../ui/page.tsx'
 import type { CardProps } from './card.ts'
 

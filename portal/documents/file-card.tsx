@@ -17,6 +17,9 @@ import { Card, Note } from '../ui/page.tsx'
 import { NoteView } from './note-view.tsx'
 import { blobOf, PdfPages, Picture, PICTURES } from './picture.tsx'
 
+/** A downloaded SVG would run its scripts when opened. */
+export const fileName = (format: string): string => `file.${format === 'svg' ? 'txt' : format}`
+
 export function FileCard(props: {
   readonly file: AttachedFile
   /** The Patients of the chart that holds it. */
@@ -29,8 +32,6 @@ export function FileCard(props: {
   const { format, note, body } = content
   const blob = useMemo(() => bytes && PICTURES.test(format) && blobOf(bytes, format), [file])
   const size = bytes && text.fileSize(numberWords(Math.ceil(bytes.length / 1000)))
-  // A downloaded SVG would run its scripts when opened.
-  const name = `file.${format === 'svg' ? 'txt' : format}`
   function view(): JSX.Element {
     if (!bytes)
       return <p class="muted">{problem === 'damaged' ? text.fileDamaged : text.fileElsewhere}</p>
@@ -45,7 +46,7 @@ export function FileCard(props: {
         {view()}
         {bytes && (
           <div class="actions">
-            <Button icon="download" onClick={() => download(name, bytes)}>
+            <Button icon="download" onClick={() => download(fileName(format), bytes)}>
               {text.downloadFile}
             </Button>
           </div>

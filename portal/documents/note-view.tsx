@@ -18,7 +18,10 @@ import './documents.css'
 
 const CHARACTERS_MAX = 1_000_000
 
-async function elementsOf(note: readonly NotePart[]): Promise<{ nodes: Node; isCut: boolean }> {
+async function elementsOf(
+  note: readonly NotePart[],
+  charactersMax: number,
+): Promise<{ nodes: Node; isCut: boolean }> {
   const { default: purify } = await import('dompurify')
   const sources: string[] = []
   function write(part: NotePart): string {
@@ -36,7 +39,7 @@ async function elementsOf(note: readonly NotePart[]): Promise<{ nodes: Node; isC
       : `${start}${parts.map(write).join('')}</${name}>`
   }
   const html = note.map(write).join('')
-  const nodes = purify.sanitize(html.slice(0, CHARACTERS_MAX), {
+  const nodes = purify.sanitize(html.slice(0, charactersMax), {
     ALLOWED_TAGS: NOTE_TAGS,
     ALLOWED_ATTR: [...NOTE_ATTRIBUTES, 'alt'],
     RETURN_DOM_FRAGMENT: true,
@@ -50,19 +53,25 @@ async function elementsOf(note: readonly NotePart[]): Promise<{ nodes: Node; isC
     Object.assign(dataset, { start: text.struckStart, end: text.struckEnd })
   // A wide table scrolls, also by keyboard.
   for (const table of nodes.querySelectorAll('table')) table.tabIndex = 0
-  return { nodes, isCut: isNoteCut(note) || html.length > CHARACTERS_MAX }
+  return { nodes, isCut: isNoteCut(note) || html.length > charactersMax }
 }
 
-export function NoteView({ note }: { readonly note: readonly NotePart[] }): JSX.Element {
+export function NoteView({
+  note,
+  isWhole,
+}: {
+  readonly note: readonly NotePart[]
+  readonly isWhole?: boolean
+}): JSX.Element {
   const holder = useRef<HTMLDivElement>(null)
-  const load = useLoad(() => elementsOf(note), [note])
+  const load = useLoad(() => elementsOf(note, isWhole ? Infinity : CHARACTERS_MAX), [note])
   useLayoutEffect(() => holder.current!.replaceChildren(load.value?.nodes ?? ''), [load.value])
   return (
     <>
       <Loaded load={load}>
         {({ isCut }) => isCut && <Note tone="warning">{chartText.cutShort}</Note>}
       </Loaded>
-      <div class="document" dir="auto" ref={holder} />
+      <div class="document" dir="auto" ref={holder} aria-busy={!load.value && !load.error} />
     </>
   )
 }

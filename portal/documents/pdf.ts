@@ -14,7 +14,7 @@ export interface PdfPage {
   readonly picture?: Blob
 }
 
-type Answer = PdfPage | 'locked' | 'failed'
+export type PdfAnswer = PdfPage | 'locked' | 'failed'
 type Policy = { createScriptURL(url: string): string }
 
 /** The first page includes the download of PDF.js. */
@@ -37,9 +37,18 @@ export class PdfReader {
   #turn: Promise<unknown> = Promise.resolve()
   #isClosed = false
 
-  page(bytes: Uint8Array, number: number, draws = false): Promise<Answer> {
-    const ask = (): Promise<Answer> => this.#ask(bytes, number, draws)
+  page(bytes: Uint8Array, number: number, draws = false): Promise<PdfAnswer> {
+    const ask = (): Promise<PdfAnswer> => this.#ask(bytes, number, draws)
     return (this.#turn = this.#turn.then(ask, ask))
+  }
+
+  /** Draws every page. If the first one fails, the number of pages is unknown, and it stands alone. */
+  async allPages(bytes: Uint8Array): Promise<PdfAnswer[]> {
+    const first = await this.page(bytes, 1, true)
+    if (typeof first === 'string') return [first]
+    const all: PdfAnswer[] = [first]
+    while (all.length < first.pages) all.push(await this.page(bytes, all.length + 1, true))
+    return all
   }
 
   close(): void {
@@ -52,7 +61,7 @@ export class PdfReader {
     this.#worker = this.#open = undefined
   }
 
-  async #ask(bytes: Uint8Array, number: number, draws: boolean): Promise<Answer> {
+  async #ask(bytes: Uint8Array, number: number, draws: boolean): Promise<PdfAnswer> {
     if (this.#isClosed) return 'failed'
     const worker = await (this.#worker ??= startWorker())
     const { port1, port2 } = new MessageChannel()
@@ -61,7 +70,7 @@ export class PdfReader {
       port2,
     ])
     this.#open = bytes
-    const answer = await new Promise<Answer | void>((resolve) => {
+    const answer = await new Promise<PdfAnswer | void>((resolve) => {
       port1.onmessage = ({ data }) => resolve(data)
       worker.onerror = () => resolve()
       setTimeout(resolve, PAGE_MS_MAX)

@@ -1,11 +1,12 @@
 /** A picture, or the pages of a PDF. */
 import type { JSX } from 'preact'
-import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
+import { usePrinting } from '../chart/printing.ts'
 import { text } from '../text/documents.ts'
 import { Button } from '../ui/button.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Note } from '../ui/page.tsx'
-import { PdfReader } from './pdf.ts'
+import { PdfReader, type PdfAnswer } from './pdf.ts'
 
 export const PICTURES = /^(?:png|jpg|gif|webp|bmp|svg)$/
 
@@ -23,7 +24,7 @@ export function Picture({ blob, alt }: { readonly blob: Blob; readonly alt: stri
   const image = useRef<HTMLImageElement>(null)
   const [isLarge, setLarge] = useState(false)
   const [broken, setBroken] = useState<Blob>()
-  useEffect(() => showIn(image.current!, blob), [blob])
+  useLayoutEffect(() => showIn(image.current!, blob), [blob])
   if (broken === blob) return <Note tone="warning">{text.failed}</Note>
   return (
     <>
@@ -37,6 +38,26 @@ export function Picture({ blob, alt }: { readonly blob: Blob; readonly alt: stri
   )
 }
 
+export function AllPages({ pages }: { readonly pages: readonly PdfAnswer[] }): JSX.Element {
+  return (
+    <>
+      {pages.map((page, at) =>
+        typeof page === 'string' ? (
+          <Note key={at} tone="warning">
+            {text[page]}
+          </Note>
+        ) : (
+          <div key={at}>
+            {page.isPartial && <Note tone="warning">{text.partial}</Note>}
+            <Picture blob={page.picture!} alt={`${text.page(at + 1, page.pages)}. ${page.words}`} />
+          </div>
+        ),
+      )}
+    </>
+  )
+}
+
+/** Shows one page at a time, and prints them all. */
 export function PdfPages({ bytes }: { readonly bytes: Uint8Array }): JSX.Element {
   const reader = useMemo(() => new PdfReader(), [])
   useEffect(() => () => reader.close(), [])
@@ -45,8 +66,12 @@ export function PdfPages({ bytes }: { readonly bytes: Uint8Array }): JSX.Element
   const pages = useRef(1)
   if (typeof load.value === 'object') pages.current = load.value.pages
   const place = text.page(number, pages.current)
+  const isPrinting = usePrinting()
+  const all = useLoad(async () => isPrinting && reader.allPages(bytes), [bytes, isPrinting])
+  if (all.value) return <AllPages pages={all.value} />
   return (
     <>
+      {isPrinting && all.error === undefined && <span aria-busy />}
       {pages.current > 1 && (
         <div class="actions">
           <Button busy={number === 1} onClick={() => setNumber(number - 1)}>

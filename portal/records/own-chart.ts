@@ -1,6 +1,6 @@
 /** Keeps the patient's chart for a session, because each reading is in the audit trail. */
 import { listErasures, readMergedChart, toHex } from 'stele'
-import type { ChartResource } from 'stele'
+import type { ChartInput, ChartResource } from 'stele'
 import type { Network } from '../app/network.ts'
 import type { OwnAccount, Session } from '../app/session.ts'
 import { withAdded } from '../chart/accounts.ts'
@@ -32,7 +32,12 @@ async function isErased({ client, account, suspended }: OwnAccount): Promise<boo
   return actions.length === 0 && (await listErasures(client)).some(({ all }) => all)
 }
 
-async function read(network: Network, session: Session): Promise<OwnChart> {
+/** Reads afresh. `marks` say in the trail what the reading is for. */
+export async function readOwnChart(
+  network: Network,
+  session: Session,
+  marks: Partial<Pick<ChartInput, 'details' | 'localPurpose'>> = {},
+): Promise<OwnChart> {
   const { patientAccounts, details } = session
   const gone = await Promise.all(patientAccounts.map(isErased))
   const own = patientAccounts.filter((_, at) => !gone[at])
@@ -44,6 +49,7 @@ async function read(network: Network, session: Session): Promise<OwnChart> {
     accounts,
     purpose: PURPOSE,
     details: { ...details, reason: text.ownReason },
+    ...marks,
   } as const
   const { resources, missing, failed, added } = await withFirstPart(
     (options) => readMergedChart(own[0]!.client, input, options),
@@ -59,7 +65,7 @@ async function read(network: Network, session: Session): Promise<OwnChart> {
 }
 
 function start(network: Network, session: Session): Promise<OwnChart> {
-  const reading = read(network, session)
+  const reading = readOwnChart(network, session)
   // The caller gets the error. The next call tries again.
   reading.catch(() => {
     for (const kept of [charts, homeCharts]) if (kept.get(session) === reading) kept.delete(session)

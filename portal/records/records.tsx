@@ -59,9 +59,12 @@ export default function Records(): JSX.Element {
         chart={{ ...chart, closed }}
         everyday
         actions={
-          <Button busy={refreshing.isPending} onClick={refresh}>
-            {chartText.refresh}
-          </Button>
+          <>
+            <Button to="/records/copy">{text.copy}</Button>
+            <Button busy={refreshing.isPending} onClick={refresh}>
+              {chartText.refresh}
+            </Button>
+          </>
         }
         recordActions={(item) => (
           <>

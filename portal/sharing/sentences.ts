@@ -1,4 +1,6 @@
 /** Says in plain sentences what a consent means, also one that was made outside the portal. */
+import { fromHex } from 'stele'
+import { copyKindOf } from 'stele/portal'
 import type { PlainActor, PlainCondition, PlainRule, PolicyLimits } from 'stele/portal'
 import type { SharedTerms, Sharing, SharingChoices } from 'stele/portal'
 import type { Network } from '../app/network.ts'
@@ -56,6 +58,9 @@ export function termsSentences(
   { institution }: Pick<Network, 'institution'>,
 ): string[] {
   if (choices !== undefined) return choiceSentences(choices, name, policy)
+  const [root] = rules
+  if (rules.length === 1 && allowsOnlyCopy(root!))
+    return [text.mayCopy(name, consentDay(root!.untilMs! - 1))]
   const actorWords = ({ kind, id, member }: PlainActor): string => {
     if (kind === 'member') return text.staffOf(institution(member!).name)
     if (kind === 'group') return words.group(institution(member!).name)
@@ -75,6 +80,13 @@ export function termsSentences(
   if (policy?.isBlocked) return [policyText.blocked, policyText.wouldApply(from(0).join(' '))]
   return [...from(0), ...(policy?.isLimited ? [policyText.limited] : [])]
 }
+
+const allowsOnlyCopy = ({ effect, purposes, localPurposes, untilMs }: PlainRule): boolean =>
+  effect === 'permit' &&
+  untilMs !== undefined &&
+  purposes.length === 0 &&
+  localPurposes.length === 1 &&
+  copyKindOf(fromHex(localPurposes[0]!)) === 'records'
 
 function ruleSentences(rule: PlainRule, isMain: boolean, actors: string): string[] {
   const isPermit = rule.effect === 'permit'

@@ -54,6 +54,7 @@ export const text = {
     reshare: ['pass on', 'could pass on'],
     write: ['change', 'could change'],
     append: ['add to', 'could add to'],
+    copy: ['copy', 'made a copy of'],
     export: ['export', 'could export'],
   } satisfies Record<string, [string, string]>,
   records,
@@ -79,6 +80,10 @@ export const text = {
     `${who} asked to ${verb} your records${why} and got nothing.`,
   allowed: (who: string, verb: string, why: string): string =>
     `${who} had permission to ${verb} your records${why}.`,
+  printed: {
+    trail: (who: string): string => `${who} printed or saved this list. No record was opened.`,
+    card: (who: string): string => `${who} printed your emergency card. No record was opened.`,
+  },
   noMatch: 'No record matched.',
   foundRecords: (who: string, what: string, why: string): string =>
     `${who} found ${what} in a search${why}.`,

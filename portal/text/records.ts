@@ -3,6 +3,7 @@
 export const text = {
   title: 'Your records',
   lead: (places: string): string => `From ${places}.`,
+  copy: 'Get a copy',
   opening: 'Opening your records…',
   ownReason: 'Looked at my own records',
   erasedAt: (places: string): string => `Your records at ${places} were erased.`,

@@ -123,6 +123,8 @@ export const text = {
   } satisfies Record<SharingPurpose | 'PATRQT', string>,
 
   staffOf: (place: string): string => `staff at ${place}`,
+  mayCopy: (place: string, day: string): string =>
+    `A privacy officer of ${place} can copy all your records for you, until ${day}. This gives other staff no access.`,
   canReadAll: (who: string): string => sentence(`${who} can read all kinds of record`),
   canRead: (who: string, kinds: string): string => sentence(`${who} can read your ${kinds}`),
   noTopics: 'Sensitive topics stay closed.',

@@ -126,7 +126,7 @@ async function storeEverywhere(
 }
 
 /** A plain permit is stored as a grant, because an account holds only a few directives. */
-async function store(
+export async function store(
   client: Client,
   at: SharerAccount,
   terms: DirectiveTerms,

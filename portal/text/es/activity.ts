@@ -52,6 +52,7 @@ export const text: typeof en.text = {
     reshare: ['reenviar', 'tuvo permiso para reenviar'],
     write: ['cambiar', 'tuvo permiso para cambiar'],
     append: ['agregar datos a', 'tuvo permiso para agregar datos a'],
+    copy: ['copiar', 'hizo una copia de'],
     export: ['exportar', 'tuvo permiso para exportar'],
   },
   records: (count) => counted(count, 'registro'),
@@ -74,6 +75,10 @@ export const text: typeof en.text = {
   keeper: 'Trabaja para el hospital que guarda estos registros.',
   denied: (who, verb, why) => `${who} pidió ${verb} sus registros${why} y no recibió nada.`,
   allowed: (who, verb, why) => `${who} tuvo permiso para ${verb} sus registros${why}.`,
+  printed: {
+    trail: (who) => `${who} imprimió o guardó esta lista. No se abrió ningún registro.`,
+    card: (who) => `${who} imprimió su tarjeta de emergencia. No se abrió ningún registro.`,
+  },
   noMatch: 'Ningún registro coincidió.',
   foundRecords: (who, what, why) => `${who} encontró ${what} en una búsqueda${why}.`,
   foundYou: (who, why) => `${who} buscó su expediente${why}. No se abrió ningún registro.`,

@@ -4,6 +4,7 @@ import { counted } from './common.ts'
 export const text: typeof en.text = {
   title: 'Sus registros',
   lead: (places) => `De ${places}.`,
+  copy: 'Obtener una copia',
   opening: 'Abriendo sus registros…',
   ownReason: 'Consulté mis propios registros',
   erasedAt: (places) => `Sus registros en ${places} se borraron.`,

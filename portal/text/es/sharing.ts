@@ -125,6 +125,8 @@ export const text: typeof en.text = {
   },
 
   staffOf: (place) => `el personal de ${place}`,
+  mayCopy: (place, day) =>
+    `Un responsable de privacidad de ${place} puede copiar todos sus registros para usted, hasta el ${day}. Esto no da acceso al resto del personal.`,
   canReadAll: (who) => sentence(`${who} puede leer todos los tipos de registro`),
   canRead: (who, kinds) => sentence(`${who} puede leer sus ${kinds}`),
   noTopics: 'Los temas delicados siguen cerrados.',

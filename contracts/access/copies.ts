@@ -1,0 +1,104 @@
+/**
+ * Decides what staff may copy or print at a patient's request (ADR 0160).
+ *
+ * Only a privacy officer of the institution that keeps the chart copies records. If the patient or
+ * a representative has keys, one of them must have allowed a copy. Her refusals always hold.
+ */
+import { equalBytes } from '../../primitives/bytes.ts'
+import { copyKindOf, copyPurposeId } from '../../primitives/calls/copies.ts'
+import { actingRepresentatives } from '../../primitives/calls/guardians.ts'
+import { COPIES_PROTOCOL } from '../../primitives/protocol.ts'
+import { liveDirectives } from '../consent/directives.ts'
+import { inheritedRefusals } from '../consent/inherited.ts'
+import { namesPerson } from '../guardians/oversight.ts'
+import { familyOf } from '../guardians/read.ts'
+import { groupOf, isClaimed } from '../identity/merges/groups.ts'
+import { isOfficerOf, isPrivacyOfficerOf } from '../identity/officers.ts'
+import { closed, NO_CAPACITY, type Judgement, type Use } from './capacities.ts'
+import { consentJudge } from './consent-judge.ts'
+import { NOT_FOUND, type UseSources, type Verdict } from './verdict.ts'
+
+type Only = readonly Uint8Array[] | undefined
+
+/**
+ * Undefined for any other use. A request that is marked as a copy is decided here alone, so the
+ * patient's consent to a copy opens nothing to the rest of the staff.
+ */
+export function asCopier(
+  sources: UseSources,
+  use: Use & { readonly isFormatOne?: boolean },
+  only: Only,
+): Judgement | undefined {
+  if (sources.protocol < COPIES_PROTOCOL || equalBytes(use.requester, use.subject)) return undefined
+  const kind = copyKindOf(use.localPurpose)
+  const isForPatient = use.purpose === 'PATRQT' && use.action === 'read'
+  if (kind === undefined) {
+    // A request for a format 1 record cannot carry the mark.
+    if (use.isFormatOne !== true || !isForPatient) return undefined
+    const judgement = judgeCopy(sources, use, only)
+    return judgement.overall.ground === undefined ? undefined : judgement
+  }
+  if (!isForPatient) return NO_CAPACITY
+  return kind === 'records' ? judgeCopy(sources, use, only) : judgePrintout(sources, use)
+}
+
+const asKeeper = ({ subject }: Use): Verdict => ({
+  cause: 'read-back',
+  ground: { id: subject, until: undefined },
+})
+
+/** The permit opens no entry. It only records who printed. */
+function judgePrintout({ reader, timeMs, protocol }: UseSources, use: Use): Judgement {
+  const { requester, custodian } = use
+  const isOfficer =
+    isOfficerOf(reader, requester, custodian, timeMs) ||
+    isPrivacyOfficerOf(reader, requester, custodian, timeMs, protocol)
+  if (!isOfficer) return NO_CAPACITY
+  return { overall: asKeeper(use), policyVersion: null, on: () => NOT_FOUND }
+}
+
+function judgeCopy(sources: UseSources, use: Use, only: Only): Judgement {
+  const { reader, timeMs, protocol } = sources
+  const { subject, requester, custodian } = use
+  if (!isPrivacyOfficerOf(reader, requester, custodian, timeMs, protocol)) return NO_CAPACITY
+  const directives = liveDirectives(reader, subject)
+  // A person whom she has refused anything, for any purpose, copies nothing.
+  const naming = [...directives, ...inheritedRefusals(sources, subject)].find((each) =>
+    namesPerson(sources, [each], requester),
+  )
+  if (naming !== undefined) {
+    const consent = { id: naming.id, version: naming.version, rule: 0 }
+    return closed({ cause: 'refusal', consent })
+  }
+
+  const mayRestOn = (id: Uint8Array): boolean => only?.some((each) => equalBytes(each, id)) ?? true
+  const localPurpose = copyPurposeId('records')
+  // The policy is not asked, so a consent that was given for anything else must not count.
+  const allowing = directives
+    .filter(({ terms }) => terms.rules[0]!.localPurposes.some((id) => equalBytes(id, localPurpose)))
+    .map(({ id }) => id)
+  const consents = consentJudge(
+    sources,
+    { ...use, localPurpose, implicit: 'deny', emergency: undefined, scope: 'all' },
+    allowing.filter(mayRestOn),
+  )
+  if (canConsent(sources, subject) || !mayRestOn(subject))
+    return { ...consents, policyVersion: null }
+
+  const opened = asKeeper(use)
+  const unlessRefused = (verdict: Verdict): Verdict =>
+    verdict.cause === 'refusal' ? verdict : opened
+  return {
+    policyVersion: null,
+    overall: unlessRefused(consents.overall),
+    on: (items) => unlessRefused(consents.on(items)),
+  }
+}
+
+/** Whether the patient has keys or a representative, under any of her merged accounts. */
+const canConsent = ({ reader, timeMs }: UseSources, subject: Uint8Array): boolean =>
+  groupOf(reader, subject).some(
+    ({ account }) =>
+      isClaimed(reader, account) ||
+      actingRepresentatives(familyOf(reader, account), timeMs).length > 0,
+  )

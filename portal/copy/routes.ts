@@ -1,0 +1,6 @@
+/** The patient's copy of all her records. */
+import { isPatient, type Route } from '../app/router.ts'
+
+export const routes: readonly Route[] = [
+  { path: '/records/copy', isFor: isPatient, load: () => import('./own-copy.tsx') },
+]

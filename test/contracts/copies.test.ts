@@ -1,0 +1,101 @@
+// Who may copy a chart for the patient, and who may not.
+import t from 'tap'
+import { decideUse, isAuthority } from '../../contracts/access/authority.ts'
+import { sourcesAt } from '../../contracts/access/sources.ts'
+import { copyPurposeId } from '../../primitives/calls/copies.ts'
+import { ConsentWorld, keysOf, levels, person, ruleOf } from '../helpers/consent-world.ts'
+
+const COPY = { purpose: 'PATRQT', localPurpose: copyPurposeId('records') }
+const RECORDS = ['plain', { name: 'closed', confidentiality: 'V' }]
+const HOSPITAL = { kind: 'member', value: 1 }
+const ALLOWING = ruleOf('permit', { actors: [HOSPITAL], localPurposes: [COPY.localPurpose] })
+
+function scene() {
+  const world = new ConsentWorld()
+  world.store(RECORDS)
+  const { sealKey } = keysOf('nobody')
+  const { id: subject } = world.send(world.hospital, 'identity', 'enrollUnclaimed', { sealKey })
+  world.store(RECORDS, { subject })
+  const officer = world.staff('officer', 'privacy-officer', 1)
+  const auditor = world.enroll(1, 'auditor', 'weber')
+  const others = [
+    ...['clerk', 'administrator', 'physician'].map((role) => world.staff(role, role, 1)),
+    world.staff('elsewhere', 'privacy-officer', 2),
+  ]
+  /** How many records a copy opens, or 'deny'. */
+  function copies(actor, changes = {}) {
+    const { decision, opened } = world.ask(actor, { ...COPY, ...changes })
+    return decision.decision === 'deny' ? 'deny' : opened.packs.flatMap(({ slots }) => slots).length
+  }
+  return { world, subject, officer, auditor, others, copies }
+}
+
+t.test("only the hospital's privacy officers copy an unclaimed chart, until its claim", async (t) => {
+  const { world, subject, officer, auditor, others, copies } = scene()
+  for (const actor of [officer, auditor]) t.equal(copies(actor, { subject }), 2)
+  for (const actor of others) t.equal(copies(actor, { subject }), 'deny')
+  for (const other of [{ purpose: 'TREAT' }, { action: 'export' }, { localPurpose: null }])
+    t.equal(copies(officer, { subject, ...other }), 'deny', JSON.stringify(other))
+
+  const permit = world.ask(officer, { ...COPY, subject })
+  t.equal(world.recheck(permit), 'ok')
+  world.send(world.hospital, 'identity', 'claim', { account: subject, ...keysOf('eva') })
+  t.not(world.recheck(permit), 'ok')
+  t.equal(copies(officer, { subject }), 'deny')
+})
+
+t.test('a patient with keys must allow the copy, which opens nothing to other staff', async (t) => {
+  const { world, officer, auditor, others, copies } = scene()
+  t.equal(copies(officer), 'deny')
+  t.equal(copies(world.patient), 2)
+  t.equal(world.direct([ALLOWING]).code, 'OK')
+  for (const actor of [officer, auditor]) t.equal(copies(actor), 2)
+  t.equal(world.recheck(world.ask(officer, COPY)), 'ok')
+  for (const actor of others) {
+    for (const changes of [{}, { purpose: 'TREAT' }, { localPurpose: null }])
+      t.equal(copies(actor, changes), 'deny')
+  }
+})
+
+t.test('a consent for every purpose does not allow a copy', async (t) => {
+  const { world, officer, copies } = scene()
+  t.equal(world.direct([ruleOf('permit', { actors: [HOSPITAL] })]).code, 'OK')
+  t.equal(copies(officer), 'deny')
+})
+
+t.test('her refusals hold, and an officer whom any of them names copies nothing', async (t) => {
+  const { world, officer, auditor, copies } = scene()
+  world.direct([ALLOWING])
+  world.direct([ruleOf('deny', { labels: levels('V') })])
+  t.equal(copies(officer), 1)
+  world.direct([ruleOf('deny', { actors: [person(officer)], purposes: ['HRESCH'] })])
+  t.equal(copies(officer), 'deny')
+  t.equal(copies(auditor), 1)
+})
+
+t.test('an account that is merged with a claimed one needs her permission too', async (t) => {
+  const { world, subject, officer, copies } = scene()
+  const pair = { from: subject, into: world.patient.account }
+  t.equal(world.send(world.hospital, 'identity', 'merge', pair).code, 'OK')
+  t.equal(copies(officer, { subject }), 'deny')
+})
+
+t.test("the note of a printout opens no record, and is an officer's alone", async (t) => {
+  const { subject, officer, others, copies } = scene()
+  const [clerk, administrator] = others
+  for (const kind of ['trail', 'card']) {
+    const note = { subject, localPurpose: copyPurposeId(kind) }
+    const outcomes = [officer, administrator, clerk].map((actor) => copies(actor, note))
+    t.strictSame(outcomes, [0, 0, 'deny'])
+  }
+})
+
+t.test('a copy reaches format 1 records, and no released protocol has the rule', async (t) => {
+  const { world, subject, officer } = scene()
+  const sources = sourcesAt(world.reader, world.timeMs)
+  const use = { ...COPY, subject, requester: officer.account, action: 'read', capacity: 'self' }
+  for (const each of [use, { ...use, localPurpose: null, isFormatOne: true }]) {
+    t.ok(isAuthority(decideUse(sources, each)))
+    t.notOk(isAuthority(decideUse({ ...sources, protocol: 4 }, each)))
+  }
+})
