@@ -81,18 +81,24 @@ export class Stele {
     return nodes
   }
 
-  /** Starts a server on released data, and kills it in the middle of filling a table of its index. */
-  async killWhileIndexing(command: string, config: string, table: string): Promise<void> {
+  /**
+   * Starts a server on released data, and kills it in the middle of filling each of these tables of
+   * its indexes. They fill side by side, so the kills come in the order in which they begin.
+   */
+  async killWhileIndexing(command: string, config: string, ...tables: string[]): Promise<void> {
     const preload = `--import=${new URL('die-at-write.js', import.meta.url)}`
     const flags = `${process.env['STELE_NODE_FLAGS']} ${preload}`
-    const env = { ...process.env, STELE_NODE_FLAGS: flags, COMPAT_FATAL_TABLE: table }
+    const env = { ...process.env, STELE_NODE_FLAGS: flags, COMPAT_FATAL_TABLES: tables.join() }
     const options = { cwd: this.#folder, timeout: WAIT_MS_MAX, env }
-    await new Promise<void>((resolve, reject) => {
-      execFile(this.#launcher, [command, '--config', config], options, (error, _, log) => {
-        if (error?.signal === 'SIGKILL') resolve()
-        else reject(new Error(`stele ${command} did not fill ${table}:\n${log}`))
+    const killedAt = await new Promise<string>((resolve, reject) => {
+      execFile(this.#launcher, [command, '--config', config], options, (error, output, log) => {
+        const table = output.split('\n').at(-1)!
+        if (error?.signal === 'SIGKILL' && tables.includes(table)) resolve(table)
+        else reject(new Error(`stele ${command} did not fill ${tables.join(' or ')}:\n${log}`))
       })
     })
+    const left = tables.filter((each) => each !== killedAt)
+    if (left.length > 0) await this.killWhileIndexing(command, config, ...left)
   }
 
   /** Stops these processes, or all that this object started. Throws unless all exit with 0. */

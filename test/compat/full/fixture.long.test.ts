@@ -14,8 +14,7 @@ t.test("today's code reads a network of 4deff9f4", TIMEOUT, async (t) => {
     // Two nodes, because a chart opens with the shares of any three.
     await stele.killWhileIndexing('start', `${MEMBERS[0]}/config.yaml`, 'packs')
     await stele.killWhileIndexing('start', `${MEMBERS[1]}/config.yaml`, 'held')
-    await stele.killWhileIndexing('custodian', `${MEMBERS[0]}/custodian.yaml`, 'rows')
-    await stele.killWhileIndexing('custodian', `${MEMBERS[0]}/custodian.yaml`, 'held')
+    await stele.killWhileIndexing('custodian', `${MEMBERS[0]}/custodian.yaml`, 'rows', 'held')
   })
   await t.test('it switches to the newest protocol, and its systems keep working', TIMEOUT, (t) =>
     switchProtocol(t, fixture),
