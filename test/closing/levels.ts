@@ -296,7 +296,15 @@ export async function playLevelCases(t, scene) {
     await check(her, title in STORED_CASES)
     if (next) later.push([title, () => next().then(() => check(her))])
   }
-  const cases = Object.entries({ ...CASES, ...STORED_CASES })
-  await Promise.all(cases.map((each) => t.resolves(play(each), each[0])))
+  // The scan after the custodian's start may close a stored case before it was seen open.
+  const playUntilOpen = (each) =>
+    eventually(
+      () => play(each),
+      () => true,
+    )
+  await Promise.all([
+    ...Object.entries(CASES).map((each) => t.resolves(play(each), each[0])),
+    ...Object.entries(STORED_CASES).map((each) => t.resolves(playUntilOpen(each), each[0])),
+  ])
   return (t) => Promise.all(later.map(([title, step]) => t.resolves(step(), title)))
 }

@@ -49,7 +49,8 @@ await t.test(`${plans.length} cases of seed ${seed}`, LONG, async (t) => {
     })
     await afterRecovery?.(t)
     for (const { plan, faults } of stories) {
-      if (t.ok(faults.length === 0, plan.title, { diagnostic: false })) continue
+      const title = [plan.title, ...faults.slice(0, 1)].join(': ').replaceAll(/\s+/g, ' ')
+      if (t.ok(faults.length === 0, title, { diagnostic: false })) continue
       // A carriage return, as in an HL7 acknowledgement, would end tap's output.
       for (const fault of faults) t.comment(fault.replaceAll('\r', ' '))
       t.comment(`repeat with STELE_TEST_SEED=${seed} STELE_MARKER_ONLY=${plan.index}`)

@@ -21,9 +21,12 @@ import { Sightings, wordsIn } from './words.ts'
 
 const valueBytesMax = 0xffff_ffff
 
-/** Key files, locks, cursors, and indexes of ids and versions. They are searched as they are. */
+/**
+ * Key files, locks, cursors, and indexes of ids and versions. They are searched as they are.
+ * One that is being replaced also exists for a moment with the ending `.new`.
+ */
 const WITHOUT_CONTENT =
-  /^(?:key\.json|lock(?:\.pid)?|erasures|cursor|dealings|links|recovery|compactions-\d+|(?:progress|terms)\.db(?:-\w+)?)$/
+  /^(?:key\.json|lock(?:\.pid)?|erasures|cursor|dealings|links|recovery|compactions-\d+|(?:progress|terms)\.db(?:-\w+)?)(?:\.new)?$/
 
 /** The custodian compresses its backup copies. */
 function inflated(bytes) {
