@@ -17,8 +17,11 @@ import { Sightings, wordOf } from './words.ts'
 const CASES_AT_ONCE = 50
 /** A doctor may have 32 emergencies without a review, and a case declares up to two. */
 const CASES_PER_DOCTOR = 12
-/** The hospital's erasure waits for 20 seconds, and so may that of an original after it. */
-const DESTRUCTION_MS_MAX = 60_000
+/**
+ * Only ends a hang. The hospital's erasure waits for 20 seconds, and so may that of an original
+ * after it. The custodian waits a minute more before it tries a failed chart again.
+ */
+const DESTRUCTION_MS_MAX = 240_000
 /** For a reader of hospital 2 that need not get the controls. */
 const PARTIAL_READER = { party: 'hospital', shows: () => false }
 
