@@ -24,13 +24,13 @@ export function failureOf(error: unknown): Record<string, string | undefined> {
   return { code, ...Object.fromEntries(fields) }
 }
 
-/** Under protocol 1 the contract only says that it does not know the call. */
+/** Under an older protocol the contract only says that it does not know the call. */
 export function explainMissingVote(cause: unknown): never {
   if (resultOf(cause) !== 'CALL_UNKNOWN') throw cause
   throw new SteleError({
     code: 'UPGRADE_VOTE_MISSING',
     message:
-      'this network has not switched to charts yet; its members must vote with `stele member upgrade`',
+      'this network has not switched to a protocol with this call yet; its members must vote with `stele member upgrade`',
     cause,
   })
 }

@@ -61,7 +61,12 @@ export class Wards {
       throw invalid('tagKey', `must be ${TAG_LIMITS.keyBytes} bytes`)
     if (before === undefined && this.#wards.size >= WARD_LIMITS.wardsMax)
       throw invalid('account', `must be one of at most ${WARD_LIMITS.wardsMax}`)
-    this.#wards.set(id, { ...before, ...ward, label: checkLabel(ward.label), ...(tagKey && { tagKey }) })
+    this.#wards.set(id, {
+      ...before,
+      ...ward,
+      label: checkLabel(ward.label),
+      ...(tagKey && { tagKey }),
+    })
     if (tagKey === undefined) return
     if (before?.tagKey === undefined || !equalBytes(before.tagKey, tagKey))
       this.#dictionaries.set(id, createTagDictionary(tagKey))

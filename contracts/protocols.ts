@@ -26,6 +26,7 @@ import { emergencyV3 } from './emergency/version-3.ts'
 import { features, featuresV2, featuresV3 } from './features/contract.ts'
 import { guardians } from './guardians/contract.ts'
 import { guardiansV2 } from './guardians/version-2.ts'
+import { guardiansV3 } from './guardians/version-3.ts'
 import { adoptConfirmedAccounts } from './identity/read-back-upgrade.ts'
 import { identityV2 } from './identity/version-2.ts'
 import { identityV3 } from './identity/version-3.ts'
@@ -94,6 +95,7 @@ const FIFTH: readonly Contract[] = [
   consentV5,
   emergencyV3,
   featuresV3,
+  guardiansV3,
   identityV5,
   searchV3,
 ]

@@ -11,6 +11,15 @@ export const petitionKey = (petition: Uint8Array): Uint8Array =>
 export const keyChangeKey = (account: Uint8Array): Uint8Array =>
   concatBytes(Uint8Array.of(10, 3), account)
 
+export const nominationKey = (nomination: Uint8Array): Uint8Array =>
+  concatBytes(Uint8Array.of(10, 5), nomination)
+
+export const appointmentKey = (subject: Uint8Array, representative: Uint8Array): Uint8Array =>
+  concatBytes(Uint8Array.of(10, 6), subject, representative)
+
+export const openCircleKey = (subject: Uint8Array): Uint8Array =>
+  concatBytes(Uint8Array.of(10, 7), subject)
+
 /** A row of the `consent` contract, which a patient reads when reviewing a change of keys. */
 export const earlierDirectiveKey = (id: Uint8Array, version: number): Uint8Array =>
   concatBytes(Uint8Array.of(3, 8), id, u32Bytes(version))

@@ -55,6 +55,9 @@ export const NAMES_PROTOCOL = 5
 /** The first protocol in which an emergency finds a patient by her name and birth date. */
 export const NAME_SEARCH_PROTOCOL = 5
 
+/** The first protocol in which staff appoint representatives, and an appointment has a level. */
+export const FAMILY_PROTOCOL = 5
+
 /** From protocol 5, a proposal of a protocol with this height switches after its deciding vote. */
 export const AFTER_DECIDING_VOTE = 0n
 

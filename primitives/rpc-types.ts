@@ -996,6 +996,8 @@ export interface RpcFinding {
 export interface RpcPetitionList {
   /** petitions, newest first */
   readonly items: readonly string[]
+  /** requests by staff to appoint a representative */
+  readonly nominations?: readonly string[]
   /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }

@@ -1,5 +1,5 @@
 /** `stele representative`: a parent or legal representative acts for a patient under their own key. */
-import { InvalidArgumentError } from 'commander'
+import { InvalidArgumentError, Option } from 'commander'
 import type { Command } from 'commander'
 import {
   appointRepresentativeEverywhere,
@@ -11,6 +11,7 @@ import { attempt } from '../../client/charts/own-accounts.ts'
 import type { Client } from '../../client/create-client.ts'
 import { resultOf } from '../../client/failed-call.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import { APPOINTMENT_LEVELS, type AppointmentLevel } from '../../primitives/calls/guardians.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { signingAs } from '../support/command-options.ts'
 import { personOptions } from '../support/network-options.ts'
@@ -51,6 +52,12 @@ export function register(program: Command): void {
     .description('let a person read your chart and write consents for you, at all your hospitals')
     .argument('<person>', 'their account ids joined by commas, or a name of the context')
     .option('--until <date>', 'the day on which it ends, as YYYY-MM-DD (default: no end)', day)
+    .addOption(
+      new Option(
+        '--level <code>',
+        'the highest level that they can read and share (default: as before, else V)',
+      ).choices(APPOINTMENT_LEVELS),
+    )
     .option('--allow-linking', 'let one account of theirs serve at several of your hospitals')
     .addHelpText('after', APPOINT_HELP)
     .action(appoint)
@@ -88,7 +95,11 @@ function day(text: string): number {
 
 function appoint(
   text: string,
-  options: PersonOptions & { readonly until?: number; readonly allowLinking?: boolean },
+  options: PersonOptions & {
+    readonly until?: number
+    readonly level?: AppointmentLevel
+    readonly allowLinking?: boolean
+  },
   command: Command,
 ): Promise<void> {
   return withWallet(command, async (person) => {
@@ -96,7 +107,11 @@ function appoint(
     const outcomes = await appointRepresentativeEverywhere(
       client,
       wallet,
-      { representative: accountsOf(person, text, options), untilMs: options.until },
+      {
+        representative: accountsOf(person, text, options),
+        untilMs: options.until,
+        level: options.level,
+      },
       { relation: only, allowLinking: options.allowLinking },
     )
     const result = (account: Uint8Array): string => `appointed ${shortId(account)}`

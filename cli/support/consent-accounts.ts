@@ -57,11 +57,13 @@ export const forOption = (command: Command): Command =>
   )
 
 export function ownAccountsOf(wallet: Wallet): ConsentAccount[] {
-  return wallet.relations.flatMap(({ index: relation, member, account: patient, tagKey, acting }) => {
-    if (patient === undefined || acting) return []
-    const tags = tagKey && wallet.tags(relation)
-    return [{ relation, member, patient, account: wallet.account(relation), tags }]
-  })
+  return wallet.relations.flatMap(
+    ({ index: relation, member, account: patient, tagKey, acting }) => {
+      if (patient === undefined || acting) return []
+      const tags = tagKey && wallet.tags(relation)
+      return [{ relation, member, patient, account: wallet.account(relation), tags }]
+    },
+  )
 }
 
 /** The accounts that `text` names, and all accounts of that person. Throws `USAGE_NAME_*`. */

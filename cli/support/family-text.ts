@@ -9,6 +9,7 @@ const AIMS = {
   recovery: 'new keys for the account',
   takeover: 'a takeover by the guardians',
   handover: "a hand-over to the patient's new keys",
+  appointment: 'a representative whom staff have invited',
 } as const
 
 export const shortId = (id: Uint8Array): string => toHex(id).slice(0, 12)
@@ -33,10 +34,15 @@ function stateText({ aim, state, approvals, needed, readyMs, untilMs }: Petition
 }
 
 export function petitionText(petition: PetitionView): string {
-  const { id, aim, by, approvals, fingerprint } = petition
+  const { id, aim, by, approvals, fingerprint, appointment } = petition
   return [
     `request ${shortId(id)} for ${AIMS[aim]}: ${stateText(petition)}`,
-    `  approved by ${by}: ${approvals.map(shortId).join(', ')}`,
+    `  approved by ${by}: ${approvals.map(shortId).join(', ') || 'none yet'}`,
+    ...(appointment === null
+      ? []
+      : [
+          `  representative: ${shortId(appointment.representative)}, up to level ${appointment.level}`,
+        ]),
     ...(fingerprint === null ? [] : [`  fingerprint of the new keys: ${fingerprint}`]),
   ].join('\n')
 }
@@ -46,13 +52,17 @@ export function familyText(family: FamilyView): string {
   const guardians = circle && [
     `guardians: any ${circle.threshold} of ${circle.guardians.map(shortId).join(', ')}`,
     `  access after ${durationText(Number(circle.accessDelayMs))}, up to level ${circle.confidentialityMax}; recovery after ${durationText(Number(circle.recoveryDelayMs))}`,
+    family.barsOfficers
+      ? "  the hospital's officers are barred"
+      : '  two officers of the hospital can also start a recovery, which a guardian can veto',
   ]
   return [
     `account ${toHex(subject)}`,
     ...(guardians ?? ['no guardians, so two officers of the hospital can start a recovery']),
-    ...representatives.map(({ account, until, successor }) => {
+    ...representatives.map(({ account, until, successor, level, byStaff }) => {
       const end = until === NO_END ? '' : `, until ${timeText(Number(until))}`
-      return `representative: ${shortId(account)}${successor ? ', by takeover' : end}`
+      const terms = `${byStaff ? ', appointed by staff' : ''}${level === 'V' ? '' : `, up to level ${level}`}`
+      return `representative: ${shortId(account)}${successor ? ', by takeover' : end}${terms}`
     }),
     ...(attested ? ['the hospital attests death or incapacity'] : []),
     ...(petitions.some(({ open }) => open) ? [] : ['no open requests']),

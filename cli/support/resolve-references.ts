@@ -84,8 +84,10 @@ async function relationOf(reference: Reference, lookup: Lookup): Promise<number>
   const { wallet } = await unlockWallet(lookup.options as PersonOptions)
   const atMember = wallet.relations.filter((relation) => relation.member === member)
   const own = atMember.filter(({ acting }) => !acting)
-  const matches = (own.length > 0 ? own : atMember)
-    .map(({ index }) => ({ id: String(index), label: `account at ${reference.text}` }))
+  const matches = (own.length > 0 ? own : atMember).map(({ index }) => ({
+    id: String(index),
+    label: `account at ${reference.text}`,
+  }))
   return Number(onlyMatch(reference, matches, '`stele wallet show` lists your accounts').id)
 }
 

@@ -12,7 +12,7 @@ import type { Wallet } from '../wallet.ts'
 import { getFamily } from './get-family.ts'
 import type { FamilyView } from './get-family.ts'
 import { appointRepresentative, nameGuardians, vetoPetitions } from './guardians.ts'
-import type { GuardianChoices } from './guardians.ts'
+import type { AppointmentTerms, GuardianChoices } from './guardians.ts'
 
 export interface FamilyEverywhereOptions extends Retrying {
   /** Only this account of the wallet. */
@@ -73,12 +73,17 @@ export async function nameGuardiansEverywhere(
   choices: (Omit<GuardianChoices, 'guardians'> & { guardians: readonly PersonAccounts[] }) | null,
   options: LinkingOptions = {},
 ): Promise<FamilyOutcome<readonly Uint8Array[]>[]> {
-  const { own, serving } = await plan(client, wallet, choices?.guardians ?? [], options)
+  const { own, serving, families } = await plan(client, wallet, choices?.guardians ?? [], options)
   return atEach(own, options, async ({ account }, at) => {
     const guardians = serving[at]!
+    // An account that gets its first guardians takes over her bar from the others.
+    const inheritsBar =
+      families.get(own[at]!)?.circle === null &&
+      [...families.values()].some((each) => each.barsOfficers)
+    const barsOfficers = choices?.barsOfficers ?? (inheritsBar ? true : undefined)
     await nameGuardians(
       client,
-      choices && { ...choices, guardians },
+      choices && { ...choices, guardians, barsOfficers },
       signedOf({ ...options, account }),
     )
     return guardians
@@ -89,12 +94,12 @@ export async function nameGuardiansEverywhere(
 export async function appointRepresentativeEverywhere(
   client: Client,
   wallet: Wallet,
-  { representative, untilMs }: { representative: PersonAccounts; untilMs?: number | undefined },
+  { representative, ...terms }: AppointmentTerms & { representative: PersonAccounts },
   options: LinkingOptions = {},
 ): Promise<FamilyOutcome<Uint8Array>[]> {
   const { own, serving } = await plan(client, wallet, [representative], options)
   return atEach(own, options, async ({ account }, at) => {
-    const input = { representative: serving[at]![0]!, untilMs }
+    const input = { ...terms, representative: serving[at]![0]! }
     await appointRepresentative(client, input, signedOf({ ...options, account }))
     return input.representative
   })
@@ -122,7 +127,11 @@ async function plan(
   wallet: Wallet,
   people: readonly PersonAccounts[],
   options: LinkingOptions,
-): Promise<{ readonly own: Own[]; readonly serving: Uint8Array[][] }> {
+): Promise<{
+  readonly own: Own[]
+  readonly serving: Uint8Array[][]
+  readonly families: Map<Own, FamilyView>
+}> {
   const all = await ownAccounts(client, wallet, { ...options, withoutErased: true })
   const own = chosenOf(all, options)
   if (people.some(({ length }) => length === 0)) {
@@ -133,10 +142,12 @@ async function plan(
     ...options,
     account: (own.find(({ error }) => !error) ?? own[0]!).account,
   })
+  const families = new Map<Own, FamilyView>()
   const servingAt = new Map<Own, Uint8Array[]>()
   for (const each of people.length === 0 ? [] : all.filter(({ error }) => !error)) {
     const family = await getFamily(client, signedOf({ ...options, account: each.account }))
     const representatives = family.representatives.map(({ account }) => account)
+    families.set(each, family)
     servingAt.set(each, [...(family.circle?.guardians ?? []), ...representatives])
   }
   const serving = own.map((): Uint8Array[] => [])
@@ -155,5 +166,5 @@ async function plan(
       throw clientError('CLIENT_ACCOUNTS_LINKED', { details: { account: toHex(accounts[0]!) } })
     assigned.accounts.forEach((account, at) => serving[at]!.push(account))
   }
-  return { own, serving }
+  return { own, serving, families }
 }

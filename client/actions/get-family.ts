@@ -1,6 +1,13 @@
 /** Reads who may act for a patient, and what they have asked for, with state proofs. */
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import {
+  appointmentRow,
+  nominationRow,
+  STOPPED_EPOCH,
+  UNLIMITED,
+} from '../../primitives/calls/appointments.ts'
+import type { Appointment, Nomination } from '../../primitives/calls/appointments.ts'
+import {
   actingRepresentatives,
   familyRow,
   NO_FAMILY,
@@ -20,16 +27,19 @@ import type {
 import { decode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
 import {
+  appointmentKey,
   FAMILY_LIST_LIMITS,
   familyKey,
   isOpenPetition,
+  nominationKey,
+  openCircleKey,
   petitionKey,
 } from '../../primitives/family-rows.ts'
 import { provenAccount, signedOf } from '../charts/sources.ts'
 import { withTransport } from '../create-client.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
-import { fingerprintOf } from '../family/fingerprint.ts'
+import { fingerprintOf, type PublicKeys } from '../family/fingerprint.ts'
 import { bytesOf } from '../hex.ts'
 import { unlessSilent } from '../transports/silence.ts'
 import { getStateProof } from './get-state-proof.ts'
@@ -40,7 +50,11 @@ const OTHER_NODE_MS = 3_000
 export interface PetitionView {
   readonly id: Uint8Array
   readonly subject: Uint8Array
-  readonly aim: PetitionAim['kind']
+  readonly aim: PetitionAim['kind'] | 'appointment'
+  /** Whom staff ask to appoint. */
+  readonly appointment: Nomination['aim']['value'] | null
+  /** The new keys, in a recovery or hand-over. */
+  readonly keys: PublicKeys | null
   /** Of the new keys, in a recovery or hand-over. Compare it with the patient before approving. */
   readonly fingerprint: string | null
   readonly state: PetitionState
@@ -56,11 +70,15 @@ export interface PetitionView {
   readonly untilMs: number
 }
 
+export type RepresentativeView = Representative & Pick<Appointment, 'level' | 'byStaff'>
+
 export interface FamilyView {
   readonly subject: Uint8Array
   readonly circle: Circle | null
+  /** Officers can neither recover the account nor appoint, because she leaves that to her guardians. */
+  readonly barsOfficers: boolean
   /** Those who can act now. */
-  readonly representatives: readonly Representative[]
+  readonly representatives: readonly RepresentativeView[]
   /** The patient's institution attests death or incapacity. */
   readonly attested: boolean
   readonly officersBarredUntilMs: number
@@ -88,9 +106,12 @@ export async function getFamily(
   const subject = options.subject ?? client.signer(options.account).id
   const params = { subject: toHex(subject), consistency: 'linearizable' } as const
   const ask = async (asked: Client, limits = {}): Promise<[string, Client][]> => {
-    const { items } = await asked.callSigned('family_petitions', params, { ...signed, ...limits })
+    const { items, nominations = [] } = await asked.callSigned('family_petitions', params, {
+      ...signed,
+      ...limits,
+    })
     const { openMax, closedMax } = FAMILY_LIST_LIMITS
-    return items.slice(0, openMax + closedMax).map((id) => [id, asked])
+    return [...items, ...nominations].slice(0, openMax + closedMax).map((id) => [id, asked])
   }
   const askOther = (asked: Client): ReturnType<typeof ask> =>
     unlessSilent(
@@ -123,7 +144,7 @@ export async function getFamily(
     // A family row that is older than a petition must not make it look void.
     .map(({ id, row }) => petitionView(id, row, notBefore(family, row), nowMs))
     .sort((a, b) => b.startedMs - a.startedMs)
-  return { ...familyView(subject, family, nowMs), petitions }
+  return { ...(await familyView(client, subject, { family, nowMs }, signed)), petitions }
 }
 
 /** Throws `RPC_NOT_FOUND` for an unknown id, and to a caller who has no part in the petition. */
@@ -157,7 +178,7 @@ export async function listWards(client: Client, options: SignedOptions = {}): Pr
       if (errorCode(error) !== 'RPC_NOT_FOUND') throw error
     })
     if (proven === undefined) continue
-    const view = familyView(subject, proven.family, proven.nowMs)
+    const view = await familyView(client, subject, proven, signed)
     const isGuardian = view.circle?.guardians.some((each) => equalBytes(each, own)) === true
     const isRepresentative = view.representatives.some(({ account }) => equalBytes(account, own))
     if (!isGuardian && !isRepresentative) continue
@@ -178,34 +199,66 @@ async function provenFamily(
   return { family, nowMs: BigInt(Math.max(timeMs, client.nowMs())) }
 }
 
+/** Undefined also if the node refuses the proof, as it does for a table that it does not know yet. */
+async function provenIfShown(
+  client: Client,
+  key: Uint8Array,
+  signed: SignedOptions,
+): Promise<Uint8Array | undefined> {
+  try {
+    return (await getStateProof(client, { key }, signed)).value
+  } catch (error) {
+    if (errorCode(error) !== 'RPC_NOT_FOUND') throw error
+    return undefined
+  }
+}
+
 async function provenPetition(
   client: Client,
   id: Uint8Array,
   signed: SignedOptions,
-): Promise<Petition> {
-  const { value } = await getStateProof(client, { key: petitionKey(id) }, signed)
-  if (value !== undefined) return decode(petitionRow, value)
+): Promise<Petition | Nomination> {
+  const petition = await provenIfShown(client, petitionKey(id), signed)
+  if (petition !== undefined) return decode(petitionRow, petition)
+  const { value } = await getStateProof(client, { key: nominationKey(id) }, signed)
+  if (value !== undefined) return decode(nominationRow, value)
   throw clientError('CLIENT_PETITION_UNKNOWN', { details: { petition: toHex(id) } })
 }
 
-const notBefore = (family: Family, { epoch }: Petition): Family =>
-  epoch > family.epoch ? { ...family, epoch } : family
+const notBefore = (family: Family, { epoch }: Petition | Nomination): Family =>
+  epoch > family.epoch && epoch !== STOPPED_EPOCH ? { ...family, epoch } : family
 
-function familyView(
+async function familyView(
+  client: Client,
   subject: Uint8Array,
-  family: Family,
-  nowMs: bigint,
-): Omit<FamilyView, 'petitions'> {
+  { family, nowMs }: { readonly family: Family; readonly nowMs: bigint },
+  signed: SignedOptions,
+): Promise<Omit<FamilyView, 'petitions'>> {
+  const representatives: RepresentativeView[] = []
+  for (const each of actingRepresentatives(family, nowMs)) {
+    const row = await provenIfShown(client, appointmentKey(subject, each.account), signed)
+    const { level, byStaff } = row === undefined ? UNLIMITED : decode(appointmentRow, row)
+    representatives.push({ ...each, level, byStaff })
+  }
+  const barsOfficers =
+    family.circle !== null &&
+    (await provenIfShown(client, openCircleKey(subject), signed)) === undefined
   return {
     subject,
     circle: family.circle,
-    representatives: actingRepresentatives(family, nowMs),
+    barsOfficers,
+    representatives,
     attested: family.attested,
     officersBarredUntilMs: Number(family.officersBarredUntil),
   }
 }
 
-function petitionView(id: Uint8Array, row: Petition, family: Family, nowMs: bigint): PetitionView {
+function petitionView(
+  id: Uint8Array,
+  row: Petition | Nomination,
+  family: Family,
+  nowMs: bigint,
+): PetitionView {
   const { subject, aim, by, approvals, needed, startedMs, readyMs } = row
   const { approvalMs, accessMs, completionMs } = PETITION_TIMES
   const openMs = aim.kind === 'access' ? accessMs : completionMs
@@ -214,6 +267,8 @@ function petitionView(id: Uint8Array, row: Petition, family: Family, nowMs: bigi
     id,
     subject,
     aim: aim.kind,
+    appointment: aim.kind === 'appointment' ? aim.value : null,
+    keys: 'signKey' in aim.value ? aim.value : null,
     fingerprint: 'signKey' in aim.value ? fingerprintOf(aim.value) : null,
     state,
     open: isOpenPetition(state),

@@ -2,14 +2,14 @@
 import { equalBytes } from '../../primitives/bytes.ts'
 import { NO_END } from '../../primitives/calls/directives.ts'
 import { circle as circleSchema, GUARDIANS_MAX } from '../../primitives/calls/guardians.ts'
-import type { Circle } from '../../primitives/calls/guardians.ts'
+import type { AppointmentLevel, Circle } from '../../primitives/calls/guardians.ts'
 import type { Confidentiality } from '../../primitives/calls/labels.ts'
 import { encode } from '../../primitives/codec.ts'
 import { HOUR_MS } from '../../primitives/time.ts'
 import { sendUnlessWithdrawn, sendUntilAccepted } from '../consent-sequence.ts'
 import type { Client } from '../create-client.ts'
 import { clientError } from '../errors.ts'
-import { sendFamilyCall } from '../family/send.ts'
+import { runsFamilyProtocol, sendFamilyCall } from '../family/send.ts'
 import type { FamilyOptions } from '../family/send.ts'
 import { getFamily } from './get-family.ts'
 import type { ConfirmedReceipt } from './wait-for-receipt.ts'
@@ -24,6 +24,11 @@ export interface GuardianChoices {
   readonly recoveryDelayMs?: number | undefined
   /** The highest level that they can read in an emergency. Default: N. */
   readonly confidentialityMax?: Confidentiality | undefined
+  /**
+   * Keeps officers from recovering the account and from appointing. Default: the choice of the present
+   * guardians, or false without any. Before protocol 5, guardians always bar officers.
+   */
+  readonly barsOfficers?: boolean | undefined
 }
 
 /**
@@ -36,14 +41,28 @@ export async function nameGuardians(
   options: FamilyOptions = {},
 ): Promise<ConfirmedReceipt | undefined> {
   const circle = choices && circleOf(choices)
-  const { circle: before } = await getFamily(client, options)
+  const { circle: before, barsOfficers: wasBarred } = await getFamily(client, options)
   const isSame =
     before === null || circle === null
       ? before === circle
       : equalBytes(encode(circleSchema, before), encode(circleSchema, circle))
-  if (isSame) return undefined
+  const asked = choices?.barsOfficers
+  if (isSame && (asked ?? wasBarred) === wasBarred) return undefined
+  // `name` keeps the choice of the present guardians, and is the only call before protocol 5.
+  const keepsChoice = asked === undefined && before !== null
+  const chooses =
+    circle !== null &&
+    !keepsChoice &&
+    (asked === false || (await runsFamilyProtocol(client, options)))
   return sendUntilAccepted(client, options, (seq, waitMs) =>
-    sendFamilyCall(client, 'name', { seq, circle }, { ...options, waitMs }),
+    chooses
+      ? sendFamilyCall(
+          client,
+          'nameWithChoice',
+          { seq, circle, barsOfficers: asked ?? false },
+          { ...options, waitMs },
+        )
+      : sendFamilyCall(client, 'name', { seq, circle }, { ...options, waitMs }),
   )
 }
 
@@ -78,19 +97,35 @@ export function vetoPetitions(
   return sendFamilyCall(client, 'veto', {}, options)
 }
 
+export interface AppointmentTerms {
+  readonly untilMs?: number | undefined
+  /** The highest level to read and share. Default: the account's earlier level, or V, which is all. */
+  readonly level?: AppointmentLevel | undefined
+}
+
 /**
  * Lets another person act for the signing patient, by default without an end. `untilMs` is on the
  * ledger, so never derive it from a birthday: end a parent's representation with a hand-over.
  */
-export function appointRepresentative(
+export async function appointRepresentative(
   client: Client,
-  { representative, untilMs }: { representative: Uint8Array; untilMs?: number | undefined },
+  { representative, untilMs, level }: AppointmentTerms & { representative: Uint8Array },
   options: FamilyOptions = {},
 ): Promise<ConfirmedReceipt> {
   const until = untilMs === undefined ? NO_END : BigInt(untilMs)
+  // Before protocol 5, every appointment has level V.
+  const setsLevel =
+    level !== undefined && (level !== 'V' || (await runsFamilyProtocol(client, options)))
   // Sent again, it could undo a dismissal that overtook it.
   return sendUnlessWithdrawn(client, options, (seq, waitMs) =>
-    sendFamilyCall(client, 'appoint', { seq, representative, until }, { ...options, waitMs }),
+    setsLevel
+      ? sendFamilyCall(
+          client,
+          'appointUpTo',
+          { seq, representative, until, level },
+          { ...options, waitMs },
+        )
+      : sendFamilyCall(client, 'appoint', { seq, representative, until }, { ...options, waitMs }),
   )
 }
 

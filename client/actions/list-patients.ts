@@ -87,7 +87,11 @@ export async function listPatients(
 }
 
 /** The account of the institution that keeps the charts of the patients whom `enroller` enrolled. */
-async function provenKeeper(client: Client, enroller: number, signed: SignedOptions): Promise<Account> {
+async function provenKeeper(
+  client: Client,
+  enroller: number,
+  signed: SignedOptions,
+): Promise<Account> {
   const keeper = await provenCustodian(client, enroller, signed)
   const members = await provenMembers(client, [keeper], signed)
   return provenAccount(client, members.get(keeper)!.account, signed)

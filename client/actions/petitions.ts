@@ -13,7 +13,7 @@ import { sendFamilyCall } from '../family/send.ts'
 import type { FamilyOptions } from '../family/send.ts'
 import { sleep } from '../platform.ts'
 import { getFamily, getPetition } from './get-family.ts'
-import type { PetitionView } from './get-family.ts'
+import type { FamilyView, PetitionView } from './get-family.ts'
 
 /** While it waits, a client looks this often for a veto. */
 const POLL_MS = { min: 200, max: 30_000 } as const
@@ -40,12 +40,14 @@ export async function startPetition(
       ? { kind: input.aim, value: { signKey: input.keys.signKey, sealKey: input.keys.sealKey } }
       : { kind: input.aim, value: {} }
   const fingerprint = 'keys' in input ? fingerprintOf(input.keys) : null
-  const { petitions } = await getFamily(client, { ...signedOf(options), subject })
-  const same = petitions.filter((each) => each.aim === aim.kind && each.fingerprint === fingerprint)
+  const family = await getFamily(client, { ...signedOf(options), subject })
+  const same = family.petitions.filter(
+    (each) => each.aim === aim.kind && each.fingerprint === fingerprint,
+  )
   // A completed recovery counts, because these keys have the account already.
   const done = fingerprint === null ? undefined : same.find(({ state }) => state === 'completed')
   // Everyone picks the same of two that were started at once: the furthest, then the oldest.
-  const open = same.filter((each) => each.open)
+  const open = same.filter((each) => each.open && isOwnSide(client, family, each, options))
   const earlier = open.find(({ readyMs }) => readyMs !== null) ?? open.at(-1)
   if (earlier !== undefined) return join(client, earlier, options)
   if (done !== undefined) return done
@@ -65,7 +67,43 @@ export async function approvePetition(
   const found = await getPetition(client, petition, options)
   if (found.fingerprint !== null && found.fingerprint !== parseFingerprint(fingerprint))
     throw clientError('CLIENT_FINGERPRINT_DIFFERS', { details: { petition: toHex(petition) } })
+  const { subject, aim, keys, open } = found
+  if (aim === 'recovery' && keys !== null && open) {
+    const family = await getFamily(client, { ...signedOf(options), subject })
+    if (!isOwnSide(client, family, found, options))
+      return startPetition(client, { subject, aim, keys }, options)
+  }
   return join(client, found, options)
+}
+
+/** Where both guardians and officers can recover an account, each group has a petition of its own. */
+function isOwnSide(
+  client: Client,
+  { circle, barsOfficers }: FamilyView,
+  { aim, by }: PetitionView,
+  options: SignedOptions,
+): boolean {
+  if (aim !== 'recovery' || circle === null || barsOfficers) return true
+  const own = client.signer(options.account).id
+  const isGuardian = circle.guardians.some((each) => equalBytes(each, own))
+  return by === (isGuardian ? 'guardians' : 'officers')
+}
+
+/**
+ * Voids one request by officers, as a guardian, an officer or the institution. It fails with
+ * `PETITION_CLOSED` if the request has taken effect.
+ */
+export async function stopPetition(
+  client: Client,
+  petition: Uint8Array,
+  options: FamilyOptions = {},
+): Promise<void> {
+  try {
+    await sendFamilyCall(client, 'stop', { petition }, options)
+  } catch (error) {
+    if (resultOf(error) !== 'PETITION_CLOSED') throw error
+    if ((await getPetition(client, petition, options)).state === 'completed') throw error
+  }
 }
 
 async function join(
@@ -99,7 +137,7 @@ export async function waitForPetition(
 }
 
 /**
- * Carries out a recovery, takeover or hand-over after its delay, and with `wait` waits for that.
+ * Carries out a request after its delay, and with `wait` waits for that.
  * Any account can, but only those who may see the petition can wait. Access needs no completion,
  * so for it this only checks or waits. Throws `CLIENT_PETITION_NOT_READY`.
  */

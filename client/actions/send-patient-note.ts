@@ -20,7 +20,9 @@ export interface PatientNoteInput {
   /** For a consent that was written for a patient. Her institution must sign that note. */
   readonly patient?: Uint8Array | undefined
   /** Takes the place of `note_put`, for a representative who sends the note through her institution. */
-  readonly relay?: ((params: { note: string }) => Promise<{ stored: boolean; sequence: number }>) | undefined
+  readonly relay?:
+    | ((params: { note: string }) => Promise<{ stored: boolean; sequence: number }>)
+    | undefined
 }
 
 /** Replaces an earlier note of the consent. Throws `NOTE_REFUSED` and `NOTE_TOO_FEW_COPIES`. */

@@ -1,5 +1,6 @@
 /** Sends a call of the `guardians` contract, and waits until it is final. */
 import type { CallArgs, CallName } from '../../primitives/calls/index.ts'
+import { FAMILY_PROTOCOL, runsProtocol } from '../../primitives/protocol.ts'
 import { sendAndWait } from '../actions/wait-for-receipt.ts'
 import type { ConfirmedReceipt } from '../actions/wait-for-receipt.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
@@ -21,4 +22,10 @@ export function sendFamilyCall<N extends CallName<'guardians'>>(
   return sendAndWait(client, { contract: 'guardians', call, args }, sending).catch(
     explainMissingVote,
   )
+}
+
+/** Whether the network has levels of appointment, and the choice about officers. */
+export async function runsFamilyProtocol(client: Client, options: SignedOptions): Promise<boolean> {
+  const membership = await client.call('cluster_membership', {}, options)
+  return runsProtocol(membership, FAMILY_PROTOCOL)
 }

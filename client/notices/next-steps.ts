@@ -7,7 +7,7 @@ import type { Notice } from './notice.ts'
 /** `check` asks a patient to look at the audit trail, the consents or the erasures. */
 export type NoticeStep = 'veto' | 'approve' | 'complete' | 'read' | 'review' | 'check' | 'answer'
 
-type Approval = Extract<Notice, { kind: 'guardians.approved' }>
+type Approval = Extract<Notice, { kind: 'guardians.approved' | 'guardians.nominated' }>
 
 const VOIDING = new Set([
   'guardians.vetoed',
@@ -22,9 +22,19 @@ export function nextSteps(notices: readonly Notice[], nowMs: number): Map<Notice
   const groups = groupBy(notices, ({ account, subject }) => toHex(account) + toHex(subject))
   for (const group of groups.values()) {
     const voidedAt = group.findLastIndex(({ kind, disputed }) => VOIDING.has(kind) && !disputed)
-    const approvals = group.slice(voidedAt + 1).filter((each) => each.kind === 'guardians.approved')
+    const approvals = group
+      .slice(voidedAt + 1)
+      .filter((each) => each.kind === 'guardians.approved' || each.kind === 'guardians.nominated')
+    const closed = new Set(
+      group.flatMap(({ kind, event, disputed }) =>
+        (kind === 'guardians.stopped' || kind === 'guardians.installed') && !disputed
+          ? [toHex(event.petition)]
+          : [],
+      ),
+    )
     for (const ofOne of groupBy(approvals, ({ event }) => toHex(event.petition)).values()) {
       const newest = ofOne.findLast(({ disputed }) => !disputed) ?? ofOne.at(-1)!
+      if (closed.has(toHex(newest.event.petition))) continue
       const step = petitionStep(newest, ofOne, nowMs)
       if (step !== undefined) steps.set(newest, step)
     }
@@ -91,7 +101,9 @@ function petitionStep(
       : Number(readyMs + (aim === 'access' ? accessMs : completionMs))
   if (nowMs >= endMs) return undefined
   if (equalBytes(account, subject)) return 'veto'
-  if (all.some(({ event }) => equalBytes(event.approver, account))) {
+  const own = all.filter(({ event }) => equalBytes(event.approver, account))
+  // An invitation is no approval, but at an unclaimed account the inviter cannot give one.
+  if (own.some(({ event }) => event.approvals > 0 || event.needed === 1)) {
     if (readyMs === null) return undefined
     return aim === 'access' ? 'read' : 'complete'
   }

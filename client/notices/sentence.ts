@@ -17,11 +17,25 @@ const timeWords = (ms: bigint): string =>
     ? 'further notice'
     : `${new Date(Number(ms)).toISOString().slice(0, 16).replace('T', ' ')} UTC`
 
+const effectWords = (readyMs: bigint | null): string =>
+  readyMs === null
+    ? 'Nothing happens without more approvals.'
+    : `Without a veto, it can take effect from ${timeWords(readyMs)}.`
+
 /** The accounts that the sentence names, besides the patient. */
 export function peopleOf({ event }: Notice): Uint8Array[] {
-  const fields = ['clinician', 'reviewer', 'approver', 'representative', 'author']
+  const fields = [
+    'clinician',
+    'reviewer',
+    'approver',
+    'representative',
+    'author',
+    'actor',
+    'invitedBy',
+    'approvers',
+  ]
   return Object.entries(event).flatMap(([name, id]) =>
-    fields.includes(name) ? [id as Uint8Array] : [],
+    fields.includes(name) ? [id as Uint8Array | Uint8Array[]].flat() : [],
   )
 }
 
@@ -78,12 +92,25 @@ function words(notice: Notice, personAt: RequesterAt | undefined, members?: Memb
         by === 'representative' && needed === 1
           ? 'as a representative'
           : `${approvals} of the ${needed} ${by === 'representative' ? 'representatives' : by} needed`
-      const effect =
-        readyMs === null
-          ? 'Nothing happens without more approvals.'
-          : `Without a veto, it can take effect from ${timeWords(readyMs)}.`
-      return `${who(approver)} approved ${aims[aim]} (${count}). ${effect}`
+      return `${who(approver)} approved ${aims[aim]} (${count}). ${effectWords(readyMs)}`
     }
+    case 'guardians.nominated': {
+      const { approver, representative, level, approvals, needed, readyMs } = event
+      const asked = `${who(representative)} to act for ${patient}, up to level ${level}`
+      if (approvals === 0)
+        return `${who(approver)} invited ${asked}. Nothing happens unless officers approve.`
+      return `${who(approver)} approved the invitation of ${asked} (${approvals} of the ${needed} officers needed). ${effectWords(readyMs)}`
+    }
+    case 'guardians.installed':
+      return `${who(event.representative)} can now act for ${patient}, up to level ${event.level}. The invitation came from ${who(event.invitedBy)} and was approved by ${event.approvers.map(who).join(' and ')}.`
+    case 'guardians.ended':
+      if (equalBytes(event.actor, event.representative))
+        return `${who(event.actor)} resigned as ${their('representative')}.`
+      return `${who(event.actor)} ended the appointment of ${who(event.representative)} as ${their('representative')}.${event.voidsConsents ? ' The consents written under it no longer permit anything.' : ''}`
+    case 'guardians.limited':
+      return `${who(event.actor)} limited ${who(event.representative)} to level ${event.level} as ${their('representative')}. That also limits the consents written under this appointment.`
+    case 'guardians.stopped':
+      return `${who(event.actor)} stopped the officers' request ${short(event.petition)} about ${their('account')}.`
     case 'guardians.completed':
       return `${aims[event.aim]} is complete. ${event.aim === 'takeover' ? 'They now act as representatives.' : 'The old wallet no longer works for it.'}`
     case 'guardians.vetoed':
@@ -104,7 +131,7 @@ function words(notice: Notice, personAt: RequesterAt | undefined, members?: Memb
         event.cause === 'theft'
           ? 'Your earlier consents are paused until you review them, and your refusals hold.'
           : 'Your consents and refusals stay, so check that you know them all.'
-      return `your account lost a key. ${consents}${ended('guardians', event.guardians)}${ended('representatives', event.representatives)}`
+      return `${event.cause === 'handover' ? 'your account was handed over to you' : 'your account lost a key'}. ${consents}${ended('guardians', event.guardians)}${ended('representatives', event.representatives)}`
     }
     case 'guardians.mergeChanged':
       return mergeSentence(

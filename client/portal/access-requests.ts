@@ -40,7 +40,13 @@ export async function listAccessRequests(
   subject?: Uint8Array,
 ): Promise<AccessRequest[]> {
   type Answer = { readonly items: readonly SignedAccessRequest[] }
-  const { items } = await callPortalSigned<Answer>(client, at, 'accessRequest_list', subject ? { subject: toHex(subject) } : {}, { signal })
+  const { items } = await callPortalSigned<Answer>(
+    client,
+    at,
+    'accessRequest_list',
+    subject ? { subject: toHex(subject) } : {},
+    { signal },
+  )
   const signed = items.flatMap((item) => {
     const auth = signatureOf(client, at, item)
     return auth === undefined ? [] : [{ ...item, auth }]

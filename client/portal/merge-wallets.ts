@@ -35,7 +35,14 @@ export function mergeWallets(stored: WalletFile, mine: WalletFile, base?: Wallet
     const relation = places[own.relation]!
     const tags = mergeTags(found, own, before) as Pick<typeof own, keyof Tagged>
     const named = own.holder ?? found?.holder
-    wards.set(account, { label, account, member, relation, ...(named && { holder: named }), ...tags })
+    wards.set(account, {
+      label,
+      account,
+      member,
+      relation,
+      ...(named && { holder: named }),
+      ...tags,
+    })
   }
 
   const isRenamed = base && JSON.stringify(base.holder) !== JSON.stringify(mine.holder)

@@ -13,11 +13,26 @@ import { sensitiveNotices } from '../notices/sensitive.ts'
 export type OwnNotice = Notice & {
   /** The clinician of an emergency. Null for other notices, and if the lookup failed. */
   readonly clinician: Requester | null
+  /** The staff who acted on her account: the inviter first, then those who approved. */
+  readonly staff: readonly Requester[]
   readonly next: NoticeStep | null
   /** Set for an erasure of only the originals, files and drugs of records erased before. */
   readonly isFollowUp?: true
   /** Set for a step of break-glass that opened restricted records of the reader's own. */
   readonly hasOpenedSensitive?: true
+}
+
+/** The accounts that invited, approved, ended, limited or stopped something. */
+function actorsOf({ kind, event }: Notice, all: readonly Notice[]): Uint8Array[] {
+  if (kind === 'guardians.installed') return [event.invitedBy, ...event.approvers]
+  if (kind === 'guardians.completed')
+    return all.flatMap((each) =>
+      each.kind === 'guardians.approved' && equalBytes(each.event.petition, event.petition)
+        ? [each.event.approver]
+        : [],
+    )
+  if ('approver' in event) return [event.approver]
+  return 'actor' in event ? [event.actor] : []
 }
 
 /** Newest first. `isComplete` is false if notices or names may be missing. */
@@ -31,6 +46,7 @@ export async function listOwnNotices(
   const gaps: AuditGap[] = []
   const attempt = attemptInto(gaps, signal)
   const ids = own.flatMap(({ event }) => ('clinician' in event ? [event.clinician] : []))
+  ids.push(...own.flatMap((notice) => actorsOf(notice, own)))
   const personAt = await attempt('requesters', () =>
     loadRequesters(client, ids, attempt, { signal }),
   )
@@ -43,6 +59,9 @@ export async function listOwnNotices(
     return {
       ...notice,
       clinician: clinician ?? null,
+      staff: actorsOf(notice, own)
+        .flatMap((id) => personAt?.(id, timeMs) ?? [])
+        .filter(({ kind }) => kind !== 'patient'),
       next: steps.get(notice) ?? null,
       ...(followUps.has(notice) && { isFollowUp: true as const }),
       ...(sensitive.has(notice) && { hasOpenedSensitive: true as const }),

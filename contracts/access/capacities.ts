@@ -14,6 +14,7 @@ import { memoize } from '../../primitives/memoize.ts'
 import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
 import { openEmergency } from '../emergency/tables.ts'
 import { guardianAccessOf } from '../guardians/access.ts'
+import { appointmentOf } from '../guardians/levels.ts'
 import { representationOf } from '../guardians/read.ts'
 import { accounts } from '../identity/accounts.ts'
 import { groupsOf } from '../identity/groups.ts'
@@ -75,7 +76,8 @@ function familyAccessOf(
   const represents = representationOf(sources.reader, subject, requester, sources.timeMs)
   if (represents !== undefined) {
     const ground = { id: represents.basis, until: represents.until }
-    return { overall: { cause: 'representative', ground }, opens: () => true }
+    const { level } = appointmentOf(sources, subject, requester)
+    return { overall: { cause: 'representative', ground }, opens: isUpTo(level) }
   }
   const access = guardianAccessOf(sources, subject, requester)
   if (access === undefined) return undefined

@@ -26,6 +26,7 @@ import {
 } from '../consent/inherited.ts'
 import { personFacts } from '../consent/person-facts.ts'
 import { consents } from '../consent/tables.ts'
+import { permitCap } from '../guardians/levels.ts'
 import { namesPerson } from '../guardians/oversight.ts'
 import { keyChanges } from '../guardians/tables.ts'
 import { accounts, certifiedValue } from '../identity/accounts.ts'
@@ -222,8 +223,9 @@ function directivesJudge(
     ruleUse(sources, use, directives),
     sources,
   )
-  const grounds = directives.map((each) =>
-    mayPermit(each) && !isAuthorInDoubt(sources, each)
+  const caps = directives.map((each) => permitCap(sources, each))
+  const grounds = directives.map((each, position) =>
+    mayPermit(each) && caps[position] !== null && !isAuthorInDoubt(sources, each)
       ? { id: each.id, until: each.terms.rules[0]!.until }
       : undefined,
   )
@@ -247,6 +249,8 @@ function directivesJudge(
     }
     for (const [position, ruling] of perItem[0]!.entries()) {
       if (ruling.effect !== 'permit' || grounds[position] === undefined) continue
+      const cap = caps[position]!
+      if (cap !== 'V' && items !== undefined && !items.every(isUpTo(cap))) continue
       if (items !== undefined && limit?.(directives[position]!, items) === false) continue
       if (perItem.every((rulings) => rulings[position]!.effect === 'permit'))
         return verdicts[position]!(ruling.rule)

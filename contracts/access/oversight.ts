@@ -4,8 +4,9 @@ import { ROLES } from '../../primitives/calls/attributes.ts'
 import { localPurposeId } from '../../primitives/calls/directives.ts'
 import { isCustodyPurpose, OVERSIGHT } from '../../primitives/calls/oversight.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
-import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
+import { AUTHORITY_PROTOCOL, FAMILY_PROTOCOL } from '../../primitives/protocol.ts'
 import { certifiedValue } from '../identity/accounts.ts'
+import { isPrivacyOfficerOf } from '../identity/officers.ts'
 import { takesPart } from '../membership/members.ts'
 import type { Judgement } from './capacities.ts'
 import { NOT_FOUND, type UseSources } from './verdict.ts'
@@ -33,7 +34,8 @@ export function asOverseer(
     member === custodian &&
     isCustodyPurpose(purpose) &&
     takesPart(reader, member) &&
-    certifiedValue(reader, requester, 'role', member, timeMs) === ROLES['privacy-officer']
+    (certifiedValue(reader, requester, 'role', member, timeMs) === ROLES['privacy-officer'] ||
+      (protocol >= FAMILY_PROTOCOL && isPrivacyOfficerOf(reader, requester, member, timeMs)))
   if (!isOversight) return undefined
   const overall = { cause: 'read-back', ground: { id: subject, until: undefined } } as const
   return { overall, policyVersion: null, on: () => NOT_FOUND }

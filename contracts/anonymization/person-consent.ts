@@ -11,6 +11,7 @@ import { keptRefusals } from '../consent/inherited.ts'
 import { isBoundBy } from '../consent/limits.ts'
 import { personFacts } from '../consent/person-facts.ts'
 import { consents, earlierTerms } from '../consent/tables.ts'
+import { appointmentOf, permitCap } from '../guardians/levels.ts'
 import { refusedAccounts } from '../guardians/oversight.ts'
 import { keyChanges } from '../guardians/tables.ts'
 import { readAccount, suspensions } from '../identity/accounts.ts'
@@ -122,8 +123,17 @@ function othersOf(reader: Reader, directives: readonly ListedDirective[], use: R
 function mayAuthorExport(reader: Reader, { author, patient, sinceHeight }: ListedDirective, directives: readonly ListedDirective[], use: ReleaseUse): boolean {
   if (equalBytes(author, patient) || protocolAt(reader, use.readAtHeight) < AUTHORITY_PROTOCOL) return true
   if (wasSuspended(reader, author, use) || wasPaused(reader, author, () => sinceHeight, use)) return false
+  if (isAboveCap(reader, { author, patient, sinceHeight }, use)) return false
   const own = [author, ...linkedThen(reader, author, use)]
   return !directives.flatMap((each) => refusedAccounts(each, use.timeMs)).some((named) => own.some((id) => equalBytes(id, named)))
+}
+
+/** Whether the table is above the representative's level. A fall after the author read the consents must not put an honest author in the wrong. */
+function isAboveCap(reader: Reader, written: Parameters<typeof permitCap>[1], { level, readAtHeight, timeMs, isPlanned }: ReleaseUse): boolean {
+  const sources = { reader, protocol: protocolAt(reader, readAtHeight) }
+  if (isPlanned !== true && heldFor(appointmentOf(sources, written.patient, written.author), readAtHeight, timeMs)) return false
+  const cap = permitCap(sources, written)
+  return cap === null || !isWithinConfidentiality(level, cap)
 }
 
 function grantCarries(terms: ConsentTerms, { account, member }: Party, { purpose, level, timeMs }: ReleaseUse): boolean {

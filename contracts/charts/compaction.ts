@@ -14,7 +14,7 @@ import {
 import type { CompactionRow } from '../../primitives/calls/compactions.ts'
 import { ascendBelow, isIdInChart, PACK_LIMITS } from '../../primitives/calls/pack-labels.ts'
 import type { Infer } from '../../primitives/codec.ts'
-import { oversees } from '../guardians/oversight.ts'
+import { overseesAll } from '../guardians/oversight.ts'
 import { accounts } from '../identity/accounts.ts'
 import { takesPart } from '../membership/members.ts'
 import { receiptFault, receiptProofs } from '../records/receipts.ts'
@@ -196,7 +196,7 @@ export const originsRight: ProofRight = {
   allows(reader, pack, { account, kind, member }, nowMs) {
     const subject = reader.get(compactions, pack)?.subject
     if (subject === undefined) return false
-    if (equalBytes(account, subject) || oversees(reader, subject, account, nowMs)) return true
+    if (equalBytes(account, subject) || overseesAll(reader, subject, account, nowMs)) return true
     const keeper = custodianMember(reader, reader.get(accounts, subject)!.member)
     const isStaff = kind === 'auditor' || kind === 'service'
     return isStaff && member === keeper && takesPart(reader, member)

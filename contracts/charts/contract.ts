@@ -1,6 +1,8 @@
 /** The `charts` contract: packs of records, who holds their keys, and what was withdrawn or erased. */
 import { chartsCalls, chartsEvents } from '../../primitives/calls/charts.ts'
+import { FAMILY_PROTOCOL } from '../../primitives/protocol.ts'
 import { accounts } from '../identity/accounts.ts'
+import { isPrivacyOfficerOf } from '../identity/officers.ts'
 import { maySeeSubject } from '../identity/visibility.ts'
 import { call, defineContract, pass } from '../runtime/contract.ts'
 import { CHARTS_CODES, refuse } from './codes.ts'
@@ -19,7 +21,9 @@ const setAuditors = call({
     if (kind !== 'institution') return refuse('INSTITUTION_ONLY')
     const areOwn = args.auditors.every((id) => {
       const account = context.get(accounts, id)
-      return account?.kind === 'auditor' && account.member === member
+      if (account?.kind === 'auditor') return account.member === member
+      const { protocol, timeMs } = context.block
+      return protocol >= FAMILY_PROTOCOL && isPrivacyOfficerOf(context, id, member, timeMs)
     })
     return areOwn ? pass(member) : refuse('AUDITOR_INVALID')
   },

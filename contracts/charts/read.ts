@@ -6,6 +6,7 @@ import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
 import { accounts } from '../identity/accounts.ts'
 import type { Account } from '../identity/accounts.ts'
 import { actsAsAuditor } from '../identity/auditors.ts'
+import { isPrivacyOfficerOf } from '../identity/officers.ts'
 import { records } from '../records/tables.ts'
 import type { Caller } from '../runtime/contract.ts'
 import type { Reader } from '../runtime/table.ts'
@@ -61,6 +62,9 @@ export function detailsRecipients(
   const active = listed.flatMap((id) => {
     const account = reader.get(accounts, id)!
     if (account.suspended) return []
+    // Only protocol 5 can list another kind of account.
+    if (account.kind !== 'auditor')
+      return isPrivacyOfficerOf(reader, id, account.member, timeMs) ? [account] : []
     return protocol < AUTHORITY_PROTOCOL || actsAsAuditor(reader, id, account, timeMs)
       ? [account]
       : []

@@ -30,6 +30,7 @@ export const CONSENT_V4_CODES = {
 } as const
 
 export const CONSENT_V5_CODES = {
+  ABOVE_LEVEL: 'this could open records above the level of your appointment; the patient, or a representative without a limit, can do it',
   NOT_A_REFUSAL: 'an institution can carry over only a directive that is active and refuses something',
   CARRIED_ALREADY: 'this refusal was carried to the account before; if the patient has lifted it, it stays lifted',
 } as const

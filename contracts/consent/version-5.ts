@@ -19,6 +19,7 @@ import { directiveCounts, directiveLists, directives, keptLimits, liveLists } fr
 import { isSharing } from './limits.ts'
 import { areActorsKnown, DIRECT_COST } from './version-2.ts'
 import { applyStop, checkStop, consentV4 } from './version-4.ts'
+import { callsWithinLevel } from './within-level.ts'
 
 const refuse = refuserOf({
   ...CONSENT_CODES,
@@ -97,5 +98,5 @@ export const consentV5 = defineContract({
   ...consentV4,
   version: 5,
   codes: { ...consentV4.codes, ...CONSENT_V5_CODES },
-  calls: { ...consentV4.calls, carryRefusal, revoke },
+  calls: { ...consentV4.calls, ...callsWithinLevel, carryRefusal, revoke },
 })

@@ -39,6 +39,9 @@ export function noteJoined(context: ApplyContext, patient: Uint8Array): void {
   if (context.get(answers, patient) === undefined) putState(context, patient, 'joined')
 }
 
+export const limitsCollection = (terms: DirectiveTerms): boolean =>
+  isRefusal(terms) && terms.rules.some(({ actions }) => actions.includes('collect'))
+
 /**
  * Asks her again when she limits collection. The limit may keep out the record that ends an item,
  * and would then keep that item open.
@@ -49,9 +52,7 @@ export function noteDirective(
   terms: DirectiveTerms,
 ): void {
   if (context.block.protocol < CURRENT_PROTOCOL) return
-  const limitsCollection =
-    isRefusal(terms) && terms.rules.some(({ actions }) => actions.includes('collect'))
-  if (limitsCollection && context.get(answers, patient)?.state !== 'no')
+  if (limitsCollection(terms) && context.get(answers, patient)?.state !== 'no')
     putState(context, patient, 'unasked')
 }
 

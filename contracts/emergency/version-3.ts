@@ -1,6 +1,8 @@
 /** Version 3 of `emergency`: a patient says whether break-glass may open her current items. */
 import { equalBytes } from '../../primitives/bytes.ts'
+import type { AnswerRow } from '../../primitives/calls/current-mark.ts'
 import { emergencyCalls } from '../../primitives/calls/emergency.ts'
+import type { CallArgs } from '../../primitives/calls/index.ts'
 import { isCustodianOf } from '../charts/read.ts'
 import { heads } from '../charts/tables.ts'
 import {
@@ -8,9 +10,12 @@ import {
   CONSENT_V2_CODES,
   CONSENT_V3_CODES,
   CONSENT_V4_CODES,
+  CONSENT_V5_CODES,
 } from '../consent/codes.ts'
 import { writerFault } from '../consent/version-2.ts'
 import { representativeFault } from '../consent/version-3.ts'
+import { settingsOf } from '../features/tables.ts'
+import { appointmentOf, wasWrittenAbove } from '../guardians/levels.ts'
 import { refusalsOf } from '../guardians/oversight.ts'
 import { mayRepresent } from '../guardians/read.ts'
 import { accounts, writeSequence } from '../identity/accounts.ts'
@@ -22,8 +27,11 @@ import {
   refuserOf,
   sourcesOf,
   type ApplyContext,
+  type CheckContext,
 } from '../runtime/contract.ts'
-import { answers, hasPermitForLevelR, putState, readAnswer } from './answers.ts'
+import { liveDirectives } from '../consent/directives.ts'
+import { answers, limitsCollection, hasPermitForLevelR, putState, readAnswer } from './answers.ts'
+import { answerBefore, noteProxyAnswer } from './proxy-answers.ts'
 import { emergencyV2 } from './version-2.ts'
 
 /** An answer is signed like a consent, and fails in the same ways. */
@@ -34,6 +42,7 @@ const codes = {
   NOT_REPRESENTATIVE: CONSENT_V2_CODES.NOT_REPRESENTATIVE,
   REFUSAL_OF_PATIENT: CONSENT_V2_CODES.REFUSAL_OF_PATIENT,
   PATIENT_SUSPENDED: CONSENT_V3_CODES.PATIENT_SUSPENDED,
+  ABOVE_LEVEL: CONSENT_V5_CODES.ABOVE_LEVEL,
   NOT_OWN_PATIENT: CONSENT_V4_CODES.NOT_OWN_PATIENT,
 }
 const refuse = refuserOf(codes)
@@ -55,7 +64,29 @@ function supersedeErased(context: ApplyContext, patient: Uint8Array): void {
   }
 }
 
-const answer = call({
+/** The open answer that the yes of a representative below level V keeps or restores, if there is one. */
+function findOpenAnswer(context: CheckContext, patient: Uint8Array): AnswerRow | undefined {
+  const isOpen = ({ state }: AnswerRow): boolean =>
+    state === 'yes' || (state === 'joined' && settingsOf(context, 'emergencyOptIn') === undefined)
+  const present = readAnswer(context, patient)
+  if (isOpen(present)) return present
+  const written = { patient, author: context.caller.account, sinceHeight: present.height }
+  const before = answerBefore(context, patient, written.author)
+  if (before === undefined || !isOpen(before) || wasWrittenAbove(sourcesOf(context), written, 'R'))
+    return undefined
+  const mustBeAsked = liveDirectives(context, patient).some(
+    ({ terms, sinceHeight }) => sinceHeight >= present.height && limitsCollection(terms),
+  )
+  return mustBeAsked ? undefined : before
+}
+
+interface Answering {
+  readonly isOwn: boolean
+  /** Stored in place of a new answer. */
+  readonly restored?: AnswerRow
+}
+
+const answer = call<CallArgs<'emergency', 'answer'>, Answering>({
   args: emergencyCalls.answer,
   check(context, { seq, patient, opens }) {
     const code =
@@ -66,10 +97,16 @@ const answer = call({
       return refuse('REFUSAL_OF_PATIENT')
     const before = readAnswer(context, patient)
     const hasRefused = before.state === 'no' && before.isOwn
-    return hasRefused && opens ? refuse('REFUSAL_OF_PATIENT') : pass({ isOwn: hasRefused })
+    if (hasRefused && opens) return refuse('REFUSAL_OF_PATIENT')
+    const { level } = appointmentOf(sourcesOf(context), patient, context.caller.account)
+    if (level === 'V' || (!opens && before.state !== 'no')) return pass({ isOwn: hasRefused })
+    const restored = opens ? findOpenAnswer(context, patient) : before
+    return restored === undefined ? refuse('ABOVE_LEVEL') : pass({ isOwn: false, restored })
   },
-  apply(context, { seq, patient, opens }, { isOwn }) {
+  apply(context, { seq, patient, opens }, { isOwn, restored }) {
     writeSequence(context, context.caller.account, seq)
+    if (restored !== undefined) return context.put(answers, [patient], restored)
+    if (!isOwn) noteProxyAnswer(context, patient)
     const { height, timeMs } = context.block
     const withoutV = opens
       ? hasPermitForLevelR(context, patient, timeMs)

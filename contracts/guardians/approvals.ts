@@ -47,7 +47,13 @@ export function electorateOf(sources: FamilySources, asked: Asked): Electorate {
   const holdsPosition = (account: Uint8Array): boolean =>
     by === 'guardians'
       ? isGuardian(family, account) && !isSuspended(reader, account)
-      : isOfficerOf(reader, account, custodianMember(reader, patient.member), timeMs)
+      : isOfficerOf(
+          reader,
+          account,
+          custodianMember(reader, patient.member),
+          timeMs,
+          sources.protocol,
+        )
   return {
     needed: asked.needed,
     mayApprove: (account) => holdsPosition(account) && refusals?.patientNames(account) !== true,

@@ -10,12 +10,14 @@ export const GUARDIANS_CODES = {
   REPRESENTATIVE_INVALID:
     "a representative must be another person's account, and the appointment must end in the future",
   REPRESENTATIVES_TOO_MANY: 'the patient already has 8 representatives; dismiss one first',
-  REPRESENTATIVE_UNKNOWN: 'the account is not a representative that the caller can dismiss',
-  ATTESTER_INVALID: "only the institution that keeps the patient's chart can attest this",
+  REPRESENTATIVE_UNKNOWN:
+    'the account is not a representative that the caller can dismiss or limit',
+  ATTESTER_INVALID:
+    "only the institution that keeps the patient's chart can attest this or lower a level",
   PETITIONER_INVALID:
-    'the caller cannot make or approve this request: it needs a guardian, a representative for a hand-over, or an officer for the recovery of a patient without guardians; nobody whom a refusal names can approve new keys',
+    'the caller cannot make or approve this request: it needs a guardian, an officer whom the patient has not barred, or for a hand-over a representative whom she chose without a limit; a refused person, the appointee, and the inviter to an unclaimed account cannot approve',
   OFFICERS_BARRED:
-    'officers cannot start a recovery, because the patient vetoed less than 30 days ago, or has not yet reviewed a theft that ended the guardians',
+    'officers cannot start this request, because the patient leaves it to her guardians, vetoed less than 30 days ago, or has not yet reviewed a theft that ended the guardians',
   ATTESTATION_MISSING: "a takeover needs the institution's attestation of death or incapacity",
   NEW_KEY_INVALID: 'the new signing key is not an Ed25519 key',
   PETITION_UNKNOWN: 'there is no request with this id',
@@ -34,4 +36,19 @@ export const GUARDIANS_V2_CODES = {
     "this is not the account's newest change of keys; run `stele wallet review` again",
 } as const
 
-export const refuse = refuserOf({ ...GUARDIANS_CODES, ...GUARDIANS_V2_CODES })
+export const GUARDIANS_V3_CODES = {
+  STAFF_INVALID:
+    "the patient's institution must send this for one of its clerks or officers, who is not the appointee and whom the patient has not refused",
+  NOMINEE_INVALID:
+    "staff can appoint only another person's account that is not suspended, that no refusal names, and that the patient has not chosen herself",
+  PATIENT_HAS_JOINED:
+    'the account is merged with one that the patient has claimed; appoint for that account, where she can veto',
+  VETO_SPENT:
+    "a guardian who has vetoed the officers' requests for 30 days cannot veto those of the next 60 days; the patient or another guardian can",
+} as const
+
+export const refuse = refuserOf({
+  ...GUARDIANS_CODES,
+  ...GUARDIANS_V2_CODES,
+  ...GUARDIANS_V3_CODES,
+})

@@ -31,7 +31,12 @@ function indexRows(event: IndexedEvent, reader: Reader): IndexRow[] {
 }
 
 /** The patient, the family, and the auditors and officers of the patient's institution. */
-function isConcerned(reader: Reader, subject: Uint8Array, caller: Caller, nowMs: bigint): boolean {
+export function isConcerned(
+  reader: Reader,
+  subject: Uint8Array,
+  caller: Caller,
+  nowMs: bigint,
+): boolean {
   const account = reader.get(accounts, subject)
   if (account === undefined) return false
   return (

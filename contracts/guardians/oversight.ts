@@ -13,6 +13,7 @@ import type { ListedDirective } from '../consent/directives.ts'
 import { inheritedRefusals } from '../consent/inherited.ts'
 import { accountsOfPerson, personRowOf } from '../identity/persons.ts'
 import type { Reader } from '../runtime/table.ts'
+import { appointmentOf } from './levels.ts'
 import { familyOf, isSuspended, mayRepresent } from './read.ts'
 import type { FamilySources } from './read.ts'
 
@@ -98,6 +99,16 @@ export function oversees(
   )
 }
 
+/** As `oversees`, and without a highest level. A chart's log shows the labels of every record. */
+export const overseesAll = (
+  reader: Reader,
+  subject: Uint8Array,
+  account: Uint8Array,
+  timeMs: bigint,
+): boolean =>
+  oversees(reader, subject, account, timeMs) &&
+  appointmentOf({ reader, protocol: NEWEST_PROTOCOL }, subject, account).level === 'V'
+
 /** The representatives to whom readers seal their reasons. */
 export function unrestrictedRepresentatives(
   sources: FamilySources,
@@ -111,7 +122,10 @@ export function unrestrictedRepresentatives(
   if (protocol >= AUTHORITY_PROTOCOL) {
     if (isSuspended(reader, subject)) return []
     const refusals = refusalsOf(sources, subject)
-    return acting.filter((account) => !refusals.names(account))
+    return acting.filter(
+      (account) =>
+        !refusals.names(account) && appointmentOf(sources, subject, account).level === 'V',
+    )
   }
   const named = liveDirectives(reader, subject)
     .filter(({ terms }) => terms.rules.some(({ effect }) => effect === 'deny'))

@@ -21,7 +21,7 @@ import { refuse } from './codes.ts'
 import { familyOf, isGuardian, representationOf } from './read.ts'
 import { families, petitions } from './tables.ts'
 
-const OFFICERS_NEEDED = 2
+export const OFFICERS_NEEDED = 2
 
 export type Terms = Pick<Petition, 'by' | 'needed' | 'delayMs'>
 
@@ -53,7 +53,7 @@ function mayApprove(
   if (by === 'representative')
     return representationOf(context, subject, account, timeMs) !== undefined
   const member = custodianMember(context, context.get(accounts, subject)!.member)
-  return isOfficerOf(context, account, member, timeMs)
+  return isOfficerOf(context, account, member, timeMs, context.block.protocol)
 }
 
 /** Stores the petition with the caller's approval, and starts the delay if that was the last. */

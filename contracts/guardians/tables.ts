@@ -1,7 +1,8 @@
 /** The state of the `guardians` contract. */
+import { appointmentRow, nominationRow } from '../../primitives/calls/appointments.ts'
 import { familyRow, petitionRow } from '../../primitives/calls/guardians.ts'
 import { keyChangeRow } from '../../primitives/calls/key-changes.ts'
-import { u64 } from '../../primitives/codec.ts'
+import { struct, u32, u64 } from '../../primitives/codec.ts'
 import { defineTable, idPart } from '../runtime/table.ts'
 
 /** patient → guardians, representatives and what is in progress. */
@@ -38,4 +39,40 @@ export const approvalHeights = defineTable({
   number: 4,
   key: [idPart, idPart],
   value: u64,
+})
+
+/** transaction → a request by staff to appoint a representative. */
+export const nominations = defineTable({
+  contract: 'guardians',
+  name: 'nominations',
+  number: 5,
+  key: [idPart],
+  value: nominationRow,
+})
+
+/** (patient, representative) → the limits of a present or former appointment. */
+export const appointments = defineTable({
+  contract: 'guardians',
+  name: 'appointments',
+  number: 6,
+  key: [idPart, idPart],
+  value: appointmentRow,
+})
+
+/** patient → the height at which she let officers act beside her guardians. No row bars them. */
+export const openCircles = defineTable({
+  contract: 'guardians',
+  name: 'openCircles',
+  number: 7,
+  key: [idPart],
+  value: u64,
+})
+
+/** (patient, guardian) → when the guardian began to veto the officers' requests. */
+export const guardianVetoes = defineTable({
+  contract: 'guardians',
+  name: 'guardianVetoes',
+  number: 8,
+  key: [idPart, idPart],
+  value: struct({ epoch: u32, sinceMs: u64 }),
 })

@@ -10,7 +10,7 @@ import { accounts } from '../identity/accounts.ts'
 import { mergeNotices } from '../identity/merges/calls.ts'
 import { awaitAgreement, isClaimed } from '../identity/merges/groups.ts'
 import { call, defineContract, pass, sourcesOf } from '../runtime/contract.ts'
-import type { ApplyContext, CheckContext } from '../runtime/contract.ts'
+import type { ApplyContext, Call, CheckContext } from '../runtime/contract.ts'
 import { electorateOf, standingApprovals } from './approvals.ts'
 import type { Electorate } from './approvals.ts'
 import { GUARDIANS_CODES, GUARDIANS_V2_CODES, refuse } from './codes.ts'
@@ -23,7 +23,21 @@ import { familyOf, isSuspended } from './read.ts'
 import { approvalHeights, families, keyChanges, petitions } from './tables.ts'
 
 /** Fixed, so that a receipt does not tell how large the patient's directives are. */
-const fixedCost = (): number => 20_000
+export const fixedCost = (): number => 20_000
+
+/** Whether the patient has no guardians, or her refusals leave fewer than the threshold. */
+export function lacksGuardians(
+  context: CheckContext,
+  subject: Uint8Array,
+  { circle }: Family,
+): boolean {
+  if (circle === null) return true
+  const refusals = refusalsOf(sourcesOf(context), subject)
+  return circle.guardians.filter((each) => !refusals.excuses(each)).length < circle.threshold
+}
+
+/** Lists the groups that can each decide on an aim, with their terms. */
+export type Deciders = (...asked: Parameters<typeof termsOf>) => Terms[]
 
 /** Officers stand in when the patient's refusals leave too few guardians for a recovery. */
 function termsOf(
@@ -32,22 +46,24 @@ function termsOf(
   family: Family,
   aim: PetitionAim,
 ): Terms | undefined {
-  const { circle } = family
-  if (aim.kind !== 'recovery' || circle === null) return termsFor(context, family, aim)
-  const refusals = refusalsOf(sourcesOf(context), subject)
-  const left = circle.guardians.filter((each) => !refusals.excuses(each))
-  return termsFor(
-    context,
-    left.length < circle.threshold ? { ...family, circle: null } : family,
-    aim,
-  )
+  const isForOfficers = aim.kind === 'recovery' && lacksGuardians(context, subject, family)
+  return termsFor(context, isForOfficers ? { ...family, circle: null } : family, aim)
+}
+
+export const soleDeciders: Deciders = (...asked) => {
+  const terms = termsOf(...asked)
+  return terms === undefined ? [] : [terms]
 }
 
 /** The institution can end the guardians by reporting a theft. That must not open the way to officers. */
-function areOfficersBarred(context: CheckContext, subject: Uint8Array, family: Family): boolean {
+export function areOfficersBarred(
+  context: CheckContext,
+  subject: Uint8Array,
+  family: Family,
+): boolean {
   const change = context.get(keyChanges, subject)
-  const lacksGuardians = change !== undefined && !change.confirmed && change.guardians.length > 0
-  return lacksGuardians || context.block.timeMs < family.officersBarredUntil
+  const hasLostGuardians = change !== undefined && !change.confirmed && change.guardians.length > 0
+  return hasLostGuardians || context.block.timeMs < family.officersBarredUntil
 }
 
 interface Approval {
@@ -83,34 +99,39 @@ function putApproved(context: ApplyContext, id: Uint8Array, approval: Approval):
   context.emit('approved', guardiansEvents.approved, event)
 }
 
-const petition = call({
-  args: guardiansCalls.petition,
-  fixedCost,
-  check(context, { subject, aim }) {
-    if (context.get(accounts, subject)?.kind !== 'patient') return refuse('PETITIONER_INVALID')
-    const family = familyOf(context, subject)
-    const terms = termsOf(context, subject, family, aim)
-    if (terms === undefined) return refuse('PETITIONER_INVALID')
-    const electorate = electorateOf(sourcesOf(context), { subject, aim, ...terms })
-    if (!electorate.mayApprove(context.caller.account)) return refuse('PETITIONER_INVALID')
-    if (terms.by === 'officers' && areOfficersBarred(context, subject, family))
-      return refuse('OFFICERS_BARRED')
-    if (aim.kind === 'takeover' && !family.attested) return refuse('ATTESTATION_MISSING')
-    if ('signKey' in aim.value && keyIdToPublicKey(aim.value.signKey) === undefined)
-      return refuse('NEW_KEY_INVALID')
-    const begun = {
-      startedMs: context.block.timeMs,
-      approvals: [],
-      readyMs: null,
-      completed: false,
-    }
-    const before = { subject, aim, epoch: family.epoch, ...terms, ...begun }
-    return pass<Approval>({ before, electorate, standing: [] })
-  },
-  apply: (context, _, approval) => putApproved(context, context.transactionId, approval),
-})
+export const petitionCall = (deciders: Deciders): Call<unknown, unknown> =>
+  call({
+    args: guardiansCalls.petition,
+    fixedCost,
+    check(context, { subject, aim }) {
+      if (context.get(accounts, subject)?.kind !== 'patient') return refuse('PETITIONER_INVALID')
+      const family = familyOf(context, subject)
+      const own = deciders(context, subject, family, aim)
+        .map((terms) => ({
+          terms,
+          electorate: electorateOf(sourcesOf(context), { subject, aim, ...terms }),
+        }))
+        .find(({ electorate }) => electorate.mayApprove(context.caller.account))
+      if (own === undefined) return refuse('PETITIONER_INVALID')
+      const { terms, electorate } = own
+      if (terms.by === 'officers' && areOfficersBarred(context, subject, family))
+        return refuse('OFFICERS_BARRED')
+      if (aim.kind === 'takeover' && !family.attested) return refuse('ATTESTATION_MISSING')
+      if ('signKey' in aim.value && keyIdToPublicKey(aim.value.signKey) === undefined)
+        return refuse('NEW_KEY_INVALID')
+      const begun = {
+        startedMs: context.block.timeMs,
+        approvals: [],
+        readyMs: null,
+        completed: false,
+      }
+      const before = { subject, aim, epoch: family.epoch, ...terms, ...begun }
+      return pass<Approval>({ before, electorate, standing: [] })
+    },
+    apply: (context, _, approval) => putApproved(context, context.transactionId, approval),
+  })
 
-const approve = call({
+export const approve = call({
   args: guardiansCalls.approve,
   fixedCost,
   check(context, { petition: id }) {
@@ -132,39 +153,48 @@ const approve = call({
   apply: (context, args, approval) => putApproved(context, args.petition, approval),
 })
 
-const complete = call({
-  args: guardiansCalls.complete,
-  fixedCost,
-  check(context, { petition: id }) {
-    const found = context.get(petitions, id)
-    if (found === undefined) return refuse('PETITION_UNKNOWN')
-    const sources = sourcesOf(context)
-    const family = familyOf(context, found.subject)
-    const state = petitionState(found, family, sources.timeMs)
-    if (state === 'collecting' || state === 'waiting') return refuse('PETITION_NOT_READY')
-    if (state !== 'ready' || found.aim.kind === 'access') return refuse('PETITION_CLOSED')
-    if (termsOf(context, found.subject, family, found.aim)?.by !== found.by)
-      return refuse('APPROVER_GONE')
-    if (found.aim.kind === 'takeover' && !family.attested) return refuse('ATTESTATION_MISSING')
-    const electorate = electorateOf(sources, found)
-    const standing = standingApprovals(sources, id, found, electorate)
-    return standing.length < electorate.needed ? refuse('APPROVER_GONE') : pass({ found, standing })
-  },
-  apply(context, { petition: id }, { found, standing }) {
-    const { subject, aim } = found
-    const wasClaimed = isClaimed(context, subject)
-    if (aim.kind === 'recovery' || aim.kind === 'handover')
-      recordKeyChange(context, subject, isSuspended(context, subject) ? 'theft' : aim.kind)
-    carryOut(context, id, { found, family: familyOf(context, subject), standing })
-    if (!wasClaimed) awaitAgreement(context, subject)
-  },
-})
+export const completeCall = (deciders: Deciders): Call<unknown, unknown> =>
+  call({
+    args: guardiansCalls.complete,
+    fixedCost,
+    check(context, { petition: id }) {
+      const found = context.get(petitions, id)
+      if (found === undefined) return refuse('PETITION_UNKNOWN')
+      const sources = sourcesOf(context)
+      const family = familyOf(context, found.subject)
+      const state = petitionState(found, family, sources.timeMs)
+      if (state === 'collecting' || state === 'waiting') return refuse('PETITION_NOT_READY')
+      if (state !== 'ready' || found.aim.kind === 'access') return refuse('PETITION_CLOSED')
+      if (!deciders(context, found.subject, family, found.aim).some(({ by }) => by === found.by))
+        return refuse('APPROVER_GONE')
+      if (found.aim.kind === 'takeover' && !family.attested) return refuse('ATTESTATION_MISSING')
+      const electorate = electorateOf(sources, found)
+      const standing = standingApprovals(sources, id, found, electorate)
+      return standing.length < electorate.needed
+        ? refuse('APPROVER_GONE')
+        : pass({ found, standing })
+    },
+    apply(context, { petition: id }, { found, standing }) {
+      const { subject, aim } = found
+      const wasClaimed = isClaimed(context, subject)
+      if (aim.kind === 'recovery' || aim.kind === 'handover')
+        recordKeyChange(context, subject, isSuspended(context, subject) ? 'theft' : aim.kind)
+      carryOut(context, id, { found, family: familyOf(context, subject), standing })
+      if (!wasClaimed) awaitAgreement(context, subject)
+    },
+  })
 
 export const guardiansV2 = defineContract({
   ...guardians,
   version: 2,
   codes: { ...GUARDIANS_CODES, ...GUARDIANS_V2_CODES },
-  calls: { ...guardians.calls, petition, approve, complete, confirm },
+  calls: {
+    ...guardians.calls,
+    petition: petitionCall(soleDeciders),
+    approve,
+    complete: completeCall(soleDeciders),
+    confirm,
+  },
   indexRows(event, reader) {
     if (event.name === 'mergeChanged') return mergeNotices(event, reader)
     return event.name === 'keysChanged'

@@ -1,6 +1,6 @@
 /** Tells who holds an office at an institution. */
 import { ROLES } from '../../primitives/calls/attributes.ts'
-import { AUTHORITY_PROTOCOL, NEWEST_PROTOCOL } from '../../primitives/protocol.ts'
+import { AUTHORITY_PROTOCOL, FAMILY_PROTOCOL, NEWEST_PROTOCOL } from '../../primitives/protocol.ts'
 import { takesPart } from '../membership/members.ts'
 import type { Reader } from '../runtime/table.ts'
 import { accounts, certifiedValue } from './accounts.ts'
@@ -16,14 +16,29 @@ function staffOf(reader: Reader, id: Uint8Array, member: number): Account | unde
   return isStaff && takesPart(reader, member) ? account : undefined
 }
 
-/** An officer is a person whom the institution certifies as privacy officer or administrator. */
+export const isClerkOf = (
+  reader: Reader,
+  id: Uint8Array,
+  member: number,
+  timeMs: bigint,
+): boolean =>
+  staffOf(reader, id, member) !== undefined &&
+  certifiedValue(reader, id, 'role', member, timeMs) === ROLES.clerk
+
+/**
+ * An officer is a privacy officer or an administrator. Before protocol 5, an auditor needs the
+ * certified role for that. A released call passes its block's protocol.
+ */
 export function isOfficerOf(
   reader: Reader,
   id: Uint8Array,
   member: number,
   timeMs: bigint,
+  protocol: number = NEWEST_PROTOCOL,
 ): boolean {
-  if (staffOf(reader, id, member) === undefined) return false
+  const account = staffOf(reader, id, member)
+  if (account === undefined) return false
+  if (protocol >= FAMILY_PROTOCOL && actsAsAuditor(reader, id, account, timeMs)) return true
   const role = certifiedValue(reader, id, 'role', member, timeMs)
   return role === ROLES['privacy-officer'] || role === ROLES.administrator
 }

@@ -1,10 +1,30 @@
-/** Version 5 of `identity`: an institution can spare an account from a merged one's erasure. */
-import { defineContract } from '../runtime/contract.ts'
+/**
+ * Version 5 of `identity`: an institution can spare an account from a merged one's erasure, and a
+ * claim ends the appointments that staff have made.
+ */
+import { identityCalls } from '../../primitives/calls/identity.ts'
+import type { CallArgs } from '../../primitives/calls/index.ts'
+import { guardians } from '../guardians/contract.ts'
+import { takeOver } from '../guardians/joining.ts'
+import { call, defineContract } from '../runtime/contract.ts'
 import { spareMerged } from './merges/calls.ts'
 import { identityV4 } from './version-4.ts'
+
+const earlierClaim = identityV4.calls['claim']!
+
+const claim = call<CallArgs<'identity', 'claim'>, unknown>({
+  ...earlierClaim,
+  args: identityCalls.claim,
+  apply(context, args, prepared) {
+    earlierClaim.apply(context, args, prepared)
+    takeOver(context, args.account)
+  },
+})
 
 export const identityV5 = defineContract({
   ...identityV4,
   version: 5,
-  calls: { ...identityV4.calls, spareMerged },
+  calls: { ...identityV4.calls, claim, spareMerged },
+  indexRows: (event, reader) =>
+    (event.name === 'ended' ? guardians : identityV4).indexRows!(event, reader),
 })

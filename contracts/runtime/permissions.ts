@@ -12,6 +12,7 @@ const MERGE_READS = {
 /** The tables that `consentJudge` reads. */
 const CONSENT_READS = {
   ...MERGE_READS,
+  'guardians.appointments': 'read',
   ...POLICY_READS, 'identity.groups': 'read', 'consent.consents': 'read', 'consent.pairs': 'read', 'consent.directives': 'read', 'consent.liveDirectives': 'read',
   'consent.directiveCounts': 'read', 'consent.directiveLists': 'read',
 } as const
@@ -46,7 +47,7 @@ export const PERMISSIONS = {
     'membership.members': 'read', 'identity.accounts': 'read', 'identity.sequences': 'write',
     'consent.consents': 'write', 'consent.earlier': 'write', 'consent.pairs': 'write', 'consent.tombstones': 'write', 'consent.counts': 'write', 'consent.lists': 'write',
     'consent.directives': 'write', 'consent.earlierDirectives': 'write', 'consent.liveDirectives': 'write', 'consent.directiveCounts': 'write', 'consent.directiveLists': 'write',
-    'guardians.families': 'read',
+    'guardians.families': 'read', 'guardians.appointments': 'read',
   },
   records: {
     'charts.closedCharts': 'read',
@@ -87,11 +88,14 @@ export const PERMISSIONS = {
     'charts.recoveries': 'write', 'charts.recoveryDelay': 'read', 'charts.successorVotes': 'write', 'charts.successors': 'write', 'charts.auditors': 'write',
   },
   emergency: {
+    'guardians.appointments': 'read', 'emergency.proxyAnswers': 'write', 'features.features': 'read',
     ...MERGE_READS, 'charts.heads': 'read',
     'emergency.answers': 'write', 'identity.sequences': 'write', 'guardians.families': 'read',
     ...POLICY_READS, 'charts.successors': 'read', 'emergency.emergencies': 'write', 'emergency.newest': 'write', 'emergency.unreviewed': 'write', 'emergency.bars': 'write',
   },
   guardians: {
+    'guardians.nominations': 'write', 'guardians.appointments': 'write', 'guardians.openCircles': 'write', 'guardians.guardianVetoes': 'write',
+    'identity.withdrawn': 'read', 'emergency.answers': 'write', 'emergency.proxyAnswers': 'write',
     ...MERGE_READS, 'identity.merges': 'write', 'identity.mergeHistory': 'write',
     'consent.directives': 'read', 'consent.liveDirectives': 'read', 'guardians.keyChanges': 'write', 'guardians.approvalHeights': 'write',
     'identity.persons': 'read',

@@ -1,18 +1,24 @@
 /** The kind of account as which a caller reads. */
 import type { Account } from '../../contracts/identity/accounts.ts'
 import { actsAsAuditor } from '../../contracts/identity/auditors.ts'
+import { isPrivacyOfficerOf } from '../../contracts/identity/officers.ts'
 import type { Reader } from '../../contracts/index.ts'
+import { PERSON_KINDS } from '../../primitives/calls/persons.ts'
 
 /**
- * An auditor whose role has ended reads as a researcher, a kind that gives no rights by itself. So
- * no method that admits auditors needs to check the role.
+ * A certified privacy officer reads as an auditor. An auditor whose role has ended reads as a
+ * researcher, a kind that gives no rights by itself. So no method that admits auditors needs to
+ * check the role.
  */
-export const actingKind = (
+export function actingKind(
   reader: Reader,
   id: Uint8Array,
   account: Pick<Account, 'kind' | 'member'>,
   nowMs: number,
-): Account['kind'] =>
-  account.kind === 'auditor' && !actsAsAuditor(reader, id, account, BigInt(nowMs))
-    ? 'researcher'
-    : account.kind
+): Account['kind'] {
+  const { kind, member } = account
+  if (!PERSON_KINDS.includes(kind)) return kind
+  const timeMs = BigInt(nowMs)
+  if (kind === 'auditor') return actsAsAuditor(reader, id, account, timeMs) ? kind : 'researcher'
+  return isPrivacyOfficerOf(reader, id, member, timeMs) ? 'auditor' : kind
+}

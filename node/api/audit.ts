@@ -4,6 +4,7 @@ import { forEachBounded } from '../../primitives/bounded.ts'
 import { concatBytes, fromHex, toHex, u32Bytes, u64Bytes } from '../../primitives/bytes.ts'
 import { decisionEvent } from '../../primitives/calls/access.ts'
 import type { DecisionEvent } from '../../primitives/calls/access.ts'
+import { openedEvent } from '../../primitives/calls/chart-requests.ts'
 import { decode, encode } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
@@ -21,6 +22,7 @@ import { auditedPatients } from './audited-patients.ts'
 import { isCustodian } from './caller-rights.ts'
 import { capacityOf, explain, maySeeTrail } from './explanations.ts'
 import type { Head } from './head.ts'
+import { isRequestWithin, trailLevel } from './trail-level.ts'
 import { Turns } from './turns.ts'
 import type { NodeView } from './node-view.ts'
 
@@ -53,7 +55,7 @@ export class NodeAudit implements AuditReader {
   async audit(subject: string, { atHeight, after, limit, order }: PageQuery, caller: Caller): Promise<ProvenPageOf<AuditEntry>> {
     this.mustAnswer(subject, after, caller)
     const height = Math.min(atHeight ?? Infinity, this.#node.parts.store.height)
-    const { rows, next } = await this.page({ owner: fromHex(subject), order, atHeight: height, limit, ...(after === null ? {} : { after }) })
+    const { rows, next } = await this.#shownPage(caller, { owner: fromHex(subject), order, atHeight: height, limit, ...(after === null ? {} : { after }) })
     const { horizon } = await this.#vault.trail.rows.catalog()
     const items: AuditEntry[] = []
     await forEachBounded([...rows.keys()], rows.some((row) => row.height < horizon) ? ARCHIVED_AT_ONCE : 1, async (i) => {
@@ -67,6 +69,30 @@ export class NodeAudit implements AuditReader {
   /** The rows of a trail, archived or not. */
   page(query: Omit<RowQuery, 'space'>): Promise<Page> {
     return readPage(this.#vault.trail.rows, { space: 'auditBySubject', ...query })
+  }
+
+  /** False for a request that concerns records above the level of a representative. */
+  async isShown({ value, height }: PageRow, caller: Caller): Promise<boolean> {
+    const { world } = this.#node.parts
+    const decision = decode(decisionEvent, value)
+    const level = trailLevel(readerOf(world.view()), decision.subject, caller)
+    if (level === 'V') return true
+    await this.#turns.next()
+    const opened = await rowAt(this.#vault.trail.rows, 'openedByRequest', decision.request, height)
+    return isRequestWithin(readerOf(world.view()), decision, opened === undefined ? [] : decode(openedEvent, opened).packs, level)
+  }
+
+  /** Fills the page past hidden rows, so that neither its length nor its cursor tells of them. */
+  async #shownPage(caller: Caller, query: Omit<RowQuery, 'space'> & { readonly limit: number }): Promise<Page> {
+    if (trailLevel(readerOf(this.#node.parts.world.view()), query.owner, caller) === 'V') return this.page(query)
+    const rows: PageRow[] = []
+    let { after } = query
+    do {
+      const page = await this.page({ ...query, after, limit: query.limit - rows.length })
+      for (const row of page.rows) if (await this.isShown(row, caller)) rows.push(row)
+      after = page.next ?? undefined
+    } while (after !== undefined && rows.length < query.limit)
+    return { rows, next: after ?? null }
   }
 
   explain(request: string, caller: Caller): Promise<Explained> {
@@ -123,7 +149,7 @@ export class NodeAudit implements AuditReader {
     const reader = readerOf(this.#node.parts.world.view())
     const id = fromHex(caller.account)
     if (readAccount(reader, id)?.suspended === true) throw new SteleError({ code: 'RPC_UNAUTHENTICATED', message: 'the account was suspended' })
-    this.mustSee(subject, caller.kind === 'auditor' ? { ...caller, kind: actingKind(reader, id, caller, this.#node.parts.clock.nowMs()) } : caller)
+    this.mustSee(subject, caller.kind === 'auditor' ? { ...caller, kind: actingKind(reader, id, readAccount(reader, id) ?? caller, this.#node.parts.clock.nowMs()) } : caller)
   }
 
   /** Blocks are pruned long after their permits have ended. But a node that has just joined by a snapshot may lack those of permits still in force: nobody else tells that no key comes. */

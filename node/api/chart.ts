@@ -2,7 +2,7 @@
 import { partOf } from '../../contracts/access/chart-decision.ts'
 import { custodianMember } from '../../contracts/charts/read.ts'
 import { erasures, packs } from '../../contracts/charts/tables.ts'
-import { oversees } from '../../contracts/guardians/oversight.ts'
+import { oversees, overseesAll } from '../../contracts/guardians/oversight.ts'
 import { readAccount, readerOf, takesPart } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { protocolAt } from '../../contracts/membership/protocol.ts'
@@ -91,7 +91,7 @@ export function maySeeChart(reader: Reader, subject: Uint8Array, caller: Caller)
   )
 }
 
-/** Whether the caller may list the subject's records as a representative. */
+/** Whether the caller is a representative whom no refusal names, of any level. */
 export function overseesChart(
   reader: Reader,
   subject: Uint8Array,
@@ -100,6 +100,10 @@ export function overseesChart(
 ): boolean {
   return oversees(reader, subject, fromHex(caller.account), BigInt(nowMs))
 }
+
+/** Whether the caller may list the subject's records as a representative. A list shows every label. */
+export const overseesWholeChart: typeof overseesChart = (reader, subject, caller, nowMs) =>
+  overseesAll(reader, subject, fromHex(caller.account), BigInt(nowMs))
 
 export class NodeChart implements ChartPort {
   readonly #node: ChartNode
@@ -304,7 +308,9 @@ export class NodeChart implements ChartPort {
   #mayList(subject: Uint8Array, caller: Caller): boolean {
     const reader = this.#reader
     const nowMs = this.#node.parts.clock.nowMs()
-    return maySeeChart(reader, subject, caller) || overseesChart(reader, subject, caller, nowMs)
+    return (
+      maySeeChart(reader, subject, caller) || overseesWholeChart(reader, subject, caller, nowMs)
+    )
   }
 
   async #permitOf(request: string, caller: Caller): Promise<EntryPermit> {

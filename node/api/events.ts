@@ -110,7 +110,7 @@ export class NodeEvents implements EventFeed {
       for (const row of rows) {
         cursor = cursorOf(row)
         await this.#turns.next()
-        yield { cursor, value: await this.#audit.entry(row) }
+        if (await this.#audit.isShown(row, caller)) yield { cursor, value: await this.#audit.entry(row) }
       }
       if (rows.length === 0) await this.#wake(height, signal)
     }

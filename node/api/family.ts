@@ -1,6 +1,6 @@
 /** The `family` methods. They find petitions and wards in the index of notices. */
 import { familyOf, isGuardian, representationOf } from '../../contracts/guardians/read.ts'
-import { families, petitions } from '../../contracts/guardians/tables.ts'
+import { families, nominations, petitions } from '../../contracts/guardians/tables.ts'
 import { readerOf } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
@@ -68,14 +68,20 @@ export class NodeFamily implements FamilyPort {
     const room = { open: FAMILY_LIST_LIMITS.openMax, closed: FAMILY_LIST_LIMITS.closedMax }
     for await (const { petition: id, subject: of } of this.#events(subject)) {
       if (id === undefined || !equalBytes(of, subject) || items.has(toHex(id))) continue
-      const found = this.#reader.get(petitions, id)!
+      const found = this.#reader.get(petitions, id) ?? this.#reader.get(nominations, id)!
       const family = familyOf(this.#reader, subject)
       const kind = isOpenPetition(petitionState(found, family, this.#nowMs)) ? 'open' : 'closed'
       if (room[kind]-- > 0) items.add(toHex(id))
       // Whatever came before a petition of an earlier epoch is closed too.
-      if (room.open <= 0 || (room.closed <= 0 && found.epoch !== family.epoch)) break
+      if (room.open <= 0 || (room.closed <= 0 && found.epoch < family.epoch)) break
     }
-    return { items: [...items], asOf }
+    // Released clients can read only petitions, so nominations have a list of their own.
+    const nominated = [...items].filter((id) => this.#reader.get(nominations, fromHex(id)))
+    return {
+      items: [...items].filter((id) => !nominated.includes(id)),
+      ...(nominated.length > 0 && { nominations: nominated }),
+      asOf,
+    }
   }
 
   async wards(caller: Caller): Promise<WardList> {

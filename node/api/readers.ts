@@ -23,7 +23,7 @@ import type { Consent, Directive } from '../../rpc/shapes/consent.ts'
 import type { Account, Members } from '../../rpc/shapes/identity.ts'
 import type { ReadBackAccounts } from '../../rpc/shapes/read-back.ts'
 import type { RecordVersion } from '../../rpc/shapes/record.ts'
-import { maySeeChart, overseesChart, requireCharts } from './chart.ts'
+import { maySeeChart, overseesChart, overseesWholeChart, requireCharts } from './chart.ts'
 import { RecordLists } from '../charts/record-lists.ts'
 import { ChartRecords, subjectOfPacked } from './chart-records.ts'
 import type { Head } from './head.ts'
@@ -182,7 +182,7 @@ export class NodeReaders implements IdentityReader, RecordReader {
   #maySeeRecords(subject: Uint8Array, caller: Caller): boolean {
     const ofInstitution = caller.kind === 'institution' || caller.kind === 'auditor' || caller.kind === 'service'
     return maySeeChart(this.#reader, subject, caller) || (ofInstitution && isOfItsInstitution(this.#reader, subject, caller))
-      || overseesChart(this.#reader, subject, caller, this.#node.parts.clock.nowMs())
+      || overseesWholeChart(this.#reader, subject, caller, this.#node.parts.clock.nowMs())
   }
 
   /** A representative whom a refusal names sees only the directives that they wrote. */

@@ -36,7 +36,10 @@ export function keeperOf(reader: Reader, patient: Uint8Array): Uint8Array | unde
  * Who must have signed. Her institution signs the meanings with number 0, so it cannot replace hers.
  * It may also sign the note of a directive that somebody else wrote for her.
  */
-export function senderOf(reader: Reader, head: Place & Pick<NoteHead, 'signer'>): Uint8Array | undefined {
+export function senderOf(
+  reader: Reader,
+  head: Place & Pick<NoteHead, 'signer'>,
+): Uint8Array | undefined {
   const { account, consent, sequence, signer } = head
   if (isOfMeanings(head)) return sequence === 0 ? keeperOf(reader, account) : account
   const patient = readAccount(reader, account)

@@ -39,6 +39,17 @@ function sentenceOf({ kind, event, clinician, isFollowUp }: OwnNotice, network: 
       return event.attested ? said.attested : said.unattested
     case 'guardians.approved':
       return said.approved(text.aims[event.aim], event.approvals, event.needed)
+    case 'guardians.nominated':
+      return said.approved(text.aims.appointment, event.approvals, event.needed)
+    case 'guardians.installed':
+      return said.installed
+    case 'guardians.ended':
+      if (toHex(event.actor) === toHex(event.representative)) return said.resigned
+      return event.voidsConsents ? said.endedWithSharing : said.ended
+    case 'guardians.limited':
+      return event.level === 'N' ? said.limited : said.limitedToR
+    case 'guardians.stopped':
+      return said.stopped
     case 'guardians.completed':
       return event.aim === 'takeover' ? said.takenOver : said.moved
     case 'guardians.vetoed':
@@ -51,6 +62,7 @@ function sentenceOf({ kind, event, clinician, isFollowUp }: OwnNotice, network: 
       if (isFollowUp) return said.followUpFinal
       return event.undone ? said.erasureUndone : said.erasureFinal
     case 'guardians.keysChanged':
+      if (event.cause === 'handover') return said.handedOver
       return event.cause === 'theft' ? said.keysStolen : said.keysChanged
     case 'guardians.mergeChanged':
       return mergeText.changes[event.change]
@@ -75,10 +87,12 @@ export function NoticeList(props: {
   const network = useNetwork()
   const { patientAccounts } = useSession()
   const [hasAll, setAll] = useState(false)
-  const detailOf = ({ timeMs, account, disputed, clinician }: OwnNotice): string => {
+  const detailOf = ({ timeMs, account, disputed, clinician, staff }: OwnNotice): string => {
     const place = patientAccounts.filter((each) => toHex(each.account.id) === toHex(account))
+    const names = new Set(staff.map(({ name, institution }) => name ?? institution))
     return [
       formatMoment(timeMs),
+      names.size > 0 && text.said.by([...names].join(', ')),
       hospitalsOf(network, place),
       disputed && text.unconfirmed,
       ...nameRemarks(clinician ?? null),

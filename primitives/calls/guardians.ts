@@ -4,7 +4,7 @@ import type { Infer } from '../codec.ts'
 import { accountId, keyId, transactionId } from '../ids.ts'
 import { sealKey } from '../seal-key.ts'
 import { BLOCK_DAY_MS } from '../time.ts'
-import { FAMILY_MAX, keysChangedEvent } from './key-changes.ts'
+import { appointmentEnded, FAMILY_MAX, keysChangedEvent } from './key-changes.ts'
 import { confidentiality } from './labels.ts'
 import { mergeChanged } from './merges.ts'
 
@@ -116,6 +116,13 @@ export const NO_FAMILY: Family = {
   officersBarredUntil: 0n,
 }
 
+/** The highest level that a representative can read or share. V is no limit. */
+export const APPOINTMENT_LEVELS = ['N', 'R', 'V'] as const
+export type AppointmentLevel = (typeof APPOINTMENT_LEVELS)[number]
+const level = oneOf(...APPOINTMENT_LEVELS)
+
+const appointee = { subject: accountId, representative: accountId, level }
+
 export const guardiansCalls = {
   /** By the patient. Null removes all guardians. */
   name: struct({ seq: u64, circle: optional(circle) }),
@@ -134,9 +141,31 @@ export const guardiansCalls = {
   veto: struct({}),
   /** By the patient, after reviewing the change of keys at this height. It needs protocol 3. */
   confirm: struct({ height: u64 }),
+
+  // The rest need protocol 5.
+  /** As `name`, with her choice about officers. */
+  nameWithChoice: struct({ seq: u64, circle, barsOfficers: boolean }),
+  /** As `appoint`, with a highest level. */
+  appointUpTo: struct({ seq: u64, representative: accountId, until: u64, level }),
+  /** By the patient's institution. Officers then `approve`. */
+  nominate: struct({ ...appointee, invitedBy: accountId }),
+  /** By the patient's institution, for the member of staff `actor`. */
+  end: appointmentEnded,
+  /** By the patient's institution. */
+  lower: struct(appointee),
+  /** By a guardian, an officer or the institution. Voids one request by officers. */
+  stop: struct({ petition: transactionId }),
 } as const
 
 const about = { petition: transactionId, subject: accountId, aim: aimKind }
+
+const progress = {
+  by: oneOf(...PETITIONERS),
+  approver: accountId,
+  approvals: u32,
+  needed: u32,
+  readyMs: optional(u64),
+}
 
 export const guardiansEvents = {
   /** `former`: the guardians before, who are told too. */
@@ -145,25 +174,33 @@ export const guardiansEvents = {
   dismissed: struct({ subject: accountId, representative: accountId }),
   attested: struct({ subject: accountId, attested: boolean }),
   /** A petition was started or approved. `readyMs` is set once the delay has begun. */
-  approved: struct({
-    ...about,
-    by: oneOf(...PETITIONERS),
-    approver: accountId,
-    approvals: u32,
-    needed: u32,
-    readyMs: optional(u64),
-  }),
+  approved: struct({ ...about, ...progress }),
   completed: struct(about),
   vetoed: struct({ subject: accountId }),
   keysChanged: keysChangedEvent,
   mergeChanged,
   confirmed: struct({ subject: accountId }),
+  /** As `approved`, for a nomination. The first has no approvals, and names the inviter. */
+  nominated: struct({ ...about, aim: oneOf('appointment'), ...appointee, ...progress }),
+  /** A nomination took effect. */
+  installed: struct({
+    petition: transactionId,
+    ...appointee,
+    invitedBy: accountId,
+    approvers: array(accountId, { max: 2 }),
+  }),
+  ended: appointmentEnded,
+  limited: struct({ ...appointee, actor: accountId }),
+  stopped: struct({ petition: transactionId, subject: accountId, actor: accountId }),
 } as const
 
 export type PetitionState = 'collecting' | 'waiting' | 'ready' | 'completed' | 'void' | 'expired'
 
+/** The fields that the state of a petition or a nomination depends on. */
+type Progress = Omit<Petition, 'aim'> & { readonly aim: { readonly kind: string } }
+
 /** For access, `ready` means that the guardians can read. */
-export function petitionState(petition: Petition, family: Family, timeMs: bigint): PetitionState {
+export function petitionState(petition: Progress, family: Family, timeMs: bigint): PetitionState {
   const { aim, readyMs, startedMs } = petition
   if (petition.completed) return 'completed'
   if (petition.epoch !== family.epoch) return 'void'

@@ -5,7 +5,7 @@ import { sealKey } from '../seal-key.ts'
 import { attribute } from './attributes.ts'
 import { readBackCalls, readBackEvents } from './read-back.ts'
 import { personCalls, personEvents } from './persons.ts'
-import { keysChangedEvent } from './key-changes.ts'
+import { appointmentEnded, keysChangedEvent } from './key-changes.ts'
 import { mergeCalls, mergeChanged } from './merges.ts'
 
 /** A key of an account: a signing key (algorithm byte ‖ key) or an X25519 key to which others seal. */
@@ -55,6 +55,7 @@ export const identityEvents = {
   keyAdded: struct({ account: accountId, key: accountKey }),
   keyRemoved: struct({ account: accountId, key: accountKey }),
   keysChanged: keysChangedEvent,
+  ended: appointmentEnded,
   suspended: struct({ account: accountId }),
   resumed: struct({ account: accountId }),
   groupSet: groupMembership,

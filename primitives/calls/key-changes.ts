@@ -35,3 +35,12 @@ export type KeyChange = Infer<typeof keyChangeRow>
 
 /** Both `identity` and `guardians` emit it. */
 export const keysChangedEvent = struct({ subject: accountId, ...change })
+
+/** `actor` ended an appointment. Both `identity` and `guardians` emit it. */
+export const appointmentEnded = struct({
+  subject: accountId,
+  representative: accountId,
+  actor: accountId,
+  /** The representative's key may be stolen, so the consents that it signed permit nothing. */
+  voidsConsents: boolean,
+})

@@ -5,6 +5,9 @@ import { accountId, asOf, nullable, record, transactionId } from '../schema.ts'
 
 export const petitionList = record({
   items: Type.Array(transactionId, { description: 'petitions, newest first' }),
+  nominations: Type.Optional(
+    Type.Array(transactionId, { description: 'requests by staff to appoint a representative' }),
+  ),
   asOf,
 })
 export type PetitionList = Static<typeof petitionList>

@@ -477,6 +477,26 @@ function* family(world) {
   for (const call of ['addKey', 'removeKey'])
     world.must(patient, `identity.${call}`, { seq: world.seq, key })
   yield ['guardians.confirm', { height: BigInt(world.height) }, orElse('KEY_CHANGE_UNKNOWN')]
+  const clerk = world.callers.clerk.account
+  const nominee = { subject, representative: second.account }
+  const nomination = { ...nominee, level: 'V', invitedBy: clerk }
+  yield ['guardians.nameWithChoice', { seq: world.seq, circle, barsOfficers: false }]
+  const stopped = yield ['guardians.nominate', nomination, orElse('STAFF_INVALID')]
+  yield ['guardians.stop', { petition: stopped }]
+  const child = world.must(world.hospital, 'identity.enrollUnclaimed', { sealKey: subject })
+  const parent = { ...nominee, subject: child }
+  const asked = world.must(world.hospital, 'guardians.nominate', { ...nomination, ...parent })
+  world.must(world.callers.administrator, 'guardians.approve', { petition: asked })
+  yield ['guardians.lower', { ...parent, level: 'N' }]
+  yield [
+    'guardians.end',
+    { ...parent, actor: clerk, voidsConsents: false },
+    orElse('STAFF_INVALID'),
+  ]
+  yield [
+    'guardians.appointUpTo',
+    { seq: world.seq, representative, until: world.later, level: 'V' },
+  ]
   yield ['guardians.veto', {}]
   yield ['guardians.name', { seq: world.seq, circle }]
   yield ['guardians.appoint', { seq: world.seq, representative, until: world.later }]

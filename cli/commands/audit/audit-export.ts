@@ -142,7 +142,8 @@ async function run(options: ExportCommandOptions, command: Command): Promise<voi
   }
 
   if (!complete) process.exitCode = EXIT.incomplete
-  const hasOthers = person.wallet.relations.filter(({ account, acting }) => account && !acting).length > 1
+  const hasOthers =
+    person.wallet.relations.filter(({ account, acting }) => account && !acting).length > 1
   if (hasOthers && isChosen === undefined && !isRelationGiven(command))
     say('note: this is the trail of your first account only; --all-hospitals exports them all')
   if (out === '-') return

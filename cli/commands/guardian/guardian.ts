@@ -26,6 +26,7 @@ interface NameOptions extends PersonOptions {
   readonly accessDelay?: number
   readonly recoveryDelay?: number
   readonly level?: Confidentiality
+  readonly officers?: 'allowed' | 'barred'
   readonly allowLinking?: boolean
 }
 
@@ -50,7 +51,7 @@ See docs/staff/family.md.`
 const NAME_HELP = `
 Examples:
   stele guardian name ben cara dev --threshold 2
-  stele guardian name ID1,ID2 ID3,ID4 --access-delay 30m --recovery-delay 7d
+  stele guardian name ID1,ID2 ID3,ID4 --access-delay 30m --recovery-delay 7d --officers barred
 
 This replaces your guardians at all your hospitals, and ends all open requests. A guardian should
 have one account for each of your hospitals: one account at two of them links your pseudonyms.`
@@ -60,7 +61,7 @@ Examples:
   stele guardian recover --for ana --request ana.request
   stele guardian recover --for ACCOUNT_ID --request ana.request --wallet officer.json
 
-For a patient without guardians, two officers of the hospital do this. The hospital finds the
+Two officers of the hospital can do this too, unless the patient bars them. The hospital finds the
 account id with \`stele identity patient\`.`
 
 const example = (...lines: string[]): string =>
@@ -89,6 +90,12 @@ export function register(program: Command): void {
       new Option('--level <code>', 'the highest level that they can read (default: N)').choices(
         CONFIDENTIALITIES,
       ),
+    )
+    .addOption(
+      new Option(
+        '--officers <choice>',
+        'whether two officers can also recover your account or appoint a representative (default: as with your present guardians, else allowed)',
+      ).choices(['allowed', 'barred']),
     )
     .option('--allow-linking', 'let one account of a guardian serve at several of your hospitals')
     .addHelpText('after', NAME_HELP)
@@ -144,6 +151,7 @@ function name(people: readonly string[], options: NameOptions, command: Command)
       accessDelayMs: options.accessDelay,
       recoveryDelayMs: options.recoveryDelay,
       confidentialityMax: options.level,
+      barsOfficers: options.officers === undefined ? undefined : options.officers === 'barred',
     }
     const outcomes = await nameGuardiansEverywhere(
       client,

@@ -250,6 +250,7 @@ const DONE = {
   recovery: 'the account has its new keys',
   takeover: 'the guardians who approved are now representatives',
   handover: 'the account has its new keys, and all representation has ended',
+  appointment: 'the representative can now act for the patient',
 } as const
 
 function complete(

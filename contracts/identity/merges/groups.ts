@@ -5,6 +5,7 @@ import type { MergeChange, MergePair } from '../../../primitives/calls/merges.ts
 import { CURRENT_PROTOCOL } from '../../../primitives/protocol.ts'
 import { inheritedRefusals } from '../../consent/inherited.ts'
 import { keepAnswers } from '../../emergency/answers.ts'
+import { endAtMergedAccounts } from '../../guardians/joining.ts'
 import { isSuspended, type FamilySources } from '../../guardians/read.ts'
 import { keyChanges } from '../../guardians/tables.ts'
 import { sourcesOf, type ApplyContext, type CheckContext } from '../../runtime/contract.ts'
@@ -97,6 +98,7 @@ export function join(context: ApplyContext, pair: MergePair): void {
   const [root, ...rest] = joining
   putGroup(context, [...joined, { ...root!, into: pair.into }, ...rest])
   announce(context, 'merged', pair)
+  endAtMergedAccounts(context, pair.into)
 }
 
 function subtree(group: readonly Member[], root: Uint8Array): Member[] {
@@ -180,6 +182,7 @@ export function split(context: ApplyContext, sides: Split): void {
 
 /** Call it when an account gets its first keys. The ledger cannot tell whose wallet holds them. */
 export function awaitAgreement(context: ApplyContext, id: Uint8Array): void {
+  endAtMergedAccounts(context, id)
   const group = groupOf(context, id)
   const own = memberOf(group, id)!
   const other = group.find((each) => each !== own && isClaimed(context, each.account))

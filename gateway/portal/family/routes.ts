@@ -20,13 +20,18 @@ import { remoteState } from '../../../datasets/remote-state.ts'
 
 const aboutPatient = Type.Object({ subject: hex32 }, CLOSED)
 const naming = Type.Object({ account: hex32, name: Type.String({ maxLength: 256 }) }, CLOSED)
-const sealedNote = Type.Object({ note: Type.String({ pattern: '^(?:[0-9a-f]{2})+$', maxLength: 65_536 }) }, CLOSED)
+const sealedNote = Type.Object(
+  { note: Type.String({ pattern: '^(?:[0-9a-f]{2})+$', maxLength: 65_536 }) },
+  CLOSED,
+)
 
 export function serveFamily(api: PortalApi, context: GatewayContext): void {
   const names = context.service(HelperNames)
   context.keepSwept(names.store())
 
-  api.signed('family_names', aboutPatient, ({ subject }, signer) => listNames(context, signer, subject))
+  api.signed('family_names', aboutPatient, ({ subject }, signer) =>
+    listNames(context, signer, subject),
+  )
 
   api.signed('family_nameHelper', naming, async ({ account, name }, signer) => {
     const patient = await requireOwnChart(context, signer)
@@ -36,10 +41,16 @@ export function serveFamily(api: PortalApi, context: GatewayContext): void {
     return {}
   })
 
-  api.signed('family_sendNote', sealedNote, ({ note }, signer) => countersign(context, signer, readNote(note)))
+  api.signed('family_sendNote', sealedNote, ({ note }, signer) =>
+    countersign(context, signer, readNote(note)),
+  )
 }
 
-async function listNames(context: GatewayContext, signer: Signer, subject: string): Promise<FamilyNames> {
+async function listNames(
+  context: GatewayContext,
+  signer: Signer,
+  subject: string,
+): Promise<FamilyNames> {
   const position = await findPosition(context, signer, subject)
   if (position === 'none') await requireSteward(context, signer)
   if ((await closedAmong(context, [subject])).size > 0) return { helpers: {} }
@@ -66,7 +77,11 @@ function readNote(hex: string): PatientNote {
  * Signs and sends the note that a representative has sealed for the grantee of his consent. The
  * grantee may not see who represents the patient, but can verify her institution's key.
  */
-async function countersign(context: GatewayContext, signer: Signer, { body }: PatientNote): Promise<object> {
+async function countersign(
+  context: GatewayContext,
+  signer: Signer,
+  { body }: PatientNote,
+): Promise<object> {
   const { client } = context.institution
   const position = await findPosition(context, signer, toHex(body.account))
   if (position !== 'representative' && position !== 'restricted')

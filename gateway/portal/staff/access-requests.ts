@@ -34,7 +34,11 @@ const sendParams = Type.Object(
 )
 /** A representative names the patient. */
 const subject = Type.Optional(hex32)
-const closeParams = Type.Object({ subject, id: Type.String({ maxLength: 64 }), declined: Type.Boolean() })
+const closeParams = Type.Object({
+  subject,
+  id: Type.String({ maxLength: 64 }),
+  declined: Type.Boolean(),
+})
 
 export function serveAccessRequests(api: PortalApi, context: GatewayContext): void {
   const requests = context.service(AccessRequestStore)
@@ -79,7 +83,11 @@ async function purposesToAskFor(
   }
 }
 
-async function findPatient(context: GatewayContext, signer: Signer, named: string | undefined): Promise<string> {
+async function findPatient(
+  context: GatewayContext,
+  signer: Signer,
+  named: string | undefined,
+): Promise<string> {
   const { kind, isOwn, account } = signer
   if (named !== undefined && named !== toHex(account)) {
     if ((await findPosition(context, signer, named)) === 'representative') return named

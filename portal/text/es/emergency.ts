@@ -67,6 +67,7 @@ export const text: typeof en.text = {
     access: 'Sus contactos de emergencia pidieron leer sus registros',
     recovery: 'Alguien pidió pasar la cuenta de usted a un dispositivo nuevo',
     takeover: 'Sus contactos de emergencia pidieron tomar el control de su cuenta',
+    appointment: 'El personal pidió que alguien actúe en nombre de usted',
     handover: 'Alguien pidió entregar la cuenta de usted a un dispositivo nuevo',
   },
   at: (what, hospital) => `${what} en ${hospital}.`,
@@ -118,6 +119,18 @@ export const text: typeof en.text = {
     unattested: 'Su hospital retiró la anotación de que usted no puede tomar decisiones.',
     approved: (aim, count, needed) => `${aim}. De acuerdo: ${count} de ${needed}.`,
     takenOver: 'Sus contactos de emergencia tomaron el control de su cuenta.',
+    installed: 'Su hospital nombró a alguien para actuar en nombre de usted.',
+    ended: 'Su hospital quitó a alguien que actuaba en nombre de usted.',
+    endedWithSharing:
+      'Su hospital quitó a alguien que actuaba por usted y detuvo lo que compartía.',
+    resigned: 'Alguien decidió dejar de actuar en nombre de usted.',
+    limited: 'Alguien que actúa por usted no puede leer ni compartir registros delicados.',
+    limitedToR:
+      'Alguien que actúa por usted no puede leer ni compartir los registros más delicados.',
+    stopped: 'Se detuvo una solicitud del personal del hospital.',
+    handedOver:
+      'Usted tomó el control de su cuenta. Quienes actuaban por usted ya no pueden hacerlo.',
+    by: (names) => `Por ${names}`,
     moved: 'Su cuenta pasó a un dispositivo nuevo.',
     vetoed: 'Usted detuvo todas las solicitudes abiertas.',
     keysChanged: 'Un dispositivo anterior ya no puede usar su cuenta.',
