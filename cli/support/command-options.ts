@@ -24,7 +24,7 @@ export const DEFAULT_RPC = 'http://127.0.0.1:8545'
 /** Options of every command that talks to nodes. */
 export interface NodeOptions { readonly rpc: readonly string[]; readonly genesis?: string; readonly json?: boolean }
 /** Options of a command that a person gives. */
-export interface PersonOptions extends NodeOptions { readonly wallet: string; readonly passphraseFile?: string; readonly relation: number; readonly addsAnnounced?: boolean; readonly anonymous?: boolean }
+export interface PersonOptions extends NodeOptions { readonly wallet: string; readonly passphraseFile?: string; readonly relation: number; /** False for the default of `--relation`, which skips accounts without a chart. */ readonly isRelationTyped?: boolean; readonly addsAnnounced?: boolean; readonly anonymous?: boolean }
 
 /** Options of a command on a wallet that works without nodes and does more with them. */
 export interface OptionalNodeOptions { readonly rpc?: readonly string[]; readonly genesis?: string }
@@ -115,7 +115,8 @@ export async function proveAccount(client: Client, wallet: Wallet, relation: num
 export async function openPerson(options: PersonOptions): Promise<Person> {
   const nodes = await openNodes(options)
   const { wallet, passphrase } = await unlockWallet(options)
-  const { relation = wallet.relations.find(({ acting }) => !acting)?.index ?? 0 } = options
+  const firstOwn = wallet.relations.find(({ acting }) => !acting)?.index ?? 0
+  const relation = options.isRelationTyped ? options.relation : options.relation || firstOwn
   const book = newAddressBook(nodes)
   const client = signingAs(withTransport(nodes, book.transport(nodes.transport.nodes(), fallback)), wallet, relation)
   if (options.addsAnnounced === true) await fillAddressBook(book, client, options)

@@ -50,6 +50,7 @@ export function personOptions(command: Command): Command {
         .argParser(relationNumber)
         .default(0),
     )
+    .on('option:relation', () => command.setOptionValue('isRelationTyped', true))
 }
 
 export function institutionOptions(command: Command): Command {

@@ -4,7 +4,7 @@ import type { ConsentTerms } from '../../primitives/calls/index.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { RpcConsent } from '../../primitives/rpc-types.ts'
 import type { Account } from '../account.ts'
-import { sendPatientNote } from '../actions/send-patient-note.ts'
+import { sendPatientNote, type PatientNoteInput } from '../actions/send-patient-note.ts'
 import { sendAndWait } from '../actions/wait-for-receipt.ts'
 import { sendUnlessWithdrawn } from '../consent-sequence.ts'
 import type { Client } from '../create-client.ts'
@@ -20,7 +20,9 @@ export type { AccountOutcome, EverywhereOptions }
 
 export interface Storing<At> {
   /** Stores the consent at one account, and names the person who gets a note, if there is one. */
-  readonly store: (at: At) => Promise<{ consent: Uint8Array; grantee: Uint8Array | undefined }>
+  readonly store: (
+    at: At,
+  ) => Promise<Omit<PatientNoteInput, 'grantee'> & { grantee: Uint8Array | undefined }>
   /** For the note: the patient's name, and the accounts that it links. */
   readonly holder: Holder | undefined
   readonly accounts: readonly Uint8Array[]
@@ -39,7 +41,7 @@ export function storeAtEach<At extends OwnAccount & { readonly error?: SteleErro
       if (stored instanceof SteleError) return outcomeOf(at, [], stored)
       const { consent, grantee } = stored
       if (grantee === undefined) return outcomeOf(at, [consent])
-      const note = { consent, grantee, holder, accounts }
+      const note = { ...stored, grantee, holder, accounts }
       const signed = { ...options, account: at.account }
       const sent = await attempt(() => sendPatientNote(client, note, signed), options)
       return outcomeOf(at, [consent], sent instanceof SteleError ? sent : undefined)

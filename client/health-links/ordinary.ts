@@ -16,13 +16,15 @@ const isOrdinary = ({ labels, at }: Labelled): boolean =>
 async function labelReader(
   clients: readonly Client[],
   resources: readonly ChartResource[],
+  patients: readonly Uint8Array[] = [],
 ): Promise<(resource: ChartResource) => boolean | undefined> {
   const lists = await Promise.all(
-    clients.map(async (client) => {
+    clients.map(async (client, position) => {
       const account = client.signer()
-      const own = resources.find(({ subject }) => equalBytes(subject, account.id))
+      const patient = patients[position] ?? account.id
+      const own = resources.find(({ subject }) => equalBytes(subject, patient))
       if (own === undefined) return []
-      const at = { patient: account.id, account, member: own.source.member, tags: undefined }
+      const at = { patient, account, member: own.source.member, tags: undefined }
       return [...(await recordLabels(client, at))]
     }),
   )
@@ -51,7 +53,9 @@ export async function ordinaryResources(
 export async function sensitiveResources(
   clients: readonly Client[],
   resources: readonly ChartResource[],
+  /** For a representative: the account that each client acts for. */
+  patients?: readonly Uint8Array[],
 ): Promise<ChartResource[]> {
-  const isKnownOrdinary = await labelReader(clients, resources)
+  const isKnownOrdinary = await labelReader(clients, resources, patients)
   return resources.filter((each) => isKnownOrdinary(each) === false)
 }

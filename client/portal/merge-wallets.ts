@@ -34,7 +34,8 @@ export function mergeWallets(stored: WalletFile, mine: WalletFile, base?: Wallet
     const label = found && (!before || before.label === own.label) ? found.label : own.label
     const relation = places[own.relation]!
     const tags = mergeTags(found, own, before) as Pick<typeof own, keyof Tagged>
-    const named = own.holder ?? found?.holder
+    const hasChanged = base && JSON.stringify(before?.holder) !== JSON.stringify(own.holder)
+    const named = found && !hasChanged ? found.holder : own.holder
     wards.set(account, {
       label,
       account,

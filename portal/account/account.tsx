@@ -61,6 +61,11 @@ function Own({ vault }: { readonly vault: Vault }): JSX.Element {
   const { isCodeNew } = vault.keyring
   const isShutOut =
     hospitals.value?.length !== 0 && hospitals.value?.every(({ state }) => state === 'shutOut')
+  // An account that only acts for others is no hospital of hers, but she must hear of its trouble.
+  const all =
+    hospitals.value?.filter(
+      ({ isActing, state, hasCopy }) => !isActing || state !== 'ready' || !hasCopy,
+    ) ?? []
   const add = (
     <Button icon="plus" to="/join">
       {text.addHospital}
@@ -72,7 +77,7 @@ function Own({ vault }: { readonly vault: Vault }): JSX.Element {
       {isCodeNew && <Note tone="warning">{text.codeNotKept}</Note>}
       <Card title={text.hospitals} actions={add}>
         <Loaded load={hospitals}>
-          {(all) =>
+          {() =>
             all.length === 0 ? (
               <Empty icon="hospital" title={text.noHospital} />
             ) : (

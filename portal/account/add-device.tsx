@@ -26,9 +26,9 @@ export default function AddDevice(): JSX.Element {
 
 function Offer(): JSX.Element {
   const network = useNetwork()
-  const { patientAccounts, staff } = useSession()
+  const { patientAccounts, actingAccounts, staff } = useSession()
   const offer = useLoad(async () => {
-    const accounts = [...patientAccounts, ...(staff ? [staff] : [])].filter(
+    const accounts = [...patientAccounts, ...actingAccounts, ...(staff ? [staff] : [])].filter(
       (each) => !each.suspended,
     )
     const own = accounts.find(({ member }) => member === network.settings.member) ?? accounts[0]

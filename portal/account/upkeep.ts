@@ -24,6 +24,8 @@ export interface Hospital {
   readonly state: 'ready' | 'joining' | 'erased' | 'rotating' | 'shutOut'
   /** It holds a copy that the present recovery code opens. */
   readonly hasCopy: boolean
+  /** The account there only acts for others. */
+  readonly isActing: boolean
   readonly error: unknown
 }
 
@@ -119,6 +121,7 @@ export async function upkeep(network: Network, vault: Vault): Promise<Hospital[]
     .map((relation) => ({
       member: relation.member,
       state: stateOf(relation),
+      isActing: relation.acting === true,
       hasCopy: copied.has(relation.seed),
       error: shutOut.has(relation.seed) ? undefined : errors.get(relation.seed),
     }))
@@ -180,6 +183,7 @@ const summaryOf = ({
   JSON.stringify([
     recovery.code,
     wallet.relations.flatMap(({ account }) => account ?? []).sort(),
+    wallet.wards?.map(({ account }) => account).sort(),
     devices,
     Object.entries(rotating).sort(),
     owesNotes === true,

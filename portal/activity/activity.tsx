@@ -11,6 +11,7 @@ import { useFeed } from './feed.ts'
 import { MergeHistory } from './merge-history.tsx'
 import { EntryRows, FeedState } from './rows.tsx'
 import type { Entry } from './trail.ts'
+import { useSession } from '../app/session.ts'
 
 /** Outlasts a visit to an entry. */
 let lastChoice = false
@@ -20,6 +21,7 @@ const dayOf = ({ decisions: [newest] }: Entry): string =>
 
 export default function Activity(): JSX.Element {
   const [withOwn, setWithOwn] = useState(lastChoice)
+  const { ward } = useSession()
   const feed = useFeed(withOwn)
   const days = [...new Set(feed.entries.map(dayOf))]
   return (
@@ -30,7 +32,7 @@ export default function Activity(): JSX.Element {
         onChange={(isOn) => setWithOwn((lastChoice = isOn))}
       />
       <MergeHistory />
-      <LinkOpenings />
+      {!ward && <LinkOpenings />}
       <FeedState feed={feed}>
         {days.map((day) => (
           <Card key={day} title={day}>

@@ -19,6 +19,7 @@ import { OpenedRecords } from './opened.tsx'
 import { Badges } from './rows.tsx'
 import { entrySentence, isEmergency } from './sentence.ts'
 import type { Decision, Entry } from './trail.ts'
+import { useSession } from '../app/session.ts'
 
 interface Props {
   readonly entry: Entry
@@ -91,6 +92,7 @@ function OwnWords({ entry: { details, detailsState } }: Props): JSX.Element {
 /** The explanation and the proof of one of the visit's decisions. */
 function Requests({ entry }: Props): JSX.Element {
   const { decisions } = entry
+  const { ward } = useSession()
   const [key, setKey] = useState(entry.key)
   const chosen = decisions.find((each) => each.key === key) ?? decisions[0]!
   const labelOf = ({ timeMs, count }: Decision, at: number): string =>
@@ -109,7 +111,7 @@ function Requests({ entry }: Props): JSX.Element {
           />
         </Card>
       )}
-      <Explanation request={chosen} />
+      {(ward?.level ?? 'V') === 'V' && <Explanation request={chosen} />}
       <Proof key={chosen.key} request={chosen} />
     </>
   )

@@ -1,7 +1,9 @@
 /** Merges the audit trails of all the patient's hospitals into one list, newest first. */
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { groupVisits, toHex } from 'stele'
-import { useSession, type Session } from '../app/session.ts'
+import { getFamilyNames, type FamilyNames } from 'stele/portal'
+import type { Network } from '../app/network.ts'
+import { useNetwork, useSession, type Session } from '../app/session.ts'
 import { useChange, type Change } from '../ui/change.tsx'
 import { Trail, type Entry } from './trail.ts'
 
@@ -26,12 +28,17 @@ export const isOwn = ({ decision }: Pick<Entry, 'decision'>): boolean =>
 const known = new WeakMap<Session, Trail[]>()
 let onChange = (): void => {}
 
-function trailsOf(session: Session): Trail[] {
+function trailsOf({ institution }: Network, session: Session): Trail[] {
+  const { wallet, ward } = session
+  const accounts = ward?.isRestricted ? [] : session.patientAccounts
   const trails =
     known.get(session) ??
-    session.patientAccounts.map(({ client, member, relation }) => {
-      const { tagKey } = session.wallet.relations[relation]!
-      return new Trail({ client, member, tagKey }, () => onChange())
+    accounts.map(({ client, subject, member, relation }) => {
+      const held = ward
+        ? wallet.wards.list().find(({ account }) => toHex(account) === toHex(subject))
+        : wallet.relations[relation]
+      const names = (): Promise<FamilyNames> => getFamilyNames(client, institution(member), subject)
+      return new Trail({ client, subject, member, tagKey: held?.tagKey, names }, () => onChange())
     })
   known.set(session, trails)
   return trails
@@ -44,15 +51,19 @@ const floorOf = (trails: readonly Trail[]): number =>
 function merged(trails: readonly Trail[], withOwn: boolean): Entry[] {
   const floor = floorOf(trails)
   const decisions = trails
-    .flatMap(({ entries }) => [...entries.values()])
-    .filter((entry) => entry.height > floor && (withOwn || !isOwn(entry)))
+    .flatMap(({ entries, viewer }) =>
+      [...entries.values()].filter(
+        ({ decision }) => withOwn || toHex(decision.requester) !== toHex(viewer),
+      ),
+    )
+    .filter((entry) => entry.height > floor)
     .sort((a, b) => b.height - a.height || a.member - b.member || (a.key < b.key ? -1 : 1))
   return groupVisits(decisions)
 }
 
 /** For one component of a screen. */
 export function useFeed(withOwn: boolean): Feed {
-  const trails = trailsOf(useSession())
+  const trails = trailsOf(useNetwork(), useSession())
   const [version, setVersion] = useState(0)
   const [round, setRound] = useState(0)
   const paging = useChange()

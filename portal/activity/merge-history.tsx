@@ -10,10 +10,10 @@ import { Card } from '../ui/page.tsx'
 
 export function MergeHistory(): JSX.Element | null {
   const { institution } = useNetwork()
-  const { patientAccounts } = useSession()
+  const { patientAccounts, ward } = useSession()
   const { value = [], error } = useLoad(async () => {
-    const lists = patientAccounts.map(async ({ client, account, member, suspended }) => {
-      const history = suspended ? [] : await listMergeHistory(client, account.id)
+    const lists = patientAccounts.map(async ({ client, subject, member, suspended }) => {
+      const history = suspended || ward?.isRestricted ? [] : await listMergeHistory(client, subject)
       return history.map((each) => [each.transaction, { ...each, member }] as const)
     })
     const distinct = new Map((await Promise.all(lists)).flat())

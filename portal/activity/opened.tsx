@@ -12,6 +12,7 @@ import { List, Row } from '../ui/list.tsx'
 import { Card, Note } from '../ui/page.tsx'
 import { kindsOf } from './sentence.ts'
 import type { Entry } from './trail.ts'
+import { readingAs } from '../records/own-chart.ts'
 
 type Descriptor = ChartResource['descriptor']
 
@@ -48,7 +49,7 @@ export function OpenedRecords({
   readonly title?: string
 }): JSX.Element {
   const { client, decision, records, count } = entry
-  const { details } = useSession()
+  const session = useSession()
   const reading = useChange('read')
   const [titles, setTitles] = useState<ReadonlyMap<string, Descriptor>>()
   const readTitles = (): Promise<boolean> =>
@@ -58,8 +59,8 @@ export function OpenedRecords({
         {
           subject: decision.subject,
           action: 'query',
-          purpose: 'PATRQT',
-          details: { ...details, reason: text.titlesReason },
+          ...readingAs(session),
+          details: { ...session.details, reason: text.titlesReason },
         },
         { partial: true },
       )

@@ -5,9 +5,10 @@ import { menu } from '../text/patient-menu.ts'
 export const routes: readonly Route[] = [
   {
     path: '/activity',
+    forWard: true,
     isFor: isPatient,
     menu: { label: menu.activity, icon: 'clock', order: 40 },
     load: () => import('./activity.tsx'),
   },
-  { path: '/activity/entry', isFor: isPatient, load: () => import('./entry.tsx') },
+  { path: '/activity/entry', forWard: true, isFor: isPatient, load: () => import('./entry.tsx') },
 ]

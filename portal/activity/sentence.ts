@@ -40,7 +40,7 @@ function whoOf(entry: Entry): string {
   if (entry.requester === null) return text.someone
   const { kind, name, role, institution } = entry.requester
   if (kind === 'institution') return institution
-  if (kind === 'patient') return text.patient
+  if (kind === 'patient') return name ?? text.patient
   if (name !== null) return text.named(name, institution)
   if (kind === 'service' || kind === 'device') return text.unnamed(text.system, institution)
   if (kind === 'anonymous')

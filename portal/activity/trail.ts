@@ -1,6 +1,7 @@
 /** Follows one account's audit trail: its newest entries as they come, and older ones on request. */
 import { listAudit, listWholeVisits, toHex, watchAudit } from 'stele'
 import type { Client, DescribedEntry, Visit } from 'stele'
+import type { FamilyNames } from 'stele/portal'
 
 type Listing = Awaited<ReturnType<typeof listAudit>>
 
@@ -8,7 +9,7 @@ export interface Decision extends DescribedEntry {
   readonly key: string
   /** The hospital that keeps the records. */
   readonly member: number
-  /** Signs as the account that it is about. */
+  /** Signs as the patient, or as her representative. */
   readonly client: Client
   /** A lookup for it failed, so it says less than it could. */
   readonly hasGaps: boolean
@@ -16,6 +17,14 @@ export interface Decision extends DescribedEntry {
 
 /** What the activity shows as one row. */
 export type Entry = Visit<Decision>
+
+interface TrailAccount {
+  readonly client: Client
+  readonly subject: Uint8Array
+  readonly member: number
+  readonly tagKey: Uint8Array | undefined
+  readonly names: () => Promise<FamilyNames>
+}
 
 const PAGE = 20
 /** An entry comes before its proof and its details, so it is read again after these pauses. */
@@ -33,6 +42,10 @@ export class Trail {
   isCurrent = false
   isLive = true
   error: unknown
+  /** The account whose own reads are hidden by default. */
+  readonly viewer: Uint8Array
+  readonly #subject: Uint8Array
+  readonly #names: TrailAccount['names']
   readonly #client: Client
   readonly #tagKey: Uint8Array | undefined
   readonly #onChange: () => void
@@ -41,11 +54,11 @@ export class Trail {
   /** The highest block of which a proven entry has been read. */
   #top = 0
 
-  constructor(
-    account: { client: Client; member: number; tagKey: Uint8Array | undefined },
-    onChange: () => void,
-  ) {
+  constructor(account: TrailAccount, onChange: () => void) {
     this.member = account.member
+    this.viewer = account.client.signer().id
+    this.#subject = account.subject
+    this.#names = account.names
     this.#client = account.client
     this.#tagKey = account.tagKey
     this.#onChange = onChange
@@ -74,7 +87,11 @@ export class Trail {
         announced.add(decision.request)
         poke()
       }
-      const subscription = await watchAudit(this.#client, { onEvent, onError: lose }, { signal })
+      const subscription = await watchAudit(
+        this.#client,
+        { onEvent, onError: lose },
+        { signal, subject: this.#subject },
+      )
       if (signal.aborted) return subscription.close()
       signal.addEventListener('abort', () => void subscription.close())
       isWatching = this.isLive = true
@@ -137,6 +154,21 @@ export class Trail {
     if (!signal.aborted) this.isCurrent = true
   }
 
+  /** The names of her contacts and representatives. Undefined if her hospital did not answer. */
+  async #nameHelpers(
+    entries: readonly DescribedEntry[],
+  ): Promise<FamilyNames['helpers'] | undefined> {
+    const hasHelper = entries.some(
+      ({ requester, decision }) =>
+        requester?.kind === 'patient' && toHex(decision.requester) !== toHex(decision.subject),
+    )
+    if (!hasHelper) return {}
+    return this.#names().then(
+      ({ helpers }) => helpers,
+      () => undefined,
+    )
+  }
+
   /** `listAudit` checks each proof, and compares the lists of all nodes. */
   async #read(
     options: { signal?: AbortSignal; atHeight?: number },
@@ -144,7 +176,7 @@ export class Trail {
   ): Promise<Listing> {
     const client = this.#client
     const member = this.member
-    const listing = await list(client, { ...options, limit: PAGE })
+    const listing = await list(client, { ...options, subject: this.#subject, limit: PAGE })
     const news = listing.entries.filter(({ decision, bundle, detailsState }) => {
       const known = this.entries.get(toHex(decision.request))
       if (known === undefined) return true
@@ -156,9 +188,14 @@ export class Trail {
     const lookups = { tagKey: this.#tagKey, ...(options.signal && { signal: options.signal }) }
     const { describeAudit } = await import('./describe.ts')
     const { entries, gaps } = await describeAudit(client, news, lookups)
+    const helpers = await this.#nameHelpers(entries)
+    const hasGaps = gaps.length > 0 || helpers === undefined
     for (const entry of entries) {
+      const name = helpers?.[toHex(entry.decision.requester)]
+      const requester =
+        entry.requester?.kind === 'patient' && name ? { ...entry.requester, name } : entry.requester
       const key = toHex(entry.decision.request)
-      this.entries.set(key, { ...entry, key, member, client, hasGaps: gaps.length > 0 })
+      this.entries.set(key, { ...entry, requester, key, member, client, hasGaps })
     }
     return listing
   }

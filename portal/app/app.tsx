@@ -11,8 +11,9 @@ import { Frame } from './frame.tsx'
 import { isEnglish } from './language.tsx'
 import { connect, type Network } from './network.ts'
 import { currentPath, navigate, usePath, type Route } from './router.ts'
-import { menuOf, useRoutes } from './screens.ts'
+import { isPersonal, mayOpen, menuOf, useRoutes } from './screens.ts'
 import { openSession, PortalContext, usePortal, type Portal, type Session } from './session.ts'
+import { SwitchSlot } from './switch-slot.tsx'
 
 export function App(): JSX.Element {
   const network = useLoad(connect, [])
@@ -43,10 +44,20 @@ function Connected({ network }: { readonly network: Network }): JSX.Element {
     [network, session],
   )
   const path = usePath()
+  const [acting, setActing] = useState<Session>()
+  const chosen = useMemo(() => (acting ? { ...portal, session: acting } : portal), [portal, acting])
+  const isOwnScreen = useRoutes().some((route) => route.path === path && isPersonal(route))
+  const shown = isOwnScreen ? portal : chosen
+  const switcher = session && (
+    <SwitchSlot own={session} acting={acting} isOwnScreen={isOwnScreen} onSwitch={setActing} />
+  )
   return (
-    <PortalContext.Provider value={portal}>
-      <Frame path={path}>
-        <Current key={path} path={path} />
+    <PortalContext.Provider value={chosen}>
+      <Frame path={path} switcher={switcher}>
+        <PortalContext.Provider value={shown}>
+          {/* The key drops all that a screen holds of one person before it shows another. */}
+          <Current key={`${path} ${shown.session?.ward?.key}`} path={path} />
+        </PortalContext.Provider>
       </Frame>
       {session && <AutoLock />}
     </PortalContext.Provider>
@@ -61,9 +72,8 @@ const isForStaff = ({ path, isFor }: Route, session: Session | undefined): boole
 
 function Current({ path }: { readonly path: string }): JSX.Element {
   const { session } = usePortal()
-  const isOpen = ({ isFor }: Route): boolean => !isFor || (session !== undefined && isFor(session))
   const routes = useRoutes()
-  const route = routes.find((each) => each.path === path && isOpen(each))
+  const route = routes.find((each) => each.path === path && mayOpen(each, session))
   if (route !== undefined)
     return <Screen route={isEnglish() || !isForStaff(route, session) ? route : ENGLISH_ONLY} />
   if (session === undefined) return <SignIn />

@@ -12,10 +12,12 @@ import { usePortal, type Session } from './session.ts'
 
 interface Props {
   readonly path: string
+  /** Says whose chart is open. */
+  readonly switcher: ComponentChildren
   readonly children: ComponentChildren
 }
 
-export function Frame({ path, children }: Props): JSX.Element {
+export function Frame({ path, switcher, children }: Props): JSX.Element {
   const { network, session, signOut } = usePortal()
   const isOnline = useOnline()
   const isDown = useNetworkDown()
@@ -51,7 +53,10 @@ export function Frame({ path, children }: Props): JSX.Element {
         </div>
       </header>
       {session && <Menu session={session} path={path} />}
-      <main class="main">{children}</main>
+      <main class="main">
+        {switcher}
+        {children}
+      </main>
     </div>
   )
 }

@@ -10,6 +10,8 @@ export interface Route {
   readonly path: string
   /** Who may open it. Without this, the screen needs no session. */
   readonly isFor?: (session: Session) => boolean
+  /** It also opens while the person acts for another. Other screens then do not. */
+  readonly forWard?: true
   /** Lists it in the navigation. On a phone, those after the first four go under "More". */
   readonly menu?: { readonly label: string; readonly icon: IconName; readonly order: number }
   /** The navigation leaves it out while this feature is off. Its address still opens it. */

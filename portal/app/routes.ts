@@ -2,5 +2,5 @@
 import { isAnyone, type Route } from './router.ts'
 
 export const routes: readonly Route[] = [
-  { path: '/more', isFor: isAnyone, load: () => import('./more.tsx') },
+  { path: '/more', forWard: true, isFor: isAnyone, load: () => import('./more.tsx') },
 ]

@@ -20,11 +20,19 @@ export const BAR_ITEMS = 4
 const isOn = ({ features }: Session, feature: Route['feature']): boolean =>
   feature === undefined || (features?.includes(feature) ?? true)
 
+/** Such a screen is about the signed-in person, whoever's chart is open. */
+export const isPersonal = ({ path, isFor }: Route): boolean =>
+  !isFor || /^\/(?:account|helping)/.test(path)
+
+export function mayOpen(route: Route, session: Session | undefined): boolean {
+  if (session?.ward && !route.forWard && !isPersonal(route)) return false
+  return !route.isFor || (session !== undefined && route.isFor(session))
+}
+
 export const menuOf = (routes: readonly Route[], session: Session): MenuItem[] =>
   routes
-    .flatMap(({ path, menu, isFor, feature }) =>
-      menu !== undefined && isFor?.(session) === true && isOn(session, feature)
-        ? [{ ...menu, path }]
-        : [],
+    .filter((route) => route.isFor && mayOpen(route, session))
+    .flatMap(({ path, menu, feature }) =>
+      menu !== undefined && isOn(session, feature) ? [{ ...menu, path }] : [],
     )
     .sort((a, b) => a.order - b.order)

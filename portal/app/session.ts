@@ -2,7 +2,7 @@
 import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
 import { createClient, getAccountRow, toHex } from 'stele'
-import type { Account, Client, Wallet } from 'stele'
+import type { Account, Client, Holder, Wallet } from 'stele'
 import { errorCode, listFeaturesOn, provenStanding } from 'stele/portal'
 import type { Feature, Purpose, Role, Standing } from 'stele/portal'
 import { text } from '../text/common.ts'
@@ -12,6 +12,8 @@ import type { Network } from './network.ts'
 export interface OwnAccount {
   readonly relation: number
   readonly member: number
+  /** Whose chart it opens: the account itself, or the patient whom it acts for. */
+  readonly subject: Uint8Array
   readonly account: Account
   /** Signs as this account. */
   readonly client: Client
@@ -30,8 +32,22 @@ export interface OpenWallet {
   save(): Promise<void>
 }
 
+/** The patient whose chart a representative has open. */
+export interface OpenWard extends Holder {
+  readonly key: string
+  /** The highest level that the appointments at all her hospitals reach. */
+  readonly level: 'N' | 'R' | 'V'
+  /** A refusal names the representative, so he gets no trail and no requests. */
+  readonly isRestricted: boolean
+  /** The sentence that says whose chart is open. */
+  readonly banner: string
+}
+
 export interface Session extends OpenWallet {
-  /** Empty for staff. */
+  readonly ward?: OpenWard
+  /** The accounts that were made only to act for others. They have no chart. */
+  readonly actingAccounts: readonly OwnAccount[]
+  /** Those of `ward`, if it is set. Empty for staff. */
   readonly patientAccounts: readonly OwnAccount[]
   /** The relations of her suspended accounts, which can only list and stop their sharings. */
   readonly suspendedRelations: readonly number[]
@@ -64,18 +80,27 @@ export async function openSession(network: Network, opened: OpenWallet): Promise
   const enrolled = opened.wallet.relations.filter(({ account }) => account !== undefined)
   const suspendedRelations: number[] = []
   const accounts = await Promise.all(
-    enrolled.map(async ({ index: relation, member }): Promise<OwnAccount[]> => {
+    enrolled.map(async ({ index: relation, member, acting }): Promise<OwnAccount[]> => {
       const account = opened.wallet.account(relation)
       const client = createClient({ transport, chain, account })
       const standing = await standingOf(client)
-      if (!standing && (await isSuspendedPatient(client))) suspendedRelations.push(relation)
-      return standing ? [{ relation, member, account, client, ...standing }] : []
+      if (!standing && !acting && (await isSuspendedPatient(client)))
+        suspendedRelations.push(relation)
+      return standing
+        ? [{ relation, member, subject: account.id, account, client, ...standing }]
+        : []
     }),
   ).then((each) => each.flat())
   const staff = accounts.find(({ kind }) => kind !== 'patient')
+  const actingAccounts = accounts.filter(
+    ({ relation }) => opened.wallet.relations[relation]!.acting,
+  )
   return {
     ...opened,
-    patientAccounts: accounts.filter(({ kind }) => kind === 'patient'),
+    actingAccounts,
+    patientAccounts: accounts.filter(
+      (each) => each.kind === 'patient' && !actingAccounts.includes(each),
+    ),
     suspendedRelations,
     staff,
     purposes: staff && (await purposesFor(staff)),

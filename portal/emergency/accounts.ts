@@ -8,13 +8,17 @@ import { joinWords } from '../ui/format.ts'
 import { UserError } from '../ui/states.tsx'
 
 /** A suspended account may not look up other people. */
-export const clientOf = ({ patientAccounts }: Session): Client =>
-  (patientAccounts.find(({ suspended }) => !suspended) ?? patientAccounts[0]!).client
+export const clientOf = ({ patientAccounts, actingAccounts, staff }: Session): Client =>
+  (
+    [...patientAccounts, ...actingAccounts].find(({ suspended }) => !suspended) ??
+    patientAccounts[0] ??
+    staff!
+  ).client
 
 /** The emergency card and the contact code hold the same. */
 export const cardOf = ({ wallet, patientAccounts }: Session): EmergencyCard => ({
   chain: wallet.chain,
-  accounts: patientAccounts.map(({ account }) => account.id),
+  accounts: patientAccounts.map(({ subject }) => subject),
 })
 
 /** Six digits that tell people apart in a list. They prevent mix-ups, and prove nothing. */

@@ -15,7 +15,7 @@ export default function EmergencyCard(): JSX.Element {
   const session = useSession()
   const [isNamed, setNamed] = useState(true)
   const svg = useMemo(() => {
-    const holder = session.wallet.holder ?? { name: session.name }
+    const holder = session.ward ?? session.wallet.holder ?? { name: session.name }
     return emergencyCardSvg(cardOf(session), isNamed ? holder : undefined)
   }, [session, isNamed])
   const url = useMemo(() => URL.createObjectURL(new Blob([svg], { type: 'image/svg+xml' })), [svg])

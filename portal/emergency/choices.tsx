@@ -30,7 +30,11 @@ export function Choices({ onDone }: { readonly onDone?: () => void }): JSX.Eleme
   const { patientAccounts } = useSession()
   const present = useLoad(
     (signal) =>
-      Promise.all(patientAccounts.map(({ client }) => getEmergencyChoices(client, { signal }))),
+      Promise.all(
+        patientAccounts.map(({ client, subject }) =>
+          getEmergencyChoices(client, { signal, patient: subject }),
+        ),
+      ),
     [patientAccounts],
   )
   return (
@@ -51,16 +55,19 @@ function ChoicesForm(props: {
 }): JSX.Element {
   const { all } = props
   const network = useNetwork()
-  const { patientAccounts } = useSession()
+  const { patientAccounts, ward } = useSession()
+  const isCapped = ward !== undefined && ward.level !== 'V'
   const [chosen, setChosen] = useState(() => strictestOf(all))
   const change = useChange()
   const { optedOut, level, currentAllowed } = chosen
   const allergiesRefused = level === 'N' && chosen.allergiesRefused === true
   const isOlderNetwork = currentAllowed === undefined
   const asksCurrent =
-    currentAllowed !== undefined && !optedOut && level === 'N' && !allergiesRefused
+    !isCapped && currentAllowed !== undefined && !optedOut && level === 'N' && !allergiesRefused
   // A box that she cannot see is no answer.
-  const answers = { optedOut, level, allergiesRefused, ...(asksCurrent && { currentAllowed }) }
+  const answers = isCapped
+    ? { optedOut }
+    : { optedOut, level, allergiesRefused, ...(asksCurrent && { currentAllowed }) }
   const choose = (part: Partial<EmergencyChoices>): void => {
     if (change.isPending) return setChosen({ ...chosen })
     change.reset()
@@ -69,8 +76,8 @@ function ChoicesForm(props: {
   const save = (): Promise<boolean> =>
     change.run(async () => {
       const outcomes = await Promise.all(
-        patientAccounts.map(({ client, member }) =>
-          setEmergencyChoices(client, answers).then(
+        patientAccounts.map(({ client, member, subject }) =>
+          setEmergencyChoices(client, answers, { patient: subject }).then(
             (now) => ({ member, isRefused: now.optedOut }),
             (error: unknown) => ({ member, isRefused: false, error }),
           ),
@@ -99,7 +106,7 @@ function ChoicesForm(props: {
           checked={!optedOut}
           onChange={(on) => choose({ optedOut: !on })}
         />
-        {!optedOut && level === 'N' && (
+        {!isCapped && !optedOut && level === 'N' && (
           <Check
             label={text.allergies}
             hint={
@@ -117,7 +124,7 @@ function ChoicesForm(props: {
             onChange={(on) => choose({ currentAllowed: on })}
           />
         )}
-        {!optedOut && (
+        {!isCapped && !optedOut && (
           <Check
             label={text.sensitive}
             hint={text.sensitiveHint}
@@ -125,7 +132,7 @@ function ChoicesForm(props: {
             onChange={(on) => choose({ level: on ? 'R' : 'N' })}
           />
         )}
-        {!optedOut && level !== 'N' && (
+        {!isCapped && !optedOut && level !== 'N' && (
           <Check
             label={text.mostPrivate}
             hint={text.mostPrivateHint}

@@ -15,7 +15,23 @@ import { KeyReviews } from './key-review.tsx'
 import { NoticeList } from './notices.tsx'
 import { useNoticeWatch } from './use-notice-watch.ts'
 
+/** A representative cannot veto, name contacts or appoint, so he gets only the card and the choices. */
 export default function Emergency(): JSX.Element {
+  const { ward } = useSession()
+  if (ward === undefined) return <OwnEmergency />
+  return (
+    <Page title={text.title} lead={text.lead}>
+      <Card>
+        <List>
+          <Row to="/emergency/card" icon="emergency" title={text.card} detail={text.cardDetail} />
+        </List>
+      </Card>
+      {!ward.isRestricted && <Choices />}
+    </Page>
+  )
+}
+
+function OwnEmergency(): JSX.Element {
   const session = useSession()
   const { wallet } = session
   const client = clientOf(session)

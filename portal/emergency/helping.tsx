@@ -3,9 +3,8 @@ import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { toHex } from 'stele'
 import { emergencyCardText } from 'stele/emergency'
-import { getFamily, listWalletWards, type WalletWard } from 'stele/family'
+import { getFamily, listWalletWards } from 'stele/family'
 import { useSession, type Session } from '../app/session.ts'
-import { WardSharing } from '../sharing/ward-sharing.tsx'
 import { text } from '../text/contacts.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
@@ -14,7 +13,7 @@ import { Loaded, useLoad } from '../ui/load.tsx'
 import { Card, Page } from '../ui/page.tsx'
 import { QrCode } from '../ui/qr-code.tsx'
 import { Empty } from '../ui/states.tsx'
-import { cardOf, checkNumber, clientOf, ownNumbers } from './accounts.ts'
+import { cardOf, clientOf, ownNumbers } from './accounts.ts'
 import { useNoticeWatch } from './use-notice-watch.ts'
 import { WardRecords, type WardChart } from './ward-chart.tsx'
 import { WardRow } from './ward.tsx'
@@ -80,30 +79,8 @@ export default function Helping(): JSX.Element {
           }
         </Loaded>
       </Card>
-      <Represented />
       <OwnCode />
     </Page>
-  )
-}
-
-/** One card for each account that the user represents. */
-function Represented(): JSX.Element {
-  const session = useSession()
-  const load = useLoad(
-    (signal) => listWalletWards(clientOf(session), session.wallet, { signal }),
-    [session],
-  )
-  const cardFor = (ward: WalletWard): JSX.Element => (
-    <WardSharing
-      key={toHex(ward.subject)}
-      ward={ward}
-      name={ward.label ?? checkNumber(ward.subject)}
-    />
-  )
-  return (
-    <Loaded load={load}>
-      {(wards) => <>{wards.filter(({ isRepresentative }) => isRepresentative).map(cardFor)}</>}
-    </Loaded>
   )
 }
 

@@ -24,19 +24,24 @@ const needsAnswer = ({
 
 export function EmergencyQuestion(): JSX.Element | null {
   const network = useNetwork()
-  const { patientAccounts } = useSession()
+  const { patientAccounts, ward } = useSession()
   const change = useChange()
   const present = useLoad(
     (signal) =>
-      Promise.all(patientAccounts.map(({ client }) => getEmergencyChoices(client, { signal }))),
+      Promise.all(
+        patientAccounts.map(({ client, subject }) =>
+          getEmergencyChoices(client, { signal, patient: subject }),
+        ),
+      ),
     [patientAccounts],
   )
+  if (ward && (ward.level !== 'V' || ward.isRestricted)) return null
   if (present.error !== undefined) return <Note tone="warning">{text.choicesUnread}</Note>
   if (present.value?.some(needsAnswer) !== true) return null
   const answer = (currentAllowed: boolean): Promise<boolean> =>
     change.run(async () => {
-      const outcomes = patientAccounts.map(({ client, member }) =>
-        setEmergencyChoices(client, { currentAllowed }).then(
+      const outcomes = patientAccounts.map(({ client, member, subject }) =>
+        setEmergencyChoices(client, { currentAllowed }, { patient: subject }).then(
           () => ({ member }),
           (error: unknown) => ({ member, error }),
         ),

@@ -5,11 +5,19 @@ import { menus } from '../text/staff-menus.ts'
 export const routes: readonly Route[] = [
   {
     path: '/emergency',
+    forWard: true,
     isFor: isPatient,
     menu: { label: menus.emergency, icon: 'emergency', order: 50 },
     load: () => import('./emergency.tsx'),
   },
-  { path: '/emergency/card', isFor: isPatient, load: () => import('./card.tsx') },
+  { path: '/emergency/card', forWard: true, isFor: isPatient, load: () => import('./card.tsx') },
   { path: '/emergency/contacts', isFor: isPatient, load: () => import('./contacts.tsx') },
   { path: '/emergency/helping', isFor: isPatient, load: () => import('./helping.tsx') },
+  {
+    path: '/helping',
+    isFor: ({ ward, actingAccounts, wallet }) =>
+      ward !== undefined || actingAccounts.length + wallet.wards.list().length > 0,
+    menu: { label: menus.helping, icon: 'heart', order: 800 },
+    load: () => import('./helping.tsx'),
+  },
 ]

@@ -1,6 +1,7 @@
 /** What needs the patient's attention: clinicians' requests, and notices that can be acted on. */
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
+import { toHex } from 'stele'
 import { describeNotices, listNotices, watchNotices, type DescribedNotice } from 'stele/emergency'
 import { useAddOns, type Warnings } from '../app/add-on.ts'
 import { useNetwork, useSession } from '../app/session.ts'
@@ -20,6 +21,7 @@ type Topic = keyof typeof text.notices
 const PAGES: Partial<Record<Topic, string>> = {
   changed: '/sharing',
   merged: '/sharing',
+  family: '/emergency/helping',
   erasure: '/erase',
   followUp: '/erase',
 }
@@ -28,10 +30,11 @@ const PAGES: Partial<Record<Topic, string>> = {
 const CHANGE_SHOWN_MS = 14 * 86_400_000
 
 function topicOf(
-  { kind, event, next, timeMs, isFollowUp }: DescribedNotice,
+  { kind, event, next, timeMs, isFollowUp, account, subject }: DescribedNotice,
   nowMs: number,
 ): Topic | undefined {
   if (next === null) return undefined
+  if (toHex(account) !== toHex(subject)) return 'family'
   if (kind.startsWith('consent.')) return nowMs - timeMs < CHANGE_SHOWN_MS ? 'changed' : undefined
   if (kind === 'guardians.mergeChanged')
     return event.change === 'asked' || nowMs - timeMs < CHANGE_SHOWN_MS ? 'merged' : undefined
@@ -41,14 +44,19 @@ function topicOf(
   return next === 'veto' ? 'veto' : next === 'answer' ? 'claim' : 'family'
 }
 
+/** The other notices ask for a step that only the patient can take. */
+const topicForWard = ({ kind, timeMs }: DescribedNotice, nowMs: number): Topic | undefined =>
+  kind === 'emergency.declared' && nowMs - timeMs < CHANGE_SHOWN_MS ? 'emergency' : undefined
+
 /** The time of the newest notice of each topic. */
 function useNotices(): Load<{ newest: Map<Topic, number>; isPartial: boolean }> {
-  const { patientAccounts, wallet } = useSession()
+  const { patientAccounts, wallet, ward } = useSession()
   const [round, setRound] = useState(0)
   const load = useLoad(
     async (signal) => {
-      const lists = patientAccounts.map(async ({ client }) => {
-        const { notices } = await listNotices(client, { signal })
+      const lists = patientAccounts.map(async ({ client, subject }) => {
+        const listed = (await listNotices(client, { signal })).notices
+        const notices = listed.filter((each) => !ward || toHex(each.subject) === toHex(subject))
         return notices.length === 0
           ? []
           : (await describeNotices(client, notices, { wallet, signal })).notices
@@ -58,7 +66,7 @@ function useNotices(): Load<{ newest: Map<Topic, number>; isPartial: boolean }> 
       const notices = answers.flatMap((each) => (each.status === 'fulfilled' ? each.value : []))
       const newest = new Map<Topic, number>()
       for (const notice of notices.sort((a, b) => a.timeMs - b.timeMs)) {
-        const topic = topicOf(notice, Date.now())
+        const topic = (ward ? topicForWard : topicOf)(notice, Date.now())
         if (topic !== undefined) newest.set(topic, notice.timeMs)
       }
       return { newest, isPartial: answers.some(({ status }) => status === 'rejected') }
@@ -86,7 +94,7 @@ function useAddOnWarnings(): Load<Warnings> {
   const session = useSession()
   return useLoad(async () => {
     const found = await Promise.all(
-      addOns.flatMap((addOn) => addOn.loadWarnings?.(network, session) ?? []),
+      session.ward ? [] : addOns.flatMap((addOn) => addOn.loadWarnings?.(network, session) ?? []),
     )
     return {
       rows: found.flatMap(({ rows }) => rows),
@@ -100,7 +108,7 @@ export function Decisions(): JSX.Element {
   const notices = useNotices()
   const warnings = useAddOnWarnings()
   const places = usePlaces()
-  const { patientAccounts } = useSession()
+  const { patientAccounts, ward } = useSession()
   const requests = inbox.value?.requests ?? []
   const topics = [...(notices.value?.newest ?? [])]
   const warningRows = warnings.value?.rows ?? []
@@ -131,7 +139,7 @@ export function Decisions(): JSX.Element {
                 tone={topic === 'emergency' || topic === 'veto' ? 'danger' : 'warning'}
                 title={text.notices[topic]}
                 detail={formatMoment(timeMs)}
-                to={PAGES[topic] ?? '/emergency'}
+                to={ward ? '/activity' : (PAGES[topic] ?? '/emergency')}
               />
             ))}
             {requests.map(({ id, asker }) => (

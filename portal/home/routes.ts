@@ -5,6 +5,7 @@ import { menu } from '../text/patient-menu.ts'
 export const routes: readonly Route[] = [
   {
     path: '/home',
+    forWard: true,
     isFor: isPatient,
     menu: { label: menu.home, icon: 'home', order: 10 },
     load: () => import('./home.tsx'),

@@ -6,11 +6,17 @@ import type { ShownChart } from '../chart/gaps.tsx'
 import { useLoad } from '../ui/load.tsx'
 
 export function useClosed(chart: ShownChart | undefined): ShownChart['closed'] {
-  const { patientAccounts } = useSession()
+  const { patientAccounts, ward } = useSession()
   const { value, error } = useLoad(async () => {
     if (chart === undefined || chart.isLoading) return undefined
+    // Nodes show such a representative no labels.
+    if (ward && (ward.level !== 'V' || ward.isRestricted)) return undefined
     const clients = patientAccounts.map(({ client }) => client)
-    const sensitive = await sensitiveResources(clients, chart.resources)
+    const sensitive = await sensitiveResources(
+      clients,
+      chart.resources,
+      patientAccounts.map(({ subject }) => subject),
+    )
     return new Set(sensitive.map(({ record }) => toHex(record)))
   }, [chart])
   return error === undefined ? value : 'unknown'

@@ -24,6 +24,10 @@ function partOf(session: Session): Memory<OwnChart | undefined> {
   return parts.get(session)!
 }
 
+/** On what ground the session reads the chart that it has open. */
+export const readingAs = ({ ward }: Session) =>
+  ward ? ({ purpose: 'PWATRNY', capacity: 'guardian' } as const) : ({ purpose: PURPOSE } as const)
+
 /** Reading an erased chart would put a denial into the audit trail. */
 async function isErased({ client, account, suspended }: OwnAccount): Promise<boolean> {
   if (suspended) return false
@@ -39,15 +43,15 @@ export async function readOwnChart(
   marks: Partial<Pick<ChartInput, 'details' | 'localPurpose'>> = {},
 ): Promise<OwnChart> {
   const { patientAccounts, details } = session
-  const gone = await Promise.all(patientAccounts.map(isErased))
+  const gone = session.ward ? [] : await Promise.all(patientAccounts.map(isErased))
   const own = patientAccounts.filter((_, at) => !gone[at])
   const erased = patientAccounts.filter((_, at) => gone[at]).map(({ member }) => member)
   if (own[0] === undefined)
     return { resources: [], missing: [], failed: [], erased, loadedMs: Date.now() }
-  const accounts = own.map(({ account, member }) => ({ subject: account.id, account, member }))
+  const accounts = own.map(({ subject, account, member }) => ({ subject, account, member }))
   const input = {
     accounts,
-    purpose: PURPOSE,
+    ...readingAs(session),
     details: { ...details, reason: text.ownReason },
     ...marks,
   } as const

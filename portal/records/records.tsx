@@ -66,14 +66,16 @@ export default function Records(): JSX.Element {
             </Button>
           </>
         }
-        recordActions={(item) => (
-          <>
-            <ReportMistake key={item.key} item={item} />
-            <Button kind="danger" icon="trash" onClick={() => setDoomed(item)}>
-              {text.eraseRecord}
-            </Button>
-          </>
-        )}
+        recordActions={(item) =>
+          !session.ward && (
+            <>
+              <ReportMistake key={item.key} item={item} />
+              <Button kind="danger" icon="trash" onClick={() => setDoomed(item)}>
+                {text.eraseRecord}
+              </Button>
+            </>
+          )
+        }
       >
         <ChangeStatus change={refreshing} pending={chartText.refreshing} />
         {erasedText && (
@@ -84,7 +86,7 @@ export default function Records(): JSX.Element {
             </Note>
           </div>
         )}
-        <UnheldAccounts />
+        {!session.ward && <UnheldAccounts />}
         {chart.erased.length > 0 && <Note>{text.erasedAt(placesOf(chart.erased))}</Note>}
       </ChartViewer>
       {doomed && (

@@ -5,6 +5,7 @@ import { text } from '../text/chart-menu.ts'
 export const routes: readonly Route[] = [
   {
     path: '/records',
+    forWard: true,
     isFor: isPatient,
     menu: { label: text.records, icon: 'record', order: 20 },
     load: () => import('./records.tsx'),

@@ -18,20 +18,28 @@ export interface Inbox {
 
 export function useInbox(): Load<Inbox> {
   const { institution } = useNetwork()
-  const { patientAccounts } = useSession()
+  const { patientAccounts, ward } = useSession()
   return useLoad(
     async (signal) => {
       const unread: number[] = []
-      const lists = patientAccounts.map(async ({ client, member }) => {
+      const lists = patientAccounts.map(async ({ client, member, subject }) => {
         const at = institution(member)
         // A hospital without a portal takes no requests.
-        if (at.portal === undefined) return []
-        const listed = await listAccessRequests(client, at, signal).catch((error: unknown) => {
-          if (!(error instanceof SteleError)) throw error
-          unread.push(member)
-          return []
-        })
-        return listed.map((request) => ({ request, client, at, from: toHex(request.account) }))
+        if (at.portal === undefined || ward?.isRestricted) return []
+        const listed = await listAccessRequests(client, at, signal, subject).catch(
+          (error: unknown) => {
+            if (!(error instanceof SteleError)) throw error
+            unread.push(member)
+            return []
+          },
+        )
+        return listed.map((request) => ({
+          request,
+          client,
+          at,
+          subject,
+          from: toHex(request.account),
+        }))
       })
       const all = (await Promise.all(lists)).flat()
       all.sort((a, b) => b.request.timeMs - a.request.timeMs)
@@ -39,8 +47,8 @@ export function useInbox(): Load<Inbox> {
         const copies = all.filter(({ from }) => from === asker)
         const close = async (declined: boolean): Promise<void> => {
           await Promise.all(
-            copies.map(({ client, at, request: { id } }) =>
-              closeAccessRequest(client, at, { id, declined }),
+            copies.map(({ client, at, subject, request: { id } }) =>
+              closeAccessRequest(client, at, { id, declined, subject: toHex(subject) }),
             ),
           )
         }

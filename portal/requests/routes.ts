@@ -10,5 +10,5 @@ export const routes: readonly Route[] = [
     menu: { label: menu.ask, icon: 'invite', order: 120 },
     load: () => import('./ask.tsx'),
   },
-  { path: '/home/requests', isFor: isPatient, load: () => import('./requests.tsx') },
+  { path: '/home/requests', forWard: true, isFor: isPatient, load: () => import('./requests.tsx') },
 ]

@@ -28,6 +28,9 @@ export function takeDraft(): SharingDraft | undefined {
 export const savingOf = (
   session: Session,
 ): { holder: Holder | undefined; saveWallet: () => Promise<void> } => ({
-  holder: session.wallet.holder ?? (session.name.trim() ? { name: session.name } : undefined),
+  holder:
+    session.ward ??
+    session.wallet.holder ??
+    (session.name.trim() ? { name: session.name } : undefined),
   saveWallet: () => session.save(),
 })

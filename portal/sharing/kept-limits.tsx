@@ -1,8 +1,9 @@
 /** The limits that stopped sharings have kept, and the way to end them. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { liftSharingLimits, type Sharing } from 'stele/portal'
-import { useNetwork } from '../app/session.ts'
+import { toHex } from 'stele'
+import { liftSharingLimits, type Sharing, type SharingGroup } from 'stele/portal'
+import { useNetwork, useSession, type OpenWard } from '../app/session.ts'
 import { text } from '../text/sharing.ts'
 import { Button } from '../ui/button.tsx'
 import { Carried, isCarriedAs } from './carried.tsx'
@@ -16,8 +17,20 @@ interface Props {
   readonly onChange: () => void
 }
 
+/** A representative never lifts what the patient closed. With a highest level, he lifts only his own. */
+export function mayLift({ terms }: SharingGroup, ward: OpenWard | undefined): boolean {
+  if (ward === undefined) return true
+  return terms
+    .flatMap(({ copies }) => copies)
+    .every(({ at, consent }) => {
+      const author = toHex(consent.author)
+      return ward.level === 'V' ? author !== toHex(at.patient) : author === toHex(at.account.id)
+    })
+}
+
 export function KeptLimits({ sharing, onChange }: Props): JSX.Element | null {
   const network = useNetwork()
+  const { ward } = useSession()
   const sharer = useSharer()
   const lifting = useEverywhere()
   const [isOpen, setOpen] = useState(sharing.stopped.some((group) => isCarriedAs(group, 'widened')))
@@ -31,9 +44,11 @@ export function KeptLimits({ sharing, onChange }: Props): JSX.Element | null {
       <div key={group.key} class="stack tight">
         <p>{text.limits.said(terms.join(' '))}</p>
         <Carried group={group} />
-        <Button kind="danger" busy={lifting.change.isPending} onClick={lift}>
-          {text.limits.lift(name)}
-        </Button>
+        {mayLift(group, ward) && (
+          <Button kind="danger" busy={lifting.change.isPending} onClick={lift}>
+            {text.limits.lift(name)}
+          </Button>
+        )}
       </div>
     )
   })

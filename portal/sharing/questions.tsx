@@ -7,6 +7,7 @@ import { Check, Choice, Group } from '../ui/form.tsx'
 import { KINDS, kindsIn, typesOf } from './kinds.ts'
 import { consentDay } from './names.ts'
 import { lastDayAfter, PERIOD_DAYS } from './periods.ts'
+import { useSession } from '../app/session.ts'
 
 interface Props {
   readonly choices: Omit<SharingChoices, 'grantee'>
@@ -57,6 +58,7 @@ export function Kinds({ choices: { types }, onChange }: Props): JSX.Element {
 }
 
 export function Topics({ choices: { topics, withUnsorted }, onChange }: Props): JSX.Element {
+  if (useSession().ward?.level === 'N') return <p class="muted">{text.topicsHint}</p>
   return (
     <Group label={text.topics} hint={text.topicsHint}>
       {SHARING_TOPICS.map((topic) => (

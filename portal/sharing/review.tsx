@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks'
 import { toHex } from 'stele'
 import { INCLUDED_MAX, refusalsAgainst, saveSharing } from 'stele/portal'
 import type { HospitalOutcome, PolicyLimits, SharingChoices } from 'stele/portal'
-import { useSession } from '../app/session.ts'
+import { useNetwork, useSession } from '../app/session.ts'
 import { text as common } from '../text/common.ts'
 import { text as leftOut } from '../text/left-out.ts'
 import { text } from '../text/sharing-steps.ts'
@@ -35,6 +35,7 @@ interface Props {
 
 export function Review({ draft, choices, policy, replaced, lead, onBack }: Props): JSX.Element {
   const session = useSession()
+  const { institution } = useNetwork()
   const sharer = useSharer()
   const places = usePlaces()
   const saving = useEverywhere()
@@ -53,7 +54,11 @@ export function Review({ draft, choices, policy, replaced, lead, onBack }: Props
 
   async function save(): Promise<HospitalOutcome[]> {
     if (included.length > INCLUDED_MAX) throw new UserError(leftOut.tooMany)
-    const outcomes = await saveSharing(sharer, { ...choices, included }, savingOf(session))
+    const outcomes = await saveSharing(
+      sharer,
+      { ...choices, included },
+      { ...savingOf(session), institution },
+    )
     if (outcomes.length === 0) throw new UserError(text.noChart)
     setSavedMs(sharer.client.nowMs())
     if (draft.request && outcomes.every(({ error }) => !error))

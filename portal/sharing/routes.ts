@@ -5,9 +5,10 @@ import { menu } from '../text/patient-menu.ts'
 export const routes: readonly Route[] = [
   {
     path: '/sharing',
+    forWard: true,
     isFor: (session) => isPatient(session) || session.suspendedRelations.length > 0,
     menu: { label: menu.sharing, icon: 'people', order: 30 },
     load: () => import('./sharing.tsx'),
   },
-  { path: '/sharing/new', isFor: isPatient, load: () => import('./steps.tsx') },
+  { path: '/sharing/new', forWard: true, isFor: isPatient, load: () => import('./steps.tsx') },
 ]

@@ -1,4 +1,4 @@
-/** The signed-in patient as the SDK's sharing functions take them. */
+/** The patient whose chart is open, as the SDK's sharing functions take her. */
 import { useMemo } from 'preact/hooks'
 import { listSharing, type Sharer, type Sharing } from 'stele/portal'
 import { useNetwork, useSession } from '../app/session.ts'
@@ -7,9 +7,14 @@ import { useLoad, type Load } from '../ui/load.tsx'
 
 export function useSharer(): Sharer {
   const { client } = useNetwork()
-  const { wallet, patientAccounts } = useSession()
+  const { wallet, patientAccounts, ward } = useSession()
   return useMemo(
-    () => ({ client, wallet, relations: patientAccounts.map(({ relation }) => relation) }),
+    () => ({
+      client,
+      wallet,
+      relations: patientAccounts.map(({ relation }) => relation),
+      ...(ward && { wards: patientAccounts }),
+    }),
     [client, wallet, patientAccounts],
   )
 }

@@ -16,7 +16,7 @@ import { UserError } from '../ui/states.tsx'
 import { Carried } from './carried.tsx'
 import { savingOf, startWith } from './draft.ts'
 import { EverywhereStatus, useEverywhere } from './everywhere.tsx'
-import { KeptLimits } from './kept-limits.tsx'
+import { KeptLimits, mayLift } from './kept-limits.tsx'
 import { ListState } from './list-state.tsx'
 import { Merges } from './merges.tsx'
 import { isApplication, namedGroup } from './names.ts'
@@ -27,7 +27,7 @@ import { StopDialog, type Stopping } from './stop.tsx'
 
 export default function SharingScreen(): JSX.Element {
   const load = useSharing()
-  const { wallet, patientAccounts, suspendedRelations } = useSession()
+  const { wallet, patientAccounts, suspendedRelations, ward } = useSession()
   const suspendedAt = usePlaces()(suspendedRelations.map((at) => wallet.relations[at]!.member))
   const [stopping, setStopping] = useState<Stopping>()
   const cardsOf = (sharing: Sharing, effect: SharingGroup['effect']): JSX.Element[] =>
@@ -50,7 +50,7 @@ export default function SharingScreen(): JSX.Element {
   return (
     <Page title={text.title} lead={text.lead} actions={patientAccounts.length > 0 && share}>
       {suspendedAt && <Note tone="warning">{text.suspended(suspendedAt)}</Note>}
-      <Merges onChange={load.reload} />
+      {!ward && <Merges onChange={load.reload} />}
       <Loaded load={load}>
         {(sharing) => (
           <>
@@ -62,9 +62,11 @@ export default function SharingScreen(): JSX.Element {
           </>
         )}
       </Loaded>
-      <Button icon="print" to="/sharing/summary">
-        {linkText.title}
-      </Button>
+      {!ward && (
+        <Button icon="print" to="/sharing/summary">
+          {linkText.title}
+        </Button>
+      )}
       {stopping && (
         <StopDialog {...stopping} onChange={load.reload} onClose={() => setStopping(undefined)} />
       )}
@@ -79,6 +81,7 @@ interface Listed extends Stopping {
 function GroupCard(props: Listed & { readonly onStop: () => void }): JSX.Element {
   const { group, sharing, onStop } = props
   const { grantee } = group
+  const { ward } = useSession()
   const named = namedGroup(group, sharing, useNetwork())
   const isRefusal = group.effect === 'deny'
   return (
@@ -92,13 +95,15 @@ function GroupCard(props: Listed & { readonly onStop: () => void }): JSX.Element
       ))}
       <Carried group={group} />
       <div class="actions">
-        <Button
-          kind="danger"
-          label={isRefusal ? text.lift : text.stopWith(named.name)}
-          onClick={onStop}
-        >
-          {isRefusal ? text.lift : text.stop}
-        </Button>
+        {(!isRefusal || mayLift(group, ward)) && (
+          <Button
+            kind="danger"
+            label={isRefusal ? text.lift : text.stopWith(named.name)}
+            onClick={onStop}
+          >
+            {isRefusal ? text.lift : text.stop}
+          </Button>
+        )}
         {grantee && !isApplication(group) && (
           <Button
             to="/sharing/new"
@@ -118,6 +123,7 @@ function Terms(
 ): JSX.Element {
   const { terms, name, sharing, onChange } = props
   const session = useSession()
+  const { institution } = useNetwork()
   const sharer = useSharer()
   const places = usePlaces()
   const extending = useEverywhere()
@@ -126,11 +132,13 @@ function Terms(
     conditions.some(({ meanings }) => meanings.some(({ kind }) => kind === 'unknown')),
   )
   const extend = (): Promise<void> =>
-    extending.run(() => extendSharing(sharer, terms, savingOf(session))).then(onChange)
+    extending
+      .run(() => extendSharing(sharer, terms, { ...savingOf(session), institution }))
+      .then(onChange)
   const learn = (): Promise<boolean> =>
     learning.run(async () => {
-      const { account, tags } = terms.copies[0]!.at
-      const unknown = tags ? await learnTagMeanings(sharer.client, tags, { account }) : 1
+      const { account, tags, patient: subject } = terms.copies[0]!.at
+      const unknown = tags ? await learnTagMeanings(sharer.client, tags, { account, subject }) : 1
       await session.save()
       onChange()
       if (unknown > 0) throw new UserError(text.namesUnknown)

@@ -100,7 +100,12 @@ function Questions(props: {
   const wanted = firstChoices(draft, group, nowMs)
   const purpose = purposes.find((each) => each === wanted.purpose) ?? purposes[0]!
   const isOtherPurpose = (draft.request ?? group) !== undefined && purpose !== wanted.purpose
-  const [choices, setChoices] = useState<SharingChoices>({ ...wanted, purpose })
+  const withinLevel = useSession().ward?.level === 'N' && {
+    topics: [],
+    withUnsorted: false,
+    included: [],
+  }
+  const [choices, setChoices] = useState<SharingChoices>({ ...wanted, ...withinLevel, purpose })
   const [at, setAt] = useState(0)
   const [isRefused, setRefused] = useState(false)
   const lead = text.stepFor(text.step(first + at, first + QUESTIONS.length), draft.name)

@@ -1,7 +1,7 @@
 /** Asks whether to stop sharing or to remove a refusal, and does it at all hospitals. */
 import type { JSX } from 'preact'
 import { toHex } from 'stele'
-import { stopSharing, type Sharer, type Sharing, type SharingGroup } from 'stele/portal'
+import { stopSharing, type Sharing, type SharingGroup } from 'stele/portal'
 import { useNetwork } from '../app/session.ts'
 import { text as common } from '../text/common.ts'
 import { text } from '../text/sharing.ts'
@@ -20,13 +20,11 @@ export interface Stopping {
 }
 
 interface Props extends Stopping {
-  /** Set when a representative stops it for the patient. */
-  readonly ward?: Sharer
   readonly onChange: () => void
   readonly onClose: () => void
 }
 
-export function StopDialog({ group, sharing, ward, onChange, onClose }: Props): JSX.Element {
+export function StopDialog({ group, sharing, onChange, onClose }: Props): JSX.Element {
   const network = useNetwork()
   const sharer = useSharerWithSuspended()
   const stopping = useEverywhere()
@@ -34,23 +32,21 @@ export function StopDialog({ group, sharing, ward, onChange, onClose }: Props): 
   const { name } = namedGroup(group, sharing, network)
   const isRefusal = group.effect === 'deny'
   const others = alsoCovering(group, sharing).map((each) => namedGroup(each, sharing, network).name)
-  const stop = (): Promise<void> =>
-    stopping.run(() => stopSharing(ward ?? sharer, group)).then(onChange)
+  const stop = (): Promise<void> => stopping.run(() => stopSharing(sharer, group)).then(onChange)
   const close = (): void => {
     onClose()
     // The button that opened the dialog is gone, so the focus has nowhere to return to.
     if (isFinal) setTimeout(() => document.querySelector<HTMLElement>('h1')?.focus())
   }
-  const words = ward ? text.forWard : text
   const yes = needsRetry ? common.retry : isRefusal ? text.liftYes : text.stopYes
   return (
     <Dialog title={isRefusal ? text.liftQuestion : text.stopQuestion(name)} onClose={close}>
-      {!isFinal && <p>{isRefusal ? text.liftEffect : words.stopEffect}</p>}
+      {!isFinal && <p>{isRefusal ? text.liftEffect : text.stopEffect}</p>}
       <EverywhereStatus of={stopping} pending={text.stopping}>
         {isRefusal ? text.lifted : text.stopped(name)}
       </EverywhereStatus>
       {!isRefusal && <p>{text.cannotTakeBack}</p>}
-      {others.length > 0 && <Note tone="warning">{words.mayStillRead(joinWords(others))}</Note>}
+      {others.length > 0 && <Note tone="warning">{text.mayStillRead(joinWords(others))}</Note>}
       <div class="actions">
         <Button
           kind={isFinal ? 'primary' : 'danger'}

@@ -49,13 +49,6 @@ export const text = {
   stopYes: 'Yes, stop sharing',
   stopping: 'Stopping…',
   stopped: (name: string): string => `You have stopped sharing with ${name}.`,
-  forWard: {
-    title: (name: string, place: string): string => `You act for ${name} at ${place}`,
-    none: 'There is no sharing that you can stop.',
-    stopEffect: 'This stops it at this hospital, straight away. The patient is told.',
-    mayStillRead: (names: string): string =>
-      `They may still read the records, because the patient also shares with: ${names}.`,
-  },
   carried: {
     exact:
       'The hospital carried this over from your earlier records. What it refuses still holds. It gives no new access.',

@@ -10,5 +10,6 @@ export const menus = {
   reviews: 'Reviews',
   proposals: 'Proposals',
   network: 'Network',
+  helping: 'People I help',
   emergency: 'Emergency',
 }

@@ -1,6 +1,7 @@
 /** A modal question. It is open for as long as it is rendered. */
 import type { ComponentChildren, JSX } from 'preact'
-import { useId, useLayoutEffect, useRef } from 'preact/hooks'
+import { useContext, useId, useLayoutEffect, useRef } from 'preact/hooks'
+import { PortalContext } from '../app/session.ts'
 
 interface Props {
   readonly title: string
@@ -12,6 +13,7 @@ interface Props {
 export function Dialog({ title, onClose, children }: Props): JSX.Element {
   const element = useRef<HTMLDialogElement>(null)
   const id = useId()
+  const ward = useContext(PortalContext)?.session?.ward
   useLayoutEffect(() => {
     const dialog = element.current!
     dialog.showModal()
@@ -22,6 +24,7 @@ export function Dialog({ title, onClose, children }: Props): JSX.Element {
     <dialog ref={element} aria-labelledby={id} onCancel={onClose}>
       <div class="stack">
         <h2 id={id}>{title}</h2>
+        {ward && <p class="whose">{ward.banner}</p>}
         {children}
       </div>
     </dialog>

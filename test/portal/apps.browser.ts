@@ -19,6 +19,7 @@ import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { approvalRules } from './apps/rules.ts'
 import { addResults, BORN, HOME, newPerson, startApp, write } from './apps/scene.ts'
 import { plotted, saveWeight, sendVitals, startVitalsApp } from './apps/vitals.ts'
+import { switchTo } from './life/switch-steps.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
@@ -119,7 +120,9 @@ t.test('applications', { timeout: 3 * LONG.timeout }, async (t) => {
     }
     await share()
     await appointRepresentative(ward.client, { representative: account })
-    await goTo(page, '/emergency/helping')
+    await page.reload()
+    await unlockWithPasskey(page)
+    await switchTo(page, 'A patient of Lakeside Clinic')
     await stop('Stop sharing with City Hospital')
     t.same(await counts(), [0, 1])
     await share()

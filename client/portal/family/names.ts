@@ -8,7 +8,7 @@ import type { Holder } from '../../wallet-holder.ts'
 const TIMEOUT_MS = 15_000
 
 export interface FamilyNames {
-  /** As her hospital knows her. A contact gets no birth date, and she herself gets nothing here. */
+  /** As her hospital knows her. She herself gets nothing here. */
   readonly patient?: Holder
   /** Present and former helpers, by account in hex. Empty for a contact, and for a refused person. */
   readonly helpers: Readonly<Record<string, string>>

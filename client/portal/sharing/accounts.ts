@@ -11,7 +11,7 @@ export interface Sharer {
   readonly client: Client
   readonly wallet: Wallet
   readonly relations: readonly number[]
-  /** To list and stop as a representative: the patient's accounts, in place of `relations`. */
+  /** For a representative: the patient's accounts, in place of `relations`. */
   readonly wards?: readonly { subject: Uint8Array; member: number; relation: number }[]
 }
 
@@ -39,8 +39,14 @@ export const accountsOf = ({ wallet, relations, wards }: Sharer): SharerAccount[
   })
 
 /** False once the account's chart has been erased. */
-export async function hasChart(client: Client, { account }: PatientAccount): Promise<boolean> {
-  const params = { subject: toHex(account.id), purpose: 'TREAT' } as const
+export async function hasChart(
+  client: Client,
+  { account, patient }: PatientAccount,
+): Promise<boolean> {
+  const subject = toHex(patient)
+  // `chart_access` does not judge a representative. The ledger refuses him if the chart has gone.
+  if (subject !== toHex(account.id)) return true
+  const params = { subject, purpose: 'TREAT' } as const
   return (await client.callSigned('chart_access', params, { account })).actions.length > 0
 }
 

@@ -72,12 +72,11 @@ export async function listSharing(
   const read = async (at: SharerAccount) => {
     const [stored, isOpen] = await Promise.all([
       storedConsents(client, at, { signal }),
-      sharer.wards === undefined &&
-        hasChart(client, at).catch((error: unknown) => {
-          // A suspended account may not ask this, but must see its consents to stop them.
-          if (errorCode(error) !== 'RPC_UNAUTHENTICATED') throw error
-          return false
-        }),
+      hasChart(client, at).catch((error: unknown) => {
+        // A suspended account may not ask this, but must see its consents to stop them.
+        if (errorCode(error) !== 'RPC_UNAUTHENTICATED') throw error
+        return false
+      }),
     ])
     await learnMeanings(client, at, stored)
     return { at, stored, isOpen }

@@ -1,5 +1,5 @@
 /** Gives, changes and extends a consent at all of a patient's hospitals. Each call is safe to repeat. */
-import { toHex } from '../../../primitives/bytes.ts'
+import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import { soleGrantee } from '../../../primitives/calls/directive-grantee.ts'
 import { conditionsOf, type DirectiveTerms } from '../../../primitives/calls/directives.ts'
 import { checkAccount } from '../../actions/check-account.ts'
@@ -22,12 +22,16 @@ import { compileSharing, granteeKey, includedAt, SHARING_TOPICS } from './choice
 import { isApplicationConsent, type Grantee, type SharingChoices } from './choices.ts'
 import type { SharedTerms } from './list.ts'
 import { isOwnResearchConsent } from './research.ts'
+import type { PatientNoteInput } from '../../actions/send-patient-note.ts'
+import { callPortalSigned, type PortalAddress } from '../../gateway/call.ts'
 
 export interface Saving {
   /** For the grantee's note. */
   readonly holder: Holder | undefined
   /** Saves the wallet. It is called before anything is sent, so that no tag loses its meaning. */
   readonly saveWallet: () => Promise<void>
+  /** A representative needs it, because the patient's hospital signs his note. */
+  readonly institution?: (member: number) => PortalAddress
 }
 
 export const isOf = (grantee: Grantee, consent: StoredConsent): boolean => {
@@ -55,7 +59,7 @@ export function extendSharing(
 ): Promise<HospitalOutcome[]> {
   const { at: from, consent } = copies[0]!
   const termsAt = (at: SharerAccount): DirectiveTerms => {
-    const own = copies.find((each) => each.at.relation === at.relation)
+    const own = copies.find((each) => equalBytes(each.at.patient, at.patient))
     if (own !== undefined) return own.consent.terms
     const terms = translated(splitIncluded(consent.terms).base, from.tags, at.tags)
     if (terms === undefined) throw invalid('tags', 'must be known to the wallet at both accounts')
@@ -98,7 +102,7 @@ async function storeEverywhere(
   sharer: Sharer,
   termsAt: (at: SharerAccount) => DirectiveTerms,
   replaced: Grantee | undefined,
-  { holder, saveWallet }: Saving,
+  { holder, saveWallet, institution }: Saving,
 ): Promise<HospitalOutcome[]> {
   const { client, wallet } = sharer
   const ready = new Map<SharerAccount, DirectiveTerms>()
@@ -114,7 +118,16 @@ async function storeEverywhere(
       const terms = ready.get(at)!
       // An application has no list of patients, so it gets no note.
       const grantee = isApplicationConsent(terms) ? undefined : soleGrantee(terms)
-      return { consent: await store(client, at, terms, replaced), grantee }
+      const consent = await store(client, at, terms, replaced)
+      if (sharer.wards === undefined) return { consent, grantee }
+      const keeper = institution?.(at.member)
+      const written = (await storedConsents(client, at)).find(({ id }) => equalBytes(id, consent))
+      // A consent that somebody else wrote has its note already.
+      if (!keeper?.portal || !written || !mayAmend(at, written))
+        return { consent, grantee: undefined }
+      const relay: PatientNoteInput['relay'] = (params) =>
+        callPortalSigned(client, keeper, 'family_sendNote', params, { account: at.account })
+      return { consent, grantee, patient: at.patient, relay }
     },
     holder,
     accounts: linked,
@@ -125,6 +138,10 @@ async function storeEverywhere(
   return [...stored, ...[...prepared, ...restated].filter(({ error }) => error !== undefined)]
 }
 
+/** A representative may stop a sharing that somebody else signed, but leaves its limits. */
+const mayAmend = ({ account, patient }: SharerAccount, { author }: StoredConsent): boolean =>
+  equalBytes(account.id, patient) || equalBytes(account.id, author)
+
 /** A plain permit is stored as a grant, because an account holds only a few directives. */
 export async function store(
   client: Client,
@@ -132,7 +149,8 @@ export async function store(
   terms: DirectiveTerms,
   replaced: Grantee | undefined,
 ): Promise<Uint8Array> {
-  const signed = { account: at.account }
+  const signed = { account: at.account, patient: at.patient }
+  const isOwn = equalBytes(at.account.id, at.patient)
   const stored = await storedConsents(client, at)
   const nowMs = client.nowMs()
   const current = stored.filter((each) => isCurrent(each, nowMs))
@@ -143,11 +161,15 @@ export async function store(
     (each) => !earlier.includes(each) && linked?.some((account) => isOf({ account }, each)),
   )
   const same = current.find((each) => meansTheSame(each.terms, terms, nowMs))
-  const kept = same ?? earlier[0]
-  const grant = asGrant(terms)
+  const kept = same ?? earlier.find((each) => mayAmend(at, each))
+  const grant = isOwn ? asGrant(terms) : undefined
   // An expired directive decides nothing, but counts towards the account's limit.
   const expired = stored.filter(
-    (each) => each.kind === 'directive' && each.status === 'active' && !isCurrent(each, nowMs),
+    (each) =>
+      each.kind === 'directive' &&
+      each.status === 'active' &&
+      !isCurrent(each, nowMs) &&
+      mayAmend(at, each),
   )
   if (grant === undefined) for (const { id } of expired) await revokeConsent(client, id, signed)
 
@@ -166,7 +188,7 @@ export async function store(
   // Her new choices for a grantee also replace the limits of the sharings that were stopped.
   const grantees = replaced ? [replaced, ...(linked ?? []).map((account) => ({ account }))] : []
   for (const each of surplus.length > 0 ? await storedConsents(client, at) : stored) {
-    if (each.keepsLimits && grantees.some((grantee) => isOf(grantee, each)))
+    if (each.keepsLimits && mayAmend(at, each) && grantees.some((grantee) => isOf(grantee, each)))
       await liftLimits(client, each.id, signed)
   }
   return id

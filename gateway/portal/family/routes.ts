@@ -60,7 +60,7 @@ async function listNames(
   if (position === 'patient') return { helpers }
   const { names, birthDates } = await context.institution.door.identity(fromHex(subject))
   const [name] = names
-  const birthDate = position === 'contact' ? undefined : birthDates[0]
+  const [birthDate] = birthDates
   if (name === undefined) return { helpers }
   return { helpers, patient: { name, ...(birthDate !== undefined && { birthDate }) } }
 }

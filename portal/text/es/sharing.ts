@@ -52,13 +52,6 @@ export const text: typeof en.text = {
   stopYes: 'Sí, dejar de compartir',
   stopping: 'Guardando…',
   stopped: (name) => `Ya no comparte con ${name}.`,
-  forWard: {
-    title: (name, place) => `Usted representa a ${name} en ${place}`,
-    none: 'No hay nada que usted pueda dejar de compartir.',
-    stopEffect: 'Se aplica de inmediato en este hospital. El paciente recibe un aviso.',
-    mayStillRead: (names) =>
-      `Quizá aún pueda leer los registros, porque el paciente también comparte con: ${names}.`,
-  },
   carried: {
     exact:
       'El hospital conservó esto de sus registros anteriores. Lo que rechaza sigue vigente. No da ningún acceso nuevo.',

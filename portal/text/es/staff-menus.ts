@@ -11,5 +11,6 @@ export const menus: typeof en.menus = {
   reviews: 'Revisiones',
   proposals: 'Propuestas',
   network: 'Red',
+  helping: 'A quién ayudo',
   emergency: 'Emergencia',
 }

@@ -1,0 +1,157 @@
+/**
+ * The words that replace "you" and "your" in the other files while a ward's chart is open.
+ * A tab's title goes into the browser's history, so it holds no name.
+ */
+interface Ward {
+  readonly name: string
+  readonly level: 'N' | 'R' | 'V'
+  readonly isRestricted: boolean
+}
+
+const TOPIC_HINTS = {
+  N: 'You cannot share sensitive topics for this person.',
+  R: 'These stay closed unless you tick them. The most private records, such as those about HIV, stay closed even then.',
+  V: 'These stay closed unless you tick them. A computer sorts the records into topics, and it can miss some.',
+}
+
+const capital = (words: string): string => words.charAt(0).toUpperCase() + words.slice(1)
+
+export const wardWords = ({ name, level, isRestricted }: Ward) => ({
+  home: {
+    asks: (asker: string): string => `${asker} asks to see ${name}’s records`,
+    notices: {
+      emergency: `${name}’s records were opened in an emergency`,
+    },
+    access: `Who can see ${name}’s records`,
+    health: `${name}’s health`,
+    healthUnread: 'The summary is not available just now.',
+  },
+  records: {
+    title: 'Records',
+    lead: (places: string): string => `${name}’s records from ${places}.`,
+    opening: `Opening ${name}’s records…`,
+    ownReason: 'Looked at the records as a representative',
+  },
+  requests: {
+    lead: `These people ask to see ${name}’s records. Asking gives them no access.`,
+    purposes: {
+      TREAT: `${name}’s care`,
+    },
+  },
+  sharing: {
+    lead: `You choose who can read ${name}’s records. You can stop at any time.`,
+    share: `Share ${name}’s records`,
+    nobody: isRestricted
+      ? 'You see only what you shared yourself'
+      : `${name}’s records are not shared with anyone`,
+    nobodyHint:
+      'The hospital that keeps the records can use them. So can a doctor in an emergency.',
+    covers: (places: string): string => `This covers ${name}’s records at ${places}.`,
+    missing: (places: string): string => `This does not cover ${name}’s records at ${places}.`,
+    extend: 'Use it there too',
+    extended: `Done. It now covers every hospital where you act for ${name}.`,
+    findNamesHint: `This reads ${name}’s records, so it shows in the activity.`,
+    stopEffect: `This stops it straight away, at every hospital where you act for ${name}.`,
+    mayStillRead: (names: string): string =>
+      `They may still read ${name}’s records, which are also shared with: ${names}.`,
+    liftEffect: `Anyone who may read ${name}’s records may then see what it kept closed.`,
+    noteMissing: `They have access there, but may not see ${name} in their list yet.`,
+    purposes: {
+      TREAT: `${name}’s care`,
+      PATRQT: `${name}’s own use`,
+    },
+    canRead: (who: string, kinds: string): string => `${capital(who)} can read ${name}’s ${kinds}.`,
+    rule: {
+      records: `${name}’s records`,
+    },
+  },
+  steps: {
+    tab: 'Share records',
+    everythingHint: level === 'N' ? 'Sensitive topics stay closed.' : undefined,
+    topicsHint: TOPIC_HINTS[level],
+    reason: `They can use ${name}’s records only for this`,
+    purposes: {
+      TREAT: [`For ${name}’s care`, 'To treat them, or to give a second opinion.'] as [
+        string,
+        string,
+      ],
+    },
+    told: `They will see the name ${name} in their list.`,
+    notTold: `A hospital is not sent the name. Its staff must look ${name} up.`,
+    refused: {
+      all: 'This was refused before, and the refusal wins. They will see nothing while it stands.',
+      part: 'Some of this was refused before, and the refusal wins. That part stays closed.',
+    },
+    saving: 'Saving…',
+    done: `${name}’s records are shared`,
+    receipt: {
+      given: (giver: string, moment: string): string =>
+        `Given by ${giver} for ${name} on ${moment}.`,
+    },
+  },
+  leftOut: {
+    nothing: `This leaves out none of the allergies and current medicines in ${name}’s records today.`,
+    risk: `A doctor who does not know about an allergy or a medicine could harm ${name}. They are not told that anything is missing.`,
+    unchecked: (hospitals: string): string =>
+      `We could not check all of ${name}’s records at ${hospitals}. An allergy or a medicine may be missing, so tell the doctor about them yourself.`,
+  },
+  activity: {
+    lead: `Who has asked for ${name}’s records.`,
+    showOwn: 'Also show when I read them',
+    nothing: isRestricted
+      ? `You may not see who read ${name}’s records`
+      : 'There is no activity of other people to show',
+    nothingLately: 'There is no recent activity of other people to show',
+    nothingHint: isRestricted ? '' : 'New activity shows here straight away.',
+    you: name,
+    capacities: {
+      guardian: ` as ${name}’s emergency contact`,
+      representative: ` while acting for ${name}`,
+      family: ` while acting for ${name}`,
+    },
+    claims: {
+      guardian: `, saying they act for ${name},`,
+      representative: `, saying they act for ${name},`,
+      family: `, saying they act for ${name},`,
+    },
+    denied: (who: string, verb: string, why: string): string =>
+      `${who} asked to ${verb} ${name}’s records${why} and got nothing.`,
+    allowed: (who: string, verb: string, why: string): string =>
+      `${who} had permission to ${verb} ${name}’s records${why}.`,
+    foundYou: (who: string, why: string): string =>
+      `${who} looked ${name} up${why}. No record was opened.`,
+  },
+  entry: {
+    showTitlesHint: `This reads ${name}’s records, so it shows in the activity.`,
+    causes: {
+      own: 'patients can always read their own records',
+      consent: 'this was shared with them',
+      guardian: `${name}’s contacts asked, and nobody said no`,
+      representative: `they have the right to act for ${name}`,
+      'read-back': 'the hospital that keeps the records may use them',
+      refusal: 'a refusal keeps this closed',
+      'no-capacity': `there was no emergency, and they had no right to act for ${name}`,
+      'subject-suspended': `${name}’s account was blocked`,
+    },
+  },
+  emergency: {
+    lead: `Get ready for a time when ${name} needs help and you are not there.`,
+    card: 'Emergency card',
+    cardDetail: `It helps a doctor find ${name}’s records.`,
+    cardLead: `Print it and keep it with ${name}. A doctor scans it to find the records.`,
+    cardImage: `${name}’s emergency card, with its QR code`,
+    withName: 'Show the name and date of birth',
+    revealed: [
+      'It holds no health data and no password. It cannot open the records by itself.',
+      `It covers the hospitals where you act for ${name}, and shows that those accounts are one person’s. Keep it private.`,
+    ],
+    choicesLead: `In an emergency, a doctor, nurse, midwife or paramedic can open ${name}’s records for 4 hours without asking. They first see a summary. You are told, and a privacy officer checks each use.`,
+    refusing: `If this is off, doctors cannot see ${name}’s allergies or medicines, even to save their life.`,
+    current: 'Include all current medicines, and a current pregnancy',
+    currentHint:
+      'Doctors see a medicine’s name, its notes and why it is taken, such as for depression. The most private ones open only if the doctor asks for the rest of the records.',
+    currentQuestion: `In an emergency, may doctors see all of ${name}’s allergies, current medicines and their reasons, and any pregnancy? This can save a life, but it can also show a private illness.`,
+    saveChoices: `Save for ${name}`,
+    saved: `Saved for ${name}.`,
+  },
+})
