@@ -85,6 +85,9 @@ async function search(
   const prefix = prefixOf(text)
   const fits = ({ account, name }: Pick<Known, 'account' | 'name'>): boolean =>
     hasName(name, text) || (prefix !== undefined && toHex(account).startsWith(prefix))
+  // The staff's own trails are empty, so a namesake among them does not make a patient ambiguous.
+  const audited = kind === 'own account' ? await atPortal(prefix ?? text, lookup) : []
+  if (audited.length > 0) return audited
   const listed =
     kind === 'patient account'
       ? (await ownPatients(lookup)).filter(fits)
@@ -137,6 +140,15 @@ async function inContext(lookup: Lookup): Promise<Known[]> {
   return people.flatMap(({ name, fullName, accounts }) =>
     accounts.map((account) => ({ ...account, name: fullName ?? name, person: name })),
   )
+}
+
+async function atPortal(text: string, lookup: Lookup): Promise<Known[]> {
+  const { findAtPortal } = await import('./find-at-portal.ts')
+  const member = await lookup.ownMember()
+  return (await findAtPortal(text, lookup)).map(({ account, name, birthDate, numbers }) => {
+    const marks = [name || 'a patient', birthDate && `born ${birthDate}`, ...numbers]
+    return { account: fromHex(account), member, name: marks.filter(Boolean).join(', ') }
+  })
 }
 
 async function atCustodian(text: string, lookup: Lookup): Promise<Known[]> {

@@ -60,7 +60,7 @@ const numberOrName = (kind: ReferenceKind, min: number, max: number) => (value: 
 
 /** An account. A person who has several is ambiguous, except to an institution's operator. */
 export const accountId = idOrName('account')
-/** A name means the account at the signer's own institution, as for an auditor. */
+/** A patient at the signer's own institution. Staff find her by name or number at its portal. */
 export const ownAccountId = idOrName('own account')
 /** Also looks among the signer's patients. Their names are self-stated, so a grantee never is. */
 export const patientId = idOrName('patient account')

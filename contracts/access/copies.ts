@@ -50,10 +50,7 @@ const asKeeper = ({ subject }: Use): Verdict => ({
 /** The permit opens no entry. It only records who printed. */
 function judgePrintout({ reader, timeMs, protocol }: UseSources, use: Use): Judgement {
   const { requester, custodian } = use
-  const isOfficer =
-    isOfficerOf(reader, requester, custodian, timeMs) ||
-    isPrivacyOfficerOf(reader, requester, custodian, timeMs, protocol)
-  if (!isOfficer) return NO_CAPACITY
+  if (!isOfficerOf(reader, requester, custodian, timeMs, protocol)) return NO_CAPACITY
   return { overall: asKeeper(use), policyVersion: null, on: () => NOT_FOUND }
 }
 

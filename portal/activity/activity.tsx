@@ -1,14 +1,16 @@
 /** Who read what, when and why, by day and from all the patient's hospitals. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
+import { usePrinting } from '../chart/printing.ts'
 import { LinkOpenings } from '../health-links/links.tsx'
 import { text } from '../text/activity.ts'
 import { Button } from '../ui/button.tsx'
 import { Check } from '../ui/form.tsx'
-import { formatDay, formatTime } from '../ui/format.ts'
+import { formatDate, formatDay, formatTime } from '../ui/format.ts'
 import { Card, Page } from '../ui/page.tsx'
 import { useFeed } from './feed.ts'
 import { MergeHistory } from './merge-history.tsx'
+import { useOwnPageHeader } from './own-header.ts'
 import { EntryRows, FeedState } from './rows.tsx'
 import type { Entry } from './trail.ts'
 import { useSession } from '../app/session.ts'
@@ -16,13 +18,14 @@ import { useSession } from '../app/session.ts'
 /** Outlasts a visit to an entry. */
 let lastChoice = false
 
-const dayOf = ({ decisions: [newest] }: Entry): string =>
-  newest?.timeMs === undefined ? text.undated : formatDay(newest.timeMs)
-
 export default function Activity(): JSX.Element {
   const [withOwn, setWithOwn] = useState(lastChoice)
   const { ward } = useSession()
   const feed = useFeed(withOwn)
+  useOwnPageHeader()
+  const format = usePrinting() ? formatDate : formatDay
+  const dayOf = ({ decisions: [newest] }: Entry): string =>
+    newest?.timeMs === undefined ? text.undated : format(newest.timeMs)
   const days = [...new Set(feed.entries.map(dayOf))]
   return (
     <Page title={text.title} lead={text.lead}>

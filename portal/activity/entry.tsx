@@ -1,9 +1,10 @@
 /** One entry of the activity: the records, the explanation and the proof. */
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import { explainAccess, getProof } from 'stele'
+import { explainAccess, getProof, toHex } from 'stele'
 import { isOpeningCause } from 'stele/portal'
 import { navigate } from '../app/router.ts'
+import { momentWords, usePrinting } from '../chart/printing.ts'
 import { usePlaces } from '../sharing/sharer.ts'
 import { text } from '../text/activity-entry.ts'
 import { text as common, roleName } from '../text/common.ts'
@@ -16,6 +17,7 @@ import { Loaded, useLoad } from '../ui/load.tsx'
 import { Card, Facts, Note, Page } from '../ui/page.tsx'
 import { isOwn, selectedEntry, useFeed } from './feed.ts'
 import { OpenedRecords } from './opened.tsx'
+import { useOwnPageHeader } from './own-header.ts'
 import { Badges } from './rows.tsx'
 import { entrySentence, isEmergency } from './sentence.ts'
 import type { Decision, Entry } from './trail.ts'
@@ -31,22 +33,32 @@ interface RequestProps {
 
 export default function EntryScreen(): JSX.Element {
   const entry = selectedEntry(useFeed(true))
-  const places = usePlaces()
+  useOwnPageHeader()
   useEffect(() => {
     if (entry === undefined) navigate('/activity', { replace: true })
   }, [entry])
   if (entry === undefined) return <></>
+  return <EntryPage entry={entry} back="/activity" />
+}
+
+/** A privacy officer sees it too. */
+export function EntryPage({
+  entry,
+  back,
+}: Props & { readonly back: string | (() => void) }): JSX.Element {
+  const places = usePlaces()
+  const format = usePrinting() ? momentWords : formatMoment
+  const { staff } = useSession()
   const { requester, member, count, decisions, listed } = entry
   const { timeMs } = decisions[0]!
   const facts: [string, string][] = [
-    [text.when, timeMs === undefined ? text.undated : formatMoment(timeMs)],
+    [text.when, timeMs === undefined ? text.undated : format(timeMs)],
     [text.place, places([member])],
   ]
-  if (decisions.length > 1)
-    facts.splice(1, 0, [text.began, formatMoment(decisions.at(-1)!.timeMs!)])
+  if (decisions.length > 1) facts.splice(1, 0, [text.began, format(decisions.at(-1)!.timeMs!)])
   if (requester?.role) facts.push([text.role, roleName(requester.role)])
   return (
-    <Page title={text.entry} back="/activity">
+    <Page title={text.entry} back={back}>
       <Card {...(isEmergency(entry) && { tone: 'danger' })}>
         <p class="row-title">{entrySentence(entry)}</p>
         <Badges entry={entry} />
@@ -58,13 +70,14 @@ export default function EntryScreen(): JSX.Element {
         <OpenedRecords entry={{ ...entry, ...listed }} title={text.onlyListed} />
       )}
       <Requests entry={entry} />
-      {!isOwn(entry) && <p class="muted">{text.concern}</p>}
+      {!isOwn(entry) && entry.client !== staff?.client && <p class="muted">{text.concern}</p>}
     </Page>
   )
 }
 
 function OwnWords({ entry: { details, detailsState } }: Props): JSX.Element {
   if (detailsState === 'invalid') return <Note tone="warning">{text.badDetails}</Note>
+  if (detailsState === 'not-for-us') return <Note>{text.sealedReason}</Note>
   if (details === undefined) return <Note>{text.noDetails}</Note>
   const said = [
     [text.reason, details.reason],
@@ -95,6 +108,9 @@ function Requests({ entry }: Props): JSX.Element {
   const { ward } = useSession()
   const [key, setKey] = useState(entry.key)
   const chosen = decisions.find((each) => each.key === key) ?? decisions[0]!
+  // The node explains no request to the officer or representative who made it.
+  const isViewers = toHex(entry.decision.requester) === toHex(entry.client.signer().id)
+  const isExplained = (ward?.level ?? 'V') === 'V' && (isOwn(entry) || !isViewers)
   const labelOf = ({ timeMs, count }: Decision, at: number): string =>
     [decisions.length - at, formatTime(timeMs!), count && text.records(count)]
       .filter(Boolean)
@@ -111,7 +127,7 @@ function Requests({ entry }: Props): JSX.Element {
           />
         </Card>
       )}
-      {(ward?.level ?? 'V') === 'V' && <Explanation request={chosen} />}
+      {isExplained && <Explanation request={chosen} />}
       <Proof key={chosen.key} request={chosen} />
     </>
   )

@@ -1,7 +1,7 @@
 /** Merges the audit trails of all the patient's hospitals into one list, newest first. */
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { groupVisits, toHex } from 'stele'
-import { getFamilyNames, type FamilyNames } from 'stele/portal'
+import { copyKindOf, getFamilyNames, type FamilyNames } from 'stele/portal'
 import type { Network } from '../app/network.ts'
 import { useNetwork, useSession, type Session } from '../app/session.ts'
 import { useChange, type Change } from '../ui/change.tsx'
@@ -48,12 +48,16 @@ function trailsOf({ institution }: Network, session: Session): Trail[] {
 const floorOf = (trails: readonly Trail[]): number =>
   Math.max(...trails.map(({ next }) => next ?? 0))
 
+/** A copy always shows, because a person who borrowed her phone could have made it. */
 function merged(trails: readonly Trail[], withOwn: boolean): Entry[] {
   const floor = floorOf(trails)
   const decisions = trails
     .flatMap(({ entries, viewer }) =>
       [...entries.values()].filter(
-        ({ decision }) => withOwn || toHex(decision.requester) !== toHex(viewer),
+        ({ decision, opened }) =>
+          withOwn ||
+          copyKindOf(opened?.localPurpose) !== undefined ||
+          toHex(decision.requester) !== toHex(viewer),
       ),
     )
     .filter((entry) => entry.height > floor)

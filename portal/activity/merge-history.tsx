@@ -3,7 +3,7 @@ import type { JSX } from 'preact'
 import { listMergeHistory } from 'stele'
 import { useNetwork, useSession } from '../app/session.ts'
 import { text } from '../text/merges.ts'
-import { formatMoment } from '../ui/format.ts'
+import { formatDate, formatTime } from '../ui/format.ts'
 import { List, Row } from '../ui/list.tsx'
 import { useLoad } from '../ui/load.tsx'
 import { Card } from '../ui/page.tsx'
@@ -29,7 +29,7 @@ export function MergeHistory(): JSX.Element | null {
             key={transaction}
             icon="hospital"
             title={text.changes[change]}
-            detail={`${formatMoment(timeMs)} · ${institution(member).name}`}
+            detail={`${formatDate(timeMs)}, ${formatTime(timeMs)} · ${institution(member).name}`}
           />
         ))}
       </List>

@@ -85,7 +85,7 @@ export function OpenedRecords({
           </Row>
         ))}
       </List>
-      {titles === undefined && records.length > 0 && (
+      {titles === undefined && records.length > 0 && client !== session.staff?.client && (
         <>
           <Button busy={reading.isPending} onClick={readTitles}>
             {text.showTitles}

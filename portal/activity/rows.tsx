@@ -44,6 +44,8 @@ export function Badges({ entry }: { readonly entry: Entry }): JSX.Element {
 export function EntryRows(props: {
   readonly entries: readonly Entry[]
   readonly format: (ms: number) => string
+  /** Default: the patient's own screen about the entry. */
+  readonly onOpen?: (entry: Entry) => void
 }): JSX.Element {
   const places = usePlaces()
   const rowOf = (entry: Entry): JSX.Element => {
@@ -52,11 +54,16 @@ export function EntryRows(props: {
     const { key } = entry.decisions.at(-1)!
     const isUrgent = isEmergency(entry)
     const isRefused = entry.decision.decision === 'deny'
+    const { onOpen } = props
+    const opening = onOpen
+      ? { onClick: () => onOpen(entry) }
+      : { to: '/activity/entry', onClick: () => selectEntry(key) }
+    const noReason = entry.detailsState === 'not-for-us' ? text.sealedReason : text.noReason
     const detail = (
       <>
         {isUrgent && (
           <span class="entry-reason">
-            <bdi>{details?.reason ? text.reasonGiven(details.reason) : text.noReason}</bdi>
+            <bdi>{details?.reason ? text.reasonGiven(details.reason) : noReason}</bdi>
           </span>
         )}
         {text.at(timeMs === undefined ? text.undated : props.format(timeMs), places([member]))}
@@ -70,8 +77,7 @@ export function EntryRows(props: {
         tone={isUrgent ? 'danger' : isRefused ? 'warning' : undefined}
         title={entrySentence(entry)}
         detail={detail}
-        to="/activity/entry"
-        onClick={() => selectEntry(key)}
+        {...opening}
       />
     )
   }
@@ -127,7 +133,7 @@ export function FeedState(props: {
   )
 }
 
-function NodeWarnings({ feed }: { readonly feed: Feed }): JSX.Element {
+export function NodeWarnings({ feed }: { readonly feed: Pick<Feed, 'trails'> }): JSX.Element {
   const { institutions } = useNetwork().settings
   const places = usePlaces()
   const warnings = feed.trails.flatMap((trail) => trail.warnings)

@@ -81,7 +81,8 @@ function decisionSentence(entry: Entry): string {
     ['read', 'decrypt'].includes(decision.action) && decision.sections.every((each) => each === 0)
   const [wish, did] =
     copied === 'records' ? text.verbs.copy : text.verbs[isListing ? 'query' : decision.action]
-  const purpose = isOwn(entry) ? '' : text.forPurpose(PURPOSE_WORDS[decision.purpose])
+  const isForHer = isOwn(entry) || (copied !== undefined && decision.purpose === 'PATRQT')
+  const purpose = isForHer ? '' : text.forPurpose(PURPOSE_WORDS[decision.purpose])
   // Anyone can name a capacity in a request, so a refusal shows it as a claim.
   if (decision.decision === 'deny') return text.denied(who, wish, text.claims[capacity] ?? purpose)
   if (search !== undefined && count !== null)

@@ -123,6 +123,17 @@ export class Trail {
     this.#onChange()
   }
 
+  /** Reads every entry once, in large pages after the first. Throws. */
+  async readAll(signal: AbortSignal): Promise<void> {
+    do {
+      const page = this.next === undefined ? {} : { atHeight: this.next, limit: 10 * PAGE }
+      const { next, warnings } = await this.#read({ signal, ...page })
+      this.next = next
+      this.#olderWarnings = [...this.#olderWarnings, ...warnings]
+      this.#onChange()
+    } while (this.next !== undefined)
+  }
+
   #isUnsettled({ bundle, detailsState, hasGaps, timeMs = 0 }: Decision): boolean {
     const isYoung = this.#client.nowMs() - timeMs < COMPARE_MS
     return isYoung && (bundle === undefined || detailsState === 'absent' || hasGaps)
@@ -171,12 +182,12 @@ export class Trail {
 
   /** `listAudit` checks each proof, and compares the lists of all nodes. */
   async #read(
-    options: { signal?: AbortSignal; atHeight?: number },
+    options: { signal?: AbortSignal; atHeight?: number; limit?: number },
     list = listAudit,
   ): Promise<Listing> {
     const client = this.#client
     const member = this.member
-    const listing = await list(client, { ...options, subject: this.#subject, limit: PAGE })
+    const listing = await list(client, { limit: PAGE, ...options, subject: this.#subject })
     const news = listing.entries.filter(({ decision, bundle, detailsState }) => {
       const known = this.entries.get(toHex(decision.request))
       if (known === undefined) return true

@@ -30,8 +30,12 @@ export default function OwnCopy(): JSX.Element {
   if (chart !== undefined) {
     const back = (): void => setChart(undefined)
     return (
-      <CopyPage {...{ chart, back }} owner={session.name} places={places(members)}>
-        <UnheldAccounts />
+      <CopyPage
+        {...{ chart, back }}
+        owner={session.ward?.name ?? session.name}
+        places={places(members)}
+      >
+        {session.ward ? <Note>{text.asRepresentative(session.name)}</Note> : <UnheldAccounts />}
         {unread.length > 0 && <Note tone="warning">{text.blockedAt(places(unread))}</Note>}
         {chart.erased.length > 0 && <Note>{recordsText.erasedAt(places(chart.erased))}</Note>}
       </CopyPage>

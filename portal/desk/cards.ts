@@ -4,6 +4,7 @@ import { AskOfficerCard, CopyCard } from '../copy/desk-card.tsx'
 import type { CardProps } from './card.ts'
 import { DetailsCard } from './details-card.tsx'
 import type { DeskRole } from './roles.ts'
+import { TrailCard } from './trail/trail-card.tsx'
 
 interface DeskCard {
   readonly Card: ComponentType<CardProps>
@@ -14,6 +15,7 @@ interface DeskCard {
 
 export const CARDS: readonly DeskCard[] = [
   { Card: DetailsCard, roles: ['privacy-officer', 'administrator', 'clerk'], isTranslated: true },
+  { Card: TrailCard, roles: ['privacy-officer'], isTranslated: true },
   { Card: CopyCard, roles: ['privacy-officer'], isTranslated: true },
   { Card: AskOfficerCard, roles: ['administrator', 'clerk'], isTranslated: true },
 ]

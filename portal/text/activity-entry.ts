@@ -2,11 +2,12 @@
 import type { RpcFinding } from 'stele/portal'
 import { text as list } from './activity.ts'
 
-const { records, undated } = list
+const { records, undated, sealedReason } = list
 
 export const text = {
   records,
   undated,
+  sealedReason,
   began: 'Began',
   onlyListed: 'Shown by title only',
   requests: 'Requests in this visit',

@@ -19,6 +19,7 @@ export const text = {
   emergency: 'Emergency',
   refused: 'Refused',
   reasonGiven: (reason: string): string => `Their reason: “${reason}”`,
+  sealedReason: 'Their reason was locked before you had access, so you cannot read it.',
   noReason: 'We do not have their reason yet.',
 
   warnings: {

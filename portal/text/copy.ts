@@ -38,7 +38,7 @@ export const desk = {
   joinedLead:
     'This patient uses the portal, and must first allow it there: Records, then “Get a copy”.',
   request: 'How did the patient ask?',
-  requestHint: 'Such as “Signed form, passport seen”. The patient can read this.',
+  requestHint: 'Such as “Signed form, passport seen”. This is kept with the entry.',
   noRequest: 'Say how the patient asked for the copy.',
   refused:
     'You may not copy these records. A patient who uses the portal, or their representative, must first allow it: Records, then “Get a copy”. A refusal or a blocked account also stops a copy.',

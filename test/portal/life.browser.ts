@@ -3,9 +3,12 @@
 import t from 'tap'
 import { startBrowser } from '../helpers/browser.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { trailAndCopy } from './life/trail-and-copy.ts'
 
 /** Each case takes `(t, scene)`, and makes the patients that it changes. */
-const CASES = {}
+const CASES = {
+  'a privacy officer reads the trail, and copies are printed': trailAndCopy,
+}
 
 const only = new RegExp(process.env['STELE_LIFE_ONLY'] ?? '')
 

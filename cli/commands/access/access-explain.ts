@@ -8,7 +8,7 @@ import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { findRequest, requestPrefix } from '../../support/find-request.ts'
 import { openPerson, signingAs } from '../../support/command-options.ts'
-import { personOptions } from '../../support/network-options.ts'
+import { portalOptions } from '../../support/open-portal.ts'
 import type { PersonOptions } from '../../support/command-options.ts'
 import { print, printJson } from '../../support/output.ts'
 import { isRelationGiven } from '../../support/patient-accounts.ts'
@@ -31,7 +31,7 @@ export function registerExplain(access: Command): void {
     .command('explain')
     .description('show which consent and which policy decided a request')
     .argument('<request>', 'request id from `stele audit`, or its first digits', requestPrefix)
-  personOptions(explain)
+  portalOptions(explain)
     .option(
       '--subject <patient>',
       'whose trail to search for the first digits (default: your own)',

@@ -18,7 +18,8 @@ import { equalBytes } from '../../../primitives/bytes.ts'
 import { gapText, warningText } from '../../support/audit-text.ts'
 import { counted } from '../../support/chart-text.ts'
 import { openPerson, signingAs } from '../../support/command-options.ts'
-import { personOptions } from '../../support/network-options.ts'
+import { accountsMeantBy } from '../../support/find-at-portal.ts'
+import { portalOptions } from '../../support/open-portal.ts'
 import type { Person, PersonOptions } from '../../support/command-options.ts'
 import { dateRangeOptions, rangeOf } from '../../support/date-range.ts'
 import type { DateRangeOptions } from '../../support/date-range.ts'
@@ -46,7 +47,7 @@ Formats:
 
 Examples:
   stele audit export --wallet ana.json --out disclosures.csv
-  stele audit export --wallet auditor.json --subject HEX --since 2026-01-01 --out trail.json
+  stele audit export --wallet auditor.json --subject MRN-1001 --since 2026-01-01 --out trail.json
   stele audit export --wallet auditor.json --all-patients --out events.ndjson
 
 If entries may be missing, or a lookup failed, the rest is still written and the exit code is 5.`
@@ -55,7 +56,7 @@ export function registerExport(audit: Command): void {
   const command = audit
     .command('export')
     .description('export the audit trail as FHIR AuditEvents or as an accounting of disclosures')
-  dateRangeOptions(personOptions(command), 'six years ago')
+  dateRangeOptions(portalOptions(command), 'six years ago')
     .option('--out <file>', 'write to this new file, or to standard output with -', '-')
     .addOption(
       new Option('--format <name>', 'default: by the extension of --out, or fhir').choices(
@@ -64,7 +65,7 @@ export function registerExport(audit: Command): void {
     )
     .option(
       '--subject <patient>',
-      "the patient's name or account id (default for a patient: their own account)",
+      "the patient's name, record number or account id (default for a patient: their own account)",
       ownAccountId,
     )
     .addOption(
@@ -168,11 +169,13 @@ async function* trailsOf(
   for (const relation of accounts?.map((each) => each.relation) ?? [chosen]) {
     const signing = signingAs(client, wallet, relation)
     const isOwn = !allPatients && equalBytes(subject ?? signing.signer().id, signing.signer().id)
-    yield* exportAudit(signing, {
-      ...common,
-      subject: allPatients === true ? 'all' : subject,
-      requester,
-      tagKey: isOwn ? wallet.relations[relation]!.tagKey : undefined,
-    })
+    for (const account of subject === undefined ? [undefined] : accountsMeantBy(subject)) {
+      yield* exportAudit(signing, {
+        ...common,
+        subject: allPatients === true ? 'all' : account,
+        requester,
+        tagKey: isOwn ? wallet.relations[relation]!.tagKey : undefined,
+      })
+    }
   }
 }

@@ -17,7 +17,8 @@ import { SteleError } from '../../../primitives/error.ts'
 import { receiptBundle } from '../../../primitives/receipt.ts'
 import { entryText, gapText, openedEntryText, timeText, visitText, warningText } from '../../support/audit-text.ts'
 import { integer, openPerson, signingAs } from '../../support/command-options.ts'
-import { personOptions } from '../../support/network-options.ts'
+import { accountsMeantBy } from '../../support/find-at-portal.ts'
+import { portalOptions } from '../../support/open-portal.ts'
 import type { PersonOptions } from '../../support/command-options.ts'
 import { findRequest, requestPrefix } from '../../support/find-request.ts'
 import { print, printJson, say, suggest } from '../../support/output.ts'
@@ -34,9 +35,9 @@ interface AuditOptions extends PersonOptions { readonly for?: string; readonly s
 const showsVisits = ({ json, each, request }: AuditOptions): boolean => json !== true && each !== true && request === undefined
 
 export function register(program: Command): void {
-  const audit = personOptions(program.command('audit')
+  const audit = portalOptions(program.command('audit')
     .description('show who requested your records, and whether access was allowed')
-    .option('--subject <patient>', 'the patient\'s name or account id, for auditors and legal representatives (default: your own account)', ownAccountId)
+    .option('--subject <patient>', 'the patient\'s name, record number or account id, for auditors and legal representatives (default: your own account)', ownAccountId)
     .addOption(forOption('show the trails of a person whom you represent').conflicts(['subject', 'allHospitals']))
     .option('--limit <n>', 'approximate number of requests to show, newest first (default: 200)', integer(1, 10_000))
     .option('--each', 'show each request of a visit as an entry of its own, as --json does')
@@ -57,7 +58,7 @@ Examples:
   stele audit --wallet ana.json --request 3fa9c1 --proof entry.json
   stele audit export --wallet ana.json --out disclosures.csv
   stele audit --wallet ana.json --to 1041          entries up to block 1041
-  stele audit --wallet auditor.json --subject HEX --receipts proofs/`)
+  stele audit --wallet auditor.json --subject MRN-1001 --receipts proofs/`)
     .action(run)
   registerExport(audit)
 }
@@ -71,8 +72,10 @@ async function run(options: AuditOptions, command: Command): Promise<void> {
   const { client, wallet } = person
   const relations = allHospitals ? (await ownAccounts(client, wallet, { attempts: 1 })).map(({ relation }) => relation) : [person.relation]
   const isOwn = options.subject === undefined || equalBytes(options.subject, client.signer().id)
+  const subjects = options.subject === undefined ? [undefined] : accountsMeantBy(options.subject)
+  if (request !== undefined && subjects.length > 1) throw new SteleError({ code: 'USAGE_CHOICE', message: `--request needs one of this patient's merged accounts; give its id with --subject: ${subjects.map((id) => toHex(id!)).join(' or ')}` })
   const trails = options.for === undefined
-    ? relations.map((relation) => ({ relation, member: wallet.relations[relation]!.member, account: options.subject, tagKey: isOwn ? wallet.relations[relation]!.tagKey : undefined }))
+    ? relations.flatMap((relation) => subjects.map((account) => ({ relation, member: wallet.relations[relation]!.member, account, tagKey: isOwn ? wallet.relations[relation]!.tagKey : undefined })))
     : await findWards(person, options.for, options)
   if (request !== undefined && trails.length > 1) throw new SteleError({ code: 'USAGE_CHOICE', message: '--request needs one account; give its id with --for, from `stele representative list`' })
   const json: object[] = []
@@ -80,6 +83,7 @@ async function run(options: AuditOptions, command: Command): Promise<void> {
     const hospital = allHospitals || options.for !== undefined ? await hospitalName(client, member) : undefined
     const { entries, next } = await readTrail(signingAs(client, wallet, relation), tagKey, { ...options, ...(subject && { subject }) })
     if (hospital !== undefined && options.json !== true) print(`${i === 0 ? '' : '\n'}Records at ${hospital}:\n`)
+    if (subjects.length > 1 && options.json !== true) print(`${i === 0 ? '' : '\n'}Account ${toHex(subject!)}:\n`)
     if (options.json === true) json.push(...entries.map((entry) => ({ ...entryJson(entry), ...(request !== undefined && { records: entry.records }), ...(hospital !== undefined && { relation, hospital }) })))
     else if (entries.length === 0) print('no access requests')
     else if (showsVisits(options)) print(groupVisits(entries).map((visit) => visitText(visit, wallet.account(relation).id)).join('\n\n'))

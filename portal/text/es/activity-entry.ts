@@ -7,6 +7,7 @@ const { records, undated } = list
 export const text: typeof en.text = {
   records,
   undated,
+  sealedReason: list.sealedReason,
   began: 'Comenzó',
   onlyListed: 'Solo se mostró el título',
   requests: 'Solicitudes de esta visita',

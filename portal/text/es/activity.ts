@@ -18,6 +18,7 @@ export const text: typeof en.text = {
   emergency: 'Emergencia',
   refused: 'Rechazado',
   reasonGiven: (reason) => `Motivo que dio: “${reason}”`,
+  sealedReason: 'El motivo se cifró antes de que usted tuviera acceso, así que no puede leerlo.',
   noReason: 'Aún no tenemos el motivo.',
 
   warnings: {

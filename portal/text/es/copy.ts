@@ -37,7 +37,7 @@ export const desk: typeof en.desk = {
   joinedLead:
     'Este paciente usa el portal y primero debe permitirlo allí: Registros, y luego “Obtener una copia”.',
   request: '¿Cómo la pidió el paciente?',
-  requestHint: 'Por ejemplo, “Formulario firmado, pasaporte visto”. El paciente puede leer esto.',
+  requestHint: 'Por ejemplo, “Formulario firmado, pasaporte visto”. Esto se guarda con la entrada.',
   noRequest: 'Indique cómo pidió la copia el paciente.',
   refused:
     'Usted no puede copiar estos registros. Un paciente que usa el portal, o su representante, debe permitirlo primero: Registros, y luego “Obtener una copia”. Una negativa o una cuenta bloqueada también impiden la copia.',

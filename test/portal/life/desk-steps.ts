@@ -10,3 +10,15 @@ export async function openAtDesk(page, name: string, words = name): Promise<void
   await page.getByRole('button', { name }).click()
   await page.getByRole('heading', { level: 1, name }).waitFor()
 }
+
+/** From a patient's page at the desk. */
+export async function openTrail(page): Promise<void> {
+  await page.getByRole('button', { name: 'Open the trail' }).click()
+  await page.getByText(/^Entries: /).waitFor()
+}
+
+/** From a patient's page at the desk. The copy or the refusal follows. */
+export async function askForCopy(page, how = 'Signed form, passport seen'): Promise<void> {
+  await page.getByLabel('How did the patient ask?').fill(how)
+  await page.getByRole('button', { name: 'Make the copy' }).click()
+}

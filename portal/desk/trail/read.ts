@@ -1,0 +1,51 @@
+/** Reads the whole trail of each of a patient's accounts at this institution. */
+import { fromHex, listMergeHistory, type Client } from 'stele'
+import { getFamilyNames, type DeskPatient, type PortalInstitution } from 'stele/portal'
+import { Trail, type Decision } from '../../activity/trail.ts'
+import { text as mergeText } from '../../text/merges.ts'
+import type { TrailChange } from './filter.ts'
+
+export interface WholeTrail {
+  readonly trails: readonly Trail[]
+  /** Both are newest first. */
+  readonly requests: readonly Decision[]
+  readonly changes: readonly TrailChange[]
+}
+
+interface Reader {
+  readonly client: Client
+  readonly at: PortalInstitution
+  readonly signal: AbortSignal
+  /** Gets the number of requests read so far. */
+  readonly onProgress: (count: number) => void
+}
+
+async function readChanges(
+  { client, signal }: Reader,
+  subjects: readonly Uint8Array[],
+): Promise<TrailChange[]> {
+  const lists = await Promise.all(subjects.map((id) => listMergeHistory(client, id, { signal })))
+  // A merge is in the history of both accounts.
+  const merges = new Map(lists.flat().map((each) => [each.transaction, each]))
+  const changes = [...merges.values()].map(({ timeMs, change }) => ({
+    timeMs,
+    sentence: mergeText.changes[change],
+  }))
+  return changes.sort((a, b) => b.timeMs - a.timeMs)
+}
+
+export async function readWholeTrail(reader: Reader, patient: DeskPatient): Promise<WholeTrail> {
+  const { client, at, signal, onProgress } = reader
+  const subjects = patient.accounts.map(({ account }) => fromHex(account))
+  const report = (): void => onProgress(trails.reduce((sum, { entries }) => sum + entries.size, 0))
+  const trails = subjects.map((subject) => {
+    const names = (): ReturnType<typeof getFamilyNames> => getFamilyNames(client, at, subject)
+    return new Trail({ client, member: at.member, subject, tagKey: undefined, names }, report)
+  })
+  const [changes] = await Promise.all([
+    readChanges(reader, subjects),
+    ...trails.map((trail) => trail.readAll(signal)),
+  ])
+  const requests = trails.flatMap(({ entries }) => [...entries.values()])
+  return { trails, requests: requests.sort((a, b) => b.height - a.height), changes }
+}

@@ -1,0 +1,132 @@
+/** A privacy officer reads, filters, prints and exports the trail that the patient would see. */
+import type { JSX } from 'preact'
+import { useMemo, useState } from 'preact/hooks'
+import { fromHex, groupVisits } from 'stele'
+import { hasStaffCopies, notePrinting } from 'stele/portal'
+import { EntryPage } from '../../activity/entry.tsx'
+import { EntryRows, NodeWarnings } from '../../activity/rows.tsx'
+import type { Entry } from '../../activity/trail.ts'
+import { useSession } from '../../app/session.ts'
+import { momentWords, printPage, usePageHeader, usePrinting } from '../../chart/printing.ts'
+import { useStaff } from '../../institution/use-staff.ts'
+import { text as activityText } from '../../text/activity.ts'
+import { text as common } from '../../text/common.ts'
+import { trail as text } from '../../text/desk.ts'
+import { Button } from '../../ui/button.tsx'
+import { ChangeStatus, useChange } from '../../ui/change.tsx'
+import { download } from '../../ui/download.ts'
+import { List, Row } from '../../ui/list.tsx'
+import { Loaded, useLoad } from '../../ui/load.tsx'
+import { Card, Note, Page } from '../../ui/page.tsx'
+import type { CardProps } from '../card.ts'
+import { patientLine, patientName } from '../details-card.tsx'
+import { FilterFields, filterWords } from './filter-fields.tsx'
+import { fitsChange, fitsRequest, NO_FILTER, type TrailFilter } from './filter.ts'
+import { readWholeTrail, type WholeTrail } from './read.ts'
+import { trailSpreadsheet } from './spreadsheet.ts'
+
+const PAGE_ROWS = 100
+
+export function TrailCard(props: CardProps): JSX.Element {
+  return (
+    <Card title={text.title} lead={text.lead}>
+      <Button kind="primary" icon="eye" onClick={() => props.open(<TrailPage {...props} />)}>
+        {text.open}
+      </Button>
+    </Card>
+  )
+}
+
+function TrailPage({ patient, close }: CardProps): JSX.Element {
+  const { client, at } = useStaff()
+  const [count, onProgress] = useState(0)
+  const [filter, setFilter] = useState(NO_FILTER)
+  const [entry, setEntry] = useState<Entry>()
+  const load = useLoad(
+    (signal) => readWholeTrail({ client, at, signal, onProgress }, patient),
+    [patient],
+  )
+  usePageHeader(patientLine(patient))
+  if (entry !== undefined) return <EntryPage entry={entry} back={() => setEntry(undefined)} />
+  return (
+    <Page title={text.title} lead={text.wording(patientName(patient))} back={close}>
+      <FilterFields filter={filter} onChange={setFilter} />
+      <Loaded load={load} label={text.reading(count)}>
+        {(whole) => <Matches {...{ patient, whole, filter }} onOpen={setEntry} />}
+      </Loaded>
+    </Page>
+  )
+}
+
+function Matches(props: {
+  readonly patient: CardProps['patient']
+  readonly whole: WholeTrail
+  readonly filter: TrailFilter
+  readonly onOpen: (entry: Entry) => void
+}): JSX.Element {
+  const { patient, whole, filter, onOpen } = props
+  const [rows, setRows] = useState(PAGE_ROWS)
+  const shown = usePrinting() ? Infinity : rows
+  const requests = useMemo(
+    () => whole.requests.filter((each) => fitsRequest(each, filter)),
+    [whole, filter],
+  )
+  const visits = useMemo(() => groupVisits(requests), [requests])
+  const changes = whole.changes.filter((each) => fitsChange(each, filter))
+  const total = whole.requests.length + whole.changes.length
+  return (
+    <>
+      <NodeWarnings feed={whole} />
+      {whole.requests.some(({ hasGaps }) => hasGaps) && <Note>{activityText.gaps}</Note>}
+      <HandOver patient={patient} trail={{ ...whole, requests, changes }} />
+      <p role="status">
+        {[text.shown(requests.length + changes.length, total), ...filterWords(filter)].join(' · ')}
+      </p>
+      {changes.length > 0 && (
+        <Card title={text.kinds.change}>
+          <List>
+            {changes.map(({ timeMs, sentence }, at) => (
+              <Row key={at} icon="hospital" title={sentence} detail={momentWords(timeMs)} />
+            ))}
+          </List>
+        </Card>
+      )}
+      {visits.length > 0 && (
+        <Card>
+          <EntryRows entries={visits.slice(0, shown)} format={momentWords} onOpen={onOpen} />
+        </Card>
+      )}
+      {visits.length > shown && (
+        <Button onClick={() => setRows(rows + PAGE_ROWS)}>{text.more}</Button>
+      )}
+    </>
+  )
+}
+
+/** Prints or exports what the filter leaves, after the trail has recorded that. */
+function HandOver(props: Pick<CardProps, 'patient'> & { readonly trail: WholeTrail }): JSX.Element {
+  const { patient, trail } = props
+  const { client } = useStaff()
+  const details = { ...useSession().details, reason: '' }
+  const change = useChange('read')
+  const afterNoting = (handOver: () => void) => (): Promise<boolean> =>
+    change.run(async () => {
+      const noted = (await hasStaffCopies(client)) ? patient.accounts : []
+      // The ledger refuses this for a suspended account, whose trail an officer must still hand over.
+      for (const { account } of noted)
+        await notePrinting(client, { subject: fromHex(account), what: 'trail', details })
+      handOver()
+    })
+  const save = (): void => download(text.exportFile, trailSpreadsheet(trail, patientLine(patient)))
+  return (
+    <div class="actions no-print">
+      <Button icon="print" busy={change.isPending} onClick={afterNoting(printPage)}>
+        {text.print}
+      </Button>
+      <Button icon="download" busy={change.isPending} onClick={afterNoting(save)}>
+        {text.export}
+      </Button>
+      <ChangeStatus change={change} pending={common.loading} />
+    </div>
+  )
+}
