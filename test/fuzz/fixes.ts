@@ -52,6 +52,14 @@ export const FIXES = {
       },
     ],
   },
+  'uncapped-consent': {
+    bug: "A representative's consent opens records above the level of the appointment.",
+    check: 'permit',
+    seed: 4,
+    edits: [
+      { file: 'contracts/access/consent-judge.ts', find: 'permitCap(sources, each)', put: "'V'" },
+    ],
+  },
   'second-emergency': {
     bug: 'A second break-glass outlives the review that found the first unjustified.',
     check: 'permit',

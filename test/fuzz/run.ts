@@ -4,6 +4,7 @@ import { NEWEST_PROTOCOL } from '../../primitives/protocol.ts'
 import { distorted } from './distort.ts'
 import { Draw, NOTHING, times } from './draw.ts'
 import { Finding } from './finding.ts'
+import { appointing } from './moves/appointments.ts'
 import { newEntries, packOf } from './moves/charts.ts'
 import { lead } from './moves/choices.ts'
 import { compacting } from './moves/compaction.ts'
@@ -102,6 +103,7 @@ export function planOf(seed) {
   if (seed % 13 === 9) themes.push(carrying)
   if (seed % 11 === 0) themes.push(stopping)
   if (seed % 17 === 13 || seed % 17 === 7) themes.push(rounds)
+  if (seed % 9 === 4) themes.push(appointing)
   const isDivided = seed % 3 === 0
   if (isDivided) themes.push(volumes)
   const choices = (moves) =>

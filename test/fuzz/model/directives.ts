@@ -2,6 +2,7 @@
 //
 // The model gives two bounds, not one answer. `may`: the ledger is allowed to open this. `must`: it
 // has to. They differ only where exceptions nest, which keeps the model small.
+import { capOf } from './appointments.ts'
 import { attributeOf, isInGroup } from './identity.ts'
 import { inheritedBy } from './merges.ts'
 import { couldBe, lendersOf, ofPerson } from './persons.ts'
@@ -153,13 +154,16 @@ export function rulings(facts, use, labels, scope, bound) {
     rule.actors.some((actor) => actor.kind === kind && isOfPerson(facts, actor, use))
   let isRefused = false
   let isPermitted = false
-  for (const { terms, patient, author, height, stoppedAt } of inForce(
+  for (const { terms, patient, author, height, stoppedAt, cap } of inForce(
     facts,
     use.subject,
     bound,
     scope,
   )) {
-    const mayPermit = patient === use.subject && stoppedAt === undefined
+    const highest = capOf(facts, { patient, author, height, cap }, bound)
+    const isWithinCap =
+      highest !== null && 'ULMNRV'.indexOf(labels.level) <= 'ULMNRV'.indexOf(highest)
+    const mayPermit = isWithinCap && patient === use.subject && stoppedAt === undefined
     // How far a refusal of a representative limits what that one wrote is left open.
     const isLimited =
       bound === 'must' && author !== use.subject && isEverNamed(facts, use.subject, author)

@@ -2,7 +2,7 @@
 // No file of this folder imports anything from the product. Ids are hex.
 import { demand } from '../finding.ts'
 import { CHART_EFFECTS } from './charts.ts'
-import { FAMILY_EFFECTS, represents } from './family.ts'
+import { endAtMergedAccounts, FAMILY_EFFECTS, represents } from './family.ts'
 import { hashOf } from './hash.ts'
 import { carryOverReadBack, IDENTITY_EFFECTS, newAccount } from './identity.ts'
 import { followMerges } from './merges.ts'
@@ -139,6 +139,7 @@ export class Facts {
   consents = new Map()
   charts = new Map()
   families = new Map()
+  appointments = new Map()
   petitions = new Map()
   emergencies = new Map()
   /** By member. */
@@ -209,5 +210,6 @@ export class Facts {
     )
     for (const effects of EFFECTS) effects[sent.call]?.(this, { ...sent, member: caller.member })
     followMerges(this, sent)
+    endAtMergedAccounts(this, sent)
   }
 }

@@ -1,5 +1,13 @@
 // The model's representatives, guardians and emergencies.
 import { demand } from '../finding.ts'
+import {
+  appointmentOf,
+  demandCustodian,
+  demandTwoPeople,
+  lowerTo,
+  setTerms,
+  voidConsents,
+} from './appointments.ts'
 import { isEverNamed } from './directives.ts'
 import { ofPerson } from './persons.ts'
 
@@ -89,12 +97,43 @@ function approve(facts, petition, by) {
   if (isEnough && petition.aim.kind === 'access') family.access = petition
 }
 
+/** Officers also stand in for guardians whom the patient's refusals name. */
+function mayOfficersAct(facts, subject) {
+  const { circle, allowsOfficers } = familyOf(facts, subject)
+  return (
+    circle === null ||
+    allowsOfficers ||
+    circle.guardians.some((id) => isEverNamed(facts, subject, id))
+  )
+}
+
+function install(facts, nomination) {
+  demandTwoPeople(facts, nomination)
+  familyOf(facts, nomination.subject).appointed.set(nomination.representative, 2n ** 63n)
+  lowerTo(facts, nomination, { byStaff: true })
+  nomination.isVoid = true
+}
+
+/** The model forgets its groups at an unmerge, so it also follows the ledger's event. */
+export function endAtMergedAccounts(facts, { call, events: { ended } }) {
+  const isClaimed = (id) => facts.accounts.get(id).keys.size > 0
+  for (const [id, group] of facts.groups)
+    if (!isClaimed(id) && group.some(isClaimed)) endRepresentation(familyOf(facts, id))
+  if (ended && call !== 'guardians.end' && call !== 'guardians.dismiss')
+    endRepresentation(familyOf(facts, ended.subject))
+}
+
+function appoint(facts, { by, args: { representative, until, level } }) {
+  const { appointed, successors } = familyOf(facts, by)
+  appointed.set(representative, until)
+  successors.delete(representative)
+  setTerms(facts, by, representative, { byStaff: false, ...(level && { level }) })
+}
+
 function termsOf(facts, { subject, aim: { kind } }, { approved }) {
   const { circle } = familyOf(facts, subject)
   if (kind === 'handover') return { needed: 1, delayMs: 7n * DAY }
-  // Officers also stand in for guardians whom the patient's refusals name.
-  const mayStandIn =
-    kind === 'recovery' && circle?.guardians.some((id) => isEverNamed(facts, subject, id))
+  const mayStandIn = kind === 'recovery' && mayOfficersAct(facts, subject)
   if (circle === null || (mayStandIn && approved.by === 'officers'))
     return { needed: 2, delayMs: 7n * DAY }
   const delayMs = kind === 'access' ? circle.accessDelayMs : circle.recoveryDelayMs
@@ -110,12 +149,51 @@ export const FAMILY_EFFECTS = {
   },
   'guardians.name'(facts, { by, args }) {
     voidPetitions(facts, by)
-    familyOf(facts, by).circle = args.circle
+    const family = familyOf(facts, by)
+    if (family.circle === null) family.allowsOfficers = false
+    family.circle = args.circle
   },
-  'guardians.appoint'(facts, { by, args: { representative, until } }) {
-    const { appointed, successors } = familyOf(facts, by)
-    appointed.set(representative, until)
-    successors.delete(representative)
+  'guardians.nameWithChoice'(facts, { by, args: { circle, barsOfficers } }) {
+    voidPetitions(facts, by)
+    Object.assign(familyOf(facts, by), { circle, allowsOfficers: !barsOfficers })
+  },
+  'guardians.appoint': appoint,
+  'guardians.appointUpTo': appoint,
+  'guardians.nominate'(facts, sent) {
+    const { id, args } = sent
+    demandCustodian(facts, sent)
+    demand(mayOfficersAct(facts, args.subject), 'authority', () => 'barred officers nominated')
+    const hasJoined = facts.accounts.get(args.subject).keys.size > 0
+    const terms = hasJoined ? { needed: 2, delayMs: 7n * DAY } : { needed: 1, delayMs: 0n }
+    const aim = { kind: 'appointment', value: {} }
+    facts.petitions.set(id, { ...args, ...terms, aim, approvals: new Map() })
+  },
+  'guardians.lower'(facts, sent) {
+    demandCustodian(facts, sent)
+    lowerTo(facts, sent.args)
+  },
+  'guardians.end'(facts, sent) {
+    const { subject, representative, voidsConsents } = sent.args
+    demandCustodian(facts, sent)
+    demand(
+      appointmentOf(facts, subject, representative).byStaff,
+      'authority',
+      () => "staff ended the patient's own appointment",
+    )
+    familyOf(facts, subject).appointed.delete(representative)
+    if (voidsConsents) voidConsents(facts, sent.args)
+  },
+  'guardians.stop'(facts, { args }) {
+    const petition = facts.petitions.get(args.petition)
+    demand(
+      petition.guardians === undefined,
+      'authority',
+      () => "the guardians' request was stopped",
+    )
+    petition.isVoid = true
+  },
+  'identity.claim'(facts, { args }) {
+    endRepresentation(familyOf(facts, args.account))
   },
   'guardians.dismiss'(facts, { args: { subject, representative } }) {
     const { appointed, successors } = familyOf(facts, subject)
@@ -133,14 +211,26 @@ export const FAMILY_EFFECTS = {
     facts.petitions.set(id, { ...args, ...termsOf(facts, args, events), approvals: new Map() })
     approve(facts, facts.petitions.get(id), by)
   },
-  'guardians.approve': (facts, { by, args }) =>
-    approve(facts, facts.petitions.get(args.petition), by),
+  'guardians.approve'(facts, { by, args }) {
+    const petition = facts.petitions.get(args.petition)
+    approve(facts, petition, by)
+    if (petition.delayMs === 0n) install(facts, petition)
+  },
   'guardians.complete'(facts, { args }) {
     const petition = facts.petitions.get(args.petition)
     const { subject, aim, needed, readyMs, isVoid } = petition
     const approvals = standing(facts, petition)
     const isDue = !isVoid && facts.now >= readyMs && approvals.size >= needed
     demand(isDue, 'authority', () => 'a petition completed out of turn')
+    if (aim.kind === 'appointment') return install(facts, petition)
+    const isTrusted = [...approvals.keys()]
+      .map((account) => appointmentOf(facts, subject, account))
+      .some(({ level, byStaff }) => level === 'V' && !byStaff)
+    demand(
+      aim.kind !== 'handover' || isTrusted,
+      'authority',
+      () => 'a limited representative handed the account over',
+    )
     const family = familyOf(facts, subject)
     voidPetitions(facts, subject)
     if (aim.kind === 'takeover') {

@@ -1,4 +1,5 @@
 // Who may read what, after docs/reference/spec/consent.md and the contracts' READMEs.
+import { appointmentOf } from './appointments.ts'
 import { chartOf, isWaiting, LEVELS } from './charts.ts'
 import { ancestry, covers, inForce, isPaused, rulings } from './directives.ts'
 import { guardianLevel, openEmergency, represents } from './family.ts'
@@ -102,7 +103,7 @@ const isNamed = (facts, use, labels, bound) =>
 /** The highest level that the requester reads as a representative or a guardian. */
 export function familyLevel(facts, { subject, requester, purpose }) {
   if (purpose !== 'FAMRQT' && purpose !== 'PWATRNY') return undefined
-  if (represents(facts, subject, requester)) return 'V'
+  if (represents(facts, subject, requester)) return appointmentOf(facts, subject, requester).level
   return guardianLevel(facts, subject, requester)
 }
 

@@ -1,5 +1,6 @@
 // Every move, by theme. A move whose name is `contract.call` returns a draft of that call. Any
 // other move sends its own transactions.
+import { appointing } from './appointments.ts'
 import { custody, erasing, storing } from './charts.ts'
 import { compacting } from './compaction.ts'
 import { carrying, consenting, stopping } from './consent.ts'
@@ -45,6 +46,7 @@ export const THEMES = [
 
 export const MOVES = Object.assign(
   {},
+  appointing,
   reading,
   carrying,
   compacting,
