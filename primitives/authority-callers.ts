@@ -25,7 +25,7 @@ export const CALLERS = {
 
   institution: 'The operator key of the institution concerned.',
   peer: 'The operator key of another member that is a party to the matter.',
-  auditor: "The institution's auditor account. At a node, also a certified privacy officer.",
+  auditor: "The institution's auditor account, or a certified privacy officer.",
   service: "The institution's service account.",
   localPatient: "Any of the institution's patients, for her own account.",
   localAccount: "Any of the institution's accounts, for itself.",

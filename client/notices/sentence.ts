@@ -106,7 +106,7 @@ function words(notice: Notice, personAt: RequesterAt | undefined, members?: Memb
     case 'guardians.ended':
       if (equalBytes(event.actor, event.representative))
         return `${who(event.actor)} resigned as ${their('representative')}.`
-      return `${who(event.actor)} ended the appointment of ${who(event.representative)} as ${their('representative')}.${event.voidsConsents ? ' The consents written under it no longer permit anything.' : ''}`
+      return `${who(event.actor)} removed ${who(event.representative)} as ${their('representative')}.${event.voidsConsents ? ' The consents written under this appointment no longer permit anything.' : ''}`
     case 'guardians.limited':
       return `${who(event.actor)} limited ${who(event.representative)} to level ${event.level} as ${their('representative')}. That also limits the consents written under this appointment.`
     case 'guardians.stopped':

@@ -30,6 +30,7 @@ export function groundsOf(row, { member, words }, { at = [1], peers = [] } = {})
   const fits = (word) => {
     if (word === 'anyone') return true
     if (word === 'peer') return words.includes('member') && peers.includes(member)
+    if (word === 'auditor' && words.includes('privacy-officer')) return at.includes(member)
     return words.includes(word) && (!LOCAL.has(word) || at.includes(member))
   }
   return callersOf(row).filter(fits)

@@ -32,13 +32,18 @@ const FIELDS = {
   ...{ claim: id, claimant: 2, answer: 'disputed' },
   ...{ cause: 'theft', guardians: [], representatives: [ben] },
   ...{ change: 'merged', from: ben, into: ana },
+  ...{ level: 'N', invitedBy: rao, approvers: [eva], actor: rao, voidsConsents: true },
 }
 let height = 0
 
 function item(kind, { asOfficer = false, ...changes } = {}) {
   const [contract, name] = kind.split('.')
   const schema = EVENTS[contract][name]
-  const all = { ...FIELDS, ...changes }
+  const all = {
+    ...FIELDS,
+    ...(name === 'nominated' && { aim: 'appointment', by: 'officers' }),
+    ...changes,
+  }
   const event = Object.fromEntries(Object.keys(schema.shape.fields).map((key) => [key, all[key]]))
   const place = { transaction: toHex(id), height: ++height, position: 0, timeMs: height }
   return { ...place, contract, name, data: toHex(encode(schema, event)), asOfficer }
@@ -105,6 +110,15 @@ t.test('a petition asks each reader for their own step, until it is over', async
   t.equal(steps(ana, [first], 8 * DAY_MS), '-')
   t.equal(steps(ana, [first, second], 29 * DAY_MS), '- veto')
   t.equal(steps(ana, [item('guardians.attested')]), 'veto')
+})
+
+t.test('a nomination asks for a veto and for approvals, until it is over', async (t) => {
+  const invited = item('guardians.nominated', { approvals: 0 })
+  t.equal(steps(ana, [invited]), 'veto')
+  t.equal(steps(ben, [{ ...invited, asOfficer: true }]), 'approve', 'inviting is no approval')
+  for (const end of ['stopped', 'installed', 'vetoed'])
+    t.equal(steps(ana, [invited, item(`guardians.${end}`)]), '- -')
+  t.equal(steps(ana, [invited, item('guardians.stopped', { petition: rao })]), 'veto -')
 })
 
 t.test('an officer is asked to review until someone has', async (t) => {

@@ -16,7 +16,7 @@ import { PETITION_TIMES } from '../../primitives/calls/guardians.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 import { observation, storeResources } from '../helpers/chart-resources.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
-import { ruleOf, termsOf } from '../helpers/consent-world.ts'
+import { keysOf, ruleOf, termsOf } from '../helpers/consent-world.ts'
 import { signerOf } from '../helpers/contract-world.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
 import { startCustodianHere } from '../helpers/custodian-here.ts'
@@ -337,6 +337,67 @@ t.test('a patient dismisses a representative, and one resigns', async (t) => {
   t.equal(await acting(), 1)
   await ok(ben, 'representative', 'resign', '--for', cara.hex)
   t.equal(await acting(), 0)
+})
+
+t.test('officers ask beside a guardian, who can veto them, until she bars them', async (t) => {
+  const vera = await person('vera', [1])
+  const isBarred = async (...options) => {
+    await ok(vera, 'guardian', 'name', cara.hex, ...options)
+    return (await family.getFamily(vera.client)).barsOfficers
+  }
+  t.equal(await isBarred(), false)
+  const recovery = { subject: vera.id, aim: 'recovery', keys: keysOf('vera') }
+  const { id, fingerprint } = await family.startPetition(ines.client, recovery)
+  const own = await family.approvePetition(cara.client, { petition: id, fingerprint })
+  t.match(own, { by: 'guardians', state: 'waiting' })
+  for (let i = 0; i < 2; i++) await family.stopPetition(cara.client, id)
+  t.match((await family.getFamily(vera.client)).petitions, [{ open: true }, { state: 'void' }])
+  t.same([await isBarred('--officers', 'barred'), await isBarred('--level', 'R')], [true, true])
+})
+
+t.test('staff appoint a parent for an unclaimed account, and lower the level', async (t) => {
+  const { sealKey } = family.publicKeysOf(mia.wallet.keys(0))
+  const enrolment = { contract: 'identity', call: 'enrollUnclaimed', args: { sealKey } }
+  const { id: subject } = await sdk.sendAndWait(city.client, enrolment, { until: 'final' })
+  const child = { id: subject, member: 1, tags: mia.tags }
+  await city.door.keepRelation(subject, mia.wallet.relations[0].tagKey)
+  await store(
+    child,
+    observation('5-9', '2026-01-06'),
+    observation('6-7', '2026-01-07', { confidentiality: 'R' }),
+  )
+  const parties = { subject, representative: cara.id }
+  const nominate = () =>
+    family.nominateRepresentative(city.client, { ...parties, level: 'V', invitedBy: omar.id })
+  const { id: petition } = await nominate()
+  t.same((await nominate()).id, petition)
+  await family.approvePetition(ines.client, { petition })
+  t.match(await nominate(), { state: 'completed', aim: 'appointment' })
+  await ok(cara, 'representative', 'accept', 'Kim', toHex(subject))
+  t.same(codesOf(await json(cara, ...chartFor('kim'))), ['5-9', '6-7'])
+
+  await family.lowerAppointment(city.client, { ...parties, level: 'N' })
+  t.same(codesOf(await json(cara, ...chartFor('kim'))), ['5-9'])
+  t.match(await family.getFamily(cara.client, { subject }), {
+    representatives: [{ level: 'N', byStaff: true }],
+  })
+  await t.resolves(family.fetchTagKey(cara.client, { subject }))
+  const grant = ['--account', rao.hex, '--purpose', 'TREAT', '--days', '30', '--for', 'kim']
+  await ok(cara, 'consent', 'grant', ...grant, '--type', 'Observation')
+  t.same(await raoReads(child), ['5-9'])
+  const asked = { subject: toHex(subject), consistency: 'linearizable' }
+  const { items: all } = await ines.client.callSigned('access_audit', { ...asked, order: 'oldest' })
+  const page = await cara.client.callSigned('access_audit', { ...asked, order: 'oldest', limit: 1 })
+  t.same([all.length, page.items.map(({ height }) => height)], [3, [all[1].height]])
+  t.equal((await json(cara, 'audit', '--for', 'kim')).length, 2)
+  await t.rejects(cara.client.callSigned('record_list', asked), { code: 'RPC_NOT_FOUND' })
+  const why = cara.client.callSigned('access_explain', { request: all[2].decision.request })
+  await t.rejects(why, { code: 'RPC_NOT_FOUND' })
+
+  await family.endAppointment(city.client, { ...parties, endedBy: omar.id, voidsConsents: true })
+  await t.rejects(raoReads(child), { code: 'CLIENT_ACCESS_DENIED' })
+  const { stdout } = await ok(cara, 'notices')
+  t.match(stdout.replaceAll(/\s+/g, ' '), /removed you as the representative/)
 })
 
 t.test('guardians take over only while the hospital attests', async (t) => {
