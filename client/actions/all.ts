@@ -30,7 +30,6 @@ export * from './watch-chart.ts'
 export * from './withdraw-records.ts'
 
 // These files also export names that are internal to Stele, so their actions are listed.
-export { askAggregate, readAggregate } from './ask-aggregate.ts'
 export { amendConsent, grantConsent, listConsents, revokeConsent } from './consent.ts'
 export { getProof } from './get-proof.ts'
 export { getStateProof } from './get-state-proof.ts'

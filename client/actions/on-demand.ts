@@ -21,6 +21,8 @@ function onDemand<Name extends keyof Actions>(name: Name): Actions[Name] {
 export const storeEntries: typeof writing.storeEntries = async (client, ...rest) =>
   (await import('./store-entries.ts')).storeEntries(client, ...rest)
 
+export const askAggregate: Actions['askAggregate'] = onDemand('askAggregate')
+export const readAggregate: Actions['readAggregate'] = onDemand('readAggregate')
 export const listAlerts: Actions['listAlerts'] = onDemand('listAlerts')
 export const watchAlerts: Actions['watchAlerts'] = onDemand('watchAlerts')
 export const describeAlerts: Actions['describeAlerts'] = onDemand('describeAlerts')

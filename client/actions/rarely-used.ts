@@ -1,5 +1,6 @@
 /** The actions that `on-demand.ts` loads. One module, so that a bundler makes one chunk of them. */
 export * from './alerts.ts'
+export { askAggregate, readAggregate } from './ask-aggregate.ts'
 export * from './list-searches.ts'
 export * from './merges.ts'
 export * from './policy.ts'
