@@ -7,6 +7,7 @@ import type { GatewayContext } from './core/context.ts'
 import { serveCredentials } from './credentials/routes.ts'
 import { serveFeed } from './feed/routes.ts'
 import { serveHealthLinks } from './health-links/routes.ts'
+import { serveMail } from './mail/routes.ts'
 import { notFound, refusalOf } from './core/refusal.ts'
 import { serveAccessRequests } from './portal/staff/access-requests.ts'
 import { PortalApi } from './core/api.ts'
@@ -34,6 +35,7 @@ export const PARTS: readonly PortalPart[] = [
   serveFamily,
   serveInvitations,
   serveHealthLinks,
+  serveMail,
   serveApps,
   serveWalletCopies,
   serveImports,

@@ -16,6 +16,7 @@ import { serveFhir } from './fhir-routes.ts'
 import { AliasRecovery } from './fhir/alias-recovery.ts'
 import { EARLY_ERRORS } from './fhir/http.ts'
 import { gatewayHealth } from './health.ts'
+import { startMail } from './mail/work.ts'
 import { servePortal } from './portal-routes.ts'
 import { StaffRenewals } from './portal/staff/staff-renewals.ts'
 import { WalletCopyStore } from './portal/invitations/wallet-copy-store.ts'
@@ -77,6 +78,7 @@ export async function startWork(
   context.service(Availability).start(config.database ? undefined : config.file(config.dataDir))
   context.service(NewKeys).start()
   context.service(StaffRenewals).watch(metrics)
+  startMail(context, metrics)
   undo.defer(await watchFeed(context, metrics))
   return async () => {
     const [checks] = await Promise.all([gatewayHealth(context), position.tryToAdvance()])

@@ -20,6 +20,7 @@ export const OPEN_ROUTES = {
     'GET /settings.json',
     'GET /samples',
     'GET /samples/:name',
+    'POST /api/mail_outbox',
     'GET /viewer.html',
     'OPTIONS /shl/*',
     'OPTIONS /api/*',

@@ -159,7 +159,7 @@ const GATEWAY_ROWS = [
   ['apps', 'credentials', 'health-links', 'mllp'],
   ['feed'],
   ['portal', 'fhir', 'oauth'],
-  ['auth'],
+  ['auth', 'mail'],
   ['clients'],
   ['rollback'],
   ['core'],

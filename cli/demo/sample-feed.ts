@@ -39,7 +39,7 @@ export function sampleFeed(nowMs: number): string {
  */
 export async function deliverFeed(
   batch: string,
-  { portal: _portal, fhir: _fhir, mllp: _mllp, ...config }: GatewayConfig,
+  { portal: _portal, fhir: _fhir, mllp: _mllp, mail: _mail, ...config }: GatewayConfig,
   passphrase: string,
 ): Promise<void> {
   const grant = senderGrant(config, { client: 'development' })

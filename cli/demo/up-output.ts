@@ -68,6 +68,7 @@ export function readyText(network: SampleNetwork, context: SavedContext): string
     `data     ${directory}${isTemporary ? ' (deleted on exit; --data DIR keeps it)' : ''}`,
     `context  ${context.name}`,
     "tokens   for the FHIR API, in each institution's folder as gateway-token",
+    `e-mail   ${gateways[0]!.portal}/#/outbox, unless a gateway.yaml names a mail server`,
     'The passphrases are stored next to the keys, so use synthetic data only.',
     '',
     `Open the portal: ${gateways[0]!.portal}`,

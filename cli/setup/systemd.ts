@@ -58,7 +58,7 @@ function assignFiles(dir: string, site: Site, configs: Configs, root: string): v
   const files = {
     node: [node.keystore, at.nodePassphrase, node.vault.s3?.credentialsFile],
     custodian: [at.masterPassphrase, ...Object.values(custodian.listen?.tls ?? {})],
-    gateway: [gateway.database?.passwordFile],
+    gateway: [gateway.database?.passwordFile, gateway.mail?.passwordFile],
     backup: [at.backupPassphrase],
   }
   for (const service of servicesOf(configs)) {

@@ -52,7 +52,7 @@ ${section('FHIR, Beacon and HL7 v2', 'Request', AUTHORITY.fhir)}
 ## Open routes
 
 Anyone who reaches the listener may ask for these. A node may demand its token for \`/metrics\`.
-\`/samples\` serves the sample people, and only on a development network.
+\`/samples\` serves the sample people and \`mail_outbox\` the unsent e-mail, both only on a development network.
 
 ${table(['Listener', 'Routes'], open)}
 `

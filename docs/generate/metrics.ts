@@ -50,6 +50,7 @@ export const ALERTS: Readonly<Record<string, string>> = {
   stele_gateway_sender_silent: '1: warn ([runbook](../operators/runbooks.md#stelesendersilent)).',
   stele_custodian_identity_reviews_pending: 'Above 0 for 1 h: warn ([runbook](../operators/runbooks.md#steleidentityreviewspending)).',
   stele_custodian_identity_check_failing: '1 for 26 h: warn ([runbook](../operators/runbooks.md#steleidentitycheckfailing)).',
+  stele_gateway_mail_delay_seconds: 'Above 300: warn ([runbook](../operators/runbooks.md#steleemaildelayed)).',
   stele_gateway_held_oldest_seconds: 'Above 3,600: warn ([runbook](../operators/runbooks.md#stelemessagesheld)).',
   stele_erasures_waiting: 'Above 0: page. Undo the erasures that your institution did not ask for ([runbook](../operators/runbooks.md#steleerasurewaiting)).',
   stele_key_recovery_open: '1: page. Cancel the recovery unless your institution started it ([runbook](../operators/keys.md#recover-a-lost-custodian)).',

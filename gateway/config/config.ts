@@ -12,6 +12,7 @@ import { clientsSchema, openIdSchema } from './auth.ts'
 import { databaseSchema, relaySchema } from './database.ts'
 import { beaconSchema } from './genomics.ts'
 import { cohortCountsSchema } from './studies.ts'
+import { mailSchema } from './mail.ts'
 import { mllpSchema } from './mllp.ts'
 import { ordersSchema } from './orders.ts'
 import { URL_PATH } from './url-path.ts'
@@ -76,6 +77,7 @@ export const gatewayConfigSchema = Type.Object(
     ),
     fhir: Type.Optional(Type.Object({ ...listener('the FHIR API'), url: fhirUrl }, CLOSED)),
     mllp: Type.Optional(mllpSchema),
+    mail: Type.Optional(mailSchema),
     beacon: beaconSchema,
     admin: Type.Optional(adminSchema),
     clients: clientsSchema,
@@ -148,6 +150,14 @@ export function loadGatewayConfig(configPath: string): GatewayConfig {
     throw invalidConfig('fhir.url', 'must not end with /fhir, which the gateway adds')
   if (parsed.claimTimeZone !== undefined && !isTimeZone(parsed.claimTimeZone))
     throw invalidConfig('claimTimeZone', 'must be an IANA time zone, such as America/Chicago')
+  if (parsed.mail !== undefined) {
+    const { from, user, passwordFile } = parsed.mail
+    if (parsed.portal === undefined) throw invalidConfig('mail', 'needs `portal`')
+    if (!/^[\w.+-]+@[\w.-]+$/.test(from))
+      throw invalidConfig('mail.from', 'must be an address only; a name goes into `mail.fromName`')
+    if ((user === undefined) !== (passwordFile === undefined))
+      throw invalidConfig('mail.user', 'and `mail.passwordFile` must be set together')
+  }
   return deepFreeze({ ...parsed, file })
 }
 

@@ -24,7 +24,7 @@ interface Stored {
 /** A change to these stores is answered only after the custodian has the new position. */
 const COUNTED_AT_ONCE = /^(?:oauth-grants|connections|invitations|wallet-copies|unsent-marks)$/
 /** These stores hold the gateway's bookkeeping, and nothing that it has acknowledged. */
-const NOT_COUNTED = /^(?:mark|addresses$|served-copies$)/
+const NOT_COUNTED = /^(?:mark|addresses$|mail-(?:place|queue|outbox)$|served-copies$)/
 const CUSTODIAN_WAIT_MS = 1_000
 const RECENT = { rowsMax: 64, valueBytesMax: 65_536 } as const
 

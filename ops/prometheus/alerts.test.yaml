@@ -248,7 +248,16 @@ tests:
           values: '0 1 stale _ 1',
         }
       - { series: 'stele_gateway_held_oldest_seconds{instance="a"}', values: '3590 3650 stale 0' }
+      - { series: 'stele_gateway_mail_delay_seconds{instance="a"}', values: '290 350 stale 0' }
     alert_rule_test:
+      - { eval_time: 0m, alertname: SteleEmailDelayed, exp_alerts: [] }
+      - eval_time: 3m
+        alertname: SteleEmailDelayed
+        exp_alerts:
+          - exp_labels: { severity: warn, instance: a }
+            exp_annotations:
+              summary: e-mail to patients has waited at a for over five minutes
+              runbook_url: docs/operators/runbooks.md#steleemaildelayed
       - { eval_time: 0m, alertname: SteleSenderSilent, exp_alerts: [] }
       - { eval_time: 0m, alertname: SteleMessagesHeld, exp_alerts: [] }
       - eval_time: 3m

@@ -4,6 +4,7 @@ import { useState } from 'preact/hooks'
 import { LanguageCard } from '../app/language-card.tsx'
 import { isEnglish } from '../app/language.tsx'
 import { usePortal, useSession } from '../app/session.ts'
+import { MailCard } from '../mail/cards.tsx'
 import { text } from '../text/account-screens.ts'
 import { text as common } from '../text/common.ts'
 import { Button } from '../ui/button.tsx'
@@ -27,6 +28,7 @@ export default function Account(): JSX.Element {
     <Page title={text.account} lead={name}>
       {sample === undefined ? <Own vault={currentVault()!} /> : <Sample />}
       {staff && isEnglish() && <LinkedAccounts staff={staff} />}
+      <MailCard />
       <LanguageCard />
     </Page>
   )

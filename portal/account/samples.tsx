@@ -47,6 +47,7 @@ export function Samples(): JSX.Element {
                 onClick={() => void choose(person)}
               />
             ))}
+            <Row icon="inbox" title={text.outbox} to="/outbox" />
           </List>
         )}
       </Loaded>

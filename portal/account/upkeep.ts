@@ -3,9 +3,10 @@ import { createClient, fromHex, listErasures } from 'stele'
 import type { Client } from 'stele'
 import { fetchTagKey, learnTagMeanings } from 'stele/family'
 import { errorCode, mergeWallets, ownWalletCopy, putWalletCopy } from 'stele/portal'
-import { describeBrowser, getAccountRow, mergeSignedIn } from 'stele/portal'
+import { describeBrowser, getAccountRow, mergeSignedIn, syncMailAddress } from 'stele/portal'
 import type { CopyOwner, WalletCopy } from 'stele/portal'
 import type { Network } from '../app/network.ts'
+import { mailAccounts, mailPreferences } from '../mail/overview.ts'
 import { finishJoining } from './redeem.ts'
 import {
   addKey,
@@ -108,6 +109,13 @@ export async function upkeep(network: Network, vault: Vault): Promise<Hospital[]
   await each(failed, async (relation) => {
     if (await isRefused(ownerOf(network, vault, relation).client)) shutOut.add(relation.seed)
   })
+  // A new account gets her e-mail address at once. The address's own card shows any failure.
+  const reachable = mailAccounts(
+    network,
+    vault.openWallet().wallet,
+    failed.map(({ index }) => index),
+  )
+  if (reachable.length > 1) await syncMailAddress(reachable, mailPreferences(network))
 
   const stateOf = (relation: Relation): Hospital['state'] => {
     if (relation.account === undefined) return 'joining'

@@ -5,6 +5,7 @@ import { toHex } from 'stele'
 import { emergencyCardText } from 'stele/emergency'
 import { getFamily, listWalletWards } from 'stele/family'
 import { useSession, type Session } from '../app/session.ts'
+import { MailPrompt } from '../mail/cards.tsx'
 import { text } from '../text/contacts.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
@@ -80,6 +81,7 @@ export default function Helping(): JSX.Element {
         </Loaded>
       </Card>
       <OwnCode />
+      <MailPrompt />
     </Page>
   )
 }

@@ -1,12 +1,13 @@
 /** The cards that other screens put on Home. Each renders nothing unless it has something to say. */
 import type { FunctionComponent, JSX } from 'preact'
 import { EmergencyQuestion } from '../emergency/question.tsx'
+import { MailPrompt } from '../mail/cards.tsx'
 
 /** These need an answer, and stand above the summary. The most urgent comes first. */
 const ATTENTION: readonly FunctionComponent[] = [EmergencyQuestion]
 
 /** These can wait, and stand at the foot of the page. */
-const SUGGESTIONS: readonly FunctionComponent[] = []
+const SUGGESTIONS: readonly FunctionComponent[] = [MailPrompt]
 
 const renderCards = (cards: readonly FunctionComponent[]): JSX.Element => (
   <>

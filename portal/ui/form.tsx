@@ -26,6 +26,8 @@ interface FieldProps extends Labelled {
   readonly value: string
   readonly onInput: (value: string) => void
   readonly type?: 'text' | 'search' | 'password' | 'date' | 'number' | 'multiline'
+  /** The keyboard that a phone shows. */
+  readonly inputMode?: 'email' | 'numeric'
   readonly required?: boolean
   readonly maxLength?: number
   /** Default: off, so that the browser does not store what was typed. */
@@ -42,6 +44,7 @@ export function Field(props: FieldProps): JSX.Element {
     autocomplete,
     required: props.required,
     maxLength: props.maxLength,
+    inputMode: props.inputMode,
     // Some browsers send what they check to a server.
     spellcheck: false,
     'aria-describedby': `${id}-hint ${id}-error`,

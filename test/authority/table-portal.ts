@@ -260,6 +260,7 @@ async function* patients(scene) {
   )
   yield call('accessRequest_list', {}, hers(message))
   yield call('accessRequest_close', { id, declined: true }, own)
+  yield* mail(scene)
   yield call('genome_use')
   yield call('genome_setLimits', { limits: [] }, own)
   const challenge = api.readChallenge(api.newChallenge({ kind: 'age', value: { years: 18 } }))
@@ -297,6 +298,27 @@ async function* patients(scene) {
   yield call('device_watched', {}, { secret: [toHex(patient.id), 'addressee'] })
   yield call('device_alert_remove', { id: rule.id }, own)
   yield call('device_stolen', { key, sinceMs: Date.now() }, { orElse: ['DEVICE_UNKNOWN'] })
+}
+
+async function* mail(scene) {
+  const { patient } = scene.callers
+  const call = gatewayOf(scene, 1)
+  const address = `${random(8)}@mail.example`
+  const preferences = { language: 'en', portal: 1 }
+  const own = { by: 'patient' }
+  yield call('mail_sendCode', { address, ...preferences }, own)
+  const { text } = await eventually(
+    async () => (await api.listOutbox(scene.at(1))).find(({ to }) => to === address),
+    Boolean,
+  )
+  yield call('mail_confirm', { code: /\d{8}/.exec(text)[0] }, own)
+  yield call('mail_status', preferences, { secret: [address, 'patient'] })
+  yield call('mail_keep', { address }, own)
+  const voucher = yield call('mail_vouch', {}, own)
+  yield call('mail_adopt', { voucher, ...preferences }, own)
+  yield call('mail_remove', {}, own)
+  yield call('mail_newDevice')
+  yield call('mail_tell', { subject: toHex(patient.id), kind: 'emergency', id: random() })
 }
 
 async function* credentials(scene) {

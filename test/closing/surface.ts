@@ -24,7 +24,7 @@ export const EXCUSED = {
     redeemInvitation, listStaff, certifyStaff, linkStaff, unlinkStaff, markOnlyStaffAccount,
     recordStaffDeparture, putWalletCopy, ownWalletCopy, offerWallet, getWalletCopy, takeWallet,
     app_describe, app_deny, app_list, app_launch, accessRequest_*, POST /auth/introspect,
-    POST /auth/revoke, healthLink_revoke, stele wallet *, stele guardian *, stele representative *,
+    POST /auth/revoke, healthLink_revoke, mail_*, stele wallet *, stele guardian *, stele representative *,
     stele invite, stele identity *, stele staff *, stele client *, stele credential *, stele policy *,
     policy_purposes, policy_chartPurposes, reviewPolicyUpgrade, proposePolicyUpgrade`,
 

@@ -4,7 +4,12 @@ import { deployTool } from './deploy-tools.ts'
 import { installHapi, installIpsProfiles } from './hapi.ts'
 import { installLinkClient } from './health-link-steps.ts'
 import { installPrometheus } from './prometheus.ts'
-import { pythonWithClients, pythonWithFhirclient, pythonWithStatsmodels } from './python.ts'
+import {
+  pythonWithAiosmtpd,
+  pythonWithClients,
+  pythonWithFhirclient,
+  pythonWithStatsmodels,
+} from './python.ts'
 import { installSmartClient } from './smart-client.ts'
 
 const folders = await Promise.all([
@@ -12,6 +17,7 @@ const folders = await Promise.all([
   installIpsProfiles(),
   installLinkClient(),
   installSmartClient(),
+  pythonWithAiosmtpd(),
   pythonWithClients(),
   pythonWithFhirclient(),
   pythonWithStatsmodels(),

@@ -17,6 +17,9 @@ export const pythonWithFhirclient = (): Promise<string> => pythonWith(['fhirclie
 /** The `bin` folder of a venv whose `python` can import statsmodels. */
 export const pythonWithStatsmodels = (): Promise<string> => pythonWith(['statsmodels==0.14.6'])
 
+/** The `bin` folder of a venv whose `python` can import aiosmtpd. */
+export const pythonWithAiosmtpd = (): Promise<string> => pythonWith(['aiosmtpd==1.4.6'])
+
 async function pythonWith(packages: readonly string[]): Promise<string> {
   // A venv works only with the interpreter that made it.
   const python = execFileSync('python3', ['-c', 'import sys; print(sys.base_prefix, sys.version)'])

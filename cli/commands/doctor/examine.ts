@@ -6,6 +6,7 @@ import { checkClock } from './clock.ts'
 import { checkDurability } from './durability.ts'
 import { checkCertificates, checkDisks, checkPermissions } from './files.ts'
 import type { Finding } from './finding.ts'
+import { checkMail } from './mail.ts'
 import { checkMllp } from './mllp.ts'
 import { checkKeyStore, checkPeers, checkShares, checkVersions } from './network.ts'
 import { checkProcesses } from './processes.ts'
@@ -36,6 +37,7 @@ export async function examine(
     ...checkPermissions(site),
     ...checkCertificates(site),
     ...checkMllp(site),
+    ...(await checkMail(site)),
     ...(await checkBackup(site)),
     ...peers,
     ...checkShares(metrics, cluster.value),

@@ -105,7 +105,7 @@ function tlsSections({ paths, node, custodian, gateway }: Site): TlsFiles[] {
 }
 
 export function checkPermissions(site: Site): Finding[] {
-  const { node, custodian, genesis, paths } = site
+  const { node, custodian, gateway, genesis, paths } = site
   const found = findingsOf('permissions')
   const keys = unique([node?.keystore, custodian?.operator])
   const passphrasesAndTokens = unique([
@@ -114,7 +114,11 @@ export function checkPermissions(site: Site): Finding[] {
     node?.backup?.passphraseFile,
   ])
   // A group may share these, as Debian's ssl-cert does.
-  const secrets = unique([...passphrasesAndTokens, ...tlsSections(site).map(({ key }) => key)])
+  const secrets = unique([
+    ...passphrasesAndTokens,
+    gateway?.mail?.passwordFile && gateway.file(gateway.mail.passwordFile),
+    ...tlsSections(site).map(({ key }) => key),
+  ])
   const made = unique([custodian?.keystore, ...dataDirs(site)]).filter((path) => existsSync(path))
   const findings = [...keys, ...made, ...secrets].flatMap((path) => {
     if (!existsSync(path)) {

@@ -1,4 +1,5 @@
 /** Keeps each account's recovery copy: an encrypted wallet that this institution cannot read. */
+import { randomUUID } from 'node:crypto'
 import { Type } from 'typebox'
 import { listErasures } from '../../../client/actions/erase.ts'
 import { provenStanding } from '../../../client/portal/standing.ts'
@@ -10,6 +11,7 @@ import { forbidden, Refusal } from '../../core/refusal.ts'
 import type { PortalApi } from '../../core/api.ts'
 import { CLOSED, hex32, nothing } from '../../core/schemas.ts'
 import type { Signer } from '../../core/signatures.ts'
+import { Mail } from '../../mail/mail.ts'
 import { WalletCopyStore } from './wallet-copy-store.ts'
 
 const OFFER_MS = 600_000
@@ -32,6 +34,12 @@ const unknown = (): Refusal => new Refusal(404, 'WALLET_COPY_UNKNOWN', 'there is
 function ownerOf({ account, isOwn }: Signer): string {
   if (!isOwn) throw forbidden('this institution keeps copies only for its own accounts')
   return toHex(account)
+}
+
+/** Call it before a copy is handed out, so that no device gets one unannounced. */
+async function tellOfNewDevice(context: GatewayContext, owners: readonly string[]): Promise<void> {
+  const id = randomUUID()
+  for (const subject of owners) await context.service(Mail).tell({ subject, kind: 'newDevice', id })
 }
 
 /** A copy ends with the key that left it, which may have been a thief's. */
@@ -114,10 +122,13 @@ export async function serveWalletCopies(api: PortalApi, context: GatewayContext)
     'getWalletCopy',
     byId,
     async ({ id }) => {
-      for (const account of await copies.ownersOf(id)) {
+      const owners = await copies.ownersOf(id)
+      for (const account of owners) {
         const held = await copies.get(account)
         if (held?.id !== id || (held.isPatient && (await dropIfErased(account)))) continue
-        if (!(await isOfLostKey(context, account, held.key))) return { copy: held.copy }
+        if (await isOfLostKey(context, account, held.key)) continue
+        await tellOfNewDevice(context, owners)
+        return { copy: held.copy }
       }
       throw unknown()
     },
@@ -161,6 +172,10 @@ function serveOffers(api: PortalApi, context: GatewayContext): void {
       if (found === undefined) throw unknown()
       offers.delete(found[0])
       if (await isOfLostKey(context, found[0], found[1].key)) throw unknown()
+      // The offer may be signed by a staff account, whose wallet also has a patient's.
+      const copies = context.service(WalletCopyStore)
+      const held = await copies.get(found[0])
+      await tellOfNewDevice(context, held ? await copies.ownersOf(held.id) : [found[0]])
       return { copy: found[1].copy }
     },
     READ,

@@ -11,6 +11,7 @@ import type { GatewayContext } from '../../core/context.ts'
 import { unlessEmpty } from '../../core/lifetime.ts'
 import { Refusal } from '../../core/refusal.ts'
 import type { Store } from '../../core/store.ts'
+import { Mail } from '../../mail/mail.ts'
 
 const FILE_BYTES_MAX = 1024 * 1024
 
@@ -51,7 +52,7 @@ export class AccessRequestStore {
         const { request, timeMs } = item
         if (request === undefined) continue
         const patient = await this.#find(request.terms.identifier)
-        if (patient !== undefined) await this.#change('open', patient, (own) => added(own, item))
+        if (patient !== undefined) await this.#hand(patient, item, request.id)
         const counted = { asker, timeMs, untilMs: (dayOf(timeMs) + 1) * DAY_MS }
         await this.#change('sent', asker, (items) =>
           items.map((each) => (each.request?.id === request.id ? counted : each)),
@@ -78,6 +79,14 @@ export class AccessRequestStore {
   async deliverAll(): Promise<void> {
     for await (const [asker, items] of (await this.store('sent')).entries())
       if (items.some(({ request }) => request)) await this.deliver(asker)
+  }
+
+  /** Gives the patient a request, and tells her of it unless it is dropped. */
+  async #hand(patient: string, item: Item, id: string): Promise<void> {
+    await this.#change('open', patient, (own) => added(own, item))
+    const isOpen = (await this.list(patient)).some((request) => request.id === id)
+    if (isOpen)
+      await this.#context.service(Mail).tell({ subject: patient, kind: 'accessAsked', id })
   }
 
   /** Undefined unless exactly one account has the identifier. */

@@ -162,7 +162,7 @@ const WITHOUT_NETWORK = [
   /^test\/cli\/(?:claim-check|debug-signal|help|record-check|record-summary)[.-]/,
   /^test\/node\/(?:alerts|charts|records|sync|trail|transactions)\/.*\.medium\./,
   /^test\/deploy\/(?:helm|java-trust|nginx|systemd)\./,
-  /^test\/(?:outside\/pyx12|package\/(?:entries|program)|s3\/store)\./,
+  /^test\/(?:outside\/(?:mail|pyx12)|package\/(?:entries|program)|s3\/store)\./,
   /^test\/portal\/(?:chart|documents|timeouts)\.browser\./,
 ]
 

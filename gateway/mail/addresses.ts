@@ -1,0 +1,71 @@
+/**
+ * Keeps each account's confirmed address. An address that is replaced or removed is told so first,
+ * and leaves a mark on the network, so that no restored backup revives it. The mark holds no address.
+ */
+import { randomUUID } from 'node:crypto'
+import type { MailPreferences } from '../../client/portal/mail-terms.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { BY_ACCOUNT } from '../core/lifetime.ts'
+import type { Store } from '../core/store.ts'
+import { NetworkMarks } from '../rollback/network-marks.ts'
+import { MailQueue } from './queue.ts'
+
+export interface Mailbox extends MailPreferences {
+  readonly address: string
+}
+
+export interface StoredChoice {
+  /** Null after a removal, which is kept so that another hospital's older choice does not undo it. */
+  readonly mailbox: Mailbox | null
+  readonly chosenMs: number
+  /** The account's key that made or reviewed the choice, in hex. */
+  readonly key: string
+}
+
+/** `id` lasts as long as the address does. */
+type Row = StoredChoice & { readonly id: string }
+
+const endMark = ({ id }: Row): string => `mail address ${id}`
+
+export class MailAddresses {
+  readonly #context: GatewayContext
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+  }
+
+  async get(account: string): Promise<Row | undefined> {
+    const row = await (await this.store()).get(account)
+    if (row === undefined) return undefined
+    const hasEnded = await this.#context.service(NetworkMarks).has(endMark(row))
+    return hasEnded ? undefined : row
+  }
+
+  /** `decide` returns the choice to store: its argument to change nothing, or undefined for none. */
+  async change(
+    account: string,
+    decide: (before: StoredChoice | undefined) => StoredChoice | undefined,
+  ): Promise<void> {
+    const store = await this.store()
+    await store.exclusive(account, async () => {
+      const before = await this.get(account)
+      const after = decide(before)
+      if (after === before) return
+      if (before && after && before.mailbox?.address === after.mailbox?.address)
+        return store.put(account, { ...after, id: before.id })
+
+      if (before?.mailbox) {
+        const kind = after?.mailbox ? 'addressChanged' : 'addressRemoved'
+        const work = { to: 'server', letter: { ...before.mailbox, account, kind } } as const
+        const name = `${kind} ${before.mailbox.address} ${after?.chosenMs ?? before.id}`
+        await this.#context.service(MailQueue).add(name, { work, accounts: [account] })
+      }
+      await (after ? store.put(account, { ...after, id: randomUUID() }) : store.delete(account))
+      if (before?.mailbox) await this.#context.service(NetworkMarks).add(endMark(before))
+    })
+  }
+
+  store(): Promise<Store<Row>> {
+    return this.#context.store('mail-addresses', { patientsOf: BY_ACCOUNT })
+  }
+}

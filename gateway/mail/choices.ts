@@ -1,0 +1,113 @@
+/** What a person can do with her address: confirm it, carry it to another account, keep it, remove it. */
+import type { MailPreferences, MailStatus, MailVoucher } from '../../client/portal/mail-terms.ts'
+import { REQUEST_TOLERANCE_MS } from '../../primitives/request.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { badRequest, forbidden, notFound } from '../core/refusal.ts'
+import { Signatures } from '../core/signatures.ts'
+import { MailAddresses, type StoredChoice } from './addresses.ts'
+import { MailCodes, type Owner } from './codes.ts'
+import { deliveryMode } from './outbox.ts'
+import { MailQueue } from './queue.ts'
+
+/** A voucher is signed as a request is. No node or gateway has a method of this name. */
+const VOUCHER = 'confirmed mail address'
+
+const nextChoiceMs = (before: StoredChoice | undefined): number =>
+  Math.max(Date.now(), (before?.chosenMs ?? 0) + 1)
+
+export class MailChoices {
+  readonly #context: GatewayContext
+  readonly #addresses: MailAddresses
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+    this.#addresses = context.service(MailAddresses)
+  }
+
+  async status(owner: Owner): Promise<MailStatus> {
+    const stored = await this.#addresses.get(owner.account)
+    const pending = await this.#context.service(MailCodes).pending(owner)
+    const address = stored?.mailbox?.address ?? null
+    return {
+      delivery: deliveryMode(this.#context),
+      ...(stored && { choice: { address, chosenMs: stored.chosenMs } }),
+      needsReview: address !== null && stored?.key !== owner.key,
+      isRefused: address !== null && this.#context.service(MailQueue).isRefused(address),
+      ...(pending && { pending: pending.mailbox.address }),
+    }
+  }
+
+  /** Messages follow the language and the portal that the person used last. */
+  prefer({ account, key }: Owner, { language, portal }: MailPreferences): Promise<void> {
+    return this.#addresses.change(account, (before) => {
+      if (!before?.mailbox || before.key !== key) return before
+      if (before.mailbox.language === language && before.mailbox.portal === portal) return before
+      return { ...before, mailbox: { ...before.mailbox, language, portal } }
+    })
+  }
+
+  confirm(owner: Owner, code: string): Promise<void> {
+    const { account, key } = owner
+    return this.#context
+      .service(MailCodes)
+      .redeem(owner, code, (mailbox) =>
+        this.#addresses.change(account, (before) => ({
+          mailbox,
+          key,
+          chosenMs: nextChoiceMs(before),
+        })),
+      )
+  }
+
+  keep({ account, key }: Owner, address: string): Promise<void> {
+    return this.#addresses.change(account, (before) => {
+      if (before?.mailbox?.address !== address)
+        throw notFound('the account does not have this address')
+      return { ...before, key }
+    })
+  }
+
+  /** With `chosenMs`, it repeats a removal that was made at another hospital. */
+  remove({ account, key }: Owner, chosenMs: number | undefined): Promise<void> {
+    if (chosenMs !== undefined) return this.#copy(account, { mailbox: null, key, chosenMs })
+    return this.#addresses.change(account, (before) => ({
+      mailbox: null,
+      key,
+      chosenMs: nextChoiceMs(before),
+    }))
+  }
+
+  /** The voucher names no account, so it does not tell the other hospital which one is hers here. */
+  async vouch({ account, key }: Owner): Promise<MailVoucher> {
+    const stored = await this.#addresses.get(account)
+    if (!stored?.mailbox || stored.key !== key) throw notFound('this key has confirmed no address')
+    const claim = { address: stored.mailbox.address, chosenMs: stored.chosenMs }
+    const headers = this.#context.institution.client.signedHeaders(VOUCHER, claim)
+    return { ...claim, signature: headers['stele-auth']! }
+  }
+
+  async adopt(
+    { account, key }: Owner,
+    { address, chosenMs, signature }: MailVoucher,
+    preferences: MailPreferences,
+  ): Promise<void> {
+    const signer = await this.#context
+      .service(Signatures)
+      .verify(signature, VOUCHER, { address, chosenMs })
+    if (signer.kind !== 'institution') throw forbidden('only a member can vouch for an address')
+    await this.#copy(account, { mailbox: { address, ...preferences }, key, chosenMs })
+  }
+
+  /** Stores a choice from another account, unless this account has a later one. */
+  async #copy(account: string, choice: StoredChoice): Promise<void> {
+    // A choice in the future would prevail over all that the person makes until then.
+    if (choice.chosenMs > Date.now() + REQUEST_TOLERANCE_MS)
+      throw badRequest('chosenMs must not be in the future')
+    await this.#addresses.change(account, (before) => {
+      if (before === undefined || before.chosenMs < choice.chosenMs) return choice
+      const isSame =
+        before.chosenMs === choice.chosenMs && before.mailbox?.address === choice.mailbox?.address
+      return isSame ? choice : before
+    })
+  }
+}

@@ -1,0 +1,145 @@
+/** The events that people are told of, and who gets which message for each. */
+import type { Notice } from '../../client/notices/notice.ts'
+import { custodianMember } from '../../contracts/charts/read.ts'
+import { heads } from '../../contracts/charts/tables.ts'
+import { oversees } from '../../contracts/guardians/oversight.ts'
+import { familyOf, isSuspended } from '../../contracts/guardians/read.ts'
+import { appointments, keyChanges } from '../../contracts/guardians/tables.ts'
+import { accounts } from '../../contracts/identity/accounts.ts'
+import type { Reader } from '../../contracts/runtime/table.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { actingRepresentatives, type PetitionAim } from '../../primitives/calls/guardians.ts'
+import type { MessageKind, WardMessageKind } from './words.ts'
+
+/** `former`: those whom the last change of keys ended. `named`: the event's own representative. */
+type Audience = Partial<
+  Record<'contacts' | 'representatives' | 'former' | 'named', WardMessageKind>
+>
+
+const family = (kind: WardMessageKind): Audience => ({ contacts: kind, representatives: kind })
+
+/** The patient always gets the message that has the event's name. */
+const AUDIENCES = {
+  emergency: family('wardEmergency'),
+  emergencyExtended: {},
+  readingAsked: family('wardReadingAsked'),
+  recoveryAsked: family('wardRecoveryAsked'),
+  representativeAsked: family('wardRepresentativeAsked'),
+  newRepresentative: { ...family('wardNewRepresentative'), named: 'wardAppointed' },
+  representativeLimited: { named: 'wardLimited' },
+  representativeEnded: { named: 'wardEnded' },
+  requestStopped: {},
+  accessAsked: { representatives: 'wardAccessAsked' },
+  recovered: { contacts: 'wardRecovered', former: 'wardEnded' },
+  newDevice: {},
+  devicesShutOut: {},
+} as const satisfies Partial<Record<MessageKind, Audience>>
+
+export type EventKind = keyof typeof AUDIENCES
+export const EVENT_KINDS = Object.keys(AUDIENCES) as EventKind[]
+
+export interface MailEvent {
+  /** The patient's account, in hex. */
+  readonly subject: string
+  readonly kind: EventKind
+  /** Tells this event from others of its kind, so that a repeated call sends no second message. */
+  readonly id: string
+  /** The representative whom it is about, in hex. */
+  readonly representative?: string
+}
+
+export interface Recipient {
+  readonly account: string
+  /** The member whose gateway has the account's address. */
+  readonly member: number
+  readonly kind: MessageKind
+}
+
+const PETITION_EVENTS: Record<PetitionAim['kind'], EventKind> = {
+  access: 'readingAsked',
+  recovery: 'recoveryAsked',
+  handover: 'recoveryAsked',
+  takeover: 'representativeAsked',
+}
+
+/** Undefined for a notice that only the portal shows. */
+export function classifyNotice({ kind, event }: Notice): EventKind | undefined {
+  switch (kind) {
+    case 'emergency.declared':
+      return 'emergency'
+    case 'emergency.extended':
+      return 'emergencyExtended'
+    case 'guardians.approved': {
+      // People are told when a petition begins, and again when its delay does.
+      const isNews = event.approvals === 1 || event.approvals === event.needed
+      return isNews ? PETITION_EVENTS[event.aim] : undefined
+    }
+    case 'guardians.nominated':
+      return event.approvals === 0 || event.approvals === event.needed
+        ? 'representativeAsked'
+        : undefined
+    case 'guardians.stopped':
+      return 'requestStopped'
+    case 'guardians.limited':
+      return 'representativeLimited'
+    case 'guardians.ended':
+      return 'representativeEnded'
+    case 'guardians.installed':
+    case 'guardians.appointed':
+      return 'newRepresentative'
+    case 'guardians.completed':
+      return PETITION_EVENTS[event.aim] === 'representativeAsked' ? 'newRepresentative' : undefined
+    case 'guardians.keysChanged':
+      return event.cause === 'removal' ? 'devicesShutOut' : 'recovered'
+    default:
+      return undefined
+  }
+}
+
+/** The member that serves an account now. Undefined if there is no such account. */
+function servingMember(reader: Reader, account: Uint8Array): number | undefined {
+  const found = reader.get(accounts, account)
+  return found && custodianMember(reader, found.member)
+}
+
+/** Lists who is told of an event. The list is empty unless `reporter` is the patient's hospital. */
+export function listRecipients(
+  reader: Reader,
+  event: MailEvent,
+  { reporter, nowMs }: { readonly reporter: number; readonly nowMs: bigint },
+): Recipient[] {
+  const subject = fromHex(event.subject)
+  if (servingMember(reader, subject) !== reporter || reader.get(heads, subject)?.erased) return []
+  const patient = { account: event.subject, member: reporter, kind: event.kind }
+  // As with the ledger's notices: a thief may have chosen the family of a suspended patient.
+  if (event.kind === 'emergency' && isSuspended(reader, subject)) return [patient]
+
+  const address = (ids: readonly Uint8Array[] = [], kind?: MessageKind): Recipient[] =>
+    ids.flatMap((id) => {
+      const member = servingMember(reader, id)
+      return kind === undefined || member === undefined ? [] : { account: toHex(id), member, kind }
+    })
+  const audience: Audience = AUDIENCES[event.kind]
+  const row = familyOf(reader, subject)
+  // A representative whom a refusal names does not see her requests in the portal either.
+  const representatives = actingRepresentatives(row, nowMs)
+    .map(({ account }) => account)
+    .filter((account) => event.kind !== 'accessAsked' || oversees(reader, subject, account, nowMs))
+  const ended = reader.get(keyChanges, subject)
+  const named = representatives.filter((id) => toHex(id) === event.representative)
+  if (event.kind === 'representativeLimited' && named.length === 0) return []
+  if (event.kind === 'representativeEnded' && event.representative !== undefined) {
+    const former = fromHex(event.representative)
+    if (reader.get(appointments, subject, former) !== undefined) named.push(former)
+  }
+  const all = [
+    patient,
+    ...address(row.circle?.guardians, audience.contacts),
+    ...address(representatives, audience.representatives),
+    ...address(ended?.guardians, audience.former),
+    ...address(ended?.representatives, audience.former),
+    ...address(named, audience.named),
+  ]
+  // A person with several parts gets one message, for the last of them.
+  return [...new Map(all.map((each) => [each.account, each])).values()]
+}

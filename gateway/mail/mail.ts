@@ -1,0 +1,128 @@
+/**
+ * Tells a patient and her family of an event (ADR 0161). Only an account's own hospital has its
+ * address, so the event is passed on to the gateways of relatives who are enrolled elsewhere.
+ */
+import { callPortalSigned } from '../../client/gateway/call.ts'
+import { remoteState } from '../../datasets/remote-state.ts'
+import { errorCode } from '../../primitives/error.ts'
+import { portalOf } from '../core/addresses.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { MailAddresses } from './addresses.ts'
+import { listRecipients, type MailEvent, type Recipient } from './events.ts'
+import { deliveryMode, outboxStore } from './outbox.ts'
+import { MailQueue, type Failure, type Item, type Letter } from './queue.ts'
+import { sendBySmtp } from './smtp.ts'
+import { composeMessage } from './words.ts'
+
+const HOUR_MS = 3_600_000
+/** For one account and kind. Further events share one message at the end of the hour. */
+const LETTERS_PER_HOUR = 20
+const MEMBER_WAIT_MS = 20_000
+
+const eventName = ({ subject, kind, id, representative = '' }: MailEvent): string =>
+  `${subject} ${kind} ${id} ${representative}`
+
+export class Mail {
+  readonly #context: GatewayContext
+  readonly #queue: MailQueue
+  #hour = { endMs: 0, letters: new Map<string, number>() }
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+    this.#queue = context.service(MailQueue)
+  }
+
+  /** Queues an event that is not on the ledger. It needs only the gateway's own storage. */
+  tell(event: MailEvent): Promise<void> {
+    const work = { to: 'node', event } as const
+    return this.#queue.add(`event ${eventName(event)}`, { work, accounts: [event.subject] })
+  }
+
+  /** Looks the recipients up on the ledger, and queues their messages. `reporter` is a member. */
+  async distribute(event: MailEvent, reporter: number): Promise<void> {
+    const { institution, signal } = this.#context
+    const state = remoteState(institution.client, 'linearizable', { signal })
+    const recipients = await state.read((reader) =>
+      listRecipients(reader, event, { reporter, nowMs: state.notBefore(Date.now()) }),
+    )
+    for (const recipient of recipients) {
+      const { member } = recipient
+      if (member === institution.member) await this.queueLetter(event, recipient)
+      else if (reporter === institution.member) {
+        const item = { work: { to: 'member', member, event }, accounts: [event.subject] } as const
+        await this.#queue.add(`member ${member} ${eventName(event)}`, item)
+      }
+    }
+  }
+
+  /** Does nothing for an account without an address. */
+  async queueLetter(event: MailEvent, { account, kind }: Recipient): Promise<void> {
+    if (deliveryMode(this.#context) === 'none') return
+    const choice = await this.#context
+      .service(MailAddresses)
+      .get(account)
+      .catch((error: unknown) => {
+        // One damaged file must not stop the messages of everybody else.
+        if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
+        this.#context.logger.error({}, 'a stored e-mail address is damaged')
+      })
+    if (!choice?.mailbox) return
+    const letter = { ...choice.mailbox, account, kind }
+    const item = { work: { to: 'server', letter }, accounts: [account, event.subject] } as const
+    const name = `${kind} ${letter.address} ${event.id}`
+    if (this.#queue.has(name)) return
+    if (this.#countLetter(`${account} ${kind}`) <= LETTERS_PER_HOUR)
+      return this.#queue.add(name, item)
+    const fromMs = this.#hour.endMs
+    await this.#queue.add(`${kind} ${letter.address} ${fromMs}`, { ...item, fromMs })
+  }
+
+  /** Does one item of the queue. */
+  async perform(item: Item, key: string): Promise<Failure | undefined> {
+    const { work } = item
+    this.#context.term?.require()
+    if (work.to === 'server') return this.#send(work.letter, item, key)
+    if (work.to === 'member') await this.#passOn(work.event, work.member)
+    else await this.distribute(work.event, this.#context.institution.member)
+    return undefined
+  }
+
+  /** Returns how many letters of this name the present hour has had, with this one. */
+  #countLetter(name: string): number {
+    if (Date.now() >= this.#hour.endMs)
+      this.#hour = { endMs: Date.now() + HOUR_MS, letters: new Map() }
+    const count = (this.#hour.letters.get(name) ?? 0) + 1
+    this.#hour.letters.set(name, count)
+    return count
+  }
+
+  async #send(
+    letter: Letter,
+    { accounts, fromMs }: Item,
+    id: string,
+  ): Promise<Failure | undefined> {
+    const context = this.#context
+    const { mail, file, portal } = context.config
+    if (portal === undefined || deliveryMode(context) === 'none')
+      return { of: 'destination', reason: 'not configured' }
+    const { address: to, language } = letter
+    const url = portalOf(context, letter.portal).portal ?? portal.url
+    const message = { to, language, timeMs: fromMs, ...composeMessage(letter, language, url) }
+    if (mail !== undefined) return sendBySmtp({ ...mail, file }, { ...message, id }, context.signal)
+    await (await outboxStore(context)).put(id, { message, accounts })
+    return undefined
+  }
+
+  /** A member without a portal, or with one of an earlier release, has no addresses. */
+  async #passOn(event: MailEvent, member: number): Promise<void> {
+    const { institution, signal: stopping } = this.#context
+    const at = portalOf(this.#context, member)
+    if (at.portal === undefined) return
+    const signal = AbortSignal.any([stopping, AbortSignal.timeout(MEMBER_WAIT_MS)])
+    try {
+      await callPortalSigned(institution.client, at, 'mail_tell', event, { signal })
+    } catch (error) {
+      if (errorCode(error) !== 'GATEWAY_NOT_FOUND') throw error
+    }
+  }
+}

@@ -1,0 +1,34 @@
+/** Holds the messages of a gateway that has sample people and no SMTP server, for anyone to read. */
+import type { MailStatus, OutboxMessage } from '../../client/portal/mail-terms.ts'
+import { DAY_MS } from '../../primitives/time.ts'
+import type { GatewayContext } from '../core/context.ts'
+import type { Store } from '../core/store.ts'
+
+interface Kept {
+  readonly message: OutboxMessage
+  readonly accounts: readonly string[]
+}
+
+const KEPT_MS = 7 * DAY_MS
+const SHOWN_MAX = 100
+
+export const hasOutbox = (context: GatewayContext): boolean =>
+  context.config.portal?.samples !== undefined && context.isDevelopment
+
+export function deliveryMode(context: GatewayContext): MailStatus['delivery'] {
+  if (context.config.mail !== undefined) return 'smtp'
+  return hasOutbox(context) ? 'outbox' : 'none'
+}
+
+export const outboxStore = (context: GatewayContext): Promise<Store<Kept>> =>
+  context.store<Kept>('mail-outbox', {
+    patientsOf: ({ accounts }) => accounts,
+    expiresAt: ({ message }) => message.timeMs + KEPT_MS,
+  })
+
+/** Newest first. */
+export async function readOutbox(context: GatewayContext): Promise<OutboxMessage[]> {
+  const messages: OutboxMessage[] = []
+  for await (const [, { message }] of (await outboxStore(context)).entries()) messages.push(message)
+  return messages.sort((a, b) => b.timeMs - a.timeMs).slice(0, SHOWN_MAX)
+}

@@ -1,0 +1,194 @@
+/**
+ * Keeps mail work on disk until it is done, so each item is done at least once.
+ *
+ * Each destination (the node, the SMTP server, another gateway) is served apart from the others. An
+ * item that fails waits by itself, behind those that have failed less often, so it blocks no other.
+ */
+import { LRUCache } from 'lru-cache'
+import type { MailPreferences } from '../../client/portal/mail-terms.ts'
+import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import { errorCode } from '../../primitives/error.ts'
+import { hmacSha256 } from '../../primitives/hmac.ts'
+import { DAY_MS } from '../../primitives/time.ts'
+import type { GatewayContext } from '../core/context.ts'
+import type { Store } from '../core/store.ts'
+import { once } from '../rollback/once.ts'
+import type { MailEvent } from './events.ts'
+import type { MessageKind } from './words.ts'
+
+/** It keeps the address of its time, so that a later change cannot hold it back. */
+export interface Letter extends MailPreferences {
+  readonly account: string
+  readonly address: string
+  readonly kind: MessageKind
+  readonly code?: string
+}
+
+export type Work =
+  /** An event whose recipients must still be looked up. */
+  | { readonly to: 'node'; readonly event: MailEvent }
+  | { readonly to: 'member'; readonly event: MailEvent; readonly member: number }
+  | { readonly to: 'server'; readonly letter: Letter }
+
+export interface Item {
+  readonly work: Work
+  /** The erasure of any of these accounts deletes the item. */
+  readonly accounts: readonly string[]
+  readonly fromMs: number
+  readonly untilMs: number
+}
+
+export interface Failure {
+  /** What is at fault. `address`: the server says that it has no such mailbox. */
+  readonly of: 'destination' | 'item' | 'address'
+  /** Codes only, so that it may be logged. */
+  readonly reason: string
+}
+
+export type Perform = (item: Item, key: string) => Promise<Failure | undefined>
+
+/** What is held in memory of an item. */
+interface Waiting {
+  readonly destination: string
+  readonly fromMs: number
+  readonly dueMs: number
+  readonly failures: number
+  /** The keyed hash of its address, if the server refuses that. */
+  readonly refused?: string | undefined
+}
+
+/** The pause after a failure doubles from `firstMs` up to the bound for its kind. */
+export const MAIL_RETRY = { firstMs: 2_000, destination: 30_000, item: 120_000, address: 3_600_000 }
+const KEPT_MS = 30 * DAY_MS
+const LOG_PAUSE_MS = 60_000
+
+export class MailQueue {
+  readonly #context: GatewayContext
+  readonly #waiting = new Map<string, Waiting>()
+  readonly #busy = new Set<string>()
+  readonly #done = new LRUCache<string, true>({ max: 4_096 })
+  readonly #logged = new LRUCache<string, true>({ max: 64, ttl: LOG_PAUSE_MS })
+  #perform: Perform | undefined
+
+  readonly #load = once(async (): Promise<void> => {
+    const onDamaged = (): void => this.#context.logger.error({}, 'a queued e-mail is damaged')
+    for await (const [key, item] of (await this.store()).entries(onDamaged)) this.#enter(key, item)
+  })
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+  }
+
+  /** The item is on disk when this returns. One with the `name` of a recent item is left out. */
+  async add(name: string, given: Pick<Item, 'work' | 'accounts'> & Partial<Item>): Promise<void> {
+    const key = this.#hash(name)
+    const store = await this.store()
+    await store.exclusive(key, async () => {
+      if (this.has(name)) return
+      const item = { fromMs: Date.now(), untilMs: Date.now() + KEPT_MS, ...given }
+      await store.put(key, item)
+      this.#serve(this.#enter(key, item))
+    })
+  }
+
+  has(name: string): boolean {
+    const key = this.#hash(name)
+    return this.#waiting.has(key) || this.#done.has(key)
+  }
+
+  /** Starts on the items that are due. From the first call on, a new item is started at once. */
+  async work(perform: Perform): Promise<void> {
+    await this.#load()
+    this.#perform = perform
+    for (const { destination, dueMs } of this.#waiting.values())
+      if (dueMs <= Date.now()) this.#serve(destination)
+  }
+
+  isRefused(address: string): boolean {
+    const hash = this.#hash(address)
+    return [...this.#waiting.values()].some(({ refused }) => refused === hash)
+  }
+
+  /** An operator cannot fix a bad address, so those items are counted apart. */
+  measure(): { waiting: number; refused: number; oldestMs: number } {
+    const open = [...this.#waiting.values()].filter(({ refused }) => refused === undefined)
+    const oldestMs = open.reduce((most, { fromMs }) => Math.max(most, Date.now() - fromMs), 0)
+    return { waiting: open.length, refused: this.#waiting.size - open.length, oldestMs }
+  }
+
+  store(): Promise<Store<Item>> {
+    return this.#context.store<Item>('mail-queue', {
+      patientsOf: ({ accounts }) => accounts,
+      expiresAt: ({ untilMs }) => untilMs,
+      remove: (key) => this.#remove(key),
+    })
+  }
+
+  /** Returns the item's destination. */
+  #enter(key: string, { work, fromMs }: Item): string {
+    const destination = work.to === 'member' ? `member ${work.member}` : work.to
+    this.#waiting.set(key, { destination, fromMs, dueMs: fromMs, failures: 0 })
+    return destination
+  }
+
+  async #remove(key: string): Promise<void> {
+    await (await this.store()).delete(key)
+    this.#done.set(key, true)
+    this.#waiting.delete(key)
+  }
+
+  #serve(destination: string): void {
+    const perform = this.#perform
+    if (perform === undefined || this.#busy.has(destination)) return
+    this.#busy.add(destination)
+    this.#context.spawn('sending e-mail', () =>
+      this.#drain(destination, perform).finally(() => this.#busy.delete(destination)),
+    )
+  }
+
+  /** Ends when nothing is due, or the destination is down. */
+  async #drain(destination: string, perform: Perform): Promise<void> {
+    while (!this.#context.signal.aborted) {
+      const key = this.#nextDue(destination)
+      if (key === undefined) return
+      let item: Item | undefined
+      let failure: Failure | undefined
+      try {
+        item = await (await this.store()).get(key)
+        if (item !== undefined && item.untilMs > Date.now()) failure = await perform(item, key)
+        if (failure === undefined) await this.#remove(key)
+      } catch (error) {
+        failure = { of: 'destination', reason: errorCode(error) ?? (error as Error).name }
+      }
+      if (failure === undefined || this.#context.signal.aborted) continue
+      this.#postpone(key, item?.work, failure)
+      if (failure.of === 'destination') return
+    }
+  }
+
+  #nextDue(destination: string): string | undefined {
+    const nowMs = Date.now()
+    const [first] = [...this.#waiting]
+      .filter(([, each]) => each.destination === destination && each.dueMs <= nowMs)
+      .sort(([, a], [, b]) => a.failures - b.failures || a.fromMs - b.fromMs)
+    return first?.[0]
+  }
+
+  #postpone(key: string, work: Work | undefined, { of, reason }: Failure): void {
+    const before = this.#waiting.get(key)
+    if (before === undefined) return
+    const { destination, failures } = before
+    const dueMs = Date.now() + Math.min(MAIL_RETRY.firstMs * 2 ** failures, MAIL_RETRY[of])
+    const isRefused = of === 'address' && work?.to === 'server'
+    const refused = isRefused ? this.#hash(work.letter.address) : undefined
+    this.#waiting.set(key, { ...before, dueMs, failures: failures + 1, refused })
+
+    if (this.#logged.has(`${destination} ${reason}`)) return
+    this.#logged.set(`${destination} ${reason}`, true)
+    this.#context.logger.warn({ destination, reason }, 'an e-mail was not sent, and stays queued')
+  }
+
+  #hash(text: string): string {
+    return toHex(hmacSha256(this.#context.secret('mail queue keys'), utf8Bytes(text)))
+  }
+}

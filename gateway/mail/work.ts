@@ -1,0 +1,29 @@
+/** The background work of e-mail. It also runs without a server, for relatives at other hospitals. */
+import type { MetricsRegister } from '../../primitives/ports.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { Mail } from './mail.ts'
+import { createMailMetrics } from './metrics.ts'
+import { NoticeFollower } from './notice-follower.ts'
+import { MailQueue, type Perform } from './queue.ts'
+
+const PAUSE_MS = 2_000
+
+export function startMail(context: GatewayContext, register: MetricsRegister): void {
+  const metrics = createMailMetrics(register)
+  const queue = context.service(MailQueue)
+  const follower = context.service(NoticeFollower)
+  for (const outcome of ['sent', 'failed']) metrics.attempts.inc({ outcome }, 0)
+  const perform: Perform = async (item, key) => {
+    const failure = await context.service(Mail).perform(item, key)
+    if (item.work.to === 'server') metrics.attempts.inc({ outcome: failure ? 'failed' : 'sent' })
+    return failure
+  }
+  context.every('reading notices for e-mail', PAUSE_MS, () => follower.catchUp())
+  context.every('retrying e-mail', PAUSE_MS, async () => {
+    await queue.work(perform)
+    const { waiting, refused, oldestMs } = queue.measure()
+    metrics.waiting.set(waiting)
+    metrics.refused.set(refused)
+    metrics.delay.set(Math.max(oldestMs, Date.now() - follower.caughtUpMs) / 1000)
+  })
+}

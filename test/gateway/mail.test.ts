@@ -1,0 +1,180 @@
+// Addresses, their codes and limits, and who is told of an event.
+import { cpSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import fc from 'fast-check'
+import addressparser from 'nodemailer/lib/addressparser'
+import t from 'tap'
+import { parseMailAddress } from '../../client/portal/mail-terms.ts'
+import { loadGatewayConfig } from '../../gateway/config/config.ts'
+import { listRecipients } from '../../gateway/mail/events.ts'
+import { deliveryMode } from '../../gateway/mail/outbox.ts'
+import { securityOptions } from '../../gateway/mail/smtp.ts'
+import { NetworkMarks } from '../../gateway/rollback/network-marks.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { testDirectory } from '../helpers/directory.ts'
+import { familyScene } from '../helpers/family-scene.ts'
+import { override } from '../helpers/short-waits.ts'
+import { mailboxAt, mailGateway } from './mail-scene.ts'
+
+t.setTimeout(0)
+const SLOW = { timeout: 300_000 }
+const SEED = Number(process.env.STELE_TEST_SEED ?? 1)
+const ANA = { account: 'ana', key: 'key' }
+const ADDRESS = 'ana@mail.example'
+const ENDED = { code: 'MAIL_CODE_ENDED' }
+const LIMITED = { code: 'GATEWAY_RATE_LIMITED' }
+
+async function askForCode({ codes }, address = ADDRESS, owner = ANA) {
+  await codes.send(owner, mailboxAt(address))
+  return (await codes.pending(owner)).code
+}
+
+function skipHours(t, hours) {
+  const { now } = Date
+  override(t, Date, { now: () => now() + hours * 3_600_000 })
+}
+
+t.test('an accepted address is exactly one mailbox', async (t) => {
+  t.equal(parseMailAddress(" O'Neil+x@Clínica.Example "), "O'Neil+x@xn--clnica-4va.example")
+  const wrong = ['', 'a', 'a@b', 'a..b@c.de', 'a@127.0.0.1', 'a%b.de@c.de', 'A <a@c.de>']
+  for (const typed of [
+    ...wrong,
+    'a@c.de\r\nBcc: b',
+    '=?utf-8?q?b?=@c.de',
+    `${'a'.repeat(65)}@c.de`,
+  ])
+    t.equal(parseMailAddress(typed), undefined, JSON.stringify(typed))
+  const noise = fc.string({ unit: fc.constantFrom(...'a.+@,;:<>()"\\ \r\n\0é/'), maxLength: 2 })
+  const accepted = fc
+    .sample(fc.tuple(noise, noise, noise), { seed: SEED, numRuns: 3_000 })
+    .flatMap(([a, b, c]) => parseMailAddress(`${a}x${b}@mail${c}.example`) ?? [])
+  t.ok(accepted.length > 100)
+  t.strictSame(
+    accepted.map((address) => addressparser(address)),
+    accepted.map((address) => [{ address, name: '' }]),
+  )
+})
+
+t.test('a code has five tries, one hour, one key and one use', SLOW, async (t) => {
+  const gateway = mailGateway(t, testDirectory(t))
+  const { choices } = gateway
+  const first = await askForCode(gateway)
+  const guesses = await Promise.all(
+    [...'12345', first].map((guess) => choices.confirm(ANA, guess).catch(({ code }) => code)),
+  )
+  t.strictSame(guesses, [...Array(5).fill('MAIL_CODE_WRONG'), ENDED.code])
+  await gateway.tell('ana', 'one')
+  t.equal((await gateway.queued()).length, 1, 'an unconfirmed address gets only its code')
+  const second = await askForCode(gateway)
+  skipHours(t, 1)
+  await t.rejects(choices.confirm(ANA, second), ENDED)
+  const third = await askForCode(gateway)
+  await t.rejects(choices.confirm({ ...ANA, key: 'other' }, third), ENDED)
+  await choices.confirm(ANA, third)
+  t.equal((await choices.status(ANA)).choice.address, ADDRESS)
+  await t.rejects(choices.confirm(ANA, third), ENDED)
+})
+
+t.test('codes cannot flood a mailbox, however it is spelt', SLOW, async (t) => {
+  const folder = testDirectory(t)
+  const ask = (account, address) =>
+    askForCode(mailGateway(t, folder), address, { account, key: 'key' })
+  for (const name of ['ana', 'A.na', 'ana+1']) await ask('one', `${name}@mail.example`)
+  await t.rejects(ask('one', 'ana+2@mail.example'), LIMITED)
+  for (let n = 0; n < 7; n++) await ask(`other ${n}`, ADDRESS)
+  await t.rejects(ask('last', ADDRESS), LIMITED)
+  for (let n = 0; n < 5; n++) await ask('one', `${n}@mail.example`)
+  await t.rejects(ask('one', 'new@mail.example'), LIMITED)
+  skipHours(t, 24)
+  await t.resolves(ask('one', ADDRESS))
+})
+
+t.test('a replaced address is told so, and still gets what was queued', SLOW, async (t) => {
+  const gateway = mailGateway(t, testDirectory(t))
+  const { choices } = gateway
+  await gateway.setAddress('ana', ADDRESS)
+  await gateway.tell('ana', 'one', 'newDevice')
+  await choices.confirm(ANA, await askForCode(gateway, 'new@mail.example'))
+  await choices.remove(ANA, 2)
+  t.ok((await choices.status(ANA)).choice.address, 'an older removal changes nothing')
+  await t.rejects(choices.remove(ANA, Date.now() + 86_400_000), { code: 'GATEWAY_BAD_REQUEST' })
+  await t.rejects(choices.vouch({ ...ANA, key: 'recovered' }), { code: 'GATEWAY_NOT_FOUND' })
+  await choices.remove(ANA)
+  await gateway.tell('ana', 'two')
+  t.strictSame((await gateway.queued()).map(({ address, kind }) => `${address} ${kind}`).sort(), [
+    'ana@mail.example addressChanged',
+    'ana@mail.example newDevice',
+    'new@mail.example addressRemoved',
+    'new@mail.example code',
+  ])
+})
+
+t.test('a restored backup revives no removed address', SLOW, async (t) => {
+  const root = testDirectory(t)
+  const records = []
+  function start(name) {
+    const gateway = mailGateway(t, join(root, name))
+    const marks = new NetworkMarks(gateway.context, {
+      listMarks: async () => records,
+      storeMarks: async (_, added) => records.push(...added.map(([record]) => record)) > 0,
+    })
+    marks.connect()
+    const service = gateway.context.service.bind(gateway.context)
+    gateway.context.service = (kind) => (kind === NetworkMarks ? marks : service(kind))
+    return gateway
+  }
+  const live = start('live')
+  await live.setAddress('ana', ADDRESS)
+  cpSync(join(root, 'live'), join(root, 'backup'), { recursive: true })
+  t.ok(await start('backup').addresses.get('ana'))
+  await live.choices.remove(ANA)
+  t.equal(await start('backup').addresses.get('ana'), undefined)
+})
+
+t.test('a burst of events ends in one later message, and delays no other kind', SLOW, async (t) => {
+  const gateway = mailGateway(t, testDirectory(t))
+  await gateway.setAddress('ana', ADDRESS)
+  for (let n = 0; n < 60; n++) await gateway.tell('ana', String(n >> 1), 'accessAsked')
+  await gateway.tell('ana', 'urgent')
+  const { now, later } = Object.groupBy(await gateway.queued(), ({ fromMs }) =>
+    fromMs > Date.now() ? 'later' : 'now',
+  )
+  t.strictSame([now.length, later.map(({ kind }) => kind)], [21, ['accessAsked']])
+})
+
+t.test('each event reaches those whom it concerns', SLOW, async (t) => {
+  const { world, subject, kin, name, appoint, suspend, refuse } = familyScene()
+  name([kin[0]], 1)
+  appoint(kin[1])
+  const [patient, contact, carer] = [world.patient, ...kin].map(({ account }) => toHex(account))
+  const told = (kind, reporter = 1) =>
+    listRecipients(world.reader, { subject: patient, kind }, { reporter, nowMs: world.timeMs }).map(
+      ({ account }) => account,
+    )
+  t.strictSame(told('emergency'), [patient, contact, carer])
+  t.strictSame(told('accessAsked'), [patient, carer])
+  t.strictSame(told('newDevice'), [patient])
+  t.strictSame(told('emergency', 2), [], 'only her own hospital reports')
+  refuse(kin[1])
+  t.strictSame(told('accessAsked'), [patient])
+  suspend({ account: subject })
+  t.strictSame(told('emergency'), [patient])
+  t.strictSame(told('recoveryAsked'), [patient, contact, carer])
+})
+
+t.test('a production gateway has no outbox, and sends nothing in clear', SLOW, async (t) => {
+  const folder = testDirectory(t)
+  t.equal(deliveryMode(mailGateway(t, folder, { kind: 'production' }).context), 'none')
+  const server = { host: 'smtp.hospital.example', from: ADDRESS }
+  t.match(securityOptions(server), { secure: false, requireTLS: true, ignoreTLS: false })
+  t.match(securityOptions({ ...server, port: 465 }), { secure: true })
+  for (const [key, value] of Object.entries({ from: `${ADDRESS}\nBcc: b`, user: 'gateway' })) {
+    const portal = { port: 1, url: 'https://portal.hospital.example' }
+    const path = join(folder, 'gateway.yaml')
+    writeFileSync(
+      path,
+      JSON.stringify({ version: 1, custodian: 'c', portal, mail: { ...server, [key]: value } }),
+    )
+    t.throws(() => loadGatewayConfig(path), { details: { key: `mail.${key}` } })
+  }
+})

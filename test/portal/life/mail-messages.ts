@@ -1,0 +1,91 @@
+// A patient gives her address in Spanish, and hears from a hospital that she joins later.
+import { randomUUID } from 'node:crypto'
+import * as sdk from '../../../client/portal/index.ts'
+import { checkScreen, goTo, handOn, see } from '../../helpers/browser.ts'
+import { addPasskeyDevice, joinWithPasskey, press } from '../../helpers/portal-join.ts'
+import { codeIn } from '../../outside/smtp.ts'
+
+const BORN = '1988-04-09'
+const ADDRESS = 'nuria.campos@mail.example'
+
+export const useMailServer = (net, { settings: mail }) =>
+  Promise.all([1, 2].map((member) => net.reopenGateway(member, { mail })))
+
+async function askForCode(page, address) {
+  await page.getByLabel(/Your e-mail address|Su dirección de correo/).fill(address)
+  await press(page, /Send me a code|Enviarme un código/)
+}
+
+async function enterCode(page, code) {
+  await page.getByLabel(/Code from the e-mail|Código del correo/).fill(code)
+  await press(page, /Confirm my address|Confirmar mi dirección/)
+}
+
+/** Starts on any screen of a person who has no address yet, in either language. */
+export async function giveAddress(page, smtp, address) {
+  await goTo(page, '/account/mail')
+  await askForCode(page, address)
+  await enterCode(page, codeIn(await smtp.next(address, /^Confirm/)))
+  await see(page, /Messages go to|Los avisos van a/)
+}
+
+export async function playMessages(t, { net, smtp, openDevice }) {
+  const at = (member) => ({ member, portal: net.gateway(member).portal })
+  const identifier = { system: 'urn:example:mrn', value: randomUUID() }
+  const invitee = { kind: 'patient', name: 'Nuria Campos', birthDate: BORN, identifier }
+  const invite = (member) =>
+    sdk.createInvitation(net.institution(member).client, at(member), invitee)
+  const page = await openDevice(at(1).portal)
+  await addPasskeyDevice(page)
+  const recoveryCode = await joinWithPasskey(page, (await invite(1)).link, BORN)
+  await goTo(page, '/account')
+  await press(page, 'Español')
+  await press(page, /^Desbloquear con/)
+  await page.getByRole('navigation').waitFor()
+  await goTo(page, '/')
+  await page.getByRole('link', { name: 'Dar una dirección de correo' }).click()
+  await askForCode(page, `${ADDRESS}, other@mail.example`)
+  await see(page, 'Escriba una sola dirección')
+  await checkScreen(t, page, 'mail-address')
+  await askForCode(page, ADDRESS)
+  const code = codeIn(await smtp.next(ADDRESS, /^Confirme su dirección/))
+  await enterCode(page, '1234')
+  await see(page, 'Ese no es el código')
+  await checkScreen(t, page, 'mail-code')
+  await enterCode(page, ` ${code} `)
+  await see(page, `Los avisos van a ${ADDRESS}`)
+  await checkScreen(t, page, 'mail-confirmed')
+
+  await page.goto(`${at(1).portal}/${new URL((await invite(2)).link).hash}`)
+  await page.getByLabel('fecha de nacimiento').fill(BORN)
+  await press(page, 'Continuar')
+  await press(page, /^Sí/)
+  await page.locator('.note.good').first().waitFor()
+  const { client } = await net.person('rao')
+  const terms = { identifier, purpose: 'TREAT', days: 1, message: 'About your asthma' }
+  await sdk.sendAccessRequest(client, at(2), terms)
+  t.equal(
+    (await smtp.next(ADDRESS, /pide acceso/)).text,
+    `Alguien pide acceso a sus registros.\n\nPedirlo no le da acceso. Puede responder en el portal.\n\n${at(1).portal}\n`,
+    'the later hospital names nobody, and leads to the portal that has her wallet',
+  )
+  await sdk.recoverWallet(client, at(2), sdk.parseRecoveryCode(recoveryCode))
+  await smtp.next(ADDRESS, /se abrió en un dispositivo nuevo/)
+
+  await goTo(page, '/account')
+  await page.getByRole('link', { name: 'Cambiarla o quitarla' }).click()
+  await press(page, 'Dejar de recibir avisos')
+  await see(page, 'Se quitó su dirección')
+  for (const which of ['one', 'the other'])
+    t.ok(await smtp.next(ADDRESS, /^Se quitó su dirección/), `${which} hospital says so`)
+
+  await net.restoreGateways()
+  t.teardown(() => useMailServer(net, smtp))
+  await askForCode(page, ADDRESS)
+  await see(page, 'Abrir la bandeja de salida')
+  const visitor = await openDevice(at(2).portal)
+  await visitor.getByRole('link', { name: 'E-mail outbox' }).click()
+  await see(visitor, `From City Hospital to ${ADDRESS}`)
+  await checkScreen(t, visitor, 'mail-outbox')
+  await handOn(visitor)
+}
