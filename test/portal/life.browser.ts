@@ -3,10 +3,15 @@
 import t from 'tap'
 import { startBrowser } from '../helpers/browser.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { startSmtp } from '../outside/smtp.ts'
+import { playMailEvents } from './life/mail-events.ts'
+import { playMessages, useMailServer } from './life/mail-messages.ts'
 import { trailAndCopy } from './life/trail-and-copy.ts'
 
 /** Each case takes `(t, scene)`, and makes the patients that it changes. */
 const CASES = {
+  'people are told by e-mail': playMessages,
+  'e-mail survives outages, and follows a change of keys': playMailEvents,
   'a privacy officer reads the trail, and copies are printed': trailAndCopy,
 }
 
@@ -14,10 +19,12 @@ const only = new RegExp(process.env['STELE_LIFE_ONLY'] ?? '')
 
 t.setTimeout(0)
 const net = await startSampleNetwork(t, { members: 2 })
+const smtp = await startSmtp(t)
+await useMailServer(net, smtp)
 await startBrowser(t)
 
 for (const [title, play] of Object.entries(CASES).filter(([each]) => only.test(each))) {
   await t.test(title, { timeout: 900_000 }, async (t) => {
-    await play(t, { net, openDevice: await startBrowser(t) })
+    await play(t, { net, smtp, openDevice: await startBrowser(t) })
   })
 }
