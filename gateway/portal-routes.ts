@@ -14,6 +14,8 @@ import { PortalApi } from './core/api.ts'
 import { serveClients } from './portal/staff/clients.ts'
 import { serveClusterStatus } from './portal/staff/cluster-status.ts'
 import { serveInvitations } from './portal/invitations/invitations.ts'
+import { serveApprovals } from './portal/approvals/routes.ts'
+import { serveRecovery } from './portal/recovery/routes.ts'
 import { serveImports } from './portal/imports/imports.ts'
 import { serveDocuments } from './portal/documents/documents.ts'
 import { serveReports } from './portal/documents/reports.ts'
@@ -34,6 +36,8 @@ export const PARTS: readonly PortalPart[] = [
   serveAccessRequests,
   serveFamily,
   serveInvitations,
+  serveApprovals,
+  serveRecovery,
   serveHealthLinks,
   serveMail,
   serveApps,

@@ -40,6 +40,16 @@ function staff(name: string, professional: Professional): SampleStaff {
   return { name, fullName, kind, members: [institutionOf(institution).member], attributes }
 }
 
+function administrator(name: string, fullName: string, member: number): SampleStaff {
+  return {
+    name,
+    fullName,
+    kind: 'clinician',
+    members: [member],
+    attributes: [['role', 'administrator']],
+  }
+}
+
 /** The first acts when a command has no `--as`. */
 export const SAMPLE_PEOPLE: readonly SamplePerson[] = [
   {
@@ -68,13 +78,7 @@ export const SAMPLE_PEOPLE: readonly SamplePerson[] = [
   { name: 'novak', fullName: 'Sam Novak', kind: 'auditor', members: [3], attributes: [] },
   // A study needs a steward at each of its sites.
   { name: 'moreau', fullName: 'Ren Moreau', kind: 'auditor', members: [2], attributes: [] },
-  {
-    name: 'adler',
-    fullName: 'Kim Adler',
-    kind: 'clinician',
-    members: [1],
-    attributes: [['role', 'administrator']],
-  },
+  administrator('adler', 'Kim Adler', 1),
   {
     name: 'diaz',
     fullName: 'Lou Diaz',
@@ -82,6 +86,9 @@ export const SAMPLE_PEOPLE: readonly SamplePerson[] = [
     members: [4],
     attributes: [['role', 'payer']],
   },
+  // A recovery needs two officers at each hospital.
+  administrator('haas', 'Noor Haas', 2),
+  administrator('quinn', 'Alex Quinn', 3),
 ]
 
 /** By the number of the history. The others are generated. */

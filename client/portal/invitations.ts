@@ -19,6 +19,14 @@ export type Invitee =
       readonly account?: string
     }
   | {
+      /** For a patient who has lost her keys. Her contacts or two officers must then approve. */
+      readonly kind: 'recovery'
+      readonly name: string
+      readonly birthDate: string
+      /** In hex. */
+      readonly account: string
+    }
+  | {
       readonly kind: 'staff'
       readonly name: string
       readonly role: Role
@@ -69,6 +77,7 @@ export interface InvitationPreview {
 
 const INVITING_METHODS: Readonly<Record<Invitee['kind'], string>> = {
   patient: 'invitePatient',
+  recovery: 'recovery_invite',
   staff: 'inviteStaff',
 }
 

@@ -3,6 +3,7 @@ import { checkAccount } from 'stele'
 import { finishRecovery } from 'stele/family'
 import type { Invitee } from 'stele/portal'
 import type { JoinKind } from './join-kind.ts'
+import { joinAgain } from '../recovery/join-again.ts'
 
 export const JOIN_KINDS: Readonly<Record<Invitee['kind'], JoinKind>> = {
   patient: {
@@ -12,6 +13,7 @@ export const JOIN_KINDS: Readonly<Record<Invitee['kind'], JoinKind>> = {
       wallet.setHolder(wallet.holder ?? { name, birthDate: birthDate! })
     },
   },
+  recovery: joinAgain,
   staff: {
     addKeys: (wallet, member) => wallet.addRelation(member),
     async accept({ network, wallet, account, index }) {

@@ -4,7 +4,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { createWallet, exportWallet } from 'stele'
 import { newRecoveryCode, type PortalLink } from 'stele/portal'
 import { navigate } from '../app/router.ts'
-import { usePortal } from '../app/session.ts'
+import { usePortal, type Session } from '../app/session.ts'
 import { Choices } from '../emergency/choices.tsx'
 import { text } from '../text/account-screens.ts'
 import { Button } from '../ui/button.tsx'
@@ -19,6 +19,7 @@ import { join, type Invited } from './redeem.ts'
 import { Unlock, useLocks } from './unlock.tsx'
 import { currentVault, Vault, type AddLock } from './vault.ts'
 import { JOIN_KINDS } from './join-kinds.ts'
+import { StartAfresh } from '../recovery/start-afresh.tsx'
 
 export default function Join(): JSX.Element {
   const arrived = useLink('join')
@@ -30,13 +31,15 @@ function Steps({ arrived }: { readonly arrived: PortalLink | undefined }): JSX.E
   const { session } = portal
   const stored = useLocks()
   const [link, setLink] = useState(arrived)
+  const [mayReplace, setReplace] = useState(false)
+  const onStart = (): void => setReplace(true)
   const step = (hasWallet: boolean): JSX.Element => {
     if (link === undefined) return <PasteLink onLink={setLink} />
-    return hasWallet ? (
-      <AddHospital link={link} vault={currentVault()!} />
-    ) : (
-      <NewWallet link={link} />
-    )
+    if (!hasWallet || mayReplace) return <NewWallet link={link} mayReplace={mayReplace} />
+    const adding = <AddHospital link={link} vault={currentVault()!} />
+    // A thief may have a copy of such a wallet, with its recovery code, so it must get no new keys.
+    if (!isShutOutAt(session!, link.member)) return adding
+    return <StartAfresh link={link} onStart={onStart} otherwise={adding} />
   }
   if (session?.sample !== undefined) {
     return (
@@ -46,18 +49,24 @@ function Steps({ arrived }: { readonly arrived: PortalLink | undefined }): JSX.E
     )
   }
   return (
-    <Page title={stored.value ? text.addHospital : text.join} back={session ? '/account' : '/'}>
+    <Page
+      title={stored.value && !mayReplace ? text.addHospital : text.join}
+      back={session ? '/account' : '/'}
+    >
       <Loaded load={stored}>
         {(locks) =>
-          locks === null || session !== undefined ? (
+          locks === null || session !== undefined || mayReplace ? (
             step(locks !== null)
           ) : (
-            <Unlock
-              locks={locks}
-              title={text.unlockFirst}
-              lead={text.unlockFirstLead}
-              onOpen={(vault) => enter(portal, vault)}
-            />
+            <>
+              <Unlock
+                locks={locks}
+                title={text.unlockFirst}
+                lead={text.unlockFirstLead}
+                onOpen={(vault) => enter(portal, vault)}
+              />
+              {link && <StartAfresh link={link} onStart={onStart} />}
+            </>
           )
         }
       </Loaded>
@@ -65,7 +74,18 @@ function Steps({ arrived }: { readonly arrived: PortalLink | undefined }): JSX.E
   )
 }
 
-function NewWallet({ link }: { readonly link: PortalLink }): JSX.Element {
+/** Whether the wallet has a patient's account at `member` that it can no longer use. */
+const isShutOutAt = ({ wallet, patientAccounts }: Session, member: number): boolean =>
+  wallet.relations.some((each) => each.member === member && each.recovered && each.account) &&
+  !patientAccounts.some((each) => each.member === member)
+
+function NewWallet({
+  link,
+  mayReplace,
+}: {
+  readonly link: PortalLink
+  readonly mayReplace: boolean
+}): JSX.Element {
   const { chain } = usePortal().network.client
   const [invited, setInvited] = useState<Invited>()
   const [vault, setVault] = useState<Vault>()
@@ -81,7 +101,7 @@ function NewWallet({ link }: { readonly link: PortalLink }): JSX.Element {
     const wallet = exportWallet(createWallet({ chain: chain.id }))
     const recovery = { code: newRecoveryCode(), generation: 1 }
     const keyring = { wallet, name: invited.name, recovery, joinings: [], isCodeNew: true }
-    setVault(await Vault.create(keyring, lock, false))
+    setVault(await Vault.create(keyring, lock, mayReplace))
   }
   return (
     <>

@@ -2,6 +2,7 @@
 import { isAnyone, type Route } from '../app/router.ts'
 import { text } from '../text/account.ts'
 import { watchForLinks } from './link.ts'
+import { currentVault } from './vault.ts'
 
 watchForLinks()
 
@@ -11,6 +12,12 @@ export const routes: readonly Route[] = [
   { path: '/join', load: () => import('./join.tsx') },
   { path: '/device', load: () => import('./new-device.tsx') },
   { path: '/recover', load: () => import('./recover.tsx') },
+  {
+    path: '/account/recovery',
+    isFor: () => Boolean(currentVault()?.keyring.recoveries?.length),
+    menu: { label: text.gettingBack, icon: 'key', order: 800 },
+    load: () => import('../recovery/status.tsx'),
+  },
   {
     path: '/account',
     isFor: isAnyone,

@@ -36,6 +36,7 @@ export function SignIn(): JSX.Element {
               <div class="actions">
                 <Button to="/join">{text.haveInvitation}</Button>
                 <Button to="/recover">{text.haveCode}</Button>
+                <Button to="/recover">{text.lostPhone}</Button>
               </div>
             </Card>
           )

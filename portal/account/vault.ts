@@ -14,7 +14,17 @@ export interface Joining extends InvitationSecret {
   readonly seed: string
 }
 
+/** A request to give an existing account the keys of the relation `seed`. */
+export interface Recovery {
+  readonly seed: string
+  /** The `seed` at the hospital that sends this request on. Absent if she was invited here. */
+  readonly via?: string
+  /** In hex, once the hospital has named it. */
+  readonly account?: string
+}
+
 export interface Keyring extends WalletCopy {
+  readonly recoveries?: readonly Recovery[]
   readonly joinings: readonly Joining[]
   /** The person has not yet confirmed that they have kept the recovery code. */
   readonly isCodeNew: boolean

@@ -5,6 +5,7 @@ import type { CardProps } from './card.ts'
 import { DetailsCard } from './details-card.tsx'
 import type { DeskRole } from './roles.ts'
 import { TrailCard } from './trail/trail-card.tsx'
+import { LostPhoneCard } from '../recovery/desk-card.tsx'
 
 interface DeskCard {
   readonly Card: ComponentType<CardProps>
@@ -18,4 +19,5 @@ export const CARDS: readonly DeskCard[] = [
   { Card: TrailCard, roles: ['privacy-officer'], isTranslated: true },
   { Card: CopyCard, roles: ['privacy-officer'], isTranslated: true },
   { Card: AskOfficerCard, roles: ['administrator', 'clerk'], isTranslated: true },
+  { Card: LostPhoneCard, roles: ['privacy-officer', 'administrator', 'clerk'] },
 ]

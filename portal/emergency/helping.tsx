@@ -19,6 +19,7 @@ import { useNoticeWatch } from './use-notice-watch.ts'
 import { WardRecords, type WardChart } from './ward-chart.tsx'
 import { WardRow } from './ward.tsx'
 import type { WardAccount } from './ward-chart.tsx'
+import { ContactRequests } from '../recovery/contact-requests.tsx'
 
 const WAIT_MS = { margin: 1_000, max: 3_600_000 } as const
 
@@ -60,6 +61,7 @@ export default function Helping(): JSX.Element {
   if (chart !== undefined) return <WardRecords chart={chart} onClose={() => setChart(undefined)} />
   return (
     <Page title={text.helping} lead={text.helpingLead} back="/emergency">
+      <ContactRequests />
       <Card title={text.people} lead={!isLive && text.notLive}>
         <Loaded load={wards}>
           {(people) =>

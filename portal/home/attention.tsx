@@ -2,9 +2,11 @@
 import type { FunctionComponent, JSX } from 'preact'
 import { EmergencyQuestion } from '../emergency/question.tsx'
 import { MailPrompt } from '../mail/cards.tsx'
+import { ContactRequests } from '../recovery/contact-requests.tsx'
+import { AfterRecovery } from '../recovery/home-card.tsx'
 
 /** These need an answer, and stand above the summary. The most urgent comes first. */
-const ATTENTION: readonly FunctionComponent[] = [EmergencyQuestion]
+const ATTENTION: readonly FunctionComponent[] = [ContactRequests, AfterRecovery, EmergencyQuestion]
 
 /** These can wait, and stand at the foot of the page. */
 const SUGGESTIONS: readonly FunctionComponent[] = [MailPrompt]

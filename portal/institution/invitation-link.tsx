@@ -8,12 +8,14 @@ import { formatDate } from '../ui/format.ts'
 import { Card, Note, Page } from '../ui/page.tsx'
 import { QrCode } from '../ui/qr-code.tsx'
 import { useStaff } from './use-staff.ts'
+import { Requests } from '../approvals/requests.tsx'
+import { text as approvals } from '../text/approvals-staff.ts'
 
 export function InvitationLink(props: {
   readonly invitation: NewInvitation
   readonly onDone: () => void
 }): JSX.Element {
-  const { name, link, expiresMs } = props.invitation
+  const { name, link, expiresMs, kind, account } = props.invitation
   const { at } = useStaff()
   const copying = useChange()
   return (
@@ -51,6 +53,11 @@ export function InvitationLink(props: {
       <div class="no-print">
         <ChangeStatus change={copying}>{text.copied}</ChangeStatus>
       </div>
+      {kind !== 'patient' && kind !== 'staff' && (
+        <div class="no-print stack">
+          <Requests patient={account} ifNone={<Note>{approvals.notOpened}</Note>} />
+        </div>
+      )}
     </Page>
   )
 }

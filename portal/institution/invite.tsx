@@ -12,16 +12,20 @@ import { Field, Form } from '../ui/form.tsx'
 import { formatDate } from '../ui/format.ts'
 import { List, Row } from '../ui/list.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
-import { Badge, Card, Page } from '../ui/page.tsx'
+import { Card, Page } from '../ui/page.tsx'
 import { Empty } from '../ui/states.tsx'
 import { InvitationLink } from './invitation-link.tsx'
 import { PatientForm, StaffForm } from './invite-forms.tsx'
 import { explainWith, useStaff } from './use-staff.ts'
 import { ErasureReviews } from './erasure-reviews.tsx'
+import { Requests } from '../approvals/requests.tsx'
+import { InviteAgain } from '../recovery/invite-again.tsx'
+import { text as again } from '../text/approvals-staff.ts'
 
 type Step =
   | { readonly name: 'start' | 'staff' }
   | { readonly name: 'patient'; readonly stored?: OwnPatient }
+  | { readonly name: 'again'; readonly stored: OwnPatient }
   | { readonly name: 'link'; readonly invitation: NewInvitation }
 
 export default function Invite(): JSX.Element {
@@ -30,6 +34,7 @@ export default function Invite(): JSX.Element {
   const onBack = (): void => setStep({ name: 'start' })
   const onMade = (invitation: NewInvitation): void => setStep({ name: 'link', invitation })
   if (step.name === 'patient') return <PatientForm stored={step.stored} {...{ onBack, onMade }} />
+  if (step.name === 'again') return <InviteAgain patient={step.stored} onDone={onBack} />
   if (step.name === 'staff') return <StaffForm {...{ onBack, onMade }} />
   if (step.name === 'link') return <InvitationLink invitation={step.invitation} onDone={onBack} />
   return (
@@ -45,7 +50,10 @@ export default function Invite(): JSX.Element {
           </Button>
         )}
       </div>
-      <FindPatient onInvite={(stored) => setStep({ name: 'patient', stored })} />
+      <FindPatient
+        onInvite={(stored) => setStep(stored.hasJoined ? { name: 'again', stored } : { name: 'patient', stored })}
+      />
+      <Requests />
       <OpenInvitations />
     </Page>
   )
@@ -65,7 +73,9 @@ function FindPatient({
   )
   const asideOf = (patient: OwnPatient): JSX.Element =>
     patient.hasJoined ? (
-      <Badge tone="good">{text.joined}</Badge>
+      <Button label={again.inviteAgainOf(patient.name)} onClick={() => onInvite(patient)}>
+        {again.inviteAgain}
+      </Button>
     ) : (
       <Button label={text.inviteOf(patient.name)} onClick={() => onInvite(patient)}>
         {text.invite}
@@ -100,7 +110,7 @@ function FindPatient({
                     title={patient.name || text.unnamed}
                     detail={[
                       text.born(dateWords(patient.birthDate)),
-                      ...(patient.hasJoined ? [] : [text.notJoined]),
+                      patient.hasJoined ? text.joined : text.notJoined,
                     ].join(' · ')}
                     aside={asideOf(patient)}
                   />

@@ -84,7 +84,8 @@ export const text = {
   codeTypo: 'There is a mistake in the code. Check each letter and number.',
   codeUnknown: (hospital: string): string =>
     `${hospital} does not know this code. Use your newest code, on the website of your own hospital.`,
-  codeLost: 'Lost your code too? Your hospital can help you get back in.',
+  codeLost:
+    'Lost your code too? Take a photo ID to one of your hospitals, and ask for a new invitation. Your records and choices are kept. If the phone was stolen, tell them now.',
   found: (name: string): string => `We found the account of ${name}.`,
   lostDevice: 'Lost a device? After this step, open Account and choose “Shut out a lost device”.',
   replace: 'This browser already holds an account',

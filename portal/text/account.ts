@@ -13,6 +13,8 @@ export const text = {
   howToAddDevice: 'Joined on another device? Open Account there, and choose “Add a device”.',
   haveInvitation: 'I have an invitation',
   haveCode: 'I have a recovery code',
+  gettingBack: 'Getting back in',
+  lostPhone: 'I lost my phone',
   welcomeBack: 'Welcome back',
   confirm: 'First, show that it is you',
   passphrase: 'Passphrase',

@@ -3,6 +3,7 @@ export const menus = {
   invite: 'Invite',
   desk: 'Patient desk',
   import: 'Import',
+  approvals: 'Approvals',
   merges: 'Merges',
   feed: 'Feed',
   staff: 'Staff',

@@ -12,6 +12,7 @@ import { createSigner } from '../../primitives/signature.ts'
 import { eventually } from '../helpers/dev.ts'
 import { newNumber, pid, resultOf, sendAll } from '../helpers/feed.ts'
 import { registerClient } from '../helpers/fhir-clients.ts'
+import { fingerprintOf, publicKeysOf } from '../../client/family/fingerprint.ts'
 
 const example = (path) => readFileSync(new URL(`../../examples/${path}`, import.meta.url))
 const random = (length = 32) => toHex(randomBytes(length))
@@ -65,6 +66,40 @@ async function paramsOf(method, act) {
   return Promise.race([found.promise, act()]).finally(() => (globalThis.fetch = fetch))
 }
 
+async function* recovery(scene) {
+  const call = gatewayOf(scene, 1)
+  const at = scene.at(1)
+  const patient = toHex(scene.callers.patient.id)
+  const birthDate = '1984-06-02'
+  const invitee = { kind: 'recovery', name: 'Ana Silva', birthDate, account: patient }
+  yield call('recovery_invite', invitee)
+  const office = scene.callers['operator 1'].client
+  const { token } = api.parsePortalLink((await api.createInvitation(office, at, invitee)).link)
+  const newKeys = () => stele.keysFromSeeds(randomBytes(32), randomBytes(32))
+  const own = newKeys()
+  await api.redeemInvitation(at, { token, birthDate }, own)
+  const [{ id, keys }] = await api.listApprovalRequests(office, at, { patient })
+  const forged = { signature: random(64) }
+  const onward = { member: 2, keys: publicKeysOf(newKeys()) }
+  yield call.bearer(
+    'recovery_status',
+    await paramsOf('recovery_status', () => api.getRecoveryStatus(at, own)),
+    forged,
+  )
+  yield call.bearer(
+    'recovery_extend',
+    await paramsOf('recovery_extend', () => api.extendRecovery(at, own, onward)),
+    forged,
+  )
+  yield call('recovery_receive', { names: ['No Body'], birthDate, keys, isLockedAtSender: false })
+  yield call('approval_list')
+  yield call('approval_confirmCode', { id, code: fingerprintOf(publicKeysOf(own)) })
+  yield call('recovery_keys', { patient })
+  yield call('approval_decline', { id })
+  yield call('recovery_access', { patient })
+  yield call('recovery_lock', { patient, isLocked: false })
+}
+
 async function* office(scene) {
   const { callers, at, untilMs } = scene
   const call = gatewayOf(scene, 1)
@@ -86,6 +121,7 @@ async function* office(scene) {
     await redemption({ ...secret, ...wrong[0] }),
     wrong[1],
   )
+  yield* recovery(scene)
   yield call('listStaff')
   const certified = { value: 'cardiology', untilMs }
   yield call('certifyStaff', {

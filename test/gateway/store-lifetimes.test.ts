@@ -81,6 +81,10 @@ const valuesOf = (patient, word) => ({
   mismatches: { [`caller ${patient}`]: { [word]: LATER } },
   'patient-uploads': { [patient]: [{ id: word }] },
   'patient-writes': { [patient]: { [word]: 1 } },
+  'approval-requests': {
+    [word]: { id: word, patient, createdMs: LATER, ended: { state: 'expired' } },
+  },
+  'recoveries-sent': { [word]: { patient, createdMs: LATER, unsent: [], sent: [] } },
   'record-reports': { [patient]: [{ subject: patient, record: 'reported', message: word }] },
   'studies-cases': { [patient.slice(0, 8)]: { times: { [patient]: [1] } } },
   'studies-optouts': { [patient.slice(0, 8)]: [patient] },

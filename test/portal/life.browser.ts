@@ -7,12 +7,16 @@ import { startSmtp } from '../outside/smtp.ts'
 import { playMailEvents } from './life/mail-events.ts'
 import { playMessages, useMailServer } from './life/mail-messages.ts'
 import { trailAndCopy } from './life/trail-and-copy.ts'
+import { guardRecovery } from './life/recovery-guards.ts'
+import { recoverAtTwoHospitals } from './life/recovery-two-hospitals.ts'
 
 /** Each case takes `(t, scene)`, and makes the patients that it changes. */
 const CASES = {
   'people are told by e-mail': playMessages,
   'e-mail survives outages, and follows a change of keys': playMailEvents,
   'a privacy officer reads the trail, and copies are printed': trailAndCopy,
+  'a recovery at two hospitals': recoverAtTwoHospitals,
+  'the guards of a recovery': guardRecovery,
 }
 
 const only = new RegExp(process.env['STELE_LIFE_ONLY'] ?? '')

@@ -83,7 +83,8 @@ export const text: typeof en.text = {
   codeTypo: 'Hay un error en el código. Revise cada letra y cada número.',
   codeUnknown: (hospital) =>
     `${hospital} no conoce este código. Use el más reciente, en el sitio web de su propio hospital.`,
-  codeLost: '¿También perdió el código? Su hospital puede ayudarle a volver a entrar.',
+  codeLost:
+    '¿También perdió el código? Vaya con un documento con foto a uno de sus hospitales y pida otra invitación. Sus registros y decisiones se conservan. Si le robaron el teléfono, avíseles ahora.',
   found: (name) => `Encontramos la cuenta de ${name}.`,
   lostDevice:
     '¿Perdió un dispositivo? Después de este paso, abra Cuenta y elija “Quitar el acceso a un dispositivo perdido”.',

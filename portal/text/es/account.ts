@@ -16,6 +16,8 @@ export const text: typeof en.text = {
     '¿Ya se unió en otro dispositivo? Abra Cuenta allí y elija “Agregar un dispositivo”.',
   haveInvitation: 'Tengo una invitación',
   haveCode: 'Tengo un código de recuperación',
+  gettingBack: 'Volver a entrar',
+  lostPhone: 'Perdí mi teléfono',
   welcomeBack: 'Hola de nuevo',
   confirm: 'Primero, confirme que es usted',
   passphrase: 'Contraseña',

@@ -4,6 +4,7 @@ export const menus: typeof en.menus = {
   invite: 'Invitar',
   desk: 'Atención al paciente',
   import: 'Importar',
+  approvals: 'Aprobaciones',
   merges: 'Fusiones',
   feed: 'Mensajes',
   staff: 'Personal',

@@ -1,0 +1,27 @@
+/** A stored request for approval, and what one kind of request adds to the life of all. */
+import type { PetitionView } from '../../../client/actions/get-family.ts'
+import type { ApprovalRequest } from '../../../client/portal/approvals.ts'
+import type { GatewayContext } from '../../core/context.ts'
+
+export type NewRequest = Pick<ApprovalRequest, 'kind' | 'patient' | 'name' | 'keys' | 'terms' | 'sentBy'>
+
+export type Ending = 'completed' | 'stopped' | 'declined' | 'expired'
+
+export interface StoredRequest extends NewRequest {
+  readonly id: string
+  readonly createdMs: number
+  /** The first of this institution's staff who typed the short code. */
+  readonly confirmedBy?: string
+  readonly hadPetition?: true
+  readonly ended?: { readonly state: Ending; readonly atMs: number }
+}
+
+export interface ApprovalKind {
+  /** A request whose code is confirmed ends the patient's earlier ones of this kind. */
+  readonly replacesEarlier?: true
+  isPetitionFor(request: StoredRequest, petition: PetitionView): boolean
+  /** Runs when the code is confirmed. It must be safe to repeat. */
+  begin?(context: GatewayContext, request: StoredRequest): Promise<void>
+  /** Runs when the petition has completed. It must be safe to repeat. */
+  finish?(context: GatewayContext, request: StoredRequest): Promise<void>
+}

@@ -1,0 +1,7 @@
+/** Lists the kinds of request that wait for approval. */
+import { recoveryApproval } from '../recovery/recovery-approval.ts'
+import type { ApprovalKind, StoredRequest } from './approval-kind.ts'
+
+export const APPROVAL_KINDS: Readonly<Record<StoredRequest['kind'], ApprovalKind>> = {
+  recovery: recoveryApproval,
+}

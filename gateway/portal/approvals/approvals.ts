@@ -1,0 +1,217 @@
+/**
+ * Keeps the requests that wait for approval, and completes their petitions after the delay.
+ * The approvals themselves are on the ledger, under each approver's own key.
+ */
+import { getFamily, type PetitionView } from '../../../client/actions/get-family.ts'
+import { stopPetition } from '../../../client/actions/petitions.ts'
+import { failureOf, resultOf } from '../../../client/failed-call.ts'
+import { fingerprintOf, parseFingerprint } from '../../../client/family/fingerprint.ts'
+import { sendFamilyCall } from '../../../client/family/send.ts'
+import { isOpenRequest, keysFromHex, type ApprovalProgress } from '../../../client/portal/approvals.ts'
+import { forEachBounded } from '../../../primitives/bounded.ts'
+import { fromHex, toHex, utf8Bytes } from '../../../primitives/bytes.ts'
+import { errorCode } from '../../../primitives/error.ts'
+import { sha256 } from '../../../primitives/hash.ts'
+import { DAY_MS } from '../../../primitives/time.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { closedAmong } from '../../core/contract-calls.ts'
+import { badRequest, notFound } from '../../core/refusal.ts'
+import type { Store } from '../../core/store.ts'
+import { NetworkMarks } from '../../rollback/network-marks.ts'
+import { once } from '../../rollback/once.ts'
+import type { Ending, NewRequest, StoredRequest } from './approval-kind.ts'
+import { APPROVAL_KINDS } from './approval-kinds.ts'
+import { measureProgress } from './progress.ts'
+
+/** A phone that stays closed for this long still learns the outcome. */
+export const KEPT_MS = 365 * DAY_MS
+/** An approval counts again if, for example, its giver's role is renewed. */
+const RETRY_MS = 3_600_000
+export const REQUESTS_AT_ONCE = 4
+
+const declinedMark = (id: string): string => `declined request ${id}`
+/** A new approval starts the delay again, and so gives another key. */
+const attemptKey = ({ id, readyMs }: Pick<PetitionView, 'id' | 'readyMs'>): string => `${toHex(id)} ${readyMs}`
+
+export class Approvals {
+  readonly #context: GatewayContext
+  /** All of the store, by id. */
+  readonly #requests = new Map<string, StoredRequest>()
+  /** By `attemptKey`: when a completion failed because an approval no longer counted. */
+  readonly #failedAtMs = new Map<string, number>()
+
+  readonly store = once(async (): Promise<Store<StoredRequest>> => {
+    const store: Store<StoredRequest> = await this.#context.store('approval-requests', {
+      patientsOf: ({ patient }) => [patient],
+      endsWhenClosed: true,
+      expiresAt: ({ createdMs }) => createdMs + KEPT_MS,
+      remove: (id) =>
+        store.exclusive(id, async () => {
+          await store.delete(id)
+          this.#requests.delete(id)
+        }),
+    })
+    for await (const [id, request] of store.entries()) this.#requests.set(id, request)
+    return store
+  })
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+  }
+
+  /** Returns the id. Safe to repeat. */
+  async add(request: NewRequest): Promise<string> {
+    const { kind, patient, keys } = request
+    const id = toHex(sha256(utf8Bytes([kind, patient, keys.signKey, keys.sealKey].join())))
+    const store = await this.store()
+    await store.exclusive(id, async () => {
+      if (!this.#requests.has(id)) await this.#put({ ...request, id, createdMs: Date.now() })
+    })
+    return id
+  }
+
+  /** Lists the requests that fit, newest first, without those of erased patients. */
+  async where(fits: (request: StoredRequest) => boolean): Promise<StoredRequest[]> {
+    await this.store()
+    const found = [...this.#requests.values()].filter(fits)
+    if (found.length === 0) return []
+    const closed = await closedAmong(this.#context, found.map(({ patient }) => patient))
+    return found.filter(({ patient }) => !closed.has(patient)).sort((a, b) => b.createdMs - a.createdMs)
+  }
+
+  /** Brings the request up to date with the ledger, and says where it stands. */
+  progress({ id }: StoredRequest): Promise<ApprovalProgress> {
+    return this.#change(id, (request) => this.#follow(request))
+  }
+
+  /** Records that the staff account `confirmedBy` has typed the right code. */
+  async confirmCode(id: string, code: string, confirmedBy: string): Promise<StoredRequest> {
+    const confirmed = await this.#change(id, async (request) => {
+      if (parseFingerprint(code) !== fingerprintOf(keysFromHex(request.keys)))
+        throw badRequest('this is not the code of the device that made the request')
+      if (!isOpenRequest(await this.#follow(request))) throw badRequest('the request has ended')
+      if (request.confirmedBy !== undefined) return request
+      const next = { ...this.#requests.get(id)!, confirmedBy }
+      await APPROVAL_KINDS[request.kind].begin?.(this.#context, next)
+      await this.#put(next)
+      return next
+    })
+    if (!APPROVAL_KINDS[confirmed.kind].replacesEarlier) return confirmed
+    const earlier = await this.where(
+      ({ kind, patient, createdMs }) =>
+        kind === confirmed.kind && patient === confirmed.patient && createdMs < confirmed.createdMs,
+    )
+    for (const each of earlier) await this.#change(each.id, (request) => this.#withdraw(request))
+    return confirmed
+  }
+
+  async decline(id: string): Promise<void> {
+    const isOver = await this.#change(id, (request) => this.#withdraw(request))
+    if (!isOver) throw badRequest('it has all its approvals, and the hospital can no longer stop it')
+    await this.#context.service(NetworkMarks).confirm()
+  }
+
+  /** Completes each petition whose delay is over. One failure holds up no other request. */
+  async completeDue(): Promise<void> {
+    const { logger, signal } = this.#context
+    for (const [key, atMs] of this.#failedAtMs) if (atMs + RETRY_MS < Date.now()) this.#failedAtMs.delete(key)
+    const open = await this.where(({ ended }) => ended === undefined)
+    await forEachBounded(open, REQUESTS_AT_ONCE, async (request) => {
+      try {
+        const { readyMs = Infinity } = await this.progress(request)
+        if (readyMs <= Date.now()) await this.#change(request.id, (due) => this.#complete(due))
+      } catch (error) {
+        signal.throwIfAborted()
+        logger.warn({ request: request.id, ...failureOf(error) }, 'a request could not be followed')
+      }
+    })
+  }
+
+  async #complete(request: StoredRequest): Promise<void> {
+    if (request.ended !== undefined) return
+    const { institution, signal } = this.#context
+    for (const { id, state, readyMs } of await this.#petitions(request)) {
+      if (state !== 'ready') continue
+      try {
+        await sendFamilyCall(institution.client, 'complete', { petition: id }, { signal })
+        break
+      } catch (error) {
+        // If the leader's clock is behind, the next pass succeeds.
+        if (resultOf(error) === 'PETITION_NOT_READY') continue
+        if (resultOf(error) !== 'APPROVER_GONE') throw error
+        this.#failedAtMs.set(attemptKey({ id, readyMs }), Date.now())
+      }
+    }
+    await this.#follow(request)
+  }
+
+  async #follow(request: StoredRequest): Promise<ApprovalProgress> {
+    if (request.ended !== undefined) return { state: request.ended.state, approvals: [] }
+    // This copy of the store may be older than the decision.
+    if (await this.#context.service(NetworkMarks).has(declinedMark(request.id)))
+      return this.#end(request, 'declined')
+    const petitions = await this.#petitions(request)
+    const progress = measureProgress(request, petitions, Date.now())
+    const isFirstPetition = petitions.length > 0 && !request.hadPetition
+    const seen: StoredRequest = isFirstPetition ? { ...request, hadPetition: true } : request
+    if (progress.state === 'completed') await APPROVAL_KINDS[request.kind].finish?.(this.#context, request)
+    if (!isOpenRequest(progress)) return this.#end(seen, progress.state as Ending)
+    if (isFirstPetition) await this.#put(seen)
+    return progress
+  }
+
+  /** Returns false if the request has taken effect, or if any account could still complete it. */
+  async #withdraw(request: StoredRequest): Promise<boolean> {
+    const progress = await this.#follow(request)
+    if (!isOpenRequest(progress)) return progress.state !== 'completed'
+    for (const petition of await this.#petitions(request)) {
+      if (!petition.open) continue
+      const isStopped = petition.by === 'officers' && (await this.#stop(petition))
+      if (!isStopped && petition.readyMs !== null) return false
+    }
+    await this.#context.service(NetworkMarks).add(declinedMark(request.id))
+    await this.#end(this.#requests.get(request.id)!, 'declined')
+    return true
+  }
+
+  /** Returns false if the network's protocol cannot stop a single petition. */
+  async #stop({ id }: PetitionView): Promise<boolean> {
+    try {
+      await stopPetition(this.#context.institution.client, id)
+      return true
+    } catch (error) {
+      if (errorCode(error) !== 'UPGRADE_VOTE_MISSING') throw error
+      return false
+    }
+  }
+
+  /** The request's petitions. One that lacks an approver is shown as collecting again. */
+  async #petitions(request: StoredRequest): Promise<PetitionView[]> {
+    const { institution, signal } = this.#context
+    const { petitions } = await getFamily(institution.client, { subject: fromHex(request.patient), signal })
+    const own = petitions.filter((each) => APPROVAL_KINDS[request.kind].isPetitionFor(request, each))
+    return own.map((petition) =>
+      petition.state === 'ready' && this.#failedAtMs.has(attemptKey(petition))
+        ? { ...petition, state: 'collecting', approvals: [] }
+        : petition,
+    )
+  }
+
+  async #end(request: StoredRequest, state: Ending): Promise<ApprovalProgress> {
+    await this.#put({ ...request, ended: { state, atMs: Date.now() } })
+    return { state, approvals: [] }
+  }
+
+  async #put(request: StoredRequest): Promise<void> {
+    await (await this.store()).put(request.id, request)
+    this.#requests.set(request.id, request)
+  }
+
+  async #change<R>(id: string, task: (request: StoredRequest) => Promise<R>): Promise<R> {
+    return (await this.store()).exclusive(id, async () => {
+      const request = this.#requests.get(id)
+      if (request === undefined) throw notFound()
+      return task(request)
+    })
+  }
+}

@@ -1,0 +1,80 @@
+/** The methods with which staff see requests, confirm their codes, and decline them. */
+import { Type } from 'typebox'
+import type { ApprovalRequest } from '../../../client/portal/approvals.ts'
+import { forEachBounded } from '../../../primitives/bounded.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import { DAY_MS } from '../../../primitives/time.ts'
+import type { PortalApi } from '../../core/api.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { addToLog } from '../../core/request-log.ts'
+import { CLOSED, hex32 } from '../../core/schemas.ts'
+import { hasRole, type Signer } from '../../core/signatures.ts'
+import { RECORDS_OFFICE, requireSteward } from '../../core/staff-methods.ts'
+import type { StoredRequest } from './approval-kind.ts'
+import { Approvals, REQUESTS_AT_ONCE } from './approvals.ts'
+
+/** Delays take days, and on a development network seconds. */
+const PAUSE_MS = { production: 60_000, development: 2_000 } as const
+const ENDED_LISTED_MS = 7 * DAY_MS
+
+const listing = Type.Object({ patient: Type.Optional(hex32) }, CLOSED)
+const byId = Type.Object({ id: hex32 }, CLOSED)
+const withCode = Type.Object({ id: hex32, code: Type.String({ maxLength: 64 }) }, CLOSED)
+
+const isRecent = ({ ended }: StoredRequest): boolean =>
+  ended === undefined || Date.now() < ended.atMs + ENDED_LISTED_MS
+
+export async function requireOfficerOrClerk(
+  context: GatewayContext,
+  signer: Signer,
+): Promise<void> {
+  if (!hasRole(signer, RECORDS_OFFICE)) await requireSteward(context, signer)
+}
+
+export function serveApprovals(api: PortalApi, context: GatewayContext): void {
+  const approvals = context.service(Approvals)
+  const pauseMs = context.isDevelopment ? PAUSE_MS.development : PAUSE_MS.production
+  context.keepSwept(approvals.store())
+  context.every('completing petitions', pauseMs, () => approvals.completeDue())
+
+  async function describe(request: StoredRequest): Promise<ApprovalRequest> {
+    const { id, kind, patient, name, keys, terms, sentBy, createdMs } = request
+    const progress = await approvals.progress(request)
+    return {
+      id,
+      kind,
+      patient,
+      name,
+      keys,
+      terms,
+      createdMs,
+      ...(sentBy !== undefined && { sentBy }),
+      ...progress,
+    }
+  }
+
+  api.signed('approval_list', listing, async ({ patient }, signer) => {
+    await requireOfficerOrClerk(context, signer)
+    const listed = await approvals.where(
+      (each) => isRecent(each) && (patient === undefined || each.patient === patient),
+    )
+    const items: ApprovalRequest[] = []
+    await forEachBounded(listed, REQUESTS_AT_ONCE, async (request) => {
+      items.push(await describe(request))
+    })
+    return { items: items.sort((a, b) => b.createdMs - a.createdMs) }
+  })
+
+  api.signed('approval_confirmCode', withCode, async ({ id, code }, signer) => {
+    await requireOfficerOrClerk(context, signer)
+    addToLog(signer, { request: id })
+    return describe(await approvals.confirmCode(id, code, toHex(signer.account)))
+  })
+
+  api.signed('approval_decline', byId, async ({ id }, signer) => {
+    await requireOfficerOrClerk(context, signer)
+    addToLog(signer, { request: id })
+    await approvals.decline(id)
+    return {}
+  })
+}

@@ -1,0 +1,35 @@
+/** The invitation for a patient who has lost her keys. Redeeming it only makes a request. */
+import { Type } from 'typebox'
+import { hexKeys } from '../../../client/portal/approvals.ts'
+import type { Invitee } from '../../../client/portal/invitations.ts'
+import { compareIdentities, toIdentity } from '../../../custodian-api/patients/patient-identity.ts'
+import { fromHex } from '../../../primitives/bytes.ts'
+import { Refusal } from '../../core/refusal.ts'
+import { CLOSED, hex32 } from '../../core/schemas.ts'
+import { RECORDS_OFFICE } from '../../core/staff-methods.ts'
+import { requestRecovery, requireJoined } from '../recovery/patients.ts'
+import { dateField, textField, type InvitationKind } from './invitation-kind.ts'
+
+export const recoveryInvitation: InvitationKind<Extract<Invitee, { kind: 'recovery' }>> = {
+  method: 'recovery_invite',
+  schema: Type.Object(
+    { kind: Type.Literal('recovery'), name: textField, birthDate: dateField, account: hex32 },
+    CLOSED,
+  ),
+  inviters: RECORDS_OFFICE,
+  async prepare(context, { account, name, birthDate }) {
+    await requireJoined(context, account)
+    const known = await context.institution.door.identity(fromHex(account))
+    if (known.deceased) throw new Refusal(404, 'INVITATION_NOT_PATIENT', 'this patient has died')
+    const typed = toIdentity({ names: [name], birthDates: [birthDate] })
+    const { differing: fields } = compareIdentities(known, typed)
+    if (fields.length === 0 && known.names.length > 0) return fromHex(account)
+    const message = 'the name or the date of birth is not the one on file'
+    throw new Refusal(409, 'PATIENT_MISMATCH', message, { fields })
+  },
+  personKey: ({ account }) => account,
+  async redeem(context, { invitee: { account: patient, birthDate }, keys }) {
+    await requestRecovery(context, { patient, keys: hexKeys(keys) }, { birthDate })
+    return fromHex(patient)
+  },
+}

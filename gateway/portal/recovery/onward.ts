@@ -1,0 +1,194 @@
+/** Sends a recovery on to the hospitals that the patient names, and takes those of other members. */
+import { Type, type Static } from 'typebox'
+import type { OnwardKeys, RecoveryStatus, RecoveryTerms } from '../../../client/portal/recovery.ts'
+import { fromHex } from '../../../primitives/bytes.ts'
+import { institutionsOf } from '../../core/addresses.ts'
+import { currentStanding } from '../../core/confirmed-rows.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { askMember } from '../../core/peers.ts'
+import { badRequest, Refusal } from '../../core/refusal.ts'
+import { CLOSED, hex, hex32 } from '../../core/schemas.ts'
+import type { Store } from '../../core/store.ts'
+import type { StoredRequest } from '../approvals/approval-kind.ts'
+import { Approvals, KEPT_MS } from '../approvals/approvals.ts'
+import { FIRST_APPROVAL_MS } from '../approvals/progress.ts'
+import { dateField, textField } from '../invitations/invitation-kind.ts'
+import { findNamesakes, requestRecovery } from './patients.ts'
+import { DAY_MS } from '../../../primitives/time.ts'
+
+/** How long after her visit the hospital still vouches for her keys. */
+const VOUCHED_MS = 2 * FIRST_APPROVAL_MS
+const NAMES_MAX = 8
+/** From one member. */
+const RECEIVED_PER_DAY_MAX = 200
+
+export const keysField = Type.Object({ signKey: hex(33), sealKey: hex32 }, CLOSED)
+export const sentRecovery = Type.Object(
+  {
+    names: Type.Array(textField, { minItems: 1, maxItems: NAMES_MAX }),
+    birthDate: dateField,
+    keys: keysField,
+    isLockedAtSender: Type.Boolean(),
+  },
+  CLOSED,
+)
+
+/** Stored under the request's id. The keys would link her accounts, so they go once they are sent. */
+interface Outgoing {
+  readonly patient: string
+  readonly createdMs: number
+  readonly unsent: readonly OnwardKeys[]
+  readonly sent: readonly { readonly member: number; readonly untilMs: number }[]
+}
+
+type Received = Static<typeof sentRecovery> & { readonly sentBy: number; readonly atMs: number }
+
+/** Whether the request began here, lately, and has not failed. */
+export const maySendOn = ({ kind, sentBy, createdMs, ended }: StoredRequest): boolean =>
+  kind === 'recovery' &&
+  sentBy === undefined &&
+  Date.now() < createdMs + VOUCHED_MS &&
+  (ended === undefined || ended.state === 'completed')
+
+export class OnwardRecoveries {
+  readonly #context: GatewayContext
+  readonly #outgoing: Store<Outgoing>
+  readonly #received: Store<Received>
+  /** The keys of the two stores that have work left, so that an idle pass reads nothing. */
+  readonly #waiting = new Set<string>()
+  readonly #unmatched = new Set<string>()
+  /** By the sending member. */
+  readonly #arrivalsMs = new Map<number, number[]>()
+
+  private constructor(
+    context: GatewayContext,
+    outgoing: Store<Outgoing>,
+    received: Store<Received>,
+  ) {
+    this.#context = context
+    this.#outgoing = outgoing
+    this.#received = received
+  }
+
+  static async open(context: GatewayContext): Promise<OnwardRecoveries> {
+    const outgoing = await context.store<Outgoing>('recoveries-sent', {
+      patientsOf: ({ patient }) => [patient],
+      endsWhenClosed: true,
+      expiresAt: ({ createdMs }) => createdMs + KEPT_MS,
+    })
+    // A value belongs to no account yet, and goes as soon as the custodian has been asked.
+    const received = await context.store<Received>('recoveries-received', {
+      patientsOf: 'none',
+      expiresAt: ({ atMs }) => atMs + FIRST_APPROVAL_MS,
+    })
+    const onward = new OnwardRecoveries(context, outgoing, received)
+    context.spawn('reading the recoveries that wait', async () => {
+      for await (const [id, { unsent }] of outgoing.entries())
+        if (unsent.length > 0) onward.#waiting.add(id)
+      for await (const [key] of received.entries()) onward.#unmatched.add(key)
+    })
+    return onward
+  }
+
+  async list({ id }: StoredRequest): Promise<NonNullable<RecoveryStatus['onward']>> {
+    const { unsent = [], sent = [] } = (await this.#outgoing.get(id)) ?? {}
+    return [...sent, ...unsent.map(({ member }) => ({ member }))]
+  }
+
+  /** Each hospital gets the first keys that were named for it, once. */
+  async add(request: StoredRequest, onward: OnwardKeys): Promise<void> {
+    const { id, patient, createdMs, keys } = request
+    const isListed = institutionsOf(this.#context).some(({ member }) => member === onward.member)
+    if (!isListed || onward.member === this.#context.institution.member)
+      throw badRequest('the member must be another institution of this network')
+    await this.#outgoing.exclusive(id, async () => {
+      const { unsent = [], sent = [] } = (await this.#outgoing.get(id)) ?? {}
+      if ([...unsent, ...sent].some(({ member }) => member === onward.member)) return
+      if (
+        [keys, ...unsent].some(
+          (each) => each.signKey === onward.signKey || each.sealKey === onward.sealKey,
+        )
+      )
+        throw badRequest('each hospital needs its own keys, or the ledger would link the accounts')
+      await this.#outgoing.put(id, { patient, createdMs, sent, unsent: [...unsent, onward] })
+      this.#waiting.add(id)
+    })
+  }
+
+  /** Sends what waits, once staff have compared the code. The next pass repeats what fails. */
+  async sendDue(): Promise<void> {
+    const due = await this.#context
+      .service(Approvals)
+      .where(
+        (request) =>
+          this.#waiting.has(request.id) && request.confirmedBy !== undefined && maySendOn(request),
+      )
+    await Promise.all(due.map((request) => this.#sendAll(request)))
+  }
+
+  async #sendAll({ id, patient, terms }: StoredRequest): Promise<void> {
+    const context = this.#context
+    const { unsent = [] } = (await this.#outgoing.get(id)) ?? {}
+    const { names } = await context.institution.door.identity(fromHex(patient))
+    const { suspended } = (await currentStanding(context, fromHex(patient)))!
+    const about = {
+      names: names.slice(0, NAMES_MAX).map((name) => name.slice(0, 256).toWellFormed()),
+      birthDate: (terms as RecoveryTerms).birthDate,
+      isLockedAtSender: suspended,
+    }
+    const sending = unsent.map(async ({ member, ...keys }) => {
+      const call = {
+        method: 'recovery_receive',
+        params: { ...about, keys },
+        answer: Type.Object({}),
+      }
+      if ((await askMember(context, member, call)) !== undefined) await this.#noteSent(id, member)
+    })
+    await Promise.all(sending)
+  }
+
+  #noteSent(id: string, member: number): Promise<void> {
+    return this.#outgoing.exclusive(id, async () => {
+      const before = await this.#outgoing.get(id)
+      if (before === undefined) return
+      const unsent = before.unsent.filter((each) => each.member !== member)
+      const sent = [...before.sent, { member, untilMs: Date.now() + FIRST_APPROVAL_MS }]
+      await this.#outgoing.swap(id, before, { ...before, unsent, sent })
+      if (unsent.length === 0) this.#waiting.delete(id)
+    })
+  }
+
+  /** Only stores it, so that neither the answer nor its time tells whether she is a patient here. */
+  async receive(sentBy: number, sent: Static<typeof sentRecovery>): Promise<void> {
+    const recent = (this.#arrivalsMs.get(sentBy) ?? []).filter((atMs) => Date.now() < atMs + DAY_MS)
+    if (recent.length >= RECEIVED_PER_DAY_MAX)
+      throw new Refusal(
+        429,
+        'GATEWAY_RATE_LIMITED',
+        'this member has sent too many recoveries today',
+      )
+    this.#arrivalsMs.set(sentBy, [...recent, Date.now()])
+    const key = `${sentBy} ${sent.keys.signKey}`
+    await this.#received.put(key, { ...sent, sentBy, atMs: Date.now() })
+    this.#unmatched.add(key)
+  }
+
+  /** Makes a request for each patient who fits. The approvers' call to her tells namesakes apart. */
+  async matchReceived(): Promise<void> {
+    for (const key of this.#unmatched) {
+      const received = await this.#received.get(key)
+      if (received !== undefined) await this.#match(received)
+      await this.#received.delete(key)
+      this.#unmatched.delete(key)
+    }
+  }
+
+  async #match({ names, birthDate, keys, sentBy, isLockedAtSender }: Received): Promise<void> {
+    for (const patient of await findNamesakes(this.#context, names, birthDate))
+      await requestRecovery(
+        this.#context,
+        { patient, keys, sentBy },
+        { birthDate, isLockedAtSender },
+      )
+  }
+}

@@ -1,0 +1,166 @@
+/** The methods of a recovery: for the new device, her contacts, staff and other members. */
+import { Type, type Static } from 'typebox'
+import { getFamily } from '../../../client/actions/get-family.ts'
+import { isDate } from '../../../client/charts/filter.ts'
+import { isOpenRequest } from '../../../client/portal/approvals.ts'
+import { recoveryBytes } from '../../../client/portal/recovery.ts'
+import type { AccountAccess, OnwardKeys, RecoveryStatus } from '../../../client/portal/recovery.ts'
+import { equalBytes, fromHex } from '../../../primitives/bytes.ts'
+import { keyIdToPublicKey, verify } from '../../../primitives/signature.ts'
+import type { PortalApi } from '../../core/api.ts'
+import { currentStanding } from '../../core/confirmed-rows.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { findPatientAccount } from '../../core/own-patients.ts'
+import { badRequest, forbidden, unauthenticated } from '../../core/refusal.ts'
+import { addToLog } from '../../core/request-log.ts'
+import { CLOSED, hex, hex32 } from '../../core/schemas.ts'
+import { requireSteward } from '../../core/staff-methods.ts'
+import type { StoredRequest } from '../approvals/approval-kind.ts'
+import { Approvals } from '../approvals/approvals.ts'
+import { requireOfficerOrClerk } from '../approvals/routes.ts'
+import { keysField, maySendOn, OnwardRecoveries, sentRecovery } from './onward.ts'
+import { requireJoined } from './patients.ts'
+import { setLocked } from './recovery-approval.ts'
+
+const PAUSE_MS = { production: 15_000, development: 1_000 } as const
+const OPEN = { bodyBytesMax: 1024, perMinute: 600 }
+
+const byNewKey = Type.Object({ keys: keysField, signature: hex(64) }, CLOSED)
+const extension = Type.Object(
+  {
+    ...byNewKey.properties,
+    onward: Type.Object({ ...keysField.properties, member: Type.Integer() }, CLOSED),
+  },
+  CLOSED,
+)
+const byPatient = Type.Object({ patient: hex32 }, CLOSED)
+const locking = Type.Object({ patient: hex32, isLocked: Type.Boolean() }, CLOSED)
+
+export async function serveRecovery(api: PortalApi, context: GatewayContext): Promise<void> {
+  const approvals = context.service(Approvals)
+  const onward = await OnwardRecoveries.open(context)
+  const pauseMs = context.isDevelopment ? PAUSE_MS.development : PAUSE_MS.production
+  context.every('sending recoveries to other hospitals', pauseMs, () => onward.sendDue())
+  context.every('matching the recoveries of other hospitals', pauseMs, () => onward.matchReceived())
+
+  async function status(params: Static<typeof byNewKey>): Promise<RecoveryStatus> {
+    const request = await findOwnRequest(context, params)
+    if (request === undefined) return { state: 'unknown' }
+    const {
+      petition: _id,
+      by: _by,
+      approvals: given,
+      ...progress
+    } = await approvals.progress(request)
+    const sending = { onward: await onward.list(request), maySendOn: maySendOn(request) }
+    // Somebody who only holds the link learns nothing of the account.
+    if (request.confirmedBy === undefined && !request.hadPetition)
+      return { ...progress, ...sending }
+    const { onlyContacts, isLocked } = await readAccess(context, request.patient)
+    const { signKeys } = (await currentStanding(context, fromHex(request.patient)))!
+    const hasKeys = signKeys.some(({ key }) => equalBytes(key, fromHex(request.keys.signKey)))
+    return {
+      ...progress,
+      ...sending,
+      hasKeys,
+      account: request.patient,
+      approvals: given.length,
+      onlyContacts,
+      isLocked,
+    }
+  }
+  api.open('recovery_status', byNewKey, status, OPEN)
+
+  async function extend(params: Static<typeof extension>): Promise<object> {
+    const request = await findOwnRequest(context, params)
+    if (request === undefined || !maySendOn(request))
+      throw badRequest('this hospital has no request of these keys that it can still send on')
+    await onward.add(request, params.onward)
+    return {}
+  }
+  api.open('recovery_extend', extension, extend, OPEN)
+
+  api.signed('recovery_receive', sentRecovery, async (sent, { kind, member }) => {
+    if (kind !== 'institution') throw forbidden('only a member can send a recovery on')
+    if (!isDate(sent.birthDate)) throw badRequest('birthDate must be a day')
+    await onward.receive(member, sent)
+    return {}
+  })
+
+  api.signed('recovery_keys', byPatient, async ({ patient }, { account }) => {
+    if (!(await isContact(context, patient, account)))
+      throw forbidden("only the patient's contacts may ask")
+    const open = []
+    for (const request of await approvals.where(
+      (each) => each.kind === 'recovery' && each.patient === patient,
+    )) {
+      const progress = await approvals.progress(request)
+      if (isOpenRequest(progress) && progress.state !== 'code') open.push(request)
+    }
+    return { keys: open.map(({ keys }) => keys), name: open[0]?.name }
+  })
+
+  api.signed('recovery_access', byPatient, async ({ patient }, signer) => {
+    await requireOfficerOrClerk(context, signer)
+    await requireJoined(context, patient)
+    return readAccess(context, patient)
+  })
+
+  api.signed('recovery_lock', locking, async ({ patient, isLocked }, signer) => {
+    await requireSteward(context, signer)
+    await requireJoined(context, patient)
+    addToLog(signer, { patient, isLocked })
+    await setLocked(context, patient, isLocked)
+    return {}
+  })
+}
+
+/**
+ * Finds the request of the key that has signed. One that another member sent stays hidden until it
+ * has an approval, or any member could ask who is a patient here.
+ */
+async function findOwnRequest(
+  context: GatewayContext,
+  { keys, signature, onward }: Static<typeof byNewKey> & { readonly onward?: OnwardKeys },
+): Promise<StoredRequest | undefined> {
+  const publicKey = keyIdToPublicKey(fromHex(keys.signKey))
+  const signed = recoveryBytes(context.institution.member, keys.sealKey, onward)
+  if (publicKey === undefined || !verify(publicKey, signed, fromHex(signature)))
+    throw unauthenticated('the new key has not signed this request')
+  const own = await context
+    .service(Approvals)
+    .where(
+      (each) =>
+        each.kind === 'recovery' &&
+        each.keys.signKey === keys.signKey &&
+        each.keys.sealKey === keys.sealKey &&
+        (each.sentBy === undefined || each.hadPetition === true),
+    )
+  return (
+    own.find(({ ended }) => ended?.state === 'completed') ??
+    own.find(({ ended }) => !ended) ??
+    own[0]
+  )
+}
+
+async function isContact(
+  { institution }: GatewayContext,
+  patient: string,
+  account: Uint8Array,
+): Promise<boolean> {
+  if ((await findPatientAccount(institution, patient)) === undefined) return false
+  const { circle } = await getFamily(institution.client, { subject: fromHex(patient) })
+  return circle?.guardians.some((each) => equalBytes(each, account)) === true
+}
+
+async function readAccess(context: GatewayContext, patient: string): Promise<AccountAccess> {
+  const subject = fromHex(patient)
+  const family = await getFamily(context.institution.client, { subject })
+  const { suspended } = (await currentStanding(context, subject))!
+  return {
+    isLocked: suspended,
+    contacts: family.circle?.guardians.length ?? 0,
+    onlyContacts: family.barsOfficers,
+    barredUntilMs: family.officersBarredUntilMs,
+  }
+}

@@ -1,0 +1,47 @@
+/** The card of the staff's patient page for a lost or stolen phone. */
+import { Fragment, type JSX } from 'preact'
+import { useSession } from '../app/session.ts'
+import { Requests } from '../approvals/requests.tsx'
+import type { CardProps } from '../desk/card.ts'
+import { deskRoleOf } from '../desk/roles.ts'
+import { text } from '../text/approvals-staff.ts'
+import { Button } from '../ui/button.tsx'
+import { Card } from '../ui/page.tsx'
+import { Access } from './account-access.tsx'
+import { InviteAgain, InviteToNewAccount } from './invite-again.tsx'
+
+/** Each of a merged patient's accounts has its own keys, and so its own card. */
+export function LostPhoneCard({ patient, open, close }: CardProps): JSX.Element {
+  const mayInvite = deskRoleOf(useSession()) !== 'privacy-officer'
+  const joined = patient.accounts.filter(({ hasJoined }) => hasJoined)
+  return (
+    <>
+      {joined.map(({ account }, at) => (
+        <Fragment key={account}>
+          <Card
+            title={joined.length === 1 ? text.lost : `${text.lost} (${at + 1})`}
+            lead={text.lostLead}
+          >
+            {mayInvite ? (
+              <Button
+                icon="invite"
+                onClick={() =>
+                  open(<InviteAgain patient={{ ...patient, account }} onDone={close} />)
+                }
+              >
+                {text.inviteAgain}
+              </Button>
+            ) : (
+              <p>{text.officeInvites}</p>
+            )}
+            <Access
+              patient={account}
+              onNewAccount={() => open(<InviteToNewAccount onDone={close} />)}
+            />
+          </Card>
+          <Requests patient={account} />
+        </Fragment>
+      ))}
+    </>
+  )
+}

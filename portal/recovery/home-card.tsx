@@ -1,0 +1,37 @@
+/** On Home after a recovery: the review of each account, and the hospitals that are still missing. */
+import type { JSX } from 'preact'
+import { currentVault, type Vault } from '../account/vault.ts'
+import { useNetwork, useSession } from '../app/session.ts'
+import { hospitalsOf } from '../emergency/accounts.ts'
+import { KeyReviews } from '../emergency/key-review.tsx'
+import { text } from '../text/recovery.ts'
+import { Button } from '../ui/button.tsx'
+import { Card } from '../ui/page.tsx'
+import { Problem } from '../ui/states.tsx'
+import { useRecoveries } from './use-recoveries.ts'
+
+export function AfterRecovery(): JSX.Element | null {
+  const vault = currentVault()
+  const { ward } = useSession()
+  if (ward !== undefined || vault?.keyring.recoveries === undefined) return null
+  return (
+    <>
+      <KeyReviews />
+      <MissingHospitals vault={vault} />
+    </>
+  )
+}
+
+function MissingHospitals({ vault }: { readonly vault: Vault }): JSX.Element | null {
+  const network = useNetwork()
+  const { value = [], error, reload } = useRecoveries(vault)
+  if (error !== undefined) return <Problem error={error} onRetry={reload} />
+  const missing = value.filter(({ stage }) => stage !== 'completed')
+  if (missing.length === 0) return null
+  return (
+    <Card title={text.title} tone="warning">
+      <p>{text.notYet(hospitalsOf(network, missing))}</p>
+      <Button to="/account/recovery">{text.see}</Button>
+    </Card>
+  )
+}

@@ -1,0 +1,71 @@
+/** The requests that wait for officers, and the help for a patient who has lost her phone. */
+export const text = {
+  title: 'Approvals',
+  lead: 'Approve only if you have seen the person’s proof of identity, or have called them on a number that was on file before.',
+  none: 'No request waits for approval',
+  notOpened: 'When the person has opened the link, their request appears here.',
+  recoveryOf: (name: string): string => `${name} asks to get back in`,
+  born: 'Date of birth',
+  numbers: 'Record numbers',
+  asked: 'Asked',
+  sentBy: 'Sent by',
+  sentHint:
+    'It was matched by name and date of birth. Call your own patient to be sure that it is theirs.',
+  stolenThere:
+    'The other hospital has locked the account there. If the phone was stolen, lock it here too, at the patient desk.',
+  code: 'The code has not been checked yet.',
+  checked: 'The code was checked. Nobody has approved yet.',
+  collecting: (given: number, needed: number, who: string): string =>
+    `${given} of ${needed} ${who} have approved.`,
+  officers: 'officers',
+  contacts: 'contacts',
+  waiting: (when: string): string =>
+    `Approved. Unless it is vetoed, it takes effect by itself: ${when}.`,
+  completed: 'Completed.',
+  stopped:
+    'Vetoed by a contact or from the patient’s account. If the phone was stolen, open the patient at the patient desk.',
+  declined: 'Declined or replaced.',
+  expired: 'Not approved in time. Make a new invitation.',
+  ended: 'Ended in the last 7 days',
+  youApproved: 'You have approved. Another officer must approve too, under Approvals.',
+  approve: 'Approve',
+  confirm: 'Confirm the code',
+  decline: 'Decline',
+  declineAsk: 'Decline this request?',
+  declineLead: 'The person will need a new invitation.',
+  yesDecline: 'Yes, decline',
+  refused: (reason: string): string => `That did not work: ${reason}.`,
+  mayNot:
+    'The code is right, but you may not approve this request. Another officer or the patient’s contacts must do so.',
+  barred:
+    'The code is right, but officers cannot approve now, because of a veto or the patient’s choice. The patient’s contacts still can.',
+  lost: 'Lost or stolen phone',
+  lostLead: 'A patient who has lost their recovery code too gets back in with a new invitation.',
+  inviteAgain: 'Invite again',
+  inviteAgainOf: (name: string): string => `Invite ${name} again`,
+  officeInvites: 'A clerk or an administrator makes the invitation.',
+  identityChecked: 'I have checked who this person is',
+  identityHint: 'Compare a photo ID with the name and date of birth on file.',
+  checkFirst: 'Check who the person is first.',
+  byOfficers: 'Two officers must then approve.',
+  byEither: 'Two officers or the patient’s contacts must then approve.',
+  byContacts: 'Only the patient’s contacts can approve. That is the patient’s choice.',
+  vetoed: (until: string): string =>
+    `A request was vetoed from this account, so officers cannot approve until ${until}. Contacts still can.`,
+  stolen: 'If somebody else may have the phone, an officer should lock the account first.',
+  lock: 'Lock the account',
+  lockAsk: 'Lock this account?',
+  lockLead:
+    'Nobody can then read with the phone, or under the patient’s consents. Emergency access still works.',
+  yesLock: 'Yes, lock it',
+  isLocked:
+    'The account is locked. It unlocks when a recovery completes whose code was checked at this hospital.',
+  unlock: 'Unlock the account',
+  unlockAsk: 'Unlock this account?',
+  unlockLead:
+    'Every device that holds the account can use it again. Be sure that only the patient has one.',
+  yesUnlock: 'Yes, unlock it',
+  thiefWins:
+    'If a thief vetoes or has replaced the contacts, leave the account locked. Invite the patient to a new account under a new record number, and import their records again. They must state their consents and refusals again.',
+  newAccount: 'Invite to a new account',
+}

@@ -1,0 +1,58 @@
+import type * as en from '../recovery.ts'
+
+export const text: typeof en.text = {
+  title: 'Volver a entrar',
+  lead: 'Puede cerrar esta página y volver desde este dispositivo. Su solicitud sigue su curso.',
+  showCode: 'Muestre este código al personal que le invitó.',
+  needsApproval:
+    'Ahora deben aprobarlo dos responsables de este hospital o sus contactos de emergencia. Léales este código. Si tiene contactos, pídales que abran su portal.',
+  needsContacts:
+    'Aquí solo pueden aprobarlo sus contactos de emergencia. Pídales que abran su portal y léales este código.',
+  approvals: (given, needed) => `Aprobaciones hasta ahora: ${given} de ${needed}.`,
+  unsent:
+    'Aún no se envió. Saldrá cuando el personal compruebe su primer código y este hospital esté disponible.',
+  sent: 'Enviada. Si tiene cuenta allí, sus responsables o sus contactos le llamarán para pedirle este código. Si nadie llama en unos días, pregunte en ese hospital.',
+  waiting: (when) =>
+    `Aprobada. Por su seguridad hay una espera. Su cuenta se abrirá sola: ${when}.`,
+  completed:
+    'Ya tiene acceso otra vez. Su teléfono y su código de recuperación anteriores ya no sirven aquí.',
+  locked: 'Su cuenta sigue bloqueada por un robo. Pida a este hospital que la desbloquee.',
+  stopped:
+    'Esta solicitud se detuvo, por uno de sus contactos o desde su teléfono anterior. Pregunte a sus contactos. Si no fue ninguno, diga ahora al hospital que le robaron el teléfono. Para intentarlo de nuevo necesita otra invitación.',
+  declined:
+    'El hospital canceló esta solicitud. Pida allí otra invitación y lleve un documento de identidad.',
+  expired: 'Esta solicitud no se aprobó a tiempo. Pida otra invitación a este hospital.',
+  lost: 'Este hospital no tiene esta solicitud. Pida allí otra invitación.',
+  haveInvitation: 'Tengo otra invitación',
+  others: '¿Usa otros hospitales?',
+  othersLead:
+    'No necesita ir. Solo los que elija reciben su solicitud, con su nombre y fecha de nacimiento.',
+  send: 'Enviar allí mi solicitud',
+  chooseOne: 'Elija al menos un hospital.',
+  next: 'Qué hacer ahora',
+  getCode: 'Obtener mi nuevo código de recuperación',
+  helped:
+    'Si falta alguien a quien usted ayuda, pídale que le agregue de nuevo. Si actúa por un menor u otra persona, su hospital puede invitarle otra vez.',
+  finish: 'Terminar',
+  notYet: (hospitals) => `Aún no tiene acceso en ${hospitals}. Faltan aquí esos registros.`,
+  see: 'Ver cómo va',
+  afresh: '¿No puede usar la cuenta de este dispositivo?',
+  afreshLead:
+    'Puede empezar de nuevo con esta invitación. Eso quita la cuenta que hay en este dispositivo, así que no lo haga en el de otra persona. Sus registros siguen en sus hospitales.',
+  startAfresh: 'Empezar de nuevo en este dispositivo',
+  someone: 'Alguien a quien usted ayuda',
+  asks: (name) => `¿Perdió ${name} su teléfono?`,
+  asksLead: (hospital) => `Alguien pide pasar su cuenta de ${hospital} a un dispositivo nuevo.`,
+  callFirst:
+    'Primero llame a esa persona o véala, y asegúrese de que es su voz. Quien tenga este código recibirá todos sus registros.',
+  approve: 'Aprobar',
+  approved: 'Usted lo aprobó.',
+  byOfficers:
+    'Los responsables del hospital lo están aprobando. Si la persona no lo pidió, deténgalo.',
+  takesEffect: (when) => `Entra en vigor: ${when}.`,
+  notThem: 'Si la persona no lo pidió, no lo apruebe y avise al hospital.',
+  stop: 'Detener esta solicitud',
+  hasStopped: 'Detuvo la solicitud. Explique el motivo al hospital.',
+  mayNot: 'Usted no puede decidir sobre esta solicitud.',
+  vetoSpent: 'Lleva un mes deteniendo solicitudes y no puede detener esta. Avise al hospital.',
+}

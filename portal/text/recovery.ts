@@ -1,0 +1,58 @@
+/** Getting back into an account after the phone and the recovery code are lost. */
+export const text = {
+  title: 'Getting back in',
+  lead: 'You can close this page and come back on this device. Your request goes on without you.',
+  showCode: 'Show this code to the staff who invited you.',
+  needsApproval:
+    'Two officers of this hospital, or your emergency contacts, must now approve. Read them this code. If you have contacts, ask them to open their portal.',
+  needsContacts:
+    'Only your emergency contacts can approve here. Ask them to open their portal, and read them this code.',
+  approvals: (given: number, needed: number): string => `Approvals so far: ${given} of ${needed}.`,
+  unsent:
+    'Not sent yet. It goes once staff have checked your first code and this hospital can be reached.',
+  sent: 'Sent. If you have an account there, its officers or your contacts will call you for this code. If nobody calls in a few days, ask that hospital.',
+  waiting: (when: string): string =>
+    `Approved. For your safety there is a wait. Your account opens by itself: ${when}.`,
+  completed: 'You are back in. Your old phone and your old recovery code no longer work here.',
+  locked: 'Your account is still locked because of a theft. Ask this hospital to unlock it.',
+  stopped:
+    'This request was stopped, by one of your contacts or from your old phone. Ask your contacts. If it was none of them, tell the hospital now that your phone was stolen. To try again, you need a new invitation.',
+  declined:
+    'The hospital has ended this request. Ask there for a new invitation, and bring proof of who you are.',
+  expired: 'This request was not approved in time. Ask this hospital for a new invitation.',
+  lost: 'This hospital has no such request. Ask there for a new invitation.',
+  haveInvitation: 'I have a new invitation',
+  others: 'Do you use other hospitals?',
+  othersLead:
+    'You need not visit them. Only those that you choose get your request, with your name and date of birth.',
+  send: 'Send my request there',
+  chooseOne: 'Choose at least one hospital.',
+  next: 'What to do now',
+  getCode: 'Get my new recovery code',
+  helped:
+    'If somebody whom you help is missing, ask them to add you again. If you act for a child or another person, their hospital can invite you again.',
+  finish: 'Finish',
+  notYet: (hospitals: string): string =>
+    `You are not back in yet at ${hospitals}. Those records are missing here.`,
+  see: 'See where it stands',
+  afresh: 'Cannot use the account on this device?',
+  afreshLead:
+    'You can start again with this invitation. That removes the account that is on this device, so do not do it on somebody else’s. Your records stay at your hospitals.',
+  startAfresh: 'Start again on this device',
+  someone: 'Someone you help',
+  asks: (name: string): string => `Has ${name} lost their phone?`,
+  asksLead: (hospital: string): string =>
+    `Somebody asks to move their account at ${hospital} to a new device.`,
+  callFirst:
+    'Call them first, or meet them, and be sure of their voice. Whoever has this code gets all their records.',
+  approve: 'Approve',
+  approved: 'You have approved.',
+  byOfficers:
+    'The hospital’s officers are approving it. If the person did not ask for this, stop it.',
+  takesEffect: (when: string): string => `It takes effect: ${when}.`,
+  notThem: 'If the person did not ask for this, do not approve, and tell the hospital.',
+  stop: 'Stop this request',
+  hasStopped: 'You have stopped the request. Tell the hospital why.',
+  mayNot: 'You cannot decide on this request.',
+  vetoSpent: 'You have stopped requests for a month, and cannot stop this one. Tell the hospital.',
+}
