@@ -12,6 +12,8 @@ export const POLICY_PROTOCOL = 2
 
 /** The first protocol in which no single key or stale role opens or destroys a chart. */
 export const AUTHORITY_PROTOCOL = 3
+/** The governance key can pass the consents of a suspended member of staff to a linked account. */
+export const REPLACEMENT_PROTOCOL = 5
 
 /** The first protocol in which a chart has an index and volumes, and so no practical size limit. */
 export const VOLUMES_PROTOCOL = 3

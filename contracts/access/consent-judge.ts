@@ -31,7 +31,7 @@ import { namesPerson } from '../guardians/oversight.ts'
 import { keyChanges } from '../guardians/tables.ts'
 import { accounts, certifiedValue } from '../identity/accounts.ts'
 import { storedMergeRow } from '../identity/merges/tables.ts'
-import { lendersIn, personRowOf } from '../identity/persons.ts'
+import { lendersTo } from '../identity/persons.ts'
 import { authorLimit, isAuthorInDoubt } from './authors.ts'
 import { byPreference, entryMatcher } from './entry-matcher.ts'
 import { withKeptLimits } from './kept-limits.ts'
@@ -166,7 +166,7 @@ function grantsJudge(
   if (use.scope !== 'all' || use.localPurpose !== null || use.isAnonymous) return undefined
   const { reader, timeMs, charge } = sources
   const { member } = reader.get(accounts, use.requester)!
-  const lenders = lendersIn(reader, personRowOf(sources, use.requester))
+  const lenders = lendersTo(sources, use.requester)
   const grants = liveConsents(reader, use.subject, use.requester, member, lenders)
     .filter(({ id, terms }) => coversUse(terms, { ...use, timeMs }) && mayRestOn(id))
     .sort(byPreference)

@@ -2,7 +2,7 @@
 import { bytesToText } from '../../primitives/bytes.ts'
 import type { OtherAccount, RuleUse } from '../../primitives/calls/directive-matcher.ts'
 import type { Directive } from '../../primitives/calls/directives.ts'
-import { lacksSignIn, lendersIn, personRowOf } from '../identity/persons.ts'
+import { lacksSignIn, lendersTo, personRowOf } from '../identity/persons.ts'
 import type { PersonSources } from '../identity/persons.ts'
 import { actorFacts } from './directives.ts'
 
@@ -22,7 +22,7 @@ export function personFacts(
   const row = personRowOf(sources, account)
   const isUnmatched = row.signIn === 'unmatched'
   if (row.links.length === 0 && !isUnmatched) return own
-  const lenders = lendersIn(reader, row)
+  const lenders = lendersTo(sources, account, row)
   const linked = row.links.map((link): OtherAccount => ({
     ...actorFacts(reader, link.account, timeMs),
     lends: lenders.includes(link.account),

@@ -1,7 +1,8 @@
 /** Tells which accounts belong to one member of staff. Protocols before 3 have no links. */
 import { linkedIn, NO_LINKS, PERSON_KINDS, personRow } from '../../primitives/calls/persons.ts'
 import type { PersonRow } from '../../primitives/calls/persons.ts'
-import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
+import { u64 } from '../../primitives/codec.ts'
+import { AUTHORITY_PROTOCOL, REPLACEMENT_PROTOCOL } from '../../primitives/protocol.ts'
 import { defineTable, idPart } from '../runtime/table.ts'
 import type { Reader } from '../runtime/table.ts'
 import { accounts } from './accounts.ts'
@@ -13,6 +14,15 @@ export const persons = defineTable({
   number: 16,
   key: [idPart],
   value: personRow,
+})
+
+/** account ‖ suspended account → the height at which the governance key approved their link. */
+export const replacements = defineTable({
+  contract: 'identity',
+  name: 'replacements',
+  number: 60,
+  key: [idPart, idPart],
+  value: u64,
 })
 
 export interface PersonSources {
@@ -33,13 +43,23 @@ export const accountsOfPerson = (sources: PersonSources, account: Uint8Array): U
   ...personRowOf(sources, account).links.map((link) => link.account),
 ]
 
-/** The linked accounts whose consents hold for the row's own. A suspended account lends none. */
-export const lendersIn = (reader: Reader, { links }: PersonRow): Uint8Array[] =>
-  links
-    .filter(
-      ({ account, state }) => state === 'confirmed' && !reader.get(accounts, account)!.suspended,
-    )
+/**
+ * The linked accounts whose consents hold for `borrower`. A suspended account
+ * lends only to its replacement, because a thief may have confirmed its other links.
+ */
+export function lendersTo(
+  sources: PersonSources,
+  borrower: Uint8Array,
+  { links }: PersonRow = personRowOf(sources, borrower),
+): Uint8Array[] {
+  const { reader, protocol } = sources
+  const isReplaced = (lender: Uint8Array): boolean =>
+    protocol >= REPLACEMENT_PROTOCOL && reader.get(replacements, borrower, lender) !== undefined
+  return links
+    .filter(({ state }) => state === 'confirmed')
     .map(({ account }) => account)
+    .filter((lender) => !reader.get(accounts, lender)!.suspended || isReplaced(lender))
+}
 
 /** Whether the account is of a person at `member` who has no known sign-in, and so could own a new one. */
 export function lacksSignIn(sources: PersonSources, account: Uint8Array, member: number): boolean {

@@ -8,6 +8,8 @@ import { guardians } from '../guardians/contract.ts'
 import { takeOver } from '../guardians/joining.ts'
 import { call, defineContract } from '../runtime/contract.ts'
 import { spareMerged } from './merges/calls.ts'
+import { replacements } from './persons.ts'
+import { recordingReplacement } from './replacement.ts'
 import { identityV4 } from './version-4.ts'
 
 const earlierClaim = identityV4.calls['claim']!
@@ -21,10 +23,13 @@ const claim = call<CallArgs<'identity', 'claim'>, unknown>({
   },
 })
 
+const link = recordingReplacement(identityV4.calls['link']!)
+
 export const identityV5 = defineContract({
   ...identityV4,
   version: 5,
-  calls: { ...identityV4.calls, claim, spareMerged },
+  calls: { ...identityV4.calls, claim, link, spareMerged },
   indexRows: (event, reader) =>
     (event.name === 'ended' ? guardians : identityV4).indexRows!(event, reader),
+  proofRights: [...identityV4.proofRights!, { table: replacements, allows: 'anyAccount' }],
 })

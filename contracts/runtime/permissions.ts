@@ -1,6 +1,6 @@
 /** The tables that `policyJudge` reads. */
 export const POLICY_READS = {
-  'membership.members': 'read', 'identity.accounts': 'read', 'identity.attributes': 'read', 'identity.persons': 'read', 'identity.withdrawn': 'read', 'policy.current': 'read', 'policy.certified': 'read', 'credentials.requests': 'read',
+  'membership.members': 'read', 'identity.accounts': 'read', 'identity.attributes': 'read', 'identity.persons': 'read', 'identity.replacements': 'read', 'identity.withdrawn': 'read', 'policy.current': 'read', 'policy.certified': 'read', 'credentials.requests': 'read',
 } as const
 
 /** The tables that `inheritedRefusals` reads. */
@@ -37,12 +37,12 @@ export const PERMISSIONS = {
     'emergency.answers': 'write',
     'identity.interventions': 'write', 'identity.groups': 'write', 'charts.auditors': 'write',
     'identity.readBackApprovals': 'write', 'identity.readBackUpgrades': 'write',
-    'identity.persons': 'write', 'identity.withdrawn': 'write', 'identity.resumptions': 'write', 'identity.newClientKeys': 'write',
+    'identity.persons': 'write', 'identity.replacements': 'write', 'identity.withdrawn': 'write', 'identity.resumptions': 'write', 'identity.newClientKeys': 'write',
   },
   consent: {
     'emergency.answers': 'write',
     ...MERGE_READS,
-    'identity.persons': 'read', 'consent.keptLimits': 'write',
+    'identity.persons': 'read', 'identity.replacements': 'read', 'consent.keptLimits': 'write',
     'consent.carried': 'write', 'consent.origins': 'write', 'charts.successors': 'read',
     'membership.members': 'read', 'identity.accounts': 'read', 'identity.sequences': 'write',
     'consent.consents': 'write', 'consent.earlier': 'write', 'consent.pairs': 'write', 'consent.tombstones': 'write', 'consent.counts': 'write', 'consent.lists': 'write',
@@ -98,7 +98,7 @@ export const PERMISSIONS = {
     'identity.withdrawn': 'read', 'emergency.answers': 'write', 'emergency.proxyAnswers': 'write',
     ...MERGE_READS, 'identity.merges': 'write', 'identity.mergeHistory': 'write',
     'consent.directives': 'read', 'consent.liveDirectives': 'read', 'guardians.keyChanges': 'write', 'guardians.approvalHeights': 'write',
-    'identity.persons': 'read',
+    'identity.persons': 'read', 'identity.replacements': 'read',
     'identity.keyHandovers': 'write',
     'membership.members': 'read', 'identity.attributes': 'read', 'charts.successors': 'read', 'charts.recoveryDelay': 'read',
     'identity.accounts': 'write', 'identity.sequences': 'write', 'guardians.families': 'write', 'guardians.petitions': 'write',

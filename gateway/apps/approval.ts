@@ -4,7 +4,7 @@ import { isChartClosed } from '../../contracts/charts/read.ts'
 import { heads } from '../../contracts/charts/tables.ts'
 import { directives } from '../../contracts/consent/directives.ts'
 import { accounts, certifiedValue } from '../../contracts/identity/accounts.ts'
-import { lendersIn, personRowOf } from '../../contracts/identity/persons.ts'
+import { lendersTo, personRowOf } from '../../contracts/identity/persons.ts'
 import { resumptionsOf } from '../../contracts/identity/resumptions.ts'
 import { policyJudge, type PolicySources } from '../../contracts/policy/judge.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
@@ -98,7 +98,7 @@ function standsIn(sources: Sources, approval: Approval): boolean {
   const { member } = reader.get(accounts, own)!
   const roles = [own, linked].map((id) => certifiedValue(reader, id, 'role', member, timeMs))
   return (
-    lendersIn(reader, its).some((each) => equalBytes(each, own)) &&
+    lendersTo(sources, linked, its).some((each) => equalBytes(each, own)) &&
     hers.links.every(({ account }) => refusing.has(toHex(account))) &&
     roles.every((role) => role === ROLES[approval.reader.profile.role!]) &&
     isWithinPolicyOf(sources, own, linked)

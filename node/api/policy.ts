@@ -3,7 +3,7 @@ import { decideUse, isAuthority, type UseSources } from '../../contracts/access/
 import { liveConsents } from '../../contracts/consent/basis.ts'
 import { liveDirectives } from '../../contracts/consent/directives.ts'
 import { accounts } from '../../contracts/identity/accounts.ts'
-import { accountsOfPerson, lendersIn, personRowOf } from '../../contracts/identity/persons.ts'
+import { accountsOfPerson, lendersTo } from '../../contracts/identity/persons.ts'
 import { readRoster } from '../../contracts/membership/members.ts'
 import { compile } from '../../contracts/policy/compiled.ts'
 import { policyInForce } from '../../contracts/policy/in-force.ts'
@@ -117,7 +117,7 @@ function consentsNaming(sources: UseSources, reading: Reading): Uint8Array[] {
   const { reader } = sources
   const { subject, requester, purpose } = reading
   const { member } = reader.get(accounts, requester)!
-  const lenders = lendersIn(reader, personRowOf(sources, requester))
+  const lenders = lendersTo(sources, requester)
   const grants = liveConsents(reader, subject, requester, member, lenders)
   return [
     ...grants.filter(({ terms }) => terms.purposes.includes(purpose)),

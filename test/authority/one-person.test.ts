@@ -9,8 +9,7 @@ import { signerOf, tagOf } from '../helpers/contract-world.ts'
 
 const ALL = ['a']
 
-function scene() {
-  const world = new ConsentWorld()
+function scene(world = new ConsentWorld()) {
   world.store(ALL)
   const employer = world.institution(2)
   const send = (call, args, by = employer) => world.call(by, 'identity', call, args).code
@@ -184,4 +183,25 @@ t.test('an institution links only its own staff, up to eight accounts', async (t
   t.equal(unlink(wallet), 'LINK_NOT_FOUND')
   for (let i = 0; i < 7; i++) t.equal(link(wallet, world.enroll(2, 'clinician', `n${i}`)), 'OK')
   t.equal(link(gateway, wallet), 'LINKS_TOO_MANY')
+})
+
+t.test("only the governance key passes on a suspended account's consents", async (t) => {
+  for (const protocol of [4, 5]) {
+    const { world, wallet: lost, gateway: fresh, ...s } = scene(new ConsentWorld({ v: protocol }))
+    const thief = world.staff('thief')
+    world.grant({ grantee: { kind: 'account', value: lost.account } })
+    s.link(lost, thief)
+    s.confirm(lost, thief)
+    s.send('suspend', { account: lost.account })
+    for (const each of [fresh, thief]) {
+      t.equal(s.link(each, lost), 'OK')
+      t.equal(world.reads(each), 'deny')
+    }
+    t.equal(s.link(fresh, lost, s.approve('link', [fresh, lost])), 'OK')
+    t.same(world.reads(fresh), protocol === 5 ? ALL : 'deny', `protocol ${protocol}`)
+    t.equal(world.reads(thief), 'deny')
+    s.unlink(fresh)
+    s.link(fresh, lost)
+    t.equal(world.reads(fresh), 'deny', 'unlinking ends it')
+  }
 })
