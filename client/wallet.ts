@@ -27,7 +27,7 @@ export interface Relation {
   readonly accountChecked?: true
   /** Opens the tags of this relation. Random, shared with the custodian only; undefined once erased, and after a restore from a backup. */
   readonly tagKey?: Uint8Array
-  /** These keys replace those of an existing account, by a recovery or a hand-over. */
+  /** These keys replace those of an existing account, by a recovery or a hand-over. The portal sets it for every patient's own account. */
   readonly recovered?: true
   /** The account was made only to act for other people, and has no chart. */
   readonly acting?: true

@@ -5,7 +5,7 @@ import { concatBytes, maybeFromHex, toHex, utf8Bytes } from '../primitives/bytes
 import { errorCode, SteleError } from '../primitives/error.ts'
 import { argon2id } from './argon2.ts'
 import type { KeystoreErrorCode } from './errors.ts'
-import { associatedData, parseKeystore } from './format.ts'
+import { associatedData, KEYSTORE_COST, parseKeystore } from './format.ts'
 import type { KdfParameters, PublicData } from './format.ts'
 import { keepAccess } from '../host/durable-file.ts'
 import { decodeText } from '../host/text.ts'
@@ -16,8 +16,7 @@ const TAG_BYTES = 16
 /** Room for a wallet that knows as many meanings as a relation may have (`WALLET_LIMITS`), at 300 bytes each; they stand in hex. */
 const FILE_BYTES_MAX = 64 * 1024 * 1024
 
-/** Cost of one guess (RFC 9106): 64 MiB, three passes, a quarter of a second. */
-export const KEYSTORE_COST: KdfParameters = { memoryKiB: 64 * 1024, passes: 3, parallelism: 1 }
+export { KEYSTORE_COST }
 /** For tests and throw-away development networks only: one guess takes a millisecond. */
 export const KEYSTORE_TEST_COST: KdfParameters = { memoryKiB: 64, passes: 1, parallelism: 1 }
 

@@ -83,7 +83,7 @@ async function withdrawAll(client: Client, member: number, account: Uint8Array):
   ])
 }
 
-async function leaveAuditors(
+export async function leaveAuditors(
   client: Client,
   member: number,
   accounts: readonly Uint8Array[],

@@ -9,6 +9,9 @@ export interface KdfParameters {
   readonly parallelism: number
 }
 
+/** Cost of one guess (RFC 9106): 64 MiB, three passes, a quarter of a second. */
+export const KEYSTORE_COST: KdfParameters = { memoryKiB: 64 * 1024, passes: 3, parallelism: 1 }
+
 /** Readable part of a keystore: names to texts, such as a public key in hex. */
 export type PublicData = Readonly<Record<string, string>>
 

@@ -35,6 +35,8 @@ export type Invitee =
       readonly licensed?: boolean
       /** In hex: the person's sign-in at the gateway. The new account is linked to it. */
       readonly sameAs?: string
+      /** In hex: the account whose keys the person has lost. It is suspended at once, and linked later. */
+      readonly replaces?: string
     }
 
 export interface Invitation {

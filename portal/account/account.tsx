@@ -7,6 +7,7 @@ import { usePortal, useSession } from '../app/session.ts'
 import { MailCard } from '../mail/cards.tsx'
 import { text } from '../text/account-screens.ts'
 import { text as common } from '../text/common.ts'
+import { text as fileText } from '../text/wallet-file.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { Dialog } from '../ui/dialog.tsx'
@@ -117,6 +118,12 @@ function Own({ vault }: { readonly vault: Vault }): JSX.Element {
             icon="print"
             title={isCodeNew ? text.keepCode : text.newCode}
             detail={text.newCodeHint}
+          />
+          <Row
+            to="/account/file"
+            icon="download"
+            title={fileText.save}
+            detail={fileText.saveLead}
           />
           <Row
             icon="trash"

@@ -16,7 +16,9 @@ export function LinkedAccounts({ staff }: { readonly staff: OwnAccount }): JSX.E
   const { id } = staff.account
   const person = useLoad((signal) => getLinkedAccounts(client, id, { signal }), [client])
   const change = useChange()
-  const others = (person.value ?? []).filter(({ account }) => toHex(account) !== toHex(id))
+  const others = (person.value ?? []).filter(
+    ({ account, suspended }) => !suspended && toHex(account) !== toHex(id),
+  )
   if (person.error !== undefined) return <Problem error={person.error} onRetry={person.reload} />
   if (others.length === 0) return null
   return (

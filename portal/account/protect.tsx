@@ -4,13 +4,10 @@ import { useState } from 'preact/hooks'
 import { text } from '../text/account-screens.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
-import { Field, Form } from '../ui/form.tsx'
 import { Card, Note } from '../ui/page.tsx'
 import { newPasskey, NoPasskeys } from './passkey.ts'
+import { PassphraseForm } from './passphrase-form.tsx'
 import type { AddLock } from './vault.ts'
-
-const PASSPHRASE_MIN = 12
-const DISTINCT_MIN = 5
 
 export function Protect({
   onLock,
@@ -19,9 +16,6 @@ export function Protect({
 }): JSX.Element {
   const [isByPassphrase, setByPassphrase] = useState(false)
   const [noPasskeys, setNoPasskeys] = useState<string>()
-  const [passphrase, setPassphrase] = useState('')
-  const [again, setAgain] = useState('')
-  const [isTried, setTried] = useState(false)
   const saving = useChange()
   const busy = saving.isPending
 
@@ -35,15 +29,10 @@ export function Protect({
         setByPassphrase(true)
       }
     })
-  const isWeak = [...passphrase].length < PASSPHRASE_MIN || new Set(passphrase).size < DISTINCT_MIN
-  async function byPassphrase(): Promise<void> {
-    setTried(true)
-    if (isWeak || again !== passphrase) return
-    await saving.run(async () =>
+  const byPassphrase = (passphrase: string): Promise<boolean> =>
+    saving.run(async () =>
       onLock(await (await import('./passphrase.ts')).newPassphrase(passphrase)),
     )
-  }
-  const password = { type: 'password', autocomplete: 'new-password', required: true } as const
   const choose = (value: boolean) => (): void => {
     saving.reset()
     setByPassphrase(value)
@@ -55,26 +44,7 @@ export function Protect({
         {noPasskeys && <Note>{noPasskeys}</Note>}
       </div>
       {isByPassphrase ? (
-        <Form onSubmit={byPassphrase}>
-          <Field
-            {...password}
-            label={text.newPassphrase}
-            hint={text.passphraseHint(PASSPHRASE_MIN)}
-            error={isTried && isWeak ? text.passphraseWeak(PASSPHRASE_MIN) : undefined}
-            value={passphrase}
-            onInput={setPassphrase}
-          />
-          <Field
-            {...password}
-            label={text.passphraseAgain}
-            error={isTried && again !== passphrase ? text.passphraseDiffers : undefined}
-            value={again}
-            onInput={setAgain}
-          />
-          <Button kind="primary" submit busy={busy}>
-            {text.savePassphrase}
-          </Button>
-        </Form>
+        <PassphraseForm action={text.savePassphrase} busy={busy} onChosen={byPassphrase} />
       ) : (
         <Button kind="primary" icon="key" busy={busy} onClick={byPasskey}>
           {text.byPasskey}

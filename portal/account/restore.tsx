@@ -1,4 +1,4 @@
-/** Puts a wallet on this device from a copy, after a recovery code or a device link opened it. */
+/** Puts a wallet on this device from a recovery code, a device link or a wallet file. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import type { WalletCopy } from 'stele/portal'
@@ -13,12 +13,18 @@ import { Protect } from './protect.tsx'
 import { useLocks } from './unlock.tsx'
 import { Vault, type AddLock } from './vault.ts'
 
-export function Restore({ copy }: { readonly copy: WalletCopy }): JSX.Element {
+export function Restore({
+  copy,
+  isCodeNew = false,
+}: {
+  readonly copy: WalletCopy
+  readonly isCodeNew?: boolean
+}): JSX.Element {
   const stored = useLocks()
   const [mayReplace, setReplace] = useState(false)
   const [vault, setVault] = useState<Vault>()
   const create = async (lock: AddLock): Promise<void> =>
-    setVault(await Vault.create({ ...copy, joinings: [], isCodeNew: false }, lock, mayReplace))
+    setVault(await Vault.create({ ...copy, joinings: [], isCodeNew }, lock, mayReplace))
   if (vault !== undefined) return <Finish vault={vault} />
   return (
     <>
@@ -48,7 +54,9 @@ function Finish({ vault }: { readonly vault: Vault }): JSX.Element {
   const portal = usePortal()
   const finished = useLoad(async () => {
     const hospitals = await refresh(portal, vault)
-    navigate(hospitals.some(({ error }) => error) ? '/account' : '/', { replace: true })
+    const hasProblem = hospitals.some(({ error, state }) => error || state === 'shutOut')
+    const next = vault.keyring.isCodeNew ? '/account/code' : '/'
+    navigate(hasProblem ? '/account' : next, { replace: true })
   }, [vault])
   return (
     <Loaded load={finished} label={text.settingUp}>

@@ -10,6 +10,7 @@ const hasVault: Route['isFor'] = ({ sample }) => sample === undefined
 
 export const routes: readonly Route[] = [
   { path: '/join', load: () => import('./join.tsx') },
+  { path: '/wallet-file', load: () => import('./open-file.tsx') },
   { path: '/device', load: () => import('./new-device.tsx') },
   { path: '/recover', load: () => import('./recover.tsx') },
   {
@@ -26,6 +27,7 @@ export const routes: readonly Route[] = [
   },
   { path: '/account/device', isFor: hasVault, load: () => import('./add-device.tsx') },
   { path: '/account/shut-out', isFor: hasVault, load: () => import('./shut-out.tsx') },
+  { path: '/account/file', isFor: hasVault, load: () => import('./save-file.tsx') },
   { path: '/account/lock', isFor: hasVault, load: () => import('./change-lock.tsx') },
   { path: '/account/code', isFor: hasVault, load: () => import('./recovery-code.tsx') },
 ]

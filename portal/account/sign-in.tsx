@@ -42,6 +42,10 @@ export function SignIn(): JSX.Element {
           )
         }
       </Loaded>
+      <p class="muted">{text.staffLost}</p>
+      <Button kind="quiet" to="/wallet-file">
+        {text.haveFile}
+      </Button>
     </Page>
   )
 }

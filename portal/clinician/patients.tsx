@@ -13,6 +13,7 @@ import { List, Row } from '../ui/list.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Card, Note, Page } from '../ui/page.tsx'
 import { Empty } from '../ui/states.tsx'
+import { EarlierAccount } from './earlier-account.tsx'
 import { choosePatient } from './open-chart.ts'
 import { bornWords, placesOf } from './target.ts'
 import { isClinician } from './roles.ts'
@@ -31,6 +32,7 @@ export default function Patients(): JSX.Element {
   }, [list.value])
   return (
     <Page title={text.patients} lead={text.patientsLead}>
+      <EarlierAccount />
       {session.purposes?.length === 0 && <Note tone="warning">{text.notAllowed}</Note>}
       <Loaded load={list}>
         {({ patients, unreadable }) => (

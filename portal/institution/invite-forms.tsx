@@ -18,6 +18,12 @@ interface Props {
   readonly onMade: (invitation: NewInvitation) => void
 }
 
+/** By the kind of an account that has no certified role. */
+const DEFAULT_ROLES: Readonly<Record<string, Role>> = {
+  auditor: 'privacy-officer',
+  researcher: 'researcher',
+}
+
 const optionsOf = <T extends string>(attribute: 'role' | 'specialty'): Option<T>[] =>
   Object.keys(attributeValues(attribute)!)
     .sort()
@@ -26,6 +32,7 @@ const optionsOf = <T extends string>(attribute: 'role' | 'specialty'): Option<T>
 function InviteForm(
   props: Props & {
     readonly title: string
+    readonly action?: string
     readonly invitee: Invitee
     readonly children: ComponentChildren
   },
@@ -42,7 +49,7 @@ function InviteForm(
         <Form onSubmit={submit}>
           {props.children}
           <Button kind="primary" submit busy={change.isPending}>
-            {text.create}
+            {props.action ?? text.create}
           </Button>
           <ChangeStatus change={change} />
         </Form>
@@ -89,26 +96,40 @@ export function PatientForm({
   )
 }
 
-/** `same` is an account that the person has already. The new one is linked to it. */
+/** `same` is an account that the person has already. The new one is linked to it, or replaces it. */
 export function StaffForm({
   same,
+  isLost = false,
   ...props
-}: Props & { readonly same?: StaffMember }): JSX.Element {
+}: Props & { readonly same?: StaffMember; readonly isLost?: boolean }): JSX.Element {
   const [name, setName] = useState(same?.name ?? '')
-  const [role, setRole] = useState((same?.role?.value ?? 'physician') as Role)
-  const [specialty, setSpecialty] = useState<Specialty>()
-  const [licensed, setLicensed] = useState(false)
+  const [role, setRole] = useState(
+    (same?.role?.value ?? DEFAULT_ROLES[same?.kind ?? ''] ?? 'physician') as Role,
+  )
+  const [specialty, setSpecialty] = useState(same?.specialty?.value as Specialty | undefined)
+  const [licensed, setLicensed] = useState(
+    isLost && same?.licence?.value === 'active' && same.licence.untilMs > Date.now(),
+  )
   const invitee: Invitee = {
     kind: 'staff',
     name: name.trim(),
     role,
     licensed,
     ...(specialty && { specialty }),
-    ...(same && { sameAs: same.account }),
+    ...(same && (isLost ? { replaces: same.account } : { sameAs: same.account })),
   }
   return (
-    <InviteForm {...props} title={text.colleague} invitee={invitee}>
-      <Note>{same ? text.willLink : text.hasSignIn}</Note>
+    <InviteForm
+      {...props}
+      title={isLost ? text.replace : text.colleague}
+      action={isLost ? text.shutAndInvite : text.create}
+      invitee={invitee}
+    >
+      {isLost ? (
+        <Note tone="warning">{text.willReplace}</Note>
+      ) : (
+        <Note>{same ? text.willLink : text.hasSignIn}</Note>
+      )}
       <Field label={text.name} value={name} onInput={setName} required />
       <Select<Role> label={text.role} options={optionsOf('role')} value={role} onChange={setRole} />
       <RoleNote role={role} />

@@ -1,8 +1,8 @@
-/** One person's accounts: links them, and records that the person has left. */
+/** One person's accounts: links or replaces them, and records that the person has left. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { linkStaff, markOnlyStaffAccount, recordStaffDeparture, unlinkStaff } from 'stele/portal'
-import { PERSON_KINDS, type StaffMember } from 'stele/portal'
+import { getStaffPerson, PERSON_KINDS, type StaffMember } from 'stele/portal'
 import { text as common } from '../text/common.ts'
 import { text as proposals } from '../text/proposals.ts'
 import { text } from '../text/staff.ts'
@@ -24,21 +24,48 @@ const MATCHES_MAX = 8
 const describe = ({ account, signIn }: StaffMember): string =>
   text.accountOf(text.waysIn[signIn], account.slice(0, 8))
 
+/** The person's shut accounts whose consents do not hold for the working account `heir`. */
+export function findNotPassedOn(heir: StaffMember, own: readonly StaffMember[]): string[] {
+  if (heir.suspended) return []
+  const shut = own.filter(({ suspended, left }) => suspended && !left).map(({ account }) => account)
+  return shut.filter((account) => !heir.usesConsentsOf.includes(account))
+}
+
 export function StaffAccounts(props: {
   readonly person: StaffMember
   readonly own: readonly StaffMember[]
   readonly isSelf: boolean
   readonly onChoose: (person: StaffMember) => void
   readonly onInvite: () => void
+  readonly onLost: () => void
   readonly onChanged: () => void
 }): JSX.Element {
   const { person, own, isSelf } = props
   const { account } = person
   const { client, at } = useStaff()
-  const [asking, setAsking] = useState<'link' | 'unlink' | 'left'>()
+  const [asking, setAsking] = useState<'link' | 'unlink' | 'left' | 'passOn'>()
   const change = useChange()
   const isLinked = person.accounts.length > 1
-  const sharesAll = own.every((each) => each.usesConsentsOf.length === person.accounts.length - 1)
+  const working = own.filter(({ suspended }) => !suspended)
+  const sharesAll = working.every((each) =>
+    working.every((other) => other === each || each.usesConsentsOf.includes(other.account)),
+  )
+  const hasOtherKeys = working.some((each) => each.signIn === 'none' && each.kind === person.kind)
+  const isReplaceable =
+    person.signIn === 'none' && !person.left && !(person.suspended && hasOtherKeys)
+  const waiting = findNotPassedOn(person, own)
+  async function passOn(governanceKey: Key): Promise<void> {
+    if (governanceKey === undefined) throw new UserError(text.keyNeeded)
+    for (const other of waiting) await linkStaff(client, at, { account, other, governanceKey })
+    const after = await getStaffPerson(client, at, account)
+    if (
+      findNotPassedOn(
+        after.find((each) => each.account === account)!,
+        after,
+      ).length > 0
+    )
+      throw new UserError(text.needsUpgrade)
+  }
   const run = (work: () => Promise<unknown>): Promise<boolean> =>
     change.run(async () => {
       await work().catch(explainWith(text.refused))
@@ -54,6 +81,7 @@ export function StaffAccounts(props: {
     <Card title={text.accounts} lead={text.accountsLead}>
       {person.signIn === 'unmatched' && <Note tone="warning">{text.unmatchedHint}</Note>}
       {!sharesAll && <Note>{text.notShared}</Note>}
+      {waiting.length > 0 && <Note tone="warning">{text.notPassedOn}</Note>}
       <List>
         {own.map((each) => (
           <Row
@@ -67,6 +95,12 @@ export function StaffAccounts(props: {
       </List>
       {!isSelf && (
         <div class="actions">
+          {waiting.length > 0 && (
+            <Button kind="primary" onClick={ask('passOn')}>
+              {text.passOn}
+            </Button>
+          )}
+          {isReplaceable && <Button onClick={props.onLost}>{text.lost}</Button>}
           <Button onClick={ask('link')}>{text.link}</Button>
           {person.signIn === 'unmatched' && (
             <Button
@@ -87,6 +121,15 @@ export function StaffAccounts(props: {
       )}
       {asking === undefined && <ChangeStatus change={change}>{text.saved}</ChangeStatus>}
       {asking === 'link' && <Link {...dialog} person={person} />}
+      {asking === 'passOn' && (
+        <WithKey
+          {...dialog}
+          title={text.passOn}
+          keyLabel={text.passOnKey}
+          keyHint={text.passOnHint}
+          send={passOn}
+        />
+      )}
       {asking === 'unlink' && (
         <WithKey
           {...dialog}
@@ -168,6 +211,7 @@ function Link(props: Asking & { readonly person: StaffMember }): JSX.Element {
 function WithKey(
   props: Asking & {
     readonly title: string
+    readonly keyLabel?: string
     readonly keyHint: string
     readonly send: (key: Key) => Promise<void>
     readonly children?: JSX.Element[]
@@ -181,7 +225,11 @@ function WithKey(
     <Dialog title={props.title} onClose={onClose}>
       <Form onSubmit={() => props.run(send)}>
         {props.children}
-        <FileField label={text.keyFile} hint={props.keyHint} onChange={([one]) => setFile(one)} />
+        <FileField
+          label={props.keyLabel ?? text.keyFile}
+          hint={props.keyHint}
+          onChange={([one]) => setFile(one)}
+        />
         {file && (
           <Field
             type="password"

@@ -14,7 +14,7 @@ import { Badge, Card, Page } from '../ui/page.tsx'
 import { Empty, Problem } from '../ui/states.tsx'
 import { InvitationLink } from './invitation-link.tsx'
 import { StaffForm } from './invite-forms.tsx'
-import { isPerson, StaffAccounts } from './staff-accounts.tsx'
+import { findNotPassedOn, isPerson, StaffAccounts } from './staff-accounts.tsx'
 import { StaffPerson } from './staff-person.tsx'
 import { Found } from './staff-search.tsx'
 import { useStaff } from './use-staff.ts'
@@ -31,24 +31,33 @@ function summaryOf({ kind, role, specialty, licence }: StaffMember): string {
   return parts.filter(Boolean).join(' · ') || text.nothing
 }
 
-/** One item for each person: the account that gives the name, and all their accounts. */
+const mainAccount = (own: readonly StaffMember[]): StaffMember | undefined =>
+  own.find(({ suspended }) => !suspended) ??
+  own.findLast(({ signIn }) => signIn === 'none') ??
+  own[0]
+
+/** One item for each person: their first account that works, and all their accounts. */
 function peopleOf(all: readonly StaffMember[]): { person: StaffMember; own: StaffMember[] }[] {
   const byId = new Map(all.map((each) => [each.account, each]))
   return all
     .map((person) => ({ person, own: person.accounts.flatMap((id) => byId.get(id) ?? []) }))
-    .filter(({ person, own }) => own[0] === person)
+    .filter(({ person, own }) => person === mainAccount(own))
 }
 
 function badgeOf(own: readonly StaffMember[], isSelf: boolean): JSX.Element | undefined {
-  const person = own[0]!
+  const person = mainAccount(own)!
   if (own.every(({ left, suspended }) => left && suspended)) return <Badge>{text.left}</Badge>
   if (own.every(({ suspended }) => suspended)) return <Badge tone="danger">{text.suspended}</Badge>
-  if (own.some(({ left, suspended }) => left || suspended))
+  // An account with the person's own keys replaces the ones that are older.
+  const later = person.signIn === 'none' ? own.slice(own.indexOf(person)) : own
+  if (own.some(({ left }) => left) || later.some(({ suspended }) => suspended))
     return <Badge tone="warning">{text.stillActive}</Badge>
+  if (findNotPassedOn(person, own).length > 0)
+    return <Badge tone="warning">{text.needsPassing}</Badge>
   if (person.signIn === 'unmatched') return <Badge tone="warning">{text.unmatched}</Badge>
   if (STAFF_ATTRIBUTES.some((each) => (person[each]?.untilMs ?? Infinity) <= Date.now()))
     return <Badge tone="warning">{text.expired}</Badge>
-  if (own.some(({ renewByMs }) => renewByMs !== undefined))
+  if (later.some(({ renewByMs }) => renewByMs !== undefined))
     return <Badge tone="warning">{text.ending}</Badge>
   return isSelf ? <Badge>{text.you}</Badge> : undefined
 }
@@ -63,16 +72,27 @@ function Chosen(props: {
   const { first, onChoose } = props
   const { client, at } = useStaff()
   const own = useLoad(() => getStaffPerson(client, at, first.account), [client])
-  const [invitation, setInvitation] = useState<NewInvitation | 'form'>()
+  const [invitation, setInvitation] = useState<NewInvitation | 'form' | 'lost'>()
   const person = own.value?.find(({ account }) => account === first.account) ?? first
   const isSelf = props.isSelf(person)
-  const done = (): void => setInvitation(undefined)
-  if (invitation === 'form') return <StaffForm same={person} onBack={done} onMade={setInvitation} />
-  if (invitation !== undefined) return <InvitationLink invitation={invitation} onDone={done} />
   const changed = (): void => {
     own.reload()
     props.onChange()
   }
+  const done = (): void => {
+    setInvitation(undefined)
+    changed()
+  }
+  if (typeof invitation === 'string')
+    return (
+      <StaffForm
+        same={person}
+        isLost={invitation === 'lost'}
+        onBack={done}
+        onMade={setInvitation}
+      />
+    )
+  if (invitation !== undefined) return <InvitationLink invitation={invitation} onDone={done} />
   return (
     <StaffPerson
       person={person}
@@ -88,6 +108,7 @@ function Chosen(props: {
           isSelf={isSelf}
           onChoose={onChoose}
           onInvite={() => setInvitation('form')}
+          onLost={() => setInvitation('lost')}
           onChanged={changed}
         />
       )}

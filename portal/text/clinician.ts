@@ -14,6 +14,8 @@ export const text = {
   unreadable: (n: number): string => `We could not open the name on ${count(n, 'consent')}.`,
   noPatients: 'Nobody shares records with you yet',
   notListed: 'A patient who shares with your whole institution is not listed here.',
+  earlierAccount:
+    'Patients who shared with your earlier account are not listed here. Once your administrator has passed on their consents, use Find a patient.',
   noMatch: 'No patient matches',
   showMore: 'Show more',
 

@@ -23,6 +23,10 @@ export const text = {
   number: 'Record number (optional)',
   numberHint: 'Imported files find the patient by it.',
   willLink: 'The new account is linked to this person’s hospital sign-in.',
+  replace: 'Replace a lost account',
+  willReplace:
+    'First check in person who is asking. The old account is shut at once, on every device. Patients’ refusals hold for the new account. Once the person has joined, come back to their page to pass on the consents that name them.',
+  shutAndInvite: 'Shut the old account and invite',
   hasSignIn:
     'If the person is listed under Staff already, invite them from there, so that they stay one person.',
   role: 'Role',

@@ -14,7 +14,8 @@ export const text = {
   changes: 'What changes',
   otherDevices: 'All your other devices are shut out. You can add the ones you still have again.',
   oldCode: 'You get a new recovery code. The old one stops working.',
-  links: 'Links to your summary that you gave to others stop working.',
+  links:
+    'Links to your summary that you gave to others stop working. So do your wallet files, if you have any.',
   requests: 'If your emergency contacts have an open request, they may have to ask again.',
   stays: 'What stays',
   kept: 'You keep your records, your activity, your sharing and your emergency contacts. You can still act for the same people.',

@@ -50,6 +50,15 @@ export const text = {
   linkKeyHint: 'With it, consents hold for both accounts at once.',
   unlinkKeyHint: 'Without it, the accounts keep sharing their refusals.',
   save: 'Save',
+  lost: 'Lost their device',
+  notPassedOn: 'Consents that name the shut account do not hold for this one yet.',
+  needsPassing: 'Consents not passed on',
+  passOn: 'Pass on the consents',
+  passOnKey: 'Governance key file',
+  passOnHint: 'First check that the person, and nobody else, has the new account.',
+  keyNeeded: 'Choose the governance key file.',
+  needsUpgrade:
+    'The network must vote for its upgrade first. Until then, patients can share again.',
   hasLeft: 'This person has left',
   leftTitle: (name: string): string => `Has ${name} left?`,
   leftEffect:

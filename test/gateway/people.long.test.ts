@@ -244,6 +244,55 @@ t.test('an invitation links the new account, and ends if the person leaves', LON
   await t.rejects(portal.redeemInvitation(at, { token }, newKeys()), { code: 'INVITATION_UNKNOWN' })
 })
 
+async function replace(lost, invitee) {
+  const keys = newKeys()
+  const { token } = await invite(admin, { ...invitee, replaces: lost.id })
+  const account = await portal.redeemInvitation(at, { token }, keys)
+  return { account, id: toHex(account), client: clientOf(account, keys) }
+}
+
+t.test('a lost account is shut, and its restrictions follow to each new one', LONG, async (t) => {
+  const invitee = { name: 'Lena Holm', role: 'physician', licensed: true }
+  const [lost, open, refusing] = await Promise.all([
+    newStaff(invitee.name, 'physician'),
+    newPatient(),
+    newPatient(),
+  ])
+  await Promise.all([open, refusing].map(({ allow }) => allow({ member: MEMBER })))
+  await stele.setDirective(refusing.client, refusalOf(lost))
+  await t.rejects(invite(lost, { ...invitee, replaces: officer.id }), FORBIDDEN)
+  for (const { id } of [admin, open])
+    await t.rejects(invite(admin, { ...invitee, replaces: id }), FORBIDDEN)
+  await t.rejects(invite(admin, { ...invitee, replaces: signIn.id }), { message: /whose keys/ })
+
+  const next = await replace(lost, invitee)
+  await t.rejects(decisionOn(lost, open), { code: /SUSPENDED|UNAUTHENTICATED/ })
+  t.same([await decisionOn(next, open), await decisionOn(next, refusing)], ['permit', 'deny'])
+  await certify(next.account, 'licence', 'lapsed')
+  const last = await replace(next, { ...invitee, licensed: false })
+  const [listed] = await portal.getStaffPerson(admin.client, at, last.id)
+  t.has(listed, { accounts: [lost.id, next.id, last.id], licence: { value: 'lapsed' } })
+
+  const { token } = await invite(admin, { ...invitee, replaces: last.id })
+  await portal.recordStaffDeparture(admin.client, at, { account: last.id })
+  await t.rejects(portal.redeemInvitation(at, { token }, newKeys()), { code: 'INVITATION_UNKNOWN' })
+  await t.rejects(replace(last, invitee), { message: /has left/ })
+})
+
+t.test("a privacy officer's new account takes her place among the auditors", LONG, async (t) => {
+  const lost = await newStaff('Oda Berg', 'privacy-officer', 'auditor')
+  const auditors = async () => (await stele.getAuditors(operator, MEMBER)).map(toHex)
+  const before = await auditors()
+  const next = await replace(lost, { name: 'Oda Berg', role: 'privacy-officer' })
+  t.same(await auditors(), [...before.filter((id) => id !== lost.id), next.id])
+  const accounts = await stele.getLinkedAccounts(operator, next.account)
+  t.same(
+    accounts.map(({ suspended }) => suspended),
+    [true, false],
+  )
+  await portal.recordStaffDeparture(admin.client, at, { account: next.id })
+})
+
 t.test('a privacy officer whose role is withdrawn is no steward of studies', LONG, async (t) => {
   const offers = () => portal.callPortalSigned(officer.client, at, 'study_offers', {})
   await t.resolves(offers())

@@ -23,6 +23,7 @@ import type { GatewayContext } from '../../core/context.ts'
 import { closedAmong } from '../../core/contract-calls.ts'
 import { Refusal } from '../../core/refusal.ts'
 import { enrolmentLocks, withLocks } from '../../core/locks.ts'
+import { carryRestrictions } from '../staff/lost-account.ts'
 
 export type PublicKeys = Readonly<Record<'signKey' | 'sealKey', Uint8Array>>
 
@@ -107,7 +108,7 @@ export async function claimPatient(
 
 export async function enrolStaff(
   institution: Institution,
-  { name, role, specialty, licensed, sameAs }: Extract<Invitee, { kind: 'staff' }>,
+  { name, role, specialty, licensed, sameAs, replaces }: Extract<Invitee, { kind: 'staff' }>,
   keys: PublicKeys,
 ): Promise<Uint8Array> {
   const { client } = institution
@@ -119,6 +120,7 @@ export async function enrolStaff(
   })
   // Before the account gets a role, so that it never reads without the person's refusals.
   if (sameAs !== undefined) await linkAccounts(client, { account, other: fromHex(sameAs) })
+  if (replaces !== undefined) await carryRestrictions(institution, fromHex(replaces), account)
   const untilMs = Date.now() + CERTIFIED_MS
   const attributes = Object.entries({ role, specialty, licence: licensed ? 'active' : undefined })
   await Promise.all([

@@ -7,6 +7,7 @@ import { ROLES, SPECIALTIES } from '../../../primitives/calls/attributes.ts'
 import type { Role, Specialty } from '../../../primitives/calls/attributes.ts'
 import { badRequest } from '../../core/refusal.ts'
 import { CLOSED, hex32 } from '../../core/schemas.ts'
+import { needsReplacement, shutLostAccount } from '../staff/lost-account.ts'
 import { colleagueOf } from '../staff/staff-people.ts'
 import { textField, type InvitationKind } from './invitation-kind.ts'
 import { enrolStaff } from './invitations-accounts.ts'
@@ -21,21 +22,26 @@ export const staffInvitation: InvitationKind<Extract<Invitee, { kind: 'staff' }>
       specialty: Type.Optional(Type.Unsafe<Specialty>(Type.Enum(Object.keys(SPECIALTIES)))),
       licensed: Type.Optional(Type.Boolean()),
       sameAs: Type.Optional(hex32),
+      replaces: Type.Optional(hex32),
     },
     CLOSED,
   ),
   inviters: ['administrator'],
-  async prepare(context, { sameAs }, signer): Promise<undefined> {
+  async prepare(context, { sameAs, replaces }, signer): Promise<undefined> {
+    if (replaces !== undefined && sameAs !== undefined)
+      throw badRequest('give either replaces or sameAs')
+    if (replaces !== undefined) await shutLostAccount(context, signer, replaces)
     if (sameAs === undefined) return
     const person = await colleagueOf(context, signer, sameAs)
     const named = person.find(({ account }) => toHex(account) === sameAs)!
     if (named.signIn === 'none' || named.suspended)
       throw badRequest('sameAs must be a gateway sign-in that is not suspended, under protocol 3')
   },
-  // Staff have no account yet, so their name and role must do.
-  personKey: ({ role, name }) => `${role} ${name}`,
+  // New staff have no account yet, so their name and role must do.
+  personKey: ({ role, name, replaces }) => replaces ?? `${role} ${name}`,
   // The invited person may have left since.
-  async hasLapsed({ institution }, { sameAs }) {
+  async hasLapsed({ institution }, { sameAs, replaces }) {
+    if (replaces !== undefined) return !(await needsReplacement(institution, replaces))
     if (sameAs === undefined) return false
     const accounts = await getLinkedAccounts(institution.client, fromHex(sameAs))
     return accounts.every(({ suspended }) => suspended)

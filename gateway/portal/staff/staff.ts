@@ -4,9 +4,13 @@ import { certifyAttribute, decertifyAttribute } from '../../../client/actions/id
 import { STAFF_ATTRIBUTES, type StaffMember } from '../../../client/portal/staff.ts'
 import { provenMembers } from '../../../client/proven-rows.ts'
 import { fetchDirectory } from '../../../client/staff/fetch-directory.ts'
-import { provenPeople, sharesConsents, withLinked } from '../../../client/staff/people.ts'
+import { provenPeople, withLinked } from '../../../client/staff/people.ts'
+import { lendersTo } from '../../../contracts/identity/persons.ts'
+import { remoteState } from '../../../datasets/remote-state.ts'
+import { hasProtocol } from '../../../institution/charts/chart-room.ts'
 import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
 import { attributeValues } from '../../../primitives/calls/attributes.ts'
+import { AUTHORITY_PROTOCOL, REPLACEMENT_PROTOCOL } from '../../../primitives/protocol.ts'
 import { isStaffOf } from '../../../primitives/staff-directory.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import type { GatewayContext } from '../../core/context.ts'
@@ -38,6 +42,22 @@ const change = Type.Object(
   CLOSED,
 )
 
+/** For each linked account, the accounts whose consents hold for it now. All are in hex. */
+async function readLenders(
+  { institution: { client } }: GatewayContext,
+  linked: readonly string[],
+): Promise<Map<string, string[]>> {
+  if (linked.length === 0) return new Map()
+  const protocol = (await hasProtocol(client, REPLACEMENT_PROTOCOL))
+    ? REPLACEMENT_PROTOCOL
+    : AUTHORITY_PROTOCOL
+  const entries = await remoteState(client, 'linearizable').readEach(
+    linked,
+    (reader, id) => [id, lendersTo({ reader, protocol }, fromHex(id)).map(toHex)] as const,
+  )
+  return new Map(entries)
+}
+
 export function serveStaff(api: PortalApi, context: GatewayContext): void {
   const { client, member } = context.institution
   const define = methodsFor(['administrator'], api)
@@ -62,6 +82,10 @@ export function serveStaff(api: PortalApi, context: GatewayContext): void {
       listed.has(id),
     )
     const certifiedOf = await readCertified(context.institution, ids.map(fromHex))
+    const lenders = await readLenders(
+      context,
+      ids.filter((id) => accountsOf(fromHex(id)).length > 1),
+    )
     const staff = ids.flatMap((id): StaffMember[] => {
       const { account, name, left } = listed.get(id)!
       const person = accountsOf(account)
@@ -70,7 +94,7 @@ export function serveStaff(api: PortalApi, context: GatewayContext): void {
       const linked = person.map((each) => each.account)
       const { kind, suspended, signIn } = own
       const accounts = linked.map(toHex)
-      const usesConsentsOf = linked.filter((lender) => sharesConsents(lender, own)).map(toHex)
+      const usesConsentsOf = lenders.get(id) ?? []
       const links = { signIn, accounts, usesConsentsOf }
       const certified = certifiedOf(account)
       const renewByMs = renewals.renewByMs(id, certified)

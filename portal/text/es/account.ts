@@ -15,6 +15,9 @@ export const text: typeof en.text = {
   howToAddDevice:
     '¿Ya se unió en otro dispositivo? Abra Cuenta allí y elija “Agregar un dispositivo”.',
   haveInvitation: 'Tengo una invitación',
+  haveFile: 'Tengo un archivo de cuenta',
+  staffLost:
+    'Personal: si perdió su dispositivo y su código, pida una cuenta nueva a su administrador.',
   haveCode: 'Tengo un código de recuperación',
   gettingBack: 'Volver a entrar',
   lostPhone: 'Perdí mi teléfono',

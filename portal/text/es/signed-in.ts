@@ -16,7 +16,8 @@ export const text: typeof en.text = {
   otherDevices:
     'Todos sus otros dispositivos pierden el acceso. Puede volver a agregar los que aún tiene.',
   oldCode: 'Recibe un nuevo código de recuperación. El anterior deja de servir.',
-  links: 'Los enlaces a su resumen que dio a otras personas dejan de servir.',
+  links:
+    'Los enlaces a su resumen que dio a otras personas dejan de servir. También sus archivos de cuenta, si los tiene.',
   requests: 'Si sus contactos de emergencia tienen una solicitud abierta, quizá deban repetirla.',
   stays: 'Qué sigue igual',
   kept: 'Conserva sus registros, su actividad, lo que comparte y sus contactos de emergencia. Puede seguir actuando por las mismas personas.',
