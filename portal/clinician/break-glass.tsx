@@ -143,7 +143,9 @@ export default function BreakGlass(): JSX.Element {
 
 function wordsOf({ note, accounts }: RequestedPatient): { label: string; hint?: string } {
   const places = placesOf(accounts)
-  return note ? { label: personWords(note), hint: places } : { label: text.patientAt(places) }
+  return note
+    ? { label: personWords(note), hint: places }
+    : { label: text.patientAt(text.chosenPatient, places) }
 }
 
 function Confirm(props: {

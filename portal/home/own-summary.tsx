@@ -4,6 +4,7 @@ import { useNetwork, useSession } from '../app/session.ts'
 import { Gaps, type ShownChart } from '../chart/gaps.tsx'
 import { useReading } from '../chart/reading.ts'
 import '../chart/language.ts'
+import { useClosed } from '../records/closed.ts'
 import { homeChart, useFirstPart } from '../records/own-chart.ts'
 import { text as homeText } from '../text/home.ts'
 import { text } from '../text/summary.ts'
@@ -24,6 +25,7 @@ export function OwnSummary(): JSX.Element {
 
 function Shown({ chart }: { readonly chart: ShownChart }): JSX.Element {
   const { summary, lacksUnits } = useReading(useNetwork(), chart)
+  const closed = useClosed(chart)
   return (
     <>
       <Gaps chart={chart} />
@@ -36,6 +38,8 @@ function Shown({ chart }: { readonly chart: ShownChart }): JSX.Element {
             <b>{heading}:</b> <bdi>{words}</bdi>
           </p>
         ))}
+        {closed === 'unknown' && <p class="muted">{text.closedUnknown}</p>}
+        {typeof closed === 'object' && closed.size > 0 && <p class="muted">{text.someClosed}</p>}
       </div>
     </>
   )

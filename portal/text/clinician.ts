@@ -174,6 +174,7 @@ export const text = {
   notChecked: 'We cannot check just now whether an officer has ended this access.',
   mine: 'My open emergencies',
   noneOpen: 'You have no open emergency',
+  chosenPatient: 'The patient you chose',
   patientAt: (who: string, place: string): string => `${who}, at ${place}`,
   declaredAt: (when: string): string => `Declared: ${when}`,
   listIncomplete: 'No hospital answered, so this list may be incomplete.',

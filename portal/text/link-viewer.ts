@@ -1,7 +1,7 @@
 /** The public page that opens a SMART Health Link. */
 export const text = {
   title: 'Open a health summary',
-  lead: 'For a SMART Health Link that a patient gave you. It is decrypted on this device.',
+  lead: 'For a SMART Health Link that a patient gave you. It is unlocked on this device.',
   link: 'Link',
   from: (host: string): string => `The summary comes from ${host}.`,
   recipient: 'Your name and workplace',

@@ -46,6 +46,7 @@ export const text = {
   partlyClosed: 'Sensitive, but others may see it',
   closedMeans:
     '“Closed” means that the people you share with see it only if you include it or its topic. “Others may see it” means that an ordinary record mentions it too. Your hospital can still use both. A letter, or your choices for an emergency, may also show them.',
+  someClosed: 'Those you share with may not see the sensitive items.',
   inFullSummary: 'Also in the full summary',
   withUnusual: (all: number, unusual: number): string =>
     `${all}, with ${unusual} marked as unusual`,

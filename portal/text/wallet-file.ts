@@ -9,7 +9,7 @@ export const text = {
   working: 'This can take a minute…',
   name: 'Your full name',
   nameHint: 'Enter it as your hospital has it. The people you share with will see it.',
-  notAWallet: 'This is not a wallet file, or only part of one. Choose another file.',
+  notAWallet: 'This is not a wallet file, or it was edited or cut short. Choose another file.',
   keyFile: 'This is a hospital’s key file, not a person’s wallet. Choose another file.',
   otherNetwork:
     'This file is for another network of hospitals. Open it on the website of your own hospital.',

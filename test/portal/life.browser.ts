@@ -6,6 +6,7 @@ import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { startSmtp } from '../outside/smtp.ts'
 import { playMailEvents } from './life/mail-events.ts'
 import { playMessages, useMailServer } from './life/mail-messages.ts'
+import { lostStaffDevice, walletFiles } from './life/either-way-in.ts'
 import { trailAndCopy } from './life/trail-and-copy.ts'
 import { guardRecovery } from './life/recovery-guards.ts'
 import { recoverAtTwoHospitals } from './life/recovery-two-hospitals.ts'
@@ -14,6 +15,8 @@ import { recoverAtTwoHospitals } from './life/recovery-two-hospitals.ts'
 const CASES = {
   'people are told by e-mail': playMessages,
   'e-mail survives outages, and follows a change of keys': playMailEvents,
+  'either way in: a wallet file opens, and is saved': walletFiles,
+  'either way in: a doctor loses her device': lostStaffDevice,
   'a privacy officer reads the trail, and copies are printed': trailAndCopy,
   'a recovery at two hospitals': recoverAtTwoHospitals,
   'the guards of a recovery': guardRecovery,

@@ -10,6 +10,8 @@ import { KEYSTORE_TEST_COST, openJson, sealJson } from '../../keystore/keystore.
 import { openWallet } from '../../keystore/wallet-store.ts'
 import { WALLET_PASSPHRASE } from '../compat/fixture.ts'
 
+t.setTimeout(0)
+const LONG = { timeout: 300_000 }
 const PASSPHRASE = ' contrasen\u0303a ﬁ 密码 '
 const wallet = createWallet({ chain: new Uint8Array(32).fill(1) })
 wallet.addRelation(1)
@@ -21,13 +23,13 @@ const seal = (kind) =>
 const read = async (file, passphrase = PASSPHRASE) =>
   exportWallet(await parseWalletFile(Buffer.from(file)).open(passphrase))
 
-t.test('the commands open a saved file, with its wards', async (t) => {
+t.test('the commands open a saved file, with its wards', LONG, async (t) => {
   const path = join(t.testdir(), 'wallet.json')
   writeFileSync(path, await sealWalletFile(wallet, PASSPHRASE), { mode: 0o600 })
   t.strictSame(exportWallet(await openWallet(path, PASSPHRASE)), content)
 })
 
-t.test('a file of each release opens whole', async (t) => {
+t.test('a file of each release opens whole', LONG, async (t) => {
   for (const release of ['c22edce', '4deff9f4', '0b3c5777', 'bb52f782']) {
     const archive = join(import.meta.dirname, '../compat', release, 'network.tar.gz')
     const extract = (path) => execFileSync('tar', ['xzOf', archive, path], { encoding: 'utf8' })

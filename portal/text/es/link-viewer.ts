@@ -2,7 +2,7 @@ import type * as en from '../link-viewer.ts'
 
 export const text: typeof en.text = {
   title: 'Abrir un resumen de salud',
-  lead: 'Para un enlace SMART Health Link que le dio un paciente. Se descifra en este dispositivo.',
+  lead: 'Para un enlace SMART Health Link que le dio un paciente. Se abre en este dispositivo.',
   link: 'Enlace',
   from: (host) => `El resumen viene de ${host}.`,
   recipient: 'Su nombre y lugar de trabajo',

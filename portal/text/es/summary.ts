@@ -47,6 +47,7 @@ export const text: typeof en.text = {
   partlyClosed: 'Sensible, pero otros pueden verlo',
   closedMeans:
     '«Cerrado» significa que las personas con quienes comparte solo lo ven si usted incluye ese dato o su tema. «Otros pueden verlo» significa que un registro común también lo menciona. Su hospital puede usar ambos. Una carta, o sus opciones de emergencia, también pueden mostrarlos.',
+  someClosed: 'Puede que las personas con quienes comparte no vean los datos sensibles.',
   inFullSummary: 'También en el resumen completo',
   withUnusual: (all, unusual) => `${all}, con ${unusual} fuera de lo habitual`,
   hasConflicts: 'Algunos de sus registros no coinciden. El resumen completo muestra cuáles.',

@@ -10,7 +10,8 @@ export const text: typeof en.text = {
   working: 'Esto puede tardar un minuto…',
   name: 'Su nombre completo',
   nameHint: 'Escríbalo como lo tiene su hospital. Lo verán las personas con quienes comparte.',
-  notAWallet: 'Esto no es un archivo de cuenta, o está incompleto. Elija otro archivo.',
+  notAWallet:
+    'Esto no es un archivo de cuenta, o fue editado o está incompleto. Elija otro archivo.',
   keyFile:
     'Este archivo tiene claves de un hospital, no la cuenta de una persona. Elija otro archivo.',
   otherNetwork: 'Este archivo es de otra red de hospitales. Ábralo en el sitio web de su hospital.',
