@@ -55,7 +55,8 @@ function ChooseFile({ onDone }: StepProps): JSX.Element {
       openWalletFile(network, unopened, passphrase).then(onDone, explainFileProblem),
     )
   return (
-    <Card lead={text.openLead}>
+    <Card>
+      <p>{text.openLead}</p>
       <FileField label={text.file} hint={text.fileHint} onChange={choose} />
       {file && (
         <Form onSubmit={() => open(file)}>

@@ -52,7 +52,7 @@ function badgeOf(own: readonly StaffMember[], isSelf: boolean): JSX.Element | un
   const later = person.signIn === 'none' ? own.slice(own.indexOf(person)) : own
   if (own.some(({ left }) => left) || later.some(({ suspended }) => suspended))
     return <Badge tone="warning">{text.stillActive}</Badge>
-  if (findNotPassedOn(person, own).length > 0)
+  if (person.kind !== 'auditor' && findNotPassedOn(person, own).length > 0)
     return <Badge tone="warning">{text.needsPassing}</Badge>
   if (person.signIn === 'unmatched') return <Badge tone="warning">{text.unmatched}</Badge>
   if (STAFF_ATTRIBUTES.some((each) => (person[each]?.untilMs ?? Infinity) <= Date.now()))

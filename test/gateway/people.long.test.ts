@@ -268,6 +268,8 @@ t.test('a lost account is shut, and its restrictions follow to each new one', LO
   const next = await replace(lost, invitee)
   await t.rejects(decisionOn(lost, open), { code: /SUSPENDED|UNAUTHENTICATED/ })
   t.same([await decisionOn(next, open), await decisionOn(next, refusing)], ['permit', 'deny'])
+  const [renewed, shut] = await portal.getStaffPerson(admin.client, at, next.id)
+  t.same(renewed.licence, shut.licence, 'the licence keeps its end')
   await certify(next.account, 'licence', 'lapsed')
   const last = await replace(next, { ...invitee, licensed: false })
   const [listed] = await portal.getStaffPerson(admin.client, at, last.id)

@@ -120,10 +120,15 @@ export async function enrolStaff(
   })
   // Before the account gets a role, so that it never reads without the person's refusals.
   if (sameAs !== undefined) await linkAccounts(client, { account, other: fromHex(sameAs) })
-  if (replaces !== undefined) await carryRestrictions(institution, fromHex(replaces), account)
+  const licenceEndMs =
+    replaces === undefined
+      ? undefined
+      : await carryRestrictions(institution, fromHex(replaces), account)
   const untilMs = Date.now() + CERTIFIED_MS
-  const attributes = Object.entries({ role, specialty, licence: licensed ? 'active' : undefined })
+  const attributes = Object.entries({ role, specialty })
+  const licence = { attribute: 'licence', value: 'active', untilMs: licenceEndMs ?? untilMs }
   await Promise.all([
+    ...(licensed ? [certifyAttribute(client, { account, ...licence })] : []),
     publishDirectory(client, { add: [{ account, name }] }),
     ...attributes.flatMap(([attribute, value]) =>
       value === undefined ? [] : [certifyAttribute(client, { account, attribute, value, untilMs })],

@@ -53,18 +53,21 @@ export async function needsReplacement(institution: Institution, id: string): Pr
   return suspended && !(await hasLeft(institution, account))
 }
 
-/** Gives the new account the lost one's refusals and lapsed licence. A policy may allow a missing one. */
+/**
+ * Gives the new account the lost one's refusals, and its lapsed licence, because a policy may allow a
+ * missing one. Returns the end of a licence that is still active, which a loss must not extend.
+ */
 export async function carryRestrictions(
   institution: Institution,
   lost: Uint8Array,
   account: Uint8Array,
-): Promise<void> {
+): Promise<number | undefined> {
   const { client } = institution
   await linkAccounts(client, { account, other: lost })
   const { licence } = (await readCertified(institution, [lost]))(lost)
-  if (licence === undefined) return
-  const hasEnded = licence.untilMs <= client.nowMs()
-  if (licence.value === 'active' && !hasEnded) return
+  if (licence === undefined) return undefined
+  if (licence.value === 'active' && licence.untilMs > client.nowMs()) return licence.untilMs
   const untilMs = Math.max(licence.untilMs, client.nowMs() + 365 * DAY_MS)
   await certifyAttribute(client, { account, attribute: 'licence', value: 'lapsed', untilMs })
+  return undefined
 }
