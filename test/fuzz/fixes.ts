@@ -55,7 +55,8 @@ export const FIXES = {
   'uncapped-consent': {
     bug: "A representative's consent opens records above the level of the appointment.",
     check: 'permit',
-    seed: 4,
+    seed: 490,
+    keep: [46, 59, 65, 67, 75, 79],
     edits: [
       { file: 'contracts/access/consent-judge.ts', find: 'permitCap(sources, each)', put: "'V'" },
     ],

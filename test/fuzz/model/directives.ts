@@ -163,7 +163,12 @@ export function rulings(facts, use, labels, scope, bound) {
     const highest = capOf(facts, { patient, author, height, cap }, bound)
     const isWithinCap =
       highest !== null && 'ULMNRV'.indexOf(labels.level) <= 'ULMNRV'.indexOf(highest)
-    const mayPermit = isWithinCap && patient === use.subject && stoppedAt === undefined
+    const isInDoubt =
+      facts.protocol >= 3 &&
+      author !== patient &&
+      (facts.accounts.get(author).suspended || isPaused(facts, author, height))
+    const mayPermit =
+      !isInDoubt && isWithinCap && patient === use.subject && stoppedAt === undefined
     // How far a refusal of a representative limits what that one wrote is left open.
     const isLimited =
       bound === 'must' && author !== use.subject && isEverNamed(facts, use.subject, author)

@@ -43,7 +43,14 @@ export function carryOverReadBack(facts) {
 /** The account that a call of its institution changes. Once that has left, others may step in. */
 export function ruled(facts, { call, by, member, args }, isOpenToOthers = false) {
   const account = facts.accounts.get(args.account)
-  const isOwn = account.member === member || (isOpenToOthers && facts.departed.has(account.member))
+  const hasInherited =
+    facts.protocol >= 5 &&
+    account.kind === 'patient' &&
+    facts.custodianOf(account.member) === member
+  const isOwn =
+    account.member === member ||
+    hasInherited ||
+    (isOpenToOthers && facts.departed.has(account.member))
   const isAllowed = facts.accounts.get(by).kind === 'institution' && isOwn
   demand(isAllowed, 'authority', () => `${call} changed an account of another institution`)
   return account
