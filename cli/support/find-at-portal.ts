@@ -5,7 +5,7 @@ import { hasName } from '../../custodian-api/patients/patient-identity.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { Lookup } from './lookup.ts'
-import { portalsOf, type PortalOptions } from './open-portal.ts'
+import { portalsOf, type PortalOptions } from './portal-addresses.ts'
 import { say } from './output.ts'
 import { usage } from './usage.ts'
 

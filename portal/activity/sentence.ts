@@ -19,6 +19,9 @@ export interface RecordKind {
 
 /** The largest first. */
 export function kindsOf(records: readonly AuditRecord[]): RecordKind[] {
+  // A privacy officer lacks the key that tells the kinds apart.
+  if (records.length > 0 && records.every(({ type }) => type === null))
+    return [{ label: text.records(records.length), records }]
   const nounOf = ({ type }: AuditRecord): readonly [string, string] =>
     type === null ? text.otherRecords : typeNoun(type)
   const kinds = new Map<string, AuditRecord[]>()

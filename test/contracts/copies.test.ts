@@ -3,7 +3,7 @@ import t from 'tap'
 import { decideUse, isAuthority } from '../../contracts/access/authority.ts'
 import { sourcesAt } from '../../contracts/access/sources.ts'
 import { copyPurposeId } from '../../primitives/calls/copies.ts'
-import { ConsentWorld, keysOf, levels, person, ruleOf } from '../helpers/consent-world.ts'
+import { ConsentWorld, keysOf, levels, person, ruleOf, termsOf } from '../helpers/consent-world.ts'
 
 const COPY = { purpose: 'PATRQT', localPurpose: copyPurposeId('records') }
 const RECORDS = ['plain', { name: 'closed', confidentiality: 'V' }]
@@ -30,19 +30,22 @@ function scene() {
   return { world, subject, officer, auditor, others, copies }
 }
 
-t.test("only the hospital's privacy officers copy an unclaimed chart, until its claim", async (t) => {
-  const { world, subject, officer, auditor, others, copies } = scene()
-  for (const actor of [officer, auditor]) t.equal(copies(actor, { subject }), 2)
-  for (const actor of others) t.equal(copies(actor, { subject }), 'deny')
-  for (const other of [{ purpose: 'TREAT' }, { action: 'export' }, { localPurpose: null }])
-    t.equal(copies(officer, { subject, ...other }), 'deny', JSON.stringify(other))
+t.test(
+  "only the hospital's privacy officers copy an unclaimed chart, until its claim",
+  async (t) => {
+    const { world, subject, officer, auditor, others, copies } = scene()
+    for (const actor of [officer, auditor]) t.equal(copies(actor, { subject }), 2)
+    for (const actor of others) t.equal(copies(actor, { subject }), 'deny')
+    for (const other of [{ purpose: 'TREAT' }, { action: 'export' }, { localPurpose: null }])
+      t.equal(copies(officer, { subject, ...other }), 'deny', JSON.stringify(other))
 
-  const permit = world.ask(officer, { ...COPY, subject })
-  t.equal(world.recheck(permit), 'ok')
-  world.send(world.hospital, 'identity', 'claim', { account: subject, ...keysOf('eva') })
-  t.not(world.recheck(permit), 'ok')
-  t.equal(copies(officer, { subject }), 'deny')
-})
+    const permit = world.ask(officer, { ...COPY, subject })
+    t.equal(world.recheck(permit), 'ok')
+    world.send(world.hospital, 'identity', 'claim', { account: subject, ...keysOf('eva') })
+    t.not(world.recheck(permit), 'ok')
+    t.equal(copies(officer, { subject }), 'deny')
+  },
+)
 
 t.test('a patient with keys must allow the copy, which opens nothing to other staff', async (t) => {
   const { world, officer, auditor, others, copies } = scene()
@@ -78,6 +81,26 @@ t.test('an account that is merged with a claimed one needs her permission too', 
   const pair = { from: subject, into: world.patient.account }
   t.equal(world.send(world.hospital, 'identity', 'merge', pair).code, 'OK')
   t.equal(copies(officer, { subject }), 'deny')
+})
+
+t.test('a representative must allow the copy, and her refusals outlast her', async (t) => {
+  const { world, subject, officer, others, copies } = scene()
+  const mother = world.enroll(1, 'patient', 'mother')
+  const about = { subject, representative: mother.account }
+  const nomination = { ...about, level: 'N', invitedBy: others[0].account }
+  const { id: petition } = world.send(world.hospital, 'guardians', 'nominate', nomination)
+  t.equal(world.send(officer, 'guardians', 'approve', { petition }).code, 'OK')
+  t.equal(copies(officer, { subject }), 'deny')
+
+  const signed = (contract, call, args) =>
+    t.equal(world.send(mother, contract, call, { seq: ++mother.seq, ...args }).code, 'OK')
+  const direct = (rule) =>
+    signed('consent', 'direct', { patient: subject, replaces: null, terms: termsOf([rule]) })
+  direct(ALLOWING)
+  t.equal(copies(officer, { subject }), 1, 'only up to her level')
+  direct(ruleOf('deny', { labels: levels('V') }))
+  signed('guardians', 'dismiss', about)
+  t.equal(copies(officer, { subject }), 1)
 })
 
 t.test("the note of a printout opens no record, and is an officer's alone", async (t) => {
