@@ -85,10 +85,12 @@ export function ContactRequests(): JSX.Element {
   usePolling(wards, POLL_MS, Boolean(wards.value?.length))
   // The card goes with the request, and the outcome of a veto must stay.
   const stopping = useChange()
+  // Most patients are nobody's contact, and Home reports an outage to them already.
+  const helpsSomebody = session.wallet.wards.list().length > 0
   const error = wards.error ?? wards.value?.find((each) => each.error !== undefined)?.error
   return (
     <>
-      {error !== undefined && <Problem error={error} onRetry={wards.reload} />}
+      {helpsSomebody && error !== undefined && <Problem error={error} onRetry={wards.reload} />}
       {stopping.state !== 'idle' && (
         <ChangeStatus change={stopping}>{text.hasStopped}</ChangeStatus>
       )}

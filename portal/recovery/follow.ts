@@ -106,7 +106,7 @@ async function advance(
   sender: Asked | undefined,
 ): Promise<Stage> {
   if (asked.hasAccount) return 'completed'
-  const { state = 'unknown', account = asked.account, isLocked } = asked.status ?? {}
+  const { state = 'unknown', account = asked.account, isLocked, hasKeys } = asked.status ?? {}
   if (account !== undefined && account !== asked.account) {
     await vault.change(({ recoveries = [] }) => ({
       recoveries: recoveries.map((each) =>
@@ -114,13 +114,13 @@ async function advance(
       ),
     }))
   }
-  if (state === 'completed' && isLocked) return 'locked'
-  if (state !== 'completed' && state !== 'unknown') return state
+  if (hasKeys && isLocked) return 'locked'
+  if (state !== 'completed' && state !== 'unknown' && !hasKeys) return state
   // The ledger decides, also if the gateway is down or has lost the request.
   if (account !== undefined && (await takeAccount(network, vault, asked.index, account)))
     return 'completed'
   // This device's node is a block behind, or a later recovery has replaced these keys.
-  if (state === 'completed') return asked.status!.hasKeys ? 'waiting' : 'declined'
+  if (state !== 'unknown') return hasKeys ? 'waiting' : 'declined'
   return stageBeforeApproval(asked, sender)
 }
 

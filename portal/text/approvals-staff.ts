@@ -59,7 +59,7 @@ export const text = {
     'Nobody can then read with the phone, or under the patient’s consents. Emergency access still works.',
   yesLock: 'Yes, lock it',
   isLocked:
-    'The account is locked. It unlocks when a recovery completes whose code was checked at this hospital.',
+    'The account is locked. A recovery unlocks it, if this hospital’s staff have checked the code.',
   unlock: 'Unlock the account',
   unlockAsk: 'Unlock this account?',
   unlockLead:

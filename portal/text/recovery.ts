@@ -44,7 +44,7 @@ export const text = {
   asksLead: (hospital: string): string =>
     `Somebody asks to move their account at ${hospital} to a new device.`,
   callFirst:
-    'Call them first, or meet them, and be sure of their voice. Whoever has this code gets all their records.',
+    'Call them first, or meet them, and be sure of their voice. The phone that shows the code will get all their records.',
   approve: 'Approve',
   approved: 'You have approved.',
   byOfficers:

@@ -7,7 +7,11 @@ import { stopPetition } from '../../../client/actions/petitions.ts'
 import { failureOf, resultOf } from '../../../client/failed-call.ts'
 import { fingerprintOf, parseFingerprint } from '../../../client/family/fingerprint.ts'
 import { sendFamilyCall } from '../../../client/family/send.ts'
-import { isOpenRequest, keysFromHex, type ApprovalProgress } from '../../../client/portal/approvals.ts'
+import {
+  isOpenRequest,
+  keysFromHex,
+  type ApprovalProgress,
+} from '../../../client/portal/approvals.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { fromHex, toHex, utf8Bytes } from '../../../primitives/bytes.ts'
 import { errorCode } from '../../../primitives/error.ts'
@@ -31,7 +35,8 @@ export const REQUESTS_AT_ONCE = 4
 
 const declinedMark = (id: string): string => `declined request ${id}`
 /** A new approval starts the delay again, and so gives another key. */
-const attemptKey = ({ id, readyMs }: Pick<PetitionView, 'id' | 'readyMs'>): string => `${toHex(id)} ${readyMs}`
+const attemptKey = ({ id, readyMs }: Pick<PetitionView, 'id' | 'readyMs'>): string =>
+  `${toHex(id)} ${readyMs}`
 
 export class Approvals {
   readonly #context: GatewayContext
@@ -75,8 +80,13 @@ export class Approvals {
     await this.store()
     const found = [...this.#requests.values()].filter(fits)
     if (found.length === 0) return []
-    const closed = await closedAmong(this.#context, found.map(({ patient }) => patient))
-    return found.filter(({ patient }) => !closed.has(patient)).sort((a, b) => b.createdMs - a.createdMs)
+    const closed = await closedAmong(
+      this.#context,
+      found.map(({ patient }) => patient),
+    )
+    return found
+      .filter(({ patient }) => !closed.has(patient))
+      .sort((a, b) => b.createdMs - a.createdMs)
   }
 
   /** Brings the request up to date with the ledger, and says where it stands. */
@@ -107,14 +117,16 @@ export class Approvals {
 
   async decline(id: string): Promise<void> {
     const isOver = await this.#change(id, (request) => this.#withdraw(request))
-    if (!isOver) throw badRequest('it has all its approvals, and the hospital can no longer stop it')
+    if (!isOver)
+      throw badRequest('it has all its approvals, and the hospital can no longer stop it')
     await this.#context.service(NetworkMarks).confirm()
   }
 
   /** Completes each petition whose delay is over. One failure holds up no other request. */
   async completeDue(): Promise<void> {
     const { logger, signal } = this.#context
-    for (const [key, atMs] of this.#failedAtMs) if (atMs + RETRY_MS < Date.now()) this.#failedAtMs.delete(key)
+    for (const [key, atMs] of this.#failedAtMs)
+      if (atMs + RETRY_MS < Date.now()) this.#failedAtMs.delete(key)
     const open = await this.where(({ ended }) => ended === undefined)
     await forEachBounded(open, REQUESTS_AT_ONCE, async (request) => {
       try {
@@ -150,11 +162,14 @@ export class Approvals {
     // This copy of the store may be older than the decision.
     if (await this.#context.service(NetworkMarks).has(declinedMark(request.id)))
       return this.#end(request, 'declined')
-    const petitions = await this.#petitions(request)
+    let petitions = await this.#petitions(request)
+    // A petition that completes between its proof and that of the family looks void, once.
+    if (petitions.some(({ state }) => state === 'void')) petitions = await this.#petitions(request)
     const progress = measureProgress(request, petitions, Date.now())
     const isFirstPetition = petitions.length > 0 && !request.hadPetition
     const seen: StoredRequest = isFirstPetition ? { ...request, hadPetition: true } : request
-    if (progress.state === 'completed') await APPROVAL_KINDS[request.kind].finish?.(this.#context, request)
+    if (progress.state === 'completed')
+      await APPROVAL_KINDS[request.kind].finish?.(this.#context, request)
     if (!isOpenRequest(progress)) return this.#end(seen, progress.state as Ending)
     if (isFirstPetition) await this.#put(seen)
     return progress
@@ -188,8 +203,13 @@ export class Approvals {
   /** The request's petitions. One that lacks an approver is shown as collecting again. */
   async #petitions(request: StoredRequest): Promise<PetitionView[]> {
     const { institution, signal } = this.#context
-    const { petitions } = await getFamily(institution.client, { subject: fromHex(request.patient), signal })
-    const own = petitions.filter((each) => APPROVAL_KINDS[request.kind].isPetitionFor(request, each))
+    const { petitions } = await getFamily(institution.client, {
+      subject: fromHex(request.patient),
+      signal,
+    })
+    const own = petitions.filter((each) =>
+      APPROVAL_KINDS[request.kind].isPetitionFor(request, each),
+    )
     return own.map((petition) =>
       petition.state === 'ready' && this.#failedAtMs.has(attemptKey(petition))
         ? { ...petition, state: 'collecting', approvals: [] }

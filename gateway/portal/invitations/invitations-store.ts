@@ -244,7 +244,10 @@ export class Invitations {
 
   async #end(id: string, { author, account, invitee }: Stored): Promise<void> {
     await this.#close(id)
-    const fields = { author: author?.account, invited: account ?? invitee.kind }
+    const fields = {
+      author: author?.account,
+      invited: invitee.kind === 'patient' ? account : invitee.kind,
+    }
     this.#context.logger.info(fields, "an invitation has ended with its author's role")
   }
 

@@ -39,8 +39,8 @@ export async function serveInvitations(api: PortalApi, context: GatewayContext):
   async function invite(invitee: Invitee, signer: Signer): Promise<NewInvitation> {
     requireRole(signer, INVITATION_KINDS[invitee.kind].inviters)
     const { token, invitation } = await invitations.create(checkedInvitee(invitee), signer)
-    // The inviter holds a link that claims the account.
-    addToLog(signer, { invited: invitation.account ?? invitee.kind })
+    // The inviter of a patient holds a link that claims the account. No other kind logs a patient.
+    addToLog(signer, { invited: invitee.kind === 'patient' ? invitation.account! : invitee.kind })
     const { member } = context.institution
     const link = portalLink(context.config.portal!.url, { kind: 'join', member, token })
     return { ...invitation, link }

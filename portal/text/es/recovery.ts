@@ -44,7 +44,7 @@ export const text: typeof en.text = {
   asks: (name) => `¿Perdió ${name} su teléfono?`,
   asksLead: (hospital) => `Alguien pide pasar su cuenta de ${hospital} a un dispositivo nuevo.`,
   callFirst:
-    'Primero llame a esa persona o véala, y asegúrese de que es su voz. Quien tenga este código recibirá todos sus registros.',
+    'Primero llame a esa persona o véala, y asegúrese de que es su voz. El teléfono que muestra el código recibirá todos sus registros.',
   approve: 'Aprobar',
   approved: 'Usted lo aprobó.',
   byOfficers:

@@ -63,7 +63,7 @@ export async function guardRecovery(t, { net, openDevice }): Promise<void> {
     { keys: [] },
     'no contact is asked',
   )
-  t.match(await statusOf(linkHolder), { state: 'code' })
+  t.equal((await statusOf(linkHolder)).state, 'code')
 
   const alone = await ask()
   await confirm(alone)
