@@ -385,7 +385,8 @@ t.test('staff appoint a parent for an unclaimed account, and lower the level', a
   const grant = ['--account', rao.hex, '--purpose', 'TREAT', '--days', '30', '--for', 'kim']
   await ok(cara, 'consent', 'grant', ...grant, '--type', 'Observation')
   t.same(await raoReads(child), ['5-9'])
-  const asked = { subject: toHex(subject), consistency: 'linearizable' }
+  await network.catchUp()
+  const asked = { subject: toHex(subject) }
   const { items: all } = await ines.client.callSigned('access_audit', { ...asked, order: 'oldest' })
   const page = await cara.client.callSigned('access_audit', { ...asked, order: 'oldest', limit: 1 })
   t.same([all.length, page.items.map(({ height }) => height)], [3, [all[1].height]])
