@@ -30,12 +30,14 @@ import { serveUpkeep } from './portal/staff/upkeep.ts'
 import { serveVotes } from './portal/staff/votes.ts'
 import { serveWalletCopies } from './portal/invitations/wallet-copies.ts'
 import { serveFamily } from './portal/family/routes.ts'
+import { serveRepresentatives } from './portal/representatives/routes.ts'
 
 /** Each adds its methods. They load their heavy modules on first use. */
 export const PARTS: readonly PortalPart[] = [
   serveAccessRequests,
   serveFamily,
   serveInvitations,
+  serveRepresentatives,
   serveApprovals,
   serveRecovery,
   serveHealthLinks,

@@ -25,6 +25,8 @@ export interface PortalSettings {
   readonly institutions: readonly PortalInstitution[]
   readonly departed?: readonly DepartedInstitution[]
   readonly hasSamples?: boolean
+  /** Before this birthday, an appointment for a child falls to level N. */
+  readonly childPrivacyAge?: number
 }
 
 export interface SamplePerson {

@@ -40,7 +40,7 @@ export interface ApprovalProgress {
 
 export interface ApprovalRequest extends ApprovalProgress {
   readonly id: string
-  readonly kind: 'recovery'
+  readonly kind: 'recovery' | 'representative' | 'takeover'
   /** The account, in hex. */
   readonly patient: string
   /** Of the person who holds `keys`. */

@@ -14,6 +14,7 @@ export {
   type Invitation,
   type InvitationPreview,
   type InvitationSecret,
+  type InvitedPatient,
   type Invitee,
   type NewInvitation,
 } from './invitations.ts'
@@ -44,6 +45,7 @@ export * from './erase-merged.ts'
 export * from './proposals.ts'
 export * from './purposes.ts'
 export * from './staff.ts'
+export * from './representatives.ts'
 export { PERSON_KINDS } from '../../primitives/calls/persons.ts'
 export { sharesConsents } from '../staff/people.ts'
 export type { Specialty } from '../../primitives/calls/attributes.ts'

@@ -6,18 +6,27 @@ import type { AccountKeys } from '../account.ts'
 import type { Client } from '../create-client.ts'
 import { bytesOf } from '../hex.ts'
 import { callPortal, callPortalSigned, type PortalAddress } from '../gateway/call.ts'
+import type { Grounds, NamedPerson } from './representatives.ts'
+
+export interface InvitedPatient {
+  readonly name: string
+  /** `YYYY-MM-DD`. The patient must enter it to join. */
+  readonly birthDate: string
+  /** Imports find the account by it. */
+  readonly identifier?: { readonly system: string; readonly value: string }
+  /** In hex: the account that holds the patient's records. */
+  readonly account?: string
+}
+
+/** The name and the birth date are the representative's own, since a newborn's can be guessed. */
+interface InvitedRepresentative extends NamedPerson, Grounds {
+  readonly kind: 'representative'
+  readonly patient: InvitedPatient
+}
 
 export type Invitee =
-  | {
-      readonly kind: 'patient'
-      readonly name: string
-      /** `YYYY-MM-DD`. The patient must enter it to join. */
-      readonly birthDate: string
-      /** Imports find the account by it. */
-      readonly identifier?: { readonly system: string; readonly value: string }
-      /** In hex: the unclaimed account that holds the patient's records. */
-      readonly account?: string
-    }
+  | (InvitedPatient & { readonly kind: 'patient' })
+  | InvitedRepresentative
   | {
       /** For a patient who has lost her keys. Her contacts or two officers must then approve. */
       readonly kind: 'recovery'
@@ -45,6 +54,8 @@ export interface Invitation {
   readonly kind: Invitee['kind']
   readonly name: string
   readonly role?: Role
+  /** Whom a representative is to act for. */
+  readonly patientName?: string
   /** In hex. Staff have none until they join. */
   readonly account?: string
   /**
@@ -67,6 +78,8 @@ export interface NewInvitation extends Invitation {
 export interface InvitationSecret {
   readonly token: string
   readonly birthDate?: string
+  /** Redeems a patient's invitation as this person's request to act for her. */
+  readonly representative?: NamedPerson
 }
 
 export interface InvitationPreview {
@@ -75,11 +88,13 @@ export interface InvitationPreview {
   /** A patient's comes only with the right birth date. */
   readonly name?: string
   readonly role?: Role
+  readonly patientName?: string
 }
 
 const INVITING_METHODS: Readonly<Record<Invitee['kind'], string>> = {
   patient: 'invitePatient',
   recovery: 'recovery_invite',
+  representative: 'representative_invite',
   staff: 'inviteStaff',
 }
 
@@ -115,7 +130,8 @@ export const redemptionBytes = (token: string, sealKey: Uint8Array): Uint8Array 
 
 /**
  * Returns the account that now has these keys. Store the keys first: only the same keys can repeat
- * the call. Throws as `previewInvitation` does, and `INVITATION_ACCOUNT_CLAIMED`.
+ * the call. Throws as `previewInvitation` does, and `INVITATION_ACCOUNT_CLAIMED`. If others have
+ * acted for the patient, it throws `INVITATION_WAITING` until an officer has approved the keys.
  */
 export async function redeemInvitation(
   at: PortalAddress,

@@ -116,7 +116,10 @@ export const end = call({
   args: guardiansCalls.end,
   fixedCost,
   check(context, { subject, representative, actor }) {
-    if (!isSentForStaff(context, subject, actor)) return refuse('STAFF_INVALID')
+    // The institution names itself when a child comes of age.
+    const isByInstitution =
+      equalBytes(actor, context.caller.account) && isCustodianOf(context, subject, context.caller)
+    if (!isByInstitution && !isSentForStaff(context, subject, actor)) return refuse('STAFF_INVALID')
     const row = appointmentOf(sourcesOf(context), subject, representative)
     return row.byStaff ? pass(row) : refuse('REPRESENTATIVE_UNKNOWN')
   },

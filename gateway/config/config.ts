@@ -83,6 +83,13 @@ export const gatewayConfigSchema = Type.Object(
     clients: clientsSchema,
     openId: Type.Optional(openIdSchema),
     orders: Type.Optional(ordersSchema),
+    childPrivacyAge: Type.Integer({
+      minimum: 1,
+      maximum: 18,
+      default: 12,
+      description:
+        "On a random day in the year before a child reaches this age, a parent's level falls to N.",
+    }),
     claimTimeZone: Type.Optional(
       Type.String({
         maxLength: 64,

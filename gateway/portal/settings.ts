@@ -34,6 +34,7 @@ export function serveSettings(app: FastifyInstance, context: GatewayContext): vo
       name: names.get(member) ?? `Member ${member}`,
     })),
     ...(successors.departed.length > 0 && { departed: successors.departed }),
+    childPrivacyAge: config.childPrivacyAge,
     hasSamples: config.portal?.samples !== undefined,
   }))
 }

@@ -21,6 +21,7 @@ import { SignedIn, WasShutOut } from './signed-in.tsx'
 import { changeStored, removals } from './storage.ts'
 import { announceRemoval } from './upkeep.ts'
 import { currentVault, type Vault } from './vault.ts'
+import { TakeoverCodes } from '../representatives/takeover-code.tsx'
 import './account.css'
 
 export default function Account(): JSX.Element {
@@ -77,6 +78,7 @@ function Own({ vault }: { readonly vault: Vault }): JSX.Element {
   return (
     <>
       {isShutOut && <WasShutOut />}
+      <TakeoverCodes vault={vault} joining={hospitals} />
       {isCodeNew && <Note tone="warning">{text.codeNotKept}</Note>}
       <Card title={text.hospitals} actions={add}>
         <Loaded load={hospitals}>

@@ -1,7 +1,7 @@
 /** Reads an invitation: from a pasted link to the name of the person whom it is for. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import type { SteleError } from 'stele'
+import type { Holder, SteleError } from 'stele'
 import { errorCode, parsePortalLink, portalLink, previewInvitation } from 'stele/portal'
 import type { PortalLink } from 'stele/portal'
 import { useNetwork } from '../app/session.ts'
@@ -14,6 +14,8 @@ import { Loaded, useLoad } from '../ui/load.tsx'
 import { Card, Note } from '../ui/page.tsx'
 import { UserError } from '../ui/states.tsx'
 import type { Invited } from './redeem.ts'
+import { text as acting } from '../text/representatives.ts'
+import { mayBeForAnother, WhoJoins } from '../representatives/who-joins.tsx'
 
 const REFUSALS: Readonly<Record<string, string>> = {
   INVITATION_UNKNOWN: text.invitationEnded,
@@ -21,6 +23,11 @@ const REFUSALS: Readonly<Record<string, string>> = {
   INVITATION_USED: text.invitationUsed,
   INVITATION_ACCOUNT_CLAIMED: text.invitationUsed,
   INVITATION_LOCKED: text.invitationLocked,
+}
+
+const WHOSE_BIRTH_DATE: Partial<Record<Invited['kind'], string>> = {
+  patient: acting.childsBirthDate,
+  representative: acting.ownBirthDate,
 }
 
 /** Throws the error again, in plain words if it is the refusal of an invitation. */
@@ -64,24 +71,31 @@ export function PasteLink({
 
 interface IdentifyProps {
   readonly link: PortalLink
+  /** The person whose wallet is to get the account. */
+  readonly holder?: Holder | undefined
   readonly onKnown: (invited: Invited) => unknown
   /** Shown below a link that still works. */
   readonly children?: JSX.Element
 }
 
 /** A patient must enter their birth date before the hospital tells the name. */
-export function Identify({ link, onKnown, children }: IdentifyProps): JSX.Element {
+export function Identify({ link, holder, onKnown, children }: IdentifyProps): JSX.Element {
   const { member, token } = link
   const at = useNetwork().institution(member)
   const first = useLoad(() => previewInvitation(at, { token }).catch(explainRefusal), [token])
   const [birthDate, setBirthDate] = useState('')
+  const [unclear, setUnclear] = useState<Invited>()
   const checking = useChange('read')
   const submit = (needsBirthDate: boolean): Promise<boolean> =>
     checking.run(async () => {
       const secret = { token, ...(needsBirthDate && { birthDate }) }
-      const { kind, name } = await previewInvitation(at, secret).catch(explainRefusal)
-      await onKnown({ ...secret, member, kind, name: name! })
+      const { kind, name, patientName } = await previewInvitation(at, secret).catch(explainRefusal)
+      const invited = { ...secret, member, kind, name: name!, patientName }
+      if (mayBeForAnother(invited, holder)) setUnclear(invited)
+      else await onKnown(invited)
     })
+  if (unclear !== undefined)
+    return <WhoJoins invited={unclear} holder={holder} onChosen={onKnown} />
   if (first.error instanceof UserError) {
     return (
       <div role="alert">
@@ -98,7 +112,7 @@ export function Identify({ link, onKnown, children }: IdentifyProps): JSX.Elemen
               {kind !== 'staff' ? (
                 <Field
                   label={text.birthDate}
-                  hint={text.birthDateHint}
+                  hint={[text.birthDateHint, WHOSE_BIRTH_DATE[kind]].join(' ')}
                   type="date"
                   required
                   value={birthDate}

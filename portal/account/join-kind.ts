@@ -22,4 +22,6 @@ export interface JoinKind {
   accept(redeemed: Redeemed): Promise<void>
   /** The screen that follows, in the place of the recovery code and the usual last step. */
   readonly nextPath?: string
+  /** The screen in the place of the usual last step. A new recovery code still comes first. */
+  readonly lastPath?: string
 }

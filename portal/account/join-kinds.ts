@@ -14,6 +14,16 @@ export const JOIN_KINDS: Readonly<Record<Invitee['kind'], JoinKind>> = {
     },
   },
   recovery: joinAgain,
+  representative: {
+    addKeys: (wallet, member) => wallet.addActing(member),
+    lastPath: '/helping',
+    async accept({ network, wallet, account, index, joining }) {
+      wallet.setAccount(index, account)
+      await checkAccount(network.client, wallet, index)
+      const { name, birthDate } = joining.representative ?? joining
+      wallet.setHolder(wallet.holder ?? { name, birthDate: birthDate! })
+    },
+  },
   staff: {
     addKeys: (wallet, member) => wallet.addRelation(member),
     async accept({ network, wallet, account, index }) {

@@ -20,6 +20,8 @@ import { Unlock, useLocks } from './unlock.tsx'
 import { currentVault, Vault, type AddLock } from './vault.ts'
 import { JOIN_KINDS } from './join-kinds.ts'
 import { StartAfresh } from '../recovery/start-afresh.tsx'
+import { TakeoverCodes, waitingRelations } from '../representatives/takeover-code.tsx'
+import { text as acting } from '../text/representatives.ts'
 
 export default function Join(): JSX.Element {
   const arrived = useLink('join')
@@ -106,6 +108,7 @@ function NewWallet({
   return (
     <>
       <Note tone="good">{text.hello(invited.name)}</Note>
+      {invited.patientName && <p>{acting.willActFor(invited.patientName)}</p>}
       <Protect onLock={create} />
     </>
   )
@@ -127,17 +130,26 @@ function AddHospital({
   const check = (known: Invited): void => {
     const own = vault.keyring.wallet.holder?.birthDate
     // Another person's records would otherwise be shown as part of this person's chart.
-    if (known.kind !== 'staff' && own !== undefined && own !== known.birthDate)
+    if (
+      known.kind !== 'staff' &&
+      !known.representative &&
+      own !== undefined &&
+      own !== known.birthDate
+    )
       throw new UserError(text.someoneElse)
     if (known.kind === 'staff' && session!.staff !== undefined)
       throw new UserError(text.hasStaffAccount)
     setInvited(known)
+    // She has just said who she is.
+    if (known.representative) setConfirmed(true)
   }
-  if (invited === undefined) return <Identify link={link} onKnown={check} />
+  if (invited === undefined)
+    return <Identify link={link} holder={vault.keyring.wallet.holder} onKnown={check} />
   if (isConfirmed) return <Redeem invited={invited} vault={vault} />
   return (
     <Card title={text.isThisYou}>
       <p>{text.addTo(invited.name, vault.keyring.name)}</p>
+      {invited.patientName && <p>{acting.willActFor(invited.patientName)}</p>}
       <div class="actions">
         <Button kind="primary" onClick={() => setConfirmed(true)}>
           {text.yesAdd}
@@ -157,20 +169,25 @@ function Redeem({
 }): JSX.Element {
   const portal = usePortal()
   const { name } = portal.network.institution(invited.member)
+  const isWaiting = (): boolean => waitingRelations(vault, invited.token).length > 0
   const joined = useLoad(async () => {
     await join(portal.network, vault, invited).catch(explainRefusal)
-    const hospitals = await refresh(portal, vault)
-    const { nextPath } = JOIN_KINDS[invited.kind]
-    if (nextPath === undefined) return hospitals
+    if (isWaiting()) return { isDone: false }
+    await refresh(portal, vault)
+    const { lastPath, nextPath = vault.keyring.isCodeNew ? undefined : lastPath } =
+      JOIN_KINDS[invited.kind]
+    if (nextPath === undefined) return { isDone: true }
     navigate(nextPath, { replace: true })
     return undefined
   }, [vault])
-  const needsCode = joined.value !== undefined && vault.keyring.isCodeNew
+  const needsCode = joined.value?.isDone === true && vault.keyring.isCodeNew
   const isPatient = invited.kind === 'patient'
   const [isAsking, setAsking] = useState(isPatient)
   useEffect(() => {
     if (needsCode && !isAsking) navigate('/account/code', { replace: true })
   }, [needsCode, isAsking])
+  if (joined.value?.isDone === false)
+    return <Loaded load={joined}>{() => <TakeoverCodes vault={vault} joining={joined} />}</Loaded>
   if (needsCode && isAsking) return <Choices onDone={() => setAsking(false)} />
   return (
     <Loaded load={joined} label={text.joining(name)}>

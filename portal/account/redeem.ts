@@ -34,22 +34,34 @@ export async function finishJoining(
   vault: Vault,
   joining: Joining,
 ): Promise<void> {
-  const { token, birthDate, kind, seed } = joining
+  const { token, birthDate, representative, kind, seed } = joining
   const { wallet, save } = vault.openWallet()
   const { index, member, accountChecked } = wallet.relations.find(
     (each) => toHex(each.seed) === seed,
   )!
   if (accountChecked) return
-  const secret = { token, ...(birthDate !== undefined && { birthDate }) }
+  const secret = {
+    token,
+    ...(birthDate !== undefined && { birthDate }),
+    ...(representative && { representative }),
+  }
   const account = await redeemInvitation(
     network.institution(member),
     secret,
     wallet.keys(index),
   ).catch(async (error: unknown) => {
+    if (errorCode(error) === 'INVITATION_WAITING') {
+      const waiting: Joining = { ...joining, needsApproval: true }
+      await vault.change(({ joinings }) => ({
+        joinings: joinings.map((each) => (each.seed === seed ? waiting : each)),
+      }))
+      return undefined
+    }
     if (REFUSALS.has(errorCode(error)))
       await vault.change(({ joinings }) => ({ joinings: joinings.filter((j) => j.seed !== seed) }))
     throw error
   })
+  if (account === undefined) return
   await JOIN_KINDS[kind].accept({ network, vault, joining, wallet, index, member, account })
   await save()
 }

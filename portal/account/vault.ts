@@ -12,6 +12,10 @@ export interface Joining extends InvitationSecret {
   readonly kind: Invitee['kind']
   readonly name: string
   readonly seed: string
+  /** Whom a representative is to act for. */
+  readonly patientName?: string | undefined
+  /** An officer must confirm the code of the keys first. */
+  readonly needsApproval?: true
 }
 
 /** A request to give an existing account the keys of the relation `seed`. */

@@ -1,18 +1,15 @@
 /** Lists how officers see and approve each kind of request. */
-import { fromHex, type Client } from 'stele'
+import { fromHex } from 'stele'
 import { startPetition } from 'stele/family'
 import { keysFromHex, type ApprovalRequest, type RecoveryTerms } from 'stele/portal'
 import { dateWords } from 'stele/summary'
 import { text } from '../text/approvals-staff.ts'
-
-interface RequestKind {
-  title(request: ApprovalRequest): string
-  facts(request: ApprovalRequest): (readonly [string, string])[]
-  /** Signs the approval. The officer has typed the code of `request.keys`. */
-  approve(client: Client, request: ApprovalRequest): Promise<unknown>
-}
+import { appointmentKind, takeoverKind } from '../representatives/request-kinds.tsx'
+import type { RequestKind } from './request-kind.ts'
 
 export const REQUEST_KINDS: Readonly<Record<ApprovalRequest['kind'], RequestKind>> = {
+  representative: appointmentKind,
+  takeover: takeoverKind,
   recovery: {
     title: ({ name }) => text.recoveryOf(name),
     facts({ terms }) {

@@ -1,5 +1,5 @@
 /** The requests that wait for staff: each with its state, and the field for its code. */
-import type { JSX } from 'preact'
+import { Fragment, type JSX } from 'preact'
 import { toHex } from 'stele'
 import {
   causeOf,
@@ -97,6 +97,7 @@ function OpenRequest(props: {
   const isOfficer = deskRoleOf(useSession()) !== 'clerk'
   const change = useChange()
   const kind = REQUEST_KINDS[request.kind]
+  const Check = kind.Check ?? Fragment
   const hasApproved = request.approvals.includes(toHex(account.id))
   const asksForCode = state === 'code' || (state === 'collecting' && isOfficer && !hasApproved)
   const run = (work: () => Promise<unknown>): Promise<boolean> =>
@@ -104,7 +105,7 @@ function OpenRequest(props: {
   async function confirm(code: string): Promise<void> {
     const { petition } = await confirmShortCode(client, at, { id, code })
     // The keys must be those that this browser has compared, and not those of the answer.
-    if (isOfficer) await kind.approve(client, { ...request, ...(petition && { petition }) })
+    if (isOfficer) await kind.approve?.(client, { ...request, ...(petition && { petition }) })
   }
   const facts = [...kind.facts(request), [text.asked, formatMoment(request.createdMs)] as const]
   if (sentBy !== undefined)
@@ -119,12 +120,14 @@ function OpenRequest(props: {
         </Note>
       </div>
       {asksForCode && (
-        <CodeForm
-          keys={keysFromHex(request.keys)}
-          action={isOfficer ? text.approve : text.confirm}
-          busy={change.isPending}
-          onMatch={(code) => run(() => confirm(code))}
-        />
+        <Check request={request} onChange={onChange}>
+          <CodeForm
+            keys={keysFromHex(request.keys)}
+            action={isOfficer ? text.approve : text.confirm}
+            busy={change.isPending}
+            onMatch={(code) => run(() => confirm(code))}
+          />
+        </Check>
       )}
       <ChangeStatus change={change} />
       <AskFirst

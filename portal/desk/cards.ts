@@ -6,6 +6,8 @@ import { DetailsCard } from './details-card.tsx'
 import type { DeskRole } from './roles.ts'
 import { TrailCard } from './trail/trail-card.tsx'
 import { LostPhoneCard } from '../recovery/desk-card.tsx'
+import { RepresentativesCard } from '../representatives/desk-card.tsx'
+import { AttestationCard } from '../representatives/attestation-card.tsx'
 
 interface DeskCard {
   readonly Card: ComponentType<CardProps>
@@ -19,5 +21,7 @@ export const CARDS: readonly DeskCard[] = [
   { Card: TrailCard, roles: ['privacy-officer'], isTranslated: true },
   { Card: CopyCard, roles: ['privacy-officer'], isTranslated: true },
   { Card: AskOfficerCard, roles: ['administrator', 'clerk'], isTranslated: true },
+  { Card: RepresentativesCard, roles: ['privacy-officer', 'administrator', 'clerk'] },
+  { Card: AttestationCard, roles: ['privacy-officer', 'administrator'] },
   { Card: LostPhoneCard, roles: ['privacy-officer', 'administrator', 'clerk'] },
 ]

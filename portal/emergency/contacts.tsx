@@ -17,6 +17,7 @@ import { Empty, UserError } from '../ui/states.tsx'
 import { cardOf, checkNumber, clientOf, ownNumbers, requireAll } from './accounts.ts'
 import { CONTACTS_MAX, loadContacts, mayLinkAnew, saveContacts, shareAccount } from './circle.ts'
 import type { Contacts, ContactsChange } from './circle.ts'
+import { StaffAppointments } from '../representatives/staff-appointments.tsx'
 
 interface Question {
   readonly title: string
@@ -114,6 +115,7 @@ export default function ContactsScreen(): JSX.Element {
           </div>
         </Dialog>
       )}
+      <StaffAppointments />
     </Page>
   )
 }

@@ -11,6 +11,7 @@ import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { formatMoment } from '../ui/format.ts'
 import { Card, Note } from '../ui/page.tsx'
 import { clientOf, hospitalsOf, requireAll } from './accounts.ts'
+import { Nominees } from '../representatives/staff-appointments.tsx'
 
 function stateOf({ aim, state, approvals, needed, readyMs, untilMs }: PetitionView): string {
   if (readyMs === null) return text.agreed(approvals.length, needed)
@@ -58,6 +59,9 @@ export function Requests(props: {
           {sentences.map((sentence, at) => (
             <p key={at}>{sentence}</p>
           ))}
+          {props.families.map(
+            (each, at) => !each.error && <Nominees key={at} family={each.value} />,
+          )}
           <p class="muted">{text.vetoHint}</p>
           <Button kind="danger" busy={change.isPending} onClick={veto}>
             {text.veto}

@@ -20,6 +20,8 @@ import { WardRecords, type WardChart } from './ward-chart.tsx'
 import { WardRow } from './ward.tsx'
 import type { WardAccount } from './ward-chart.tsx'
 import { ContactRequests } from '../recovery/contact-requests.tsx'
+import { OwnAppointments } from '../representatives/own-appointments.tsx'
+import { ContactTakeovers } from '../representatives/contact-takeovers.tsx'
 
 const WAIT_MS = { margin: 1_000, max: 3_600_000 } as const
 
@@ -61,6 +63,8 @@ export default function Helping(): JSX.Element {
   if (chart !== undefined) return <WardRecords chart={chart} onClose={() => setChart(undefined)} />
   return (
     <Page title={text.helping} lead={text.helpingLead} back="/emergency">
+      <OwnAppointments />
+      <ContactTakeovers />
       <ContactRequests />
       <Card title={text.people} lead={!isLive && text.notLive}>
         <Loaded load={wards}>
@@ -82,7 +86,7 @@ export default function Helping(): JSX.Element {
           }
         </Loaded>
       </Card>
-      <OwnCode />
+      {session.patientAccounts.length > 0 && <OwnCode />}
       <MailPrompt />
     </Page>
   )

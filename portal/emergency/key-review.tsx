@@ -14,11 +14,14 @@ import { useLoad } from '../ui/load.tsx'
 import { Card } from '../ui/page.tsx'
 import { Problem } from '../ui/states.tsx'
 import { checkNumber } from './accounts.ts'
+import { LeftSharing } from '../representatives/left-sharing.tsx'
+import { text as acting } from '../text/representatives.ts'
 
 function findings({ change, guardians, representatives, answers }: OpenKeyReview): string[] {
+  const lead = change.cause === 'handover' ? acting.nowYours : text.kept
   const numbers = (ids: readonly Uint8Array[]): string => joinWords(ids.map(checkNumber))
   return [
-    change.pausedUpTo === null ? text.kept : text.paused,
+    change.pausedUpTo === null ? lead : text.paused,
     guardians.length > 0 ? text.contactsKept : change.guardians.length > 0 && text.contactsEnded,
     change.representatives.length > 0 && text.representativesEnded(numbers(change.representatives)),
     representatives.length > 0 && text.representativesKept(numbers(representatives)),
@@ -58,6 +61,7 @@ export function KeyReviews(): JSX.Element {
         {findings(review).map((sentence) => (
           <p key={sentence}>{sentence}</p>
         ))}
+        {review.change.cause === 'handover' && <LeftSharing />}
         {lifted.map(({ id, version, terms, rules, liftedMs }) => (
           <div key={`${toHex(id)}@${version}`}>
             <p>

@@ -21,6 +21,7 @@ import { Note } from '../ui/page.tsx'
 import { Problem } from '../ui/states.tsx'
 import { loadHelped, lowestLevel, openWardSession, representedAccounts } from './helped.ts'
 import { speakAbout } from './wording.ts'
+import { WhyEnded } from '../representatives/own-appointments.tsx'
 import './family.css'
 
 /** No notice tells that an appointment has reached its last day. */
@@ -161,7 +162,11 @@ function Ended(props: {
       <p class="row-title" role="alert">
         {text.ended(ended[0]!.holder!.name, hospitalsOf(useNetwork(), ended))}
       </p>
-      <p>{text.endedWhy}</p>
+      <WhyEnded
+        acting={own.actingAccounts.find(({ relation }) => relation === ended[0]!.relation)}
+        name={ended[0]!.holder!.name}
+        otherwise={text.endedWhy}
+      />
       <Button busy={forgetting.isPending} onClick={forget}>
         {text.understood}
       </Button>

@@ -4,9 +4,15 @@ import { EmergencyQuestion } from '../emergency/question.tsx'
 import { MailPrompt } from '../mail/cards.tsx'
 import { ContactRequests } from '../recovery/contact-requests.tsx'
 import { AfterRecovery } from '../recovery/home-card.tsx'
+import { OwnAppointments } from '../representatives/own-appointments.tsx'
 
 /** These need an answer, and stand above the summary. The most urgent comes first. */
-const ATTENTION: readonly FunctionComponent[] = [ContactRequests, AfterRecovery, EmergencyQuestion]
+const ATTENTION: readonly FunctionComponent[] = [
+  ContactRequests,
+  AfterRecovery,
+  OwnAppointments,
+  EmergencyQuestion,
+]
 
 /** These can wait, and stand at the foot of the page. */
 const SUGGESTIONS: readonly FunctionComponent[] = [MailPrompt]

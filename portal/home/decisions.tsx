@@ -40,7 +40,7 @@ function topicOf(
     return event.change === 'asked' || nowMs - timeMs < CHANGE_SHOWN_MS ? 'merged' : undefined
   if (kind === 'charts.erasureAnnounced') return isFollowUp ? 'followUp' : 'erasure'
   if (kind === 'emergency.declared') return 'emergency'
-  if (kind === 'guardians.keysChanged') return 'keys'
+  if (kind === 'guardians.keysChanged') return event.cause === 'handover' ? 'yours' : 'keys'
   return next === 'veto' ? 'veto' : next === 'answer' ? 'claim' : 'family'
 }
 

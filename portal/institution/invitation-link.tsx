@@ -10,12 +10,13 @@ import { QrCode } from '../ui/qr-code.tsx'
 import { useStaff } from './use-staff.ts'
 import { Requests } from '../approvals/requests.tsx'
 import { text as approvals } from '../text/approvals-staff.ts'
+import { text as acting } from '../text/representatives-staff.ts'
 
 export function InvitationLink(props: {
   readonly invitation: NewInvitation
   readonly onDone: () => void
 }): JSX.Element {
-  const { name, link, expiresMs, kind, account } = props.invitation
+  const { name, patientName, link, expiresMs, kind, account } = props.invitation
   const { at } = useStaff()
   const copying = useChange()
   return (
@@ -23,7 +24,12 @@ export function InvitationLink(props: {
       <div class="no-print">
         <Note tone="warning">{text.onlyOnce}</Note>
       </div>
-      <Card title={text.readyFor(name, at.name)} lead={text.howTo}>
+      <Card
+        title={
+          patientName ? acting.readyFor(name, patientName, at.name) : text.readyFor(name, at.name)
+        }
+        lead={text.howTo}
+      >
         <QrCode text={link} label={text.qrLabel} />
         <label class="field">
           {text.link}
@@ -53,9 +59,12 @@ export function InvitationLink(props: {
       <div class="no-print">
         <ChangeStatus change={copying}>{text.copied}</ChangeStatus>
       </div>
-      {kind !== 'patient' && kind !== 'staff' && (
+      {kind !== 'staff' && (
         <div class="no-print stack">
-          <Requests patient={account} ifNone={<Note>{approvals.notOpened}</Note>} />
+          <Requests
+            patient={account}
+            ifNone={kind === 'patient' ? <></> : <Note>{approvals.notOpened}</Note>}
+          />
         </div>
       )}
     </Page>

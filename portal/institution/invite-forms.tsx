@@ -2,7 +2,15 @@
 import type { ComponentChildren, JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { attributeValues, createInvitation } from 'stele/portal'
-import type { Invitee, NewInvitation, OwnPatient, Role, Specialty, StaffMember } from 'stele/portal'
+import type {
+  InvitedPatient,
+  Invitee,
+  NewInvitation,
+  OwnPatient,
+  Role,
+  Specialty,
+  StaffMember,
+} from 'stele/portal'
 import { roleName } from '../text/common.ts'
 import { text } from '../text/invite.ts'
 import { Button } from '../ui/button.tsx'
@@ -29,7 +37,7 @@ const optionsOf = <T extends string>(attribute: 'role' | 'specialty'): Option<T>
     .sort()
     .map((word) => ({ value: word as T, label: roleName(word) }))
 
-function InviteForm(
+export function InviteForm(
   props: Props & {
     readonly title: string
     readonly action?: string
@@ -58,32 +66,32 @@ function InviteForm(
   )
 }
 
-export function PatientForm({
-  stored,
-  ...props
-}: Props & { readonly stored: OwnPatient | undefined }): JSX.Element {
+/** The fields that name a patient. With `stored`, the invitation leads to that patient's account. */
+export function usePatientFields(
+  stored: OwnPatient | undefined,
+  labels: { readonly name: string; readonly birthDate: string; readonly hint?: string },
+): { patient: InvitedPatient; fields: JSX.Element } {
   const [name, setName] = useState(stored?.name ?? '')
   const [birthDate, setBirthDate] = useState(
     stored?.birthDate.length === 10 ? stored.birthDate : '',
   )
   const [number, setNumber] = useState('')
   const { fields: kindFields, kind: system, isLoading } = useOwnNumberKind()
-  const hasNumber = number.trim() !== ''
-  const invitee: Invitee = {
-    kind: 'patient',
+  const hasNumber = stored === undefined && number.trim() !== ''
+  const patient: InvitedPatient = {
     name: name.trim(),
     birthDate,
     ...(stored && { account: stored.account }),
     ...(hasNumber && { identifier: { system, value: number.trim() } }),
   }
-  return (
-    <InviteForm {...props} title={text.patient} invitee={invitee}>
+  const fields = (
+    <>
       {stored && <Note>{text.hasRecords}</Note>}
-      <Field label={text.name} value={name} onInput={setName} required />
+      <Field label={labels.name} value={name} onInput={setName} required />
       <Field
         type="date"
-        label={text.birthDate}
-        hint={text.birthDateHint}
+        label={labels.birthDate}
+        hint={labels.hint}
         value={birthDate}
         onInput={setBirthDate}
         required
@@ -92,8 +100,9 @@ export function PatientForm({
         <Field label={text.number} hint={text.numberHint} value={number} onInput={setNumber} />
       )}
       {hasNumber && kindFields}
-    </InviteForm>
+    </>
   )
+  return { patient, fields }
 }
 
 /** `same` is an account that the person has already. The new one is linked to it, or replaces it. */

@@ -15,16 +15,18 @@ import { Loaded, useLoad } from '../ui/load.tsx'
 import { Card, Page } from '../ui/page.tsx'
 import { Empty } from '../ui/states.tsx'
 import { InvitationLink } from './invitation-link.tsx'
-import { PatientForm, StaffForm } from './invite-forms.tsx'
+import { StaffForm } from './invite-forms.tsx'
 import { explainWith, useStaff } from './use-staff.ts'
 import { ErasureReviews } from './erasure-reviews.tsx'
 import { Requests } from '../approvals/requests.tsx'
 import { InviteAgain } from '../recovery/invite-again.tsx'
 import { text as again } from '../text/approvals-staff.ts'
+import { InviteFor } from '../representatives/invite.tsx'
+import { text as acting } from '../text/representatives-staff.ts'
 
 type Step =
   | { readonly name: 'start' | 'staff' }
-  | { readonly name: 'patient'; readonly stored?: OwnPatient }
+  | { readonly name: 'patient' | 'representative'; readonly stored?: OwnPatient }
   | { readonly name: 'again'; readonly stored: OwnPatient }
   | { readonly name: 'link'; readonly invitation: NewInvitation }
 
@@ -33,7 +35,8 @@ export default function Invite(): JSX.Element {
   const [step, setStep] = useState<Step>({ name: 'start' })
   const onBack = (): void => setStep({ name: 'start' })
   const onMade = (invitation: NewInvitation): void => setStep({ name: 'link', invitation })
-  if (step.name === 'patient') return <PatientForm stored={step.stored} {...{ onBack, onMade }} />
+  if (step.name === 'patient' || step.name === 'representative')
+    return <InviteFor kind={step.name} stored={step.stored} onDone={onBack} />
   if (step.name === 'again') return <InviteAgain patient={step.stored} onDone={onBack} />
   if (step.name === 'staff') return <StaffForm {...{ onBack, onMade }} />
   if (step.name === 'link') return <InvitationLink invitation={step.invitation} onDone={onBack} />
@@ -44,6 +47,9 @@ export default function Invite(): JSX.Element {
         <Button kind="primary" icon="invite" onClick={() => setStep({ name: 'patient' })}>
           {text.patient}
         </Button>
+        <Button icon="heart" onClick={() => setStep({ name: 'representative' })}>
+          {acting.invite}
+        </Button>
         {role === 'administrator' && (
           <Button icon="people" onClick={() => setStep({ name: 'staff' })}>
             {text.colleague}
@@ -51,7 +57,10 @@ export default function Invite(): JSX.Element {
         )}
       </div>
       <FindPatient
-        onInvite={(stored) => setStep(stored.hasJoined ? { name: 'again', stored } : { name: 'patient', stored })}
+        onRepresent={(stored) => setStep({ name: 'representative', stored })}
+        onInvite={(stored) =>
+          setStep(stored.hasJoined ? { name: 'again', stored } : { name: 'patient', stored })
+        }
       />
       <Requests />
       <OpenInvitations />
@@ -61,7 +70,9 @@ export default function Invite(): JSX.Element {
 
 function FindPatient({
   onInvite,
+  onRepresent,
 }: {
+  readonly onRepresent: (patient: OwnPatient) => void
   readonly onInvite: (patient: OwnPatient) => void
 }): JSX.Element {
   const { client, at } = useStaff()
@@ -113,7 +124,15 @@ function FindPatient({
                       patient.hasJoined ? text.joined : text.notJoined,
                     ].join(' · ')}
                     aside={asideOf(patient)}
-                  />
+                  >
+                    <Button
+                      kind="quiet"
+                      label={acting.inviteFor(patient.name)}
+                      onClick={() => onRepresent(patient)}
+                    >
+                      {acting.invite}
+                    </Button>
+                  </Row>
                 ))}
               </List>
             )
@@ -124,10 +143,11 @@ function FindPatient({
   )
 }
 
-const detailOf = ({ role, state, expiresMs }: Invitation): string =>
-  state === 'locked'
-    ? text.locked
-    : text.until(role ? roleName(role) : text.aPatient, formatDate(expiresMs))
+function detailOf({ role, patientName, state, expiresMs }: Invitation): string {
+  if (state === 'locked') return text.locked
+  const withoutRole = patientName ? acting.aRepresentative(patientName) : text.aPatient
+  return text.until(role ? roleName(role) : withoutRole, formatDate(expiresMs))
+}
 
 function OpenInvitations(): JSX.Element {
   const { client, at } = useStaff()

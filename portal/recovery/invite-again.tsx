@@ -3,7 +3,7 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { createInvitation, type NewInvitation, type OwnPatient } from 'stele/portal'
 import { InvitationLink } from '../institution/invitation-link.tsx'
-import { PatientForm } from '../institution/invite-forms.tsx'
+import { InviteFor } from '../representatives/invite.tsx'
 import { explainWith, useStaff } from '../institution/use-staff.ts'
 import { text } from '../text/approvals-staff.ts'
 import { text as invite } from '../text/invite.ts'
@@ -73,7 +73,5 @@ export function InviteAgain(props: {
 }
 
 export function InviteToNewAccount({ onDone }: { readonly onDone: () => void }): JSX.Element {
-  const [invitation, setInvitation] = useState<NewInvitation>()
-  if (invitation !== undefined) return <InvitationLink invitation={invitation} onDone={onDone} />
-  return <PatientForm stored={undefined} onBack={onDone} onMade={setInvitation} />
+  return <InviteFor kind="patient" stored={undefined} onDone={onDone} />
 }

@@ -7,6 +7,7 @@ export const text = {
     emergency: 'Your records were opened in an emergency',
     veto: 'Someone has asked to act for you. You can say no.',
     claim: 'A hospital asks if a new patient is you',
+    yours: 'This account is now yours. See what was shared for you.',
     keys: 'An old device was shut out. Check what was set up with it.',
     changed: 'Someone who acts for you changed your sharing',
     merged: 'A hospital has news about a second file. Check your sharing.',

@@ -181,6 +181,41 @@ async function* office(scene) {
   yield call('importStatus', { job })
 }
 
+async function* representatives(scene) {
+  const call = gatewayOf(scene, 1)
+  const at = scene.at(1)
+  const patient = toHex(scene.callers.patient.id)
+  const grounds = { relationship: 'legal', proof: 'Court order', level: 'N' }
+  const carer = { name: 'Olga Marsh', birthDate: '1970-05-06' }
+  const ward = { name: 'Ana Silva', birthDate: '1984-06-02', account: patient }
+  yield call('representative_invite', {
+    kind: 'representative',
+    ...carer,
+    patient: ward,
+    ...grounds,
+  })
+  const office = scene.callers['operator 1'].client
+  const birthDate = '1935-01-02'
+  const { link, account } = await api.createInvitation(office, at, {
+    kind: 'patient',
+    name: 'Otto Marsh',
+    birthDate,
+  })
+  const secret = { token: api.parsePortalLink(link).token, birthDate, representative: carer }
+  await api.redeemInvitation(at, secret, stele.keysFromSeeds(randomBytes(32), randomBytes(32)))
+  const [{ id }] = await api.listApprovalRequests(office, at, { patient: account })
+  yield call('representative_check', { id, ...grounds }, { by: 'clerk' })
+  yield call('representative_list', { patient })
+  yield call('representative_refused', { patient })
+  yield call('representative_own')
+  yield call('representative_attest', { patient: account, attested: false })
+  yield call(
+    'representative_end',
+    { patient: account, account: patient, voidsConsents: false },
+    { stopsAt: 'REPRESENTATIVE_UNKNOWN' },
+  )
+}
+
 async function* writing(scene) {
   const call = gatewayOf(scene, 1)
   const patient = toHex(scene.callers.patient.id)
@@ -575,6 +610,7 @@ async function* feed(scene) {
 
 export const PORTAL_CASES = [
   office,
+  representatives,
   writing,
   people,
   patients,

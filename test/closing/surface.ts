@@ -22,7 +22,7 @@ export const EXCUSED = {
     search.claim, search.answer, charts.setAuditors, identity_*, directory_*, family_*, credential_*,
     client_*, invitePatient, inviteStaff, listInvitations, cancelInvitation, previewInvitation,
     approval_*, recovery_*,
-    redeemInvitation, listStaff, certifyStaff, linkStaff, unlinkStaff, markOnlyStaffAccount,
+    redeemInvitation, representative_*, listStaff, certifyStaff, linkStaff, unlinkStaff, markOnlyStaffAccount,
     recordStaffDeparture, putWalletCopy, ownWalletCopy, offerWallet, getWalletCopy, takeWallet,
     app_describe, app_deny, app_list, app_launch, accessRequest_*, POST /auth/introspect,
     POST /auth/revoke, healthLink_revoke, mail_*, stele wallet *, stele guardian *, stele representative *,

@@ -36,6 +36,7 @@ const valuesOf = (patient, word) => ({
     [patient.slice(0, 32)]: { [`lab Patient/${patient}`]: word },
     [`lab Patient/${word}`]: patient,
   },
+  appointments: { [word]: { patient, name: word } },
   beacon: { [patient.slice(0, 8)]: { counted: { [patient]: 1 } } },
   'bulk-import-journal': {
     [`${patient.slice(0, 8)} 0`]: {

@@ -231,7 +231,8 @@ t.test('a patient joins, adds a hospital and a device, and recovers', LONG, asyn
   await phone.getByLabel('Invitation link').fill(child.link)
   await press(phone, 'Continue')
   await identify(phone, '2020-01-01')
-  await see(phone, 'someone with another date of birth')
+  await see(phone, `I act for ${NAME}`)
+  t.equal(await phone.getByRole('button', { name: `I am ${NAME}` }).count(), 0)
 
   await goTo(phone, '/account/code')
   await press(phone, 'Unlock with passkey')

@@ -10,6 +10,8 @@ import { lostStaffDevice, walletFiles } from './life/either-way-in.ts'
 import { trailAndCopy } from './life/trail-and-copy.ts'
 import { guardRecovery } from './life/recovery-guards.ts'
 import { recoverAtTwoHospitals } from './life/recovery-two-hospitals.ts'
+import { actForChildren } from './life/appoint-children.ts'
+import { guardAppointments } from './life/appoint-guards.ts'
 
 /** Each case takes `(t, scene)`, and makes the patients that it changes. */
 const CASES = {
@@ -18,6 +20,8 @@ const CASES = {
   'either way in: a wallet file opens, and is saved': walletFiles,
   'either way in: a doctor loses her device': lostStaffDevice,
   'a privacy officer reads the trail, and copies are printed': trailAndCopy,
+  'an appointment for twins, until one takes over': actForChildren,
+  'the guards of an appointment': guardAppointments,
   'a recovery at two hospitals': recoverAtTwoHospitals,
   'the guards of a recovery': guardRecovery,
 }

@@ -3,7 +3,10 @@ import type { PetitionView } from '../../../client/actions/get-family.ts'
 import type { ApprovalRequest } from '../../../client/portal/approvals.ts'
 import type { GatewayContext } from '../../core/context.ts'
 
-export type NewRequest = Pick<ApprovalRequest, 'kind' | 'patient' | 'name' | 'keys' | 'terms' | 'sentBy'>
+export type NewRequest = Pick<
+  ApprovalRequest,
+  'kind' | 'patient' | 'name' | 'keys' | 'terms' | 'sentBy'
+>
 
 export type Ending = 'completed' | 'stopped' | 'declined' | 'expired'
 
@@ -19,6 +22,8 @@ export interface StoredRequest extends NewRequest {
 export interface ApprovalKind {
   /** A request whose code is confirmed ends the patient's earlier ones of this kind. */
   readonly replacesEarlier?: true
+  /** It has no petition, and is complete once `begin` has accepted the confirmation of its code. */
+  readonly needsOnlyCode?: true
   isPetitionFor(request: StoredRequest, petition: PetitionView): boolean
   /** Runs when the code is confirmed. It must be safe to repeat. */
   begin?(context: GatewayContext, request: StoredRequest): Promise<void>

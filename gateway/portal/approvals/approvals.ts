@@ -115,6 +115,15 @@ export class Approvals {
     return confirmed
   }
 
+  /** Replaces the terms of a request whose code nobody has confirmed yet. */
+  changeTerms(id: string, next: (request: StoredRequest) => Promise<unknown>): Promise<void> {
+    return this.#change(id, async (request) => {
+      if ((await this.#follow(request)).state !== 'code')
+        throw badRequest('the request can no longer be changed')
+      await this.#put({ ...request, terms: await next(request) })
+    })
+  }
+
   async decline(id: string): Promise<void> {
     const isOver = await this.#change(id, (request) => this.#withdraw(request))
     if (!isOver)
@@ -162,6 +171,8 @@ export class Approvals {
     // This copy of the store may be older than the decision.
     if (await this.#context.service(NetworkMarks).has(declinedMark(request.id)))
       return this.#end(request, 'declined')
+    if (APPROVAL_KINDS[request.kind].needsOnlyCode && request.confirmedBy !== undefined)
+      return this.#end(request, 'completed')
     let petitions = await this.#petitions(request)
     // A petition that completes between its proof and that of the family looks void, once.
     if (petitions.some(({ state }) => state === 'void')) petitions = await this.#petitions(request)

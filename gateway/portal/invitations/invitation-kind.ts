@@ -6,6 +6,7 @@ import type { Actor } from '../../core/acting.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import type { Signer } from '../../core/signatures.ts'
 import type { PublicKeys } from './invitations-accounts.ts'
+import type { NamedPerson } from '../../../client/portal/representatives.ts'
 
 export const dateField = Type.String({ pattern: '^\\d{4}-\\d\\d-\\d\\d$' })
 export const textField = Type.String({ pattern: '\\S', maxLength: 256 })
@@ -16,6 +17,8 @@ export interface Redemption<I extends Invitee> {
   readonly patient: string | undefined
   readonly author: Actor | undefined
   readonly keys: PublicKeys
+  /** Set if the keys are those of a person who asks to act for the invited patient. */
+  readonly representative: NamedPerson | undefined
 }
 
 /** If the invitee has a `birthDate`, the invited person must enter it. */

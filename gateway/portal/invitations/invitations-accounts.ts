@@ -4,7 +4,7 @@ import { mergedAccounts } from '../../../client/actions/merges.ts'
 import { publishDirectory } from '../../../client/actions/publish-directory.ts'
 import { linkAccounts } from '../../../client/actions/staff-links.ts'
 import { resultOf } from '../../../client/failed-call.ts'
-import type { Invitee } from '../../../client/portal/invitations.ts'
+import type { InvitedPatient, Invitee } from '../../../client/portal/invitations.ts'
 import {
   toIdentity,
   type PatientIdentity,
@@ -42,7 +42,8 @@ const notPatient = (): Refusal =>
 /** The account that the invitation names, that its identifier leads to, or a new unclaimed one. */
 export async function patientAccount(
   context: GatewayContext,
-  { name, birthDate, identifier, account: named }: Extract<Invitee, { kind: 'patient' }>,
+  { name, birthDate, identifier, account: named }: InvitedPatient,
+  { mayBeDead = false }: { readonly mayBeDead?: boolean } = {},
 ): Promise<Uint8Array> {
   const { institution, locks } = context
   const identifiers = identifier === undefined ? [] : [identifier]
@@ -60,7 +61,7 @@ export async function patientAccount(
   })
   const invited = await nextToClaim(institution, account, identity)
   for (const id of new Set([account, invited])) {
-    if ((await institution.door.identity(id)).deceased) throw notPatient()
+    if (!mayBeDead && (await institution.door.identity(id)).deceased) throw notPatient()
     if ((await closedAmong(context, [toHex(id)])).size > 0) throw notPatient()
   }
   return invited

@@ -153,15 +153,18 @@ export class Invitations {
     return this.#change(id, async (found) => {
       const stored = usable(found, undefined)
       if (await this.#endIfOrphaned(id, stored)) throw unknown()
-      const { kind, name, role, expiresMs } = describe(id, stored)
+      const { kind, name, role, patientName, expiresMs } = describe(id, stored)
       if ('birthDate' in stored.invitee && birthDate === undefined) return { kind, expiresMs }
       await this.#checkBirthDate(id, stored, birthDate)
-      return { kind, expiresMs, name, ...(role && { role }) }
+      return { kind, expiresMs, name, ...(role && { role }), ...(patientName && { patientName }) }
     })
   }
 
   /** Returns the account, in hex. */
-  redeem({ token, birthDate }: InvitationSecret, publicKeys: PublicKeys): Promise<string> {
+  redeem(
+    { token, birthDate, representative }: InvitationSecret,
+    publicKeys: PublicKeys,
+  ): Promise<string> {
     const id = idOf(token)
     const keys = toHex(publicKeys.signKey) + toHex(publicKeys.sealKey)
     return this.#change(id, async (found) => {
@@ -174,8 +177,8 @@ export class Invitations {
       }
       const { invitee, author, account: patient } = stored
       // The ledger shows that a patient has joined, but anyone else could join a second time.
-      if (invitee.kind !== 'patient') await this.#mark(id)
-      const redemption = { invitee, author, patient, keys: publicKeys }
+      if (invitee.kind !== 'patient' || representative !== undefined) await this.#mark(id)
+      const redemption = { invitee, author, patient, keys: publicKeys, representative }
       const joinedAs = toHex(await INVITATION_KINDS[invitee.kind].redeem(this.#context, redemption))
       const account = patient ?? joinedAs
       await this.#store.put(id, { ...stored, keys, account, joinedAs, hasJoined: true })
@@ -330,6 +333,7 @@ function describe(id: string, stored: Stored): Invitation {
     kind: invitee.kind,
     name: invitee.name,
     ...(invitee.kind === 'staff' && { role: invitee.role }),
+    ...(invitee.kind === 'representative' && { patientName: invitee.patient.name }),
     ...(account !== undefined && { account }),
     ...(author !== undefined && { author: { account: author.account } }),
     createdMs,

@@ -17,15 +17,22 @@ import { CLOSED, hex, hex32, nothing } from '../../core/schemas.ts'
 import { Invitations } from './invitations-store.ts'
 import { requireRole, type Signer } from '../../core/signatures.ts'
 import { RECORDS_OFFICE } from '../../core/staff-methods.ts'
-import { dateField } from './invitation-kind.ts'
+import { dateField, textField } from './invitation-kind.ts'
 import { INVITATION_KINDS } from './invitation-kinds.ts'
 
 const AUTHORS_PAUSE_MS = 5_000
 const OPEN = { bodyBytesMax: 1024, perMinute: 120 }
 
 const secret = { token: Type.String({ maxLength: 64 }), birthDate: Type.Optional(dateField) }
+const person = Type.Object({ name: textField, birthDate: dateField }, CLOSED)
 const redemption = Type.Object(
-  { ...secret, signKey: hex(33), sealKey: hex32, signature: hex(64) },
+  {
+    ...secret,
+    signKey: hex(33),
+    sealKey: hex32,
+    signature: hex(64),
+    representative: Type.Optional(person),
+  },
   CLOSED,
 )
 
@@ -72,7 +79,10 @@ export async function serveInvitations(api: PortalApi, context: GatewayContext):
       const signed = redemptionBytes(params.token, keys.sealKey)
       if (publicKey === undefined || !verify(publicKey, signed, fromHex(params.signature)))
         throw unauthenticated('the new key has not signed this invitation')
-      return { account: await invitations.redeem(params, keys) }
+      const acting = params.representative && {
+        representative: checkedPerson(params.representative),
+      }
+      return { account: await invitations.redeem({ ...params, ...acting }, keys) }
     },
     OPEN,
   )
@@ -101,12 +111,17 @@ async function withAuthorNames(
 }
 
 function checkedInvitee(invitee: Invitee): Invitee {
+  if (invitee.kind !== 'representative') return checkedPerson(invitee)
+  return { ...checkedPerson(invitee), patient: checkedPerson(invitee.patient) }
+}
+
+function checkedPerson<P extends { name: string; birthDate?: string }>(invitee: P): P {
   const name = invitee.name.trim()
   if (displayText.check(name) !== undefined)
     throw badRequest(
       `name must be one line of at most ${DIRECTORY_LIMITS.charactersMax} characters`,
     )
-  if ('birthDate' in invitee) {
+  if (invitee.birthDate !== undefined) {
     // It may be tomorrow already where the patient was born.
     const isPast = Date.parse(invitee.birthDate) < Date.now() + DAY_MS
     if (!isDate(invitee.birthDate) || !isPast)

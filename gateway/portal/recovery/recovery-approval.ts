@@ -8,12 +8,22 @@ import type { GatewayContext } from '../../core/context.ts'
 import { NetworkMarks } from '../../rollback/network-marks.ts'
 import type { ApprovalKind } from '../approvals/approval-kind.ts'
 
-export async function setLocked({ institution }: GatewayContext, patient: string, isLocked: boolean): Promise<void> {
+export async function setLocked(
+  { institution }: GatewayContext,
+  patient: string,
+  isLocked: boolean,
+): Promise<void> {
   const { client } = institution
   const account = fromHex(patient)
   const final = { until: 'final' } as const
-  if (isLocked) await sendAndWait(client, { contract: 'identity', call: 'suspend', args: { account } }, final)
-  else await sendAndWait(client, { contract: 'identity', call: 'resume', args: { account, without: [] } }, final)
+  if (isLocked)
+    await sendAndWait(client, { contract: 'identity', call: 'suspend', args: { account } }, final)
+  else
+    await sendAndWait(
+      client,
+      { contract: 'identity', call: 'resume', args: { account, without: [] } },
+      final,
+    )
 }
 
 export const recoveryApproval: ApprovalKind = {

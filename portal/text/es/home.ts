@@ -8,6 +8,7 @@ export const text: typeof en.text = {
     emergency: 'Sus registros se abrieron en una emergencia',
     veto: 'Alguien pidió actuar en nombre de usted. Puede decir que no.',
     claim: 'Un hospital pregunta si un paciente nuevo es usted',
+    yours: 'Esta cuenta ya es suya. Vea lo que se compartió por usted.',
     keys: 'Se quitó el acceso a un dispositivo. Revise lo que se hizo con él.',
     changed: 'Alguien que actúa en nombre de usted cambió lo que comparte',
     merged: 'Un hospital tiene noticias de un segundo expediente. Revise lo que comparte.',

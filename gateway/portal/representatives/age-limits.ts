@@ -1,0 +1,46 @@
+/**
+ * Decides when an appointment for a child falls to level N, and when a parent's ends (ADR 0157).
+ *
+ * Every member sees the time of both changes, so each comes at a secret moment before the birthday.
+ * The moments follow from the gateway's key, the account and the birth date, and are never stored.
+ */
+import { ADULT_AGE, birthdayMs, type Relationship } from '../../../client/portal/representatives.ts'
+import { utf8Bytes } from '../../../primitives/bytes.ts'
+import { hmacSha256 } from '../../../primitives/hmac.ts'
+import { DAY_MS } from '../../../primitives/time.ts'
+
+const FALL_WINDOW_MS = 365 * DAY_MS
+const END_WINDOW_MS = 180 * DAY_MS
+/** Leaves time for an outage, and for a time zone in which the birthday begins earlier. */
+const MARGIN_MS = 7 * DAY_MS
+
+export interface AgeFacts {
+  /** The account, in hex. */
+  readonly patient: string
+  /** At least one. If the hospital knows several, the earliest counts. */
+  readonly birthDates: readonly string[]
+  readonly relationship: Relationship
+  readonly invitedMs: number
+}
+
+/** Each is infinite if it never comes. */
+export interface AgeLimits {
+  readonly fallMs: number
+  readonly endMs: number
+}
+
+export function ageLimits(secret: Uint8Array, limitAge: number, facts: AgeFacts): AgeLimits {
+  const { patient, birthDates, relationship, invitedMs } = facts
+  const turnsMs = (age: number): number =>
+    Math.min(...birthDates.map((date) => birthdayMs(date, age)))
+  const leadMs = (label: string, windowMs: number): number => {
+    const digest = Buffer.from(hmacSha256(secret, utf8Bytes(`${label} ${patient}`)))
+    return MARGIN_MS + Number(digest.readBigUInt64BE() % BigInt(windowMs))
+  }
+  const isParent = relationship === 'parent'
+  const isForChild = isParent || invitedMs < turnsMs(ADULT_AGE)
+  return {
+    fallMs: isForChild ? turnsMs(limitAge) - leadMs('fall', FALL_WINDOW_MS) : Infinity,
+    endMs: isParent ? turnsMs(ADULT_AGE) - leadMs('end', END_WINDOW_MS) : Infinity,
+  }
+}

@@ -1,0 +1,71 @@
+/**
+ * Lowers and ends appointments as children grow up. Each check compares the ledger with the present
+ * birth date, so a missed day, a restart and a corrected date need no handling of their own.
+ */
+import { mergedAccounts } from '../../../client/actions/merges.ts'
+import { endAppointment, lowerAppointment } from '../../../client/actions/staff-appointments.ts'
+import type { CheckedGrounds, NamedPerson } from '../../../client/portal/representatives.ts'
+import { fromHex } from '../../../primitives/bytes.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { ageLimits, type AgeLimits } from './age-limits.ts'
+import { AppointmentLog, type LoggedAppointment } from './appointment-log.ts'
+import { readAppointment } from './ledger.ts'
+
+const CHECKS_PER_PASS = 50
+
+/** `terms.patient` is what staff typed. It counts only if the custodian knows no birth date. */
+export async function findAgeLimits(
+  context: GatewayContext,
+  patient: string,
+  terms: { readonly patient: NamedPerson; readonly grounds: CheckedGrounds },
+): Promise<AgeLimits> {
+  const { client, door: custodian } = context.institution
+  const { survivor } = await mergedAccounts(client, fromHex(patient), { signal: context.signal })
+  const known = (await custodian.identity(survivor)).birthDates
+  const birthDates = known.length > 0 ? known : [terms.patient.birthDate]
+  const facts = { ...terms.grounds, patient, birthDates }
+  return ageLimits(context.secret('age limits'), context.config.childPrivacyAge, facts)
+}
+
+/** An ended appointment is lowered too, because its level caps the consents that it left behind. */
+async function applyAgeLimits(
+  context: GatewayContext,
+  { patient, terms }: Pick<LoggedAppointment, 'patient' | 'terms'>,
+): Promise<void> {
+  const {
+    institution: { client },
+    signal,
+  } = context
+  const { fallMs, endMs } = await findAgeLimits(context, patient, terms)
+  const nowMs = client.nowMs()
+  if (nowMs < Math.min(fallMs, endMs)) return
+  const found = await readAppointment(context, patient, terms.account)
+  // If the patient has since appointed this account herself, her choice stands.
+  if (!found?.byStaff) return
+  const parties = { subject: fromHex(patient), representative: fromHex(terms.account) }
+  if (found.level !== 'N') await lowerAppointment(client, { ...parties, level: 'N' }, { signal })
+  if (found.isActing && nowMs >= endMs)
+    await endAppointment(client, { ...parties, endedBy: client.signer().id }, { signal })
+}
+
+export class AgeWatch {
+  readonly #context: GatewayContext
+  /** The rest of the present round. */
+  #unchecked: LoggedAppointment[] = []
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+  }
+
+  /** Checks the next few appointments. One that fails holds up no other, and comes round again. */
+  async checkNext(): Promise<void> {
+    const context = this.#context
+    if (this.#unchecked.length === 0) this.#unchecked = await context.service(AppointmentLog).all()
+    const failures: unknown[] = []
+    for (const entry of this.#unchecked.splice(0, CHECKS_PER_PASS)) {
+      context.signal.throwIfAborted()
+      await applyAgeLimits(context, entry).catch((error: unknown) => failures.push(error))
+    }
+    if (failures.length > 0) throw failures[0]
+  }
+}

@@ -1,0 +1,41 @@
+/**
+ * The request to appoint a representative. It reaches the ledger only when staff have typed the code
+ * on that person's phone, so somebody who only holds the link cannot even alarm the patient.
+ */
+import { nominateRepresentative } from '../../../client/actions/staff-appointments.ts'
+import type { AppointmentTerms } from '../../../client/portal/representatives.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { badRequest } from '../../core/refusal.ts'
+import type { ApprovalKind, NewRequest } from '../approvals/approval-kind.ts'
+import { AppointmentLog } from './appointment-log.ts'
+import { checkCandidate } from './grounds.ts'
+import { explainCall, readAppointment } from './ledger.ts'
+
+export const appointmentTerms = ({ terms }: NewRequest): AppointmentTerms =>
+  terms as AppointmentTerms
+
+export const appointmentApproval: ApprovalKind = {
+  isPetitionFor: (request, { appointment }) =>
+    appointment !== null && toHex(appointment.representative) === appointmentTerms(request).account,
+
+  async begin(context, request) {
+    const { patient, name, keys } = request
+    const terms = appointmentTerms(request)
+    if (terms.grounds === undefined) throw badRequest('first record the proof that you have seen')
+    if ((await readAppointment(context, patient, terms.account)) !== undefined)
+      throw badRequest('this account has been appointed before, so make a new invitation')
+    const grounds = await checkCandidate(context, patient, {
+      ...terms,
+      name,
+      grounds: terms.grounds,
+    })
+    // First, so that no appointment escapes the age limits.
+    await context.service(AppointmentLog).add({ patient, name, keys, terms: { ...terms, grounds } })
+    await nominateRepresentative(context.institution.client, {
+      subject: fromHex(patient),
+      representative: fromHex(terms.account),
+      level: grounds.level,
+      invitedBy: fromHex(grounds.invitedBy.account),
+    }).catch(explainCall)
+  },
+}

@@ -1,0 +1,119 @@
+/**
+ * Keeps who staff have nominated for whom, and on what proof, until the patient is erased.
+ *
+ * Entries are numbered and never change. Each is first left as a mark on the network, so a gateway
+ * with older data finds the missing ones by counting. Marks are never removed, so the entry in one
+ * is sealed with the patient's tag key, which her erasure destroys.
+ */
+import type { HexKeys } from '../../../client/portal/approvals.ts'
+import type { AppointmentTerms } from '../../../client/portal/representatives.ts'
+import { fromHex } from '../../../primitives/bytes.ts'
+import { hmacSha256 } from '../../../primitives/hmac.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { notFound } from '../../core/refusal.ts'
+import type { Store } from '../../core/store.ts'
+import { NetworkMarks } from '../../rollback/network-marks.ts'
+import { once } from '../../rollback/once.ts'
+import { seal, unseal } from '../../rollback/sealed.ts'
+import { HelperNames } from '../family/names.ts'
+
+/** The request for approval, as it stood when its code was confirmed. */
+export interface LoggedAppointment {
+  readonly patient: string
+  readonly name: string
+  readonly keys: HexKeys
+  readonly terms: Required<AppointmentTerms>
+}
+
+interface Marked {
+  readonly patient: string
+  readonly sealed: string
+}
+
+const markName = (number: number): string => `appointment ${number}`
+
+export class AppointmentLog {
+  readonly #context: GatewayContext
+  /** All of the store, by the entries' numbers. */
+  readonly #entries = new Map<string, LoggedAppointment>()
+
+  readonly store = once(async (): Promise<Store<LoggedAppointment>> => {
+    const store: Store<LoggedAppointment> = await this.#context.store('appointments', {
+      patientsOf: ({ patient }) => [patient],
+      remove: async (key) => {
+        await store.delete(key)
+        this.#entries.delete(key)
+      },
+    })
+    for await (const [key, entry] of store.entries()) this.#entries.set(key, entry)
+    return store
+  })
+
+  /** Fetches the entries that the store lacks. */
+  readonly #restore = once(async (): Promise<void> => {
+    const marks = this.#context.service(NetworkMarks)
+    await this.store()
+    for (let number = 0; await this.#isTaken(number); number++) {
+      this.#context.signal.throwIfAborted()
+      if (this.#entries.has(String(number))) continue
+      const marked = await marks.read<Marked>(markName(number))
+      if (marked === undefined) continue
+      const key = await this.#sealingKey(marked.patient)
+      const entry = key && unseal<LoggedAppointment>(key, fromHex(marked.patient), marked.sealed)
+      if (entry !== undefined) await this.#put(number, entry)
+    }
+  })
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+  }
+
+  async all(): Promise<LoggedAppointment[]> {
+    await this.#restore()
+    return [...this.#entries.values()]
+  }
+
+  /** Oldest first. */
+  async ofPatient(patient: string): Promise<LoggedAppointment[]> {
+    const hers = (await this.all()).filter((entry) => entry.patient === patient)
+    return hers.sort((a, b) => a.terms.grounds.invitedMs - b.terms.grounds.invitedMs)
+  }
+
+  /** Resolves once the network has the entry. Safe to repeat. */
+  async add(entry: LoggedAppointment): Promise<void> {
+    const marks = this.#context.service(NetworkMarks)
+    const { patient, terms } = entry
+    await (
+      await this.store()
+    ).exclusive('next number', async () => {
+      if ((await this.ofPatient(patient)).some((each) => each.terms.account === terms.account))
+        return
+      const key = await this.#sealingKey(patient)
+      if (key === undefined) throw notFound('this institution has no such patient')
+      let number = this.#entries.size
+      while (await this.#isTaken(number)) number++
+      const marked: Marked = { patient, sealed: seal(key, fromHex(patient), entry) }
+      await marks.add(markName(number), marked)
+      await this.#put(number, entry)
+    })
+    await marks.confirm()
+  }
+
+  async #isTaken(number: number): Promise<boolean> {
+    return (
+      this.#entries.has(String(number)) || this.#context.service(NetworkMarks).has(markName(number))
+    )
+  }
+
+  async #put(number: number, entry: LoggedAppointment): Promise<void> {
+    await this.#context.service(HelperNames).set(entry.patient, entry.terms.account, entry.name)
+    await (await this.store()).put(String(number), entry)
+    this.#entries.set(String(number), entry)
+  }
+
+  /** Undefined for an erased patient. */
+  async #sealingKey(patient: string): Promise<Uint8Array | undefined> {
+    const tagKey = await this.#context.institution.door.tagKey(fromHex(patient))
+    return tagKey && hmacSha256(this.#context.secret('appointments in marks'), tagKey)
+  }
+}

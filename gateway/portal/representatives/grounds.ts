@@ -1,0 +1,92 @@
+/** Checks what staff record for an appointment. Each step repeats it, because the facts can change. */
+import { Type } from 'typebox'
+import { getDirectories } from '../../../client/actions/get-directories.ts'
+import { getFamily } from '../../../client/actions/get-family.ts'
+import type {
+  CheckedGrounds,
+  Grounds,
+  NamedPerson,
+} from '../../../client/portal/representatives.ts'
+import { refusalsOf } from '../../../contracts/guardians/oversight.ts'
+import { fromHex } from '../../../primitives/bytes.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { badRequest, forbidden } from '../../core/refusal.ts'
+import type { Signer } from '../../core/signatures.ts'
+import { textField } from '../invitations/invitation-kind.ts'
+import { findAgeLimits } from './age-watch.ts'
+import { readLedger, ruleBroken } from './ledger.ts'
+import { findRefusedPeople, mayBeSamePerson } from './refused-people.ts'
+
+export const groundsFields = {
+  relationship: Type.Enum(['parent', 'legal']),
+  proof: textField,
+  level: Type.Enum(['N', 'R', 'V']),
+}
+
+/** The ledger must be able to tell the inviter from the approver. */
+export function requirePerson({ kind }: Signer): void {
+  if (kind === 'institution')
+    throw forbidden('a clerk or an officer must do that under their own account')
+}
+
+async function findStaffName(
+  { institution: { client, member } }: GatewayContext,
+  account: string,
+): Promise<string> {
+  const [directory] = await getDirectories(client, {
+    members: [member],
+    accounts: [fromHex(account)],
+  })
+  return directory?.staff[0]?.name ?? ''
+}
+
+/** Adds who recorded the grounds, and when. */
+export async function attributeGrounds(
+  context: GatewayContext,
+  { relationship, proof, level }: Grounds,
+  account: string,
+): Promise<CheckedGrounds> {
+  const invitedBy = { account, name: await findStaffName(context, account) }
+  return { relationship, proof: proof.trim(), level, invitedBy, invitedMs: Date.now() }
+}
+
+export async function requireUnrefused(
+  context: GatewayContext,
+  subject: Uint8Array,
+  staff: Uint8Array,
+): Promise<void> {
+  const isRefused = await readLedger(context, (sources) =>
+    refusalsOf(sources, subject).patientNames(staff),
+  )
+  if (isRefused) throw ruleBroken('STAFF_INVALID')
+}
+
+export interface Candidate extends NamedPerson {
+  readonly patient: NamedPerson
+  readonly grounds: CheckedGrounds
+}
+
+/** Returns the grounds with the level that the patient's age allows, or throws the obstacle. */
+export async function checkCandidate(
+  context: GatewayContext,
+  patient: string,
+  candidate: Candidate,
+): Promise<CheckedGrounds> {
+  const { client } = context.institution
+  const { grounds } = candidate
+  const subject = fromHex(patient)
+  if (mayBeSamePerson({ names: [grounds.invitedBy.name], birthDates: [] }, candidate))
+    throw badRequest('you cannot invite yourself, so ask a colleague')
+  await requireUnrefused(context, subject, fromHex(grounds.invitedBy.account))
+  const refused = await findRefusedPeople(context, patient)
+  if (refused.some((person) => mayBeSamePerson(person, candidate)))
+    throw ruleBroken('NOMINEE_INVALID')
+  const { officersBarredUntilMs } = await getFamily(client, { subject })
+  if (client.nowMs() < officersBarredUntilMs) throw ruleBroken('OFFICERS_BARRED')
+  const { fallMs, endMs } = await findAgeLimits(context, patient, candidate)
+  if (client.nowMs() >= endMs)
+    throw badRequest(
+      'the patient is an adult, or nearly so; invite the patient, or a legal representative',
+    )
+  return client.nowMs() >= fallMs ? { ...grounds, level: 'N' } : grounds
+}

@@ -1,0 +1,105 @@
+/** Turns redeemed invitations into requests for approval. Each function is safe to repeat. */
+import { getFamily } from '../../../client/actions/get-family.ts'
+import { mergedAccounts } from '../../../client/actions/merges.ts'
+import type { PublicKeys } from '../../../client/family/fingerprint.ts'
+import { hexKeys, isOpenRequest } from '../../../client/portal/approvals.ts'
+import type {
+  AppointmentTerms,
+  NamedPerson,
+  TakeoverTerms,
+} from '../../../client/portal/representatives.ts'
+import { familyOf } from '../../../contracts/guardians/read.ts'
+import { enrolActing } from '../../../institution/enrolment/acting.ts'
+import { isUnclaimed } from '../../../institution/enrolment/unclaimed.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { DAY_MS } from '../../../primitives/time.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { Refusal } from '../../core/refusal.ts'
+import { Approvals } from '../approvals/approvals.ts'
+import { AppointmentLog } from './appointment-log.ts'
+import { readLedger } from './ledger.ts'
+
+/** Longer than the approvals, the longest delay and the completion together. */
+const OPEN_MS_MAX = 180 * DAY_MS
+
+/** Approvers must see whose account it is, whatever name the inviter has typed. */
+async function nameOnFile(
+  { institution }: GatewayContext,
+  patient: string,
+  typed: NamedPerson,
+): Promise<NamedPerson> {
+  const { names, birthDates } = await institution.door.identity(fromHex(patient))
+  return { name: names[0] ?? typed.name, birthDate: birthDates[0] ?? typed.birthDate }
+}
+
+/** Enrols the keys as an account without a chart, and returns it. It can do nothing until approved. */
+export async function requestAppointment(
+  context: GatewayContext,
+  patient: string,
+  keys: PublicKeys,
+  { name, ...asked }: NamedPerson & Omit<AppointmentTerms, 'account'>,
+): Promise<Uint8Array> {
+  const account = await enrolActing(context.institution, keys)
+  const terms: AppointmentTerms = {
+    ...asked,
+    account: toHex(account),
+    patient: await nameOnFile(context, patient, asked.patient),
+  }
+  await context
+    .service(Approvals)
+    .add({ kind: 'representative', patient, name, keys: hexKeys(keys), terms })
+  return account
+}
+
+/** Brings back the requests that are open on the ledger, but that restored data has lost. */
+export async function resumeRequests(context: GatewayContext): Promise<void> {
+  const { institution, signal } = context
+  const approvals = context.service(Approvals)
+  const stored = await approvals.where(({ kind }) => kind === 'representative')
+  const storedKeys = new Set(stored.map(({ keys }) => keys.signKey))
+  for (const entry of await context.service(AppointmentLog).all()) {
+    const { patient, keys, terms } = entry
+    if (storedKeys.has(keys.signKey) || terms.grounds.invitedMs + OPEN_MS_MAX < Date.now()) continue
+    const { petitions } = await getFamily(institution.client, { subject: fromHex(patient), signal })
+    const isOpen = petitions.some(
+      ({ open, appointment }) =>
+        open && appointment !== null && toHex(appointment.representative) === terms.account,
+    )
+    if (isOpen) await approvals.add({ kind: 'representative', ...entry })
+  }
+}
+
+/** A former representative counts, or one clerk could end the appointment and then invite anyone. */
+async function wasRepresented(context: GatewayContext, patient: string): Promise<boolean> {
+  const { accounts } = await mergedAccounts(context.institution.client, fromHex(patient))
+  for (const account of accounts)
+    if ((await context.service(AppointmentLog).ofPatient(toHex(account))).length > 0) return true
+  return readLedger(context, ({ reader }) =>
+    accounts.some((account) => familyOf(reader, account).representatives.length > 0),
+  )
+}
+
+/** Throws `INVITATION_WAITING` while these keys need an officer's approval to claim the account. */
+export async function requireTakeoverApproval(
+  context: GatewayContext,
+  patient: string,
+  keys: PublicKeys,
+  invited: NamedPerson & TakeoverTerms,
+): Promise<void> {
+  if (!(await wasRepresented(context, patient))) return
+  if (!(await isUnclaimed(context.institution.client, fromHex(patient)))) return
+  const approvals = context.service(Approvals)
+  const { name, birthDate } = await nameOnFile(context, patient, invited)
+  const terms: TakeoverTerms = { birthDate, invitedBy: invited.invitedBy }
+  const id = await approvals.add({ kind: 'takeover', patient, name, keys: hexKeys(keys), terms })
+  const [request] = await approvals.where((each) => each.id === id)
+  const progress = request && (await approvals.progress(request))
+  if (progress?.state === 'completed') return
+  if (progress !== undefined && isOpenRequest(progress))
+    throw new Refusal(
+      409,
+      'INVITATION_WAITING',
+      'an officer has yet to confirm the code of these keys',
+    )
+  throw new Refusal(404, 'INVITATION_UNKNOWN', 'the request was declined, or has expired')
+}

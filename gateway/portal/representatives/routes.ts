@@ -1,0 +1,114 @@
+/** The methods with which staff, patients and representatives see appointments, and staff end them. */
+import { Type } from 'typebox'
+import { endAppointment } from '../../../client/actions/staff-appointments.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import type { PortalApi } from '../../core/api.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { findPatientAccount } from '../../core/own-patients.ts'
+import { badRequest, notFound } from '../../core/refusal.ts'
+import { addToLog } from '../../core/request-log.ts'
+import { CLOSED, hex32, nothing } from '../../core/schemas.ts'
+import { requireSteward } from '../../core/staff-methods.ts'
+import { once } from '../../rollback/once.ts'
+import { Approvals } from '../approvals/approvals.ts'
+import { requireOfficerOrClerk } from '../approvals/routes.ts'
+import { AgeWatch } from './age-watch.ts'
+import { appointmentTerms } from './appointment-approval.ts'
+import { AppointmentLog } from './appointment-log.ts'
+import {
+  attributeGrounds,
+  checkCandidate,
+  groundsFields,
+  requirePerson,
+  requireUnrefused,
+} from './grounds.ts'
+import { explainCall } from './ledger.ts'
+import { findRefusedPeople } from './refused-people.ts'
+import { resumeRequests } from './requests.ts'
+import { describeOwn, listForPatient } from './views.ts'
+import { attestIncapacity } from '../../../client/actions/guardians.ts'
+
+const PAUSE_MS = 10_000
+
+const aboutPatient = Type.Object({ patient: hex32 }, CLOSED)
+const checking = Type.Object({ id: hex32, ...groundsFields }, CLOSED)
+const attesting = Type.Object({ patient: hex32, attested: Type.Boolean() }, CLOSED)
+const ending = Type.Object(
+  { patient: hex32, account: hex32, voidsConsents: Type.Boolean() },
+  CLOSED,
+)
+
+export function serveRepresentatives(api: PortalApi, context: GatewayContext): void {
+  context.keepSwept(context.service(AppointmentLog).store())
+  context.every('applying age limits', PAUSE_MS, () => context.service(AgeWatch).checkNext())
+  context.every(
+    'resuming appointments',
+    PAUSE_MS,
+    once(() => resumeRequests(context)),
+  )
+
+  async function requireOwnPatient(patient: string): Promise<void> {
+    if ((await findPatientAccount(context.institution, patient)) === undefined)
+      throw notFound('this institution has no such patient')
+  }
+
+  api.signed('representative_list', aboutPatient, async ({ patient }, signer) => {
+    if (toHex(signer.account) !== patient) await requireOfficerOrClerk(context, signer)
+    await requireOwnPatient(patient)
+    return { items: await listForPatient(context, patient) }
+  })
+
+  api.signed('representative_refused', aboutPatient, async ({ patient }, signer) => {
+    await requireSteward(context, signer)
+    // Whom she has refused is the officers' business only while they have a request to judge.
+    const open = await context
+      .service(Approvals)
+      .where(
+        (request) =>
+          request.kind === 'representative' && request.patient === patient && !request.ended,
+      )
+    const refused = open.length === 0 ? [] : await findRefusedPeople(context, patient)
+    return { names: refused.map(({ names }) => names[0] ?? null) }
+  })
+
+  api.signed('representative_own', nothing, async (_, signer) => ({
+    appointment: await describeOwn(context, toHex(signer.account)),
+  }))
+
+  api.signed('representative_check', checking, async ({ id, ...typed }, signer) => {
+    await requireOfficerOrClerk(context, signer)
+    requirePerson(signer)
+    addToLog(signer, { request: id })
+    await context.service(Approvals).changeTerms(id, async (request) => {
+      const terms = appointmentTerms(request)
+      if (request.kind !== 'representative' || terms.grounds !== undefined)
+        throw badRequest('this request needs no further proof')
+      const grounds = await attributeGrounds(context, typed, toHex(signer.account))
+      const candidate = { ...terms, name: request.name, grounds }
+      return { ...terms, grounds: await checkCandidate(context, request.patient, candidate) }
+    })
+    return {}
+  })
+
+  api.signed('representative_attest', attesting, async ({ patient, attested }, signer) => {
+    await requireSteward(context, signer)
+    await requireOwnPatient(patient)
+    await requireUnrefused(context, fromHex(patient), signer.account)
+    // The ledger shows only the institution.
+    addToLog(signer, { patient })
+    await attestIncapacity(context.institution.client, { subject: fromHex(patient), attested })
+    return {}
+  })
+
+  api.signed('representative_end', ending, async ({ patient, account, voidsConsents }, signer) => {
+    await requireOfficerOrClerk(context, signer)
+    await requireOwnPatient(patient)
+    const parties = { subject: fromHex(patient), representative: fromHex(account) }
+    await endAppointment(context.institution.client, {
+      ...parties,
+      endedBy: signer.account,
+      voidsConsents,
+    }).catch(explainCall)
+    return {}
+  })
+}

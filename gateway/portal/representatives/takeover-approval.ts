@@ -1,0 +1,33 @@
+/**
+ * The request of a patient who joins after others have acted for her. Her keys open everything and
+ * end their appointments, so an officer confirms that they are on her own phone.
+ */
+import type { TakeoverTerms } from '../../../client/portal/representatives.ts'
+import { refusalsOf } from '../../../contracts/guardians/oversight.ts'
+import { isOfficerOf } from '../../../contracts/identity/officers.ts'
+import { accountsOfPerson } from '../../../contracts/identity/persons.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { badRequest } from '../../core/refusal.ts'
+import type { ApprovalKind } from '../approvals/approval-kind.ts'
+import { readLedger } from './ledger.ts'
+
+export const takeoverApproval: ApprovalKind = {
+  needsOnlyCode: true,
+  isPetitionFor: () => false,
+
+  async begin(context, { patient, terms, confirmedBy }) {
+    const { invitedBy } = terms as TakeoverTerms
+    const officer = fromHex(confirmedBy!)
+    const mayConfirm = await readLedger(
+      context,
+      (sources) =>
+        isOfficerOf(sources.reader, officer, context.institution.member, sources.timeMs) &&
+        !accountsOfPerson(sources, officer).some((own) => toHex(own) === invitedBy) &&
+        !refusalsOf(sources, fromHex(patient)).patientNames(officer),
+    )
+    if (!mayConfirm)
+      throw badRequest(
+        'another privacy officer or administrator must approve, and not the one who invited',
+      )
+  },
+}

@@ -1,0 +1,111 @@
+/** Joins the ledger's appointments with the names and proofs that the gateway keeps. */
+import { getFamily } from '../../../client/actions/get-family.ts'
+import type {
+  ListedRepresentative,
+  OwnAppointment,
+} from '../../../client/portal/representatives.ts'
+import { keyChanges } from '../../../contracts/guardians/tables.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { closedAmong } from '../../core/contract-calls.ts'
+import { Approvals } from '../approvals/approvals.ts'
+import { HelperNames } from '../family/names.ts'
+import { findAgeLimits } from './age-watch.ts'
+import { appointmentTerms } from './appointment-approval.ts'
+import { AppointmentLog, type LoggedAppointment } from './appointment-log.ts'
+import { readAppointment, readLedger } from './ledger.ts'
+
+export async function listForPatient(
+  context: GatewayContext,
+  patient: string,
+): Promise<ListedRepresentative[]> {
+  if ((await closedAmong(context, [patient])).size > 0) return []
+  const logged = await context.service(AppointmentLog).ofPatient(patient)
+  const names = await context.service(HelperNames).of(patient)
+  const family = await getFamily(context.institution.client, { subject: fromHex(patient) })
+  const identify = (account: string): Omit<ListedRepresentative, 'state' | 'level'> => {
+    const entry = logged.find(({ terms }) => terms.account === account)
+    return {
+      account,
+      name: entry?.name ?? names[account],
+      grounds: entry?.terms.grounds,
+      byStaff: true,
+      readyMs: undefined,
+    }
+  }
+  const items: ListedRepresentative[] = []
+  for (const { open, appointment, readyMs } of family.petitions) {
+    if (!open || appointment === null) continue
+    const { representative, level } = appointment
+    items.push({
+      ...identify(toHex(representative)),
+      state: 'asked',
+      level,
+      readyMs: readyMs ?? undefined,
+    })
+  }
+  for (const { account, level, byStaff } of family.representatives)
+    items.push({ ...identify(toHex(account)), state: 'acting', level, byStaff })
+  for (const {
+    terms: { account },
+  } of logged) {
+    if (items.some((each) => each.account === account)) continue
+    const former = await readAppointment(context, patient, account)
+    if (former === undefined) continue
+    items.push({
+      ...identify(account),
+      state: 'ended',
+      level: former.level,
+      byStaff: former.byStaff,
+    })
+  }
+  return items
+}
+
+/** Tells a representative where the request or appointment of `account` stands. */
+export async function describeOwn(
+  context: GatewayContext,
+  account: string,
+): Promise<OwnAppointment | null> {
+  const entry = (await context.service(AppointmentLog).all()).find(
+    ({ terms }) => terms.account === account,
+  )
+  const appointed = entry && (await describeAppointed(context, entry))
+  if (appointed !== undefined) return appointed
+  const approvals = context.service(Approvals)
+  const [request] = await approvals.where(
+    (each) => each.kind === 'representative' && appointmentTerms(each).account === account,
+  )
+  if (request === undefined) return null
+  const { state, approvals: approvers, needed, readyMs } = await approvals.progress(request)
+  return {
+    patientName: appointmentTerms(request).patient.name,
+    state,
+    approved: approvers.length,
+    changedMs: request.ended?.atMs ?? Date.now(),
+    ...(needed !== undefined && { needed }),
+    ...(readyMs !== undefined && { readyMs }),
+  }
+}
+
+/** Undefined if the appointment has not taken effect, or the patient is erased. */
+async function describeAppointed(
+  context: GatewayContext,
+  { patient, terms }: LoggedAppointment,
+): Promise<OwnAppointment | undefined> {
+  const found = await readAppointment(context, patient, terms.account)
+  if (found === undefined || (await closedAmong(context, [patient])).size > 0) return undefined
+  const patientName = terms.patient.name
+  if (found.isActing) {
+    if (!found.byStaff || found.level === terms.grounds.level)
+      return { patientName, state: 'completed' }
+    return { patientName, state: 'completed', isLowered: true, changedMs: Number(found.sinceMs) }
+  }
+  const change = await readLedger(context, ({ reader }) => reader.get(keyChanges, fromHex(patient)))
+  if (change?.cause === 'handover' && change.representatives.map(toHex).includes(terms.account))
+    return { patientName, state: 'takenOver', changedMs: Number(change.timeMs) }
+  const { endMs } = await findAgeLimits(context, patient, terms)
+  return Date.now() >= endMs
+    ? { patientName, state: 'grownUp', changedMs: endMs }
+    : { patientName, state: 'ended' }
+}

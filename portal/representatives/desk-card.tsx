@@ -1,0 +1,121 @@
+/** On the staff's patient page: who acts for the patient, and the buttons that change that. */
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import { endRepresentative, listRepresentatives, type ListedRepresentative } from 'stele/portal'
+import { useSession } from '../app/session.ts'
+import type { CardProps } from '../desk/card.ts'
+import { deskRoleOf } from '../desk/roles.ts'
+import { explainWith, useStaff } from '../institution/use-staff.ts'
+import { text as approvals } from '../text/approvals-staff.ts'
+import { text as common } from '../text/common.ts'
+import { text } from '../text/representatives-staff.ts'
+import { text as shared } from '../text/representatives.ts'
+import { Button } from '../ui/button.tsx'
+import { ChangeStatus, useChange } from '../ui/change.tsx'
+import { Dialog } from '../ui/dialog.tsx'
+import { Check } from '../ui/form.tsx'
+import { List, Row } from '../ui/list.tsx'
+import { Loaded, useLoad } from '../ui/load.tsx'
+import { Card, Facts } from '../ui/page.tsx'
+import { appointmentFacts } from './facts.ts'
+import { InviteFor } from './invite.tsx'
+
+/** `patient` is one of the person's merged accounts. */
+type Listed = ListedRepresentative & { readonly patient: string }
+
+export function RepresentativesCard({ patient, open, close }: CardProps): JSX.Element {
+  const { client, at } = useStaff()
+  const mayInvite = deskRoleOf(useSession()) !== 'privacy-officer'
+  const [ending, setEnding] = useState<Listed>()
+  const change = useChange()
+  const list = useLoad(async () => {
+    const lists = patient.accounts.map(async ({ account }): Promise<Listed[]> =>
+      (await listRepresentatives(client, at, account)).map((each) => ({
+        ...each,
+        patient: account,
+      })),
+    )
+    return (await Promise.all(lists)).flat()
+  }, [patient])
+  function end(listed: Listed, voidsConsents: boolean): Promise<boolean> {
+    setEnding(undefined)
+    const params = { patient: listed.patient, account: listed.account, voidsConsents }
+    return change.run(() =>
+      endRepresentative(client, at, params)
+        .catch(explainWith(approvals.refused))
+        .finally(list.reload),
+    )
+  }
+  const invite = (kind: 'patient' | 'representative'): void =>
+    open(<InviteFor kind={kind} stored={patient} onDone={close} />)
+  const mayTakeOver = !patient.hasJoined && !patient.deceased && (list.value ?? []).length > 0
+  const row = (listed: Listed): JSX.Element => {
+    const { name = text.unnamed, state, byStaff } = listed
+    return (
+      <Row
+        key={listed.patient + listed.account}
+        avatar={name}
+        title={name}
+        detail={shared.states[state]}
+      >
+        <Facts items={appointmentFacts(listed.level, listed.grounds)} />
+        {state === 'acting' && !byStaff && <p class="muted">{text.byPatient}</p>}
+        {state === 'acting' && byStaff && (
+          <Button
+            kind="danger"
+            label={text.endOf(name)}
+            busy={change.isPending}
+            onClick={() => setEnding(listed)}
+          >
+            {text.end}
+          </Button>
+        )}
+      </Row>
+    )
+  }
+  return (
+    <Card title={text.whoActs}>
+      <Loaded load={list}>
+        {(all) => (all.length === 0 ? <p>{text.nobody}</p> : <List>{all.map(row)}</List>)}
+      </Loaded>
+      <ChangeStatus change={change}>{text.ended}</ChangeStatus>
+      {mayInvite ? (
+        <div class="actions">
+          <Button icon="invite" onClick={() => invite('representative')}>
+            {text.invite}
+          </Button>
+          {mayTakeOver && <Button onClick={() => invite('patient')}>{text.inviteOwn}</Button>}
+        </div>
+      ) : (
+        <p class="muted">{approvals.officeInvites}</p>
+      )}
+      {ending && (
+        <EndDialog
+          name={ending.name ?? text.unnamed}
+          onEnd={(voids) => end(ending, voids)}
+          onClose={() => setEnding(undefined)}
+        />
+      )}
+    </Card>
+  )
+}
+
+function EndDialog(props: {
+  readonly name: string
+  readonly onEnd: (voidsConsents: boolean) => unknown
+  readonly onClose: () => void
+}): JSX.Element {
+  const [voids, setVoids] = useState(false)
+  return (
+    <Dialog title={text.endOf(props.name)} onClose={props.onClose}>
+      <p>{text.endLead}</p>
+      <Check label={text.voids} hint={text.voidsHint} checked={voids} onChange={setVoids} />
+      <div class="actions">
+        <Button onClick={props.onClose}>{common.cancel}</Button>
+        <Button kind="danger" onClick={() => props.onEnd(voids)}>
+          {text.yesEnd}
+        </Button>
+      </div>
+    </Dialog>
+  )
+}

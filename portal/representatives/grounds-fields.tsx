@@ -1,0 +1,55 @@
+/** The fields in which staff record a representative's standing, proof and highest level. */
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import { ADULT_AGE, isYoungerThan, type Grounds, type Relationship } from 'stele/portal'
+import { useNetwork } from '../app/session.ts'
+import { text as staff } from '../text/representatives-staff.ts'
+import { text } from '../text/representatives.ts'
+import { Choice, Field } from '../ui/form.tsx'
+
+const LEVELS = ['N', 'R', 'V'] as const
+const PROOF_MAX = 256
+
+/** Offers only what the patient's age allows. `birthDate` is empty until it is typed. */
+export function useGrounds(birthDate: string): { grounds: Grounds; fields: JSX.Element } {
+  const { childPrivacyAge = ADULT_AGE } = useNetwork().settings
+  const [chosen, setRelationship] = useState<Relationship>('parent')
+  const [proof, setProof] = useState('')
+  const [wanted, setLevel] = useState<Grounds['level']>('N')
+  const isUnder = (age: number): boolean => birthDate === '' || isYoungerThan(age, birthDate)
+  const isChild = isUnder(ADULT_AGE)
+  const levels = isChild && !isUnder(childPrivacyAge) ? LEVELS.slice(0, 1) : LEVELS
+  const level = levels.includes(wanted) ? wanted : 'N'
+  const relationship = isChild ? chosen : 'legal'
+  const fields = (
+    <>
+      {isChild && (
+        <Choice<Relationship>
+          label={text.role}
+          options={[
+            { value: 'parent', label: text.relationships.parent, hint: staff.parentEnds },
+            { value: 'legal', label: text.relationships.legal },
+          ]}
+          value={relationship}
+          onChange={setRelationship}
+        />
+      )}
+      <Field
+        label={text.proof}
+        hint={staff.proofHint}
+        value={proof}
+        onInput={setProof}
+        maxLength={PROOF_MAX}
+        required
+      />
+      <Choice<Grounds['level']>
+        label={text.level}
+        hint={isChild ? staff.falls(childPrivacyAge) : undefined}
+        options={levels.map((value) => ({ value, label: text.levels[value] }))}
+        value={level}
+        onChange={setLevel}
+      />
+    </>
+  )
+  return { grounds: { relationship, proof, level }, fields }
+}

@@ -1,0 +1,72 @@
+/** Inviting, approving and ending a patient's parents and representatives. */
+export const text = {
+  invite: 'Invite a parent or representative',
+  inviteFor: (name: string): string => `Invite a parent or representative for ${name}`,
+  aRepresentative: (name: string): string => `To act for ${name}`,
+  readyFor: (name: string, patient: string, institution: string): string =>
+    `${name}, act for ${patient} at ${institution}`,
+  isChild:
+    'This patient is a child. Invite the child only if they will use their own phone. A parent’s access then ends.',
+  inviteParent: 'Invite a parent instead',
+  patientName: 'Patient’s full name',
+  patientBirthDate: 'Patient’s date of birth',
+  onFile: 'This patient may be on file already. If so, choose them:',
+  choose: (name: string, born: string): string => `${name}, born ${born}`,
+  name: 'Representative’s full name',
+  nameHint: 'As on their photo ID.',
+  birthDate: 'Representative’s date of birth',
+  birthDateHint: 'They must enter it to open the invitation.',
+  proofHint: 'Such as “passport and birth certificate”. Officers and the patient can read this.',
+  parentEnds: 'Ends by itself in the months before the child turns 18.',
+  falls: (age: number): string =>
+    `For a child, this falls to ordinary records in the year before they turn ${age}.`,
+  oneOfficer: 'Another privacy officer or administrator must then approve, under Approvals.',
+  twoOfficers:
+    'This patient has joined. Two officers must approve, and the patient then has time to say no.',
+  asks: (name: string, patient: string): string => `${name} asks to act for ${patient}`,
+  takesOver: (name: string): string => `${name} asks to take over their own account`,
+  takeOverWarning:
+    'Be sure that the phone is the patient’s own, and not a parent’s. It will open all records, and nobody will act for the patient any longer.',
+  needsProof:
+    'This person came with the patient’s own invitation, and typed their name and date of birth themselves. Compare both with a photo ID, and ask for proof.',
+  record: 'Record the proof',
+  youInvited:
+    'You made this invitation. Another privacy officer or administrator must approve, under Approvals.',
+  isYou: 'This request names you, so other officers must approve it.',
+  refused: (names: string): string =>
+    `This patient has refused: ${names}. Be sure that this is not one of them under another name.`,
+  unknownPerson: 'a person whom this hospital cannot name',
+  endedBefore: (names: string): string =>
+    `Earlier appointments have ended: ${names}. Find out why, if this is the same person.`,
+  actsAlready: (names: string): string =>
+    `Acting already: ${names}. If this replaces a lost phone, end the old appointment at the patient desk.`,
+  otherRequest:
+    'The request on the ledger is not the one that is shown here. Do not approve it, and tell your operator.',
+  incapacity: 'Death or incapacity',
+  incapacityLead: 'This patient has named contacts, who can take over if the hospital attests it.',
+  isAttested: 'The hospital has attested it. The contacts can ask to act, in their own portal.',
+  attesting: {
+    label: 'Attest death or incapacity',
+    question: 'Has this patient died, or can they no longer decide?',
+    lead: 'The patient and the contacts are told. After a delay, the contacts who ask can read and share all records.',
+    yes: 'Yes, attest it',
+  },
+  withdrawing: {
+    label: 'Withdraw the attestation',
+    question: 'Withdraw the attestation?',
+    lead: 'Contacts who have taken over can then no longer act.',
+    yes: 'Yes, withdraw it',
+  },
+  whoActs: 'Who acts for this patient',
+  nobody: 'Nobody acts for this patient.',
+  unnamed: 'A person whose name this hospital does not have',
+  byPatient: 'The patient chose this person, so staff cannot end the appointment.',
+  inviteOwn: 'Invite the patient to take over',
+  end: 'End',
+  endOf: (name: string): string => `End the appointment of ${name}`,
+  endLead: 'They can then no longer read or share this patient’s records.',
+  voids: 'Also stop all that they have shared',
+  voidsHint: 'Choose this after a theft or misuse. What they refused stays refused.',
+  yesEnd: 'Yes, end it',
+  ended: 'The appointment has ended.',
+}

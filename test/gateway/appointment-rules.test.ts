@@ -1,0 +1,65 @@
+// When a child's age changes an appointment, and when two names count as one person.
+import fc from 'fast-check'
+import t from 'tap'
+import { birthdayMs } from '../../client/portal/representatives.ts'
+import { ageLimits } from '../../gateway/portal/representatives/age-limits.ts'
+import { mayBeSamePerson } from '../../gateway/portal/representatives/refused-people.ts'
+import { DAY_MS } from '../../primitives/time.ts'
+
+const seed = Number(process.env.STELE_TEST_SEED ?? 1)
+const SECRET = new Uint8Array(32).fill(7)
+const FACTS = { patient: 'a', birthDates: ['2020-02-29'], relationship: 'parent', invitedMs: 0 }
+const limitsWith = (changes, age = 12) => ageLimits(SECRET, age, { ...FACTS, ...changes })
+
+t.test('both changes come before the birthday, and not much earlier', async (t) => {
+  const date = fc.date({ min: new Date('1900'), max: new Date('2100'), noInvalidDate: true })
+  const property = fc.property(
+    fc.string(),
+    date,
+    fc.integer({ min: 1, max: 18 }),
+    (patient, born, age) => {
+      const day = born.toISOString().slice(0, 10)
+      const { fallMs, endMs } = limitsWith({ patient, birthDates: [day] }, age)
+      const fallDays = (birthdayMs(day, age) - fallMs) / DAY_MS
+      const endDays = (birthdayMs(day, 18) - endMs) / DAY_MS
+      return fallDays >= 7 && fallDays < 372 && endDays >= 7 && endDays < 187
+    },
+  )
+  t.doesNotThrow(() => fc.assert(property, { seed }))
+  t.equal(birthdayMs('2020-02-29', 1), Date.parse('2021-03-01'))
+  t.equal(birthdayMs('2020', 12), Date.parse('2032-01-01'))
+})
+
+t.test('children with one birthday get all months and hours, which need the key', async (t) => {
+  const falls = Array.from(
+    { length: 500 },
+    (_, at) => new Date(limitsWith({ patient: String(at) }).fallMs),
+  )
+  t.equal(new Set(falls.map((each) => each.getUTCMonth())).size, 12)
+  t.equal(new Set(falls.map((each) => each.getUTCHours())).size, 24)
+  t.not(ageLimits(new Uint8Array(32), 12, FACTS).fallMs, limitsWith({}).fallMs)
+  t.same(
+    limitsWith({ invitedMs: 1e12 }),
+    limitsWith({}),
+    'a second parent tells the ledger no more',
+  )
+  t.same(limitsWith({ birthDates: ['2022', '2020-02-29'] }), limitsWith({}))
+})
+
+t.test("a legal representative's level falls only for a child, and never ends", async (t) => {
+  const relationship = 'legal'
+  t.same(limitsWith({ relationship }), { fallMs: limitsWith({}).fallMs, endMs: Infinity })
+  t.same(limitsWith({ relationship, invitedMs: Date.parse('2039') }), {
+    fallMs: Infinity,
+    endMs: Infinity,
+  })
+})
+
+t.test('a name matches in any order and case, unless the birth dates differ', async (t) => {
+  const fits = (name, ...birthDates) =>
+    mayBeSamePerson({ names: [name], birthDates }, { name: 'José Lima', birthDate: '1980-01-02' })
+  for (const name of ['Dr. Jose Lima', 'LIMA, José', 'José A. Lima, MD']) t.ok(fits(name), name)
+  t.ok(fits('José Lima', '1980'))
+  t.notOk(fits('José Lima', '1955-01-02'))
+  for (const name of ['Ana Lima', '']) t.notOk(fits(name), name)
+})

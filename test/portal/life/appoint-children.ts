@@ -1,0 +1,135 @@
+// A mother with her own chart acts for twins. One of them then takes over.
+import * as sdk from '../../../main/sdk/portal.ts'
+import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/browser.ts'
+import { addPasskeyDevice, identify, joinWithPasskey, press } from '../../helpers/portal-join.ts'
+import * as steps from './appoint-steps.ts'
+import { openAtDesk } from './desk-steps.ts'
+import { addressOf, joinedPatient } from './recovery-scene.ts'
+import { cardTitled } from './recovery-steps.ts'
+import { nameGuardians } from '../../../client/family/index.ts'
+import { fromHex } from '../../../primitives/bytes.ts'
+
+const BORN = `${new Date().getFullYear() - 5}-03-04`
+const MOTHER = { name: 'Rosa Keller', birthDate: '1988-09-10' }
+const CARER = { name: 'Paul Moser', birthDate: '1960-02-03' }
+const TESS = { name: 'Tess Keller', birthDate: BORN }
+const UMA = { name: 'Uma Keller', birthDate: BORN }
+
+export async function actForChildren(t, { net, openDevice }): Promise<void> {
+  const city = addressOf(net, 1)
+  const office = await openDevice(city.portal, DESKTOP)
+  const officer = await openDevice(city.portal, DESKTOP)
+  const mother = await openDevice(city.portal)
+  const child = await openDevice(city.portal)
+  const ownLink = async (person) =>
+    (await sdk.createInvitation(net.institution(1).client, city, { kind: 'patient', ...person }))
+      .link
+  await Promise.all([
+    signInAs(office, 'Kim Adler', '/invite'),
+    signInAs(officer, 'Jo Weber', '/approvals'),
+    addPasskeyDevice(mother),
+    addPasskeyDevice(child),
+  ])
+  await joinWithPasskey(mother, await ownLink(MOTHER), MOTHER.birthDate)
+
+  await press(office, 'Invite a patient')
+  await office.getByLabel('Full name').fill(TESS.name)
+  await office.getByLabel('Date of birth').fill(BORN)
+  await press(office, 'Invite a parent instead')
+  await steps.fillRepresentative(office, MOTHER)
+  await checkScreen(t, office, 'invite-parent')
+  const forTess = await steps.acceptAppointment(
+    mother,
+    await steps.takeLink(office),
+    MOTHER.birthDate,
+  )
+  await checkScreen(t, mother, 'appointment-code')
+  await steps.approveRequest(officer, MOTHER.name, forTess)
+  await see(mother, `You now act for ${TESS.name}`)
+
+  // She opens the ordinary invitation of the other twin.
+  await mother.goto(await ownLink(UMA))
+  await identify(mother, BORN)
+  await see(mother, `This invitation is for ${UMA.name}`)
+  await checkScreen(t, mother, 'who-joins')
+  await press(mother, `I act for ${UMA.name}`)
+  await checkScreen(t, mother, 'act-for-child')
+  await press(mother, 'Continue')
+  const forUma = await mother.locator('.short-code').innerText()
+  await goTo(office, '/approvals')
+  await cardTitled(office, `act for ${UMA.name}`).getByLabel('Proof seen').fill(steps.PROOF)
+  await checkScreen(t, office, 'record-proof')
+  await press(office, 'Record the proof')
+  await steps.approveRequest(officer, MOTHER.name, forUma)
+  await press(mother, 'Switch person')
+  await see(mother.getByRole('dialog'), UMA.name)
+  await mother.getByRole('dialog').getByRole('button', { name: TESS.name }).click()
+  await see(mother, `You are acting for ${TESS.name}`)
+
+  const ownCode = await steps.askToTakeOver(
+    child,
+    await steps.inviteToTakeOver(office, TESS.name),
+    TESS,
+  )
+  await checkScreen(t, child, 'take-over-code')
+  await steps.approveRequest(officer, TESS.name, ownCode)
+  await steps.finishTakingOver(child)
+  await checkScreen(t, child, 'take-over-review')
+  await press(child, 'Everything left is mine')
+  await see(mother, `${TESS.name} now looks after their own account`)
+  await checkScreen(t, mother, 'taken-over')
+
+  const carer = await openDevice(city.portal)
+  await addPasskeyDevice(carer)
+  const forCarer = await steps.acceptAppointment(
+    carer,
+    await steps.inviteCarer(office, TESS.name, CARER),
+    CARER.birthDate,
+  )
+  await see(officer, `Earlier appointments have ended: ${MOTHER.name}`)
+  await checkScreen(t, officer, 'approve-appointment')
+  await steps.approveRequest(officer, CARER.name, forCarer)
+  await see(carer, 'Approvals so far: 1 of 2')
+  await see(child, `${CARER.name} asks to act for you`)
+  await see(child, steps.PROOF)
+  await checkScreen(t, child, 'veto-appointment')
+  await press(child, 'Stop this')
+  await goTo(child, '/emergency/contacts')
+  await see(cardTitled(child, 'Appointed by City Hospital'), steps.PROOF)
+
+  await openAtDesk(office, UMA.name)
+  await see(office, steps.PROOF)
+  await checkScreen(t, office, 'desk-representatives')
+  await press(office, `End the appointment of ${MOTHER.name}`)
+  await press(office, 'Yes, end it')
+  await see(mother, `You no longer act for ${UMA.name}`)
+  await see(carer, 'This request was stopped')
+  await takeOverAsContact(t, net, officer, mother)
+  await handOn(office, officer, mother, child, carer)
+}
+
+/** The mother's own father has barred the officers, so only she can come to act for him. */
+async function takeOverAsContact(t, net, officer, mother): Promise<void> {
+  const name = 'Hugo Keller'
+  const father = await joinedPatient(net, { name, birthDate: '1950-01-02' }, [1])
+  const [{ account }] = await sdk.findOwnPatients(
+    net.institution(1).client,
+    addressOf(net, 1),
+    MOTHER.name,
+  )
+  await nameGuardians(father.clients[0], {
+    guardians: [fromHex(account)],
+    recoveryDelayMs: 1_000,
+    barsOfficers: true,
+  })
+  await openAtDesk(officer, name)
+  await press(officer, 'Attest death or incapacity')
+  await press(officer, 'Yes, attest it')
+  await see(officer, 'The hospital has attested it')
+  await goTo(mother, '/helping')
+  await press(mother, 'Ask to act for them')
+  await checkScreen(t, mother, 'contact-takes-over')
+  await press(mother, 'Start acting for them')
+  await press(mother, 'Switch person')
+  await see(mother.getByRole('dialog'), name)
+}
