@@ -44,6 +44,18 @@ const contracts: Rows = {
   'consent.revoke': ['patient', 'whileSuspended'],
   'consent.carryRefusal': ['institution', '(it opens nothing)'],
   'consent.carryOptOut': ['institution', '(for an unclaimed account)'],
+  'consent.recordChoice': [
+    'auditor',
+    'privacy-officer',
+    'administrator',
+    '(for an unclaimed account, unless a refusal names them)',
+  ],
+  'consent.decideChoice': [
+    'auditor',
+    'privacy-officer',
+    'administrator',
+    '(an approval must be by a second person)',
+  ],
   'consent.direct': [
     'patient',
     'anyRepresentative',

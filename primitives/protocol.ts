@@ -51,6 +51,9 @@ export const PLANS_PROTOCOL = 5
 /** The first protocol in which all of a patient's refusals follow her to a new account. */
 export const CARRYING_PROTOCOL = 5
 
+/** The first protocol in which officers record the choices that a patient signs on paper. */
+export const PAPER_PROTOCOL = 5
+
 /** The first protocol in which an earlier version opens only with the records that it names. */
 export const NAMES_PROTOCOL = 5
 

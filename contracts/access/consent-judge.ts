@@ -39,6 +39,7 @@ import { sensitiveJudge } from './sensitive-judge.ts'
 import { NO_CONSENT } from './verdict.ts'
 import type { UseSources, Verdict } from './verdict.ts'
 import type { ConsentJudge } from './verdict.ts'
+import { wasRecordedBy } from '../consent/paper/tables.ts'
 
 /** The basis of a permit that rests on the implicit policy. */
 export const IMPLICIT_BASIS: Uint8Array = hash('implicit-basis')
@@ -225,7 +226,7 @@ function directivesJudge(
   )
   const caps = directives.map((each) => permitCap(sources, each))
   const grounds = directives.map((each, position) =>
-    mayPermit(each) && caps[position] !== null && !isAuthorInDoubt(sources, each)
+    mayPermit(each) && !wasRecordedBy(sources, each, use.requester) && caps[position] !== null && !isAuthorInDoubt(sources, each)
       ? { id: each.id, until: each.terms.rules[0]!.until }
       : undefined,
   )

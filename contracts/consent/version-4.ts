@@ -37,7 +37,7 @@ export function checkStop(context: CheckContext, args: Revocation): Checked<Dire
 }
 
 /** Whether it is a sharing whose removal from the patient's list could open something. */
-function mustStayListed(context: CheckContext, found: Directive): boolean {
+export function mustStayListed(context: CheckContext, found: Directive): boolean {
   const { terms } = found
   if (!isSharing(terms) || !terms.active || hasEnded(context, terms)) return false
   return hasLimits(terms) || holdsScarcePlace(sourcesOf(context), found)

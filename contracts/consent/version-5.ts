@@ -20,6 +20,8 @@ import { isSharing } from './limits.ts'
 import { areActorsKnown, DIRECT_COST } from './version-2.ts'
 import { applyStop, checkStop, consentV4 } from './version-4.ts'
 import { callsWithinLevel } from './within-level.ts'
+import { decideChoice, paperProofRights, recordChoice } from './paper/calls.ts'
+import { PAPER_CODES } from './paper/codes.ts'
 
 const refuse = refuserOf({
   ...CONSENT_CODES,
@@ -97,6 +99,7 @@ const revoke = call({
 export const consentV5 = defineContract({
   ...consentV4,
   version: 5,
-  codes: { ...consentV4.codes, ...CONSENT_V5_CODES },
-  calls: { ...consentV4.calls, ...callsWithinLevel, carryRefusal, revoke },
+  codes: { ...consentV4.codes, ...PAPER_CODES, ...CONSENT_V5_CODES },
+  calls: { ...consentV4.calls, ...callsWithinLevel, carryRefusal, revoke, recordChoice, decideChoice },
+  proofRights: [...consentV4.proofRights!, ...paperProofRights],
 })

@@ -33,6 +33,19 @@ export function putState(
   })
 }
 
+/** Stores a yes or a no. `isOwn` is false for a representative's. */
+export function putAnswer(
+  context: ApplyContext,
+  patient: Uint8Array,
+  { opens, isOwn }: { readonly opens: boolean; readonly isOwn: boolean },
+): void {
+  const { height, timeMs } = context.block
+  const withoutV = opens
+    ? hasPermitForLevelR(context, patient, timeMs)
+    : readAnswer(context, patient).withoutV
+  context.put(answers, [patient], { state: opens ? 'yes' : 'no', isOwn, height, withoutV })
+}
+
 /** Call it when a patient's account gets its first keys. */
 export function noteJoined(context: ApplyContext, patient: Uint8Array): void {
   if (context.block.protocol < CURRENT_PROTOCOL) return

@@ -30,7 +30,7 @@ import {
   type CheckContext,
 } from '../runtime/contract.ts'
 import { liveDirectives } from '../consent/directives.ts'
-import { answers, limitsCollection, hasPermitForLevelR, putState, readAnswer } from './answers.ts'
+import { answers, limitsCollection, putAnswer, putState, readAnswer } from './answers.ts'
 import { answerBefore, noteProxyAnswer } from './proxy-answers.ts'
 import { emergencyV2 } from './version-2.ts'
 
@@ -107,11 +107,7 @@ const answer = call<CallArgs<'emergency', 'answer'>, Answering>({
     writeSequence(context, context.caller.account, seq)
     if (restored !== undefined) return context.put(answers, [patient], restored)
     if (!isOwn) noteProxyAnswer(context, patient)
-    const { height, timeMs } = context.block
-    const withoutV = opens
-      ? hasPermitForLevelR(context, patient, timeMs)
-      : readAnswer(context, patient).withoutV
-    context.put(answers, [patient], { state: opens ? 'yes' : 'no', isOwn, height, withoutV })
+    putAnswer(context, patient, { opens, isOwn })
     if (opens && isOwn) supersedeErased(context, patient)
   },
 })

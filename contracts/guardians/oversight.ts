@@ -1,6 +1,6 @@
 /** Tells whom a patient's refusals name, and which representatives may therefore see everything. */
 import { equalBytes } from '../../primitives/bytes.ts'
-import type { Rule } from '../../primitives/calls/directives.ts'
+import type { Actor, Rule } from '../../primitives/calls/directives.ts'
 import { actingRepresentatives } from '../../primitives/calls/guardians.ts'
 import {
   AUTHORITY_PROTOCOL,
@@ -16,9 +16,10 @@ import type { Reader } from '../runtime/table.ts'
 import { appointmentOf } from './levels.ts'
 import { familyOf, isSuspended, mayRepresent } from './read.ts'
 import type { FamilySources } from './read.ts'
+import { findRecorders } from '../consent/paper/tables.ts'
 
-/** The accounts in the deny rules that have not ended, and in the rules above them. */
-export function refusedAccounts({ terms }: ListedDirective, timeMs: bigint): Uint8Array[] {
+/** The actors in the deny rules that have not ended, and in the rules above them. */
+export function refusedActors({ terms }: ListedDirective, timeMs: bigint): Actor[] {
   if (!terms.active) return []
   const { rules } = terms
   const pathTo = (at: number): Rule[] =>
@@ -26,10 +27,11 @@ export function refusedAccounts({ terms }: ListedDirective, timeMs: bigint): Uin
   const paths = rules
     .flatMap(({ effect }, at) => (effect === 'deny' ? [pathTo(at)] : []))
     .filter((path) => path.every(({ until }) => timeMs < until))
-  return [...new Set(paths.flat())]
-    .flatMap(({ actors }) => actors)
-    .flatMap(({ kind, value }) => (kind === 'account' ? [value] : []))
+  return [...new Set(paths.flat())].flatMap(({ actors }) => actors)
 }
+
+export const refusedAccounts = (directive: ListedDirective, timeMs: bigint): Uint8Array[] =>
+  refusedActors(directive, timeMs).flatMap(({ kind, value }) => (kind === 'account' ? [value] : []))
 
 export function namesPerson(
   sources: FamilySources,
@@ -49,7 +51,8 @@ export interface Refusals {
   /**
    * Whether the others may decide without the account. The operator key alone can link, so a link
    * counts here only if the account or the governance key has confirmed it. For the same reason, a
-   * merged account's refusal excuses nobody, nor does one that an institution has carried over.
+   * merged account's refusal excuses nobody, nor does one that an institution has carried over
+   * or recorded from paper.
    */
   excuses(account: Uint8Array): boolean
 }
@@ -71,6 +74,7 @@ export function refusalsOf(sources: FamilySources, subject: Uint8Array): Refusal
   function excuses(account: Uint8Array): boolean {
     const excused = directives
       .filter((each) => isPatients(each) && !isCarried(each))
+      .filter((each) => findRecorders(sources, each).length === 0)
       .flatMap((each) => refusedAccounts(each, sources.timeMs))
     if (excused.length === 0) return false
     return confirmed(account).some((own) => excused.some((id) => equalBytes(id, own)))

@@ -5,7 +5,7 @@ export const POLICY_READS = {
 
 /** The tables that `inheritedRefusals` reads. */
 const MERGE_READS = {
-  'consent.keptLimits': 'read', 'consent.carried': 'read',
+  'consent.keptLimits': 'read', 'consent.carried': 'read', 'consent.paperRecorders': 'read',
   'identity.merges': 'read', 'identity.restatements': 'read', 'guardians.keyChanges': 'read', 'consent.directives': 'read', 'consent.earlierDirectives': 'read', 'consent.liveDirectives': 'read',
 } as const
 
@@ -43,6 +43,8 @@ export const PERMISSIONS = {
     'emergency.answers': 'write',
     ...MERGE_READS,
     'identity.persons': 'read', 'identity.replacements': 'read', 'consent.keptLimits': 'write',
+    'consent.paperProposals': 'write', 'consent.paperQueues': 'write', 'consent.paperRecorders': 'write', 'consent.paperStepCounts': 'write', 'consent.paperSteps': 'write',
+    'identity.restatements': 'write', 'identity.attributes': 'read', 'identity.withdrawn': 'read', 'identity.groups': 'read', 'identity.spared': 'read', 'charts.heads': 'read', 'charts.rows': 'read', 'charts.closedCharts': 'read',
     'consent.carried': 'write', 'consent.origins': 'write', 'charts.successors': 'read',
     'membership.members': 'read', 'identity.accounts': 'read', 'identity.sequences': 'write',
     'consent.consents': 'write', 'consent.earlier': 'write', 'consent.pairs': 'write', 'consent.tombstones': 'write', 'consent.counts': 'write', 'consent.lists': 'write',

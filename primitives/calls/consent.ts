@@ -3,6 +3,7 @@ import type { Infer } from '../codec.ts'
 import { accountId, memberId, transactionId } from '../ids.ts'
 import { directiveCalls, directiveEvents } from './directives.ts'
 import { action, coarseClass, confidentiality, purpose, tag } from './labels.ts'
+import { paperCalls } from './paper.ts'
 
 /** Whom a consent serves: one account, or every account that a member institution has enrolled. */
 export const grantee = variant({ account: accountId, member: memberId })
@@ -27,6 +28,7 @@ export const consentCalls = {
   amend: struct({ seq: u64, consent: transactionId, replaces: u32, ...terms }),
   revoke: struct({ seq: u64, consent: transactionId }),
   ...directiveCalls,
+  ...paperCalls,
 } as const
 
 export const consentEvents = {

@@ -202,7 +202,7 @@ function isActor(actor: Actor, requester: RuleUse['requester']): boolean {
   }
 }
 
-const isOfPerson = (actor: Actor, requester: RuleUse['requester']): boolean =>
+export const isOfPerson = (actor: Actor, requester: RuleUse['requester']): boolean =>
   isActor(actor, requester) || (requester.others ?? []).some((other) => isActor(actor, other))
 
 /** A role is never lent, because policy judges each account by its own. */

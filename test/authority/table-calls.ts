@@ -71,6 +71,13 @@ function* identity(world) {
   yield ['consent.carryOptOut', { patient: unclaimed }]
   const refusal = { terms: termsOf([ruleOf('deny')]), carried: 'exact' }
   yield ['consent.carryRefusal', { patient: unclaimed, origin: hash, ...refusal }]
+  const parts = [{ patient: unclaimed, terms: null, ends: [] }]
+  const choice = yield [
+    'consent.recordChoice',
+    { kind: 'openCurrent', parts },
+    orElse('PAPER_NOT_OFFICER'),
+  ]
+  yield ['consent.decideChoice', { choice, approves: false }, orElse('PAPER_NOT_OFFICER')]
   yield ['identity.claim', { account: unclaimed, ...keysOf('claimer') }]
   yield ['identity.certify', { account, attribute: 'role', value: ROLES.nurse, until }]
   yield ['identity.decertify', { account, attribute: 'role' }, orElse('ATTRIBUTE_NOT_FOUND')]

@@ -73,6 +73,9 @@ export const EXCUSED = {
   'It decides on current items (test/contracts/consent/emergency-current.test.ts).': `
     emergency.answer, emergency.askFirst, stele emergency allow-current, stele emergency deny-current`,
 
+  'It writes ordinary directives for an unclaimed account (test/contracts/consent/paper.test.ts).': `
+    consent.recordChoice, consent.decideChoice`,
+
   'It opens data on purpose.': `
     consent.liftLimits, stele consent lift-limits,
     stele consent anonymous, stele emergency opt-in, stele emergency allow-restricted,

@@ -23,6 +23,7 @@ import { ISSUER, ISSUER_KEYS } from './moves/search.ts'
 import { disputes } from './moves/supply.ts'
 import { volumes } from './moves/volumes.ts'
 import { DAY, HOUR, MINUTE, Scene } from './scene.ts'
+import { onPaper } from './moves/paper.ts'
 
 const STEPS_PER_THEME = 60
 
@@ -101,6 +102,7 @@ export function planOf(seed) {
   if (seed % 23 === 1) themes.push(restoring)
   if (seed % 29 === 28) themes.push(planning)
   if (seed % 13 === 9) themes.push(carrying)
+  if (seed % 31 === 12) themes.push(onPaper)
   if (seed % 11 === 0) themes.push(stopping)
   if (seed % 17 === 13 || seed % 17 === 7) themes.push(rounds)
   if (seed % 9 === 4) themes.push(appointing)

@@ -154,7 +154,7 @@ export function rulings(facts, use, labels, scope, bound) {
     rule.actors.some((actor) => actor.kind === kind && isOfPerson(facts, actor, use))
   let isRefused = false
   let isPermitted = false
-  for (const { terms, patient, author, height, stoppedAt, cap } of inForce(
+  for (const { terms, patient, author, height, stoppedAt, cap, officers = [] } of inForce(
     facts,
     use.subject,
     bound,
@@ -167,7 +167,8 @@ export function rulings(facts, use, labels, scope, bound) {
       facts.protocol >= 3 &&
       author !== patient &&
       (facts.accounts.get(author).suspended || isPaused(facts, author, height))
-    const mayPermit =
+    const isRecorder = ofPerson(facts, use.requester).some((id) => officers.includes(id))
+    const mayPermit = !isRecorder &&
       !isInDoubt && isWithinCap && patient === use.subject && stoppedAt === undefined
     // How far a refusal of a representative limits what that one wrote is left open.
     const isLimited =

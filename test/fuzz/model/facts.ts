@@ -8,6 +8,7 @@ import { carryOverReadBack, IDENTITY_EFFECTS, newAccount } from './identity.ts'
 import { followMerges } from './merges.ts'
 import { PERSON_EFFECTS } from './persons.ts'
 import { PLAN_EFFECTS } from './plans.ts'
+import { PAPER_EFFECTS } from './paper.ts'
 
 /** The same value with hex in place of bytes. */
 export function plain(value) {
@@ -131,6 +132,7 @@ const EFFECTS = [
   FAMILY_EFFECTS,
   GOVERNANCE_EFFECTS,
   PLAN_EFFECTS,
+  PAPER_EFFECTS,
 ]
 
 export class Facts {

@@ -19,6 +19,7 @@ import { credentials, search } from './search.ts'
 import { disputes } from './supply.ts'
 import { volumes } from './volumes.ts'
 import { planning } from './plans.ts'
+import { onPaper } from './paper.ts'
 
 /** Each theme with the share of the runs that have it. The dear ones are rarer. */
 export const THEMES = [
@@ -52,6 +53,7 @@ export const MOVES = Object.assign(
   compacting,
   disputes,
   merging,
+  onPaper,
   paying,
   planning,
   researching,
