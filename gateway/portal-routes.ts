@@ -20,6 +20,7 @@ import { serveImports } from './portal/imports/imports.ts'
 import { serveDocuments } from './portal/documents/documents.ts'
 import { serveReports } from './portal/documents/reports.ts'
 import { serveMerges } from './portal/staff/merges.ts'
+import { servePaperChoices } from './portal/paper/routes.ts'
 import { servePages } from './portal/pages.ts'
 import { servePatientDetails } from './portal/staff/patient-details.ts'
 import { serveSamples } from './portal/samples.ts'
@@ -48,6 +49,7 @@ export const PARTS: readonly PortalPart[] = [
   serveDocuments,
   serveReports,
   serveFeed,
+  servePaperChoices,
   serveMerges,
   servePatientDetails,
   serveCredentials,

@@ -449,6 +449,10 @@ const portal: Rows = {
   listDuplicatePatients: OFFICE,
   suggestDuplicatePatients: OFFICE,
   patientDetails: STEWARDS,
+  paper_choices: STEWARDS,
+  paper_draft: STEWARDS,
+  paper_waiting: STEWARDS,
+  paper_introduce: STEWARDS,
   lookUpPatients: [...STEWARDS, 'clerk'],
   document_patients: [...OFFICE, ...CLINICIANS, '(a clinician needs an active licence)'],
   document_add: [

@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
-import { CATALOGUE, translated, TRANSLATIONS } from './portal-language.js'
+import { alsoIn, CATALOGUE, translated, TRANSLATIONS } from './portal-language.js'
 
 const root = join(import.meta.dirname, '..')
 const target = join(root, 'dist/portal')
@@ -32,6 +32,7 @@ if (!isBuilt()) {
     configFile: false,
     root: join(root, 'portal'),
     base: './',
+    plugins: TRANSLATIONS.map(alsoIn),
     logLevel: 'error',
     resolve: { conditions: ['stele-source', ...defaultClientConditions] },
     oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },

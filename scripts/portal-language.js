@@ -26,3 +26,21 @@ export function translated(language) {
     transformIndexHtml: (html) => html.replace('<html lang="en"', `<html lang="${language}"`),
   }
 }
+
+/**
+ * A Vite plugin that gives a file `x.LANGUAGE.ts` its own copy of the portal's modules that it
+ * imports, with that language's text. Staff print a patient's form with it, and stay signed in.
+ */
+export function alsoIn(language) {
+  const mark = `?language=${language}`
+  const { resolveId: findText } = translated(language)
+  return {
+    name: `also-in-${language}`,
+    enforce: 'pre',
+    resolveId(source, importer = '') {
+      const isMarked = importer.endsWith(mark) || importer.endsWith(`.${language}.ts`)
+      if (!isMarked || !source.startsWith('.')) return null
+      return (findText(source, importer) ?? join(dirname(importer), source)) + mark
+    },
+  }
+}

@@ -2,20 +2,15 @@
 import { equalBytes } from '../../primitives/bytes.ts'
 import { hasWithdrawnRestricted } from '../../primitives/calls/allergy-mark.ts'
 import { isInForce } from '../../primitives/calls/directive-matcher.ts'
-import { directiveTerms } from '../../primitives/calls/directives.ts'
-import type { DirectiveTerms } from '../../primitives/calls/directives.ts'
 import { isOptOut } from '../../primitives/calls/opt-out.ts'
 import { purposeCovers } from '../../primitives/calls/purposes.ts'
-import { encode } from '../../primitives/codec.ts'
 import { invalid } from '../consent-choices.ts'
 import type { Client } from '../create-client.ts'
-import { compileDirective } from '../directives/choices.ts'
-import type { RuleChoices } from '../directives/choices.ts'
 import { revokeConsent } from './consent.ts'
 import type { ConsentOptions, ForPatient } from './consent.ts'
 import { listDirectives, setDirective } from './directives.ts'
-import type { ListedDirective } from './directives.ts'
 import { readCurrentAnswer, sendCurrentAnswer } from '../emergency/current-answer.ts'
+import { emergencyRuleOf, emergencyTerms, type EmergencyRule } from '../emergency/rules.ts'
 
 export interface EmergencyChoices {
   /** Break-glass opens nothing. */
@@ -40,22 +35,6 @@ export interface ShownEmergencyChoices extends EmergencyChoices {
 
 type Options = ConsentOptions & ForPatient
 
-/** The permits cover only the restricted levels, since break-glass needs no consent for the others. */
-const RULES = {
-  optOut: { effect: 'deny', purposes: ['BTG'] },
-  noAllergies: { effect: 'deny', purposes: ['BTG'], actions: ['query', 'read'], levels: ['R'] },
-  R: { effect: 'permit', purposes: ['BTG'], levels: ['R'], confidentialityMax: 'R' },
-  V: { effect: 'permit', purposes: ['BTG'], levels: ['R', 'V'], confidentialityMax: 'V' },
-} as const satisfies Record<string, RuleChoices>
-type Choice = keyof typeof RULES
-
-const termsOf = (choice: Choice): DirectiveTerms => compileDirective(RULES[choice], undefined, 0)
-
-const choiceOf = ({ terms }: ListedDirective): Choice | undefined =>
-  (Object.keys(RULES) as Choice[]).find((choice) =>
-    equalBytes(encode(directiveTerms, terms), encode(directiveTerms, termsOf(choice))),
-  )
-
 async function readChoices(client: Client, options: Options) {
   const listed = await listDirectives(client, { ...options, consistency: 'linearizable' })
   const nowMs = BigInt(client.nowMs())
@@ -78,7 +57,7 @@ export async function getEmergencyChoices(
 ): Promise<ShownEmergencyChoices> {
   const { directives, isWithdrawn } = await readChoices(client, options)
   const answer = await readCurrentAnswer(client, options)
-  const made = directives.map(choiceOf)
+  const made = directives.map(({ terms }) => emergencyRuleOf(terms))
   const others = directives.filter(
     ({ terms }, i) =>
       made[i] === undefined &&
@@ -117,12 +96,12 @@ export async function setEmergencyChoices(
     throw invalid('level', 'must be N if allergies are refused')
   const { directives } = await readChoices(client, options)
   const signer = client.signer(options.account).id
-  const ensure = async (choice: Choice, isWanted: boolean): Promise<void> => {
-    const found = directives.filter((each) => choiceOf(each) === choice)
+  const ensure = async (choice: EmergencyRule, isWanted: boolean): Promise<void> => {
+    const found = directives.filter((each) => emergencyRuleOf(each.terms) === choice)
     // A representative can revoke their own refusal, so it does not stand in for the patient's.
     const authors = [signer, options.patient ?? signer]
     const exists = found.some(({ author }) => authors.some((each) => equalBytes(each, author)))
-    if (isWanted && !exists) await setDirective(client, termsOf(choice), options)
+    if (isWanted && !exists) await setDirective(client, emergencyTerms(choice), options)
     if (!isWanted) for (const { id } of found) await revokeConsent(client, id, options)
   }
   // What closes data comes first, in case a later step fails.
@@ -137,7 +116,7 @@ export async function setEmergencyChoices(
     await ensure('noAllergies', false)
     // A withdrawn permit closes allergies, until a later refusal of them is lifted.
     if ((await getEmergencyChoices(client, options)).allergiesRefused) {
-      const { consent } = await setDirective(client, termsOf('noAllergies'), options)
+      const { consent } = await setDirective(client, emergencyTerms('noAllergies'), options)
       await revokeConsent(client, consent, options)
     }
   }

@@ -2,7 +2,7 @@
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { attemptInto } from '../audit/attempt.ts'
 import type { AuditGap } from '../audit/attempt.ts'
-import { mergeEventOf, type AuditEvent } from '../audit/audit-event.ts'
+import { mergeEventOf, paperEventOf, type AuditEvent } from '../audit/audit-event.ts'
 import { loadRequesters } from '../audit/requesters.ts'
 import { accountingStart, auditedPatients, trailPages } from '../audit/trail-range.ts'
 import type { Client } from '../create-client.ts'
@@ -12,6 +12,7 @@ import type { DescribeOptions } from './describe-audit.ts'
 import type { AuditEntry, AuditWarning } from './list-audit.ts'
 import { listMergeHistory } from './merges.ts'
 import type { ExportedEntry } from '../audit/exported-entry.ts'
+import { listPaperSteps } from '../paper/history.ts'
 
 export type { ExportedEntry } from '../audit/exported-entry.ts'
 
@@ -28,7 +29,7 @@ export interface ExportOptions extends DescribeOptions {
   readonly onWarning: (warning: AuditWarning) => void
   /** A lookup failed, so some entries say less. */
   readonly onGap: (gap: AuditGap) => void
-  /** Gets each patient's merges and unmerges within the range. They have no proof. */
+  /** Gets each patient's merges, unmerges and choices on paper within the range. They have no receipt. */
   readonly onMerge?: ((event: AuditEvent) => void) | undefined
 }
 
@@ -86,6 +87,10 @@ export async function* exportAudit(
         [])
         if (each.timeMs >= range.sinceMs && each.timeMs < range.untilMs)
           tell(mergeEventOf(client.chain.id, id, each))
+      const steps = await attempt('choices', () => listPaperSteps(client, id, options))
+      for (const each of steps ?? [])
+        if (each.timeMs >= range.sinceMs && each.timeMs < range.untilMs)
+          tell(paperEventOf(client.chain.id, id, each))
     }
     gaps.forEach(onGap)
   }

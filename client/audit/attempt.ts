@@ -3,7 +3,7 @@ import { SteleError } from '../../primitives/error.ts'
 
 /** What the entries say less about, and why. */
 export interface AuditGap {
-  readonly missing: 'requesters' | 'names' | 'roles' | 'records' | 'reasons' | 'merges'
+  readonly missing: 'requesters' | 'names' | 'roles' | 'records' | 'reasons' | 'merges' | 'choices'
   readonly error: SteleError
 }
 

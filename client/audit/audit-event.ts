@@ -13,6 +13,7 @@ import { mergeSentence } from './merge-sentence.ts'
 import type { Requester } from './requesters.ts'
 import { timeOf } from './trail-range.ts'
 import { institutionWords, nameRemarks } from './sentence.ts'
+import { paperSentence, type PaperStep } from '../paper/history.ts'
 
 export interface AuditEvent extends Readonly<Record<string, unknown>> {
   readonly resourceType: 'AuditEvent'
@@ -121,6 +122,30 @@ export function mergeEventOf(
       {
         what: identified('transaction', transaction),
         detail: detailsOf({ block: String(height), from, into }),
+      },
+    ],
+  }
+}
+
+/** A step that an officer took for a patient who signs on paper. */
+export function paperEventOf(chain: Uint8Array, subject: Uint8Array, entry: PaperStep): AuditEvent {
+  const { step, kind, officer, officerName, transaction, height, timeMs } = entry
+  return {
+    resourceType: 'AuditEvent',
+    id: sha256Hex(concatBytes(transaction, subject)),
+    type: PATIENT_RECORD,
+    subtype: [{ system: 'urn:stele:paper-step', code: step }],
+    action: 'U',
+    recorded: new Date(timeMs).toISOString(),
+    outcome: '0',
+    outcomeDesc: oneLine(paperSentence(entry)),
+    agent: [{ who: identified('account', officer), name: oneLine(officerName), requestor: true }],
+    source: sourceOf(chain),
+    entity: [
+      patientEntity(subject),
+      {
+        what: identified('transaction', transaction),
+        detail: detailsOf({ block: String(height), kind }),
       },
     ],
   }

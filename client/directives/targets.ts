@@ -21,7 +21,9 @@ export interface AccountConsents extends Pick<PatientAccount, 'tags'> {
 }
 
 /** The one person or institution that the root permits. A refusal has none. */
-export function granteeOf({ terms }: StoredConsent): ConsentChoices['grantee'] | undefined {
+export function granteeOf({
+  terms,
+}: Pick<StoredConsent, 'terms'>): ConsentChoices['grantee'] | undefined {
   const { effect, actors } = terms.rules[0]!
   if (effect !== 'permit' || actors.length !== 1) return undefined
   const { kind, value } = actors[0]!

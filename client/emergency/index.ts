@@ -6,6 +6,11 @@ export * from '../actions/notices.ts'
 export type { NoticeStep } from '../notices/next-steps.ts'
 export type { Notice, NoticeEvent } from '../notices/notice.ts'
 export { CARD_WARNING, emergencyCardBlocks, emergencyCardSvg } from './card-image.ts'
-export { emergencyCardText, parseEmergencyCard, type EmergencyCard } from './card.ts'
+export {
+  CARD_ACCOUNTS_MAX,
+  emergencyCardText,
+  parseEmergencyCard,
+  type EmergencyCard,
+} from './card.ts'
 export { EMERGENCY_CAUTION } from './caution.ts'
 export type { IdentityConflict } from './identity-conflict.ts'

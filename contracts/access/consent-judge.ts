@@ -226,7 +226,10 @@ function directivesJudge(
   )
   const caps = directives.map((each) => permitCap(sources, each))
   const grounds = directives.map((each, position) =>
-    mayPermit(each) && !wasRecordedBy(sources, each, use.requester) && caps[position] !== null && !isAuthorInDoubt(sources, each)
+    mayPermit(each) &&
+    !wasRecordedBy(sources, each, use.requester) &&
+    caps[position] !== null &&
+    !isAuthorInDoubt(sources, each)
       ? { id: each.id, until: each.terms.rules[0]!.until }
       : undefined,
   )

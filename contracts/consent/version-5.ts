@@ -100,6 +100,13 @@ export const consentV5 = defineContract({
   ...consentV4,
   version: 5,
   codes: { ...consentV4.codes, ...PAPER_CODES, ...CONSENT_V5_CODES },
-  calls: { ...consentV4.calls, ...callsWithinLevel, carryRefusal, revoke, recordChoice, decideChoice },
+  calls: {
+    ...consentV4.calls,
+    ...callsWithinLevel,
+    carryRefusal,
+    revoke,
+    recordChoice,
+    decideChoice,
+  },
   proofRights: [...consentV4.proofRights!, ...paperProofRights],
 })

@@ -29,7 +29,7 @@ import { putAppointment } from './limits.ts'
 import { refusalsOf } from './oversight.ts'
 import { familyOf, isSuspended, representationOf } from './read.ts'
 import { isSentForStaff, officersTerms } from './staff.ts'
-import { approvalHeights, families, nominations } from './tables.ts'
+import { approvalHeights, families, installHeights, nominations } from './tables.ts'
 import { areOfficersBarred, fixedCost } from './version-2.ts'
 
 const UNCLAIMED_TERMS = { needed: 1, delayMs: 0n } as const
@@ -113,6 +113,7 @@ function install(context: ApplyContext, id: Uint8Array, nomination: Nomination):
   const added = { account: representative, basis: id, until: NO_END, successor: false }
   const representatives = [...otherRepresentatives(context, nomination), added]
   context.put(families, [subject], { ...familyOf(context, subject), representatives })
+  context.put(installHeights, [subject], context.block.height)
   putAppointment(context, { subject, representative }, { level, byStaff: true })
   context.put(nominations, [id], { ...nomination, completed: true })
   const event = { petition: id, subject, ...aim.value, level, approvers }

@@ -76,3 +76,12 @@ export const guardianVetoes = defineTable({
   key: [idPart, idPart],
   value: struct({ epoch: u32, sinceMs: u64 }),
 })
+
+/** patient → when staff last appointed her a representative. It voids waiting choices on paper. */
+export const installHeights = defineTable({
+  contract: 'guardians',
+  name: 'installHeights',
+  number: 16,
+  key: [idPart],
+  value: u64,
+})

@@ -10,6 +10,7 @@ import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { soleGrantee } from '../../primitives/calls/directive-grantee.ts'
 import { hasSignKey } from '../../privacy/patient-note.ts'
 import type { NoteHead } from './note-index.ts'
+import { recorders } from '../../contracts/consent/paper/tables.ts'
 
 /** What a note of a consent without an end gives as its end: the end of the year 9999. */
 const LATEST_MS = BigInt(Date.UTC(10_000, 0))
@@ -44,6 +45,7 @@ export function senderOf(
   if (isOfMeanings(head)) return sequence === 0 ? keeperOf(reader, account) : account
   const patient = readAccount(reader, account)
   if (patient === undefined || hasSignKey(patient, signer)) return account
+  if (reader.get(recorders, consent) !== undefined) return keeperOf(reader, account)
   const author = reader.get(directives, consent)?.author ?? account
   return equalBytes(author, account) ? account : keeperOf(reader, account)
 }

@@ -14,6 +14,7 @@ import { useOwnPageHeader } from './own-header.ts'
 import { EntryRows, FeedState } from './rows.tsx'
 import type { Entry } from './trail.ts'
 import { useSession } from '../app/session.ts'
+import { PaperHistory } from './paper-history.tsx'
 
 /** Outlasts a visit to an entry. */
 let lastChoice = false
@@ -35,6 +36,7 @@ export default function Activity(): JSX.Element {
         onChange={(isOn) => setWithOwn((lastChoice = isOn))}
       />
       <MergeHistory />
+      {!ward?.isRestricted && <PaperHistory />}
       {!ward && <LinkOpenings />}
       <FeedState feed={feed}>
         {days.map((day) => (

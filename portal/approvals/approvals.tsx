@@ -1,14 +1,27 @@
 /** The page of all requests that wait for approval. */
 import type { JSX } from 'preact'
+import { useWaitingChoices, WaitingChoice } from '../paper/waiting.tsx'
 import { text } from '../text/approvals-staff.ts'
+import { Loaded } from '../ui/load.tsx'
 import { Page } from '../ui/page.tsx'
 import { Empty } from '../ui/states.tsx'
 import { Requests } from './requests.tsx'
 
 export default function Approvals(): JSX.Element {
+  const onPaper = useWaitingChoices()
+  const none = <Empty icon="inbox" title={text.none} />
   return (
     <Page title={text.title}>
-      <Requests ifNone={<Empty icon="inbox" title={text.none} />} />
+      <Loaded load={onPaper}>
+        {(all) => (
+          <>
+            {all.map((each) => (
+              <WaitingChoice key={each.id} proposal={each} />
+            ))}
+          </>
+        )}
+      </Loaded>
+      <Requests {...(onPaper.value?.length === 0 && { ifNone: none })} />
     </Page>
   )
 }

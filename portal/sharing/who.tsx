@@ -23,7 +23,8 @@ const draftOf = (person: StaffFound): SharingDraft => ({
 })
 
 export function Who({ onChoose }: Props): JSX.Element {
-  const { client } = useSession().patientAccounts[0]!
+  const { patientAccounts, staff } = useSession()
+  const { client } = patientAccounts[0] ?? staff!
   const directories = useLoad((signal) => openStaffSearch(client, signal), [client])
   const [typed, setTyped] = useState('')
   return (

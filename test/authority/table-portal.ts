@@ -161,6 +161,10 @@ async function* office(scene) {
     ).json.id
   const pair = { from: await duplicate(), into: await duplicate() }
   yield call('patientDetails', { account: pair.from })
+  yield call('paper_choices', { patient: pair.from })
+  yield call('paper_draft', { patient: pair.from, wish: { to: 'optOut' } })
+  yield call('paper_waiting')
+  yield call('paper_introduce', { patient: pair.from })
   yield call('comparePatients', pair)
   yield call('mergePatients', pair)
   yield call('listPatientMerges')

@@ -74,7 +74,7 @@ export const EXCUSED = {
     emergency.answer, emergency.askFirst, stele emergency allow-current, stele emergency deny-current`,
 
   'It writes ordinary directives for an unclaimed account (test/contracts/consent/paper.test.ts).': `
-    consent.recordChoice, consent.decideChoice`,
+    consent.recordChoice, consent.decideChoice, paper_*`,
 
   'It opens data on purpose.': `
     consent.liftLimits, stele consent lift-limits,

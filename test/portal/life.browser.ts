@@ -8,6 +8,7 @@ import { playMailEvents } from './life/mail-events.ts'
 import { playMessages, useMailServer } from './life/mail-messages.ts'
 import { lostStaffDevice, walletFiles } from './life/either-way-in.ts'
 import { trailAndCopy } from './life/trail-and-copy.ts'
+import { chooseOnPaper } from './life/paper-signed-choices.ts'
 import { guardRecovery } from './life/recovery-guards.ts'
 import { recoverAtTwoHospitals } from './life/recovery-two-hospitals.ts'
 import { actForChildren } from './life/appoint-children.ts'
@@ -22,6 +23,7 @@ const CASES = {
   'a privacy officer reads the trail, and copies are printed': trailAndCopy,
   'an appointment for twins, until one takes over': actForChildren,
   'the guards of an appointment': guardAppointments,
+  'officers record choices on paper': chooseOnPaper,
   'a recovery at two hospitals': recoverAtTwoHospitals,
   'the guards of a recovery': guardRecovery,
 }

@@ -29,6 +29,8 @@ import { provenAccount } from '../../../client/charts/sources.ts'
 import { mustBeWritable } from '../../../host/files.ts'
 import { findWards, forOption } from '../../support/wards.ts'
 import { registerExport } from './audit-export.ts'
+import { oneLine } from '../../../client/audit/export-facts.ts'
+import { listPaperSteps, paperSentence } from '../../../client/paper/history.ts'
 
 interface AuditOptions extends PersonOptions { readonly for?: string; readonly subject?: Uint8Array; readonly limit?: number; readonly to?: number; readonly receipts?: string; readonly request?: string; readonly proof?: string; readonly allHospitals?: boolean; readonly each?: boolean }
 
@@ -89,6 +91,7 @@ async function run(options: AuditOptions, command: Command): Promise<void> {
     else if (showsVisits(options)) print(groupVisits(entries).map((visit) => visitText(visit, wallet.account(relation).id)).join('\n\n'))
     else print(entries.map(request === undefined ? entryText : openedEntryText).join('\n\n'))
     if (request === undefined) await printMerges(signingAs(client, wallet, relation), options, subject)
+    if (request === undefined) await printPaperSteps(signingAs(client, wallet, relation), options, subject)
     if (entries.length === 0 && subject === undefined && !allHospitals) await hintToAuditor(client)
     const chosen = options.for !== undefined ? ` --for ${toHex(subject!).slice(0, 12)}` : hospital === undefined ? '' : ` --relation ${hospital}`
     if (next !== undefined) say(`there are older entries: see them with --to ${next}${chosen}`)
@@ -108,6 +111,15 @@ async function printMerges(client: Client, { json }: AuditOptions, subject = cli
   if (json === true) return say('note: this list has only requests; `stele audit export` also has the merges of this account')
   print('\nMerges:')
   for (const entry of history.reverse()) print(`${timeText(entry.timeMs)}  ${mergeSentence(entry)}`)
+}
+
+async function printPaperSteps(client: Client, { json }: AuditOptions, subject = client.signer().id): Promise<void> {
+  const steps = await attempt(() => listPaperSteps(client, subject), { attempts: 1 })
+  if (steps instanceof SteleError) return say(`warning: choices on paper could not be listed (${steps.code})`)
+  if (steps.length === 0) return
+  if (json === true) return say('note: this list has only requests; `stele audit export` also has the choices on paper')
+  print('\nChoices on paper:')
+  for (const step of steps.reverse()) print(`${timeText(step.timeMs)}  ${oneLine(paperSentence(step))}`)
 }
 
 /** The trail is already shown, so a lookup that fails costs only the hint. */

@@ -10,8 +10,6 @@ import {
 } from '../../../primitives/calls/paper.ts'
 import type { PaperStepRow } from '../../../primitives/paper-rows.ts'
 import { oversees } from '../../guardians/oversight.ts'
-import { familyOf } from '../../guardians/read.ts'
-import { isPrivacyOfficerOf } from '../../identity/officers.ts'
 import { maySeeSubject } from '../../identity/visibility.ts'
 import { call, pass, refuserOf, sourcesOf } from '../../runtime/contract.ts'
 import type { ApplyContext, CheckContext, ProofRight } from '../../runtime/contract.ts'
@@ -19,7 +17,7 @@ import { CONSENT_CODES, CONSENT_V2_CODES } from '../codes.ts'
 import { approverFault, choiceFault, findEnded, isVoid } from './checks.ts'
 import { PAPER_CODES } from './codes.ts'
 import { enactChoice } from './enact.ts'
-import { isOfficerFor, officerFault } from './officers.ts'
+import { officerFault } from './officers.ts'
 import { PAPER_LIMITS, proposals, queues, stepCounts, steps } from './tables.ts'
 
 const refuse = refuserOf({ ...CONSENT_CODES, ...CONSENT_V2_CODES, ...PAPER_CODES })
@@ -55,8 +53,7 @@ function propose(context: ApplyContext, choice: PaperChoice): void {
   }
   const own = { id: context.transactionId, until: timeMs + PAPER_LIMITS.waitMs }
   context.put(queues, [member], [...listUnexpired(context), own])
-  const epochs = choice.parts.map(({ patient }) => familyOf(context, patient).epoch)
-  context.put(proposals, [own.id], { choice, officer, member, height, timeMs, epochs })
+  context.put(proposals, [own.id], { choice, officer, member, height, timeMs })
 }
 
 export const recordChoice = call({
@@ -101,10 +98,7 @@ export const decideChoice = call({
 })
 
 const maySeeSteps: ProofRight['allows'] = (reader, patient, caller, timeMs) =>
-  maySeeSubject(reader, patient, caller) ||
-  oversees(reader, patient, caller.account, timeMs) ||
-  (isOfficerFor({ reader, timeMs }, caller.account, patient) &&
-    isPrivacyOfficerOf(reader, caller.account, caller.member, timeMs))
+  maySeeSubject(reader, patient, caller) || oversees(reader, patient, caller.account, timeMs)
 
 export const paperProofRights: readonly ProofRight[] = [stepCounts, steps].map((table) => ({
   table,

@@ -8,7 +8,7 @@ import type { PaperChoice, PaperKind, PaperPart } from '../../../primitives/call
 import { encode } from '../../../primitives/codec.ts'
 import { readAnswer } from '../../emergency/answers.ts'
 import { familyOf, isSuspended, type FamilySources } from '../../guardians/read.ts'
-import { keyChanges } from '../../guardians/tables.ts'
+import { installHeights, keyChanges } from '../../guardians/tables.ts'
 import { isClosedToReaders } from '../../identity/merges/erasures.ts'
 import type { Reader } from '../../runtime/table.ts'
 import { isStopped, liveDirectives, liveLists, type ListedDirective } from '../directives.ts'
@@ -143,14 +143,14 @@ export function choiceFault(
 /** Whether it has expired, its first officer could not record it now, or a later change overtook it. */
 export function isVoid(sources: FamilySources, proposal: Proposal): boolean {
   const { reader, timeMs } = sources
-  const { choice, officer, height, epochs } = proposal
+  const { choice, officer, height } = proposal
   if (timeMs >= proposal.timeMs + PAPER_LIMITS.waitMs) return true
   if (choiceFault(sources, officer, choice) !== undefined) return true
   // A thief may have recorded it with the key that the officer has since lost.
   if ((reader.get(keyChanges, officer)?.height ?? -1n) >= height) return true
   return choice.parts.some(
-    (part, at) =>
-      familyOf(reader, part.patient).epoch !== epochs[at] ||
+    (part) =>
+      (reader.get(installHeights, part.patient) ?? -1n) >= height ||
       findEnded(reader, part).some(({ sinceHeight }) => sinceHeight >= height) ||
       (choice.kind === 'openCurrent' && readAnswer(reader, part.patient).height >= height),
   )

@@ -8,7 +8,7 @@ import { accounts } from '../../identity/accounts.ts'
 import { isWhollyErased } from '../../identity/merges/erasures.ts'
 import { isClaimed } from '../../identity/merges/groups.ts'
 import { mergeRowOf } from '../../identity/merges/tables.ts'
-import { isOfficerOf, isPrivacyOfficerOf } from '../../identity/officers.ts'
+import { isOfficerOf } from '../../identity/officers.ts'
 import { lacksSignIn } from '../../identity/persons.ts'
 import type { Reader } from '../../runtime/table.ts'
 import { liveDirectives } from '../directives.ts'
@@ -23,18 +23,15 @@ export const listPaperAccounts = (reader: Reader, patient: Uint8Array): Uint8Arr
     .filter((account) => !isWhollyErased(reader, account))
 
 /** Whether the account is an officer of the institution that keeps the patient's chart. */
-export function isOfficerFor(
-  { reader, timeMs }: Pick<FamilySources, 'reader' | 'timeMs'>,
+function isOfficerFor(
+  { reader, timeMs }: FamilySources,
   officer: Uint8Array,
   patient: Uint8Array,
 ): boolean {
   const found = reader.get(accounts, patient)
   if (found?.kind !== 'patient') return false
   const member = custodianMember(reader, found.member)
-  return (
-    isOfficerOf(reader, officer, member, timeMs) ||
-    isPrivacyOfficerOf(reader, officer, member, timeMs)
-  )
+  return isOfficerOf(reader, officer, member, timeMs)
 }
 
 /**

@@ -18,8 +18,6 @@ const proposal = struct({
   member: u32,
   height: u64,
   timeMs: u64,
-  /** For each part, the epoch of the account's family. An appointment raises it. */
-  epochs: array(u32, { max: 32 }),
 })
 export type Proposal = Infer<typeof proposal>
 

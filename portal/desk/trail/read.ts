@@ -1,6 +1,7 @@
 /** Reads the whole trail of each of a patient's accounts at this institution. */
 import { fromHex, listMergeHistory, type Client } from 'stele'
 import { getFamilyNames, type DeskPatient, type PortalInstitution } from 'stele/portal'
+import { listPaperRows } from '../../activity/paper-history.tsx'
 import { Trail, type Decision } from '../../activity/trail.ts'
 import { text as mergeText } from '../../text/merges.ts'
 import type { TrailChange } from './filter.ts'
@@ -21,7 +22,7 @@ interface Reader {
 }
 
 async function readChanges(
-  { client, signal }: Reader,
+  { client, at, signal }: Reader,
   subjects: readonly Uint8Array[],
 ): Promise<TrailChange[]> {
   const lists = await Promise.all(subjects.map((id) => listMergeHistory(client, id, { signal })))
@@ -31,7 +32,10 @@ async function readChanges(
     timeMs,
     sentence: mergeText.changes[change],
   }))
-  return changes.sort((a, b) => b.timeMs - a.timeMs)
+  const onPaper = await listPaperRows(
+    subjects.map((subject) => ({ client, subject, member: at.member })),
+  )
+  return [...changes, ...onPaper].sort((a, b) => b.timeMs - a.timeMs)
 }
 
 export async function readWholeTrail(reader: Reader, patient: DeskPatient): Promise<WholeTrail> {

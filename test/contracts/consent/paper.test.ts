@@ -9,6 +9,11 @@ import { paperKeys } from '../../../primitives/paper-rows.ts'
 import { DAY_MS } from '../../helpers/chart-world.ts'
 import { person, ruleOf, tagged, termsOf } from '../../helpers/consent-world.ts'
 import { mergeScene } from '../../helpers/merge-scene.ts'
+import { withCommonMeanings } from '../../../client/fhir-consent/export-conditions.ts'
+import { describeChoice, describeInForce } from '../../../gateway/portal/paper/describe.ts'
+import { compileWish } from '../../../gateway/portal/paper/wishes.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import { createTagDictionary } from '../../../privacy/tags.ts'
 
 const s = mergeScene()
 const { world } = s
@@ -157,18 +162,26 @@ t.test('a representative voids what waits, and cannot lift her refusal', async (
   const son = s.claimed('son')
   const refusal = record(fay, 'refusal', REFUSE)
   const lift = record(fay, 'lift', { ends: [refusal] })
-  const appointment = {
-    subject: fay.account,
-    representative: son.account,
-    until: world.timeMs + DAY_MS,
-  }
-  t.equal(world.send(world.hospital, 'guardians', 'attest', appointment).code, 'OK')
+  const consent = record(fay, 'consent', SHARE)
+  const pair = { subject: fay.account, representative: son.account }
+  const { id: petition } = world.send(world.hospital, 'guardians', 'nominate', {
+    ...pair,
+    level: 'V',
+    invitedBy: first.account,
+  })
+  t.equal(world.send(second, 'guardians', 'approve', { petition }).code, 'OK')
   t.equal(decide(lift).code, 'PAPER_PROPOSAL_VOID')
   t.equal(record(fay, 'consent', SHARE).code, 'PAPER_REPRESENTED')
   const revocation = { seq: 1n, patient: fay.account, consent: refusal.id }
   t.equal(world.send(son, 'consent', 'revokeFor', revocation).code, 'REFUSAL_OF_PATIENT')
   decide(record(fay, 'lift', { ends: [refusal] }))
   t.equal(s.reads(fay), ORDINARY, 'she still can, on paper')
+  world.send(world.hospital, 'guardians', 'end', {
+    ...pair,
+    actor: first.account,
+    voidsConsents: false,
+  })
+  t.same([record(fay, 'consent', SHARE).code, decide(consent).code], ['OK', 'PAPER_PROPOSAL_VOID'])
 })
 
 t.test('the refusal of a topic closes only that topic in each merged chart', async (t) => {
@@ -202,3 +215,45 @@ t.test(
     t.same([record(hana, 'refusal', REFUSE).code, decide(old).code], ['OK', 'PAPER_PROPOSAL_VOID'])
   },
 )
+
+t.test('the gateway drafts each wish for merged accounts, and describes it once', async (t) => {
+  const pair = [s.unclaimed('ida'), s.unclaimed('ida again')]
+  s.merge(pair[1], pair[0])
+  const tags = new Map(
+    pair.map(({ account }) => [toHex(account), withCommonMeanings(createTagDictionary(account))]),
+  )
+  const now = () => sourcesAt(world.reader, world.timeMs)
+  function choose(wish) {
+    const choice = compileWish(now(), tags, wish)
+    const effect = describeChoice(now(), tags, choice)
+    const sent = world.send(first, 'consent', 'recordChoice', choice)
+    t.equal(sent.code, 'OK')
+    return { ...effect, hasWaited: decide(sent).code === 'OK' }
+  }
+  const listed = () => describeInForce(now(), tags)
+  const endFirst = () => choose({ to: 'end', consents: listed()[0].consents })
+  const grantee = { account: toHex(world.doctor.account) }
+  const choices = {
+    types: ['Observation'],
+    topics: ['hiv'],
+    withUnsorted: false,
+    purpose: 'TREAT',
+    until: '2099-01-01',
+  }
+  t.has(choose({ to: 'share', grantee, ...choices }), { adds: [{ choices }], hasWaited: true })
+  t.has(choose({ to: 'share', grantee, ...choices, topics: ['sti'] }), { ends: [{ choices }] })
+  t.equal(listed().length, 1)
+  t.has(endFirst(), { kind: 'stop', hasWaited: false })
+  t.has(endFirst(), { kind: 'lift', hasWaited: true })
+  for (const wish of [
+    { to: 'refuse', grantee, topics: [] },
+    { to: 'refuse', topics: ['hiv'] },
+    { to: 'refuseResearch' },
+    { to: 'optOut' },
+    { to: 'noAllergies' },
+  ])
+    t.same([choose(wish).hasWaited, endFirst().hasWaited, listed()], [false, true, []])
+  t.ok(choose({ to: 'V' }).hasWaited)
+  t.has(choose({ to: 'R' }), { adds: [{ emergency: 'R' }], ends: [{ emergency: 'V' }] })
+  t.throws(() => choose({ to: 'refuse', topics: [] }), /would end her care/)
+})

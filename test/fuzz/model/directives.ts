@@ -168,8 +168,8 @@ export function rulings(facts, use, labels, scope, bound) {
       author !== patient &&
       (facts.accounts.get(author).suspended || isPaused(facts, author, height))
     const isRecorder = ofPerson(facts, use.requester).some((id) => officers.includes(id))
-    const mayPermit = !isRecorder &&
-      !isInDoubt && isWithinCap && patient === use.subject && stoppedAt === undefined
+    const mayPermit =
+      !isRecorder && !isInDoubt && isWithinCap && patient === use.subject && stoppedAt === undefined
     // How far a refusal of a representative limits what that one wrote is left open.
     const isLimited =
       bound === 'must' && author !== use.subject && isEverNamed(facts, use.subject, author)

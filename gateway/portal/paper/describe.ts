@@ -1,0 +1,75 @@
+/** Reads a patient's directives and choices into a form without tags, which the portal can word. */
+import { granteeOf } from '../../../client/directives/targets.ts'
+import { emergencyRuleOf } from '../../../client/emergency/rules.ts'
+import type { PaperEffect, PaperInForce, PaperTerms } from '../../../client/paper/types.ts'
+import { choicesOf, plainRules } from '../../../client/portal/sharing/plain-rules.ts'
+import {
+  isStopped,
+  liveDirectives,
+  type ListedDirective,
+} from '../../../contracts/consent/directives.ts'
+import { isSharing } from '../../../contracts/consent/limits.ts'
+import { findEnded } from '../../../contracts/consent/paper/checks.ts'
+import type { FamilySources } from '../../../contracts/guardians/read.ts'
+import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
+import type { Directive } from '../../../primitives/calls/directives.ts'
+import type { PaperChoice } from '../../../primitives/calls/paper.ts'
+import type { TagDictionary } from '../../../privacy/tags.ts'
+
+/** By account in hex, in the order of a choice's parts. Undefined where the custodian has no tag key. */
+export type AccountTags = ReadonlyMap<string, TagDictionary | undefined>
+
+type Terms = Pick<Directive, 'patient' | 'terms'>
+
+function describeTerms(
+  { timeMs }: FamilySources,
+  accounts: AccountTags,
+  { patient, terms }: Terms,
+): PaperTerms {
+  const tags = accounts.get(toHex(patient))
+  const rules = plainRules(terms, tags, Number(timeMs))
+  const grantee = granteeOf({ terms })
+  const found = grantee && choicesOf(terms, grantee, tags, Number(timeMs))
+  if (found === undefined) return { rules, emergency: emergencyRuleOf(terms) }
+  const { grantee: _, ...choices } = found
+  return { rules, choices }
+}
+
+const listBinding = ({ reader, timeMs }: FamilySources, accounts: AccountTags): ListedDirective[] =>
+  [...accounts.keys()]
+    .flatMap((account) => liveDirectives(reader, fromHex(account)))
+    .filter(({ terms }) => terms.active && timeMs < terms.rules[0]!.until)
+
+export function describeChoice(
+  sources: FamilySources,
+  accounts: AccountTags,
+  { kind, parts }: PaperChoice,
+): PaperEffect {
+  function describeOnce(list: readonly Terms[]): PaperTerms[] {
+    const described = list.map((each) => describeTerms(sources, accounts, each))
+    return [...new Map(described.map((each) => [JSON.stringify(each), each])).values()]
+  }
+  const added = parts.flatMap(({ patient, terms }) => (terms === null ? [] : [{ patient, terms }]))
+  const ended = parts.flatMap((part) => findEnded(sources.reader, part))
+  const leavesRefusals = listBinding(sources, accounts).some(
+    ({ id, terms }) => !isSharing(terms) && !ended.some((each) => equalBytes(each.id, id)),
+  )
+  return { kind, adds: describeOnce(added), ends: describeOnce(ended), leavesRefusals }
+}
+
+function statusOf(directive: ListedDirective): PaperInForce['status'] {
+  if (!isSharing(directive.terms)) return 'refusal'
+  return isStopped(directive) ? 'limits' : 'sharing'
+}
+
+export function describeInForce(sources: FamilySources, accounts: AccountTags): PaperInForce[] {
+  const described = listBinding(sources, accounts).map((each) => ({
+    id: toHex(each.id),
+    meaning: { ...describeTerms(sources, accounts, each), status: statusOf(each) },
+  }))
+  const alike = Map.groupBy(described, ({ meaning }) => JSON.stringify(meaning))
+  return [...alike.values()].map((same) => ({
+    ...same[0]!.meaning,
+    consents: same.map(({ id }) => id),
+  }))
+}

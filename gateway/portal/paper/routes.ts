@@ -1,0 +1,211 @@
+/**
+ * Drafts and describes choices on paper for officers, who must not hold a patient's tag key. The
+ * gateway stores nothing and records no choice: each officer sends the call with her own key.
+ */
+import { Type } from 'typebox'
+import { sendPatientNote } from '../../../client/actions/send-patient-note.ts'
+import { fetchMeanings } from '../../../client/directives/meanings.ts'
+import { withCommonMeanings } from '../../../client/fhir-consent/export-conditions.ts'
+import type {
+  PaperChoices,
+  PaperDraft,
+  PaperProposal,
+  PaperWish,
+} from '../../../client/paper/types.ts'
+import { isStopped, liveDirectives } from '../../../contracts/consent/directives.ts'
+import {
+  approverFault,
+  choiceFault,
+  isVoid,
+  type PaperFault,
+} from '../../../contracts/consent/paper/checks.ts'
+import { listPaperAccounts, officerFault } from '../../../contracts/consent/paper/officers.ts'
+import { findRecorders, proposals, queues } from '../../../contracts/consent/paper/tables.ts'
+import { consentV5 } from '../../../contracts/consent/version-5.ts'
+import { allowsCurrent } from '../../../contracts/emergency/answers.ts'
+import type { FamilySources } from '../../../contracts/guardians/read.ts'
+import { sourcesAt } from '../../../contracts/index.ts'
+import { remoteState } from '../../../datasets/remote-state.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { soleGrantee } from '../../../primitives/calls/directive-grantee.ts'
+import { paperChoice } from '../../../primitives/calls/paper.ts'
+import { encode } from '../../../primitives/codec.ts'
+import { SteleError } from '../../../primitives/error.ts'
+import { PAPER_PROTOCOL } from '../../../primitives/protocol.ts'
+import { fingerprintKeyOf } from '../../../privacy/fingerprint-key.ts'
+import { NOTE_LIMITS } from '../../../privacy/patient-note.ts'
+import { createTagDictionary, type TagDictionary } from '../../../privacy/tags.ts'
+import type { PortalApi } from '../../core/api.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { patientDetails } from '../../core/merges.ts'
+import { badRequest, notFound, Refusal } from '../../core/refusal.ts'
+import { CLOSED, hex32 } from '../../core/schemas.ts'
+import type { Signer } from '../../core/signatures.ts'
+import { requireSteward } from '../../core/staff-methods.ts'
+import { describeChoice, describeInForce, type AccountTags } from './describe.ts'
+import { compileWish, wishSchema } from './wishes.ts'
+
+/** One request of an officer. */
+interface Visit {
+  readonly context: GatewayContext
+  readonly officer: Uint8Array
+  /** Runs contract code on proven state. `work` may run several times. */
+  read<T>(work: (sources: FamilySources) => T): Promise<T>
+}
+
+/** The contract's own words for a full list name a command, which officers do not use. */
+const explain = (fault: PaperFault): string =>
+  fault === 'DIRECTIVES_TOO_MANY'
+    ? 'the patient has as many choices as an account can hold; end one first'
+    : consentV5.codes[fault]!
+
+async function beginVisit(context: GatewayContext, signer: Signer): Promise<Visit> {
+  await requireSteward(context, signer)
+  const { client } = context.institution
+  const state = remoteState(client, 'linearizable', { signal: context.signal })
+  return {
+    context,
+    officer: signer.account,
+    read: (work) =>
+      state.read((reader) => work(sourcesAt(reader, state.notBefore(client.nowMs())))),
+  }
+}
+
+/** The patient's accounts. Throws unless the officer may act for her. */
+const requireAccounts = ({ read, officer }: Visit, patient: string): Promise<Uint8Array[]> =>
+  read((sources) => {
+    if (sources.protocol < PAPER_PROTOCOL) {
+      const message = 'choices on paper need protocol 5, for which the members must vote'
+      throw new Refusal(409, 'UPGRADE_VOTE_MISSING', message)
+    }
+    const fault = officerFault(sources, officer, fromHex(patient))
+    if (fault !== undefined) throw new Refusal(409, fault, explain(fault))
+    const accounts = listPaperAccounts(sources.reader, fromHex(patient))
+    if (accounts.length === 0) throw notFound("the patient's chart is erased")
+    return accounts
+  })
+
+/** Each dictionary also names the tags of refusals that were carried over. */
+async function loadTags({ context }: Visit, accounts: readonly Uint8Array[]): Promise<AccountTags> {
+  const { client, door: custodian } = context.institution
+  async function load(account: Uint8Array): Promise<TagDictionary | undefined> {
+    const key = await custodian.tagKey(account)
+    if (key === undefined) return undefined
+    const note = await fetchMeanings(
+      client,
+      account,
+      fingerprintKeyOf(createTagDictionary(key)),
+      {},
+    )
+    return withCommonMeanings(createTagDictionary(key, note?.meanings.values()))
+  }
+  const dictionaries = await Promise.all(accounts.map(load))
+  return new Map(accounts.map((account, at) => [toHex(account), dictionaries[at]]))
+}
+
+async function identify({ context }: Visit, id: Uint8Array): Promise<PaperProposal['patient']> {
+  const { account, names, birthDates, identifiers } = await patientDetails(context, toHex(id))
+  const numbers = identifiers.map(({ value }) => value)
+  return { account, name: names[0] ?? '', birthDate: birthDates[0] ?? '', numbers }
+}
+
+/** The proposals for these accounts, void ones too. Without `only`, all that can still be approved. */
+async function listWaiting(visit: Visit, only?: AccountTags): Promise<PaperProposal[]> {
+  const { context, officer, read } = visit
+  const queued = await read(({ reader, timeMs }) =>
+    (reader.get(queues, context.institution.member) ?? [])
+      .filter(({ until }) => timeMs < until)
+      .map(({ id }) => ({ id: toHex(id), proposal: reader.get(proposals, id) })),
+  )
+  const waiting: PaperProposal[] = []
+  for (const { id, proposal } of queued) {
+    if (proposal === undefined) continue
+    const accounts = proposal.choice.parts.map(({ patient }) => patient)
+    if (only?.has(toHex(accounts[0]!)) === false) continue
+    if (await read((sources) => officerFault(sources, officer, accounts[0]!))) continue
+    const fault = await read((sources) =>
+      isVoid(sources, proposal) ? 'PAPER_PROPOSAL_VOID' : approverFault(sources, officer, proposal),
+    )
+    if (fault === 'PAPER_PROPOSAL_VOID' && only === undefined) continue
+    const tags = only ?? (await loadTags(visit, accounts))
+    waiting.push({
+      ...(await read((sources) => describeChoice(sources, tags, proposal.choice))),
+      id,
+      patient: await identify(visit, accounts[0]!),
+      officer: toHex(proposal.officer),
+      timeMs: Number(proposal.timeMs),
+      obstacle: fault && explain(fault),
+    })
+  }
+  return waiting
+}
+
+async function listChoices(visit: Visit, patient: string): Promise<PaperChoices> {
+  const tags = await loadTags(visit, await requireAccounts(visit, patient))
+  return {
+    inForce: await visit.read((sources) => describeInForce(sources, tags)),
+    opensCurrent: await visit.read(({ reader }) => allowsCurrent(reader, fromHex(patient))),
+    waiting: await listWaiting(visit, tags),
+  }
+}
+
+async function draft(visit: Visit, patient: string, wish: PaperWish): Promise<PaperDraft> {
+  const tags = await loadTags(visit, await requireAccounts(visit, patient))
+  const choice = await visit
+    .read((sources) => compileWish(sources, tags, wish))
+    .catch((error: unknown) => {
+      if (!(error instanceof SteleError) || error.code !== 'CLIENT_CONSENT_INVALID') throw error
+      throw badRequest(Object.values(error.details).join(' '))
+    })
+  const fault = await visit.read((sources) => choiceFault(sources, visit.officer, choice))
+  if (fault !== undefined) throw new Refusal(409, fault, explain(fault))
+  const effect = await visit.read((sources) => describeChoice(sources, tags, choice))
+  return { ...effect, args: toHex(encode(paperChoice, choice)) }
+}
+
+/** Sends the note by which each grantee finds her by name. She has no key, so her institution signs it. */
+async function introduce(visit: Visit, patient: string): Promise<object> {
+  const accounts = await requireAccounts(visit, patient)
+  const recorded = await visit.read((sources) =>
+    accounts
+      .flatMap((account) => liveDirectives(sources.reader, account))
+      .filter((each) => !isStopped(each) && sources.timeMs < each.terms.rules[0]!.until)
+      .filter((each) => findRecorders(sources, each).length > 0),
+  )
+  const { name, birthDate } = await identify(visit, accounts[0]!)
+  const shortName = [...name].slice(0, NOTE_LIMITS.nameMax).join('')
+  const isWholeDate = /^\d{4}-\d\d-\d\d$/.test(birthDate)
+  const about = {
+    holder: name === '' ? undefined : { name: shortName, ...(isWholeDate && { birthDate }) },
+    accounts: accounts.slice(0, NOTE_LIMITS.accountsMax),
+  }
+  for (const each of recorded) {
+    const grantee = soleGrantee(each.terms)
+    if (grantee === undefined) continue
+    await sendPatientNote(visit.context.institution.client, {
+      ...about,
+      consent: each.id,
+      patient: each.patient,
+      grantee,
+    })
+  }
+  return {}
+}
+
+export function servePaperChoices(api: PortalApi, context: GatewayContext): void {
+  const onePatient = Type.Object({ patient: hex32 }, CLOSED)
+  api.signed('paper_choices', onePatient, async ({ patient }, signer) =>
+    listChoices(await beginVisit(context, signer), patient),
+  )
+  api.signed('paper_introduce', onePatient, async ({ patient }, signer) =>
+    introduce(await beginVisit(context, signer), patient),
+  )
+  api.signed('paper_waiting', Type.Object({}, CLOSED), async (_, signer) => ({
+    waiting: await listWaiting(await beginVisit(context, signer)),
+  }))
+  api.signed(
+    'paper_draft',
+    Type.Object({ patient: hex32, wish: wishSchema }, CLOSED),
+    async ({ patient, wish }, signer) => draft(await beginVisit(context, signer), patient, wish),
+  )
+}

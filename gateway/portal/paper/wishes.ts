@@ -1,0 +1,155 @@
+/** Compiles what a patient asks for to a choice on paper, under the tags of each of her accounts. */
+import { Type } from 'typebox'
+import { emergencyRuleOf, emergencyTerms } from '../../../client/emergency/rules.ts'
+import { compileDirective } from '../../../client/directives/choices.ts'
+import type { PaperGrantee, PaperKind, PaperWish } from '../../../client/paper/types.ts'
+import {
+  compileSharing,
+  SHARING_PURPOSES,
+  SHARING_TOPICS,
+  type Grantee,
+} from '../../../client/portal/sharing/choices.ts'
+import { isStopped, liveDirectives } from '../../../contracts/consent/directives.ts'
+import { isSharing } from '../../../contracts/consent/limits.ts'
+import { lendersTo } from '../../../contracts/identity/persons.ts'
+import type { FamilySources } from '../../../contracts/guardians/read.ts'
+import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
+import type { DirectiveTerms } from '../../../primitives/calls/directives.ts'
+import type { PaperChoice } from '../../../primitives/calls/paper.ts'
+import type { TagDictionary } from '../../../privacy/tags.ts'
+import { badRequest } from '../../core/refusal.ts'
+import { CLOSED, hex32 } from '../../core/schemas.ts'
+import type { AccountTags } from './describe.ts'
+
+const grantee = Type.Union([
+  Type.Object({ account: hex32 }, CLOSED),
+  Type.Object({ member: Type.Integer({ minimum: 1, maximum: 0xffff_ffff }) }, CLOSED),
+])
+const topics = Type.Array(Type.Enum(SHARING_TOPICS), { maxItems: SHARING_TOPICS.length })
+
+export const wishSchema = Type.Union([
+  Type.Object(
+    {
+      to: Type.Literal('share'),
+      grantee,
+      types: Type.Optional(
+        Type.Array(Type.String({ maxLength: 64 }), { minItems: 1, maxItems: 64 }),
+      ),
+      topics,
+      withUnsorted: Type.Boolean(),
+      purpose: Type.Enum(SHARING_PURPOSES),
+      until: Type.String({ maxLength: 10 }),
+    },
+    CLOSED,
+  ),
+  Type.Object({ to: Type.Literal('refuse'), grantee: Type.Optional(grantee), topics }, CLOSED),
+  Type.Object({ to: Type.Literal('end'), consents: Type.Array(hex32, { maxItems: 256 }) }, CLOSED),
+  Type.Object(
+    {
+      to: Type.Enum([
+        'optOut',
+        'noAllergies',
+        'R',
+        'V',
+        'closeCurrent',
+        'openCurrent',
+        'refuseResearch',
+      ]),
+    },
+    CLOSED,
+  ),
+])
+
+const decodeGrantee = (named: PaperGrantee): Grantee =>
+  'account' in named ? { account: fromHex(named.account) } : named
+
+/** Null for a wish that adds no directive. */
+function compileTerms(
+  wish: PaperWish,
+  tags: TagDictionary | undefined,
+  nowMs: number,
+): DirectiveTerms | null {
+  switch (wish.to) {
+    case 'share':
+      return compileSharing(
+        { ...wish, types: wish.types, grantee: decodeGrantee(wish.grantee) },
+        tags,
+        nowMs,
+      )
+    case 'refuse': {
+      const actors = wish.grantee && [decodeGrantee(wish.grantee)]
+      const refused = wish.topics.length > 0 ? wish.topics : undefined
+      if (actors === undefined && refused === undefined)
+        throw badRequest(
+          'refusing all records to everyone would end her care; name a person or a topic',
+        )
+      return compileDirective({ effect: 'deny', actors, topics: refused }, tags, nowMs)
+    }
+    case 'refuseResearch':
+      return compileDirective({ effect: 'deny', purposes: ['HRESCH'] }, tags, nowMs)
+    case 'end':
+    case 'closeCurrent':
+    case 'openCurrent':
+      return null
+    default:
+      return emergencyTerms(wish.to)
+  }
+}
+
+/** Whether both are sharings with one and the same person or institution, or for emergencies. */
+function haveOneAudience(sources: FamilySources, a: DirectiveTerms, b: DirectiveTerms): boolean {
+  if (!isSharing(a) || !isSharing(b)) return false
+  if (emergencyRuleOf(a) !== undefined) return emergencyRuleOf(b) !== undefined
+  const [one, other] = [a, b].map(({ rules: [root] }) =>
+    root!.actors.length === 1 ? root!.actors[0] : undefined,
+  )
+  if (one?.kind === 'member' && other?.kind === 'member') return one.value === other.value
+  if (one?.kind !== 'account' || other?.kind !== 'account') return false
+  const linked = lendersTo(sources, one.value)
+  return [one.value, ...linked].some((account) => equalBytes(account, other.value))
+}
+
+/** Stopping a sharing also stops her other sharings with that grantee, as it does in her own portal. */
+function compileEnd(
+  sources: FamilySources,
+  accounts: AccountTags,
+  consents: readonly string[],
+): PaperChoice {
+  const patients = [...accounts.keys()].map(fromHex)
+  const all = patients.flatMap((patient) => liveDirectives(sources.reader, patient))
+  const named = all.filter(({ id }) => consents.includes(toHex(id)))
+  const isStop = named.every((each) => isSharing(each.terms) && !isStopped(each))
+  const alike = all.filter(
+    (each) =>
+      !isStopped(each) && named.some(({ terms }) => haveOneAudience(sources, terms, each.terms)),
+  )
+  const ended = isStop ? [...new Set([...named, ...alike])] : named
+  const parts = patients.map((patient) => {
+    const ends = ended.filter((each) => equalBytes(each.patient, patient)).map(({ id }) => id)
+    return { patient, terms: null, ends }
+  })
+  return { kind: isStop ? 'stop' : 'lift', parts }
+}
+
+function kindOf({ to }: PaperWish): PaperKind {
+  if (to === 'closeCurrent' || to === 'openCurrent') return to
+  return to === 'share' || to === 'R' || to === 'V' ? 'consent' : 'refusal'
+}
+
+/** A sharing replaces her earlier ones with that grantee. Throws `CLIENT_CONSENT_INVALID`. */
+export function compileWish(
+  sources: FamilySources,
+  accounts: AccountTags,
+  wish: PaperWish,
+): PaperChoice {
+  if (wish.to === 'end') return compileEnd(sources, accounts, wish.consents)
+  const parts = [...accounts].map(([account, tags]) => {
+    const patient = fromHex(account)
+    const terms = compileTerms(wish, tags, Number(sources.timeMs))
+    const replaced = liveDirectives(sources.reader, patient).filter(
+      (each) => terms !== null && haveOneAudience(sources, terms, each.terms),
+    )
+    return { patient, terms, ends: replaced.map(({ id }) => id) }
+  })
+  return { kind: kindOf(wish), parts }
+}
