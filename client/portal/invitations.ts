@@ -87,6 +87,8 @@ export interface InvitationPreview {
   readonly expiresMs: number
   /** A patient's comes only with the right birth date. */
   readonly name?: string
+  /** It replaces the lost account of a member of staff. */
+  readonly isReplacement?: true
   readonly role?: Role
   readonly patientName?: string
 }

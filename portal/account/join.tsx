@@ -40,7 +40,7 @@ function Steps({ arrived }: { readonly arrived: PortalLink | undefined }): JSX.E
     if (!hasWallet || mayReplace) return <NewWallet link={link} mayReplace={mayReplace} />
     const adding = <AddHospital link={link} vault={currentVault()!} />
     // A thief may have a copy of such a wallet, with its recovery code, so it must get no new keys.
-    if (!isShutOutAt(session!, link.member)) return adding
+    if (!isShutOutAt(session!, link.member) && !hasShutStaffAccount(session!)) return adding
     return <StartAfresh link={link} onStart={onStart} otherwise={adding} />
   }
   if (session?.sample !== undefined) {
@@ -80,6 +80,10 @@ function Steps({ arrived }: { readonly arrived: PortalLink | undefined }): JSX.E
 const isShutOutAt = ({ wallet, patientAccounts }: Session, member: number): boolean =>
   wallet.relations.some((each) => each.member === member && each.recovered && each.account) &&
   !patientAccounts.some((each) => each.member === member)
+
+const hasShutStaffAccount = ({ wallet, staff }: Session): boolean =>
+  wallet.relations.some(({ account, recovered, acting }) => account && !recovered && !acting) &&
+  (staff === undefined || staff.suspended)
 
 function NewWallet({
   link,

@@ -1,9 +1,10 @@
 /** Checks a wallet file against the ledger, and turns it into what this browser keeps. */
 import { checkAccount, createClient, exportWallet, getAccountRow, getDirectories } from 'stele'
 import type { Wallet } from 'stele'
-import { errorCode, newRecoveryCode, parseWalletFile } from 'stele/portal'
+import { errorCode, newRecoveryCode, parseWalletFile, reportNewDevice } from 'stele/portal'
 import type { UnopenedWallet, WalletCopy } from 'stele/portal'
 import type { Network } from '../app/network.ts'
+import { mailAccounts } from '../mail/overview.ts'
 import { text } from '../text/wallet-file.ts'
 import { UserError } from '../ui/states.tsx'
 
@@ -71,6 +72,8 @@ export async function openWalletFile(
   )
   const working = proven.filter((each) => each !== undefined)
   if (working.length === 0) throw new UserError(text.replaced)
+  // A gateway that is down, or that refuses a staff account, must not keep the person out.
+  await Promise.allSettled(mailAccounts(network, wallet).map(reportNewDevice))
 
   // The portal fetches tag keys, and renews notes after a rotation, for relations with this mark.
   const charts = working.filter(({ hasChart }) => hasChart).map(({ index }) => index)

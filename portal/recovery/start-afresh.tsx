@@ -1,4 +1,4 @@
-/** Lets the invitation of a recovery replace a wallet that its owner can no longer use. */
+/** Lets the invitation after a loss replace a wallet that its owner can no longer use. */
 import type { JSX } from 'preact'
 import { previewInvitation, type PortalLink } from 'stele/portal'
 import { useNetwork } from '../app/session.ts'
@@ -17,7 +17,7 @@ export function StartAfresh(props: {
   const at = useNetwork().institution(member)
   const { value, error } = useLoad(() => previewInvitation(at, { token }), [token])
   if (value === undefined && error === undefined) return null
-  if (value?.kind !== 'recovery') return props.otherwise ?? null
+  if (value?.kind !== 'recovery' && !value?.isReplacement) return props.otherwise ?? null
   return (
     <Card title={text.afresh} tone="warning">
       <p>{text.afreshLead}</p>

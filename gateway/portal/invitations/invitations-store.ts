@@ -156,7 +156,15 @@ export class Invitations {
       const { kind, name, role, patientName, expiresMs } = describe(id, stored)
       if ('birthDate' in stored.invitee && birthDate === undefined) return { kind, expiresMs }
       await this.#checkBirthDate(id, stored, birthDate)
-      return { kind, expiresMs, name, ...(role && { role }), ...(patientName && { patientName }) }
+      const isReplacement = 'replaces' in stored.invitee
+      return {
+        kind,
+        expiresMs,
+        name,
+        ...(role && { role }),
+        ...(patientName && { patientName }),
+        ...(isReplacement && { isReplacement }),
+      }
     })
   }
 

@@ -17,7 +17,9 @@ import {
   joinWithPasskey,
   keepRecoveryCode,
   press,
+  unlockWithPasskey,
 } from '../../helpers/portal-join.ts'
+import { giveAddress } from './mail-messages.ts'
 
 const PASSPHRASE = 'año tras año, otra frase'
 const DOCTOR = 'Dr Ines Falk'
@@ -54,7 +56,7 @@ async function giveDetails(page) {
   await identify(page, '1980-05-06')
 }
 
-export async function walletFiles(t, { net, openDevice }) {
+export async function walletFiles(t, { net, smtp, openDevice }) {
   const { portal } = net.gateway(1)
   const folder = t.testdir()
   const { path, wallet } = await enrolWithFile(net, 'patient', join(folder, 'vera.json'))
@@ -76,11 +78,13 @@ export async function walletFiles(t, { net, openDevice }) {
   await giveDetails(phone)
   await press(phone, 'Use a passkey')
   const code = parseRecoveryCode(await keepRecoveryCode(phone))
+  await giveAddress(phone, smtp, 'vera@example.org')
 
   const laptop = await openDevice(portal, DESKTOP)
   await addPasskeyDevice(laptop)
   await chooseFile(laptop, plain(stele.exportBackup(wallet)))
   await press(laptop, 'Continue')
+  await smtp.next('vera@example.org', /new device/)
   await giveDetails(laptop)
   await press(laptop, 'Use a passkey')
   await see(laptop, 'Health problems')
@@ -165,6 +169,11 @@ export async function lostStaffDevice(t, { net, openDevice }) {
   await checkScreen(t, office, 'staff-lost')
   await press(office, 'Shut the old account and invite')
   const link = await office.getByLabel('Invitation link', { exact: true }).inputValue()
+  // A thief may know the recovery code of the old wallet, so the new keys must not go into it.
+  await press(old, 'Lock')
+  await unlockWithPasskey(old)
+  await old.goto(link)
+  await see(old, 'Start again on this device')
   const fresh = await openDevice(portal, DESKTOP)
   await openFile(fresh, path)
   await see(fresh, 'This file no longer works')
