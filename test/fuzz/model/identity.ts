@@ -15,6 +15,7 @@ export const newAccount = (kind, member, signKey) => ({
   groups: new Map(),
   /** account → `linked`, `confirmed` or `former` */
   links: new Map(),
+  replaces: new Set(),
   /** The signing keys that read-back was approved with. */
   approvedKeys: undefined,
 })

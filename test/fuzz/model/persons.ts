@@ -14,7 +14,7 @@ export const lendersOf = (facts, id) =>
     (other) =>
       other === id ||
       (facts.accounts.get(id).links.get(other) === 'confirmed' &&
-        !facts.accounts.get(other).suspended),
+        (!facts.accounts.get(other).suspended || facts.accounts.get(id).replaces.has(other))),
   )
 
 /** A sign-in that nobody has matched could be any colleague who has no sign-in yet. */
@@ -43,6 +43,9 @@ export const PERSON_EFFECTS = {
         account.links.set(other, isApproved ? 'confirmed' : 'linked')
       }
     }
+    if (facts.protocol < 5 || sent.args.approval === null) return
+    for (const [id, other] of [pair, pair.toReversed()])
+      if (facts.accounts.get(other).suspended) facts.accounts.get(id).replaces.add(other)
   },
   'identity.confirmLink': (facts, { by, args }) =>
     facts.accounts.get(args.other).links.set(by, args.confirmed ? 'confirmed' : 'linked'),
