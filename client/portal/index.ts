@@ -26,11 +26,29 @@ export * from './approvals.ts'
 export * from './recovery.ts'
 export { parseWalletFile, sealWalletFile, type UnopenedWallet } from './wallet-files.ts'
 export * from './clients.ts'
+export {
+  changeContacts,
+  listHelpers,
+  readHospitalFamily,
+  removeHelper,
+  type Helper,
+  type HelperTerms,
+  type HospitalFamily,
+} from './family/helpers.ts'
+export * from './family/inviting.ts'
 export * from './family/names.ts'
+export * from './family/offering.ts'
+export type { HelperRole } from './family/terms.ts'
 export * from './copies.ts'
 export { COPY_PURPOSES, copyKindOf } from '../../primitives/calls/copies.ts'
 export { spreadsheetLine } from '../audit/spreadsheet.ts'
-export { forgetWard, syncWards, type Helped, type HelpedPerson } from './family/wards.ts'
+export {
+  forgetWard,
+  syncWards,
+  type Helped,
+  type HelpedPerson,
+  type WardLookup,
+} from './family/wards.ts'
 export * from './feed.ts'
 export { SUMMARY_CAUTION } from '../emergency/caution.ts'
 export * from '../health-links/index.ts'

@@ -1,14 +1,17 @@
 /** One-time links to a portal. Their secret is in the fragment, which no server receives. */
 
 export interface PortalLink {
-  /** An invitation, or a wallet for another device. */
-  readonly kind: 'join' | 'device'
+  /** An invitation by staff, a wallet for another device, or a patient's invitation to help her. */
+  readonly kind: 'join' | 'device' | 'help'
   /** The institution that holds what the link opens. */
   readonly member: number
   readonly token: string
+  /** The hospitals of the patient's further accounts, in a link to help her. */
+  readonly others?: readonly number[]
 }
 
-const LINK = /#\/(join|device)\?at=([1-9]\d{0,8})&code=([\w-]{32})(?![\w-])/
+const LINK =
+  /#\/(join|device|help)\?at=([1-9]\d{0,8}(?:\.[1-9]\d{0,8}){0,31})&code=([\w-]{32})(?![\w-])/
 
 /** 192 random bits, in base64url. */
 export const newLinkToken = (): string =>
@@ -16,12 +19,18 @@ export const newLinkToken = (): string =>
     .replaceAll('+', '-')
     .replaceAll('/', '_')
 
-export const portalLink = (portal: string, { kind, member, token }: PortalLink): string =>
-  `${portal}/#/${kind}?at=${member}&code=${token}`
+export const portalLink = (
+  portal: string,
+  { kind, member, token, others = [] }: PortalLink,
+): string => `${portal}/#/${kind}?at=${[member, ...others].join('.')}&code=${token}`
 
 /** Finds a link in pasted text. It ignores the host: only the settings say where a member is. */
 export function parsePortalLink(text: string): PortalLink | undefined {
-  const [, kind, member, token] = LINK.exec(text) ?? []
+  const [, kind, members, token] = LINK.exec(text) ?? []
   if (token === undefined) return undefined
-  return { kind: kind as PortalLink['kind'], member: Number(member), token }
+  const [member, ...others] = members!.split('.').map(Number)
+  if (kind === 'help') return { kind, member: member!, token, others }
+  return others.length > 0
+    ? undefined
+    : { kind: kind as PortalLink['kind'], member: member!, token }
 }

@@ -48,6 +48,7 @@ export function PasteLink({
   const submit = (): void => {
     const link = parsePortalLink(pasted)
     if (link?.kind === 'join') onLink(link)
+    else if (link?.kind === 'help') location.assign(portalLink(location.origin, link))
     else setError(text.notAnInvitation)
   }
   return (

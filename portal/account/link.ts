@@ -12,7 +12,7 @@ export function putLinkBack(): void {
 
 export function watchForLinks(): void {
   const take = (): void => {
-    const [path] = /^#\/(?:join|device)(?=\?)/.exec(location.hash) ?? []
+    const [path] = /^#\/(?:join|device|help)(?=\?)/.exec(location.hash) ?? []
     if (path === undefined) return
     fragment = location.hash
     arrived = parsePortalLink(fragment)

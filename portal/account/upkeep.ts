@@ -18,6 +18,7 @@ import {
   type Relation,
 } from './rotation.ts'
 import type { Keyring, Vault } from './vault.ts'
+import { followOffer } from '../family/offers.ts'
 
 export interface Hospital {
   readonly member: number
@@ -79,6 +80,10 @@ export async function upkeep(network: Network, vault: Vault): Promise<Hospital[]
   // This also reads what other tabs have stored.
   await vault.change((keyring) => withThisDevice(network, keyring))
   await each(vault.keyring.joinings, (joining) => finishJoining(network, vault, joining))
+  // An offer that fails here stays, and its card under "People I help" shows the error.
+  await Promise.allSettled(
+    vault.keyring.offers?.map((offer) => followOffer(network, vault, offer)) ?? [],
+  )
   const rotating = enrolled().filter((relation) => isRotating(vault.keyring, relation))
   await each(rotating, (relation) => addKey(network, vault, relation))
   const added = rotating.filter(({ seed }) => !errors.has(seed))

@@ -1,7 +1,7 @@
 /** The unlocked wallet of this browser. Every change reads the stored one again, and merges. */
 import { exportWallet, importWallet } from 'stele'
 import { lockBox, mergeWallets, openBox, walletInForce } from 'stele/portal'
-import type { InvitationSecret, Invitee, SignedInDevice, WalletCopy } from 'stele/portal'
+import type { HelpOffer, InvitationSecret, Invitee, SignedInDevice, WalletCopy } from 'stele/portal'
 import type { OpenWallet } from '../app/session.ts'
 import { text } from '../text/account.ts'
 import { UserError } from '../ui/states.tsx'
@@ -29,6 +29,8 @@ export interface Recovery {
 
 export interface Keyring extends WalletCopy {
   readonly recoveries?: readonly Recovery[]
+  /** Answers to patients' invitations, until each patient has confirmed. */
+  readonly offers?: readonly HelpOffer[]
   readonly joinings: readonly Joining[]
   /** The person has not yet confirmed that they have kept the recovery code. */
   readonly isCodeNew: boolean

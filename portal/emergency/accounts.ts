@@ -1,4 +1,4 @@
-/** A patient's accounts as a code and as check numbers, and changes that go to each of them. */
+/** A patient's accounts as a card, and changes that go to each of them. */
 import type { Client } from 'stele'
 import type { EmergencyCard } from 'stele/emergency'
 import type { Network } from '../app/network.ts'
@@ -15,25 +15,13 @@ export const clientOf = ({ patientAccounts, actingAccounts, staff }: Session): C
     staff!
   ).client
 
-/** The emergency card and the contact code hold the same. */
 export const cardOf = ({ wallet, patientAccounts }: Session): EmergencyCard => ({
   chain: wallet.chain,
   accounts: patientAccounts.map(({ subject }) => subject),
 })
 
-/** Six digits that tell people apart in a list. They prevent mix-ups, and prove nothing. */
-export function checkNumber(account: Uint8Array): string {
-  const number = account.subarray(0, 4).reduce((sum, byte) => sum * 256 + byte, 0)
-  return String(number % 1_000_000)
-    .padStart(6, '0')
-    .replace(/^.../, '$&\u00a0')
-}
-
-export const ownNumbers = (session: Session): string =>
-  cardOf(session).accounts.map(checkNumber).join(' / ')
-
 export const hospitalsOf = (network: Network, places: readonly { member: number }[]): string =>
-  joinWords(places.map(({ member }) => network.institution(member).name))
+  joinWords([...new Set(places.map(({ member }) => network.institution(member).name))])
 
 /** Throws unless the change worked at every hospital. */
 export function requireAll(

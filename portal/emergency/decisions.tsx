@@ -8,10 +8,11 @@ import { useNetwork, useSession } from '../app/session.ts'
 import { text } from '../text/emergency.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
-import { formatMoment } from '../ui/format.ts'
+import { formatMoment, joinWords } from '../ui/format.ts'
 import { Card, Note } from '../ui/page.tsx'
 import { clientOf, hospitalsOf, requireAll } from './accounts.ts'
 import { Nominees } from '../representatives/staff-appointments.tsx'
+import { useHelperNames, type NameFinder } from '../family/use-names.ts'
 
 function stateOf({ aim, state, approvals, needed, readyMs, untilMs }: PetitionView): string {
   if (readyMs === null) return text.agreed(approvals.length, needed)
@@ -19,14 +20,21 @@ function stateOf({ aim, state, approvals, needed, readyMs, untilMs }: PetitionVi
   return aim === 'access' ? text.readsUntil(formatMoment(untilMs)) : text.anyMoment
 }
 
+function describe(petition: PetitionView, hospital: string, findName: NameFinder): string {
+  const nominee = petition.appointment && findName(petition.appointment.representative)
+  const aim = nominee ? text.saidOf.nominated(nominee) : text.aims[petition.aim]
+  const names = petition.approvals.flatMap((account) => findName(account) ?? [])
+  const sentence = `${text.at(aim, hospital)} ${stateOf(petition)}`
+  return names.length === 0 ? sentence : `${sentence} ${text.askedBy(joinWords(names))}`
+}
+
 /** Everything that a veto would end, in sentences. */
 const vetoable = (
   { petitions, attested, representatives }: FamilyView,
   hospital: string,
+  findName: NameFinder,
 ): string[] => [
-  ...petitions
-    .filter(({ open }) => open)
-    .map((each) => `${text.at(text.aims[each.aim], hospital)} ${stateOf(each)}`),
+  ...petitions.filter(({ open }) => open).map((each) => describe(each, hospital, findName)),
   ...(attested ? [text.attested(hospital)] : []),
   ...(representatives.some(({ successor }) => successor) ? [text.takenOver(hospital)] : []),
 ]
@@ -38,9 +46,12 @@ export function Requests(props: {
   const network = useNetwork()
   const session = useSession()
   const change = useChange()
+  const findName = useHelperNames(
+    props.families.flatMap((each) => (each.error ? [] : each.value.petitions)).length,
+  )
   const unread = props.families.filter(({ error }) => error !== undefined)
   const sentences = props.families.flatMap((each) =>
-    each.error ? [] : vetoable(each.value, network.institution(each.member).name),
+    each.error ? [] : vetoable(each.value, network.institution(each.member).name, findName),
   )
   const veto = (): Promise<boolean> =>
     change.run(async () => {

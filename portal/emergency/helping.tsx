@@ -1,20 +1,16 @@
-/** For a contact: their contact code, and the people who have named them. */
+/** The people whom the user acts for, and those who have named the user as a contact. */
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { toHex } from 'stele'
-import { emergencyCardText } from 'stele/emergency'
-import { getFamily, listWalletWards } from 'stele/family'
-import { useSession, type Session } from '../app/session.ts'
 import { MailPrompt } from '../mail/cards.tsx'
+import { getFamily } from 'stele/family'
+import { useNetwork, useSession, type Session } from '../app/session.ts'
 import { text } from '../text/contacts.ts'
-import { Button } from '../ui/button.tsx'
-import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { List } from '../ui/list.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Card, Page } from '../ui/page.tsx'
-import { QrCode } from '../ui/qr-code.tsx'
 import { Empty } from '../ui/states.tsx'
-import { cardOf, clientOf, ownNumbers } from './accounts.ts'
+import { clientOf } from './accounts.ts'
 import { useNoticeWatch } from './use-notice-watch.ts'
 import { WardRecords, type WardChart } from './ward-chart.tsx'
 import { WardRow } from './ward.tsx'
@@ -22,37 +18,54 @@ import type { WardAccount } from './ward-chart.tsx'
 import { ContactRequests } from '../recovery/contact-requests.tsx'
 import { OwnAppointments } from '../representatives/own-appointments.tsx'
 import { ContactTakeovers } from '../representatives/contact-takeovers.tsx'
+import type { HelpedPerson } from 'stele/portal'
+import { currentVault } from '../account/vault.ts'
+import { loadHelped } from '../family/helped.ts'
+import { OfferCard } from '../family/offer-card.tsx'
+import { Represented } from '../family/represented.tsx'
 
 const WAIT_MS = { margin: 1_000, max: 3_600_000 } as const
 
-/** One list for each person. Accounts belong together once they have the same name. */
-async function loadWards(session: Session, signal: AbortSignal): Promise<WardAccount[][]> {
-  const client = clientOf(session)
-  const wards = await listWalletWards(client, session.wallet, { signal })
-  const accounts = wards
+/** The person's accounts for which the user is a contact, each with its open request. */
+function loadRequests(
+  session: Session,
+  { name, accounts }: HelpedPerson,
+  signal: AbortSignal,
+): Promise<WardAccount[]> {
+  const guarded = accounts
     .filter(({ isGuardian }) => isGuardian)
-    // Nodes list the newest event first, which would move a row while it is being used.
-    .sort((a, b) => (toHex(a.subject) < toHex(b.subject) ? -1 : 1))
     .map(async (ward): Promise<WardAccount> => {
       const account = session.wallet.account(ward.relation)
-      const { petitions } = await getFamily(client, { account, subject: ward.subject, signal })
+      const { petitions } = await getFamily(clientOf(session), {
+        account,
+        subject: ward.subject,
+        signal,
+      })
       const open = petitions.filter((each) => each.open && each.aim === 'access')
       const access = open.find(({ readyMs }) => readyMs !== null) ?? open.at(-1)
       const hasAgreed = access?.approvals.some((each) => toHex(each) === toHex(account.id)) ?? false
-      return { ...ward, account, access, hasAgreed }
+      return { ...ward, name, account, access, hasAgreed }
     })
-  const keyOf = ({ label, subject }: WardAccount): string => label?.toLowerCase() ?? toHex(subject)
-  return [...Map.groupBy(await Promise.all(accounts), keyOf).values()]
+  return Promise.all(guarded)
 }
 
 export default function Helping(): JSX.Element {
   const session = useSession()
-  const wards = useLoad((signal) => loadWards(session, signal), [session])
-  const isLive = useNoticeWatch(clientOf(session), session.wallet, wards.reload)
+  const network = useNetwork()
+  const [offers] = useState(() => currentVault()?.keyring.offers ?? [])
+  const wards = useLoad(
+    async (signal) => {
+      const { people } = await loadHelped(network, session)
+      const lists = await Promise.all(people.map((person) => loadRequests(session, person, signal)))
+      return { people, guarded: lists.filter(({ length }) => length > 0) }
+    },
+    [session],
+  )
+  const isLive = useNoticeWatch(network.client, session.wallet, wards.reload)
   const [chart, setChart] = useState<WardChart>()
   useEffect(() => {
     // No notice tells that a delay is over.
-    const ends = (wards.value ?? [])
+    const ends = (wards.value?.guarded ?? [])
       .flat()
       .flatMap(({ access }) => (access?.state === 'waiting' ? [access.readyMs!] : []))
     if (ends.length === 0) return undefined
@@ -62,13 +75,17 @@ export default function Helping(): JSX.Element {
   }, [wards.value])
   if (chart !== undefined) return <WardRecords chart={chart} onClose={() => setChart(undefined)} />
   return (
-    <Page title={text.helping} lead={text.helpingLead} back="/emergency">
+    <Page title={text.helping} lead={text.helpingLead}>
       <OwnAppointments />
       <ContactTakeovers />
       <ContactRequests />
+      {offers.map((offer) => (
+        <OfferCard key={offer.token} offer={offer} />
+      ))}
+      <Represented people={wards.value?.people ?? []} onChange={wards.reload} />
       <Card title={text.people} lead={!isLive && text.notLive}>
         <Loaded load={wards}>
-          {(people) =>
+          {({ guarded: people }) =>
             people.length === 0 ? (
               <Empty icon="heart" title={text.nobody} />
             ) : (
@@ -86,36 +103,7 @@ export default function Helping(): JSX.Element {
           }
         </Loaded>
       </Card>
-      {session.patientAccounts.length > 0 && <OwnCode />}
       <MailPrompt />
     </Page>
-  )
-}
-
-function OwnCode(): JSX.Element {
-  const session = useSession()
-  const code = emergencyCardText(cardOf(session))
-  const copying = useChange()
-  return (
-    <Card title={text.ownCodeTitle} lead={text.ownCodeLead}>
-      <QrCode text={code} label={text.qrLabel} />
-      <p>{text.numbers(ownNumbers(session))}</p>
-      <Button kind="primary" onClick={() => copying.run(() => navigator.clipboard.writeText(code))}>
-        {text.copy}
-      </Button>
-      <ChangeStatus change={copying}>{text.copied}</ChangeStatus>
-      <details>
-        <summary>{text.asText}</summary>
-        <div class="field">
-          <textarea
-            readOnly
-            rows={6}
-            aria-label={text.ownCodeTitle}
-            value={code}
-            onFocus={(event) => event.currentTarget.select()}
-          />
-        </div>
-      </details>
-    </Card>
   )
 }

@@ -13,18 +13,22 @@ import { formatMoment, joinWords } from '../ui/format.ts'
 import { useLoad } from '../ui/load.tsx'
 import { Card } from '../ui/page.tsx'
 import { Problem } from '../ui/states.tsx'
-import { checkNumber } from './accounts.ts'
 import { LeftSharing } from '../representatives/left-sharing.tsx'
 import { text as acting } from '../text/representatives.ts'
+import { useHelperNames, type NameFinder } from '../family/use-names.ts'
 
-function findings({ change, guardians, representatives, answers }: OpenKeyReview): string[] {
+function findings(
+  { change, guardians, representatives, answers }: OpenKeyReview,
+  findName: NameFinder,
+): string[] {
   const lead = change.cause === 'handover' ? acting.nowYours : text.kept
-  const numbers = (ids: readonly Uint8Array[]): string => joinWords(ids.map(checkNumber))
+  const names = (ids: readonly Uint8Array[]): string =>
+    joinWords(ids.map((id) => findName(id) ?? text.noName))
   return [
     change.pausedUpTo === null ? lead : text.paused,
     guardians.length > 0 ? text.contactsKept : change.guardians.length > 0 && text.contactsEnded,
-    change.representatives.length > 0 && text.representativesEnded(numbers(change.representatives)),
-    representatives.length > 0 && text.representativesKept(numbers(representatives)),
+    change.representatives.length > 0 && text.representativesEnded(names(change.representatives)),
+    representatives.length > 0 && text.representativesKept(names(representatives)),
     answers.length > 0 && text.answers,
   ].filter((each) => each !== false)
 }
@@ -34,6 +38,7 @@ export function KeyReviews(): JSX.Element {
   const sharer = useSharer()
   const { client } = sharer
   const reviews = useLoad((signal) => listOpenKeyReviews(sharer, signal), [sharer])
+  const findName = useHelperNames(sharer)
   const change = useChange()
   const button = (label: string, send: () => Promise<unknown>): JSX.Element => {
     const run = (): Promise<boolean> =>
@@ -58,7 +63,7 @@ export function KeyReviews(): JSX.Element {
         title={text.title(network.institution(at.member).name)}
         tone="warning"
       >
-        {findings(review).map((sentence) => (
+        {findings(review, findName).map((sentence) => (
           <p key={sentence}>{sentence}</p>
         ))}
         {review.change.cause === 'handover' && <LeftSharing />}

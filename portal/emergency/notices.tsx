@@ -14,6 +14,7 @@ import { Note } from '../ui/page.tsx'
 import { Empty } from '../ui/states.tsx'
 import { hospitalsOf } from './accounts.ts'
 import { nameRemarks } from '../activity/sentence.ts'
+import { useHelperNames, type NameFinder } from '../family/use-names.ts'
 
 const FIRST_SHOWN = 8
 
@@ -79,6 +80,35 @@ function sentenceOf({ kind, event, clinician, isFollowUp }: OwnNotice, network: 
   }
 }
 
+/** As `sentenceOf`, with the name of the contact or representative if her hospital has one. */
+function namedSentence(notice: OwnNotice, network: Network, findName: NameFinder): string {
+  const { kind, event } = notice
+  const { saidOf } = text
+  const plain = sentenceOf(notice, network)
+  const { representative, author, approver } = event as Partial<Record<string, Uint8Array>>
+  const helper = representative ?? author ?? approver
+  const name = helper && findName(helper)
+  if (name === undefined) return plain
+  switch (kind) {
+    case 'guardians.appointed':
+      return saidOf.appointed(name)
+    case 'guardians.nominated':
+      return text.said.approved(saidOf.nominated(name), event.approvals, event.needed)
+    case 'guardians.installed':
+      return saidOf.installed(name)
+    case 'guardians.dismissed':
+      return saidOf.dismissed(name)
+    case 'guardians.approved':
+      return `${plain} ${text.askedBy(name)}`
+    case 'consent.directed':
+      return saidOf.directed(name)
+    case 'consent.revokedFor':
+      return saidOf.revoked(name)
+    default:
+      return `${plain} ${saidOf.concerns(name)}`
+  }
+}
+
 export function NoticeList(props: {
   readonly notices: readonly OwnNotice[]
   readonly isComplete: boolean
@@ -86,6 +116,7 @@ export function NoticeList(props: {
   const { notices, isComplete } = props
   const network = useNetwork()
   const { patientAccounts } = useSession()
+  const findName = useHelperNames(notices.length)
   const [hasAll, setAll] = useState(false)
   const detailOf = ({ timeMs, account, disputed, clinician, staff }: OwnNotice): string => {
     const place = patientAccounts.filter((each) => toHex(each.account.id) === toHex(account))
@@ -120,7 +151,7 @@ export function NoticeList(props: {
               }
               tone={isEmergency ? 'danger' : undefined}
               title={
-                sentenceOf(notice, network) +
+                namedSentence(notice, network, findName) +
                 (notice.hasOpenedSensitive ? ` ${text.said.sensitive}` : '')
               }
               detail={detailOf(notice)}

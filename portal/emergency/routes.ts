@@ -15,8 +15,8 @@ export const routes: readonly Route[] = [
   { path: '/emergency/helping', isFor: isPatient, load: () => import('./helping.tsx') },
   {
     path: '/helping',
-    isFor: ({ ward, actingAccounts, wallet }) =>
-      ward !== undefined || actingAccounts.length + wallet.wards.list().length > 0,
+    isFor: ({ wallet }) =>
+      wallet.wards.list().length > 0 || wallet.relations.some(({ acting }) => acting),
     menu: { label: menus.helping, icon: 'heart', order: 800 },
     load: () => import('./helping.tsx'),
   },

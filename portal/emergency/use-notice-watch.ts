@@ -14,6 +14,8 @@ export function useNoticeWatch(
 ): boolean {
   const [isLive, setLive] = useState(true)
   useEffect(() => {
+    // A wallet that still waits for its first account gets no notices.
+    if (wallet?.relations.every(({ account }) => account === undefined)) return undefined
     const stop = new AbortController()
     let timer: ReturnType<typeof setTimeout> | undefined
     const onEvent = (): void => {

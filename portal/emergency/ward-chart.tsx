@@ -16,6 +16,7 @@ import type { Account } from 'stele'
 import type { PetitionView, WalletWard } from 'stele/family'
 
 export interface WardAccount extends WalletWard {
+  readonly name: string
   /** The user's account that acts for it. */
   readonly account: Account
   /** The open request for emergency access. */
@@ -56,7 +57,7 @@ export function ReadForm(props: {
         )!
         return { place: network.institution(member).name, code: error.code }
       })
-      const name = accounts[0]!.label ?? text.unnamed
+      const { name } = accounts[0]!
       onRead({ name, resources, missing, failed: unread, loadedMs: Date.now() })
     })
   return (

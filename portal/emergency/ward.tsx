@@ -8,12 +8,10 @@ import { text } from '../text/contacts.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { Dialog } from '../ui/dialog.tsx'
-import { Field, Form } from '../ui/form.tsx'
 import { formatMoment } from '../ui/format.ts'
 import { Row } from '../ui/list.tsx'
 import { Note } from '../ui/page.tsx'
-import { UserError } from '../ui/states.tsx'
-import { checkNumber, clientOf, hospitalsOf, requireAll } from './accounts.ts'
+import { clientOf, hospitalsOf, requireAll } from './accounts.ts'
 import { ReadForm, type WardChart } from './ward-chart.tsx'
 import type { WardAccount } from './ward-chart.tsx'
 
@@ -21,8 +19,6 @@ interface Props {
   readonly accounts: readonly WardAccount[]
   readonly onChange: () => void
 }
-
-const NAME_MAX = 64
 
 function stateOf({ state, approvals, needed, readyMs, untilMs }: PetitionView): string {
   if (readyMs === null) return text.collecting(approvals.length, needed)
@@ -39,9 +35,8 @@ export function WardRow(
   const client = clientOf(useSession())
   const [isAsking, setAsking] = useState(false)
   const change = useChange()
-  const { label } = accounts[0]!
+  const { name } = accounts[0]!
   const states = new Set(accounts.flatMap(({ access }) => (access ? [stateOf(access)] : [])))
-  const numbers = accounts.map(({ subject }) => checkNumber(subject)).join(' / ')
   const readable = accounts.filter(
     ({ access, hasAgreed }) => hasAgreed && access?.state === 'ready',
   )
@@ -61,12 +56,7 @@ export function WardRow(
     })
   }
   return (
-    <Row
-      icon="person"
-      title={label ?? text.unnamed}
-      detail={text.contactDetail(hospitalsOf(network, accounts), numbers)}
-    >
-      {label === null && <NameForm {...{ accounts, onChange }} />}
+    <Row icon="person" title={name} detail={hospitalsOf(network, accounts)}>
       {[...states].map((state) => (
         <Note key={state}>{state}</Note>
       ))}
@@ -94,35 +84,5 @@ export function WardRow(
         </Dialog>
       )}
     </Row>
-  )
-}
-
-function NameForm({ accounts, onChange }: Props): JSX.Element {
-  const session = useSession()
-  const [label, setLabel] = useState('')
-  const change = useChange()
-  const save = (): Promise<boolean> =>
-    change.run(async () => {
-      if (!/^[^\p{Cc}\p{Cs}]+$/u.test(label.trim())) throw new UserError(text.badName)
-      for (const { subject: account, member, relation } of accounts)
-        session.wallet.wards.set({ label, account, member, relation })
-      await session.save()
-      onChange()
-    })
-  return (
-    <Form onSubmit={save}>
-      <Field
-        label={text.name}
-        hint={text.whoHint}
-        value={label}
-        onInput={setLabel}
-        maxLength={NAME_MAX}
-        required
-      />
-      <Button submit busy={change.isPending}>
-        {text.saveName}
-      </Button>
-      <ChangeStatus change={change} />
-    </Form>
   )
 }

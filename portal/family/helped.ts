@@ -1,7 +1,7 @@
 /** The people whom the signed-in person helps, and the session in which she acts for one of them. */
 import { toHex } from 'stele'
 import { fetchTagKey, type WalletWard } from 'stele/family'
-import { errorCode, syncWards, type Helped, type HelpedPerson } from 'stele/portal'
+import { errorCode, syncWards, type Helped, type HelpedPerson, type WardLookup } from 'stele/portal'
 import type { Network } from '../app/network.ts'
 import type { OpenWard, OwnAccount, Session } from '../app/session.ts'
 import { text } from '../text/family.ts'
@@ -15,12 +15,16 @@ export const helperAccounts = ({ patientAccounts, actingAccounts, staff }: Sessi
     ({ suspended }) => !suspended,
   )
 
-export async function loadHelped({ client, institution }: Network, own: Session): Promise<Helped> {
+export const wardLookup = ({ institution }: Network): WardLookup => ({
+  institution,
+  unnamed: (member) => text.patientOf(institution(member).name),
+})
+
+export async function loadHelped(network: Network, own: Session): Promise<Helped> {
   const relations = helperAccounts(own).map(({ relation }) => relation)
-  const unnamed = (member: number): string => text.patientOf(institution(member).name)
   const helped = await syncWards(
-    { client, wallet: own.wallet, relations },
-    { institution, unnamed },
+    { client: network.client, wallet: own.wallet, relations },
+    wardLookup(network),
   )
   await own.save()
   return helped

@@ -6,9 +6,9 @@ export const text = {
   cardDetail: 'It helps a doctor find your records.',
   contacts: 'My emergency contacts',
   contactsDetail: 'People you trust to act for you.',
-  helping: 'Be someone’s contact',
-  helpingDetail: 'Your contact code, and the people you help.',
 
+  helping: 'People I help',
+  helpingDetail: 'Those who chose you as a contact, and those you act for.',
   cardLead: 'Print it and keep it with you. A doctor scans it to find your records.',
   cardImage: 'Your emergency card, with its QR code',
   withName: 'Show my name and date of birth',
@@ -97,6 +97,16 @@ export const text = {
   seeActivity: 'See what was read, and why',
   someone: 'A health professional',
   personAt: (name: string, hospital: string): string => `${name} at ${hospital}`,
+  askedBy: (names: string): string => `Who agreed: ${names}.`,
+  saidOf: {
+    appointed: (name: string): string => `You chose ${name} to act for you.`,
+    nominated: (name: string): string => `Staff asked to let ${name} act for you`,
+    installed: (name: string): string => `Your hospital appointed ${name} to act for you.`,
+    dismissed: (name: string): string => `${name} can no longer act for you.`,
+    directed: (name: string): string => `${name} changed what you share.`,
+    revoked: (name: string): string => `${name} stopped a sharing for you.`,
+    concerns: (name: string): string => `That person is ${name}.`,
+  },
   said: {
     erasureAnnounced: (when: string): string =>
       `Records of yours will be erased on ${when}. If you do not want that, tell your hospital now.`,

@@ -6,11 +6,12 @@ export const text = {
   kept: 'An old device was shut out. Your sharing and your refusals still hold. Check that you know them all.',
   contactsEnded: 'Your emergency contacts were removed. Name them again.',
   contactsKept: 'Check that you know all your emergency contacts.',
-  representativesEnded: (numbers: string): string =>
-    `These people can no longer act for you: ${numbers}. Ask your hospital if they should again.`,
-  representativesKept: (numbers: string): string =>
-    `These people can act for you: ${numbers}. Tell your hospital if you do not know them.`,
+  representativesEnded: (names: string): string =>
+    `These people can no longer act for you: ${names}. Ask your hospital if they should again.`,
+  representativesKept: (names: string): string =>
+    `These people can act for you: ${names}. Tell your hospital if you do not know them.`,
   answers: 'Someone answered whether a new patient is you. Check the notices below.',
+  noName: 'a person whose name is not recorded',
   seeSharing: 'See what you share',
   lifted: (when: string): string => `This refusal was lifted or changed on ${when}:`,
   restore: 'Refuse this again',

@@ -11,6 +11,7 @@ export const menus = {
   reviews: 'Reviews',
   proposals: 'Proposals',
   network: 'Network',
+  representatives: 'Who acts for me',
   helping: 'People I help',
   emergency: 'Emergency',
 }

@@ -31,6 +31,8 @@ const PROFILE = { id: 'client lab', kind: 'service' }
 /** Every store that an erasure reaches, with one patient's values. `word` stands for her data. */
 const valuesOf = (patient, word) => ({
   'access-requests-open': { [patient]: [{ untilMs: LATER, request: word }] },
+  'helper-invitations': { [word]: { patient, untilMs: LATER, box: word } },
+  'helper-invitations-recent': { [patient]: [{ key: word, untilMs: LATER }] },
   'helper-names': { [patient]: { helper: word } },
   aliases: {
     [patient.slice(0, 32)]: { [`lab Patient/${patient}`]: word },

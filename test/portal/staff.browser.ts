@@ -30,6 +30,7 @@ import { checkScreen, DESKTOP, goTo, see, signInAs, startBrowser } from '../help
 import { eventually } from '../helpers/dev.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { ballotBytes } from '../../primitives/calls/membership.ts'
+import { nameContact } from './life/switch-steps.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
@@ -438,31 +439,13 @@ await t.test('the portal for staff, and for emergencies', { timeout: 1_800_000 }
 
   await t.test('the patient names a contact, and vetoes their request', LONG, async (t) => {
     const contact = await open('Ben Okafor', '/emergency/helping')
-    await contact.getByText('Show the code as text').click()
-    const code = await contact.getByRole('textbox', { name: 'Your contact code' }).inputValue()
-    await contact.getByText('Show the code as text').click()
     const guardians = async () => (await getFamily(ana.client)).circle?.guardians.map(toHex)
 
-    await phone.getByRole('link', { name: 'My emergency contacts' }).click()
-    await phone.getByLabel('Their contact code').fill(code.slice(1))
-    await button(phone, 'Add this contact').click()
-    await see(phone, 'That is not a contact code')
-    await phone.getByLabel('Their contact code').fill(code)
-    await button(phone, 'Add this contact').click()
-    await see(phone, 'This will link your hospital accounts')
-    t.equal(await guardians(), undefined, 'nothing is linked before she agrees')
-    await checkScreen(t, phone, 'contacts-linking')
-    await button(phone, 'Link them and go on').click()
-    await see(phone, 'Contact 1')
+    await nameContact(phone, contact, 'Ben Okafor')
     t.strictSame(await guardians(), [toHex(ben.id)])
     await checkScreen(t, phone, 'contacts')
 
-    await contact.getByText('Someone new').nth(1).waitFor()
-    for (const left of [1, 0]) {
-      await contact.getByLabel('Their name').first().fill('Ana')
-      await button(contact, 'Save the name').first().click()
-      await contact.getByText('Someone new').nth(left).waitFor({ state: 'detached' })
-    }
+    await see(contact, 'Ana Silva')
     await button(contact, 'Ask for emergency access').click()
     await button(contact, 'Yes, go on').click()
     await see(contact, 'Your request is recorded.')
@@ -486,7 +469,7 @@ await t.test('the portal for staff, and for emergencies', { timeout: 1_800_000 }
     await contact.context().close()
 
     await goTo(phone, '/emergency/contacts')
-    await button(phone, 'Remove contact 1').click()
+    await button(phone, 'Remove Ben Okafor').click()
     await button(phone, 'Remove').click()
     await see(phone, 'You have no contacts yet')
     t.equal(await guardians(), undefined)

@@ -17,6 +17,7 @@ import { findPosition, requireOwnChart } from './callers.ts'
 import { HelperNames } from './names.ts'
 import { directives } from '../../../contracts/consent/directives.ts'
 import { remoteState } from '../../../datasets/remote-state.ts'
+import { serveHelperInvitations } from './invitations.ts'
 
 const aboutPatient = Type.Object({ subject: hex32 }, CLOSED)
 const naming = Type.Object({ account: hex32, name: Type.String({ maxLength: 256 }) }, CLOSED)
@@ -28,6 +29,7 @@ const sealedNote = Type.Object(
 export function serveFamily(api: PortalApi, context: GatewayContext): void {
   const names = context.service(HelperNames)
   context.keepSwept(names.store())
+  serveHelperInvitations(api, context)
 
   api.signed('family_names', aboutPatient, ({ subject }, signer) =>
     listNames(context, signer, subject),

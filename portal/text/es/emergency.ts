@@ -7,9 +7,9 @@ export const text: typeof en.text = {
   cardDetail: 'Ayuda a un médico a encontrar sus registros.',
   contacts: 'Mis contactos de emergencia',
   contactsDetail: 'Personas de confianza que pueden actuar por usted.',
-  helping: 'Ser el contacto de alguien',
-  helpingDetail: 'Su código de contacto y las personas a quienes ayuda.',
 
+  helping: 'A quién ayudo',
+  helpingDetail: 'Quienes le eligieron como contacto, y aquellos por quienes actúa.',
   cardLead: 'Imprímala y llévela con usted. Un médico la escanea para encontrar sus registros.',
   cardImage: 'Su tarjeta de emergencia, con el código QR',
   withName: 'Mostrar mi nombre y fecha de nacimiento',
@@ -99,6 +99,16 @@ export const text: typeof en.text = {
   seeActivity: 'Ver qué se leyó y por qué',
   someone: 'Un profesional de la salud',
   personAt: (name, hospital) => `${name} (${hospital})`,
+  askedBy: (names) => `Quién lo aprobó: ${names}.`,
+  saidOf: {
+    appointed: (name) => `Usted eligió a ${name} para actuar en su nombre.`,
+    nominated: (name) => `El personal pidió que ${name} actúe por usted`,
+    installed: (name) => `Su hospital nombró a ${name} para actuar por usted.`,
+    dismissed: (name) => `${name} ya no puede actuar por usted.`,
+    directed: (name) => `${name} cambió lo que usted comparte.`,
+    revoked: (name) => `${name} dejó de compartir algo en su nombre.`,
+    concerns: (name) => `Esa persona es ${name}.`,
+  },
   said: {
     erasureAnnounced: (when) =>
       `Se borrarán registros suyos (${when}). Si no quiere eso, avise a su hospital ahora.`,

@@ -7,11 +7,12 @@ export const text: typeof en.text = {
   kept: 'Se quitó el acceso a un dispositivo. Lo que comparte y lo que prohibió siguen vigentes. Compruebe que lo reconoce todo.',
   contactsEnded: 'Se quitaron sus contactos de emergencia. Agréguelos de nuevo.',
   contactsKept: 'Compruebe que conoce a todos sus contactos de emergencia.',
-  representativesEnded: (numbers) =>
-    `Estas personas ya no pueden actuar por usted: ${numbers}. Si deben volver a hacerlo, pídalo a su hospital.`,
-  representativesKept: (numbers) =>
-    `Estas personas pueden actuar por usted: ${numbers}. Avise a su hospital si no las conoce.`,
+  representativesEnded: (names) =>
+    `Estas personas ya no pueden actuar por usted: ${names}. Si deben volver a hacerlo, pídalo a su hospital.`,
+  representativesKept: (names) =>
+    `Estas personas pueden actuar por usted: ${names}. Avise a su hospital si no las conoce.`,
   answers: 'Alguien respondió si un paciente nuevo es usted. Revise los avisos de abajo.',
+  noName: 'una persona cuyo nombre no consta',
   seeSharing: 'Ver lo que comparte',
   lifted: (when) => `Esta prohibición se quitó o se cambió (${when}):`,
   restore: 'Prohibirlo de nuevo',

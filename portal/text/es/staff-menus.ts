@@ -12,6 +12,7 @@ export const menus: typeof en.menus = {
   reviews: 'Revisiones',
   proposals: 'Propuestas',
   network: 'Red',
+  representatives: 'Quién actúa por mí',
   helping: 'A quién ayudo',
   emergency: 'Emergencia',
 }

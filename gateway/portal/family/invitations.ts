@@ -1,0 +1,183 @@
+/**
+ * Carries a patient's invitation to a helper, and his answer back. It gives nobody any right: the
+ * patient names him on the ledger herself, after she has typed the code from his phone (ADR 0158).
+ */
+import { Type } from 'typebox'
+import { HELPER_LIMITS, HELPER_ROLES, keysInAnswer } from '../../../client/portal/family/terms.ts'
+import type { HelperRole, InvitationStatus } from '../../../client/portal/family/terms.ts'
+import { enrolActing } from '../../../institution/enrolment/acting.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { sha256 } from '../../../primitives/hash.ts'
+import { keyIdToPublicKey } from '../../../primitives/signature.ts'
+import { DAY_MS } from '../../../primitives/time.ts'
+import type { PortalApi } from '../../core/api.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { BY_ACCOUNT } from '../../core/lifetime.ts'
+import { badRequest, Refusal } from '../../core/refusal.ts'
+import { CLOSED, hex, hex32, nothing } from '../../core/schemas.ts'
+import type { Store } from '../../core/store.ts'
+import { requireOwnChart } from './callers.ts'
+
+interface Stored {
+  readonly patient: string
+  readonly role: HelperRole
+  /** Her terms and the link's secret, which only she can open. It goes when she has finished. */
+  readonly box: string | undefined
+  readonly untilMs: number
+  readonly answer?: string
+  /** Set once she has admitted him. The invitation then stays, as he may come back much later. */
+  readonly account?: string
+}
+
+/** A patient's invitations of the last days, also the cancelled ones. */
+type Recent = readonly { readonly key: string; readonly untilMs: number }[]
+
+const byId = Type.Object({ id: hex32 }, CLOSED)
+const inviting = Type.Object(
+  { id: hex32, role: Type.Enum([...HELPER_ROLES]), box: hex(HELPER_LIMITS.termsBytes + 28) },
+  CLOSED,
+)
+const answering = Type.Object(
+  { id: hex32, answer: Type.Optional(Type.Union([hex32, hex(65)])) },
+  CLOSED,
+)
+
+const unknown = (): Refusal =>
+  new Refusal(404, 'INVITATION_UNKNOWN', 'the invitation has expired or was cancelled')
+const used = (): Refusal => new Refusal(409, 'INVITATION_USED', 'somebody has used this invitation')
+const storeKey = (id: string): string => toHex(sha256(fromHex(id)))
+
+export class HelperInvitations {
+  readonly #context: GatewayContext
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+  }
+
+  store(): Promise<Store<Stored>> {
+    return this.#context.store('helper-invitations', {
+      patientsOf: ({ patient }) => [patient],
+      expiresAt: ({ account, untilMs }) => (account === undefined ? untilMs : undefined),
+    })
+  }
+
+  recentStore(): Promise<Store<Recent>> {
+    return this.#context.store('helper-invitations-recent', {
+      patientsOf: BY_ACCOUNT,
+      expiresAt: (recent) => Math.max(...recent.map(({ untilMs }) => untilMs)),
+    })
+  }
+
+  /** The limit also bounds how many accounts one patient can have the institution enrol. */
+  async create(patient: string, id: string, terms: Pick<Stored, 'role' | 'box'>): Promise<void> {
+    const { days, invitationsMax } = HELPER_LIMITS
+    const [store, recentStore] = await Promise.all([this.store(), this.recentStore()])
+    const key = storeKey(id)
+    await recentStore.exclusive(patient, async () => {
+      const recent = await this.#recent(patient)
+      if (recent.length >= invitationsMax)
+        throw new Refusal(
+          429,
+          'GATEWAY_RATE_LIMITED',
+          `a patient may make ${invitationsMax} invitations in ${days} days`,
+        )
+      if ((await store.get(key)) !== undefined) throw used()
+      const untilMs = this.#nowMs() + days * DAY_MS
+      await recentStore.put(patient, [...recent, { key, untilMs }])
+      await store.put(key, { patient, ...terms, untilMs })
+    })
+  }
+
+  async listOpen(patient: string): Promise<Stored[]> {
+    const store = await this.store()
+    const found = await Promise.all((await this.#recent(patient)).map(({ key }) => store.get(key)))
+    return found.flatMap((each) => (each?.patient === patient && each.box ? [each] : []))
+  }
+
+  /** The first answer counts. Its sender repeats it to learn the outcome. */
+  answer(id: string, answer: string | undefined): Promise<InvitationStatus> {
+    return this.#withInvitation(id, undefined, async (found, store) => {
+      const { role, patient, account, box } = found
+      if (found.answer !== undefined && found.answer !== answer) throw used()
+      if (answer === patient) throw badRequest('a patient cannot answer her own invitation')
+      if (answer !== undefined && found.answer === undefined) {
+        const keys = keysInAnswer(answer)
+        if (keys && keyIdToPublicKey(keys.signKey) === undefined)
+          throw badRequest('answer must begin with a signing key')
+        await store.put(storeKey(id), { ...found, answer })
+      }
+      if (account === undefined) return { role }
+      const isFinished = box === undefined || found.untilMs <= this.#nowMs()
+      return { role, admitted: { account, patient, isFinished } }
+    })
+  }
+
+  /** Returns the helper's account, and enrols it if he answered with keys. Safe to repeat. */
+  admit(patient: string, id: string): Promise<string> {
+    return this.#withInvitation(id, patient, async (found, store) => {
+      if (found.account !== undefined) return found.account
+      if (found.answer === undefined) throw badRequest('nobody has answered this invitation yet')
+      const keys = keysInAnswer(found.answer)
+      const account = keys
+        ? toHex(await enrolActing(this.#context.institution, keys))
+        : found.answer
+      await store.put(storeKey(id), { ...found, account })
+      return account
+    })
+  }
+
+  close(patient: string, id: string): Promise<void> {
+    return this.#withInvitation(id, patient, async (found, store) => {
+      if (found.account === undefined) await store.delete(storeKey(id))
+      else await store.put(storeKey(id), { ...found, box: undefined })
+    })
+  }
+
+  async #withInvitation<T>(
+    id: string,
+    owner: string | undefined,
+    step: (found: Stored, store: Store<Stored>) => Promise<T>,
+  ): Promise<T> {
+    const store = await this.store()
+    return store.exclusive(storeKey(id), async () => {
+      const found = await store.get(storeKey(id))
+      if (found === undefined || (owner !== undefined && owner !== found.patient)) throw unknown()
+      if (found.account === undefined && found.untilMs <= this.#nowMs()) throw unknown()
+      return step(found, store)
+    })
+  }
+
+  async #recent(patient: string): Promise<Recent> {
+    const recent = (await (await this.recentStore()).get(patient)) ?? []
+    return recent.filter(({ untilMs }) => untilMs > this.#nowMs())
+  }
+
+  #nowMs(): number {
+    return this.#context.institution.client.nowMs()
+  }
+}
+
+export function serveHelperInvitations(api: PortalApi, context: GatewayContext): void {
+  const invitations = context.service(HelperInvitations)
+  context.keepSwept(invitations.store())
+  context.keepSwept(invitations.recentStore())
+
+  api.signed('family_invite', inviting, async ({ id, ...terms }, signer) => {
+    await invitations.create(await requireOwnChart(context, signer), id, terms)
+    return {}
+  })
+  api.signed('family_invitations', nothing, async (_, signer) => ({
+    items: await invitations.listOpen(await requireOwnChart(context, signer)),
+  }))
+  api.open('family_answer', answering, ({ id, answer }) => invitations.answer(id, answer), {
+    bodyBytesMax: 1024,
+    perMinute: 600,
+  })
+  api.signed('family_admit', byId, async ({ id }, signer) => ({
+    account: await invitations.admit(await requireOwnChart(context, signer), id),
+  }))
+  api.signed('family_closeInvitation', byId, async ({ id }, signer) => {
+    await invitations.close(await requireOwnChart(context, signer), id)
+    return {}
+  })
+}

@@ -1,0 +1,66 @@
+/** Who acts for the patient. She appoints a person, changes their level, and ends it. */
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import { appointRepresentative } from 'stele/family'
+import type { Helper } from 'stele/portal'
+import { text } from '../text/helpers.ts'
+import { Button } from '../ui/button.tsx'
+import { Form } from '../ui/form.tsx'
+import { Loaded } from '../ui/load.tsx'
+import { Page } from '../ui/page.tsx'
+import { appointmentAt, LevelChoice, levelsHeld } from './levels.tsx'
+import { People } from './people.tsx'
+import { useHelpers, type Helpers } from './use-helpers.ts'
+import { StaffAppointments } from '../representatives/staff-appointments.tsx'
+
+export default function Representatives(): JSX.Element {
+  const helpers = useHelpers('representative')
+  return (
+    <Page title={text.representative.title} lead={text.representative.lead}>
+      <Loaded load={helpers.load}>
+        {() => (
+          <People
+            helpers={helpers}
+            about={(person) => <Appointment helpers={helpers} person={person} />}
+          />
+        )}
+      </Loaded>
+      <StaffAppointments />
+    </Page>
+  )
+}
+
+function Appointment({
+  helpers,
+  person,
+}: {
+  readonly helpers: Helpers
+  readonly person: Helper
+}): JSX.Element {
+  const highest = levelsHeld(person).at(-1)!
+  const [level, setLevel] = useState(highest)
+  const save = (): Promise<boolean> =>
+    helpers.saveAt(person.posts, (post) => {
+      const endMs = Number(appointmentAt(post)!.until)
+      // An appointment without an end has the largest time that the ledger can hold.
+      const untilMs = Number.isSafeInteger(endMs) ? endMs : undefined
+      return appointRepresentative(post.client, { representative: post.account, level, untilMs })
+    })
+  return (
+    <>
+      <p>{text.mayRead(text.levels[highest])}</p>
+      {person.posts.some((post) => appointmentAt(post)?.byStaff) && (
+        <p class="muted">{text.byStaff}</p>
+      )}
+      <details>
+        <summary>{text.changeLevel}</summary>
+        <Form onSubmit={save}>
+          <LevelChoice value={level} onChange={setLevel} />
+          <Button submit busy={helpers.saving.isPending}>
+            {text.save}
+          </Button>
+        </Form>
+      </details>
+    </>
+  )
+}
