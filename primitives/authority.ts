@@ -273,7 +273,7 @@ const rpc: Rows = {
     'whileSuspended',
     '(a representative whom a refusal names gets only their own)',
   ],
-  note_put: ['patient', '(her institution can leave the meanings of carried refusals)'],
+  note_put: ['patient', '(her institution, for carried refusals and for consents written for her)'],
   note_meanings: ['patient', 'institution'],
   note_list: ANY_SIGNER,
   notice_list: [...ANY_SIGNER, 'whileSuspended'],

@@ -42,7 +42,11 @@ export async function listOwnNotices(
   signal: AbortSignal,
 ): Promise<{ readonly notices: OwnNotice[]; readonly isComplete: boolean }> {
   const { notices: all, unread, stale } = await listNotices(client, { wallet, signal })
-  const own = all.filter(({ account, subject }) => equalBytes(account, subject))
+  const isActing = (id: Uint8Array): boolean =>
+    wallet.relations.some(({ account, acting }) => acting && account && equalBytes(account, id))
+  const own = all.filter(
+    ({ account, subject }) => equalBytes(account, subject) && !isActing(account),
+  )
   const gaps: AuditGap[] = []
   const attempt = attemptInto(gaps, signal)
   const ids = own.flatMap(({ event }) => ('clinician' in event ? [event.clinician] : []))

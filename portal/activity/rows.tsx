@@ -106,7 +106,7 @@ export function FeedState(props: {
   if (!isReady || (isEmpty && trails.some(({ isCurrent }) => !isCurrent))) return <Loading />
   return (
     <>
-      {(failed.length === trails.length || error instanceof UserError) && (
+      {error !== undefined && (failed.length === trails.length || error instanceof UserError) && (
         <Problem error={error} onRetry={retry} />
       )}
       {failed.length > 0 && failed.length < trails.length && (

@@ -3,15 +3,8 @@ import type { JSX } from 'preact'
 import { errorCode } from 'stele/portal'
 import { useLoad } from '../ui/load.tsx'
 import { Problem } from '../ui/states.tsx'
+import type { SwitchProps } from '../family/switch.tsx'
 import type { Session } from './session.ts'
-
-export interface SwitchProps {
-  readonly own: Session
-  /** The session for the ward whose chart is open. */
-  readonly acting: Session | undefined
-  readonly isOwnScreen: boolean
-  readonly onSwitch: (acting: Session | undefined) => void
-}
 
 async function mayHelp({ wallet, actingAccounts, patientAccounts }: Session): Promise<boolean> {
   if (actingAccounts.length + wallet.wards.list().length > 0) return true

@@ -44,10 +44,10 @@ export function lowestLevel({ wallet }: Session, person: HelpedPerson): OpenWard
   return LEVELS.find((level) => levels.includes(level)) ?? 'N'
 }
 
-/** Nodes give no list of records to a representative whom a refusal names. */
+/** Nodes give no trail to a representative whom a refusal names. */
 async function isRefusedAt({ client, subject }: OwnAccount): Promise<boolean> {
   try {
-    await client.callSigned('record_list', { subject: toHex(subject), limit: 1 })
+    await client.callSigned('access_audit', { subject: toHex(subject), limit: 1 })
     return false
   } catch (error) {
     if (errorCode(error) !== 'RPC_NOT_FOUND') throw error

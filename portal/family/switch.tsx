@@ -5,7 +5,6 @@ import { toHex, type Ward } from 'stele'
 import { forgetWard, type HelpedPerson } from 'stele/portal'
 import { currentPath, navigate } from '../app/router.ts'
 import { useNetwork, type Session } from '../app/session.ts'
-import type { SwitchProps } from '../app/switch-slot.tsx'
 import { hospitalsOf } from '../emergency/accounts.ts'
 import { useNoticeWatch } from '../emergency/use-notice-watch.ts'
 import { takeDraft } from '../sharing/draft.ts'
@@ -23,6 +22,14 @@ import { loadHelped, lowestLevel, openWardSession, representedAccounts } from '.
 import { speakAbout } from './wording.ts'
 import { WhyEnded } from '../representatives/own-appointments.tsx'
 import './family.css'
+
+export interface SwitchProps {
+  readonly own: Session
+  /** The session for the ward whose chart is open. */
+  readonly acting: Session | undefined
+  readonly isOwnScreen: boolean
+  readonly onSwitch: (acting: Session | undefined) => void
+}
 
 /** No notice tells that an appointment has reached its last day. */
 const RECHECK_MS = 60_000

@@ -11,4 +11,5 @@ export const routes: readonly Route[] = [
     load: () => import('./sharing.tsx'),
   },
   { path: '/sharing/new', forWard: true, isFor: isPatient, load: () => import('./steps.tsx') },
+  { path: '/sharing/refuse', forWard: true, isFor: isPatient, load: () => import('./refuse.tsx') },
 ]

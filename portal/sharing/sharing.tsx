@@ -7,6 +7,7 @@ import type { SharedTerms, Sharing, SharingGroup } from 'stele/portal'
 import { useNetwork, useSession } from '../app/session.ts'
 import { text as common } from '../text/common.ts'
 import { text as linkText } from '../text/health-links.ts'
+import { text as refuseText } from '../text/refuse.ts'
 import { text } from '../text/sharing.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
@@ -62,6 +63,11 @@ export default function SharingScreen(): JSX.Element {
           </>
         )}
       </Loaded>
+      {patientAccounts.length > 0 && (
+        <Button icon="shield" to="/sharing/refuse">
+          {refuseText.title}
+        </Button>
+      )}
       {!ward && (
         <Button icon="print" to="/sharing/summary">
           {linkText.title}

@@ -15,6 +15,7 @@ import { namedPerson } from './names.ts'
 
 interface Props {
   readonly onChoose: (draft: SharingDraft) => void
+  readonly onlyPeople?: boolean
 }
 
 const draftOf = (person: StaffFound): SharingDraft => ({
@@ -22,7 +23,7 @@ const draftOf = (person: StaffFound): SharingDraft => ({
   grantee: { account: person.account },
 })
 
-export function Who({ onChoose }: Props): JSX.Element {
+export function Who({ onChoose, onlyPeople = false }: Props): JSX.Element {
   const { patientAccounts, staff } = useSession()
   const { client } = patientAccounts[0] ?? staff!
   const directories = useLoad((signal) => openStaffSearch(client, signal), [client])
@@ -31,14 +32,16 @@ export function Who({ onChoose }: Props): JSX.Element {
     <>
       <Field
         type="search"
-        label={text.name}
+        label={onlyPeople ? text.personName : text.name}
         hint={text.nameHint}
         value={typed}
         onInput={setTyped}
         maxLength={100}
       />
       <Loaded load={directories}>
-        {(search) => <Matches search={search} typed={typed} onChoose={onChoose} />}
+        {(search) => (
+          <Matches search={search} typed={typed} onChoose={onChoose} onlyPeople={onlyPeople} />
+        )}
       </Loaded>
     </>
   )
@@ -48,7 +51,10 @@ function Matches(
   props: Props & { readonly search: StaffSearch; readonly typed: string },
 ): JSX.Element {
   const { search, typed, onChoose } = props
-  const found = useLoad(() => search.find(typed), [search, typed])
+  const found = useLoad(
+    async () => ({ ...(await search.find(typed)), ...(props.onlyPeople && { institutions: [] }) }),
+    [search, typed],
+  )
   const count = found.value && found.value.people.length + found.value.institutions.length
   return (
     <>

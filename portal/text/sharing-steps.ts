@@ -9,6 +9,7 @@ export const text = {
 
   who: 'Who do you want to share with?',
   name: 'Name of a person or hospital',
+  personName: 'Name of the person',
   nameHint: 'Check where they work. Two people can have the same name.',
   people: 'People',
   institutions: 'Hospitals and other places',

@@ -13,6 +13,7 @@ import { eventually } from '../helpers/dev.ts'
 import { newNumber, pid, resultOf, sendAll } from '../helpers/feed.ts'
 import { registerClient } from '../helpers/fhir-clients.ts'
 import { fingerprintOf, publicKeysOf } from '../../client/family/fingerprint.ts'
+import { compileDirective } from '../../client/directives/choices.ts'
 
 const example = (path) => readFileSync(new URL(`../../examples/${path}`, import.meta.url))
 const random = (length = 32) => toHex(randomBytes(length))
@@ -98,6 +99,39 @@ async function* recovery(scene) {
   yield call('approval_decline', { id })
   yield call('recovery_access', { patient })
   yield call('recovery_lock', { patient, isLocked: false })
+}
+
+async function* helpers({ callers: { patient, guardian, representative, doctor } }, call) {
+  const own = { by: 'patient', orElse: ['INVITATION_UNKNOWN'] }
+  const id = random()
+  const box = random(4096 + 28)
+  yield call('family_invite', { id, role: 'contact', box }, own)
+  yield call('family_invitations', {}, { secret: [box, 'patient'] })
+  yield call.bearer(
+    'family_answer',
+    { id, answer: toHex(guardian.id) },
+    { id: random() },
+    'INVITATION_UNKNOWN',
+  )
+  yield call('family_admit', { id }, own)
+  yield call('family_closeInvitation', { id }, own)
+  yield call('family_nameHelper', { account: toHex(guardian.id), name: 'Odo Brandt' }, own)
+  const told = 'patient representative institution auditor privacy-officer administrator'
+  yield call('family_names', { subject: toHex(patient.id) }, { secret: ['Odo Brandt', told] })
+
+  const { client } = representative
+  const forHer = { patient: patient.id }
+  const rule = { effect: 'permit', actors: [{ account: doctor.id }], purposes: ['TREAT'], days: 1 }
+  const { consent } = await stele.setDirective(
+    client,
+    compileDirective(rule, undefined, Date.now()),
+    forHer,
+  )
+  const sealed = []
+  const relay = async (params) => ({ stored: sealed.push(params) > 0 })
+  await stele.sendPatientNote(client, { ...forHer, consent, grantee: doctor.id, relay })
+  yield call('family_sendNote', sealed[0], { by: 'representative' })
+  await stele.revokeConsent(client, consent, forHer)
 }
 
 async function* office(scene) {
@@ -336,6 +370,13 @@ async function* patients(scene) {
   yield call('accessRequest_list', {}, hers(message))
   yield call('accessRequest_close', { id, declined: true }, own)
   yield* mail(scene)
+  const forHer = { subject: toHex(patient.id) }
+  for (const [name, params] of [
+    ['accessRequest_list', forHer],
+    ['accessRequest_close', { ...forHer, id, declined: true }],
+  ])
+    yield { ...call(name, params), name: `${name} with subject` }
+  yield* helpers(scene, call)
   yield call('genome_use')
   yield call('genome_setLimits', { limits: [] }, own)
   const challenge = api.readChallenge(api.newChallenge({ kind: 'age', value: { years: 18 } }))

@@ -41,7 +41,10 @@ t.test('the routes that the listeners register', { timeout: 120_000 }, async (t)
   const routes = [
     ...Object.entries(OPEN_ROUTES),
     ['node', namesIn('rpc').filter(isRoute)],
-    ['portal', namesIn('portal').map((name) => (isRoute(name) ? name : `POST /api/${name}`))],
+    [
+      'portal',
+      namesIn('portal').map((name) => (isRoute(name) ? name : `POST /api/${name.split(' ')[0]}`)),
+    ],
     ['fhir', namesIn('fhir').filter(isRoute)],
   ].flatMap(([listener, list]) =>
     list.map((route) => `http > ${listener} > ${route.replaceAll(/:\w+/g, '{}')}`),

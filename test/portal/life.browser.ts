@@ -13,6 +13,8 @@ import { guardRecovery } from './life/recovery-guards.ts'
 import { recoverAtTwoHospitals } from './life/recovery-two-hospitals.ts'
 import { actForChildren } from './life/appoint-children.ts'
 import { guardAppointments } from './life/appoint-guards.ts'
+import { actForAnother } from './life/switch-acting-for-another.ts'
+import { inviteAgain } from './life/switch-inviting-again.ts'
 
 /** Each case takes `(t, scene)`, and makes the patients that it changes. */
 const CASES = {
@@ -24,6 +26,8 @@ const CASES = {
   'an appointment for twins, until one takes over': actForChildren,
   'the guards of an appointment': guardAppointments,
   'officers record choices on paper': chooseOnPaper,
+  'a patient appoints her son, and names a neighbour': actForAnother,
+  'inviting a helper again keeps what she closed': inviteAgain,
   'a recovery at two hospitals': recoverAtTwoHospitals,
   'the guards of a recovery': guardRecovery,
 }

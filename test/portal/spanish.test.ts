@@ -64,6 +64,21 @@ t.test('every string for patients is translated', async (t) => {
   ])
 })
 
+t.test('so are the words about a ward, which go again when she is closed', async (t) => {
+  const ward = { name: '7', level: 'N', isRestricted: true }
+  const { wardWords } = await import(`${CATALOGUE}/ward-words.ts`)
+  t.strictSame(gaps(wardWords(ward), (await spanish('ward-words.ts')).wardWords(ward), 'ward'), [])
+  const { speakAbout } = await import('../../portal/family/wording.ts')
+  const { text } = await import(`${CATALOGUE}/sharing.ts`)
+  const own = JSON.stringify(text)
+  speakAbout({ ...ward, name: 'Mia' })
+  speakAbout({ ...ward, name: 'Leo' })
+  t.equal(text.rule.records, 'Leo’s records')
+  t.notMatch(JSON.stringify(text), 'Mia')
+  speakAbout(undefined)
+  t.equal(JSON.stringify(text), own)
+})
+
 t.test('so are roles, specialties and the decisions on a bill', async (t) => {
   const { rule } = (await spanish('sharing.ts')).text
   const kept = (codes, say) =>

@@ -10,6 +10,7 @@ import { grantOnce, storeAtEach } from '../../charts/consent-steps.ts'
 import { invalid } from '../../consent-choices.ts'
 import type { Client } from '../../create-client.ts'
 import { asGrant } from '../../directives/amend.ts'
+import { compileDirective } from '../../directives/choices.ts'
 import { splitIncluded, withIncluded } from '../../directives/included.ts'
 import { restateRefusals } from '../../directives/restate.ts'
 import { isCurrent, meansTheSame, storedConsents, translated } from '../../directives/stored.ts'
@@ -49,6 +50,19 @@ export function saveSharing(
   const termsAt = (at: SharerAccount): DirectiveTerms =>
     withIncluded(compileSharing(choices, at.tags, client.nowMs()), includedAt(choices, at.patient))
   return storeEverywhere(sharer, termsAt, choices.grantee, saving)
+}
+
+/** Closes all her records to one person at each hospital, whatever else she shares. */
+export function refusePerson(sharer: Sharer, account: Uint8Array): Promise<HospitalOutcome[]> {
+  const terms = compileDirective(
+    { effect: 'deny', actors: [{ account }] },
+    undefined,
+    sharer.client.nowMs(),
+  )
+  return atEach(accountsOf(sharer), 3, async (at, done) => {
+    if (await hasChart(sharer.client, at))
+      done.push((await ensureDirective(sharer.client, at, terms)).consent)
+  })
 }
 
 /** Copies terms to the hospitals that lack them, and leaves the other consents there. */

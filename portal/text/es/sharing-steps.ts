@@ -9,6 +9,7 @@ export const text: typeof en.text = {
 
   who: '¿Con quién quiere compartir?',
   name: 'Nombre de una persona o un hospital',
+  personName: 'Nombre de la persona',
   nameHint: 'Fíjese en dónde trabaja. Dos personas pueden llamarse igual.',
   people: 'Personas',
   institutions: 'Hospitales y otros lugares',

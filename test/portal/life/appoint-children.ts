@@ -94,7 +94,7 @@ export async function actForChildren(t, { net, openDevice }): Promise<void> {
   await see(child, steps.PROOF)
   await checkScreen(t, child, 'veto-appointment')
   await press(child, 'Stop this')
-  await goTo(child, '/emergency/contacts')
+  await goTo(child, '/representatives')
   await see(cardTitled(child, 'Appointed by City Hospital'), steps.PROOF)
 
   await openAtDesk(office, UMA.name)

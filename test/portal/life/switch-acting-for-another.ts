@@ -101,7 +101,7 @@ export async function actForAnother(t, { net, openDevice }) {
   })
   await switchTo(son, HER.name)
   await Promise.all([see(son, 'Tennis elbow'), see(son, 'Hay fever')])
-  t.notMatch(await shownOn(son), /Sprained|Private matter|your records|could not/i)
+  t.notMatch(await shownOn(son), /Sprained|Private matter|your records|could not|went wrong/i)
   t.same(await son.locator('nav a').evaluateAll((all) => all.map(({ hash }) => hash.slice(2))), [
     'home',
     'records',
@@ -140,6 +140,13 @@ export async function actForAnother(t, { net, openDevice }) {
   await see(son, 'You have stopped sharing')
   await press(son, 'Close')
   t.same(await listed(), [])
+  await goTo(son, '/sharing/refuse')
+  await son.getByRole('searchbox').fill('rao')
+  await son.getByRole('button', { name: 'Dr Rao' }).click()
+  await checkScreen(t, son, 'ward-refuse')
+  await press(son, 'Yes, refuse')
+  await follow(son, 'Close')
+  await see(son, /Dr Rao .* cannot .*Ilse Varga’s records/)
   await goTo(mother, '/activity')
   await see(mother, /Tibor Varga read .* while acting for you/)
   await goTo(mother, '/emergency')
