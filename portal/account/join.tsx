@@ -52,7 +52,7 @@ function Steps({ arrived }: { readonly arrived: PortalLink | undefined }): JSX.E
   }
   return (
     <Page
-      title={stored.value && !mayReplace ? text.addHospital : text.join}
+      title={stored.value && !mayReplace ? text.invitation : text.join}
       back={session ? '/account' : '/'}
     >
       <Loaded load={stored}>

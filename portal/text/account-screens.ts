@@ -33,6 +33,7 @@ export const text = {
   unlockFirst: 'Unlock your account first',
   unlockFirstLead:
     'This browser already holds an account. If it is not yours, open your link on your own device.',
+  invitation: 'Your invitation',
   someoneElse:
     'This invitation is for someone with another date of birth. They need their own device or browser.',
   hasStaffAccount:

@@ -31,7 +31,7 @@ export const text = {
     'This person came with the patient’s own invitation, and typed their name and date of birth themselves. Compare both with a photo ID, and ask for proof.',
   record: 'Record the proof',
   youInvited:
-    'You made this invitation. Another privacy officer or administrator must approve, under Approvals.',
+    'You made this invitation, or recorded its proof. Another privacy officer or administrator must approve, under Approvals.',
   isYou: 'This request names you, so other officers must approve it.',
   refused: (names: string): string =>
     `This patient has refused: ${names}. Be sure that this is not one of them under another name.`,

@@ -81,8 +81,11 @@ export async function checkCandidate(
   const refused = await findRefusedPeople(context, patient)
   if (refused.some((person) => mayBeSamePerson(person, candidate)))
     throw ruleBroken('NOMINEE_INVALID')
-  const { officersBarredUntilMs } = await getFamily(client, { subject })
-  if (client.nowMs() < officersBarredUntilMs) throw ruleBroken('OFFICERS_BARRED')
+  const { barsOfficers, officersBarredUntilMs } = await getFamily(client, { subject })
+  // Her bar lapses if she refuses too many of her contacts, which the ledger decides later.
+  const isLeftToContacts = barsOfficers && refused.length === 0
+  if (isLeftToContacts || client.nowMs() < officersBarredUntilMs)
+    throw ruleBroken('OFFICERS_BARRED')
   const { fallMs, endMs } = await findAgeLimits(context, patient, candidate)
   if (client.nowMs() >= endMs)
     throw badRequest(

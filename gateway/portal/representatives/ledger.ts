@@ -15,7 +15,7 @@ const REASONS = {
   STAFF_INVALID: 'this member of staff may not act for this patient, so a colleague must do it',
   NOMINEE_INVALID: 'the patient has refused this person, or the account is suspended',
   OFFICERS_BARRED:
-    'the patient does not allow an appointment by staff, or has lately vetoed a request',
+    'the patient has lately vetoed a request, or lets only their own contacts take over',
   PATIENT_HAS_JOINED: 'the patient has joined in the meantime, so make a new invitation',
   REPRESENTATIVES_TOO_MANY:
     'eight people act for this patient already, so end one appointment first',

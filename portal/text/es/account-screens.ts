@@ -34,6 +34,7 @@ export const text: typeof en.text = {
   unlockFirst: 'Primero desbloquee su cuenta',
   unlockFirstLead:
     'Este navegador ya tiene una cuenta. Si no es suya, abra el enlace en su propio dispositivo.',
+  invitation: 'Su invitación',
   someoneElse:
     'Esta invitación es para alguien con otra fecha de nacimiento. Esa persona necesita su propio dispositivo o navegador.',
   hasStaffAccount:

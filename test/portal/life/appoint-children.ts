@@ -1,12 +1,12 @@
 // A mother with her own chart acts for twins. One of them then takes over.
 import * as sdk from '../../../main/sdk/portal.ts'
-import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/browser.ts'
+import { checkScreen, DESKTOP, goTo, handOn, PHONE, see, signInAs } from '../../helpers/browser.ts'
 import { addPasskeyDevice, identify, joinWithPasskey, press } from '../../helpers/portal-join.ts'
 import * as steps from './appoint-steps.ts'
 import { openAtDesk } from './desk-steps.ts'
 import { addressOf, joinedPatient } from './recovery-scene.ts'
 import { cardTitled } from './recovery-steps.ts'
-import { nameGuardians } from '../../../client/family/index.ts'
+import { approvePetition, nameGuardians } from '../../../client/family/index.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
 
 const BORN = `${new Date().getFullYear() - 5}-03-04`
@@ -43,7 +43,7 @@ export async function actForChildren(t, { net, openDevice }): Promise<void> {
     await steps.takeLink(office),
     MOTHER.birthDate,
   )
-  await checkScreen(t, mother, 'appointment-code')
+
   await steps.approveRequest(officer, MOTHER.name, forTess)
   await see(mother, `You now act for ${TESS.name}`)
 
@@ -61,10 +61,16 @@ export async function actForChildren(t, { net, openDevice }): Promise<void> {
   await checkScreen(t, office, 'record-proof')
   await press(office, 'Record the proof')
   await steps.approveRequest(officer, MOTHER.name, forUma)
+  await addLakeside(net, mother)
   await press(mother, 'Switch person')
-  await see(mother.getByRole('dialog'), UMA.name)
+  await see(
+    mother.getByRole('dialog').getByRole('button', { name: UMA.name }),
+    /City Hospital and Lakeside Clinic/,
+  )
+
   await mother.getByRole('dialog').getByRole('button', { name: TESS.name }).click()
   await see(mother, `You are acting for ${TESS.name}`)
+  await shareWithRao(mother)
 
   const ownCode = await steps.askToTakeOver(
     child,
@@ -74,27 +80,35 @@ export async function actForChildren(t, { net, openDevice }): Promise<void> {
   await checkScreen(t, child, 'take-over-code')
   await steps.approveRequest(officer, TESS.name, ownCode)
   await steps.finishTakingOver(child)
+  await see(child, 'still shared with: Dr Rao')
   await checkScreen(t, child, 'take-over-review')
   await press(child, 'Everything left is mine')
   await see(mother, `${TESS.name} now looks after their own account`)
   await checkScreen(t, mother, 'taken-over')
 
-  const carer = await openDevice(city.portal)
+  const carer = await openDevice(await steps.inviteCarer(office, TESS.name, CARER), PHONE, {
+    locale: 'es',
+  })
   await addPasskeyDevice(carer)
-  const forCarer = await steps.acceptAppointment(
-    carer,
-    await steps.inviteCarer(office, TESS.name, CARER),
-    CARER.birthDate,
-  )
+  await carer.getByLabel('Su fecha de nacimiento').fill(CARER.birthDate)
+  for (const name of ['Continuar', 'Usar una llave de acceso', 'Ya guardé mi código'])
+    await press(carer, name)
+  const forCarer = await carer.locator('.short-code').innerText()
+  await checkScreen(t, carer, 'appointment-code')
   await see(officer, `Earlier appointments have ended: ${MOTHER.name}`)
   await checkScreen(t, officer, 'approve-appointment')
   await steps.approveRequest(officer, CARER.name, forCarer)
-  await see(carer, 'Approvals so far: 1 of 2')
+  await see(carer, 'Aprobaciones hasta ahora: 1 de 2')
   await see(child, `${CARER.name} asks to act for you`)
   await see(child, steps.PROOF)
   await checkScreen(t, child, 'veto-appointment')
   await press(child, 'Stop this')
-  await goTo(child, '/representatives')
+  await see(child, 'The request has ended')
+  await goTo(child, '/home')
+  await press(child, 'Stop sharing with Dr Rao')
+  await press(child, 'Yes, stop sharing')
+  await see(child, 'You have stopped sharing')
+  await goTo(child, '/emergency/contacts')
   await see(cardTitled(child, 'Appointed by City Hospital'), steps.PROOF)
 
   await openAtDesk(office, UMA.name)
@@ -103,9 +117,38 @@ export async function actForChildren(t, { net, openDevice }): Promise<void> {
   await press(office, `End the appointment of ${MOTHER.name}`)
   await press(office, 'Yes, end it')
   await see(mother, `You no longer act for ${UMA.name}`)
-  await see(carer, 'This request was stopped')
+  await see(carer, 'Esta solicitud se detuvo')
   await takeOverAsContact(t, net, officer, mother)
-  await handOn(office, officer, mother, child, carer)
+  await handOn(office, officer, mother, child)
+}
+
+async function shareWithRao(page): Promise<void> {
+  await page.getByRole('link', { name: /^Share .* records$/ }).click()
+  await page.getByRole('searchbox').fill('rao')
+  await page.getByRole('button', { name: 'Dr Rao' }).click()
+  for (const name of ['What can they see?', 'Why are you sharing?', 'For how long?']) {
+    await page.getByRole('heading', { name }).waitFor()
+    await press(page, 'Next')
+  }
+  await press(page, 'Confirm and share')
+  await see(page, 'records are shared')
+}
+
+async function addLakeside(net, mother): Promise<void> {
+  const at = addressOf(net, 2)
+  const [haas, moreau] = await Promise.all(['haas', 'moreau'].map((name) => net.person(name)))
+  const grounds = { relationship: 'parent', proof: steps.PROOF, level: 'V' }
+  const { link, account: patient } = await sdk.createInvitation(haas.client, at, {
+    kind: 'representative',
+    ...MOTHER,
+    patient: UMA,
+    ...grounds,
+  })
+  const atHerPortal = new URL(new URL(link).hash, mother.url()).href
+  const code = await steps.acceptAppointment(mother, atHerPortal, MOTHER.birthDate)
+  const [{ id }] = await sdk.listApprovalRequests(moreau.client, at, { patient })
+  const { petition } = await sdk.confirmShortCode(moreau.client, at, { id, code })
+  await approvePetition(moreau.client, { petition: fromHex(petition) })
 }
 
 /** The mother's own father has barred the officers, so only she can come to act for him. */
