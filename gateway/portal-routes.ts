@@ -32,6 +32,15 @@ import { serveVotes } from './portal/staff/votes.ts'
 import { serveWalletCopies } from './portal/invitations/wallet-copies.ts'
 import { serveFamily } from './portal/family/routes.ts'
 import { serveRepresentatives } from './portal/representatives/routes.ts'
+import { recoveryApproval } from './portal/recovery/recovery-approval.ts'
+import { appointmentApproval } from './portal/representatives/appointment-approval.ts'
+import { takeoverApproval } from './portal/representatives/takeover-approval.ts'
+
+const APPROVAL_KINDS = {
+  recovery: recoveryApproval,
+  representative: appointmentApproval,
+  takeover: takeoverApproval,
+}
 
 /** Each adds its methods. They load their heavy modules on first use. */
 export const PARTS: readonly PortalPart[] = [
@@ -39,7 +48,7 @@ export const PARTS: readonly PortalPart[] = [
   serveFamily,
   serveInvitations,
   serveRepresentatives,
-  serveApprovals,
+  (api, context) => serveApprovals(api, context, APPROVAL_KINDS),
   serveRecovery,
   serveHealthLinks,
   serveMail,

@@ -12,3 +12,5 @@ export const hex32 = hex(32)
 
 /** The parameters of a method that takes none. */
 export const nothing = Type.Object({}, CLOSED)
+export const dateField = Type.String({ pattern: '^\\d{4}-\\d\\d-\\d\\d$' })
+export const textField = Type.String({ pattern: '\\S', maxLength: 256 })

@@ -30,3 +30,5 @@ export interface ApprovalKind {
   /** Runs when the petition has completed. It must be safe to repeat. */
   finish?(context: GatewayContext, request: StoredRequest): Promise<void>
 }
+
+export type ApprovalKinds = Readonly<Record<StoredRequest['kind'], ApprovalKind>>

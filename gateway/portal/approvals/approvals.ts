@@ -23,8 +23,13 @@ import { badRequest, notFound } from '../../core/refusal.ts'
 import type { Store } from '../../core/store.ts'
 import { NetworkMarks } from '../../rollback/network-marks.ts'
 import { once } from '../../rollback/once.ts'
-import type { Ending, NewRequest, StoredRequest } from './approval-kind.ts'
-import { APPROVAL_KINDS } from './approval-kinds.ts'
+import type {
+  ApprovalKind,
+  ApprovalKinds,
+  Ending,
+  NewRequest,
+  StoredRequest,
+} from './approval-kind.ts'
 import { measureProgress } from './progress.ts'
 
 /** A phone that stays closed for this long still learns the outcome. */
@@ -40,6 +45,7 @@ const attemptKey = ({ id, readyMs }: Pick<PetitionView, 'id' | 'readyMs'>): stri
 
 export class Approvals {
   readonly #context: GatewayContext
+  #kinds: ApprovalKinds | undefined
   /** All of the store, by id. */
   readonly #requests = new Map<string, StoredRequest>()
   /** By `attemptKey`: when a completion failed because an approval no longer counted. */
@@ -62,6 +68,11 @@ export class Approvals {
 
   constructor(context: GatewayContext) {
     this.#context = context
+  }
+
+  /** Call it before any request is followed. */
+  useKinds(kinds: ApprovalKinds): void {
+    this.#kinds = kinds
   }
 
   /** Returns the id. Safe to repeat. */
@@ -102,11 +113,11 @@ export class Approvals {
       if (!isOpenRequest(await this.#follow(request))) throw badRequest('the request has ended')
       if (request.confirmedBy !== undefined) return request
       const next = { ...this.#requests.get(id)!, confirmedBy }
-      await APPROVAL_KINDS[request.kind].begin?.(this.#context, next)
+      await this.#kindOf(request).begin?.(this.#context, next)
       await this.#put(next)
       return next
     })
-    if (!APPROVAL_KINDS[confirmed.kind].replacesEarlier) return confirmed
+    if (!this.#kindOf(confirmed).replacesEarlier) return confirmed
     const earlier = await this.where(
       ({ kind, patient, createdMs }) =>
         kind === confirmed.kind && patient === confirmed.patient && createdMs < confirmed.createdMs,
@@ -171,7 +182,7 @@ export class Approvals {
     // This copy of the store may be older than the decision.
     if (await this.#context.service(NetworkMarks).has(declinedMark(request.id)))
       return this.#end(request, 'declined')
-    if (APPROVAL_KINDS[request.kind].needsOnlyCode && request.confirmedBy !== undefined)
+    if (this.#kindOf(request).needsOnlyCode && request.confirmedBy !== undefined)
       return this.#end(request, 'completed')
     let petitions = await this.#petitions(request)
     // A petition that completes between its proof and that of the family looks void, once.
@@ -179,8 +190,7 @@ export class Approvals {
     const progress = measureProgress(request, petitions, Date.now())
     const isFirstPetition = petitions.length > 0 && !request.hadPetition
     const seen: StoredRequest = isFirstPetition ? { ...request, hadPetition: true } : request
-    if (progress.state === 'completed')
-      await APPROVAL_KINDS[request.kind].finish?.(this.#context, request)
+    if (progress.state === 'completed') await this.#kindOf(request).finish?.(this.#context, request)
     if (!isOpenRequest(progress)) return this.#end(seen, progress.state as Ending)
     if (isFirstPetition) await this.#put(seen)
     return progress
@@ -218,9 +228,7 @@ export class Approvals {
       subject: fromHex(request.patient),
       signal,
     })
-    const own = petitions.filter((each) =>
-      APPROVAL_KINDS[request.kind].isPetitionFor(request, each),
-    )
+    const own = petitions.filter((each) => this.#kindOf(request).isPetitionFor(request, each))
     return own.map((petition) =>
       petition.state === 'ready' && this.#failedAtMs.has(attemptKey(petition))
         ? { ...petition, state: 'collecting', approvals: [] }
@@ -231,6 +239,10 @@ export class Approvals {
   async #end(request: StoredRequest, state: Ending): Promise<ApprovalProgress> {
     await this.#put({ ...request, ended: { state, atMs: Date.now() } })
     return { state, approvals: [] }
+  }
+
+  #kindOf({ kind }: StoredRequest): ApprovalKind {
+    return this.#kinds![kind]
   }
 
   async #put(request: StoredRequest): Promise<void> {

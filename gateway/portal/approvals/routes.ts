@@ -10,7 +10,7 @@ import { addToLog } from '../../core/request-log.ts'
 import { CLOSED, hex32 } from '../../core/schemas.ts'
 import { hasRole, type Signer } from '../../core/signatures.ts'
 import { RECORDS_OFFICE, requireSteward } from '../../core/staff-methods.ts'
-import type { StoredRequest } from './approval-kind.ts'
+import type { ApprovalKinds, StoredRequest } from './approval-kind.ts'
 import { Approvals, REQUESTS_AT_ONCE } from './approvals.ts'
 
 /** Delays take days, and on a development network seconds. */
@@ -31,8 +31,13 @@ export async function requireOfficerOrClerk(
   if (!hasRole(signer, RECORDS_OFFICE)) await requireSteward(context, signer)
 }
 
-export function serveApprovals(api: PortalApi, context: GatewayContext): void {
+export function serveApprovals(
+  api: PortalApi,
+  context: GatewayContext,
+  kinds: ApprovalKinds,
+): void {
   const approvals = context.service(Approvals)
+  approvals.useKinds(kinds)
   const pauseMs = context.isDevelopment ? PAUSE_MS.development : PAUSE_MS.production
   context.keepSwept(approvals.store())
   context.every('completing petitions', pauseMs, () => approvals.completeDue())

@@ -1,5 +1,5 @@
 /** What one kind of invitation adds to the life that all kinds share. */
-import { Type, type TSchema } from 'typebox'
+import type { TSchema } from 'typebox'
 import type { Invitee } from '../../../client/portal/invitations.ts'
 import type { Role } from '../../../primitives/calls/attributes.ts'
 import type { Actor } from '../../core/acting.ts'
@@ -7,9 +7,6 @@ import type { GatewayContext } from '../../core/context.ts'
 import type { Signer } from '../../core/signatures.ts'
 import type { PublicKeys } from './invitations-accounts.ts'
 import type { NamedPerson } from '../../../client/portal/representatives.ts'
-
-export const dateField = Type.String({ pattern: '^\\d{4}-\\d\\d-\\d\\d$' })
-export const textField = Type.String({ pattern: '\\S', maxLength: 256 })
 
 export interface Redemption<I extends Invitee> {
   readonly invitee: I

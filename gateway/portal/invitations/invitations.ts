@@ -13,11 +13,10 @@ import type { GatewayContext } from '../../core/context.ts'
 import { badRequest, unauthenticated } from '../../core/refusal.ts'
 import type { PortalApi } from '../../core/api.ts'
 import { addToLog } from '../../core/request-log.ts'
-import { CLOSED, hex, hex32, nothing } from '../../core/schemas.ts'
+import { CLOSED, hex, hex32, nothing, dateField, textField } from '../../core/schemas.ts'
 import { Invitations } from './invitations-store.ts'
 import { requireRole, type Signer } from '../../core/signatures.ts'
 import { RECORDS_OFFICE } from '../../core/staff-methods.ts'
-import { dateField, textField } from './invitation-kind.ts'
 import { INVITATION_KINDS } from './invitation-kinds.ts'
 
 const AUTHORS_PAUSE_MS = 5_000

@@ -5,10 +5,10 @@ import type { Invitee } from '../../../client/portal/invitations.ts'
 import { compareIdentities, toIdentity } from '../../../custodian-api/patients/patient-identity.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
 import { Refusal } from '../../core/refusal.ts'
-import { CLOSED, hex32 } from '../../core/schemas.ts'
+import { CLOSED, hex32, dateField, textField } from '../../core/schemas.ts'
 import { RECORDS_OFFICE } from '../../core/staff-methods.ts'
 import { requestRecovery, requireJoined } from '../recovery/patients.ts'
-import { dateField, textField, type InvitationKind } from './invitation-kind.ts'
+import type { InvitationKind } from './invitation-kind.ts'
 
 export const recoveryInvitation: InvitationKind<Extract<Invitee, { kind: 'recovery' }>> = {
   method: 'recovery_invite',

@@ -2,9 +2,9 @@
 import { Type } from 'typebox'
 import type { Invitee } from '../../../client/portal/invitations.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
-import { CLOSED, hex32 } from '../../core/schemas.ts'
+import { CLOSED, hex32, dateField, textField } from '../../core/schemas.ts'
 import { RECORDS_OFFICE } from '../../core/staff-methods.ts'
-import { dateField, textField, type InvitationKind } from './invitation-kind.ts'
+import type { InvitationKind } from './invitation-kind.ts'
 import { claimPatient, patientAccount } from './invitations-accounts.ts'
 import { requestAppointment, requireTakeoverApproval } from '../representatives/requests.ts'
 

@@ -6,10 +6,10 @@ import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { ROLES, SPECIALTIES } from '../../../primitives/calls/attributes.ts'
 import type { Role, Specialty } from '../../../primitives/calls/attributes.ts'
 import { badRequest } from '../../core/refusal.ts'
-import { CLOSED, hex32 } from '../../core/schemas.ts'
+import { CLOSED, hex32, textField } from '../../core/schemas.ts'
 import { needsReplacement, shutLostAccount } from '../staff/lost-account.ts'
 import { colleagueOf } from '../staff/staff-people.ts'
-import { textField, type InvitationKind } from './invitation-kind.ts'
+import type { InvitationKind } from './invitation-kind.ts'
 import { enrolStaff } from './invitations-accounts.ts'
 
 export const staffInvitation: InvitationKind<Extract<Invitee, { kind: 'staff' }>> = {

@@ -12,10 +12,10 @@ import { fromHex } from '../../../primitives/bytes.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { badRequest, forbidden } from '../../core/refusal.ts'
 import type { Signer } from '../../core/signatures.ts'
-import { textField } from '../invitations/invitation-kind.ts'
 import { findAgeLimits } from './age-watch.ts'
 import { readLedger, ruleBroken } from './ledger.ts'
 import { findRefusedPeople, mayBeSamePerson } from './refused-people.ts'
+import { textField } from '../../core/schemas.ts'
 
 export const groundsFields = {
   relationship: Type.Enum(['parent', 'legal']),

@@ -108,7 +108,7 @@ export async function actForChildren(t, { net, openDevice }): Promise<void> {
   await press(child, 'Stop sharing with Dr Rao')
   await press(child, 'Yes, stop sharing')
   await see(child, 'You have stopped sharing')
-  await goTo(child, '/emergency/contacts')
+  await goTo(child, '/representatives')
   await see(cardTitled(child, 'Appointed by City Hospital'), steps.PROOF)
 
   await openAtDesk(office, UMA.name)
