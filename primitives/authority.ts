@@ -121,7 +121,7 @@ const contracts: Rows = {
   'guardians.nameWithChoice': ['anyPatient'],
   'guardians.appointUpTo': ['anyPatient'],
   'guardians.nominate': ['institution', '(for a clerk or officer whom it names)'],
-  'guardians.end': ['institution', '(as for `nominate`; only an appointment by staff)'],
+  'guardians.end': ['institution', '(for its staff or itself; only an appointment by staff)'],
   'guardians.lower': ['institution'],
   'guardians.stop': [
     'guardian',

@@ -286,3 +286,13 @@ t.test(
     t.same([isShown(whole, 'N'), isShown(whole, 'R'), isShown(part, 'N')], [false, true, true])
   },
 )
+
+t.test("only the chart's institution ends an appointment in its own name", async (t) => {
+  const { world, kin, install } = scene({ isClaimed: false })
+  install(kin[0], 'V')
+  const parties = { subject: world.patient.account, representative: kin[0].account }
+  const endAs = (by) =>
+    world.send(by, 'guardians', 'end', { ...parties, actor: by.account, voidsConsents: false }).code
+  t.same([endAs(world.doctor), world.reads(kin[0], FAMILY)], ['STAFF_INVALID', ALL])
+  t.same([endAs(world.hospital), world.reads(kin[0], FAMILY)], ['OK', 'deny'])
+})
