@@ -56,8 +56,8 @@ export function useReading(network: Network, chart: ShownChart): ScreenReading {
     // The library is large, so it is loaded only when two units meet.
     const convert = units?.convert ?? ((): undefined => void setNeedsUnits(true))
     const withDeviceData = once(() => {
-      const all = itemsOf(resources, nowMs, convert)
-      all.sort((a, b) => b.ms - a.ms || 0)
+      // References resolve by position in the array of `itemsOf`, so it must keep its order.
+      const all = itemsOf(resources, nowMs, convert).toSorted((a, b) => b.ms - a.ms || 0)
       return chart.isSelection ? all.map(asHit) : all
     })
     const items = once(() => withDeviceData().filter((each) => !isDeviceData(each)))

@@ -1,5 +1,6 @@
 /** The patient's short summary on Home. */
 import type { JSX } from 'preact'
+import { useOwnPageHeader } from '../activity/own-header.ts'
 import { useNetwork, useSession } from '../app/session.ts'
 import { Gaps, type ShownChart } from '../chart/gaps.tsx'
 import { useReading } from '../chart/reading.ts'
@@ -17,6 +18,7 @@ export function OwnSummary(): JSX.Element {
   const network = useNetwork()
   const session = useSession()
   const { value, error } = useLoad(() => homeChart(network, session), [session])
+  useOwnPageHeader()
   const part = useFirstPart(session)
   if (error !== undefined) return <Note tone="warning">{homeText.healthUnread}</Note>
   const chart = value ?? part
