@@ -24,6 +24,7 @@ const AUDIENCES = {
   emergencyExtended: {},
   readingAsked: family('wardReadingAsked'),
   recoveryAsked: family('wardRecoveryAsked'),
+  handoverAsked: family('wardHandoverAsked'),
   representativeAsked: family('wardRepresentativeAsked'),
   newRepresentative: { ...family('wardNewRepresentative'), named: 'wardAppointed' },
   representativeLimited: { named: 'wardLimited' },
@@ -58,7 +59,7 @@ export interface Recipient {
 const PETITION_EVENTS: Record<PetitionAim['kind'], EventKind> = {
   access: 'readingAsked',
   recovery: 'recoveryAsked',
-  handover: 'recoveryAsked',
+  handover: 'handoverAsked',
   takeover: 'representativeAsked',
 }
 

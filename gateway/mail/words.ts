@@ -17,6 +17,10 @@ const EN_OWN = {
     'Someone asks to recover your account',
     'If this is not you, stop it in the portal now, or call your hospital. Otherwise it can go ahead without you.',
   ],
+  handoverAsked: [
+    'Someone asks to take over your account',
+    'If this is not you, stop it in the portal now, or call your hospital.',
+  ],
   representativeAsked: [
     'Someone asks to act for you',
     'If you do not want this, stop it in the portal now. Otherwise it can go ahead without you.',
@@ -80,6 +84,10 @@ const EN_WARD = {
     'There is a request to recover the account of someone you help',
     'It may be waiting for your approval. Speak to that person first, and then answer in the portal.',
   ],
+  wardHandoverAsked: [
+    'There is a request to hand an account over to someone you help',
+    'After that, nobody else acts for that person. If they did not ask for it, call their hospital now.',
+  ],
   wardRepresentativeAsked: [
     'There is a request to act for someone you help',
     'Look at it in the portal now. It can go ahead without you.',
@@ -124,6 +132,10 @@ const ES: Record<MessageKind, Wording> = {
   recoveryAsked: [
     'Alguien pide recuperar su cuenta',
     'Si no es usted, deténgalo ahora en el portal o llame a su hospital. Si no lo detiene, puede seguir adelante sin usted.',
+  ],
+  handoverAsked: [
+    'Alguien pide asumir su cuenta',
+    'Si no es usted, deténgalo ahora en el portal o llame a su hospital.',
   ],
   representativeAsked: [
     'Alguien pide actuar en su nombre',
@@ -184,6 +196,10 @@ const ES: Record<MessageKind, Wording> = {
   wardRecoveryAsked: [
     'Hay una solicitud para recuperar la cuenta de alguien a quien ayuda',
     'Puede que espere su aprobación. Hable primero con esa persona y después responda en el portal.',
+  ],
+  wardHandoverAsked: [
+    'Hay una solicitud para que alguien a quien ayuda asuma su propia cuenta',
+    'Después, nadie más actuará en nombre de esa persona. Si ella no lo pidió, llame ahora al hospital.',
   ],
   wardRepresentativeAsked: [
     'Hay una solicitud para representar a alguien a quien ayuda',

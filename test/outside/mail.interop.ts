@@ -37,10 +37,10 @@ for (const tls of ['starttls', 'implicit', 'none']) {
     t.strictSame(from.map(squeezed), [squeezed([fromName, smtp.settings.from])])
     t.match(headers, { to: ANA, 'content-type': /^text\/plain/, 'auto-submitted': 'auto' })
     t.equal(headers.bcc, undefined)
-    t.match(await examine(smtp.settings), { status: 'ok' })
+    t.match(await examine(smtp.settings), { status: /^ok$/ })
     const distrust = tls === 'none' ? { tls: 'starttls' } : { ca: undefined }
     t.match(await examine({ ...smtp.settings, ...distrust }), {
-      status: 'fail',
+      status: /^fail$/,
       text: tls === 'none' ? /ETLS/ : /certificate/,
     })
   })

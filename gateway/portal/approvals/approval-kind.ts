@@ -2,6 +2,7 @@
 import type { PetitionView } from '../../../client/actions/get-family.ts'
 import type { ApprovalRequest } from '../../../client/portal/approvals.ts'
 import type { GatewayContext } from '../../core/context.ts'
+import type { EventKind } from '../../mail/events.ts'
 
 export type NewRequest = Pick<
   ApprovalRequest,
@@ -20,6 +21,8 @@ export interface StoredRequest extends NewRequest {
 }
 
 export interface ApprovalKind {
+  /** The e-mail to the patient and her family, before the ledger knows of the request. */
+  readonly announcedAs?: EventKind
   /** A request whose code is confirmed ends the patient's earlier ones of this kind. */
   readonly replacesEarlier?: true
   /** It has no petition, and is complete once `begin` has accepted the confirmation of its code. */

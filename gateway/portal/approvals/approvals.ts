@@ -21,6 +21,7 @@ import type { GatewayContext } from '../../core/context.ts'
 import { closedAmong } from '../../core/contract-calls.ts'
 import { badRequest, notFound } from '../../core/refusal.ts'
 import type { Store } from '../../core/store.ts'
+import { Mail } from '../../mail/mail.ts'
 import { NetworkMarks } from '../../rollback/network-marks.ts'
 import { once } from '../../rollback/once.ts'
 import type {
@@ -81,7 +82,11 @@ export class Approvals {
     const id = toHex(sha256(utf8Bytes([kind, patient, keys.signKey, keys.sealKey].join())))
     const store = await this.store()
     await store.exclusive(id, async () => {
-      if (!this.#requests.has(id)) await this.#put({ ...request, id, createdMs: Date.now() })
+      if (this.#requests.has(id)) return
+      const { announcedAs } = this.#kindOf(request)
+      if (announcedAs !== undefined)
+        await this.#context.service(Mail).tell({ subject: patient, kind: announcedAs, id })
+      await this.#put({ ...request, id, createdMs: Date.now() })
     })
     return id
   }
@@ -241,7 +246,7 @@ export class Approvals {
     return { state, approvals: [] }
   }
 
-  #kindOf({ kind }: StoredRequest): ApprovalKind {
+  #kindOf({ kind }: NewRequest): ApprovalKind {
     return this.#kinds![kind]
   }
 

@@ -27,6 +27,7 @@ export async function setLocked(
 }
 
 export const recoveryApproval: ApprovalKind = {
+  announcedAs: 'recoveryAsked',
   replacesEarlier: true,
   isPetitionFor: ({ keys }, { aim, fingerprint }) =>
     aim === 'recovery' && fingerprint === fingerprintOf(keysFromHex(keys)),

@@ -12,6 +12,7 @@ import type { ApprovalKind } from '../approvals/approval-kind.ts'
 import { readLedger } from './ledger.ts'
 
 export const takeoverApproval: ApprovalKind = {
+  announcedAs: 'handoverAsked',
   needsOnlyCode: true,
   isPetitionFor: () => false,
 

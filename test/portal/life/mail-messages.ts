@@ -1,5 +1,6 @@
 // A patient gives her address in Spanish, and hears from a hospital that she joins later.
-import { randomUUID } from 'node:crypto'
+import { randomBytes, randomUUID } from 'node:crypto'
+import { keysFromSeeds } from '../../../client/index.ts'
 import * as sdk from '../../../client/portal/index.ts'
 import { checkScreen, goTo, handOn, see } from '../../helpers/browser.ts'
 import { addPasskeyDevice, joinWithPasskey, press } from '../../helpers/portal-join.ts'
@@ -37,7 +38,8 @@ export async function playMessages(t, { net, smtp, openDevice }) {
     sdk.createInvitation(net.institution(member).client, at(member), invitee)
   const page = await openDevice(at(1).portal)
   await addPasskeyDevice(page)
-  const recoveryCode = await joinWithPasskey(page, (await invite(1)).link, BORN)
+  const { account, link } = await invite(1)
+  const recoveryCode = await joinWithPasskey(page, link, BORN)
   await goTo(page, '/account')
   await press(page, 'Español')
   await press(page, /^Desbloquear con/)
@@ -71,6 +73,18 @@ export async function playMessages(t, { net, smtp, openDevice }) {
   )
   await sdk.recoverWallet(client, at(2), sdk.parseRecoveryCode(recoveryCode))
   await smtp.next(ADDRESS, /se abrió en un dispositivo nuevo/)
+
+  const office = net.institution(1).client
+  const lost = { kind: 'recovery', name: invitee.name, birthDate: BORN, account }
+  const { token } = sdk.parsePortalLink((await sdk.createInvitation(office, at(1), lost)).link)
+  await sdk.redeemInvitation(
+    at(1),
+    { token, birthDate: BORN },
+    keysFromSeeds(randomBytes(32), randomBytes(32)),
+  )
+  t.ok(await smtp.next(ADDRESS, /pide recuperar/), 'she hears of a recovery before any approval')
+  const [{ id }] = await sdk.listApprovalRequests(office, at(1), { patient: account })
+  await sdk.callPortalSigned(office, at(1), 'approval_decline', { id })
 
   await goTo(page, '/account')
   await page.getByRole('link', { name: 'Cambiarla o quitarla' }).click()
