@@ -9,7 +9,7 @@ export const text = {
   reason: 'to make a copy of all records',
   atHospital: 'No printer?',
   atHospitalLead:
-    'A hospital’s privacy officer can print the records kept there, and will see them. Your permission lasts about a day.',
+    'A hospital’s privacy officer can print the records kept there, and will see them. Your permission ends within two days.',
   allow: (place: string): string => `Let ${place} print them`,
   allowed: (place: string): string =>
     `Now ask for the privacy officer at ${place}. You can take this back under Sharing.`,

@@ -184,6 +184,26 @@ t.test('a printout names the patient on each page, and cuts no list short', LONG
   t.equal(printed.match(/Value \d/g).length, 28, 'the button unfolds the lists first')
 })
 
+t.test('a record names its own visit, in whichever order they arrive', LONG, async (t) => {
+  const visit = (id, start) => ({
+    resourceType: 'Encounter',
+    id,
+    type: [{ text: id }],
+    period: { start },
+  })
+  const scan = {
+    resourceType: 'DocumentReference',
+    description: 'Knee scan',
+    date: '2026-01-01',
+    context: { encounter: [{ reference: 'Encounter/Earlier' }] },
+  }
+  const records = [visit('Earlier', '2001-01-01'), visit('Later', '2020-01-01'), scan, EDITH]
+  await show([records.map((resource) => ({ resource }))])
+  await press(/^All records$/)
+  await press('Knee scan')
+  t.equal(await textOf('.record-link'), 'Earlier')
+})
+
 t.test('a phone shows all medicines, under a heading that stays', LONG, async (t) => {
   const many = [...'ABCDEF'].flatMap((a) =>
     [...'uvwxyz'].map((b) => order(`Drug ${a}${b}`, '1 mg')),

@@ -53,6 +53,14 @@ t.test('documents', LONG, async (t) => {
     t.equal(await page.getByText('may be missing').count(), 0, 'a standard font is no gap')
     await press('Zoom in')
     await checkScreen(t, page, 'documents')
+    await page.evaluate(() =>
+      addEventListener('beforeprint', () => {
+        window.drawn = [...document.querySelectorAll('.picture img')].map(({ alt }) => alt)
+      }),
+    )
+    await press('Print')
+    const drawn = await (await page.waitForFunction(() => window.drawn)).jsonValue()
+    t.match(drawn.join(), /Page 1 of 2[^]*Page 2 of 2/, 'every page of the PDF is printed')
   })
 
   await t.test('a very long note shows its start, and says that it is cut', LONG, async (t) => {

@@ -52,14 +52,25 @@ t.test('a family name finds every namesake, and a birth date one of them', async
   const store = new PatientStore({ directory: testDirectory(t) }, idOf(1))
   await store.start()
   for (let n = 10; n < 22; n++) {
-    const identity = toIdentity({ names: ['Ida Müller'], birthDates: [`1980-03-${n}`] })
+    const identifiers = [{ system: 'urn:test', value: `M-${n}` }]
+    const identity = toIdentity({
+      identifiers,
+      names: ['Ida Müller'],
+      birthDates: [`1980-03-${n}`],
+    })
     await store.claim(idOf(n), identity, 'add')
   }
   const door = {
     searchPatients: (text) => store.search(text),
     findByName: (query) => store.everyone.findByName(query),
   }
-  const counts = { mueller: 12, 'Mull born 1980-03-21': 1, '': 0, '*': 0 }
+  const counts = {
+    mueller: 12,
+    'Mull born 1980-03-21': 1,
+    'M-12 born 1980-03-12': 1,
+    '': 0,
+    '*': 0,
+  }
   for (const [text, count] of Object.entries(counts))
     t.equal((await matchingAccounts({ door }, text)).length, count, text)
   for (const each of store.stores) each.stop()

@@ -37,7 +37,9 @@ export async function matchingAccounts(
   const [, name = text, day] = /^(.+) born (\d{4}-\d\d-\d\d)$/.exec(text) ?? []
   const words = wordsOf(name)
   const born = day === undefined ? [] : [[{ from: day, to: day }]]
-  const exact = await custodian.searchPatients(text)
+  const exact = (await custodian.searchPatients(name)).filter(
+    ({ birthDate }) => day?.startsWith(birthDate) ?? true,
+  )
   const named =
     words.length === 0
       ? []

@@ -10,7 +10,7 @@ export const text: typeof en.text = {
   reason: 'para hacer una copia de todos los registros',
   atHospital: '¿No tiene impresora?',
   atHospitalLead:
-    'El responsable de privacidad de un hospital puede imprimir los registros guardados allí, y los verá. Su permiso dura cerca de un día.',
+    'El responsable de privacidad de un hospital puede imprimir los registros guardados allí, y los verá. Su permiso dura dos días como máximo.',
   allow: (place) => `Permitir que ${place} los imprima`,
   allowed: (place) =>
     `Ahora pregunte por el responsable de privacidad de ${place}. Puede retirar el permiso en Compartir.`,
