@@ -81,6 +81,17 @@ t.test('a representative whom a refusal names cannot export the chart', async (t
   t.ok(await select(), 'her own consent is not limited')
 })
 
+t.test("a table above a representative's level gets no row on that one's consent", async (t) => {
+  const { world, subject, kin, now, select, appoint, send } = studyScene()
+  appoint(kin[0])
+  world.direct([ruleOf('permit', RESEARCH)], { by: kin[0] })
+  const selected = await select()
+  const earlier = { ...now(), level: 'R', isPlanned: false }
+  send(world.hospital, 'lower', { subject, representative: kin[0].account, level: 'N' })
+  const carries = (use) => mayBeReleased(world.reader, selected, use)
+  t.same([now(), { ...now(), level: 'R' }, earlier].map(carries), [true, false, true])
+})
+
 t.test('an unmatched sign-in gets no row that is refused to a colleague', async (t) => {
   const { world, select, refuse } = studyScene()
   const mark = (matched) =>
