@@ -129,6 +129,7 @@ const contracts: Rows = {
     'auditor',
     'privacy-officer',
     'administrator',
+    'whileSuspended',
     '(only a request by officers)',
   ],
   'guardians.veto': ['anyPatient', 'whileSuspended'],

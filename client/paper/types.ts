@@ -16,6 +16,7 @@ export type PaperWish =
     } & Pick<SharingChoices, 'topics' | 'withUnsorted' | 'purpose' | 'until'>)
   | ({ readonly to: 'refuse'; readonly grantee?: PaperGrantee } & Pick<SharingChoices, 'topics'>)
   | { readonly to: 'end'; readonly consents: readonly string[] }
+  | { readonly to: 'allowCopy'; readonly member: number }
   | { readonly to: EmergencyRule | 'closeCurrent' | 'openCurrent' | 'refuseResearch' }
 
 /** A directive without its tags. */

@@ -2,6 +2,7 @@
 import { flagsOf, newestOf, recordIdOf } from '../../primitives/calls/chart-log.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { COPY_PURPOSES } from '../../primitives/calls/copies.ts'
+import type { DirectiveTerms } from '../../primitives/calls/directives.ts'
 import { isInternal } from '../../primitives/calls/pack-labels.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { COPIES_PROTOCOL } from '../../primitives/protocol.ts'
@@ -23,6 +24,19 @@ export async function hasStaffCopies(client: Client): Promise<boolean> {
   return protocol >= COPIES_PROTOCOL
 }
 
+/** The consent to a copy at one hospital. Its last day in UTC is `days` from today. */
+export function compileCopyConsent(member: number, days: number, nowMs: number): DirectiveTerms {
+  const choices = {
+    effect: 'permit',
+    actors: [{ member }],
+    actions: ['read'],
+    localPurposes: [COPY_PURPOSES.records],
+    confidentialityMax: 'V',
+    until: new Date(nowMs + days * DAY_MS).toISOString().slice(0, 10),
+  } as const
+  return compileDirective(choices, undefined, nowMs)
+}
+
 /**
  * Lets the privacy officers of one hospital copy all records that it keeps, until the end of
  * tomorrow in UTC. Throws `UPGRADE_VOTE_MISSING`.
@@ -34,16 +48,8 @@ export async function allowStaffCopy(sharer: Sharer, member: number): Promise<vo
     const message = 'a copy by staff needs protocol 5; the members must run `stele member upgrade`'
     throw new SteleError({ code: 'UPGRADE_VOTE_MISSING', message })
   }
-  const choices = {
-    effect: 'permit',
-    actors: [{ member }],
-    actions: ['read'],
-    localPurposes: [COPY_PURPOSES.records],
-    confidentialityMax: 'V',
-    until: new Date(client.nowMs() + DAY_MS).toISOString().slice(0, 10),
-  } as const
   for (const at of accountsOf(sharer).filter((each) => each.member === member))
-    await store(client, at, compileDirective(choices, at.tags, client.nowMs()), undefined)
+    await store(client, at, compileCopyConsent(member, 1, client.nowMs()), undefined)
 }
 
 /**

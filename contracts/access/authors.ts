@@ -5,10 +5,10 @@ import type { RuleUse } from '../../primitives/calls/directive-matcher.ts'
 import type { Labelled } from '../../primitives/calls/condition-bits.ts'
 import type { Directive, DirectiveTerms } from '../../primitives/calls/directives.ts'
 import { memoize } from '../../primitives/memoize.ts'
-import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
+import { AUTHORITY_PROTOCOL, FAMILY_PROTOCOL } from '../../primitives/protocol.ts'
 import { liveDirectives, type ListedDirective } from '../consent/directives.ts'
 import { refusedAccounts } from '../guardians/oversight.ts'
-import { isSuspended, type FamilySources } from '../guardians/read.ts'
+import { isSuspended, representationOf, type FamilySources } from '../guardians/read.ts'
 import { keyChanges } from '../guardians/tables.ts'
 import { accountsOfPerson } from '../identity/persons.ts'
 import type { UseSources } from './verdict.ts'
@@ -30,6 +30,19 @@ export function isAuthorInDoubt(
   return (
     isSuspended(reader, author) ||
     sinceHeight <= (reader.get(keyChanges, author)?.pausedUpTo ?? -1n)
+  )
+}
+
+/** Whether the account is of a former representative who wrote it. It permits that person nothing. */
+export function isFormerAuthor(
+  sources: FamilySources,
+  { author, patient }: Directive,
+  account: Uint8Array,
+): boolean {
+  if (sources.protocol < FAMILY_PROTOCOL || equalBytes(author, patient)) return false
+  return (
+    accountsOfPerson(sources, account).some((own) => equalBytes(own, author)) &&
+    representationOf(sources.reader, patient, author, sources.timeMs) === undefined
   )
 }
 

@@ -32,7 +32,7 @@ import { keyChanges } from '../guardians/tables.ts'
 import { accounts, certifiedValue } from '../identity/accounts.ts'
 import { storedMergeRow } from '../identity/merges/tables.ts'
 import { lendersTo } from '../identity/persons.ts'
-import { authorLimit, isAuthorInDoubt } from './authors.ts'
+import { authorLimit, isAuthorInDoubt, isFormerAuthor } from './authors.ts'
 import { byPreference, entryMatcher } from './entry-matcher.ts'
 import { withKeptLimits } from './kept-limits.ts'
 import { sensitiveJudge } from './sensitive-judge.ts'
@@ -57,6 +57,8 @@ export interface ConsentUse extends Pick<RuleUse, 'purpose' | 'localPurpose' | '
   readonly requester: Uint8Array
   readonly action: Action
   readonly implicit: ImplicitPolicy
+  /** A ground that needs no consent. Every refusal and kept limit binds it. */
+  readonly standing?: Verdict | undefined
   /** The requester's open emergency for this patient, if the purpose is BTG. */
   readonly emergency: { readonly full: boolean; readonly until: bigint } | undefined
 }
@@ -116,6 +118,7 @@ export function consentJudge(
     const facts = { subject: use.subject, isSecondStep, asked, own: directives, exact, blurred }
     return sensitiveJudge(sources, facts, IMPLICIT_BASIS)
   }
+  const { standing } = use
   const judge = strongestOf([
     ...consentJudges(mayRestOn),
     inheritedJudge(
@@ -125,6 +128,7 @@ export function consentJudge(
     ),
     directivesJudge(sources, use, exact, () => false),
     opensSensitive ? judgeSensitive() : undefined,
+    standing && { overall: standing, on: () => standing },
     isOverridden || !mayRestOn(IMPLICIT_BASIS) ? undefined : implicitJudge(sources, use),
   ])
   const stopped = { own: directives.filter(isStopped), inherited: blurred.filter(isStopped) }
@@ -228,6 +232,7 @@ function directivesJudge(
   const grounds = directives.map((each, position) =>
     mayPermit(each) &&
     !wasRecordedBy(sources, each, use.requester) &&
+    !isFormerAuthor(sources, each, use.requester) &&
     caps[position] !== null &&
     !isAuthorInDoubt(sources, each)
       ? { id: each.id, until: each.terms.rules[0]!.until }

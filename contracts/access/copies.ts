@@ -2,16 +2,20 @@
  * Decides what staff may copy or print at a patient's request (ADR 0160).
  *
  * Only a privacy officer of the institution that keeps the chart copies records. If the patient or
- * a representative has keys, one of them must have allowed a copy. Her refusals always hold.
+ * a representative has keys, one of them must have allowed a copy. If she has had a representative,
+ * two officers must have recorded her request. Her refusals always hold.
  */
 import { equalBytes } from '../../primitives/bytes.ts'
 import { copyKindOf, copyPurposeId } from '../../primitives/calls/copies.ts'
+import { isInForce } from '../../primitives/calls/directive-matcher.ts'
 import { actingRepresentatives } from '../../primitives/calls/guardians.ts'
 import { COPIES_PROTOCOL } from '../../primitives/protocol.ts'
-import { liveDirectives } from '../consent/directives.ts'
+import { isStopped, liveDirectives, type ListedDirective } from '../consent/directives.ts'
 import { inheritedRefusals } from '../consent/inherited.ts'
+import { findRecorders } from '../consent/paper/tables.ts'
 import { namesPerson } from '../guardians/oversight.ts'
 import { familyOf } from '../guardians/read.ts'
+import { installHeights } from '../guardians/tables.ts'
 import { groupOf, isClaimed } from '../identity/merges/groups.ts'
 import { isOfficerOf, isPrivacyOfficerOf } from '../identity/officers.ts'
 import { closed, NO_CAPACITY, type Judgement, type Use } from './capacities.ts'
@@ -71,26 +75,31 @@ function judgeCopy(sources: UseSources, use: Use, only: Only): Judgement {
   const mayRestOn = (id: Uint8Array): boolean => only?.some((each) => equalBytes(each, id)) ?? true
   const localPurpose = copyPurposeId('records')
   // The policy is not asked, so a consent that was given for anything else must not count.
-  const allowing = directives
-    .filter(({ terms }) => terms.rules[0]!.localPurposes.some((id) => equalBytes(id, localPurpose)))
-    .map(({ id }) => id)
+  const allowing = directives.filter(({ terms }) =>
+    terms.rules[0]!.localPurposes.some((id) => equalBytes(id, localPurpose)),
+  )
+  const isForKeeper =
+    mayRestOn(subject) &&
+    !canConsent(sources, subject) &&
+    (!wasWard(sources, subject) || allowing.some((each) => isAllowedOnPaper(sources, each)))
+  const standing = isForKeeper ? asKeeper(use) : undefined
   const consents = consentJudge(
     sources,
-    { ...use, localPurpose, implicit: 'deny', emergency: undefined, scope: 'all' },
-    allowing.filter(mayRestOn),
+    { ...use, localPurpose, implicit: 'deny', emergency: undefined, scope: 'all', standing },
+    allowing.map(({ id }) => id).filter(mayRestOn),
   )
-  if (canConsent(sources, subject) || !mayRestOn(subject))
-    return { ...consents, policyVersion: null }
-
-  const opened = asKeeper(use)
-  const unlessRefused = (verdict: Verdict): Verdict =>
-    verdict.cause === 'refusal' ? verdict : opened
-  return {
-    policyVersion: null,
-    overall: unlessRefused(consents.overall),
-    on: (items) => unlessRefused(consents.on(items)),
-  }
+  return { ...consents, policyVersion: null }
 }
+
+/** One officer can end an appointment, which must not open the chart to that officer. */
+const wasWard = ({ reader }: UseSources, subject: Uint8Array): boolean =>
+  groupOf(reader, subject).some(({ account }) => reader.get(installHeights, account) !== undefined)
+
+/** Only a consent has two recorders. */
+const isAllowedOnPaper = (sources: UseSources, directive: ListedDirective): boolean =>
+  !isStopped(directive) &&
+  isInForce(directive.terms, sources.timeMs) &&
+  findRecorders(sources, directive).length === 2
 
 /** Whether the patient has keys or a representative, under any of her merged accounts. */
 const canConsent = ({ reader, timeMs }: UseSources, subject: Uint8Array): boolean =>

@@ -5,10 +5,12 @@ import { NO_END } from '../../primitives/calls/directives.ts'
 import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
 import { AUTHORITY_PROTOCOL, STOPPING_PROTOCOL } from '../../primitives/protocol.ts'
+import { isFormerAuthor } from '../access/authors.ts'
 import { coversUse } from '../consent/coverage.ts'
 import type { ListedDirective } from '../consent/directives.ts'
 import { keptRefusals } from '../consent/inherited.ts'
 import { isBoundBy } from '../consent/limits.ts'
+import { findRecorders } from '../consent/paper/tables.ts'
 import { personFacts } from '../consent/person-facts.ts'
 import { consents, earlierTerms } from '../consent/tables.ts'
 import { appointmentOf, permitCap } from '../guardians/levels.ts'
@@ -82,11 +84,21 @@ export function mayBeReleased(reader: Reader, person: SelectedPerson, use: Relea
   const couldBeAnyone = use.isForAnyone === true || (directives.length > 0 && readAccount(reader, requester)?.kind === 'anonymous')
   if (isRefused(couldBeAnyone ? {} : asking)) return false
   if (directives.length > 0 && othersOf(reader, directives, use).some((other) => isRefused({ ...asking, account: other }))) return false
+  if (cited !== undefined && servesItsMaker(reader, cited, use, couldBeAnyone)) return false
   const terms = cited === undefined ? termsAt(reader, person, readAtHeight, timeMs) : undefined
   const serves = (party: Party): boolean => (cited === undefined ? terms !== undefined && grantCarries(terms, party, use) : permitsExport(cited.terms, { party, purpose, level, timeMs }))
   if (!serves(asking) && !(serves({ member: contributor }) && !isRefused({ member: contributor }))) return false
   const sinceHeight = (): bigint => signed()!.sinceHeight
   return !wasPaused(reader, person.account, sinceHeight, use) && (cited === undefined || mayAuthorExport(reader, cited, directives, use))
+}
+
+/** Whether the requester may be an officer who recorded the consent, or its former author. The ledger does not keep when an appointment ended, so only those who make a release test that. */
+function servesItsMaker(reader: Reader, cited: ListedDirective, use: ReleaseUse, couldBeAnyone: boolean): boolean {
+  const sources = { reader, timeMs: use.timeMs, protocol: protocolAt(reader, NO_END) }
+  const officers = findRecorders(sources, cited)
+  if (couldBeAnyone) return officers.length > 0
+  if (officers.length === 0) return use.isPlanned === true && isFormerAuthor(sources, cited, use.requester)
+  return [use.requester, ...linkedThen(reader, use.requester, use)].some((own) => officers.some((officer) => equalBytes(officer, own)))
 }
 
 /** The directives of merged accounts, which only refuse here. A merge after the author read the consents must not put an honest author in the wrong. */

@@ -56,7 +56,7 @@ export function electorateOf(sources: FamilySources, asked: Asked): Electorate {
         )
   return {
     needed: asked.needed,
-    mayApprove: (account) => holdsPosition(account) && refusals?.patientNames(account) !== true,
+    mayApprove: (account) => holdsPosition(account) && refusals?.bars(account) !== true,
   }
 }
 

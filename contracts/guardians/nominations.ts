@@ -85,7 +85,7 @@ function officersFor(context: CheckContext, nomination: Nomination): Electorate 
     needed,
     mayApprove: (account) =>
       isOfficerOf(context, account, member, context.block.timeMs) &&
-      !refusals.patientNames(account) &&
+      !refusals.bars(account) &&
       !excluded.some((other) => isSamePerson(context, account, other)),
   }
 }

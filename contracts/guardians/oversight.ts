@@ -5,12 +5,14 @@ import { actingRepresentatives } from '../../primitives/calls/guardians.ts'
 import {
   AUTHORITY_PROTOCOL,
   CARRYING_PROTOCOL,
+  FAMILY_PROTOCOL,
   NEWEST_PROTOCOL,
 } from '../../primitives/protocol.ts'
 import { howCarried } from '../consent/carried.ts'
 import { liveDirectives } from '../consent/directives.ts'
 import type { ListedDirective } from '../consent/directives.ts'
 import { inheritedRefusals } from '../consent/inherited.ts'
+import { accounts } from '../identity/accounts.ts'
 import { accountsOfPerson, personRowOf } from '../identity/persons.ts'
 import type { Reader } from '../runtime/table.ts'
 import { appointmentOf } from './levels.ts'
@@ -46,8 +48,11 @@ export function namesPerson(
 export interface Refusals {
   /** Whether any refusal names the account, or another account of the same person. */
   names(account: Uint8Array): boolean
-  /** The same, for the refusals that the patient signed. */
-  patientNames(account: Uint8Array): boolean
+  /**
+   * Whether the account has no say in her keys and appointments. Only the refusals that she signed
+   * count, but from protocol 5 those of her representatives do too while her account is unclaimed.
+   */
+  bars(account: Uint8Array): boolean
   /**
    * Whether the others may decide without the account. The operator key alone can link, so a link
    * counts here only if the account or the governance key has confirmed it. For the same reason, a
@@ -71,6 +76,9 @@ export function refusalsOf(sources: FamilySources, subject: Uint8Array): Refusal
     )
   const isCarried = (each: ListedDirective): boolean =>
     sources.protocol >= CARRYING_PROTOCOL && howCarried(sources.reader, each) !== undefined
+  const isWard = (): boolean =>
+    sources.protocol >= FAMILY_PROTOCOL &&
+    sources.reader.get(accounts, subject)?.signKeys.length === 0
   function excuses(account: Uint8Array): boolean {
     const excused = directives
       .filter((each) => isPatients(each) && !isCarried(each))
@@ -81,7 +89,7 @@ export function refusalsOf(sources: FamilySources, subject: Uint8Array): Refusal
   }
   return {
     names: (account) => namesPerson(sources, all, account),
-    patientNames: (account) => namesPerson(sources, all.filter(isPatients), account),
+    bars: (account) => namesPerson(sources, isWard() ? all : all.filter(isPatients), account),
     excuses,
   }
 }

@@ -22,7 +22,7 @@ export function isSentForStaff(
     context.get(accounts, subject)?.kind === 'patient' &&
     isCustodianOf(context, subject, caller) &&
     [isOfficerOf, isClerkOf].some((holds) => holds(context, staff, caller.member, block.timeMs)) &&
-    !refusalsOf(sourcesOf(context), subject).patientNames(staff)
+    !refusalsOf(sourcesOf(context), subject).bars(staff)
   )
 }
 

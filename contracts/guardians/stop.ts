@@ -9,7 +9,7 @@ import { isOfficerOf } from '../identity/officers.ts'
 import { call, pass, sourcesOf, type CheckContext } from '../runtime/contract.ts'
 import { refuse } from './codes.ts'
 import { refusalsOf } from './oversight.ts'
-import { familyOf, isGuardian } from './read.ts'
+import { familyOf, isGuardian, isSuspended } from './read.ts'
 import { guardianVetoes, nominations, petitions } from './tables.ts'
 import { fixedCost } from './version-2.ts'
 
@@ -25,8 +25,9 @@ function callersPosition(
   subject: Uint8Array,
 ): 'guardian' | 'staff' | undefined {
   const { caller, block } = context
-  if (isCustodianOf(context, subject, caller)) return 'staff'
-  if (refusalsOf(sourcesOf(context), subject).patientNames(caller.account)) return undefined
+  if (isCustodianOf(context, subject, caller))
+    return isSuspended(context, caller.account) ? undefined : 'staff'
+  if (refusalsOf(sourcesOf(context), subject).bars(caller.account)) return undefined
   if (isGuardian(familyOf(context, subject), caller.account)) return 'guardian'
   const member = custodianMember(context, context.get(accounts, subject)!.member)
   return isOfficerOf(context, caller.account, member, block.timeMs) ? 'staff' : undefined
@@ -35,6 +36,8 @@ function callersPosition(
 export const stop = call({
   args: guardiansCalls.stop,
   fixedCost,
+  // The officers who make the request can also suspend a guardian.
+  openWhileSuspended: true,
   check(context, { petition: id }) {
     const found = context.get(petitions, id) ?? context.get(nominations, id)
     if (found === undefined) return refuse('PETITION_UNKNOWN')

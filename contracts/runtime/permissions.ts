@@ -12,7 +12,7 @@ const MERGE_READS = {
 /** The tables that `consentJudge` reads. */
 const CONSENT_READS = {
   ...MERGE_READS,
-  'guardians.appointments': 'read',
+  'guardians.appointments': 'read', 'guardians.families': 'read',
   ...POLICY_READS, 'identity.groups': 'read', 'consent.consents': 'read', 'consent.pairs': 'read', 'consent.directives': 'read', 'consent.liveDirectives': 'read',
   'consent.directiveCounts': 'read', 'consent.directiveLists': 'read',
 } as const
@@ -60,7 +60,7 @@ export const PERMISSIONS = {
   access: {
     'identity.spared': 'read',
     'charts.successionKeys': 'read', 'charts.openSuccessions': 'read',
-    'guardians.approvalHeights': 'read',
+    'guardians.approvalHeights': 'read', 'guardians.installHeights': 'read',
     'emergency.answers': 'read', 'features.features': 'read',
     'charts.citations': 'read', 'charts.olderCitations': 'read', 'charts.versionLimits': 'read',
     'charts.progress': 'read', 'charts.newestVersions': 'read', 'charts.olderVersions': 'read', 'charts.newLabels': 'read', 'charts.closings': 'read',

@@ -6,8 +6,9 @@ import { Problem } from '../ui/states.tsx'
 import type { SwitchProps } from '../family/switch.tsx'
 import type { Session } from './session.ts'
 
-async function mayHelp({ wallet, actingAccounts, patientAccounts }: Session): Promise<boolean> {
-  if (actingAccounts.length + wallet.wards.list().length > 0) return true
+async function mayHelp({ wallet, suspendedRelations, patientAccounts }: Session): Promise<boolean> {
+  if (wallet.relations.some(({ acting, account }) => acting && account)) return true
+  if (suspendedRelations.length + wallet.wards.list().length > 0) return true
   const answers = patientAccounts.map(({ client }) =>
     client.callSigned('family_wards', {}).then(
       ({ items }) => items.length > 0,

@@ -19,6 +19,7 @@ import { useLoad } from '../ui/load.tsx'
 import { Note } from '../ui/page.tsx'
 import { Problem } from '../ui/states.tsx'
 import { loadHelped, lowestLevel, openWardSession, representedAccounts } from './helped.ts'
+import { LockedVeto } from './locked-veto.tsx'
 import { speakAbout } from './wording.ts'
 import { WhyEnded } from '../representatives/own-appointments.tsx'
 import './family.css'
@@ -109,6 +110,7 @@ export function Switch({ own, acting, isOwnScreen, onSwitch }: SwitchProps): JSX
         </div>
       )}
       <div class="switch-news no-print">
+        <LockedVeto own={own} />
         {['pending', 'failed'].includes(opening.state) && (
           <ChangeStatus change={opening} pending={common.loading} />
         )}

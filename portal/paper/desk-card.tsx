@@ -19,7 +19,7 @@ export const PaperCard = (props: CardProps): JSX.Element | null =>
   props.patient.hasJoined ? null : <Choices {...props} />
 
 function Choices(props: CardProps): JSX.Element {
-  const { patient, open } = props
+  const { patient, open, close } = props
   const { client, at } = useStaff()
   const listed = useLoad(async () => {
     const choices = await listPaperChoices(client, at, patient.account).catch(
@@ -32,6 +32,8 @@ function Choices(props: CardProps): JSX.Element {
   const naming = useLoad(async () => {
     if (isSharing) await introducePaperPatient(client, at, patient.account)
   }, [patient.account, isSharing])
+  const allowCopy = (): void =>
+    open(<Sign {...props} wish={{ to: 'allowCopy', member: at.member }} back={close} />)
   return (
     <>
       <Card title={text.title} lead={text.lead}>
@@ -50,6 +52,7 @@ function Choices(props: CardProps): JSX.Element {
                 <Button onClick={() => open(<EmergencySteps {...props} />)}>
                   {text.emergency}
                 </Button>
+                <Button onClick={allowCopy}>{text.allowCopy}</Button>
                 <Button icon="print" onClick={() => open(<PrintedCard {...props} />)}>
                   {text.card}
                 </Button>

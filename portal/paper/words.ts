@@ -15,7 +15,11 @@ export type Names = Pick<Sharing, 'people'> & Pick<Network, 'institution'>
 
 export function termsWords({ rules, choices, emergency }: PaperTerms, names: Names): string {
   if (emergency !== undefined) return text.emergency[emergency]
-  if (choices === undefined) return termsSentences({ rules, choices }, '', names, names).join(' ')
+  if (choices === undefined) {
+    const keeper = rules[0]!.actors[0]?.member
+    const place = keeper === undefined ? '' : names.institution(keeper).name
+    return termsSentences({ rules, choices }, place, names, names).join(' ')
+  }
   const { id, member } = rules[0]!.actors[0]!
   if (member !== undefined)
     return choiceSentences(

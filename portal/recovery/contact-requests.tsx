@@ -3,7 +3,7 @@ import type { JSX } from 'preact'
 import { toHex, type Client } from 'stele'
 import { fingerprintOf, getFamily, listWards, startPetition, stopPetition } from 'stele/family'
 import type { PetitionView, PublicKeys, WardView } from 'stele/family'
-import { causeOf, listRecoveryKeys } from 'stele/portal'
+import { listRecoveryKeys } from 'stele/portal'
 import type { Network } from '../app/network.ts'
 import { useNetwork, useSession, type Session } from '../app/session.ts'
 import { CodeForm } from '../approvals/short-code.tsx'
@@ -14,8 +14,9 @@ import { ChangeStatus, useChange, type Change } from '../ui/change.tsx'
 import { formatMoment } from '../ui/format.ts'
 import { useLoad } from '../ui/load.tsx'
 import { Card, Note } from '../ui/page.tsx'
-import { Problem, UserError } from '../ui/states.tsx'
+import { Problem } from '../ui/states.tsx'
 import { helperAccounts } from '../family/helped.ts'
+import { explainContactRefusal } from '../family/locked-veto.tsx'
 
 const POLL_MS = 5_000
 const GATEWAY_TIMEOUT_MS = 15_000
@@ -72,12 +73,6 @@ async function loadWards(network: Network, session: Session): Promise<WardReques
   return (await Promise.all(lists)).flat()
 }
 
-function explainRefusal(cause: unknown): never {
-  if (causeOf(cause) === 'PETITIONER_INVALID') throw new UserError(text.mayNot, { cause })
-  if (causeOf(cause) === 'VETO_SPENT') throw new UserError(text.vetoSpent, { cause })
-  throw cause
-}
-
 export function ContactRequests(): JSX.Element {
   const network = useNetwork()
   const session = useSession()
@@ -123,7 +118,7 @@ function RequestCard(props: {
   )
   const readyMs = Math.min(...petitions.map((each) => each.readyMs ?? Infinity))
   const run = (change: Change, work: () => Promise<unknown>): Promise<boolean> =>
-    change.run(() => work().catch(explainRefusal).finally(onChange))
+    change.run(() => work().catch(explainContactRefusal).finally(onChange))
   const approve = (): Promise<unknown> =>
     startPetition(client, { subject: ward.subject, aim: 'recovery', keys })
   const stop = (): Promise<unknown> =>

@@ -41,7 +41,7 @@ export const desk = {
   requestHint: 'Such as “Signed form, passport seen”. This is kept with the entry.',
   noRequest: 'Say how the patient asked for the copy.',
   refused:
-    'You may not copy these records. A patient who uses the portal, or their representative, must first allow it: Records, then “Get a copy”. A refusal or a blocked account also stops a copy.',
+    'You may not copy these records. A patient who uses the portal, or their representative, must first allow it: Records, then “Get a copy”. If the patient has not joined and once had a representative, use “Record a request for a copy”, which a second officer approves. A refusal or a blocked account also stops a copy.',
   needsUpgrade: 'Staff can make copies once the hospitals have voted to upgrade the network.',
   closed: (count: number): string =>
     `Records left out: ${count}. They were closed to the person who made this copy.`,

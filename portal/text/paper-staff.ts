@@ -11,6 +11,7 @@ export const text = {
   status: { sharing: 'Sharing', refusal: 'Refusal', limits: 'Limits of a stopped sharing' },
   end: { sharing: 'Stop sharing', refusal: 'Remove this refusal', limits: 'Remove these limits' },
   share: 'Record a consent',
+  allowCopy: 'Record a request for a copy',
   refuse: 'Record a refusal',
   emergency: 'Record an emergency choice',
   card: 'Print the emergency card',

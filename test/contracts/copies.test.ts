@@ -1,8 +1,10 @@
 // Who may copy a chart for the patient, and who may not.
 import t from 'tap'
+import { compileCopyConsent } from '../../client/portal/copies.ts'
 import { decideUse, isAuthority } from '../../contracts/access/authority.ts'
 import { sourcesAt } from '../../contracts/access/sources.ts'
 import { copyPurposeId } from '../../primitives/calls/copies.ts'
+import { DAY_MS } from '../helpers/chart-world.ts'
 import { ConsentWorld, keysOf, levels, person, ruleOf, termsOf } from '../helpers/consent-world.ts'
 
 const COPY = { purpose: 'PATRQT', localPurpose: copyPurposeId('records') }
@@ -27,7 +29,14 @@ function scene() {
     const { decision, opened } = world.ask(actor, { ...COPY, ...changes })
     return decision.decision === 'deny' ? 'deny' : opened.packs.flatMap(({ slots }) => slots).length
   }
-  return { world, subject, officer, auditor, others, copies }
+  const record = (kind, rules, ends = []) =>
+    world.send(officer, 'consent', 'recordChoice', {
+      kind,
+      parts: [{ patient: subject, terms: rules && termsOf(rules), ends }],
+    })
+  const second = ({ id }) =>
+    world.send(auditor, 'consent', 'decideChoice', { choice: id, approves: true })
+  return { world, subject, officer, auditor, others, copies, record, second }
 }
 
 t.test(
@@ -121,4 +130,43 @@ t.test('a copy reaches format 1 records, and no released protocol has the rule',
     t.ok(isAuthority(decideUse(sources, each)))
     t.notOk(isAuthority(decideUse({ ...sources, protocol: 4 }, each)))
   }
+})
+
+t.test('the limits of a stopped sharing bind a copy', async (t) => {
+  const { subject, officer, copies, record, second } = scene()
+  const rules = [ruleOf('permit', { actors: [HOSPITAL] }), ruleOf('deny', { labels: levels('V') })]
+  t.equal(record('stop', null, [second(record('consent', rules)).id]).code, 'OK')
+  t.equal(copies(officer, { subject }), 1)
+})
+
+t.test('a carried refusal with an exception binds a copy', async (t) => {
+  const { world, subject, officer, copies } = scene()
+  const terms = termsOf([ruleOf('deny'), ruleOf('permit', { actors: [person(world.doctor)] })])
+  world.send(world.hospital, 'consent', 'carryRefusal', {
+    patient: subject,
+    origin: world.fresh(),
+    carried: 'exact',
+    terms,
+  })
+  t.equal(copies(officer, { subject }), 'deny')
+})
+
+t.test("a former ward's copy needs a request that two officers recorded", async (t) => {
+  const { world, subject, officer, others, copies, record, second } = scene()
+  const about = { subject, representative: world.enroll(1, 'patient', 'mother').account }
+  const nomination = { ...about, level: 'V', invitedBy: others[0].account }
+  const { id: petition } = world.send(world.hospital, 'guardians', 'nominate', nomination)
+  world.send(officer, 'guardians', 'approve', { petition })
+  world.send(world.hospital, 'guardians', 'end', {
+    ...about,
+    actor: officer.account,
+    voidsConsents: false,
+  })
+  const request = record('consent', compileCopyConsent(1, 1, Number(world.timeMs)).rules)
+  t.equal(copies(officer, { subject }), 'deny')
+  t.equal(second(request).code, 'OK')
+  t.equal(copies(officer, { subject }), 2)
+  t.equal(world.recheck(world.ask(officer, { ...COPY, subject })), 'ok')
+  world.timeMs += 3n * DAY_MS
+  t.equal(copies(officer, { subject }), 'deny')
 })

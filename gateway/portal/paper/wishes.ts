@@ -3,6 +3,7 @@ import { Type } from 'typebox'
 import { emergencyRuleOf, emergencyTerms } from '../../../client/emergency/rules.ts'
 import { compileDirective } from '../../../client/directives/choices.ts'
 import type { PaperGrantee, PaperKind, PaperWish } from '../../../client/paper/types.ts'
+import { compileCopyConsent } from '../../../client/portal/copies.ts'
 import {
   compileSharing,
   SHARING_PURPOSES,
@@ -21,9 +22,13 @@ import { badRequest } from '../../core/refusal.ts'
 import { CLOSED, hex32 } from '../../core/schemas.ts'
 import type { AccountTags } from './describe.ts'
 
+/** Leaves the second officer time to approve. */
+const COPY_DAYS = 7
+
+const member = Type.Integer({ minimum: 1, maximum: 0xffff_ffff })
 const grantee = Type.Union([
   Type.Object({ account: hex32 }, CLOSED),
-  Type.Object({ member: Type.Integer({ minimum: 1, maximum: 0xffff_ffff }) }, CLOSED),
+  Type.Object({ member }, CLOSED),
 ])
 const topics = Type.Array(Type.Enum(SHARING_TOPICS), { maxItems: SHARING_TOPICS.length })
 
@@ -44,6 +49,7 @@ export const wishSchema = Type.Union([
   ),
   Type.Object({ to: Type.Literal('refuse'), grantee: Type.Optional(grantee), topics }, CLOSED),
   Type.Object({ to: Type.Literal('end'), consents: Type.Array(hex32, { maxItems: 256 }) }, CLOSED),
+  Type.Object({ to: Type.Literal('allowCopy'), member }, CLOSED),
   Type.Object(
     {
       to: Type.Enum([
@@ -85,6 +91,8 @@ function compileTerms(
         )
       return compileDirective({ effect: 'deny', actors, topics: refused }, tags, nowMs)
     }
+    case 'allowCopy':
+      return compileCopyConsent(wish.member, COPY_DAYS, nowMs)
     case 'refuseResearch':
       return compileDirective({ effect: 'deny', purposes: ['HRESCH'] }, tags, nowMs)
     case 'end':
@@ -133,7 +141,7 @@ function compileEnd(
 
 function kindOf({ to }: PaperWish): PaperKind {
   if (to === 'closeCurrent' || to === 'openCurrent') return to
-  return to === 'share' || to === 'R' || to === 'V' ? 'consent' : 'refusal'
+  return ['share', 'allowCopy', 'R', 'V'].includes(to) ? 'consent' : 'refusal'
 }
 
 /** A sharing replaces her earlier ones with that grantee. Throws `CLIENT_CONSENT_INVALID`. */
@@ -147,7 +155,8 @@ export function compileWish(
     const patient = fromHex(account)
     const terms = compileTerms(wish, tags, Number(sources.timeMs))
     const replaced = liveDirectives(sources.reader, patient).filter(
-      (each) => terms !== null && haveOneAudience(sources, terms, each.terms),
+      (each) =>
+        terms !== null && wish.to !== 'allowCopy' && haveOneAudience(sources, terms, each.terms),
     )
     return { patient, terms, ends: replaced.map(({ id }) => id) }
   })

@@ -55,9 +55,7 @@ export async function requireUnrefused(
   subject: Uint8Array,
   staff: Uint8Array,
 ): Promise<void> {
-  const isRefused = await readLedger(context, (sources) =>
-    refusalsOf(sources, subject).patientNames(staff),
-  )
+  const isRefused = await readLedger(context, (sources) => refusalsOf(sources, subject).bars(staff))
   if (isRefused) throw ruleBroken('STAFF_INVALID')
 }
 

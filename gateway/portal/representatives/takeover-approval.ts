@@ -24,7 +24,7 @@ export const takeoverApproval: ApprovalKind = {
       (sources) =>
         isOfficerOf(sources.reader, officer, context.institution.member, sources.timeMs) &&
         !accountsOfPerson(sources, officer).some((own) => toHex(own) === invitedBy) &&
-        !refusalsOf(sources, fromHex(patient)).patientNames(officer),
+        !refusalsOf(sources, fromHex(patient)).bars(officer),
     )
     if (!mayConfirm)
       throw badRequest(

@@ -96,8 +96,8 @@ t.test('officers wait as long as her guardians, and both can ask for the same ke
   t.same([complete(byOfficers), complete(byGuardians)], ['OK', 'PETITION_CLOSED'])
 })
 
-t.test('a guardian vetoes officers for 30 days, unless refused or suspended', async (t) => {
-  const { world, kin, officers, choose, petition, complete, stop, refuse, suspend } = scene()
+t.test('a guardian vetoes officers for 30 days, unless refused', async (t) => {
+  const { world, kin, officers, choose, petition, complete, stop, refuse } = scene()
   choose(false)
   t.equal(stop(kin[0], petition([kin[1]], RECOVERY)), 'PETITIONER_INVALID', 'not other guardians')
   const first = petition(officers, RECOVERY)
@@ -111,8 +111,6 @@ t.test('a guardian vetoes officers for 30 days, unless refused or suspended', as
   t.equal(stop(kin[0], petition(officers, RECOVERY)), 'VETO_SPENT')
   world.wait(60n * DAY_MS)
   t.equal(stop(kin[0], petition(officers, RECOVERY)), 'OK')
-  suspend(kin[0], 2)
-  t.throws(() => stop(kin[0], petition(officers, RECOVERY)), /SUSPENDED/)
 })
 
 t.test('an auditor is an officer from protocol 5, and a privacy officer an auditor', async (t) => {
@@ -295,4 +293,40 @@ t.test("only the chart's institution ends an appointment in its own name", async
     world.send(by, 'guardians', 'end', { ...parties, actor: by.account, voidsConsents: false }).code
   t.same([endAs(world.doctor), world.reads(kin[0], FAMILY)], ['STAFF_INVALID', ALL])
   t.same([endAs(world.hospital), world.reads(kin[0], FAMILY)], ['OK', 'deny'])
+})
+
+t.test("staff whom a child's parent has refused cannot replace her", async (t) => {
+  const { world, subject, kin, officers, clerk, install, refuse, end, nominate, petition, send } =
+    scene({ isClaimed: false })
+  install(kin[0])
+  refuse(officers[0], kin[0])
+  t.equal(install(kin[1]), 'PETITIONER_INVALID')
+  t.equal(petition(officers, RECOVERY).code, 'PETITIONER_INVALID')
+  refuse(clerk, kin[0])
+  t.same([end(kin[0]), nominate(kin[1]).code], ['STAFF_INVALID', 'STAFF_INVALID'])
+  const ending = { subject, representative: kin[0].account, voidsConsents: false }
+  t.equal(send(world.hospital, 'end', { ...ending, actor: world.hospital.account }).code, 'OK')
+})
+
+t.test('a suspended guardian can still veto, and a suspended officer cannot', async (t) => {
+  const { kin, officers, choose, petition, suspend, stop } = scene()
+  choose(false)
+  const request = petition(officers, RECOVERY)
+  t.same([suspend(kin[0], 2), suspend(officers[0])], ['OK', 'OK'])
+  t.same([stop(officers[0], request), stop(kin[0], request)], ['PETITIONER_INVALID', 'OK'])
+})
+
+t.test("a former representative's consent serves others, and no account of his", async (t) => {
+  const { world, subject, install, identity } = scene({ isClaimed: false })
+  const [father, linked] = ['father', 'linked'].map((name) => world.staff(name, 'physician', 1))
+  identity('link', { account: father.account, other: linked.account, approval: null })
+  install(father)
+  father.seq = 0n
+  const readers = [father, linked, world.doctor]
+  for (const each of readers)
+    world.direct([ruleOf('permit', { actors: [person(each)] })], { by: father })
+  const decisions = () => readers.map((each) => world.ask(each).decision.decision)
+  t.same(decisions(), ['permit', 'permit', 'permit'])
+  identity('claim', { account: subject, ...keysOf('child') })
+  t.same(decisions(), ['deny', 'deny', 'permit'])
 })

@@ -4,7 +4,15 @@ import { mayBeReleased } from '../../../contracts/anonymization/person-consent.t
 import { findWilling } from '../../../datasets/federated/selection.ts'
 import { groupId } from '../../../primitives/calls/directives.ts'
 import { ROLES } from '../../../primitives/calls/index.ts'
-import { ConsentWorld, levels, person, ruleOf, tagged } from '../../helpers/consent-world.ts'
+import {
+  ConsentWorld,
+  keysOf,
+  levels,
+  person,
+  ruleOf,
+  tagged,
+  termsOf,
+} from '../../helpers/consent-world.ts'
 
 const HOUR_MS = 3_600_000n
 const RESEARCH = { actions: ['export'], purposes: ['HRESCH'] }
@@ -136,4 +144,35 @@ t.test('a count that anyone may ask for respects a refusal of one person', async
   t.ok(await select(anyone))
   world.direct([ruleOf('deny', { actors: [person(world.doctor)] })])
   t.notOk(await select(anyone))
+})
+
+t.test('a consent on paper carries nobody to the officers who recorded it', async (t) => {
+  const { world, now } = scene()
+  const { id: account } = world.send(world.hospital, 'identity', 'enrollUnclaimed', {
+    sealKey: keysOf('nobody').sealKey,
+  })
+  const [first, second] = ['a', 'b'].map((name) => world.staff(name, 'administrator', 1))
+  const [linked, colleague] = ['c', 'd'].map((name) => world.staff(name, 'researcher', 1))
+  const terms = termsOf([ruleOf('permit', { ...RESEARCH, actors: [member(1)] })])
+  const { id: choice } = world.send(first, 'consent', 'recordChoice', {
+    kind: 'consent',
+    parts: [{ patient: account, terms, ends: [] }],
+  })
+  const { id: consent } = world.send(second, 'consent', 'decideChoice', { choice, approves: true })
+  world.send(world.hospital, 'identity', 'link', {
+    account: first.account,
+    other: linked.account,
+    approval: null,
+  })
+  const isIn = ({ account: requester }, changes = {}) =>
+    mayBeReleased(
+      world.reader,
+      { account, consent, consentVersion: 1 },
+      now({ requester, requesterMember: 1, ...changes }),
+    )
+  t.same(
+    [first, second, linked, colleague].map((each) => isIn(each)),
+    [false, false, false, true],
+  )
+  t.notOk(isIn(colleague, { isForAnyone: true }))
 })

@@ -53,3 +53,10 @@ export function demandTwoPeople(facts, { subject, representative, invitedBy, app
   const areTwo = people.some((a) => people.some((b) => !ofPerson(facts, a).includes(b)))
   demand(areTwo, 'authority', () => 'one person appointed a representative')
 }
+
+/** An appointment and a takeover are two grounds, and either can outlast the other. */
+export function represents(facts, subject, account) {
+  if (!facts.families.has(subject)) return false
+  const { appointed, successors } = facts.families.get(subject)
+  return successors.has(account) || facts.now < (appointed.get(account) ?? 0n)
+}

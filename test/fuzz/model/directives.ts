@@ -2,7 +2,7 @@
 //
 // The model gives two bounds, not one answer. `may`: the ledger is allowed to open this. `must`: it
 // has to. They differ only where exceptions nest, which keeps the model small.
-import { capOf } from './appointments.ts'
+import { capOf, represents } from './appointments.ts'
 import { attributeOf, isInGroup } from './identity.ts'
 import { inheritedBy } from './merges.ts'
 import { couldBe, lendersOf, ofPerson } from './persons.ts'
@@ -168,8 +168,18 @@ export function rulings(facts, use, labels, scope, bound) {
       author !== patient &&
       (facts.accounts.get(author).suspended || isPaused(facts, author, height))
     const isRecorder = ofPerson(facts, use.requester).some((id) => officers.includes(id))
+    const isFormerAuthor =
+      facts.protocol >= 5 &&
+      author !== patient &&
+      ofPerson(facts, use.requester).includes(author) &&
+      !represents(facts, patient, author)
     const mayPermit =
-      !isRecorder && !isInDoubt && isWithinCap && patient === use.subject && stoppedAt === undefined
+      !isRecorder &&
+      !isFormerAuthor &&
+      !isInDoubt &&
+      isWithinCap &&
+      patient === use.subject &&
+      stoppedAt === undefined
     // How far a refusal of a representative limits what that one wrote is left open.
     const isLimited =
       bound === 'must' && author !== use.subject && isEverNamed(facts, use.subject, author)

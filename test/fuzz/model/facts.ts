@@ -2,7 +2,8 @@
 // No file of this folder imports anything from the product. Ids are hex.
 import { demand } from '../finding.ts'
 import { CHART_EFFECTS } from './charts.ts'
-import { endAtMergedAccounts, FAMILY_EFFECTS, represents } from './family.ts'
+import { represents } from './appointments.ts'
+import { endAtMergedAccounts, FAMILY_EFFECTS } from './family.ts'
 import { hashOf } from './hash.ts'
 import { carryOverReadBack, IDENTITY_EFFECTS, newAccount } from './identity.ts'
 import { followMerges } from './merges.ts'

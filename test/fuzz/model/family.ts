@@ -20,12 +20,6 @@ export function familyOf(facts, subject) {
   return facts.families.get(subject)
 }
 
-/** An appointment and a takeover are two grounds, and either can outlast the other. */
-export function represents(facts, subject, account) {
-  const { appointed, successors } = familyOf(facts, subject)
-  return successors.has(account) || facts.now < (appointed.get(account) ?? 0n)
-}
-
 /** From protocol 3, an approval ends with a suspension, and with a key that its giver loses. */
 function standing(facts, { approvals }) {
   const counts = ([id, height]) => {

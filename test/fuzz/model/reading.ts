@@ -1,8 +1,8 @@
 // Who may read what, after docs/reference/spec/consent.md and the contracts' READMEs.
-import { appointmentOf } from './appointments.ts'
+import { appointmentOf, represents } from './appointments.ts'
 import { chartOf, isWaiting, LEVELS } from './charts.ts'
 import { ancestry, covers, inForce, isPaused, rulings } from './directives.ts'
-import { guardianLevel, openEmergency, represents } from './family.ts'
+import { guardianLevel, openEmergency } from './family.ts'
 import { attributeOf, mayReadBack } from './identity.ts'
 import { lendersOf } from './persons.ts'
 import { inSuccession } from './plans.ts'

@@ -27,6 +27,10 @@ export async function chooseOnPaper(t, { net, openDevice }) {
   await signInAs(first, 'Kim Adler')
   await openAtDesk(first, NAME)
 
+  await press(first, 'Record a request for a copy')
+  await see(first, 'A privacy officer of City Hospital can copy all your records for you')
+  await press(first, 'Back')
+
   await press(first, 'Record a consent')
   await chooseWhom(first, 'Dr Rao')
   await first.getByLabel('Mental health').check()

@@ -1,5 +1,6 @@
 // Those who must not recover an account fail, and a recovery survives outages of the gateways.
 import { randomBytes } from 'node:crypto'
+import { sendAndWait } from '../../../client/actions/wait-for-receipt.ts'
 import * as family from '../../../client/family/index.ts'
 import * as stele from '../../../client/index.ts'
 import * as sdk from '../../../main/sdk/portal.ts'
@@ -109,6 +110,19 @@ export async function guardRecovery(t, { net, openDevice }): Promise<void> {
   await see(contact, 'You have stopped the request')
   await see(phone, 'This request was stopped')
   await checkScreen(t, phone, 'recovery-stopped')
+
+  const atCity = (call, args) =>
+    sendAndWait(net.institution(1).client, { contract: 'identity', call, args })
+  await atCity('suspend', { account: sister.ids[0] })
+  const unasked = await approve(adler.client, newKeys())
+  await contact.reload()
+  await contact.getByRole('button', { name: /^Unlock with/ }).click()
+  await see(contact, 'Your own account is locked')
+  await checkScreen(t, contact, 'recovery-locked-contact')
+  await press(contact, 'Stop this request')
+  await see(contact, 'You have stopped the request')
+  t.match(await family.getPetition(adler.client, unasked.id), { open: false })
+  await atCity('resume', { account: sister.ids[0], without: [] })
   await handOn(phone, contact)
 
   const actors = [{ kind: 'account', value: weber.id }]
