@@ -34,7 +34,7 @@ export interface SwitchProps {
 
 /** No notice tells that an appointment has reached its last day. */
 const RECHECK_MS = 60_000
-const CHART_PATHS = ['/home', '/records', '/activity']
+const CHART_PATHS = ['/home', '/records']
 
 const bornOn = (birthDate: string): string =>
   text.born(birthDate.length === 10 ? formatDate(Date.parse(`${birthDate}T12:00`)) : birthDate)
@@ -159,6 +159,11 @@ function Ended(props: {
   readonly onChange: () => void
 }): JSX.Element {
   const { own, ended, onChange } = props
+  const acting = own.actingAccounts.find(({ relation }) => relation === ended[0]!.relation)
+  // The hospital gives its reason for an account, which may have served another ward too.
+  const served = own.wallet.wards
+    .list()
+    .filter((each) => each.relation === acting?.relation && each.holder)
   const forgetting = useChange()
   const forget = (): Promise<boolean> =>
     forgetting.run(async () => {
@@ -172,7 +177,7 @@ function Ended(props: {
         {text.ended(ended[0]!.holder!.name, hospitalsOf(useNetwork(), ended))}
       </p>
       <WhyEnded
-        acting={own.actingAccounts.find(({ relation }) => relation === ended[0]!.relation)}
+        acting={served.length === 1 ? acting : undefined}
         name={ended[0]!.holder!.name}
         otherwise={text.endedWhy}
       />

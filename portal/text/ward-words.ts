@@ -96,7 +96,11 @@ export const wardWords = ({ name, level, isRestricted }: Ward) => ({
       `We could not check all of ${name}’s records at ${hospitals}. An allergy or a medicine may be missing, so tell the doctor about them yourself.`,
   },
   activity: {
-    lead: `Who has asked for ${name}’s records.`,
+    lead:
+      level === 'V'
+        ? `Who has asked for ${name}’s records.`
+        : `Who has asked for ${name}’s records. A visit that opened records hidden from you is left out.`,
+    sealedReason: 'Their reason is not open to you.',
     showOwn: 'Also show when I read them',
     nothing: isRestricted
       ? `You may not see who read ${name}’s records`
@@ -122,6 +126,7 @@ export const wardWords = ({ name, level, isRestricted }: Ward) => ({
       `${who} looked ${name} up${why}. No record was opened.`,
   },
   entry: {
+    sealedReason: 'Their reason is not open to you.',
     showTitlesHint: `This reads ${name}’s records, so it shows in the activity.`,
     causes: {
       own: 'patients can always read their own records',

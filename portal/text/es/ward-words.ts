@@ -84,7 +84,11 @@ export const wardWords: typeof en.wardWords = ({ name, level, isRestricted }) =>
       `No pudimos revisar todos los registros de ${name} en ${hospitals}. Puede faltar una alergia o un medicamento: dígaselo usted al médico.`,
   },
   activity: {
-    lead: `Quién ha pedido los registros de ${name}.`,
+    lead:
+      level === 'V'
+        ? `Quién ha pedido los registros de ${name}.`
+        : `Quién ha pedido los registros de ${name}. Se omiten las consultas que abrieron registros ocultos para usted.`,
+    sealedReason: 'Usted no puede ver su motivo.',
     showOwn: 'Mostrar también cuando los leí yo',
     nothing: isRestricted
       ? `No puede ver quién leyó los registros de ${name}`
@@ -109,6 +113,7 @@ export const wardWords: typeof en.wardWords = ({ name, level, isRestricted }) =>
     foundYou: (who, why) => `${who} buscó a ${name}${why}. No se abrió ningún registro.`,
   },
   entry: {
+    sealedReason: 'Usted no puede ver su motivo.',
     showTitlesHint: `Esto lee los registros de ${name}, y aparece en la actividad.`,
     causes: {
       own: 'cada paciente puede leer siempre sus propios registros',
