@@ -5,7 +5,7 @@ export const text = {
   threshold: 'How many must agree',
   outOf: (needed: number, all: number): string => `${needed} of ${all}`,
   delay: (minutes: number): string =>
-    `After they agree, you have ${minutes < 120 ? `${minutes} minutes` : `${Math.round(minutes / 60)} hours`} to stop them before they can read.`,
+    `If your contacts ask to read your records, you have ${minutes < 120 ? `${minutes} minutes` : `${Math.round(minutes / 60)} hours`} to stop them.`,
 
   differs: 'These choices are not the same at all your hospitals.',
   backIn: 'If you lose your phone and your code, who may let you back in?',

@@ -7,7 +7,7 @@ export const text: typeof en.text = {
   threshold: 'Cuántos deben estar de acuerdo',
   outOf: (needed, all) => `${needed} de ${all}`,
   delay: (minutes) =>
-    `Cuando estén de acuerdo, usted tiene ${minutes < 120 ? counted(minutes, 'minuto') : `${Math.round(minutes / 60)} horas`} para impedir que lean.`,
+    `Si sus contactos piden leer sus registros, usted tiene ${minutes < 120 ? counted(minutes, 'minuto') : `${Math.round(minutes / 60)} horas`} para impedirlo.`,
 
   differs: 'Estas opciones no son iguales en todos sus hospitales.',
   backIn: 'Si pierde su teléfono y su código, ¿quién puede devolverle el acceso?',
