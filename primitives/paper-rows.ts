@@ -2,7 +2,7 @@
 import { concatBytes, u32Bytes } from './bytes.ts'
 import { actor } from './calls/directives.ts'
 import { paperKind } from './calls/paper.ts'
-import { oneOf, optional, struct, u64, type Infer } from './codec.ts'
+import { boolean, oneOf, optional, struct, u64, type Infer } from './codec.ts'
 import { accountId, transactionId } from './ids.ts'
 
 export const paperStepRow = struct({
@@ -12,6 +12,8 @@ export const paperStepRow = struct({
   officer: accountId,
   /** Whom the choice is about, if that is one person, institution or group. */
   about: optional(actor),
+  /** Its directive is only about break-glass. */
+  isForEmergencies: boolean,
   transaction: transactionId,
   height: u64,
   timeMs: u64,

@@ -3,6 +3,7 @@ import { toHex } from '../../primitives/bytes.ts'
 import { decode, u32 } from '../../primitives/codec.ts'
 import { paperKeys, paperStepRow, type PaperStepRow } from '../../primitives/paper-rows.ts'
 import { PAPER_PROTOCOL } from '../../primitives/protocol.ts'
+import { getStateProof } from '../actions/get-state-proof.ts'
 import { attemptInto } from '../audit/attempt.ts'
 import { loadRequesters } from '../audit/requesters.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
@@ -15,18 +16,32 @@ export interface PaperStep extends Omit<PaperStepRow, 'timeMs'> {
   readonly aboutName: string | undefined
 }
 
+/** Takes one request, because an export asks it for every patient. */
+async function countSteps(
+  client: Client,
+  subject: Uint8Array,
+  options: SignedOptions,
+): Promise<number> {
+  try {
+    const { value } = await getStateProof(client, { key: paperKeys.stepCount(subject) }, options)
+    return value === undefined ? 0 : decode(u32, value)
+  } catch (error) {
+    // A node of an earlier release does not know who may read this table.
+    const { protocol = 1 } = await client.call('node_info', {}, options)
+    if (protocol >= PAPER_PROTOCOL) throw error
+    return 0
+  }
+}
+
 /** Oldest first. For the patient, her representative and her institution's privacy officers. */
 export async function listPaperSteps(
   client: Client,
   subject: Uint8Array,
   options: SignedOptions = {},
 ): Promise<PaperStep[]> {
-  const { protocol = 1 } = await client.call('node_info', {}, options)
-  if (protocol < PAPER_PROTOCOL) return []
-  const countKey = paperKeys.stepCount(subject)
-  const count = (await provenValues(client, [countKey], options))(countKey)
-  if (count === undefined) return []
-  const keys = Array.from({ length: decode(u32, count) }, (_, at) => paperKeys.step(subject, at))
+  const count = await countSteps(client, subject, options)
+  if (count === 0) return []
+  const keys = Array.from({ length: count }, (_, at) => paperKeys.step(subject, at))
   const valueOf = await provenValues(client, keys, options)
   // A node that is behind lacks the newest rows.
   const rows = keys
@@ -63,9 +78,16 @@ const CHOICE_WORDS = {
 }
 
 /** In English and in the third person, for exports and the command line. */
-export function paperSentence({ step, kind, officerName, aboutName }: PaperStep): string {
+export function paperSentence({
+  step,
+  kind,
+  officerName,
+  aboutName,
+  isForEmergencies,
+}: PaperStep): string {
+  const when = isForEmergencies ? ' in an emergency' : ''
   const whom = aboutName === undefined ? '' : ` (${aboutName})`
-  const choice = `the patient's signed choice ${CHOICE_WORDS[kind]}${whom}`
+  const choice = `the patient's signed choice ${CHOICE_WORDS[kind]}${when}${whom}`
   if (step === 'proposed')
     return `${officerName} recorded ${choice}, for a second officer to approve.`
   return `${officerName} ${step} ${choice}.`

@@ -36,7 +36,6 @@ export default function Activity(): JSX.Element {
         onChange={(isOn) => setWithOwn((lastChoice = isOn))}
       />
       <MergeHistory />
-      {!ward?.isRestricted && <PaperHistory />}
       {!ward && <LinkOpenings />}
       <FeedState feed={feed}>
         {days.map((day) => (
@@ -53,6 +52,7 @@ export default function Activity(): JSX.Element {
           {text.older}
         </Button>
       )}
+      {!ward?.isRestricted && <PaperHistory />}
     </Page>
   )
 }

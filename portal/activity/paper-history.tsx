@@ -28,7 +28,8 @@ export async function listPaperRows(accounts: Accounts): Promise<PaperRow[]> {
   for (const { client, subject, member } of accounts) {
     for (const each of await listPaperSteps(client, subject)) {
       const { step, kind, aboutName: whom, officerName, timeMs } = each
-      const choice = whom === undefined ? text.choices[kind] : `${text.choices[kind]} (${whom})`
+      const what = each.isForEmergencies ? text.inEmergency(text.choices[kind]) : text.choices[kind]
+      const choice = whom === undefined ? what : `${what} (${whom})`
       const id = toHex(each.transaction)
       rows.set(id, {
         id,

@@ -22,7 +22,8 @@ export const text = {
   status: 'Status',
   deceased: 'Has died',
   language: 'Language of printouts',
-  languageLead: 'To print in the patient’s language, switch first. You will sign in again.',
+  languageLead:
+    'To print the records or the trail in the patient’s language, switch first. You will sign in again.',
 }
 
 export const trail = {

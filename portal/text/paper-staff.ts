@@ -3,7 +3,7 @@ const sentence = (words: string): string => `${words.charAt(0).toUpperCase()}${w
 
 export const text = {
   title: 'Choices on paper',
-  lead: 'For a patient with no device. You print the choice, the patient signs it, and you record it.',
+  lead: 'For a patient with no device. You print the choice here, in English or Spanish, the patient signs it, and you record it.',
   reason: sentence,
   none: 'No sharing or refusal is recorded.',
   current: (isOpen: boolean): string =>

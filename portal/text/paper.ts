@@ -45,6 +45,7 @@ export const text = {
     closeCurrent: 'to keep sensitive medicines and a pregnancy closed in an emergency',
     openCurrent: 'to show all current medicines and a pregnancy in an emergency',
   } satisfies Record<PaperKind, string>,
+  inEmergency: (choice: string): string => `${choice} in an emergency`,
   steps: {
     recorded: (who: string, choice: string): string =>
       `${who} recorded your signed choice ${choice}.`,

@@ -32,10 +32,18 @@ function logStep(
   const terms = parts[0]!.terms ?? parts.flatMap((part) => findEnded(context, part))[0]?.terms
   const actors = terms?.rules[0]!.actors ?? []
   const about = actors.length === 1 ? actors[0]! : null
+  const isForEmergencies = String(terms?.rules[0]!.purposes) === 'BTG'
   const place = { transaction, height: block.height, timeMs: block.timeMs }
   for (const { patient } of parts) {
     const count = context.get(stepCounts, patient) ?? 0
-    context.put(steps, [patient, count], { step, kind, officer: caller.account, about, ...place })
+    context.put(steps, [patient, count], {
+      step,
+      kind,
+      officer: caller.account,
+      about,
+      isForEmergencies,
+      ...place,
+    })
     context.put(stepCounts, [patient], count + 1)
   }
 }

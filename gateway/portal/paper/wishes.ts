@@ -10,11 +10,12 @@ import {
   SHARING_TOPICS,
   type Grantee,
 } from '../../../client/portal/sharing/choices.ts'
-import { isStopped, liveDirectives } from '../../../contracts/consent/directives.ts'
+import { isStopped, liveDirectives, revokedTerms } from '../../../contracts/consent/directives.ts'
 import { isSharing } from '../../../contracts/consent/limits.ts'
 import { lendersTo } from '../../../contracts/identity/persons.ts'
 import type { FamilySources } from '../../../contracts/guardians/read.ts'
 import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
+import { hasWithdrawnRestricted } from '../../../primitives/calls/allergy-mark.ts'
 import type { DirectiveTerms } from '../../../primitives/calls/directives.ts'
 import type { PaperChoice } from '../../../primitives/calls/paper.ts'
 import type { TagDictionary } from '../../../privacy/tags.ts'
@@ -144,6 +145,22 @@ function kindOf({ to }: PaperWish): PaperKind {
   return ['share', 'allowCopy', 'R', 'V'].includes(to) ? 'consent' : 'refusal'
 }
 
+/** Throws if an earlier emergency choice would make the words of this one's form untrue. */
+function requireEffect(sources: FamilySources, patient: Uint8Array, { to }: PaperWish): void {
+  const made = liveDirectives(sources.reader, patient)
+    .filter((each) => !isStopped(each))
+    .map(({ terms }) => emergencyRuleOf(terms))
+  const sharesSensitive = made.includes('R') || made.includes('V')
+  if (sharesSensitive && ['noAllergies', 'closeCurrent', 'openCurrent'].includes(to))
+    throw badRequest(
+      'the patient shares sensitive records in an emergency, which decides this; stop that sharing first',
+    )
+  if (to === 'openCurrent' && hasWithdrawnRestricted(revokedTerms(sources, patient)))
+    throw badRequest(
+      'a stopped emergency sharing keeps these closed; first record "No sensitive records", and then remove that refusal',
+    )
+}
+
 /** A sharing replaces her earlier ones with that grantee. Throws `CLIENT_CONSENT_INVALID`. */
 export function compileWish(
   sources: FamilySources,
@@ -153,6 +170,7 @@ export function compileWish(
   if (wish.to === 'end') return compileEnd(sources, accounts, wish.consents)
   const parts = [...accounts].map(([account, tags]) => {
     const patient = fromHex(account)
+    requireEffect(sources, patient, wish)
     const terms = compileTerms(wish, tags, Number(sources.timeMs))
     const replaced = liveDirectives(sources.reader, patient).filter(
       (each) =>

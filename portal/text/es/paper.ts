@@ -46,6 +46,7 @@ export const text: typeof en.text = {
     closeCurrent: 'de mantener cerrados los medicamentos delicados y un embarazo en una emergencia',
     openCurrent: 'de mostrar todos los medicamentos actuales y un embarazo en una emergencia',
   },
+  inEmergency: (choice) => `${choice} en una emergencia`,
   steps: {
     recorded: (who, choice) => `${who} registró la decisión que usted firmó ${choice}.`,
     proposed: (who, choice) =>

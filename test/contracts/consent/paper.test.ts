@@ -255,5 +255,13 @@ t.test('the gateway drafts each wish for merged accounts, and describes it once'
     t.same([choose(wish).hasWaited, endFirst().hasWaited, listed()], [false, true, []])
   t.ok(choose({ to: 'V' }).hasWaited)
   t.has(choose({ to: 'R' }), { adds: [{ emergency: 'R' }], ends: [{ emergency: 'V' }] })
+  t.throws(() => choose({ to: 'noAllergies' }), /stop that sharing first/)
+  endFirst()
+  t.throws(() => choose({ to: 'openCurrent' }), /keeps these closed/)
+  choose({ to: 'noAllergies' })
+  const last = world.reader.get(stepCounts, pair[1].account) - 1
+  t.ok(world.reader.get(steps, pair[1].account, last).isForEmergencies)
+  endFirst()
+  t.ok(choose({ to: 'openCurrent' }).hasWaited)
   t.throws(() => choose({ to: 'refuse', topics: [] }), /would end her care/)
 })

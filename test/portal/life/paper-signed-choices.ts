@@ -113,6 +113,7 @@ export async function chooseOnPaper(t, { net, openDevice }) {
   await t.rejects(raoReads(), { code: 'CLIENT_ACCESS_DENIED' })
   await goTo(phone, '/activity')
   await see(phone, 'Kim Adler recorded your signed choice to refuse access (Dr Rao).')
+  await see(phone, 'to refuse access in an emergency.')
   await see(phone, /Kim Adler.*printed your emergency card/)
   await checkScreen(t, phone, 'paper-activity')
   await handOn(first, second, phone)
