@@ -24,7 +24,7 @@ export const DOMAINS = [
   'drug-text', 'drug-item', 'drug-lot', 'drug-order',
   'claim-id', 'claim-seed', 'claim-fingerprint', 'claim-document', 'claim-decision',
   'device-batch', 'device-salt', 'device-seed',
-  'local-purpose', 'staff-group', 'implicit-basis', 'consent-document', 'paper-copy',
+  'local-purpose', 'staff-group', 'implicit-basis', 'consent-document', 'paper-copy', 'account-person',
   'search-date', 'search-list', 'search-handle', 'search-segment', 'search-receipt', 'search-blinded', 'search-answer', 'search-query', 'search-cursor',
 ] as const
 export type Domain = (typeof DOMAINS)[number]

@@ -5,7 +5,7 @@ import type { Petition } from '../../primitives/calls/guardians.ts'
 import { custodianMember } from '../charts/read.ts'
 import { accounts } from '../identity/accounts.ts'
 import { isOfficerOf } from '../identity/officers.ts'
-import { accountsOfPerson } from '../identity/persons.ts'
+import { mayBeOnePerson } from '../identity/inviters.ts'
 import { refusalsOf } from './oversight.ts'
 import { familyOf, isGuardian, isSuspended } from './read.ts'
 import type { FamilySources } from './read.ts'
@@ -62,7 +62,7 @@ export function electorateOf(sources: FamilySources, asked: Asked): Electorate {
 
 /**
  * The approvals that count now. One that was given before its account lost a key may be a thief's.
- * Two accounts of one officer count once.
+ * Two accounts that one officer could hold count once.
  */
 export function standingApprovals(
   sources: FamilySources,
@@ -78,8 +78,6 @@ export function standingApprovals(
   const standing = approvals.filter((each) => electorate.mayApprove(each) && isOfPresentKeys(each))
   if (by !== 'officers') return standing
   return standing.filter((account, at) =>
-    accountsOfPerson(sources, account).every((own) =>
-      standing.slice(0, at).every((earlier) => !equalBytes(earlier, own)),
-    ),
+    standing.slice(0, at).every((earlier) => !mayBeOnePerson(sources, account, earlier)),
   )
 }

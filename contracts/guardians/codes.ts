@@ -1,4 +1,5 @@
 import { CONSENT_CODES } from '../consent/codes.ts'
+import { SECOND_PERSON_CODES } from '../identity/codes.ts'
 import { refuserOf } from '../runtime/contract.ts'
 
 export const GUARDIANS_CODES = {
@@ -45,6 +46,7 @@ export const GUARDIANS_V3_CODES = {
     'the account is merged with one that the patient has claimed; appoint for that account, where she can veto',
   VETO_SPENT:
     "a guardian who has vetoed the officers' requests for 30 days cannot veto those of the next 60 days; the patient or another guardian can",
+  ...SECOND_PERSON_CODES,
 } as const
 
 export const refuse = refuserOf({

@@ -17,6 +17,7 @@ import { PERSON_KINDS } from '../../primitives/calls/persons.ts'
 import { isOpenPetition } from '../../primitives/family-rows.ts'
 import { custodianMember } from '../charts/read.ts'
 import { accounts } from '../identity/accounts.ts'
+import { needsConfirmation } from '../identity/inviters.ts'
 import { groupOf, isClaimed } from '../identity/merges/groups.ts'
 import { isOfficerOf } from '../identity/officers.ts'
 import { accountsOfPerson } from '../identity/persons.ts'
@@ -170,6 +171,8 @@ export const approveNomination = call({
     const standing = standingApprovals(sourcesOf(context), id, found, electorate)
     if (standing.some((each) => isSamePerson(context, account, each))) return pass(undefined)
     if (standing.length >= found.needed) return refuse('PETITION_CLOSED')
+    const others = isImmediate(found) ? [found.aim.value.invitedBy] : standing
+    if (needsConfirmation(sourcesOf(context), account, others)) return refuse('PERSON_UNCONFIRMED')
     if (isImmediate(found) && isSuspended(context, found.aim.value.invitedBy))
       return refuse('APPROVER_GONE')
     const approvals = [...standing, account]

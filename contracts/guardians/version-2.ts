@@ -7,6 +7,7 @@ import { guardiansCalls, guardiansEvents, petitionState } from '../../primitives
 import type { Family, Petition, PetitionAim } from '../../primitives/calls/guardians.ts'
 import { keyIdToPublicKey } from '../../primitives/signature.ts'
 import { accounts } from '../identity/accounts.ts'
+import { needsConfirmation } from '../identity/inviters.ts'
 import { mergeNotices } from '../identity/merges/calls.ts'
 import { awaitAgreement, isClaimed } from '../identity/merges/groups.ts'
 import { call, defineContract, pass, sourcesOf } from '../runtime/contract.ts'
@@ -148,6 +149,8 @@ export const approve = call({
       standing.length < electorate.needed ||
       standing.some((each) => equalBytes(each, account))
     const isOpen = state === 'collecting' || (hasRoom && (state === 'waiting' || state === 'ready'))
+    if (isOpen && before.by === 'officers' && needsConfirmation(sources, account, standing))
+      return refuse('PERSON_UNCONFIRMED')
     return isOpen ? pass<Approval>({ before, electorate, standing }) : refuse('PETITION_CLOSED')
   },
   apply: (context, args, approval) => putApproved(context, args.petition, approval),

@@ -56,3 +56,14 @@ export const MERGE_CODES = {
   RELEASE_NOT_APPROVED:
     "only the account itself, or its institution with the governance key's approval, can release these refusals",
 } as const
+
+export const INVITER_CODES = {
+  CONFIRMER_INVALID:
+    "an officer of the account's institution must confirm it, and needs the governance key unless independent of the account and its inviter",
+} as const
+
+/** For the calls of other contracts that need two people. */
+export const SECOND_PERSON_CODES = {
+  PERSON_UNCONFIRMED:
+    'this needs two people, and an invited colleague counts as the inviter until confirmed; ask another officer to approve, or have the colleague confirmed under Approvals, by an independent officer or with the governance key',
+} as const

@@ -29,7 +29,7 @@ export const COIN_WRITES = {
  */
 export const PERMISSIONS = {
   identity: {
-    'identity.spared': 'write', 'charts.rows': 'read',
+    'identity.invitedKeys': 'write', 'identity.inviters': 'write', 'identity.spared': 'write', 'charts.rows': 'read',
     ...MERGE_READS, 'identity.merges': 'write', 'identity.mergeHistory': 'write', 'identity.restatements': 'write', 'charts.heads': 'read', 'charts.closedCharts': 'read', 'charts.successors': 'read',
     'guardians.families': 'write', 'guardians.keyChanges': 'write',
     'identity.keyHandovers': 'write',
@@ -42,7 +42,7 @@ export const PERMISSIONS = {
   consent: {
     'emergency.answers': 'write',
     ...MERGE_READS,
-    'identity.persons': 'read', 'identity.replacements': 'read', 'consent.keptLimits': 'write',
+    'identity.persons': 'read', 'identity.replacements': 'read', 'identity.inviters': 'read', 'consent.keptLimits': 'write',
     'consent.paperProposals': 'write', 'consent.paperQueues': 'write', 'consent.paperRecorders': 'write', 'consent.paperStepCounts': 'write', 'consent.paperSteps': 'write', 'guardians.installHeights': 'read',
     'identity.restatements': 'write', 'identity.attributes': 'read', 'identity.withdrawn': 'read', 'identity.groups': 'read', 'identity.spared': 'read', 'charts.heads': 'read', 'charts.rows': 'read', 'charts.closedCharts': 'read',
     'consent.carried': 'write', 'consent.origins': 'write', 'charts.successors': 'read',
@@ -96,7 +96,7 @@ export const PERMISSIONS = {
     ...POLICY_READS, 'charts.successors': 'read', 'emergency.emergencies': 'write', 'emergency.newest': 'write', 'emergency.unreviewed': 'write', 'emergency.bars': 'write',
   },
   guardians: {
-    'guardians.nominations': 'write', 'guardians.appointments': 'write', 'guardians.openCircles': 'write', 'guardians.guardianVetoes': 'write',
+    'guardians.nominations': 'write', 'guardians.appointments': 'write', 'guardians.openCircles': 'write', 'guardians.guardianVetoes': 'write', 'identity.inviters': 'read',
     'identity.withdrawn': 'read', 'emergency.answers': 'write', 'emergency.proxyAnswers': 'write',
     ...MERGE_READS, 'identity.merges': 'write', 'identity.mergeHistory': 'write',
     'consent.directives': 'read', 'consent.liveDirectives': 'read', 'guardians.keyChanges': 'write', 'guardians.approvalHeights': 'write', 'guardians.installHeights': 'write',

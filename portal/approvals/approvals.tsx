@@ -5,6 +5,7 @@ import { text } from '../text/approvals-staff.ts'
 import { Loaded } from '../ui/load.tsx'
 import { Page } from '../ui/page.tsx'
 import { Empty } from '../ui/states.tsx'
+import { Newcomers } from './newcomers.tsx'
 import { Requests } from './requests.tsx'
 
 export default function Approvals(): JSX.Element {
@@ -22,6 +23,7 @@ export default function Approvals(): JSX.Element {
         )}
       </Loaded>
       <Requests {...(onPaper.value?.length === 0 && { ifNone: none })} />
+      <Newcomers onConfirmed={onPaper.reload} />
     </Page>
   )
 }

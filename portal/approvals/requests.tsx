@@ -41,6 +41,7 @@ function stateSentence({ state, approvals, needed, by, readyMs }: ApprovalReques
 function explainRefusal(cause: unknown): never {
   if (causeOf(cause) === 'PETITIONER_INVALID') throw new UserError(text.mayNot, { cause })
   if (causeOf(cause) === 'OFFICERS_BARRED') throw new UserError(text.barred, { cause })
+  if (causeOf(cause) === 'PERSON_UNCONFIRMED') throw new UserError(text.unconfirmed, { cause })
   return explainWith(text.refused)(cause)
 }
 

@@ -17,7 +17,7 @@ import { keyOf } from './governance-key.ts'
 import { Found } from './staff-search.tsx'
 import { explainWith, useStaff } from './use-staff.ts'
 
-type Key = Awaited<ReturnType<typeof keyOf>> | undefined
+export type Key = Awaited<ReturnType<typeof keyOf>> | undefined
 
 const MATCHES_MAX = 8
 
@@ -208,7 +208,7 @@ function Link(props: Asking & { readonly person: StaffMember }): JSX.Element {
 }
 
 /** A change that does more with the governance key, which never leaves the browser. */
-function WithKey(
+export function WithKey(
   props: Asking & {
     readonly title: string
     readonly keyLabel?: string

@@ -35,6 +35,8 @@ export const text = {
   declineLead: 'The person will need a new invitation.',
   yesDecline: 'Yes, decline',
   refused: (reason: string): string => `That did not work: ${reason}.`,
+  unconfirmed:
+    'The code is right, but this needs two people, and an invited colleague counts as the inviter until confirmed. Ask another officer to approve, or see “New colleagues” under Approvals, which says who can confirm.',
   mayNot:
     'The code is right, but you may not approve this request. Another officer or the patient’s contacts must do so.',
   barred:
@@ -68,4 +70,21 @@ export const text = {
   thiefWins:
     'If a thief vetoes or has replaced the contacts, leave the account locked. Invite the patient to a new account under a new record number, and import their records again. They must state their consents and refusals again.',
   newAccount: 'Invite to a new account',
+}
+
+export const newcomers = {
+  title: 'New colleagues',
+  lead: 'Whoever makes an invitation could also use it. So where two people must agree, a colleague counts as the inviter until confirmed once.',
+  invited: (name: string, inviter: string): string => `${name}, invited by ${inviter}`,
+  own: (mark: string): string => `This is you: ${mark}.`,
+  check: (mark: string): string =>
+    `Ask them in person to open Approvals. Their screen must say “This is you” with ${mark}.`,
+  whoCan: (inviter: string): string =>
+    `An officer who does not count as ${inviter} can confirm this, or any officer with the hospital’s governance key.`,
+  confirm: (name: string): string => `Confirm ${name}`,
+  withKey: (name: string): string => `Confirm ${name} with the governance key`,
+  key: 'Governance key file',
+  keyHint: 'The key never leaves this browser.',
+  wrongKey: 'You can confirm this colleague only with your own hospital’s governance key.',
+  confirmed: 'Confirmed. They now count as a second person.',
 }

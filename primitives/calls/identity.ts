@@ -7,6 +7,7 @@ import { readBackCalls, readBackEvents } from './read-back.ts'
 import { personCalls, personEvents } from './persons.ts'
 import { appointmentEnded, keysChangedEvent } from './key-changes.ts'
 import { mergeCalls, mergeChanged } from './merges.ts'
+import { inviterCalls } from './inviters.ts'
 
 /** A key of an account: a signing key (algorithm byte ‖ key) or an X25519 key to which others seal. */
 export const accountKey = variant({ sign: keyId, seal: sealKey })
@@ -44,6 +45,7 @@ export const identityCalls = {
   enrollUnclaimed: struct({ sealKey }),
   claim: struct({ account: accountId, signKey: keyId, sealKey }),
   ...personCalls,
+  ...inviterCalls,
   ...mergeCalls,
   reportClientKey: struct({ account: accountId }),
 } as const

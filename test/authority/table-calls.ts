@@ -111,6 +111,8 @@ function* persons(world) {
       ),
     )
   yield ['identity.setSignIn', { account, matched: false }]
+  yield ['identity.noteInviter', { sealKey: other, inviter: account }]
+  yield ['identity.confirmPerson', { account, approval: null }, orElse('CONFIRMER_INVALID')]
   yield ['identity.link', { account, other, approval: null }]
   yield [
     'identity.link with approval',

@@ -94,6 +94,7 @@ async function* recovery(scene) {
   )
   yield call('recovery_receive', { names: ['No Body'], birthDate, keys, isLockedAtSender: false })
   yield call('approval_list')
+  yield call('approval_newcomers')
   yield call('approval_confirmCode', { id, code: fingerprintOf(publicKeysOf(own)) })
   yield call('recovery_keys', { patient })
   yield call('approval_decline', { id })

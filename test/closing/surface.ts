@@ -19,6 +19,7 @@ export const EXCUSED = {
     identity.approveReadBack, identity.withdrawReadBack, identity.endCarryOver, identity.link,
     identity.reportClientKey,
     identity.confirmLink, identity.unlink, identity.setSignIn, guardians.*, policy.*, credentials.*,
+    identity.noteInviter, identity.confirmPerson,
     search.claim, search.answer, charts.setAuditors, identity_*, directory_*, family_*, credential_*,
     client_*, invitePatient, inviteStaff, listInvitations, cancelInvitation, previewInvitation,
     approval_*, recovery_*,

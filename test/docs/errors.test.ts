@@ -46,6 +46,6 @@ t.test('a code that stands in two tables stands there knowingly', async (t) => {
   t.ok(tableFiles.size > 10)
 })
 /** Same meaning in both places: a shared rule of two contracts, or a finding of `verify` under the name the node uses. */
-const SHARED = ['NOT_PRESENTED', 'FEATURE_OFF', 'SEQ_TOO_LOW', 'SEQ_TOO_HIGH', 'COLLECTION_REFUSED', 'LEDGER_DAMAGED',
+const SHARED = ['NOT_PRESENTED', 'PERSON_UNCONFIRMED', 'FEATURE_OFF', 'SEQ_TOO_LOW', 'SEQ_TOO_HIGH', 'COLLECTION_REFUSED', 'LEDGER_DAMAGED',
   'COIN_ACCOUNT_INVALID', 'COIN_AMOUNT_INVALID', 'COIN_BALANCE_LOW', 'COIN_REFERENCE_USED', 'COIN_TIMEOUT_INVALID',
   'CALLER_NOT_MEMBER', 'ALREADY_VOTED', 'BALLOT_INVALID', 'UNTIL_INVALID', 'ACCOUNT_NOT_FOUND', 'ATTRIBUTE_VALUE_UNKNOWN', 'ATTRIBUTE_NOT_FOUND', 'UNTIL_PASSED']

@@ -24,6 +24,7 @@ import { disputes } from './moves/supply.ts'
 import { volumes } from './moves/volumes.ts'
 import { DAY, HOUR, MINUTE, Scene } from './scene.ts'
 import { onPaper } from './moves/paper.ts'
+import { inviting } from './moves/inviters.ts'
 
 const STEPS_PER_THEME = 60
 
@@ -106,6 +107,7 @@ export function planOf(seed) {
   if (seed % 11 === 0) themes.push(stopping)
   if (seed % 17 === 13 || seed % 17 === 7) themes.push(rounds)
   if (seed % 9 === 4) themes.push(appointing)
+  if (seed % 37 === 20) themes.push(inviting, onPaper, appointing)
   const isDivided = seed % 3 === 0
   if (isDivided) themes.push(volumes)
   const choices = (moves) =>

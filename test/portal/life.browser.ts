@@ -15,6 +15,7 @@ import { actForChildren } from './life/appoint-children.ts'
 import { guardAppointments } from './life/appoint-guards.ts'
 import { actForAnother } from './life/switch-acting-for-another.ts'
 import { inviteAgain } from './life/switch-inviting-again.ts'
+import { confirmColleagues } from './life/new-colleagues.ts'
 
 /** Each case takes `(t, scene)`, and makes the patients that it changes. */
 const CASES = {
@@ -30,6 +31,7 @@ const CASES = {
   'inviting a helper again keeps what she closed': inviteAgain,
   'a recovery at two hospitals': recoverAtTwoHospitals,
   'the guards of a recovery': guardRecovery,
+  'the guards of a recovery by new colleagues': confirmColleagues,
 }
 
 const only = new RegExp(process.env['STELE_LIFE_ONLY'] ?? '')

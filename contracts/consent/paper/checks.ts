@@ -9,6 +9,7 @@ import { encode } from '../../../primitives/codec.ts'
 import { readAnswer } from '../../emergency/answers.ts'
 import { familyOf, isSuspended, type FamilySources } from '../../guardians/read.ts'
 import { installHeights, keyChanges } from '../../guardians/tables.ts'
+import { needsConfirmation } from '../../identity/inviters.ts'
 import { isClosedToReaders } from '../../identity/merges/erasures.ts'
 import type { Reader } from '../../runtime/table.ts'
 import { isStopped, liveDirectives, liveLists, type ListedDirective } from '../directives.ts'
@@ -166,5 +167,6 @@ export function approverFault(
     namesOfficer(sources, [{ kind: 'account', value }], one)
   if (mayBe(officer, proposal.officer) || mayBe(proposal.officer, officer))
     return 'PAPER_SAME_OFFICER'
+  if (needsConfirmation(sources, officer, [proposal.officer])) return 'PERSON_UNCONFIRMED'
   return choiceFault(sources, officer, proposal.choice)
 }

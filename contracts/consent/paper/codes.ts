@@ -1,4 +1,6 @@
 /** The result codes of the calls for choices on paper. */
+import { SECOND_PERSON_CODES } from '../../identity/codes.ts'
+
 export const PAPER_CODES = {
   PAPER_NOT_OFFICER:
     'only a privacy officer or administrator of the institution that keeps the chart can do this',
@@ -14,4 +16,5 @@ export const PAPER_CODES = {
   PAPER_PROPOSAL_VOID:
     'the choice was decided, has expired, or was overtaken by a change; record it again if the patient still wants it',
   PAPER_QUEUE_FULL: '256 choices wait for a second officer; approve or decline some first',
+  ...SECOND_PERSON_CODES,
 } as const

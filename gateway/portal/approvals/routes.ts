@@ -12,6 +12,7 @@ import { hasRole, type Signer } from '../../core/signatures.ts'
 import { RECORDS_OFFICE, requireSteward } from '../../core/staff-methods.ts'
 import type { ApprovalKinds, StoredRequest } from './approval-kind.ts'
 import { Approvals, REQUESTS_AT_ONCE } from './approvals.ts'
+import { findNewcomers } from './newcomers.ts'
 
 /** Delays take days, and on a development network seconds. */
 const PAUSE_MS = { production: 60_000, development: 2_000 } as const
@@ -74,6 +75,11 @@ export function serveApprovals(
     await requireOfficerOrClerk(context, signer)
     addToLog(signer, { request: id })
     return describe(await approvals.confirmCode(id, code, toHex(signer.account)))
+  })
+
+  api.signed('approval_newcomers', Type.Object({}, CLOSED), async (_, signer) => {
+    await requireOfficerOrClerk(context, signer)
+    return { items: await findNewcomers(context, signer.account) }
   })
 
   api.signed('approval_decline', byId, async ({ id }, signer) => {

@@ -1,10 +1,13 @@
 /** The invitation with which a member of staff gets an account. */
 import { Type } from 'typebox'
 import { getLinkedAccounts } from '../../../client/actions/staff-links.ts'
+import { sendAndWait } from '../../../client/actions/wait-for-receipt.ts'
 import type { Invitee } from '../../../client/portal/invitations.ts'
+import { hasProtocol } from '../../../institution/charts/chart-room.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { ROLES, SPECIALTIES } from '../../../primitives/calls/attributes.ts'
 import type { Role, Specialty } from '../../../primitives/calls/attributes.ts'
+import { FAMILY_PROTOCOL } from '../../../primitives/protocol.ts'
 import { badRequest } from '../../core/refusal.ts'
 import { CLOSED, hex32, textField } from '../../core/schemas.ts'
 import { needsReplacement, shutLostAccount } from '../staff/lost-account.ts'
@@ -46,5 +49,14 @@ export const staffInvitation: InvitationKind<Extract<Invitee, { kind: 'staff' }>
     const accounts = await getLinkedAccounts(institution.client, fromHex(sameAs))
     return accounts.every(({ suspended }) => suspended)
   },
-  redeem: ({ institution }, { invitee, keys }) => enrolStaff(institution, invitee, keys),
+  async redeem({ institution }, { invitee, keys, author }) {
+    const { client } = institution
+    const isByPerson = author !== undefined && author.account !== toHex(client.signer().id)
+    // For every role, because the inviter can certify another one later.
+    if (isByPerson && (await hasProtocol(client, FAMILY_PROTOCOL))) {
+      const args = { sealKey: keys.sealKey, inviter: fromHex(author.account) }
+      await sendAndWait(client, { contract: 'identity', call: 'noteInviter', args })
+    }
+    return enrolStaff(institution, invitee, keys)
+  },
 }

@@ -4,6 +4,8 @@
  */
 import type { TakeoverTerms } from '../../../client/portal/representatives.ts'
 import { refusalsOf } from '../../../contracts/guardians/oversight.ts'
+import { SECOND_PERSON_CODES } from '../../../contracts/identity/codes.ts'
+import { needsConfirmation } from '../../../contracts/identity/inviters.ts'
 import { isOfficerOf } from '../../../contracts/identity/officers.ts'
 import { accountsOfPerson } from '../../../contracts/identity/persons.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
@@ -30,5 +32,8 @@ export const takeoverApproval: ApprovalKind = {
       throw badRequest(
         'another privacy officer or administrator must approve, and not the one who invited',
       )
+    const inviters = invitedBy === undefined ? [] : [fromHex(invitedBy)]
+    if (await readLedger(context, (sources) => needsConfirmation(sources, officer, inviters)))
+      throw badRequest(SECOND_PERSON_CODES.PERSON_UNCONFIRMED)
   },
 }

@@ -1,6 +1,6 @@
 // The levels of appointments, and who may decide on an appointment by staff.
 import { demand } from '../finding.ts'
-import { ofPerson } from './persons.ts'
+import { areTwoPeople, ofPerson } from './persons.ts'
 
 const lowest = (...levels) => ['N', 'R', 'V'].find((level) => levels.includes(level))
 
@@ -50,7 +50,7 @@ export function demandTwoPeople(facts, { subject, representative, invitedBy, app
     (id) => !ofPerson(facts, representative).includes(id),
   )
   const people = isUnclaimed ? [invitedBy, ...approvers] : approvers
-  const areTwo = people.some((a) => people.some((b) => !ofPerson(facts, a).includes(b)))
+  const areTwo = people.some((a) => people.some((b) => areTwoPeople(facts, a, b)))
   demand(areTwo, 'authority', () => 'one person appointed a representative')
 }
 

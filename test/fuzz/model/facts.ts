@@ -143,6 +143,7 @@ export class Facts {
   charts = new Map()
   families = new Map()
   appointments = new Map()
+  invitedKeys = new Map()
   petitions = new Map()
   emergencies = new Map()
   /** By member. */

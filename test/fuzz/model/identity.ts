@@ -59,7 +59,10 @@ export function ruled(facts, { call, by, member, args }, isOpenToOthers = false)
 
 export const IDENTITY_EFFECTS = {
   'identity.enroll': (facts, { id, member, args }) =>
-    facts.accounts.set(id, newAccount(args.kind, member, args.signKey)),
+    facts.accounts.set(id, {
+      ...newAccount(args.kind, member, args.signKey),
+      inviter: facts.invitedKeys.get(`${member} ${args.sealKey}`),
+    }),
   'identity.enrollUnclaimed': (facts, { id, member }) =>
     facts.accounts.set(id, newAccount('patient', member)),
   'identity.claim'(facts, sent) {

@@ -1,7 +1,7 @@
 // What officers record for a patient, after docs/reference/spec/consent.md.
 import { demand } from '../finding.ts'
 import { hashOf } from './hash.ts'
-import { ofPerson } from './persons.ts'
+import { areTwoPeople } from './persons.ts'
 
 const CLOSING = ['refusal', 'stop', 'closeCurrent']
 const isDeny = ({ effect }) => effect === 'deny'
@@ -43,7 +43,7 @@ export const PAPER_EFFECTS = {
     const first = facts.proposals.get(sent.args.choice)
     facts.proposals.delete(sent.args.choice)
     if (!sent.args.approves) return
-    const isSecond = first !== undefined && !ofPerson(facts, sent.by).includes(first.by)
+    const isSecond = first !== undefined && areTwoPeople(facts, sent.by, first.by)
     demand(isSecond, 'authority', () => 'a choice took effect without a second officer')
     enact(facts, sent, first.args, [first.by, sent.by])
   },

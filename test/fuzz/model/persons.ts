@@ -1,4 +1,5 @@
 // The model's links between the accounts of one member of staff (contracts/identity/README.md).
+import { demand } from '../finding.ts'
 import { ruled } from './identity.ts'
 
 const STAFF = ['clinician', 'researcher', 'auditor']
@@ -28,7 +29,25 @@ export function couldBe(facts, account, id) {
   )
 }
 
+function lineOf(facts, id) {
+  const { kind, inviter } = facts.accounts.get(id)
+  return inviter && STAFF.includes(kind) ? [id, ...lineOf(facts, inviter)] : [id]
+}
+
+/** An invited account counts as its inviter until it is confirmed. */
+export const areTwoPeople = (facts, one, other) =>
+  !lineOf(facts, one)
+    .flatMap((id) => ofPerson(facts, id))
+    .some((id) => lineOf(facts, other).includes(id))
+
 export const PERSON_EFFECTS = {
+  'identity.noteInviter': (facts, { member, args }) =>
+    facts.invitedKeys.set(`${member} ${args.sealKey}`, args.inviter),
+  'identity.confirmPerson'(facts, { by, args: { account, approval } }) {
+    const mayConfirm = approval !== null || areTwoPeople(facts, by, account)
+    demand(mayConfirm, 'authority', () => 'an officer confirmed an account that he could hold')
+    facts.accounts.get(account).inviter = undefined
+  },
   'identity.link'(facts, sent) {
     const pair = [sent.args.account, sent.args.other]
     const all = new Set(

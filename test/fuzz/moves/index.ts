@@ -20,6 +20,7 @@ import { disputes } from './supply.ts'
 import { volumes } from './volumes.ts'
 import { planning } from './plans.ts'
 import { onPaper } from './paper.ts'
+import { inviting } from './inviters.ts'
 
 /** Each theme with the share of the runs that have it. The dear ones are rarer. */
 export const THEMES = [
@@ -52,6 +53,7 @@ export const MOVES = Object.assign(
   carrying,
   compacting,
   disputes,
+  inviting,
   merging,
   onPaper,
   paying,

@@ -10,6 +10,7 @@ import * as sdk from '../../../main/sdk/portal.ts'
 import { ruleOf, termsOf } from '../../helpers/consent-world.ts'
 import { eventually } from '../../helpers/dev.ts'
 import { addressOf, joinedPatient } from './recovery-scene.ts'
+import { invitedOfficer } from './new-colleagues.ts'
 
 const aged = (years: number): string => `${new Date().getFullYear() - years}-01-01`
 const newKeys = () => stele.keysFromSeeds(randomBytes(32), randomBytes(32))
@@ -86,7 +87,7 @@ async function askForJoined(t, net, { city, adler, weber, invite, ask, approve }
   return carer
 }
 
-async function guardTakeover(t, { city, adler, weber, newest, confirm }, ward) {
+async function guardTakeover(t, net, { city, adler, weber, newest, confirm }, ward) {
   const { link } = await sdk.createInvitation(adler, city, { kind: 'patient', ...ward })
   const keys = newKeys()
   const secret = { token: sdk.parsePortalLink(link).token, birthDate: ward.birthDate }
@@ -94,6 +95,8 @@ async function guardTakeover(t, { city, adler, weber, newest, confirm }, ward) {
   await t.rejects(redeem(), { code: 'INVITATION_WAITING' })
   const id = await newest(ward.account)
   await t.rejects(confirm(adler, { id, keys }), /not the one who invited/)
+  const invited = await invitedOfficer(net, adler, 'Yara Sund')
+  await t.rejects(confirm(invited, { id, keys }), /counts as the inviter/)
   await t.rejects(redeem(), { code: 'INVITATION_WAITING' })
   await sdk.declineApprovalRequest(weber, city, id)
   await t.rejects(redeem(), { code: 'INVITATION_UNKNOWN' })
@@ -157,7 +160,7 @@ export async function guardAppointments(t, { net }): Promise<void> {
   ])
   t.match(await mother.status(), { isLowered: true })
   await eventually(ofTeenager.status, ({ state }) => state === 'grownUp')
-  await guardTakeover(t, office, { ...nina, birthDate: aged(12) })
+  await guardTakeover(t, net, office, { ...nina, birthDate: aged(12) })
   await eventually(carer.status, (own) => own?.state === 'completed')
   t.match(
     await list(carer.patient),
