@@ -203,5 +203,7 @@ export const text = {
 export function issuerName(system: string): string {
   const known = Object.entries(text.systems).find(([uri]) => uri === system)
   if (known !== undefined) return known[1]
-  return system.replace(/^(?:https?:\/\/|urn:(?:oid:)?)/, '').replaceAll(/[/:]+/g, ' ')
+  return system
+    .replace(/^(?:https?:\/\/|urn:(?:oid:|stele:hl7v2:\w+:)?)/, '')
+    .replaceAll(/[/:]+|%20/g, ' ')
 }

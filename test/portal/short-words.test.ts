@@ -3,6 +3,7 @@ import t from 'tap'
 import { summarize } from '../../client/summary/index.ts'
 import { findDifferences } from '../../portal/feed/differences.ts'
 import { shortenSummary } from '../../portal/home/short-summary.ts'
+import { issuerName } from '../../portal/text/clinician.ts'
 import { messageName } from '../../portal/text/feed.ts'
 
 const EMPTY = summarize([], { nowMs: 0 })
@@ -49,4 +50,9 @@ t.test('a message is named by its event, or else by its type', async (t) => {
     'Patient or visit update',
     'Message (ZZZ^Z01)',
   ])
+})
+
+t.test("a number's issuer is named without its address", async (t) => {
+  t.equal(issuerName('https://fhir.nhs.uk/Id/nhs-number'), 'NHS number')
+  t.equal(issuerName('urn:stele:hl7v2:authority:North%20Lab'), 'North Lab')
 })
