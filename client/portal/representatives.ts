@@ -77,7 +77,7 @@ export interface OwnAppointment extends Partial<Pick<ApprovalProgress, 'needed' 
   readonly changedMs?: number | undefined
 }
 
-/** For the patient, officers and clerks. It includes staff's requests and their ended appointments. */
+/** The patient, officers and clerks get all of them, and a contact only the open requests. */
 export async function listRepresentatives(
   client: Client,
   at: PortalAddress,

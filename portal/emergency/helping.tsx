@@ -23,6 +23,7 @@ import { currentVault } from '../account/vault.ts'
 import { loadHelped } from '../family/helped.ts'
 import { OfferCard } from '../family/offer-card.tsx'
 import { Represented } from '../family/represented.tsx'
+import { ContactVetoes } from '../representatives/contact-vetoes.tsx'
 
 const WAIT_MS = { margin: 1_000, max: 3_600_000 } as const
 
@@ -77,6 +78,7 @@ export default function Helping(): JSX.Element {
   return (
     <Page title={text.helping} lead={text.helpingLead}>
       <OwnAppointments />
+      <ContactVetoes />
       <ContactTakeovers />
       <ContactRequests />
       {offers.map((offer) => (

@@ -3,7 +3,7 @@ import type { JSX } from 'preact'
 import { toHex, type Client } from 'stele'
 import { completePetition, getFamily, listWards, startPetition } from 'stele/family'
 import type { PetitionView, WardView } from 'stele/family'
-import { useNetwork, useSession, type OwnAccount } from '../app/session.ts'
+import { useNetwork, usePortal, useSession, type OwnAccount } from '../app/session.ts'
 import { usePolling } from '../approvals/use-polling.ts'
 import { helperAccounts } from '../family/helped.ts'
 import { text } from '../text/representatives.ts'
@@ -67,6 +67,12 @@ function Takeover({
     .find(({ account }) => toHex(account) === toHex(subject))
   const name = saved?.holder?.name ?? saved?.label ?? text.someone
   const change = useChange()
+  const { session, signIn } = usePortal()
+  async function complete({ id }: PetitionView): Promise<void> {
+    await completePetition(client, id)
+    // A session that began before he was named has no switch between people.
+    await signIn(session!)
+  }
   const button = (label: string, send: () => Promise<unknown>): JSX.Element => (
     <Button
       kind="primary"
@@ -84,8 +90,7 @@ function Takeover({
         <p>{text.approvals(petition.approvals.length, petition.needed)}</p>
       )}
       {petition?.state === 'waiting' && <p>{text.comeBack(formatMoment(petition.readyMs!))}</p>}
-      {petition?.state === 'ready' &&
-        button(text.startActing, () => completePetition(client, petition.id))}
+      {petition?.state === 'ready' && button(text.startActing, () => complete(petition))}
       <ChangeStatus change={change} />
     </Card>
   )

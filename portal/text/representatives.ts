@@ -44,6 +44,10 @@ export const text = {
   comeBack: (when: string): string =>
     `Unless they say no, you can start here from: ${when}. You then have 30 days.`,
   startActing: 'Start acting for them',
+  asksFor: (name: string, patient: string): string => `${name} asks to act for ${patient}`,
+  personYouHelp: 'a person you help',
+  mayStop: (hospital: string): string =>
+    `If ${hospital} approves, they can read and share the records. As a contact, you can stop this. If it is right, do nothing.`,
   someone: 'Someone',
   asked: (name: string): string => `${name} asks to act for you`,
   appointedBy: (hospital: string): string => `Appointed by ${hospital}`,

@@ -226,7 +226,11 @@ async function* representatives(scene) {
   const patient = toHex(scene.callers.patient.id)
   const grounds = { relationship: 'legal', proof: 'Court order', level: 'N' }
   const carer = { name: 'Olga Marsh', birthDate: '1970-05-06' }
-  const ward = { name: 'Ana Silva', birthDate: '1984-06-02', account: patient }
+  const ward = {
+    name: 'Otis Marsh',
+    birthDate: '1934-06-02',
+    identifier: { system: 'urn:test:wards', value: random(8) },
+  }
   yield call('representative_invite', {
     kind: 'representative',
     ...carer,

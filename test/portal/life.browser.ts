@@ -16,6 +16,7 @@ import { guardAppointments } from './life/appoint-guards.ts'
 import { actForAnother } from './life/switch-acting-for-another.ts'
 import { inviteAgain } from './life/switch-inviting-again.ts'
 import { confirmColleagues } from './life/new-colleagues.ts'
+import { takeOverAsContact } from './life/appoint-contact.ts'
 
 /** Each case takes `(t, scene)`, and makes the patients that it changes. */
 const CASES = {
@@ -26,6 +27,7 @@ const CASES = {
   'a privacy officer reads the trail, and copies are printed': trailAndCopy,
   'an appointment for twins, until one takes over': actForChildren,
   'the guards of an appointment': guardAppointments,
+  'a contact vetoes a carer, and takes over': takeOverAsContact,
   'officers record choices on paper': chooseOnPaper,
   'a patient appoints her son, and names a neighbour': actForAnother,
   'inviting a helper again keeps what she closed': inviteAgain,

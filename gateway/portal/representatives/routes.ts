@@ -5,10 +5,10 @@ import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import type { PortalApi } from '../../core/api.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { findPatientAccount } from '../../core/own-patients.ts'
-import { badRequest, notFound } from '../../core/refusal.ts'
+import { badRequest, forbidden, notFound } from '../../core/refusal.ts'
 import { addToLog } from '../../core/request-log.ts'
 import { CLOSED, hex32, nothing } from '../../core/schemas.ts'
-import { requireSteward } from '../../core/staff-methods.ts'
+import { isPrivacyOfficer, RECORDS_OFFICE, requireSteward } from '../../core/staff-methods.ts'
 import { once } from '../../rollback/once.ts'
 import { Approvals } from '../approvals/approvals.ts'
 import { requireOfficerOrClerk } from '../approvals/routes.ts'
@@ -22,11 +22,13 @@ import {
   requirePerson,
   requireUnrefused,
 } from './grounds.ts'
-import { explainCall } from './ledger.ts'
+import { explainCall, readLedger } from './ledger.ts'
 import { findRefusedPeople } from './refused-people.ts'
 import { resumeRequests } from './requests.ts'
 import { describeOwn, listForPatient } from './views.ts'
 import { attestIncapacity } from '../../../client/actions/guardians.ts'
+import { familyOf, isGuardian } from '../../../contracts/guardians/read.ts'
+import { hasRole } from '../../core/signatures.ts'
 
 const PAUSE_MS = 10_000
 
@@ -53,9 +55,22 @@ export function serveRepresentatives(api: PortalApi, context: GatewayContext): v
   }
 
   api.signed('representative_list', aboutPatient, async ({ patient }, signer) => {
-    if (toHex(signer.account) !== patient) await requireOfficerOrClerk(context, signer)
+    const seesAll =
+      toHex(signer.account) === patient ||
+      hasRole(signer, RECORDS_OFFICE) ||
+      (await isPrivacyOfficer(context, signer))
+    const isContact = (): Promise<boolean> =>
+      readLedger(context, ({ reader }) =>
+        isGuardian(familyOf(reader, fromHex(patient)), signer.account),
+      )
+    if (!seesAll && !(await isContact()))
+      throw forbidden('only the patient, her contacts, an officer or a clerk may do that')
     await requireOwnPatient(patient)
-    return { items: await listForPatient(context, patient) }
+    const items = await listForPatient(context, patient)
+    if (seesAll) return { items }
+    // A contact learns only whom he can veto.
+    const asked = items.filter(({ state }) => state === 'asked')
+    return { items: asked.map((each) => ({ ...each, grounds: undefined })) }
   })
 
   api.signed('representative_refused', aboutPatient, async ({ patient }, signer) => {

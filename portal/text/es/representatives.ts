@@ -44,6 +44,10 @@ export const text: typeof en.text = {
   comeBack: (when) =>
     `Si no se opone, podrá empezar aquí a partir de: ${when}. Tendrá 30 días para hacerlo.`,
   startActing: 'Empezar a actuar en su nombre',
+  asksFor: (name, patient) => `${name} pide actuar en nombre de ${patient}`,
+  personYouHelp: 'una persona a quien usted ayuda',
+  mayStop: (hospital) =>
+    `Si ${hospital} lo aprueba, podrá leer y compartir los registros. Como contacto, usted puede detenerlo. Si es correcto, no haga nada.`,
   someone: 'Alguien',
   asked: (name) => `${name} pide actuar en nombre de usted`,
   appointedBy: (hospital) => `Personas nombradas por ${hospital}`,

@@ -4,9 +4,9 @@ import { checkScreen, DESKTOP, goTo, handOn, PHONE, see, signInAs } from '../../
 import { addPasskeyDevice, identify, joinWithPasskey, press } from '../../helpers/portal-join.ts'
 import * as steps from './appoint-steps.ts'
 import { openAtDesk } from './desk-steps.ts'
-import { addressOf, joinedPatient } from './recovery-scene.ts'
+import { addressOf } from './recovery-scene.ts'
 import { cardTitled } from './recovery-steps.ts'
-import { approvePetition, nameGuardians } from '../../../client/family/index.ts'
+import { approvePetition } from '../../../client/family/index.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
 
 const BORN = `${new Date().getFullYear() - 5}-03-04`
@@ -118,7 +118,7 @@ export async function actForChildren(t, { net, openDevice }): Promise<void> {
   await press(office, 'Yes, end it')
   await see(mother, `You no longer act for ${UMA.name}`)
   await see(carer, 'Esta solicitud se detuvo')
-  await takeOverAsContact(t, net, officer, mother)
+
   await handOn(office, officer, mother, child)
 }
 
@@ -149,30 +149,4 @@ async function addLakeside(net, mother): Promise<void> {
   const [{ id }] = await sdk.listApprovalRequests(moreau.client, at, { patient })
   const { petition } = await sdk.confirmShortCode(moreau.client, at, { id, code })
   await approvePetition(moreau.client, { petition: fromHex(petition) })
-}
-
-/** The mother's own father has barred the officers, so only she can come to act for him. */
-async function takeOverAsContact(t, net, officer, mother): Promise<void> {
-  const name = 'Hugo Keller'
-  const father = await joinedPatient(net, { name, birthDate: '1950-01-02' }, [1])
-  const [{ account }] = await sdk.findOwnPatients(
-    net.institution(1).client,
-    addressOf(net, 1),
-    MOTHER.name,
-  )
-  await nameGuardians(father.clients[0], {
-    guardians: [fromHex(account)],
-    recoveryDelayMs: 1_000,
-    barsOfficers: true,
-  })
-  await openAtDesk(officer, name)
-  await press(officer, 'Attest death or incapacity')
-  await press(officer, 'Yes, attest it')
-  await see(officer, 'The hospital has attested it')
-  await goTo(mother, '/helping')
-  await press(mother, 'Ask to act for them')
-  await checkScreen(t, mother, 'contact-takes-over')
-  await press(mother, 'Start acting for them')
-  await press(mother, 'Switch person')
-  await see(mother.getByRole('dialog'), name)
 }
