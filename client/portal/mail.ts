@@ -1,4 +1,5 @@
 /** Keeps one e-mail address in force for all of a person's accounts. */
+import { errorCode } from '../../primitives/error.ts'
 import type { Client } from '../create-client.ts'
 import { callPortal, callPortalSigned, type PortalAddress } from '../gateway/call.ts'
 import type { MailPreferences, MailStatus, MailVoucher, OutboxMessage } from './mail-terms.ts'
@@ -44,7 +45,7 @@ const withOutcome = (place: MailPlace, asking: Promise<MailStatus>): Promise<Mai
   )
 
 /**
- * Reads each account's choice, and copies the last one to the accounts that lack it. An address that
+ * Reads each account's choice, and copies the last one to the accounts that lack it. A choice that
  * needs a review is not copied. A hospital that fails stops no other.
  */
 export async function syncMailAddress(
@@ -96,10 +97,15 @@ export const keepMailAddress = (account: MailAccount, address: string): Promise<
 export const removeMailAddress = (account: MailAccount): Promise<MailStatus> =>
   call(account, 'mail_remove')
 
-/** Reports a device that got the wallet without a gateway, as from a file. */
-export async function reportNewDevice(account: MailAccount): Promise<void> {
-  await call(account, 'mail_newDevice')
-}
+/**
+ * Reports a device that got the wallet without a gateway, as from a file. Returns false if the
+ * report must be repeated later. A gateway of an earlier release sends no e-mail, and needs none.
+ */
+export const reportNewDevice = (account: MailAccount): Promise<boolean> =>
+  call(account, 'mail_newDevice').then(
+    () => true,
+    (error: unknown) => errorCode(error) === 'GATEWAY_NOT_FOUND',
+  )
 
 /** Only a gateway with sample people has an outbox. */
 export async function listOutbox(at: PortalAddress): Promise<readonly OutboxMessage[]> {

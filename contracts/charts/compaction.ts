@@ -16,6 +16,7 @@ import { ascendBelow, isIdInChart, PACK_LIMITS } from '../../primitives/calls/pa
 import type { Infer } from '../../primitives/codec.ts'
 import { overseesAll } from '../guardians/oversight.ts'
 import { accounts } from '../identity/accounts.ts'
+import { isRefusedOfficer } from '../identity/visibility.ts'
 import { takesPart } from '../membership/members.ts'
 import { receiptFault, receiptProofs } from '../records/receipts.ts'
 import type { Stored } from '../records/receipts.ts'
@@ -197,6 +198,7 @@ export const originsRight: ProofRight = {
     const subject = reader.get(compactions, pack)?.subject
     if (subject === undefined) return false
     if (equalBytes(account, subject) || overseesAll(reader, subject, account, nowMs)) return true
+    if (isRefusedOfficer(reader, subject, { account, kind }, nowMs)) return false
     const keeper = custodianMember(reader, reader.get(accounts, subject)!.member)
     const isStaff = kind === 'auditor' || kind === 'service'
     return isStaff && member === keeper && takesPart(reader, member)

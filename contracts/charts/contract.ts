@@ -53,9 +53,9 @@ export const charts = defineContract({
   proofRights: [
     {
       table: erasures,
-      allows(reader, id, caller) {
+      allows(reader, id, caller, nowMs) {
         const subject = reader.get(erasures, id)?.subject
-        return subject !== undefined && maySeeSubject(reader, subject, caller)
+        return subject !== undefined && maySeeSubject(reader, subject, caller, nowMs)
       },
     },
     // A requester must know whom to seal its details to.

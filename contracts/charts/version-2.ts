@@ -102,9 +102,9 @@ export const chartsV2 = defineContract({
     originsRight,
     {
       table: announced,
-      allows(reader, id, caller) {
+      allows(reader, id, caller, nowMs) {
         const subject = reader.get(announced, id)?.subject
-        return subject !== undefined && maySeeSubject(reader, subject, caller)
+        return subject !== undefined && maySeeSubject(reader, subject, caller, nowMs)
       },
     },
   ],

@@ -17,12 +17,12 @@ export function indexRows({ name, data, transactionId }: IndexedEvent): IndexRow
 export const proofRights: readonly ProofRight[] = [
   {
     table: consents,
-    allows(reader, id, caller) {
+    allows(reader, id, caller, nowMs) {
       const consent = reader.get(consents, id)
       if (consent === undefined) return false
       const { grantee } = consent.terms
       const isGrantee = grantee.kind === 'account' && equalBytes(grantee.value, caller.account)
-      return isGrantee || maySeeSubject(reader, consent.patient, caller)
+      return isGrantee || maySeeSubject(reader, consent.patient, caller, nowMs)
     },
     // A suspended patient may still revoke, and needs the consents for that.
     whileSuspended: () => true,

@@ -253,7 +253,10 @@ function maySeeConsents(
   caller: Caller,
   nowMs: bigint,
 ): boolean {
-  return maySeeSubject(reader, patient, caller) || oversees(reader, patient, caller.account, nowMs)
+  return (
+    maySeeSubject(reader, patient, caller, nowMs) ||
+    oversees(reader, patient, caller.account, nowMs)
+  )
 }
 
 const ofDirective: ProofRight['allows'] = (reader, id, caller, nowMs) => {

@@ -40,7 +40,7 @@ export function isConcerned(
   const account = reader.get(accounts, subject)
   if (account === undefined) return false
   return (
-    maySeeSubject(reader, subject, caller) ||
+    maySeeSubject(reader, subject, caller, nowMs) ||
     (isGuardian(familyOf(reader, subject), caller.account) &&
       !isSuspended(reader, caller.account)) ||
     mayRepresent(reader, subject, caller.account, nowMs) ||

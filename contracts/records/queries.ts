@@ -14,9 +14,9 @@ export function indexRows({ name, data }: IndexedEvent): IndexRow[] {
   return [{ index: 'recordVersion', owner: record, value: u32Bytes(version) }]
 }
 
-function maySeeRecord(reader: Reader, id: Uint8Array, caller: Caller): boolean {
+function maySeeRecord(reader: Reader, id: Uint8Array, caller: Caller, nowMs: bigint): boolean {
   const record = reader.get(records, id)
-  return record !== undefined && maySeeSubject(reader, record.subject, caller)
+  return record !== undefined && maySeeSubject(reader, record.subject, caller, nowMs)
 }
 
 /** A record is proven to its subject and the subject's institution. */

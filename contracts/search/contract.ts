@@ -56,7 +56,7 @@ export const search = defineContract({
         const subject = reader.get(claims, id)?.subject
         if (subject === undefined) return false
         return (
-          maySeeSubject(reader, subject, caller) ||
+          maySeeSubject(reader, subject, caller, nowMs) ||
           mayRepresent(reader, subject, caller.account, nowMs)
         )
       },

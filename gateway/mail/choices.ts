@@ -31,7 +31,7 @@ export class MailChoices {
     return {
       delivery: deliveryMode(this.#context),
       ...(stored && { choice: { address, chosenMs: stored.chosenMs } }),
-      needsReview: address !== null && stored?.key !== owner.key,
+      needsReview: stored !== undefined && stored.key !== owner.key,
       isRefused: address !== null && this.#context.service(MailQueue).isRefused(address),
       ...(pending && { pending: pending.mailbox.address }),
     }
@@ -48,15 +48,13 @@ export class MailChoices {
 
   confirm(owner: Owner, code: string): Promise<void> {
     const { account, key } = owner
-    return this.#context
-      .service(MailCodes)
-      .redeem(owner, code, (mailbox) =>
-        this.#addresses.change(account, (before) => ({
-          mailbox,
-          key,
-          chosenMs: nextChoiceMs(before),
-        })),
-      )
+    return this.#context.service(MailCodes).redeem(owner, code, (mailbox) =>
+      this.#addresses.change(account, (before) => ({
+        mailbox,
+        key,
+        chosenMs: nextChoiceMs(before),
+      })),
+    )
   }
 
   keep({ account, key }: Owner, address: string): Promise<void> {

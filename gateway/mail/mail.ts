@@ -15,7 +15,7 @@ import { sendBySmtp } from './smtp.ts'
 import { composeMessage } from './words.ts'
 
 const HOUR_MS = 3_600_000
-/** For one account and kind. Further events share one message at the end of the hour. */
+/** For one account, kind and subject. Further events share one message at the end of the hour. */
 const LETTERS_PER_HOUR = 20
 const MEMBER_WAIT_MS = 20_000
 
@@ -71,10 +71,13 @@ export class Mail {
     const item = { work: { to: 'server', letter }, accounts: [account, event.subject] } as const
     const name = `${kind} ${letter.address} ${event.id}`
     if (this.#queue.has(name)) return
-    if (this.#countLetter(`${account} ${kind}`) <= LETTERS_PER_HOUR)
+    if (this.#countLetter(`${account} ${kind} ${event.subject}`) <= LETTERS_PER_HOUR)
       return this.#queue.add(name, item)
     const fromMs = this.#hour.endMs
-    await this.#queue.add(`${kind} ${letter.address} ${fromMs}`, { ...item, fromMs })
+    await this.#queue.add(`${kind} ${letter.address} ${event.subject} ${fromMs}`, {
+      ...item,
+      fromMs,
+    })
   }
 
   /** Does one item of the queue. */

@@ -113,12 +113,7 @@ export function serveMail(api: PortalApi, context: GatewayContext): void {
   })
   api.signed('mail_vouch', nothing, (_, signer) => choices.vouch(requireOwner(signer)))
   api.signed('mail_newDevice', nothing, async (_, signer) => {
-    const event = {
-      subject: requireOwner(signer).account,
-      kind: 'newDevice',
-      id: randomUUID(),
-    } as const
-    await mail.distribute(event, context.institution.member)
+    await mail.tell({ subject: requireOwner(signer).account, kind: 'newDevice', id: randomUUID() })
     return {}
   })
   api.signed('mail_tell', PARAMS.tell, async (event, { kind, member }) => {

@@ -1,5 +1,5 @@
 /** The text of every message. Only the portal's address and a confirmation code are filled in. */
-import type { MailLanguage } from '../../client/portal/mail-terms.ts'
+import { MAIL_LANGUAGES, type MailLanguage } from '../../client/portal/mail-terms.ts'
 
 type Wording = readonly [subject: string, body: string]
 
@@ -233,12 +233,18 @@ const WORDS: Record<MailLanguage, Record<MessageKind, Wording>> = {
   es: ES,
 }
 
+/** A thief can set the language before he causes an address's last message. */
+const IN_ALL_LANGUAGES: readonly MessageKind[] = ['addressChanged', 'addressRemoved']
+
 export function composeMessage(
   { kind, code }: { readonly kind: MessageKind; readonly code?: string },
   language: MailLanguage,
   portalUrl: string,
 ): { readonly subject: string; readonly text: string } {
-  const [subject, body] = WORDS[language][kind]
-  const paragraphs = [`${subject}.`, body, code, portalUrl].filter((each) => each !== undefined)
+  const languages = new Set([language, ...(IN_ALL_LANGUAGES.includes(kind) ? MAIL_LANGUAGES : [])])
+  const wordings = [...languages].map((each) => WORDS[each][kind])
+  const subject = wordings.map(([title]) => title).join(' / ')
+  const sentences = wordings.flatMap(([title, body]) => [`${title}.`, body])
+  const paragraphs = [...sentences, code, portalUrl].filter((each) => each !== undefined)
   return { subject, text: `${paragraphs.join('\n\n')}\n` }
 }

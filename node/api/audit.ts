@@ -17,7 +17,7 @@ import type { Caller, PageQuery, ProvenPageOf } from '../../rpc/ports.ts'
 import type { AuditedPatients, AuditEntry, Decision, Permit, Permits } from '../../rpc/shapes/access.ts'
 import type { Explained } from '../../rpc/shapes/explanation.ts'
 import type { VaultService } from '../records/vault-service.ts'
-import { actingKind } from './acting-kind.ts'
+import { actingKind, isRefusedCaller } from './acting-kind.ts'
 import { auditedPatients } from './audited-patients.ts'
 import { isCustodian } from './caller-rights.ts'
 import { capacityOf, explain, maySeeTrail } from './explanations.ts'
@@ -75,7 +75,7 @@ export class NodeAudit implements AuditReader {
   async isShown({ value, height }: PageRow, caller: Caller): Promise<boolean> {
     const { world } = this.#node.parts
     const decision = decode(decisionEvent, value)
-    const level = trailLevel(readerOf(world.view()), decision.subject, caller)
+    const level = trailLevel(readerOf(world.view()), decision.subject, caller, this.#node.parts.clock.nowMs())
     if (level === 'V') return true
     await this.#turns.next()
     const opened = await rowAt(this.#vault.trail.rows, 'openedByRequest', decision.request, height)
@@ -84,7 +84,7 @@ export class NodeAudit implements AuditReader {
 
   /** Fills the page past hidden rows, so that neither its length nor its cursor tells of them. */
   async #shownPage(caller: Caller, query: Omit<RowQuery, 'space'> & { readonly limit: number }): Promise<Page> {
-    if (trailLevel(readerOf(this.#node.parts.world.view()), query.owner, caller) === 'V') return this.page(query)
+    if (trailLevel(readerOf(this.#node.parts.world.view()), query.owner, caller, this.#node.parts.clock.nowMs()) === 'V') return this.page(query)
     const rows: PageRow[] = []
     let { after } = query
     do {
@@ -99,8 +99,11 @@ export class NodeAudit implements AuditReader {
     return explain(this.#node.parts, this.#vault.trail.rows, request, caller)
   }
 
-  patients(query: { readonly sinceMs: number; readonly below: number | undefined }, caller: Caller): Promise<AuditedPatients> {
-    return auditedPatients(this.#node.parts.world, this.#vault.trail.rows, query, caller)
+  async patients(query: { readonly sinceMs: number; readonly below: number | undefined }, caller: Caller): Promise<AuditedPatients> {
+    const { world, clock } = this.#node.parts
+    const { items, next } = await auditedPatients(world, this.#vault.trail.rows, query, caller)
+    const reader = readerOf(world.view())
+    return { items: items.filter((each) => !isRefusedCaller(reader, fromHex(each), caller, clock.nowMs())), next }
   }
 
   async permits({ after, limit, waitMs }: { readonly after: { readonly height: number; readonly position: number }; readonly limit: number; readonly waitMs: number }, caller: Caller, signal: AbortSignal): Promise<Permits> {

@@ -42,6 +42,7 @@ import { custodiansOf, listEnd } from '../charts/erasure-state.ts'
 import { finalPermit, releaseRefused, requireInForce } from '../charts/permits.ts'
 import type { EntryPermit, PermitParts } from '../charts/permits.ts'
 import { dealingOf } from '../charts/share-holder.ts'
+import { isRefusedCaller } from './acting-kind.ts'
 import { commitGroup, keepBoxes, stageGroup, stageRound } from './chart-group.ts'
 import { ChartReader } from './chart-reader.ts'
 import { chartState, listRows } from './chart-rows.ts'
@@ -80,14 +81,20 @@ export const requireHandoff = (parts: TipParts): void =>
   requireProtocol(parts, HANDOFF_PROTOCOL, 'the handoff of key shares')
 
 /** Whether the caller is the subject, or acts for the institution that keeps the subject's chart. */
-export function maySeeChart(reader: Reader, subject: Uint8Array, caller: Caller): boolean {
+export function maySeeChart(
+  reader: Reader,
+  subject: Uint8Array,
+  caller: Caller,
+  nowMs: number,
+): boolean {
   if (caller.account === toHex(subject)) return true
   const enroller = readAccount(reader, subject)?.member
   return (
     enroller !== undefined &&
     ['institution', 'auditor', 'service'].includes(caller.kind) &&
     custodianMember(reader, enroller) === caller.member &&
-    takesPart(reader, caller.member)
+    takesPart(reader, caller.member) &&
+    !isRefusedCaller(reader, subject, caller, nowMs)
   )
 }
 
@@ -290,7 +297,9 @@ export class NodeChart implements ChartPort {
     const id = fromHex(erasure)
     const row = reader.get(erasures, id)
     if (row === undefined) throw notFound()
-    if (caller.kind !== 'institution' && !maySeeChart(reader, row.subject, caller)) throw notFound()
+    const nowMs = this.#node.parts.clock.nowMs()
+    if (caller.kind !== 'institution' && !maySeeChart(reader, row.subject, caller, nowMs))
+      throw notFound()
     const custodians = custodiansOf(reader, row)
     const voters = this.#node.parts.rules.members.voters.map(({ node }) => node)
     const asked = voters.filter((node) => !row.nodes.includes(node))
@@ -309,7 +318,8 @@ export class NodeChart implements ChartPort {
     const reader = this.#reader
     const nowMs = this.#node.parts.clock.nowMs()
     return (
-      maySeeChart(reader, subject, caller) || overseesWholeChart(reader, subject, caller, nowMs)
+      maySeeChart(reader, subject, caller, nowMs) ||
+      overseesWholeChart(reader, subject, caller, nowMs)
     )
   }
 

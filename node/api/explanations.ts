@@ -30,7 +30,7 @@ interface Decided extends Pick<Explanation, 'subject' | 'requester' | 'decision'
 export function maySeeTrail({ clock, world }: Parts, subject: Uint8Array, caller: Caller): boolean {
   if (caller.account === toHex(subject)) return true
   const reader = readerOf(world.view())
-  if (caller.kind === 'auditor' && maySeeChart(reader, subject, caller)) return true
+  if (caller.kind === 'auditor' && maySeeChart(reader, subject, caller, clock.nowMs())) return true
   const now = BigInt(clock.nowMs())
   return oversees(reader, subject, fromHex(caller.account), now)
 }
@@ -75,7 +75,7 @@ export async function explain(
     found !== undefined &&
     maySeeTrail(parts, found.subject, caller) &&
     // An explanation counts the records that stayed closed.
-    trailLevel(readerOf(parts.world.view()), found.subject, caller) === 'V' &&
+    trailLevel(readerOf(parts.world.view()), found.subject, caller, parts.clock.nowMs()) === 'V' &&
     (caller.account !== toHex(found.requester) || caller.account === toHex(found.subject))
   if (!isAllowed) {
     const message = 'there is no such request, or the caller may not ask why it was decided'

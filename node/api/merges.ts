@@ -37,7 +37,8 @@ export function nodeMerges(node: NodeView<'clock' | 'world'>): MergePort {
   function isKeeper(subject: Uint8Array, caller: Caller): boolean {
     const { reader, timeMs } = presentSources(node.parts)
     return (
-      maySeeChart(reader, subject, caller) || overseesChart(reader, subject, caller, Number(timeMs))
+      maySeeChart(reader, subject, caller, Number(timeMs)) ||
+      overseesChart(reader, subject, caller, Number(timeMs))
     )
   }
   return {

@@ -23,6 +23,7 @@ import type { Consent, Directive } from '../../rpc/shapes/consent.ts'
 import type { Account, Members } from '../../rpc/shapes/identity.ts'
 import type { ReadBackAccounts } from '../../rpc/shapes/read-back.ts'
 import type { RecordVersion } from '../../rpc/shapes/record.ts'
+import { isRefusedCaller } from './acting-kind.ts'
 import { maySeeChart, overseesChart, overseesWholeChart, requireCharts } from './chart.ts'
 import { RecordLists } from '../charts/record-lists.ts'
 import { ChartRecords, subjectOfPacked } from './chart-records.ts'
@@ -151,7 +152,7 @@ export class NodeReaders implements IdentityReader, RecordReader {
       const own = all.filter(({ author }) => toHex(author) === caller.account)
       return this.#page(page, own.length, (from, limit) => Promise.resolve(own.slice(from, from + limit).map(shown)))
     }
-    if (!maySeeChart(reader, id, caller)) this.#mustSee(patient, caller)
+    if (!maySeeChart(reader, id, caller, this.#node.parts.clock.nowMs())) this.#mustSee(patient, caller)
     requireCharts(this.#node.parts)
     const refusals = caller.kind === 'institution' ? inheritedOnCollection(presentSources(this.#node.parts), id) : []
     const inherited = refusals.map((each) => ({ patient: toHex(each.patient), terms: directiveJson(each).terms }))
@@ -180,8 +181,7 @@ export class NodeReaders implements IdentityReader, RecordReader {
 
   /** As `#mustSee`, and also the institution that has taken over the subject's chart. */
   #maySeeRecords(subject: Uint8Array, caller: Caller): boolean {
-    const ofInstitution = caller.kind === 'institution' || caller.kind === 'auditor' || caller.kind === 'service'
-    return maySeeChart(this.#reader, subject, caller) || (ofInstitution && isOfItsInstitution(this.#reader, subject, caller))
+    return maySeeChart(this.#reader, subject, caller, this.#node.parts.clock.nowMs()) || this.#actsForInstitution(subject, caller)
       || overseesWholeChart(this.#reader, subject, caller, this.#node.parts.clock.nowMs())
   }
 
@@ -195,8 +195,13 @@ export class NodeReaders implements IdentityReader, RecordReader {
   #mustSee(subject: string, caller: Caller): void {
     if (caller.account === subject) return
     if (overseesChart(this.#reader, fromHex(subject), caller, this.#node.parts.clock.nowMs())) return
+    if (!this.#actsForInstitution(fromHex(subject), caller)) throw notFound()
+  }
+
+  #actsForInstitution(subject: Uint8Array, caller: Caller): boolean {
     const ofInstitution = caller.kind === 'institution' || caller.kind === 'auditor' || caller.kind === 'service'
-    if (!ofInstitution || !isOfItsInstitution(this.#reader, fromHex(subject), caller)) throw notFound()
+    return ofInstitution && isOfItsInstitution(this.#reader, subject, caller)
+      && !isRefusedCaller(this.#reader, subject, caller, this.#node.parts.clock.nowMs())
   }
 
   async #provenPage<T>(query: PageQuery, count: number, read: (from: number, limit: number) => Promise<T[]>): Promise<ProvenPageOf<T>> {

@@ -27,10 +27,12 @@ export function chartsOfRound(
   caller: Caller,
 ): NonNullable<VisitRows['charts']> {
   const { reader, protocol } = sources
+  const nowMs = Number(sources.timeMs)
   let room = ROUND_BYTES
   return asked.map(({ subject, from }) => {
     const id = fromHex(subject)
-    if (room <= 0 || protocol < CHARTS_PROTOCOL || !maySeeChart(reader, id, caller)) return null
+    if (room <= 0 || protocol < CHARTS_PROTOCOL || !maySeeChart(reader, id, caller, nowMs))
+      return null
     try {
       const rows = listRows(reader, id, from, false, { page: CHART_BYTES, whole: CHART_BYTES })
       const collection = liveDirectives(reader, id)

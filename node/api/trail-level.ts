@@ -19,8 +19,13 @@ import type { Caller } from '../../rpc/ports.ts'
 import { maySeeChart } from './chart.ts'
 
 /** The highest level of which a caller who may see the trail may learn. */
-export function trailLevel(reader: Reader, subject: Uint8Array, caller: Caller): AppointmentLevel {
-  if (maySeeChart(reader, subject, caller)) return 'V'
+export function trailLevel(
+  reader: Reader,
+  subject: Uint8Array,
+  caller: Caller,
+  nowMs: number,
+): AppointmentLevel {
+  if (maySeeChart(reader, subject, caller, nowMs)) return 'V'
   return appointmentOf({ reader, protocol: NEWEST_PROTOCOL }, subject, fromHex(caller.account))
     .level
 }

@@ -16,11 +16,12 @@ import { mustBeReleasable } from '../records/release-check.ts'
 import type { ReleaseCheck } from '../records/release-check.ts'
 import { systemRandom } from '../../host/system.ts'
 import type { VaultService } from '../records/vault-service.ts'
+import { isRefusedCaller } from './acting-kind.ts'
 import type { Head } from './head.ts'
 import type { NodeView } from './node-view.ts'
 
-type VaultNode = NodeView<'config' | 'rules'>
-type MailboxNode = NodeView<'config' | 'rules' | 'store' | 'world'>
+type VaultNode = NodeView<'clock' | 'config' | 'rules'>
+type MailboxNode = NodeView<'clock' | 'config' | 'rules' | 'store' | 'world'>
 
 const MISSING_RANGES_MAX = 1024
 const KNOWN_BLOBS_MAX = 1024
@@ -247,6 +248,7 @@ export class NodeMailbox implements MailboxPort {
     if (kind === 'key') return toHex(requester) === caller.account
     if (toHex(subject) === caller.account) return true
     return caller.kind === 'auditor' && isOfItsInstitution(this.#reader, subject, caller)
+      && !isRefusedCaller(this.#reader, subject, caller, this.#node.parts.clock.nowMs())
   }
 }
 

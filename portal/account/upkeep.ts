@@ -6,6 +6,7 @@ import { errorCode, mergeWallets, ownWalletCopy, putWalletCopy } from 'stele/por
 import { describeBrowser, getAccountRow, mergeSignedIn, syncMailAddress } from 'stele/portal'
 import type { CopyOwner, WalletCopy } from 'stele/portal'
 import type { Network } from '../app/network.ts'
+import { reportDevice } from '../mail/new-device.ts'
 import { mailAccounts, mailPreferences } from '../mail/overview.ts'
 import { finishJoining } from './redeem.ts'
 import {
@@ -114,6 +115,7 @@ export async function upkeep(network: Network, vault: Vault): Promise<Hospital[]
   await each(failed, async (relation) => {
     if (await isRefused(ownerOf(network, vault, relation).client)) shutOut.add(relation.seed)
   })
+  await repeatDeviceReport(network, vault)
   // A new account gets her e-mail address at once. The address's own card shows any failure.
   const reachable = mailAccounts(
     network,
@@ -138,6 +140,13 @@ export async function upkeep(network: Network, vault: Vault): Promise<Hospital[]
       hasCopy: copied.has(relation.seed),
       error: shutOut.has(relation.seed) ? undefined : errors.get(relation.seed),
     }))
+}
+
+async function repeatDeviceReport(network: Network, vault: Vault): Promise<void> {
+  const { unreported = [] } = vault.keyring
+  if (unreported.length === 0) return
+  const left = await reportDevice(network, vault.openWallet().wallet, unreported)
+  await vault.change(() => ({ unreported: left }))
 }
 
 /** The entry changes once a day, so that an unlock seldom rewrites the copies. */

@@ -36,6 +36,8 @@ export interface Keyring extends WalletCopy {
   readonly isCodeNew: boolean
   /** This browser's entry in `devices`. */
   readonly device?: SignedInDevice
+  /** The accounts, in hex, whose hospitals have yet to hear that this device opened a wallet file. */
+  readonly unreported?: readonly string[]
 }
 
 /** Adds a passkey or a passphrase that opens `key`. */

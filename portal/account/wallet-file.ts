@@ -1,12 +1,13 @@
 /** Checks a wallet file against the ledger, and turns it into what this browser keeps. */
 import { checkAccount, createClient, exportWallet, getAccountRow, getDirectories } from 'stele'
-import type { Wallet } from 'stele'
-import { errorCode, newRecoveryCode, parseWalletFile, reportNewDevice } from 'stele/portal'
+import { toHex, type Wallet } from 'stele'
+import { errorCode, newRecoveryCode, parseWalletFile } from 'stele/portal'
 import type { UnopenedWallet, WalletCopy } from 'stele/portal'
 import type { Network } from '../app/network.ts'
-import { mailAccounts } from '../mail/overview.ts'
+import { reportDevice } from '../mail/new-device.ts'
 import { text } from '../text/wallet-file.ts'
 import { UserError } from '../ui/states.tsx'
+import type { Keyring } from './vault.ts'
 
 const FILE_BYTES_MAX = 64 * 1024 * 1024
 const PROBLEMS: Readonly<Record<string, string>> = {
@@ -20,6 +21,8 @@ const PROBLEMS: Readonly<Record<string, string>> = {
 
 interface WorkingAccount {
   readonly index: number
+  /** In hex. Absent for a staff account. */
+  readonly patient?: string
   readonly hasChart: boolean
   readonly staffName?: string | undefined
 }
@@ -50,7 +53,8 @@ async function proveAccount(
   })
   if (row === undefined || (row.suspended && row.kind !== 'patient')) return undefined
   await checkAccount(client, wallet, index)
-  if (row.kind === 'patient') return { index, hasChart: !wallet.relations[index]!.acting }
+  if (row.kind === 'patient')
+    return { index, patient: toHex(account.id), hasChart: !wallet.relations[index]!.acting }
   const [directory] = await getDirectories(client, {
     members: [row.member],
     accounts: [account.id],
@@ -63,7 +67,7 @@ export async function openWalletFile(
   network: Network,
   file: UnopenedWallet,
   passphrase: string,
-): Promise<WalletCopy> {
+): Promise<WalletCopy & Pick<Keyring, 'unreported'>> {
   const wallet = await file.open(passphrase)
   const enrolled = wallet.relations.filter(({ account }) => account !== undefined)
   if (enrolled.length === 0) throw new UserError(text.noAccount)
@@ -72,8 +76,9 @@ export async function openWalletFile(
   )
   const working = proven.filter((each) => each !== undefined)
   if (working.length === 0) throw new UserError(text.replaced)
-  // A gateway that is down, or that refuses a staff account, must not keep the person out.
-  await Promise.allSettled(mailAccounts(network, wallet).map(reportNewDevice))
+  // A gateway that is down must not keep the person out, so upkeep tells it later.
+  const patients = working.flatMap(({ patient }) => patient ?? [])
+  const unreported = await reportDevice(network, wallet, patients)
 
   // The portal fetches tag keys, and renews notes after a rotation, for relations with this mark.
   const charts = working.filter(({ hasChart }) => hasChart).map(({ index }) => index)
@@ -86,5 +91,6 @@ export async function openWalletFile(
     name: working.find(({ staffName }) => staffName)?.staffName ?? wallet.holder?.name ?? '',
     // The higher generation wins, so this code gives way to any that she has kept before.
     recovery: { code: newRecoveryCode(), generation: -Date.now() },
+    unreported,
   }
 }

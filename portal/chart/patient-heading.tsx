@@ -5,6 +5,7 @@ import { chartWords, dateWords, joined, sexWords, type Fact, type Summary } from
 import { text } from '../text/summary.ts'
 import { WARNINGS } from './lines.tsx'
 import { usePageHeader, usePrinting } from './printing.ts'
+import { warningLabel } from './warning-label.ts'
 import './language.ts'
 import './summary.css'
 
@@ -44,10 +45,6 @@ function markedName({ name, flags, remarks }: Fact): string {
   return marks ? `${name} (${marks})` : name
 }
 
-/** A label is left out if the only entry starts with it, as in "Pregnancy: Pregnancy". */
-const repeatsLabel = (facts: readonly Fact[], label: string): boolean =>
-  facts.length === 1 && facts[0]!.name.toLowerCase().startsWith(label.toLowerCase())
-
 export function PatientHeading(props: {
   readonly summary: Summary
   /** Shown if the records name nobody. */
@@ -79,9 +76,7 @@ export function PatientHeading(props: {
       <div class="patient-warnings">
         {WARNINGS.filter((list) => props.summary[list].length > 0).map((list) => (
           <p key={list} class={list === 'codeStatus' || list === 'alerts' ? 'danger' : 'warning'}>
-            {!repeatsLabel(props.summary[list], text.clinical[list]) && (
-              <b>{text.clinical[list]}: </b>
-            )}
+            <b>{warningLabel(props.summary[list], text.clinical[list])}</b>
             <Shortened
               all={props.summary[list].map(markedName)}
               room={list === 'codeStatus' ? Infinity : CHARACTERS.warnings}

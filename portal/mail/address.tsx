@@ -51,12 +51,14 @@ function Steps({ overview, reload }: OverviewProps): JSX.Element | null {
   if (place?.status === undefined) return null
   const { pending, delivery } = place.status
   const address = overview.latest?.choice?.address
+  // Another key's removal is not copied, so her other hospitals may still write.
+  const isRemoved = address === null && !overview.latest?.needsReview
   const isEditing = editing === overview
   const step = { place, onDone: reload }
   const edit = (): void => setEditing(overview)
   return (
     <>
-      {address === null && !pending && <Note>{text.removed}</Note>}
+      {isRemoved && !pending && <Note>{text.removed}</Note>}
       {address && <Present {...step} address={address} onEdit={edit} />}
       {pending && !isEditing && <CodeForm {...step} address={pending} onEdit={edit} />}
       {(isEditing || (!address && !pending)) && (

@@ -30,6 +30,8 @@ export const trail = {
   title: 'Who read this chart',
   lead: 'Every request for this patient’s records here, whether allowed or refused.',
   open: 'Open the trail',
+  closed:
+    'You cannot read this trail: the patient has refused you, or your role has ended. Ask another privacy officer.',
   wording: (name: string): string => `This is the list that ${name} sees. “You” means the patient.`,
   reading: (count: number): string => `Reading the whole trail… Requests so far: ${count}`,
   who: 'Who',

@@ -7,8 +7,10 @@ import t from 'tap'
 import { parseMailAddress } from '../../client/portal/mail-terms.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { listRecipients } from '../../gateway/mail/events.ts'
+import { Mail } from '../../gateway/mail/mail.ts'
 import { deliveryMode } from '../../gateway/mail/outbox.ts'
 import { securityOptions } from '../../gateway/mail/smtp.ts'
+import { composeMessage } from '../../gateway/mail/words.ts'
 import { NetworkMarks } from '../../gateway/rollback/network-marks.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { testDirectory } from '../helpers/directory.ts'
@@ -140,6 +142,34 @@ t.test('a burst of events ends in one later message, and delays no other kind', 
     fromMs > Date.now() ? 'later' : 'now',
   )
   t.strictSame([now.length, later.map(({ kind }) => kind)], [21, ['accessAsked']])
+})
+
+t.test('events about one ward hold back no warning about another', SLOW, async (t) => {
+  const gateway = mailGateway(t, testDirectory(t))
+  await gateway.setAddress('ana', ADDRESS)
+  const mail = gateway.context.service(Mail)
+  const contact = { account: 'ana', kind: 'wardRecovered' }
+  for (const subject of ['son', 'mother'])
+    for (let n = 0; n < 22; n++) await mail.queueLetter({ subject, id: subject + n }, contact)
+  const queued = await gateway.queued()
+  t.same([queued.length, queued.filter(({ fromMs }) => fromMs > Date.now()).length], [42, 2])
+})
+
+t.test('the last message to an address is in both languages', async (t) => {
+  for (const kind of ['addressChanged', 'addressRemoved'])
+    for (const language of ['en', 'es']) {
+      const message = composeMessage({ kind }, language, 'https://portal.example')
+      t.match(message, { subject: 'e-mail address', text: 'Call your hospital' })
+      t.match(message, { subject: 'dirección de correo', text: 'Llame ahora' })
+    }
+})
+
+t.test('a removal that another key made needs a review', SLOW, async (t) => {
+  const { choices } = mailGateway(t, testDirectory(t))
+  const needsReview = async (key) => (await choices.status({ ...ANA, key })).needsReview
+  t.equal(await needsReview('recovered'), false)
+  await choices.remove(ANA)
+  t.same([await needsReview(ANA.key), await needsReview('recovered')], [false, true])
 })
 
 t.test('each event reaches those whom it concerns', SLOW, async (t) => {

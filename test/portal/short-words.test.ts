@@ -1,6 +1,7 @@
 // Home's short summary hides nothing, and a held message is described in plain words.
 import t from 'tap'
 import { summarize } from '../../client/summary/index.ts'
+import { warningLabel } from '../../portal/chart/warning-label.ts'
 import { findDifferences } from '../../portal/feed/differences.ts'
 import { shortenSummary } from '../../portal/home/short-summary.ts'
 import { issuerName } from '../../portal/text/clinician.ts'
@@ -55,4 +56,10 @@ t.test('a message is named by its event, or else by its type', async (t) => {
 t.test("a number's issuer is named without its address", async (t) => {
   t.equal(issuerName('https://fhir.nhs.uk/Id/nhs-number'), 'NHS number')
   t.equal(issuerName('urn:stele:hl7v2:authority:North%20Lab'), 'North Lab')
+})
+
+t.test('the heading does not read "Pregnancy: Pregnancy"', async (t) => {
+  const line = (...names) => warningLabel(facts(...names), 'Pregnancy') + names.join(', ')
+  t.equal(line('Pregnancy'), 'Pregnancy')
+  t.equal(line('Twins'), 'Pregnancy: Twins')
 })

@@ -14,7 +14,7 @@ import { maySeeSubject } from '../../identity/visibility.ts'
 import { call, pass, refuserOf, sourcesOf } from '../../runtime/contract.ts'
 import type { ApplyContext, CheckContext, ProofRight } from '../../runtime/contract.ts'
 import { CONSENT_CODES, CONSENT_V2_CODES } from '../codes.ts'
-import { approverFault, choiceFault, findEnded, isVoid } from './checks.ts'
+import { approverFault, findEnded, isVoid, recordingFault } from './checks.ts'
 import { PAPER_CODES } from './codes.ts'
 import { enactChoice } from './enact.ts'
 import { officerFault } from './officers.ts'
@@ -67,12 +67,9 @@ function propose(context: ApplyContext, choice: PaperChoice): void {
 export const recordChoice = call({
   args: paperCalls.recordChoice,
   check(context, choice) {
-    const fault = choiceFault(sourcesOf(context), context.caller.account, choice)
+    const fault = recordingFault(sourcesOf(context), context.caller, choice)
     if (fault !== undefined) return refuse(fault)
-    const waits = needsSecondOfficer(choice.kind)
-    if (waits && listUnexpired(context).length >= PAPER_LIMITS.waitingMax)
-      return refuse('PAPER_QUEUE_FULL')
-    return pass({ waits })
+    return pass({ waits: needsSecondOfficer(choice.kind) })
   },
   apply(context, choice, { waits }) {
     logStep(context, waits ? 'proposed' : 'recorded', choice)
@@ -106,7 +103,8 @@ export const decideChoice = call({
 })
 
 const maySeeSteps: ProofRight['allows'] = (reader, patient, caller, timeMs) =>
-  maySeeSubject(reader, patient, caller) || oversees(reader, patient, caller.account, timeMs)
+  maySeeSubject(reader, patient, caller, timeMs) ||
+  oversees(reader, patient, caller.account, timeMs)
 
 export const paperProofRights: readonly ProofRight[] = [stepCounts, steps].map((table) => ({
   table,

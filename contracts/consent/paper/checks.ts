@@ -17,7 +17,7 @@ import { isSharing, isSignedByPatient } from '../limits.ts'
 import { areActorsKnown, fitsLimits } from '../version-2.ts'
 import type { PAPER_CODES } from './codes.ts'
 import { listPaperAccounts, namesOfficer, officerFault } from './officers.ts'
-import { PAPER_LIMITS, type Proposal } from './tables.ts'
+import { PAPER_LIMITS, queues, type Proposal } from './tables.ts'
 
 export type PaperFault =
   | keyof typeof PAPER_CODES
@@ -120,7 +120,7 @@ function openingFault(
 }
 
 /** Why the officer cannot record the choice now. Undefined if the officer can. */
-export function choiceFault(
+function choiceFault(
   sources: FamilySources,
   officer: Uint8Array,
   choice: PaperChoice,
@@ -139,6 +139,19 @@ export function choiceFault(
     if (fault !== undefined) return fault
   }
   return needsSecondOfficer(kind) ? openingFault(sources, officer, choice) : undefined
+}
+
+/** As `choiceFault`, for a new choice, which may also need room in the institution's queue. */
+export function recordingFault(
+  sources: FamilySources,
+  officer: { readonly account: Uint8Array; readonly member: number },
+  choice: PaperChoice,
+): PaperFault | undefined {
+  const fault = choiceFault(sources, officer.account, choice)
+  if (fault !== undefined || !needsSecondOfficer(choice.kind)) return fault
+  const queued = sources.reader.get(queues, officer.member) ?? []
+  const waiting = queued.filter(({ until }) => sources.timeMs < until)
+  return waiting.length < PAPER_LIMITS.waitingMax ? undefined : 'PAPER_QUEUE_FULL'
 }
 
 /** Whether it has expired, its first officer could not record it now, or a later change overtook it. */

@@ -15,8 +15,8 @@ import type {
 import { isStopped, liveDirectives } from '../../../contracts/consent/directives.ts'
 import {
   approverFault,
-  choiceFault,
   isVoid,
+  recordingFault,
   type PaperFault,
 } from '../../../contracts/consent/paper/checks.ts'
 import { listPaperAccounts, officerFault } from '../../../contracts/consent/paper/officers.ts'
@@ -39,6 +39,7 @@ import type { PortalApi } from '../../core/api.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { patientDetails } from '../../core/merges.ts'
 import { badRequest, notFound, Refusal } from '../../core/refusal.ts'
+import { addToLog } from '../../core/request-log.ts'
 import { CLOSED, hex32 } from '../../core/schemas.ts'
 import type { Signer } from '../../core/signatures.ts'
 import { requireSteward } from '../../core/staff-methods.ts'
@@ -59,7 +60,13 @@ const explain = (fault: PaperFault): string =>
     ? 'the patient has as many choices as an account can hold; end one first'
     : consentV5.codes[fault]!
 
-async function beginVisit(context: GatewayContext, signer: Signer): Promise<Visit> {
+/** The log names `patient`, because her trail shows only the choices that were recorded. */
+async function beginVisit(
+  context: GatewayContext,
+  signer: Signer,
+  patient?: string,
+): Promise<Visit> {
+  if (patient !== undefined) addToLog(signer, { patient })
   await requireSteward(context, signer)
   const { client } = context.institution
   const state = remoteState(client, 'linearizable', { signal: context.signal })
@@ -157,7 +164,8 @@ async function draft(visit: Visit, patient: string, wish: PaperWish): Promise<Pa
       if (!(error instanceof SteleError) || error.code !== 'CLIENT_CONSENT_INVALID') throw error
       throw badRequest(Object.values(error.details).join(' '))
     })
-  const fault = await visit.read((sources) => choiceFault(sources, visit.officer, choice))
+  const officer = { account: visit.officer, member: visit.context.institution.member }
+  const fault = await visit.read((sources) => recordingFault(sources, officer, choice))
   if (fault !== undefined) throw new Refusal(409, fault, explain(fault))
   const effect = await visit.read((sources) => describeChoice(sources, tags, choice))
   return { ...effect, args: toHex(encode(paperChoice, choice)) }
@@ -195,10 +203,10 @@ async function introduce(visit: Visit, patient: string): Promise<object> {
 export function servePaperChoices(api: PortalApi, context: GatewayContext): void {
   const onePatient = Type.Object({ patient: hex32 }, CLOSED)
   api.signed('paper_choices', onePatient, async ({ patient }, signer) =>
-    listChoices(await beginVisit(context, signer), patient),
+    listChoices(await beginVisit(context, signer, patient), patient),
   )
   api.signed('paper_introduce', onePatient, async ({ patient }, signer) =>
-    introduce(await beginVisit(context, signer), patient),
+    introduce(await beginVisit(context, signer, patient), patient),
   )
   api.signed('paper_waiting', Type.Object({}, CLOSED), async (_, signer) => ({
     waiting: await listWaiting(await beginVisit(context, signer)),
@@ -206,6 +214,7 @@ export function servePaperChoices(api: PortalApi, context: GatewayContext): void
   api.signed(
     'paper_draft',
     Type.Object({ patient: hex32, wish: wishSchema }, CLOSED),
-    async ({ patient, wish }, signer) => draft(await beginVisit(context, signer), patient, wish),
+    async ({ patient, wish }, signer) =>
+      draft(await beginVisit(context, signer, patient), patient, wish),
   )
 }

@@ -1,9 +1,11 @@
 /** Reads the whole trail of each of a patient's accounts at this institution. */
 import { fromHex, listMergeHistory, type Client } from 'stele'
-import { getFamilyNames, type DeskPatient, type PortalInstitution } from 'stele/portal'
+import { errorCode, getFamilyNames, type DeskPatient, type PortalInstitution } from 'stele/portal'
 import { listPaperRows } from '../../activity/paper-history.tsx'
 import { Trail, type Decision } from '../../activity/trail.ts'
+import { trail as text } from '../../text/desk.ts'
 import { text as mergeText } from '../../text/merges.ts'
+import { UserError } from '../../ui/states.tsx'
 import type { TrailChange } from './filter.ts'
 
 export interface WholeTrail {
@@ -46,10 +48,10 @@ export async function readWholeTrail(reader: Reader, patient: DeskPatient): Prom
     const names = (): ReturnType<typeof getFamilyNames> => getFamilyNames(client, at, subject)
     return new Trail({ client, member: at.member, subject, tagKey: undefined, names }, report)
   })
-  const [changes] = await Promise.all([
-    readChanges(reader, subjects),
-    ...trails.map((trail) => trail.readAll(signal)),
-  ])
+  const changes = await readChanges(reader, subjects).catch((error: unknown) => {
+    throw errorCode(error) === 'RPC_NOT_FOUND' ? new UserError(text.closed) : error
+  })
+  await Promise.all(trails.map((trail) => trail.readAll(signal)))
   const requests = trails.flatMap(({ entries }) => [...entries.values()])
   return { trails, requests: requests.sort((a, b) => b.height - a.height), changes }
 }

@@ -1,19 +1,17 @@
 /** A privacy officer reads, filters, prints and exports the trail that the patient would see. */
 import type { JSX } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
-import { fromHex, groupVisits } from 'stele'
-import { hasStaffCopies, notePrinting } from 'stele/portal'
+import { groupVisits } from 'stele'
 import { EntryPage } from '../../activity/entry.tsx'
 import { EntryRows, NodeWarnings } from '../../activity/rows.tsx'
 import type { Entry } from '../../activity/trail.ts'
-import { useSession } from '../../app/session.ts'
-import { momentWords, printPage, usePageHeader, usePrinting } from '../../chart/printing.ts'
+import { momentWords, usePageHeader, usePrinting } from '../../chart/printing.ts'
 import { useStaff } from '../../institution/use-staff.ts'
 import { text as activityText } from '../../text/activity.ts'
 import { text as common } from '../../text/common.ts'
 import { trail as text } from '../../text/desk.ts'
 import { Button } from '../../ui/button.tsx'
-import { ChangeStatus, useChange } from '../../ui/change.tsx'
+import { ChangeStatus } from '../../ui/change.tsx'
 import { download } from '../../ui/download.ts'
 import { List, Row } from '../../ui/list.tsx'
 import { Loaded, useLoad } from '../../ui/load.tsx'
@@ -22,6 +20,7 @@ import type { CardProps } from '../card.ts'
 import { patientLine, patientName } from '../details-card.tsx'
 import { FilterFields, filterWords } from './filter-fields.tsx'
 import { fitsChange, fitsRequest, NO_FILTER, type TrailFilter } from './filter.ts'
+import { useNoting, type Noting } from './noting.ts'
 import { readWholeTrail, type WholeTrail } from './read.ts'
 import { trailSpreadsheet } from './spreadsheet.ts'
 
@@ -46,13 +45,14 @@ function TrailPage({ patient, close }: CardProps): JSX.Element {
     (signal) => readWholeTrail({ client, at, signal, onProgress }, patient),
     [patient],
   )
+  const noting = useNoting(patient, load.value !== undefined)
   usePageHeader(patientLine(patient))
   if (entry !== undefined) return <EntryPage entry={entry} back={() => setEntry(undefined)} />
   return (
     <Page title={text.title} lead={text.wording(patientName(patient))} back={close}>
       <FilterFields filter={filter} onChange={setFilter} />
       <Loaded load={load} label={text.reading(count)}>
-        {(whole) => <Matches {...{ patient, whole, filter }} onOpen={setEntry} />}
+        {(whole) => <Matches {...{ patient, whole, filter, noting }} onOpen={setEntry} />}
       </Loaded>
     </Page>
   )
@@ -62,9 +62,10 @@ function Matches(props: {
   readonly patient: CardProps['patient']
   readonly whole: WholeTrail
   readonly filter: TrailFilter
+  readonly noting: Noting
   readonly onOpen: (entry: Entry) => void
 }): JSX.Element {
-  const { patient, whole, filter, onOpen } = props
+  const { patient, whole, filter, noting, onOpen } = props
   const [rows, setRows] = useState(PAGE_ROWS)
   const shown = usePrinting() ? Infinity : rows
   const requests = useMemo(
@@ -78,7 +79,7 @@ function Matches(props: {
     <>
       <NodeWarnings feed={whole} />
       {whole.requests.some(({ hasGaps }) => hasGaps) && <Note>{activityText.gaps}</Note>}
-      <HandOver patient={patient} trail={{ ...whole, requests, changes }} />
+      <HandOver patient={patient} trail={{ ...whole, requests, changes }} noting={noting} />
       <p role="status">
         {[text.shown(requests.length + changes.length, total), ...filterWords(filter)].join(' · ')}
       </p>
@@ -103,27 +104,19 @@ function Matches(props: {
   )
 }
 
-/** Prints or exports what the filter leaves, after the trail has recorded that. */
-function HandOver(props: Pick<CardProps, 'patient'> & { readonly trail: WholeTrail }): JSX.Element {
+/** Prints or exports what the filter leaves. */
+function HandOver(
+  props: Pick<CardProps, 'patient'> & { readonly trail: WholeTrail; readonly noting: Noting },
+): JSX.Element {
   const { patient, trail } = props
-  const { client } = useStaff()
-  const details = { ...useSession().details, reason: '' }
-  const change = useChange('read')
-  const afterNoting = (handOver: () => void) => (): Promise<boolean> =>
-    change.run(async () => {
-      const noted = (await hasStaffCopies(client)) ? patient.accounts : []
-      // The ledger refuses this for a suspended account, whose trail an officer must still hand over.
-      for (const { account } of noted)
-        await notePrinting(client, { subject: fromHex(account), what: 'trail', details })
-      handOver()
-    })
+  const { change, print, afterNoting } = props.noting
   const save = (): void => download(text.exportFile, trailSpreadsheet(trail, patientLine(patient)))
   return (
     <div class="actions no-print">
-      <Button icon="print" busy={change.isPending} onClick={afterNoting(printPage)}>
+      <Button icon="print" busy={change.isPending} onClick={print}>
         {text.print}
       </Button>
-      <Button icon="download" busy={change.isPending} onClick={afterNoting(save)}>
+      <Button icon="download" busy={change.isPending} onClick={() => afterNoting(save)}>
         {text.export}
       </Button>
       <ChangeStatus change={change} pending={common.loading} />

@@ -30,6 +30,8 @@ export const trail: typeof en.trail = {
   title: 'Quién leyó este expediente',
   lead: 'Todas las solicitudes de los registros de este paciente aquí, permitidas o rechazadas.',
   open: 'Abrir la actividad',
+  closed:
+    'No puede leer esta actividad: el paciente le ha negado el acceso, o su función ha terminado. Pídaselo a otro responsable de privacidad.',
   wording: (name) => `Esta es la lista que ve ${name}. “Usted” se refiere al paciente.`,
   reading: (count) => `Leyendo toda la actividad… Solicitudes hasta ahora: ${count}`,
   who: 'Quién',

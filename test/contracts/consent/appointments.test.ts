@@ -1,12 +1,16 @@
 // Protocol 5 on a chain in memory: officers beside guardians, appointments by staff, and their levels.
 import t from 'tap'
+import { stepCounts } from '../../../contracts/consent/paper/tables.ts'
 import { allowsCurrent } from '../../../contracts/emergency/answers.ts'
 import { overseesAll, oversees } from '../../../contracts/guardians/oversight.ts'
 import { tagKeyGiver } from '../../../contracts/guardians/tag-key.ts'
 import { keyChanges } from '../../../contracts/guardians/tables.ts'
 import { readerOf } from '../../../contracts/index.ts'
 import { actingKind } from '../../../node/api/acting-kind.ts'
+import { maySeeChart } from '../../../node/api/chart.ts'
+import { mayProve } from '../../../node/api/proof-rights.ts'
 import { isRequestWithin } from '../../../node/api/trail-level.ts'
+import { toHex } from '../../../primitives/bytes.ts'
 import { NO_END } from '../../../primitives/calls/directives.ts'
 import { DAY_MS } from '../../helpers/chart-world.ts'
 import { ConsentWorld, keysOf, levels, person, ruleOf } from '../../helpers/consent-world.ts'
@@ -133,6 +137,29 @@ t.test('an auditor is an officer from protocol 5, and a privacy officer an audit
   )
   t.same(listed, ['OK', 'AUDITOR_INVALID'])
 })
+
+t.test(
+  'a refusal closes the trail and labels to an officer by role, not to an auditor',
+  async (t) => {
+    const { world, subject, officers, clerk, identity, refuse, state } = scene()
+    const [linked, other] = ['linked', 'other'].map((name) =>
+      world.staff(name, 'privacy-officer', 1),
+    )
+    const auditor = world.enroll(1, 'auditor', 'weber')
+    identity('link', { account: linked.account, other: clerk.account, approval: null })
+    const sees = (caller) => maySeeChart(state(), subject, caller, Number(world.timeMs))
+    const proves = (caller) => mayProve(state(), stepCounts.keyOf(subject), caller, world.timeMs)
+    const readers = [officers[0], linked, other, auditor].map(({ account }) => ({
+      account: toHex(account),
+      kind: 'auditor',
+      member: 1,
+    }))
+    t.same(readers.map(sees), [true, true, true, true])
+    for (const each of [officers[0], clerk, auditor]) refuse(each)
+    t.same(readers.map(sees), [false, false, true, true])
+    t.same(readers.map(proves), [false, false, true, true])
+  },
+)
 
 t.test('at an unclaimed account, a second person appoints at once', async (t) => {
   const { world, subject, kin, officers, clerk, ...does } = scene({ isClaimed: false })
