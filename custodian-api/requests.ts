@@ -48,6 +48,7 @@ import { openPack, packKeysSchema, packNotesSchema } from './messages/pack-keys.
 import { labelsSchema, type RememberedLabels } from './patients/patient-file.ts'
 import {
   contactSchema,
+  namesSchema,
   identitySchema,
   notesSchema,
   type PatientIdentity,
@@ -345,6 +346,15 @@ export const REQUESTS = {
   contactDetails: defineRequest({
     request: struct({ subject: id }),
     answer: maybe('contactDetails', contactSchema),
+    servesErased: true,
+    method: (subject: Uint8Array) => ({ subject }),
+    needsBackup: false,
+    ifUnknown: () => undefined,
+  }),
+  /** The names that the chart's Patient has, but does not use. */
+  unusedNames: defineRequest({
+    request: struct({ subject: id }),
+    answer: maybe('unusedNames', namesSchema),
     servesErased: true,
     method: (subject: Uint8Array) => ({ subject }),
     needsBackup: false,

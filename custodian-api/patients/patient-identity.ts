@@ -35,6 +35,8 @@ export const identitySchema = struct({
 /** In words, and empty where unknown. The index does not keep these. */
 export const contactSchema = struct({ sex: value, address: value, phone: value })
 
+export const namesSchema = array(value, values)
+
 /** What the patient index adds to an identity. `identitySchema` is released, and cannot grow. */
 export const notesSchema = struct({
   /** Those of the identifiers that do not identify. */

@@ -6,6 +6,7 @@ import type { Client } from '../../client/create-client.ts'
 import { newestTagged } from '../../institution/charts/log-index.ts'
 import { canPack, levelOf } from '../../institution/charts/stored-chart.ts'
 import { typed } from '../../institution/charts/tagged-chart.ts'
+import { listUnusedNames } from '../../institution/identity/name-in-use.ts'
 import { valuesAt } from '../../interop/fhir/json.ts'
 import { textAt } from '../../clinical/json.ts'
 import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
@@ -21,12 +22,12 @@ const addressWords = (address: unknown): string =>
 const joined = (values: readonly string[]): string =>
   values.filter(Boolean).join('; ').slice(0, IDENTITY_LIMITS.charactersMax).toWellFormed()
 
-/** No consent covers this, so a Patient above the normal level gives only her sex. */
-export async function readContactDetails(
+/** `shown` is empty for a Patient above the normal level. */
+async function readPatient(
   client: Client,
   keys: CustodianKeys,
   subject: Uint8Array,
-): Promise<RequestResult<'contactDetails'>> {
+): Promise<{ patient: unknown; shown: unknown } | undefined> {
   const tagKey = await keys.tagKey(subject)
   if (tagKey === undefined || !(await canPack(client, { subject }))) return undefined
   const log = await followChartLog(client, subject)
@@ -36,6 +37,27 @@ export async function readContactDetails(
 
   const patient: unknown = JSON.parse(body.text)
   const shown = isWithinConfidentiality(levelOf(entry), 'N') ? patient : {}
+  return { patient, shown }
+}
+
+export async function readUnusedNames(
+  client: Client,
+  keys: CustodianKeys,
+  subject: Uint8Array,
+): Promise<RequestResult<'unusedNames'>> {
+  const found = await readPatient(client, keys, subject)
+  return found && listUnusedNames(found.shown, client.nowMs())
+}
+
+/** No consent covers this, so a Patient above the normal level gives only her sex. */
+export async function readContactDetails(
+  client: Client,
+  keys: CustodianKeys,
+  subject: Uint8Array,
+): Promise<RequestResult<'contactDetails'>> {
+  const found = await readPatient(client, keys, subject)
+  if (found === undefined) return undefined
+  const { patient, shown } = found
   const phones = valuesAt(shown, 'telecom').filter((each) => textAt(each, 'system') !== 'email')
   return {
     sex: joined([textAt(patient, 'gender')]),

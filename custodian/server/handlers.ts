@@ -179,6 +179,12 @@ export const HANDLERS: Handlers = {
   likelyDuplicates: ({ year }, { keys }) => findLikelyDuplicates(keys.patients.everyone, year),
   contactDetails: async ({ subject }, { client, keys }) =>
     (await import('./contact-details.ts')).readContactDetails(client, keys, subject),
+  unusedNames: async ({ subject }, { client, keys, logger }) =>
+    (await import('./contact-details.ts')).readUnusedNames(client, keys, subject).catch(() => {
+      // Staff must still find a patient whose chart cannot be read.
+      logger.warn({ account: toHex(subject) }, 'the name in use could not be read from a chart')
+      return undefined
+    }),
   tombstones: (request, { tombstones }) => tombstones.answer(request),
   giveUpAccount: ({ subject }, { keys }) => keys.tombstones.add(subject),
 

@@ -9,6 +9,7 @@ import type {
   PatientPair,
 } from '../../client/portal/patient-merges.ts'
 import { NO_IDENTITY } from '../../custodian-api/patients/patient-identity.ts'
+import { readShownIdentity } from '../../institution/identity/name-in-use.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { GatewayContext } from './context.ts'
@@ -88,7 +89,9 @@ export async function patientDetails(
   account: string,
 ): Promise<PatientDetails> {
   const isClosed = (await closedAmong(context, [account])).has(account)
-  const known = isClosed ? NO_IDENTITY : await context.institution.door.identity(fromHex(account))
+  const known = isClosed
+    ? NO_IDENTITY
+    : await readShownIdentity(context.institution.door, fromHex(account))
   const { names, birthDates, identifiers, deceased } = known
   return { account, names, birthDates, identifiers, deceased }
 }

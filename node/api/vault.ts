@@ -20,7 +20,7 @@ import { isRefusedCaller } from './acting-kind.ts'
 import type { Head } from './head.ts'
 import type { NodeView } from './node-view.ts'
 
-type VaultNode = NodeView<'clock' | 'config' | 'rules'>
+type VaultNode = NodeView<'config' | 'rules'>
 type MailboxNode = NodeView<'clock' | 'config' | 'rules' | 'store' | 'world'>
 
 const MISSING_RANGES_MAX = 1024

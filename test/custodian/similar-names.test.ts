@@ -6,6 +6,7 @@ import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { isShortFor } from '../../custodian-api/patients/similar-names.ts'
 import { findLikelyDuplicates } from '../../custodian/patients/likely-duplicates.ts'
 import { PatientStore } from '../../custodian/patients/patient-store.ts'
+import { listUnusedNames, readShownIdentity } from '../../institution/identity/name-in-use.ts'
 import { withFullName } from '../../institution/identity/short-name.ts'
 import { SeededRandom } from '../../interop/fhir/seeded-random.ts'
 import { toHex } from '../../primitives/bytes.ts'
@@ -101,4 +102,19 @@ t.test('a cut name is accepted beside a duplicate, but never beside a twin', asy
   t.ok(await isAcceptedBeside('Christiane Stone'))
   t.notOk(await isAcceptedBeside('Christiana Stone'))
   t.notOk(await isAcceptedBeside('Christiana Stone', 'Christiane Stone'), 'once mixed up with her')
+})
+
+t.test('staff see the name in use first, wherever the sender lists it', async (t) => {
+  const nora = (family, rest) => ({ given: ['Nora'], family, ...rest })
+  async function shown(...name) {
+    const door = {
+      identity: async () => ({ names: ['Nora Hask', 'Nora Vale'] }),
+      unusedNames: async () => listUnusedNames({ name }, Date.UTC(2026, 0)),
+    }
+    return (await readShownIdentity(door, bytes32('nora'))).names[0]
+  }
+  for (const former of [{ period: { end: '2018-06-01' } }, { use: 'maiden' }, { use: 'old' }])
+    t.equal(await shown(nora('Hask', former), nora('Vale')), 'Nora Vale')
+  t.equal(await shown(nora('Hask', { use: 'maiden' }), nora('Vale'), nora('Hask')), 'Nora Hask')
+  t.equal(await shown(nora('Vale')), 'Nora Hask', 'a correction in the index holds')
 })

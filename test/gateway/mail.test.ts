@@ -5,6 +5,7 @@ import fc from 'fast-check'
 import addressparser from 'nodemailer/lib/addressparser'
 import t from 'tap'
 import { parseMailAddress } from '../../client/portal/mail-terms.ts'
+import { reportNewDevice } from '../../client/portal/mail.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { listRecipients } from '../../gateway/mail/events.ts'
 import { Mail } from '../../gateway/mail/mail.ts'
@@ -170,6 +171,17 @@ t.test('a removal that another key made needs a review', SLOW, async (t) => {
   t.equal(await needsReview('recovered'), false)
   await choices.remove(ANA)
   t.same([await needsReview(ANA.key), await needsReview('recovered')], [false, true])
+})
+
+t.test('a new device counts as reported only once its gateway has answered', async (t) => {
+  const client = { signedHeaders: () => ({}) }
+  const report = (fetch) =>
+    reportNewDevice({ client, at: { member: 1, portal: 'https://portal.example', fetch } })
+  const refusing = (code) => async () => Response.json({ error: { code, message: 'no' } })
+  t.equal(await report(() => Promise.reject(new Error('down'))), false)
+  t.equal(await report(refusing('GATEWAY_UNAVAILABLE')), false)
+  t.equal(await report(refusing('GATEWAY_NOT_FOUND')), true, 'an earlier release sends no e-mail')
+  t.equal(await report(async () => Response.json({})), true)
 })
 
 t.test('each event reaches those whom it concerns', SLOW, async (t) => {

@@ -1,6 +1,7 @@
 /** The methods by which a patient, the people who help her, and her clinicians learn each other's names. */
 import { Type } from 'typebox'
 import type { FamilyNames } from '../../../client/portal/family/names.ts'
+import { readShownIdentity } from '../../../institution/identity/name-in-use.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { decode, encode } from '../../../primitives/codec.ts'
 import { errorCode } from '../../../primitives/error.ts'
@@ -60,7 +61,7 @@ async function listNames(
   const helpers = isLimited ? {} : await context.service(HelperNames).of(subject)
   // Her own screens need only the helpers, and so keep working while the custodian is down.
   if (position === 'patient') return { helpers }
-  const { names, birthDates } = await context.institution.door.identity(fromHex(subject))
+  const { names, birthDates } = await readShownIdentity(context.institution.door, fromHex(subject))
   const [name] = names
   const [birthDate] = birthDates
   if (name === undefined) return { helpers }

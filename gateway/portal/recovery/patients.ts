@@ -1,6 +1,7 @@
 /** Finds the accounts that can be recovered, and makes the request for one. */
 import { toIdentity } from '../../../custodian-api/patients/patient-identity.ts'
 import { hasSameName, recordNumbers } from '../../../custodian-api/patients/patient-matching.ts'
+import { readShownIdentity } from '../../../institution/identity/name-in-use.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { closedAmong } from '../../core/contract-calls.ts'
@@ -51,7 +52,7 @@ export async function requestRecovery(
   request: Pick<NewRequest, 'patient' | 'keys' | 'sentBy'>,
   given: Omit<RecoveryTerms, 'numbers'>,
 ): Promise<void> {
-  const known = await context.institution.door.identity(fromHex(request.patient))
+  const known = await readShownIdentity(context.institution.door, fromHex(request.patient))
   const numbers = recordNumbers(known)
     .slice(0, NUMBERS_SHOWN)
     .map(({ value }) => value)

@@ -11,6 +11,7 @@ import type {
 import { familyOf } from '../../../contracts/guardians/read.ts'
 import { enrolActing } from '../../../institution/enrolment/acting.ts'
 import { isUnclaimed } from '../../../institution/enrolment/unclaimed.ts'
+import { readShownIdentity } from '../../../institution/identity/name-in-use.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import type { GatewayContext } from '../../core/context.ts'
@@ -28,7 +29,7 @@ async function nameOnFile(
   patient: string,
   typed: NamedPerson,
 ): Promise<NamedPerson> {
-  const { names, birthDates } = await institution.door.identity(fromHex(patient))
+  const { names, birthDates } = await readShownIdentity(institution.door, fromHex(patient))
   return { name: names[0] ?? typed.name, birthDate: birthDates[0] ?? typed.birthDate }
 }
 

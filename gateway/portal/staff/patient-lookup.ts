@@ -5,6 +5,7 @@ import { fold, wordsOf } from '../../../clinical/names.ts'
 import { mainNumber } from '../../../custodian-api/patients/patient-matching.ts'
 import type { Institution } from '../../../institution/core/institution.ts'
 import { isUnclaimed } from '../../../institution/enrolment/unclaimed.ts'
+import { readShownIdentity } from '../../../institution/identity/name-in-use.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { withoutErased } from '../../core/own-patients.ts'
@@ -53,7 +54,9 @@ async function describePerson(
   account: Uint8Array,
 ): Promise<DeskPatient> {
   const merged = await mergedAccounts(client, account)
-  const identities = await Promise.all(merged.accounts.map((id) => custodian.identity(id)))
+  const identities = await Promise.all(
+    merged.accounts.map((id) => readShownIdentity(custodian, id)),
+  )
   const accounts = await Promise.all(
     merged.accounts.map(async (id) => ({
       account: toHex(id),

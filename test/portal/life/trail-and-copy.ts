@@ -26,7 +26,7 @@ const register = (net, value, given, birthDate, ...formerNames) =>
   store(net, {
     resourceType: 'Patient',
     identifier: [{ system: 'urn:test:desk', value }],
-    name: [{ use: 'official', family: 'Muñoz', given: [given] }, ...formerNames],
+    name: [...formerNames, { use: 'official', family: 'Muñoz', given: [given] }],
     birthDate,
   })
 
