@@ -51,7 +51,7 @@ t.test('a page of the trail whose entries fill one block makes its event tree on
   const { header, finality } = certifiedBundle(testGenesis(4), [{ tx: seed(1), position: 0, code: 'OK', cost: 1, events: [] }], 0)
   const store = new ChainStore(seed(0), { firstHeight: () => 1, newestCertificate: () => ({ height: 1 }) } as never, { height: 1, floor: 1, rows: () => rows } as never)
   Object.assign(store, { finality: () => finality, block: () => ({ header: { timeMs: 1n }, envelope: { header } }) })
-  const node = { parts: { store, world: { rows: () => rows, view: () => new Map() } } } as unknown as SteleNode
+  const node = { parts: { clock: { nowMs: () => 0 }, store, world: { rows: () => rows, view: () => new Map() } } } as unknown as SteleNode
   const vault = { trail: liveTrail(node.parts, { get: async () => undefined }) } as unknown as VaultService
   let turns = 0
   const turn = (): void => { turns++; next = setImmediate(turn) }

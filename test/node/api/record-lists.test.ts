@@ -33,7 +33,7 @@ async function scene() {
   const reads = { count: 0 }
   const view = { get: (key: Uint8Array) => { reads.count++; return world.state.get(key) } }
   const store = { floor: 1, keeps: () => true, receiptBundle: () => Promise.resolve(undefined), block: (height: number) => ({ envelope: { transactions: [2 * height - 1, 2 * height].map((version) => registration(version).bytes) } }) }
-  const readers = new NodeReaders({ parts: { world: { view: () => view, rows: () => database.view() }, rules: { chain: world.chain }, store } } as never, { asOf: { height: heightOf(LATEST) } } as never)
+  const readers = new NodeReaders({ parts: { clock: { nowMs: () => 0 }, world: { view: () => view, rows: () => database.view() }, rules: { chain: world.chain }, store } } as never, { asOf: { height: heightOf(LATEST) } } as never)
   const caller = { account: toHex(patient.account), member: 1, kind: 'patient' } as const
   return { readers, caller, reads, idOf: (version: number) => toHex(registration(version).id) }
 }
