@@ -4,6 +4,7 @@ import t from 'tap'
 import { startBrowser } from '../helpers/browser.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { startSmtp } from '../outside/smtp.ts'
+import { playOneLife } from './life/one-life.ts'
 import { playMailEvents } from './life/mail-events.ts'
 import { playMessages, useMailServer } from './life/mail-messages.ts'
 import { lostStaffDevice, walletFiles } from './life/either-way-in.ts'
@@ -20,6 +21,7 @@ import { takeOverAsContact } from './life/appoint-contact.ts'
 
 /** Each case takes `(t, scene)`, and makes the patients that it changes. */
 const CASES = {
+  'one life': playOneLife,
   'people are told by e-mail': playMessages,
   'e-mail survives outages, and follows a change of keys': playMailEvents,
   'either way in: a wallet file opens, and is saved': walletFiles,
