@@ -11,6 +11,7 @@ import { newLinkToken } from '../../client/portal/links.ts'
 import { Invitations } from '../../gateway/portal/invitations/invitations-store.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
 import { expireValues } from '../helpers/sweeps.ts'
+import { ed25519KeyId } from '../../primitives/signature.ts'
 
 t.setTimeout(600_000)
 const SEEDED = { seed: 25, numRuns: 100 }
@@ -124,14 +125,16 @@ t.test("another device's backup adds its accounts, and takes no tag key away", a
 
 t.test('an invitation is stored without its token, and ends after seven days', async (t) => {
   const config = { dataDir: t.testdir(), file: (path) => path }
-  const context = new GatewayContext(config, { masterKey: chain, institution: {} })
+  const client = { signer: () => ({ id: chain, signer: { publicKey: chain } }) }
+  const operator = { account: chain, key: ed25519KeyId(chain) }
+  const context = new GatewayContext(config, { masterKey: chain, institution: { client } })
   const invitations = await Invitations.open(context)
   const store = await context.store('invitations')
   const { token, invitation } = await invitations.create({
     kind: 'staff',
     name: 'Nia',
     role: 'nurse',
-  })
+  }, operator)
   t.notMatch(JSON.stringify(await Array.fromAsync(store.entries())), token)
   let nowMs = invitation.createdMs + 7 * 86_400_000 - 1
   t.capture(Date, 'now', () => nowMs)
