@@ -35,7 +35,7 @@ export const text = {
     'This browser already holds an account. If it is not yours, open your link on your own device.',
   invitation: 'Your invitation',
   someoneElse:
-    'This invitation is for someone with another date of birth. They need their own device or browser.',
+    'This invitation is for someone with another date of birth. If you look after them, ask their hospital to invite you as their representative.',
   hasStaffAccount:
     'You already have a work account here. Open this link in another browser profile.',
   isThisYou: 'Is this you?',

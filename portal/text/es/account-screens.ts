@@ -36,7 +36,7 @@ export const text: typeof en.text = {
     'Este navegador ya tiene una cuenta. Si no es suya, abra el enlace en su propio dispositivo.',
   invitation: 'Su invitación',
   someoneElse:
-    'Esta invitación es para alguien con otra fecha de nacimiento. Esa persona necesita su propio dispositivo o navegador.',
+    'Esta invitación es para alguien con otra fecha de nacimiento. Si usted cuida de esa persona, pida a su hospital que le invite como representante.',
   hasStaffAccount:
     'Ya tiene una cuenta de trabajo aquí. Abra este enlace en otro perfil del navegador.',
   isThisYou: '¿Es usted?',
