@@ -130,11 +130,14 @@ t.test('an invitation is stored without its token, and ends after seven days', a
   const context = new GatewayContext(config, { masterKey: chain, institution: { client } })
   const invitations = await Invitations.open(context)
   const store = await context.store('invitations')
-  const { token, invitation } = await invitations.create({
-    kind: 'staff',
-    name: 'Nia',
-    role: 'nurse',
-  }, operator)
+  const { token, invitation } = await invitations.create(
+    {
+      kind: 'staff',
+      name: 'Nia',
+      role: 'nurse',
+    },
+    operator,
+  )
   t.notMatch(JSON.stringify(await Array.fromAsync(store.entries())), token)
   let nowMs = invitation.createdMs + 7 * 86_400_000 - 1
   t.capture(Date, 'now', () => nowMs)

@@ -5,7 +5,13 @@ import { addPasskeyDevice, joinWithPasskey, press } from '../../helpers/portal-j
 import * as appointing from './appoint-steps.ts'
 import { openAtDesk, openTrail } from './desk-steps.ts'
 import { giveAddress } from './mail-messages.ts'
-import { approveAsContact, getBackIn, inviteAgain, joinAgain } from './recovery-steps.ts'
+import {
+  approveAsContact,
+  approveAsOfficer,
+  getBackIn,
+  inviteAgain,
+  joinAgain,
+} from './recovery-steps.ts'
 import { openSharedChart, refuse, shareWith, stopSharingWith } from './sharing-steps.ts'
 import { nameContact } from './switch-steps.ts'
 
@@ -94,6 +100,7 @@ async function lostPhone(t, { office, phone, newPhone, friend, doctor, smtp }) {
   const portal = phone.url()
   await phone.goto('about:blank')
   const code = await joinAgain(newPhone, await inviteAgain(office, HER.name), HER.birthDate)
+  await approveAsOfficer(office, HER.name, code)
   await smtp.next(HER_ADDRESS, /asks to recover/)
   await smtp.next(FRIENDS_ADDRESS, /recover/i)
   await goTo(friend, '/helping')
@@ -172,6 +179,9 @@ export async function playOneLife(t, { net, smtp, openDevice }) {
     await chapter(t, { ...pages, smtp })
   }
   const all = Object.values(pages)
-  t.strictSame(all.flatMap(({ faults }) => faults), [])
+  t.strictSame(
+    all.flatMap(({ faults }) => faults),
+    [],
+  )
   await handOn(...all)
 }
