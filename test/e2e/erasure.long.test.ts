@@ -44,6 +44,7 @@ import { verifyData } from '../../node/verify/data.ts'
 import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { firstHalf, idInChart } from '../../primitives/calls/pack-labels.ts'
 import { decode } from '../../primitives/codec.ts'
+import { ed25519KeyId } from '../../primitives/signature.ts'
 import { combineKeys } from '../../privacy/packs/key-shares.ts'
 import { descriptorKeyOf } from '../../privacy/packs/pack-format.ts'
 import { shareStoreKey } from '../../privacy/packs/share-messages.ts'
@@ -461,7 +462,9 @@ t.test('the governance key brings back a chart that the operator key attacked', 
   const invitations = await Invitations.open(gateway)
   const identifier = { system: 'urn:mrn', value: '18' }
   const invitee = { kind: 'patient', name: 'Bo Berg', birthDate: '1970-01-02', identifier }
-  const { token, invitation } = await invitations.create(invitee)
+  const { id: account, signer } = desk.client.signer()
+  const operator = { account, key: ed25519KeyId(signer.publicKey), kind: 'institution' }
+  const { token, invitation } = await invitations.create(invitee, operator)
   const requests = new AccessRequestStore(gateway)
   await requests.accept('rao', { id: '1', terms: { identifier }, auth: '' })
   await requests.deliver('rao')

@@ -10,11 +10,14 @@ import { UNREAD_WAIT_MS } from '../../gateway/rollback/mark-entries.ts'
 import { NetworkMarks } from '../../gateway/rollback/network-marks.ts'
 import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { silentLogger as logger } from '../../primitives/ports.ts'
+import { ed25519KeyId } from '../../primitives/signature.ts'
 import { testDirectory } from '../helpers/directory.ts'
 
 t.setTimeout(120_000)
 const root = testDirectory(t)
 const ACCOUNT = 'ab'.repeat(32)
+const OWN = new Uint8Array(32)
+const OPERATOR = { account: OWN, key: ed25519KeyId(OWN) }
 const UNAVAILABLE = { code: 'GATEWAY_UNAVAILABLE' }
 
 class Hospital {
@@ -36,7 +39,10 @@ class Hospital {
       readHeld: async ({ records: [record] }) =>
         this.down ? [] : [{ bytes: utf8Bytes(this.stored.get(toHex(record))) }],
     }
-    const institution = { door, client: { signer: () => ({ id: new Uint8Array(32) }) } }
+    const institution = {
+      door,
+      client: { signer: () => ({ id: OWN, signer: { publicKey: OWN } }) },
+    }
     const parts = { institution, masterKey: this.masterKey, logger }
     const context = new GatewayContext({ dataDir, file: (path) => path }, parts)
     const marks = new NetworkMarks(context, {
@@ -73,7 +79,7 @@ for (const ending of ['cancelled', 'replaced']) {
     const hospital = new Hospital()
     const gateway = hospital.gateway()
     const invitations = await Invitations.open(gateway.context)
-    const invite = () => invitations.create({ kind: 'staff', name: 'Nia', role: 'nurse' })
+    const invite = () => invitations.create({ kind: 'staff', name: 'Nia', role: 'nurse' }, OPERATOR)
     const { token, invitation } = await invite()
     const restored = await Invitations.open(hospital.gateway(gateway).context)
     const end = ending === 'replaced' ? invite : () => invitations.cancel(invitation.id, () => {})

@@ -132,6 +132,7 @@ async function oldAge(t, { office, officer, carer, newPhone, midwife, smtp }) {
   await appointing.approveRequest(officer, CARER.name, code)
   await smtp.next(HER_ADDRESS, /asks to act for you/)
   await goTo(newPhone, '/home')
+  await newPhone.getByRole('link', { name: 'Someone has asked to act for you' }).click()
   await see(newPhone, `${CARER.name} asks to act for you`)
   await appointing.approveRequest(office, CARER.name, code)
   await smtp.next(HER_ADDRESS, /new representative/)
