@@ -40,6 +40,7 @@ export {
 export * from './family/inviting.ts'
 export * from './family/names.ts'
 export * from './family/offering.ts'
+export { hasOnlyKeys } from './family/only-keys.ts'
 export type { HelperRole } from './family/terms.ts'
 export * from './copies.ts'
 export { COPY_PURPOSES, copyKindOf } from '../../primitives/calls/copies.ts'

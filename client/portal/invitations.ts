@@ -133,18 +133,19 @@ export const redemptionBytes = (token: string, sealKey: Uint8Array): Uint8Array 
 /**
  * Returns the account that now has these keys. Store the keys first: only the same keys can repeat
  * the call. Throws as `previewInvitation` does, and `INVITATION_ACCOUNT_CLAIMED`. If others have
- * acted for the patient, it throws `INVITATION_WAITING` until an officer has approved the keys.
+ * acted for the patient, or she has choices on paper, it throws `INVITATION_WAITING` until an officer
+ * has approved the keys. A recovery only makes a request, so its result is empty.
  */
 export async function redeemInvitation(
   at: PortalAddress,
   secret: InvitationSecret,
   { signer, sealKeys }: Pick<AccountKeys, 'signer' | 'sealKeys'>,
 ): Promise<Uint8Array> {
-  const { account } = await callPortal<{ account: string }>(at, 'redeemInvitation', {
+  const { account } = await callPortal<{ account: string | null }>(at, 'redeemInvitation', {
     ...secret,
     signKey: toHex(ed25519KeyId(signer.publicKey)),
     sealKey: toHex(sealKeys.publicKey),
     signature: toHex(signer.sign(redemptionBytes(secret.token, sealKeys.publicKey))),
   })
-  return bytesOf('account', account, 32)
+  return account === null ? new Uint8Array() : bytesOf('account', account, 32)
 }

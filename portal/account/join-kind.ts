@@ -12,6 +12,7 @@ export interface Redeemed {
   /** The relation that has the new keys. */
   readonly index: number
   readonly member: number
+  /** Empty for a recovery. */
   readonly account: Uint8Array
 }
 

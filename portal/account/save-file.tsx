@@ -15,6 +15,14 @@ import { currentVault } from './vault.ts'
 const FILE_NAME = 'stele-wallet.json'
 
 export default function SaveFile(): JSX.Element {
+  return (
+    <Page title={text.save} lead={text.saveLead} back="/account">
+      <SaveFileForm />
+    </Page>
+  )
+}
+
+export function SaveFileForm(): JSX.Element {
   const { network } = usePortal()
   const saving = useChange('read')
   async function save(passphrase: string): Promise<void> {
@@ -26,20 +34,18 @@ export default function SaveFile(): JSX.Element {
     download(FILE_NAME, await sealWalletFile(vault.openWallet().wallet, passphrase))
   }
   return (
-    <Page title={text.save} lead={text.saveLead} back="/account">
-      <Confirmed>
-        <Card>
-          <Note tone="warning">{text.saveWarning}</Note>
-          <PassphraseForm
-            action={text.download}
-            busy={saving.isPending}
-            onChosen={(passphrase) => saving.run(() => save(passphrase))}
-          />
-          <ChangeStatus change={saving} pending={text.working}>
-            {text.saved(FILE_NAME)}
-          </ChangeStatus>
-        </Card>
-      </Confirmed>
-    </Page>
+    <Confirmed>
+      <Card>
+        <Note tone="warning">{text.saveWarning}</Note>
+        <PassphraseForm
+          action={text.download}
+          busy={saving.isPending}
+          onChosen={(passphrase) => saving.run(() => save(passphrase))}
+        />
+        <ChangeStatus change={saving} pending={text.working}>
+          {text.saved(FILE_NAME)}
+        </ChangeStatus>
+      </Card>
+    </Confirmed>
   )
 }

@@ -2,7 +2,13 @@
 import type { JSX } from 'preact'
 import { fromHex, toHex, type Client } from 'stele'
 import { approvePetition, getPetition } from 'stele/family'
-import { listRefusedNames, listRepresentatives, recordGrounds } from 'stele/portal'
+import {
+  hasOnlyKeys,
+  keysFromHex,
+  listRefusedNames,
+  listRepresentatives,
+  recordGrounds,
+} from 'stele/portal'
 import type { AppointmentTerms, ApprovalRequest, TakeoverTerms } from 'stele/portal'
 import { dateWords } from 'stele/summary'
 import { useSession } from '../app/session.ts'
@@ -43,7 +49,7 @@ export const takeoverKind: RequestKind = {
   Check: TakeoverCheck,
 }
 
-/** Signs only if the ledger's request is for the patient, the account and the level that were shown. */
+/** Signs only if the ledger's request is for the patient, the keys and the level that were shown. */
 async function approveAppointment(client: Client, request: ApprovalRequest): Promise<void> {
   const { account, grounds } = termsOf(request)
   const { id, subject, appointment, needed } = await getPetition(client, fromHex(request.petition!))
@@ -51,7 +57,8 @@ async function approveAppointment(client: Client, request: ApprovalRequest): Pro
     appointment !== null &&
     toHex(subject) === request.patient &&
     toHex(appointment.representative) === account &&
-    ['N', grounds?.level].includes(appointment.level)
+    ['N', grounds?.level].includes(appointment.level) &&
+    (await hasOnlyKeys(client, appointment.representative, keysFromHex(request.keys)))
   if (!isAsShown) throw new UserError(text.otherRequest)
   // Where one approval is enough, the inviter has only confirmed the code.
   if (needed === 1 && toHex(appointment.invitedBy) === toHex(client.signer().id)) return

@@ -37,7 +37,18 @@ export const text = {
   see: 'See where it stands',
   afresh: 'Cannot use the account on this device?',
   afreshLead:
-    'You can start again with this invitation. That removes the account that is on this device, so do not do it on somebody else’s. Your records stay at your hospitals.',
+    'You can start again with this invitation. That removes every account that is on this device, so do not do it on somebody else’s. Your records stay at your hospitals.',
+  unlockToKeep:
+    'That includes other hospitals, your work, and people you help. To keep them, unlock first, or open the link on another device.',
+  wouldLose: 'Starting again also removes these from this device',
+  held: {
+    patient: (hospital: string): string => `Your patient account at ${hospital}`,
+    staff: (hospital: string): string => `Your work account at ${hospital}`,
+    acting: (hospital: string): string => `Your access for someone you help at ${hospital}`,
+  },
+  keepOthers:
+    'To keep them, save a wallet file, which you can open in another browser. Or open this invitation on another device.',
+  saveFirst: 'Save a wallet file first',
   startAfresh: 'Start again on this device',
   someone: 'Someone you help',
   asks: (name: string): string => `Has ${name} lost their phone?`,

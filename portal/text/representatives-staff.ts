@@ -26,7 +26,7 @@ export const text = {
   asks: (name: string, patient: string): string => `${name} asks to act for ${patient}`,
   takesOver: (name: string): string => `${name} asks to take over their own account`,
   takeOverWarning:
-    'Be sure that the phone is the patient’s own, and not a parent’s. It will open all records, and nobody will act for the patient any longer.',
+    'Be sure that the phone is the patient’s own, and not a relative’s or a colleague’s. It will open all records, and can change any choices made on paper. Anyone who acts for the patient loses access.',
   needsProof:
     'This person came with the patient’s own invitation, and typed their name and date of birth themselves. Compare both with a photo ID, and ask for proof.',
   record: 'Record the proof',

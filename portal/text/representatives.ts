@@ -35,7 +35,7 @@ export const text = {
     `We could not ask ${hospital} about parents and representatives.`,
   takeOver: 'One more step to your own account',
   takeOverLead:
-    'Someone has looked after this account for you. Their access ends when it becomes yours.',
+    'The hospital first checks that this device is yours. Any choices you signed on paper stay. If someone acts for you, their access ends.',
   nowYours: 'This account is now yours. Whoever acted for you can no longer open it.',
   sharedWith: (names: string): string => `Your records are still shared with: ${names}.`,
   attested:

@@ -1,7 +1,7 @@
 /** Lists and changes a patient's contacts and representatives as people, over all her hospitals. */
 import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
 import { NO_END } from '../../../primitives/calls/directives.ts'
-import type { AppointmentLevel } from '../../../primitives/calls/guardians.ts'
+import { REPRESENTATIVES_MAX, type AppointmentLevel } from '../../../primitives/calls/guardians.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
 import { getFamily, type FamilyView } from '../../actions/get-family.ts'
@@ -48,6 +48,8 @@ export interface HelperTerms {
   readonly name: string
   /** For a representative. */
   readonly level: AppointmentLevel
+  /** For a representative: when the appointment ends. */
+  readonly endMs?: number
   /** The person's present accounts in hex, if she invites him again. */
   readonly replaces: readonly string[]
 }
@@ -168,13 +170,31 @@ function firstChoices({ chain }: Client, all: readonly HospitalFamily[]): Partia
   }
 }
 
+/** Limits the terms to the lowest level and the earliest end that the person has at any hospital. */
+export function narrowTerms(terms: HelperTerms, all: readonly HospitalFamily[]): HelperTerms {
+  if (terms.replaces.length === 0) return terms
+  // The name finds the new accounts that an interrupted confirmation has appointed.
+  const held = all.flatMap(({ family, names }) =>
+    family.representatives.filter(
+      ({ account }) =>
+        terms.replaces.includes(toHex(account)) || names?.[toHex(account)] === terms.name,
+    ),
+  )
+  const levels = [terms, ...held].map(({ level }) => level)
+  const ends = held.flatMap(({ until }) => (until === NO_END ? [] : [Number(until)]))
+  const endMs = Math.min(terms.endMs ?? Infinity, ...ends)
+  const level = (['N', 'R'] as const).find((each) => levels.includes(each)) ?? terms.level
+  return { ...terms, level, ...(endMs !== Infinity && { endMs }) }
+}
+
 /** Gives the account its position at one of `all` her hospitals. Safe to repeat. */
 export async function installHelper(
   own: HospitalFamily,
   account: Uint8Array,
-  { role, name, level, replaces }: HelperTerms,
+  terms: HelperTerms,
   all: readonly HospitalFamily[],
 ): Promise<void> {
+  const { role, name, replaces } = terms
   const { client, names = {} } = own
   const isOther = (id: string): boolean => id !== toHex(account)
   const former = replaces.filter(isOther)
@@ -183,12 +203,16 @@ export async function installHelper(
   )
   await extendRefusals(own, [...former, ...sameName], account)
   if (role === 'representative') {
-    const replaced = all
-      .flatMap(({ family }) => family.representatives)
-      .filter((each) => replaces.includes(toHex(each.account)))
-    const ends = replaced.flatMap(({ until }) => (until === NO_END ? [] : [Number(until)]))
-    for (const id of former) await removeHelper(client, role, fromHex(id))
-    await appointRepresentative(client, { representative: account, level, untilMs: ends[0] })
+    // Another device may have changed the appointment since `own` was read.
+    const family = await getFamily(client)
+    const { level, endMs } = narrowTerms(terms, [...all, { ...own, family }])
+    const dismissFormer = async (): Promise<void> => {
+      for (const id of former) await removeHelper(client, role, fromHex(id))
+    }
+    // While there is room, the old appointment goes last, so that a retry still finds its limits.
+    if (family.representatives.length >= REPRESENTATIVES_MAX) await dismissFormer()
+    await appointRepresentative(client, { representative: account, level, untilMs: endMs })
+    await dismissFormer()
     return
   }
   await changeContacts(client, ({ guardians: present, threshold = 1 }) => {

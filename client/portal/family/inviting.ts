@@ -1,18 +1,18 @@
 /** The patient's side of inviting a contact or a representative (ADR 0158). */
-import { equalBytes, fromHex, utf8Bytes } from '../../../primitives/bytes.ts'
+import { fromHex, utf8Bytes } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
 import { hmacSha256 } from '../../../primitives/hmac.ts'
 import { displayText } from '../../../primitives/staff-directory.ts'
 import { attempt } from '../../charts/own-accounts.ts'
-import { provenAccount } from '../../charts/sources.ts'
 import type { Client } from '../../create-client.ts'
 import { clientError } from '../../errors.ts'
 import { callPortalSigned } from '../../gateway/call.ts'
 import { lockBox, openBox } from '../box.ts'
 import { newLinkToken, type PortalLink } from '../links.ts'
-import { installHelper, type HelperTerms, type HospitalFamily } from './helpers.ts'
+import { installHelper, narrowTerms, type HelperTerms, type HospitalFamily } from './helpers.ts'
 import { nameHelper } from './names.ts'
+import { hasOnlyKeys } from './only-keys.ts'
 import { HELPER_LIMITS, helperCode, invitationId, keysInAnswer } from './terms.ts'
 
 interface Boxed {
@@ -47,8 +47,9 @@ const takesInvitations = ({ at, isErased, names }: HospitalFamily): boolean =>
 /** Makes one link for all the hospitals that have answered. */
 export async function inviteHelper(
   hospitals: readonly HospitalFamily[],
-  terms: HelperTerms,
+  asked: HelperTerms,
 ): Promise<PortalLink> {
+  const terms = narrowTerms(asked, hospitals)
   if (!isHelperName(terms.name))
     throw clientError('CLIENT_CALL_INVALID', {
       details: { path: 'name', rule: 'must be one line' },
@@ -116,10 +117,7 @@ async function admit({
   })
   const keys = keysInAnswer(answer!)
   if (keys === undefined) return fromHex(answer!)
-  const { signKeys, sealKeys } = await provenAccount(client, fromHex(account), {})
-  const isOnly = (held: typeof signKeys, key: Uint8Array): boolean =>
-    held.length === 1 && equalBytes(held[0]!.key, key)
-  if (isOnly(signKeys, keys.signKey) && isOnly(sealKeys, keys.sealKey)) return fromHex(account)
+  if (await hasOnlyKeys(client, fromHex(account), keys)) return fromHex(account)
   throw clientError('CLIENT_RESPONSE_INVALID', {
     details: { field: 'account', rule: "must have only the helper's keys" },
   })

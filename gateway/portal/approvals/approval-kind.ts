@@ -28,6 +28,8 @@ export interface ApprovalKind {
   /** It has no petition, and is complete once `begin` has accepted the confirmation of its code. */
   readonly needsOnlyCode?: true
   isPetitionFor(request: StoredRequest, petition: PetitionView): boolean
+  /** Runs for each member of staff who types the code, and throws if that person is a party. */
+  requireImpartial?(context: GatewayContext, request: StoredRequest, staff: string): Promise<void>
   /** Runs when the code is confirmed. It must be safe to repeat. */
   begin?(context: GatewayContext, request: StoredRequest): Promise<void>
   /** Runs when the petition has completed. It must be safe to repeat. */

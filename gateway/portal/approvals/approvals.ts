@@ -116,6 +116,7 @@ export class Approvals {
       if (parseFingerprint(code) !== fingerprintOf(keysFromHex(request.keys)))
         throw badRequest('this is not the code of the device that made the request')
       if (!isOpenRequest(await this.#follow(request))) throw badRequest('the request has ended')
+      await this.#kindOf(request).requireImpartial?.(this.#context, request, confirmedBy)
       if (request.confirmedBy !== undefined) return request
       const next = { ...this.#requests.get(id)!, confirmedBy }
       await this.#kindOf(request).begin?.(this.#context, next)

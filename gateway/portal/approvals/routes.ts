@@ -2,10 +2,11 @@
 import { Type } from 'typebox'
 import type { ApprovalRequest } from '../../../client/portal/approvals.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
-import { toHex } from '../../../primitives/bytes.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import type { PortalApi } from '../../core/api.ts'
 import type { GatewayContext } from '../../core/context.ts'
+import { notFound } from '../../core/refusal.ts'
 import { addToLog } from '../../core/request-log.ts'
 import { CLOSED, hex32 } from '../../core/schemas.ts'
 import { hasRole, type Signer } from '../../core/signatures.ts'
@@ -13,6 +14,7 @@ import { RECORDS_OFFICE, requireSteward } from '../../core/staff-methods.ts'
 import type { ApprovalKinds, StoredRequest } from './approval-kind.ts'
 import { Approvals, REQUESTS_AT_ONCE } from './approvals.ts'
 import { findNewcomers } from './newcomers.ts'
+import { requireUnrefused } from '../representatives/grounds.ts'
 
 /** Delays take days, and on a development network seconds. */
 const PAUSE_MS = { production: 60_000, development: 2_000 } as const
@@ -59,6 +61,14 @@ export function serveApprovals(
     }
   }
 
+  async function requireSayIn(id: string, signer: Signer): Promise<void> {
+    await requireOfficerOrClerk(context, signer)
+    const [request] = await approvals.where((each) => each.id === id)
+    if (request === undefined) throw notFound()
+    addToLog(signer, { request: id, patient: request.patient })
+    await requireUnrefused(context, fromHex(request.patient), signer.account)
+  }
+
   api.signed('approval_list', listing, async ({ patient }, signer) => {
     await requireOfficerOrClerk(context, signer)
     const listed = await approvals.where(
@@ -72,8 +82,7 @@ export function serveApprovals(
   })
 
   api.signed('approval_confirmCode', withCode, async ({ id, code }, signer) => {
-    await requireOfficerOrClerk(context, signer)
-    addToLog(signer, { request: id })
+    await requireSayIn(id, signer)
     return describe(await approvals.confirmCode(id, code, toHex(signer.account)))
   })
 
@@ -83,8 +92,7 @@ export function serveApprovals(
   })
 
   api.signed('approval_decline', byId, async ({ id }, signer) => {
-    await requireOfficerOrClerk(context, signer)
-    addToLog(signer, { request: id })
+    await requireSayIn(id, signer)
     await approvals.decline(id)
     return {}
   })

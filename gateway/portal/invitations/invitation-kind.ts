@@ -30,6 +30,6 @@ export interface InvitationKind<I extends Invitee = Invitee> {
   personKey(invitee: I, patient: string | undefined): string
   /** Whether the invitation must end although its author may still invite. */
   hasLapsed?(context: GatewayContext, invitee: I): Promise<boolean>
-  /** Returns the account that has the keys, or is to get them. It must be safe to repeat. */
-  redeem(context: GatewayContext, redemption: Redemption<I>): Promise<Uint8Array>
+  /** Returns the account that now has the keys, if any. It must be safe to repeat. */
+  redeem(context: GatewayContext, redemption: Redemption<I>): Promise<Uint8Array | undefined>
 }

@@ -11,7 +11,7 @@ export const INVITATION_ERRORS = {
   INVITATION_ACCOUNT_CLAIMED:
     'The patient has a wallet already. If it is lost, use the recovery code, or see docs/staff/family.md.',
   INVITATION_WAITING:
-    'Others have acted for this patient, so an officer must confirm the code of the new keys, under Approvals in the portal. Then repeat the call with the same keys.',
+    'Others have acted for this patient, or the patient has made choices on paper, so an officer must confirm the code of the new keys, under Approvals in the portal. Then repeat the call with the same keys.',
   INVITATION_NOT_PATIENT:
     'The account is not that of a living patient of this institution, or it was erased.',
   WALLET_COPY_UNKNOWN:

@@ -40,7 +40,7 @@ interface Stored {
   /** The patient whom it is about, or the account that a member of staff got. */
   readonly account?: string
   /** The account that the redemption returned. Earlier releases stored only `account`. */
-  readonly joinedAs?: string
+  readonly joinedAs?: string | null
   readonly createdMs: number
   readonly wrongTries: number
   /** Written before anything goes to the ledger. From then on, no other keys can redeem it. */
@@ -168,16 +168,16 @@ export class Invitations {
     })
   }
 
-  /** Returns the account, in hex. */
+  /** Returns the account in hex, or null if none has the keys yet. */
   redeem(
     { token, birthDate, representative }: InvitationSecret,
     publicKeys: PublicKeys,
-  ): Promise<string> {
+  ): Promise<string | null> {
     const id = idOf(token)
     const keys = toHex(publicKeys.signKey) + toHex(publicKeys.sealKey)
     return this.#change(id, async (found) => {
       const stored = usable(found, keys)
-      if (stored.hasJoined) return stored.joinedAs ?? stored.account!
+      if (stored.hasJoined) return stored.joinedAs === undefined ? stored.account! : stored.joinedAs
       if (await this.#endIfOrphaned(id, stored)) throw unknown()
       if (stored.keys === undefined) {
         await this.#checkBirthDate(id, stored, birthDate)
@@ -187,8 +187,9 @@ export class Invitations {
       // The ledger shows that a patient has joined, but anyone else could join a second time.
       if (invitee.kind !== 'patient' || representative !== undefined) await this.#mark(id)
       const redemption = { invitee, author, patient, keys: publicKeys, representative }
-      const joinedAs = toHex(await INVITATION_KINDS[invitee.kind].redeem(this.#context, redemption))
-      const account = patient ?? joinedAs
+      const joined = await INVITATION_KINDS[invitee.kind].redeem(this.#context, redemption)
+      const joinedAs = joined === undefined ? null : toHex(joined)
+      const account = patient ?? joinedAs!
       await this.#store.put(id, { ...stored, keys, account, joinedAs, hasJoined: true })
       this.#watched.delete(id)
       return joinedAs

@@ -2,11 +2,13 @@
 import { Type } from 'typebox'
 import type { Invitee } from '../../../client/portal/invitations.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
+import { Refusal } from '../../core/refusal.ts'
 import { CLOSED, hex32, dateField, textField } from '../../core/schemas.ts'
 import { RECORDS_OFFICE } from '../../core/staff-methods.ts'
 import type { InvitationKind } from './invitation-kind.ts'
 import { claimPatient, patientAccount } from './invitations-accounts.ts'
 import { requestAppointment, requireTakeoverApproval } from '../representatives/requests.ts'
+import { isRefused, requireUnrefused } from '../representatives/grounds.ts'
 
 export const patientFields = {
   name: textField,
@@ -19,9 +21,15 @@ export const patientInvitation: InvitationKind<Extract<Invitee, { kind: 'patient
   method: 'invitePatient',
   schema: Type.Object({ kind: Type.Literal('patient'), ...patientFields }, CLOSED),
   inviters: RECORDS_OFFICE,
-  prepare: (context, invitee) => patientAccount(context, invitee),
+  async prepare(context, invitee, signer) {
+    const account = await patientAccount(context, invitee)
+    await requireUnrefused(context, account, signer.account)
+    return account
+  },
   personKey: (_, patient) => patient!,
   async redeem(context, { invitee, patient, author, keys, representative }) {
+    if (author && (await isRefused(context, fromHex(patient!), fromHex(author.account))))
+      throw new Refusal(404, 'INVITATION_UNKNOWN', 'its author may no longer invite this patient')
     if (representative !== undefined)
       return requestAppointment(context, patient!, keys, { ...representative, patient: invitee })
     await requireTakeoverApproval(context, patient!, keys, {

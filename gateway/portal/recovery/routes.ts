@@ -21,6 +21,7 @@ import { requireOfficerOrClerk } from '../approvals/routes.ts'
 import { keysField, maySendOn, OnwardRecoveries, sentRecovery } from './onward.ts'
 import { requireJoined } from './patients.ts'
 import { setLocked } from './recovery-approval.ts'
+import { requireUnrefused } from '../representatives/grounds.ts'
 
 const PAUSE_MS = { production: 15_000, development: 1_000 } as const
 const OPEN = { bodyBytesMax: 1024, perMinute: 600 }
@@ -109,7 +110,8 @@ export async function serveRecovery(api: PortalApi, context: GatewayContext): Pr
   api.signed('recovery_lock', locking, async ({ patient, isLocked }, signer) => {
     await requireSteward(context, signer)
     await requireJoined(context, patient)
-    addToLog(signer, { isLocked })
+    addToLog(signer, { patient, isLocked })
+    await requireUnrefused(context, fromHex(patient), signer.account)
     await setLocked(context, patient, isLocked)
     return {}
   })

@@ -8,7 +8,7 @@ import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { badRequest } from '../../core/refusal.ts'
 import type { ApprovalKind, NewRequest } from '../approvals/approval-kind.ts'
 import { AppointmentLog } from './appointment-log.ts'
-import { checkCandidate } from './grounds.ts'
+import { checkCandidate, isStaffNamed } from './grounds.ts'
 import { explainCall, readAppointment } from './ledger.ts'
 
 export const appointmentTerms = ({ terms }: NewRequest): AppointmentTerms =>
@@ -17,6 +17,11 @@ export const appointmentTerms = ({ terms }: NewRequest): AppointmentTerms =>
 export const appointmentApproval: ApprovalKind = {
   isPetitionFor: (request, { appointment }) =>
     appointment !== null && toHex(appointment.representative) === appointmentTerms(request).account,
+
+  async requireImpartial(context, { name }, staff) {
+    if (await isStaffNamed(context, staff, [name]))
+      throw badRequest('you cannot approve your own appointment, so ask a colleague')
+  },
 
   async begin(context, request) {
     const { patient, name, keys } = request

@@ -8,7 +8,7 @@ import type {
   NamedPerson,
 } from '../../../client/portal/representatives.ts'
 import { refusalsOf } from '../../../contracts/guardians/oversight.ts'
-import { fromHex } from '../../../primitives/bytes.ts'
+import { equalBytes, fromHex } from '../../../primitives/bytes.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { badRequest, forbidden } from '../../core/refusal.ts'
 import type { Signer } from '../../core/signatures.ts'
@@ -40,6 +40,16 @@ async function findStaffName(
   return directory?.staff[0]?.name ?? ''
 }
 
+/** The directory has no birth dates, so the name alone decides. */
+export async function isStaffNamed(
+  context: GatewayContext,
+  staff: string,
+  names: readonly string[],
+): Promise<boolean> {
+  const name = await findStaffName(context, staff)
+  return name !== '' && mayBeSamePerson({ names, birthDates: [] }, { name, birthDate: '' })
+}
+
 /** Adds who recorded the grounds, and when. */
 export async function attributeGrounds(
   context: GatewayContext,
@@ -50,13 +60,22 @@ export async function attributeGrounds(
   return { relationship, proof: proof.trim(), level, invitedBy, invitedMs: Date.now() }
 }
 
+/** No refusal binds the operator key, which needs no gateway to suspend or claim an account. */
+export async function isRefused(
+  context: GatewayContext,
+  subject: Uint8Array,
+  staff: Uint8Array,
+): Promise<boolean> {
+  if (equalBytes(staff, context.institution.client.signer().id)) return false
+  return readLedger(context, (sources) => refusalsOf(sources, subject).bars(staff))
+}
+
 export async function requireUnrefused(
   context: GatewayContext,
   subject: Uint8Array,
   staff: Uint8Array,
 ): Promise<void> {
-  const isRefused = await readLedger(context, (sources) => refusalsOf(sources, subject).bars(staff))
-  if (isRefused) throw ruleBroken('STAFF_INVALID')
+  if (await isRefused(context, subject, staff)) throw ruleBroken('STAFF_INVALID')
 }
 
 export interface Candidate extends NamedPerson {

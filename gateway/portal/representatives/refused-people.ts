@@ -44,6 +44,15 @@ export async function findRefusedPeople(
     ]
     return directives.flatMap((each) => refusedAccounts(each, sources.timeMs))
   })
+  return identifyPeople(context, patient, accounts)
+}
+
+/** Finds who holds each account, among the staff, the patients, and this patient's helpers. */
+export async function identifyPeople(
+  context: GatewayContext,
+  patient: string,
+  accounts: readonly Uint8Array[],
+): Promise<KnownPerson[]> {
   if (accounts.length === 0) return []
   const directories = await getDirectories(context.institution.client, { accounts })
   const staff = directories.flatMap((each) => each.staff)

@@ -8,6 +8,7 @@ import type {
   NamedPerson,
   TakeoverTerms,
 } from '../../../client/portal/representatives.ts'
+import { stepCounts } from '../../../contracts/consent/paper/tables.ts'
 import { familyOf } from '../../../contracts/guardians/read.ts'
 import { enrolActing } from '../../../institution/enrolment/acting.ts'
 import { isUnclaimed } from '../../../institution/enrolment/unclaimed.ts'
@@ -71,12 +72,26 @@ export async function resumeRequests(context: GatewayContext): Promise<void> {
 }
 
 /** A former representative counts, or one clerk could end the appointment and then invite anyone. */
-async function wasRepresented(context: GatewayContext, patient: string): Promise<boolean> {
+export async function findRepresentatives(
+  context: GatewayContext,
+  patient: string,
+): Promise<Uint8Array[]> {
   const { accounts } = await mergedAccounts(context.institution.client, fromHex(patient))
-  for (const account of accounts)
-    if ((await context.service(AppointmentLog).ofPatient(toHex(account))).length > 0) return true
+  const log = context.service(AppointmentLog)
+  const logged = await Promise.all(accounts.map((account) => log.ofPatient(toHex(account))))
+  const present = await readLedger(context, ({ reader }) =>
+    accounts.flatMap((account) => familyOf(reader, account).representatives),
+  )
+  return [
+    ...logged.flat().map(({ terms }) => fromHex(terms.account)),
+    ...present.map(({ account }) => account),
+  ]
+}
+
+async function hasChoicesOnPaper(context: GatewayContext, patient: string): Promise<boolean> {
+  const { accounts } = await mergedAccounts(context.institution.client, fromHex(patient))
   return readLedger(context, ({ reader }) =>
-    accounts.some((account) => familyOf(reader, account).representatives.length > 0),
+    accounts.some((account) => reader.get(stepCounts, account) !== undefined),
   )
 }
 
@@ -87,7 +102,8 @@ export async function requireTakeoverApproval(
   keys: PublicKeys,
   invited: NamedPerson & TakeoverTerms,
 ): Promise<void> {
-  if (!(await wasRepresented(context, patient))) return
+  const wasRepresented = (await findRepresentatives(context, patient)).length > 0
+  if (!wasRepresented && !(await hasChoicesOnPaper(context, patient))) return
   if (!(await isUnclaimed(context.institution.client, fromHex(patient)))) return
   const approvals = context.service(Approvals)
   const { name, birthDate } = await nameOnFile(context, patient, invited)

@@ -1,6 +1,7 @@
 /** The methods with which staff, patients and representatives see appointments, and staff end them. */
 import { Type } from 'typebox'
 import { endAppointment } from '../../../client/actions/staff-appointments.ts'
+import { mayBeOnePerson } from '../../../contracts/identity/inviters.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import type { PortalApi } from '../../core/api.ts'
 import type { GatewayContext } from '../../core/context.ts'
@@ -75,6 +76,7 @@ export function serveRepresentatives(api: PortalApi, context: GatewayContext): v
 
   api.signed('representative_refused', aboutPatient, async ({ patient }, signer) => {
     await requireSteward(context, signer)
+    addToLog(signer, { patient })
     // Whom she has refused is the officers' business only while they have a request to judge.
     const open = await context
       .service(Approvals)
@@ -82,7 +84,17 @@ export function serveRepresentatives(api: PortalApi, context: GatewayContext): v
         (request) =>
           request.kind === 'representative' && request.patient === patient && !request.ended,
       )
-    const refused = open.length === 0 ? [] : await findRefusedPeople(context, patient)
+    if (open.length === 0) return { names: [] }
+    await requireUnrefused(context, fromHex(patient), signer.account)
+    // An inviter can invent a request, so his own counts only once the patient can see it.
+    const hasRequestToJudge = await readLedger(context, (sources) =>
+      open.some((request) => {
+        if (request.hadPetition) return true
+        const inviter = appointmentTerms(request).grounds?.invitedBy.account
+        return inviter !== undefined && !mayBeOnePerson(sources, signer.account, fromHex(inviter))
+      }),
+    )
+    const refused = hasRequestToJudge ? await findRefusedPeople(context, patient) : []
     return { names: refused.map(({ names }) => names[0] ?? null) }
   })
 

@@ -1,6 +1,6 @@
 /**
- * The request of a patient who joins after others have acted for her. Her keys open everything and
- * end their appointments, so an officer confirms that they are on her own phone.
+ * The request of a patient who joins after others have acted for her, or after she chose on paper.
+ * Her keys open everything, so an officer confirms that they are on her own phone.
  */
 import type { TakeoverTerms } from '../../../client/portal/representatives.ts'
 import { refusalsOf } from '../../../contracts/guardians/oversight.ts'
@@ -12,11 +12,25 @@ import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { badRequest } from '../../core/refusal.ts'
 import type { ApprovalKind } from '../approvals/approval-kind.ts'
 import { readLedger } from './ledger.ts'
+import { isStaffNamed } from './grounds.ts'
+import { identifyPeople } from './refused-people.ts'
+import { findRepresentatives } from './requests.ts'
 
 export const takeoverApproval: ApprovalKind = {
   announcedAs: 'handoverAsked',
   needsOnlyCode: true,
   isPetitionFor: () => false,
+
+  async requireImpartial(context, { patient }, staff) {
+    const people = await identifyPeople(
+      context,
+      patient,
+      await findRepresentatives(context, patient),
+    )
+    const names = people.flatMap((person) => person.names)
+    if (await isStaffNamed(context, staff, names))
+      throw badRequest('you act or have acted for this patient, so a colleague must approve')
+  },
 
   async begin(context, { patient, terms, confirmedBy }) {
     const { invitedBy } = terms as TakeoverTerms

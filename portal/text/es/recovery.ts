@@ -38,7 +38,18 @@ export const text: typeof en.text = {
   see: 'Ver cómo va',
   afresh: '¿No puede usar la cuenta de este dispositivo?',
   afreshLead:
-    'Puede empezar de nuevo con esta invitación. Eso quita la cuenta que hay en este dispositivo, así que no lo haga en el de otra persona. Sus registros siguen en sus hospitales.',
+    'Puede empezar de nuevo con esta invitación. Eso quita todas las cuentas que hay en este dispositivo, así que no lo haga en el de otra persona. Sus registros siguen en sus hospitales.',
+  unlockToKeep:
+    'Eso incluye otros hospitales, su trabajo y las personas a quienes ayuda. Para conservarlas, desbloquee primero o abra el enlace en otro dispositivo.',
+  wouldLose: 'Empezar de nuevo también quita esto de este dispositivo',
+  held: {
+    patient: (hospital) => `Su cuenta de paciente en ${hospital}`,
+    staff: (hospital) => `Su cuenta de trabajo en ${hospital}`,
+    acting: (hospital) => `Su acceso para alguien a quien ayuda en ${hospital}`,
+  },
+  keepOthers:
+    'Para conservarlo, guarde un archivo de cuenta, que puede abrir en otro navegador. O abra esta invitación en otro dispositivo.',
+  saveFirst: 'Guardar primero un archivo de cuenta',
   startAfresh: 'Empezar de nuevo en este dispositivo',
   someone: 'Alguien a quien usted ayuda',
   asks: (name) => `¿Perdió ${name} su teléfono?`,

@@ -35,7 +35,7 @@ export const text: typeof en.text = {
   unread: (hospital) => `No pudimos consultar a ${hospital} sobre padres y representantes.`,
   takeOver: 'Un paso más para tener su propia cuenta',
   takeOverLead:
-    'Alguien ha cuidado esta cuenta por usted. Esa persona perderá el acceso cuando la cuenta sea de usted.',
+    'El hospital comprueba primero que este dispositivo es suyo. Lo que haya firmado en papel se mantiene. Si alguien actúa en su nombre, perderá el acceso.',
   nowYours: 'Esta cuenta ya es suya. Quien actuaba en nombre de usted ya no puede abrirla.',
   sharedWith: (names) => `Sus registros se siguen compartiendo con: ${names}.`,
   attested:

@@ -79,8 +79,10 @@ async function askForJoined(t, net, { city, adler, weber, invite, ask, approve }
   })
   await t.rejects(invite(ward, MOTHER), /is an adult/)
   t.same(await sdk.listRefusedNames(weber, city, ward.account), [FATHER.name])
+  t.same(await sdk.listRefusedNames(adler, city, ward.account), [], 'not yet for the inviter')
   await sdk.declineApprovalRequest(weber, city, early.id)
   const carer = await approve(adler, await ask(ward, MOTHER, legal))
+  t.same(await sdk.listRefusedNames(adler, city, ward.account), [FATHER.name])
   await approve(adler, carer)
   t.match(await carer.status(), { state: 'collecting', approved: 1 }, 'one officer counts once')
   await approve(weber, carer)
@@ -100,6 +102,52 @@ async function guardTakeover(t, net, { city, adler, weber, newest, confirm }, wa
   await t.rejects(redeem(), { code: 'INVITATION_WAITING' })
   await sdk.declineApprovalRequest(weber, city, id)
   await t.rejects(redeem(), { code: 'INVITATION_UNKNOWN' })
+}
+
+/** Jo Weber is an officer, and here also a parent. */
+async function guardOwnCase(t, { city, adler, weber, ask, newest, confirm }) {
+  const child = { name: 'Pim Weber', birthDate: aged(3) }
+  const own = await ask(child, { ...MOTHER, name: 'WEBER, Jo' })
+  await t.rejects(confirm(weber, own), /your own appointment/)
+  await confirm(adler, own)
+  await t.rejects(confirm(weber, own), /your own appointment/, 'nor after a colleague')
+  await sdk.declineApprovalRequest(adler, city, own.id)
+
+  const keys = newKeys()
+  const holds = (held) =>
+    sdk.hasOnlyKeys(weber, stele.fromHex(own.account), family.publicKeysOf(held))
+  const mixed = [
+    own.keys,
+    { ...own.keys, signer: keys.signer },
+    { ...keys, signer: own.keys.signer },
+  ]
+  t.same(await Promise.all(mixed.map(holds)), [true, false, false])
+
+  const { link } = await sdk.createInvitation(adler, city, {
+    kind: 'patient',
+    ...child,
+    account: own.patient,
+  })
+  const secret = { token: sdk.parsePortalLink(link).token, birthDate: child.birthDate }
+  await t.rejects(sdk.redeemInvitation(city, secret, keys), { code: 'INVITATION_WAITING' })
+  const id = await newest(own.patient)
+  await t.rejects(confirm(weber, { id, keys }), /have acted for this patient/)
+  await sdk.declineApprovalRequest(adler, city, id)
+}
+
+async function guardRefusedInviter(t, { city, adler, weber, ask }) {
+  const person = { name: 'Edda Falk', birthDate: '1936-05-06' }
+  const { link, account } = await sdk.createInvitation(adler, city, { kind: 'patient', ...person })
+  const ward = { ...person, account }
+  const carer = await ask(ward, MOTHER, { relationship: 'legal' })
+  const wish = { to: 'refuse', grantee: { account: stele.toHex(adler.signer().id) }, topics: [] }
+  await sdk.recordPaperChoice(weber, await sdk.draftPaperChoice(weber, city, account, wish))
+  const secret = { token: sdk.parsePortalLink(link).token, birthDate: person.birthDate }
+  await t.rejects(sdk.redeemInvitation(city, secret, newKeys()), /may no longer invite/)
+  const refused = { code: 'STAFF_INVALID' }
+  await t.rejects(sdk.createInvitation(adler, city, { kind: 'patient', ...ward }), refused)
+  await t.rejects(sdk.listRefusedNames(adler, city, account), refused)
+  await sdk.declineApprovalRequest(weber, city, carer.id)
 }
 
 export async function guardAppointments(t, { net }): Promise<void> {
@@ -131,6 +179,8 @@ export async function guardAppointments(t, { net }): Promise<void> {
     await ask({ name: 'Olaf Novak', birthDate: aged(14) }, MOTHER),
   )
   t.match(await list(ofTeenager.patient), [{ level: 'N' }], 'a later parent starts at N')
+  await guardOwnCase(t, office)
+  await guardRefusedInviter(t, office)
   const carer = await askForJoined(t, net, office)
 
   await net.gateway(1).child.stopService()

@@ -2,9 +2,10 @@
 import { exportAudit, fromHex, listPatients, readChart } from '../../../client/index.ts'
 import { createInvitation } from '../../../main/sdk/portal.ts'
 import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/browser.ts'
-import { addPasskeyDevice, joinWithPasskey, press } from '../../helpers/portal-join.ts'
+import { addPasskeyDevice, identify, keepRecoveryCode, press } from '../../helpers/portal-join.ts'
 import { openAtDesk, openTrail } from './desk-steps.ts'
 import { approveOnPaper, chooseWhom, recordSigned } from './paper-steps.ts'
+import { cardTitled, typeCode } from './recovery-steps.ts'
 
 const NAME = 'Rosa Quiroga'
 const birthDate = '1938-03-09'
@@ -104,7 +105,15 @@ export async function chooseOnPaper(t, { net, openDevice }) {
   })
   const phone = await openDevice(at.portal)
   await addPasskeyDevice(phone)
-  await joinWithPasskey(phone, link, birthDate)
+  await phone.goto(link)
+  await identify(phone, birthDate)
+  await press(phone, 'Use a passkey')
+  await see(phone, 'Any choices you signed on paper stay')
+  await goTo(second, '/approvals')
+  const request = cardTitled(second, `${NAME} asks to take over`)
+  await typeCode(request, await phone.locator('.short-code').innerText())
+  await see(phone, 'What may doctors see in an emergency?')
+  await keepRecoveryCode(phone)
   await goTo(phone, '/sharing')
   await see(phone, 'cannot use your records about HIV')
   await press(phone, 'Stop sharing with Dr Rao')

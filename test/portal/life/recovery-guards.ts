@@ -5,10 +5,11 @@ import * as family from '../../../client/family/index.ts'
 import * as stele from '../../../client/index.ts'
 import * as sdk from '../../../main/sdk/portal.ts'
 import { ruleOf, termsOf } from '../../helpers/consent-world.ts'
-import { checkScreen, handOn, see } from '../../helpers/browser.ts'
+import { checkScreen, handOn, see, signInAs } from '../../helpers/browser.ts'
 import { eventually } from '../../helpers/dev.ts'
 import { addPasskeyDevice, identify, press } from '../../helpers/portal-join.ts'
 import { addressOf, joinedPatient } from './recovery-scene.ts'
+import { openAtDesk } from './desk-steps.ts'
 
 const HOLDER = { name: 'Hana Brandt', birthDate: '1979-12-03' }
 const BAD_REQUEST = { code: 'GATEWAY_BAD_REQUEST' }
@@ -41,7 +42,8 @@ export async function guardRecovery(t, { net, openDevice }): Promise<void> {
   async function ask() {
     const keys = newKeys()
     const { token } = sdk.parsePortalLink((await invite()).link)
-    await sdk.redeemInvitation(city, { token, birthDate: HOLDER.birthDate }, keys)
+    const redeem = () => sdk.redeemInvitation(city, { token, birthDate: HOLDER.birthDate }, keys)
+    t.same([...(await redeem()), ...(await redeem())], [], 'the link does not tell her account')
     return { keys, id: (await newest()).id }
   }
   const confirm = ({ id, keys }) =>
@@ -92,6 +94,24 @@ export async function guardRecovery(t, { net, openDevice }): Promise<void> {
     return page
   }
   const phone = await restore(hana)
+  const lock = ({ client }, isLocked) => sdk.setAccountLocked(client, city, { patient, isLocked })
+  await lock(weber, true)
+  await phone.goto('about:blank')
+  await phone.goto((await invite()).link)
+  await press(phone, 'Unlock with passkey')
+  await see(phone, 'Your patient account at Lakeside Clinic')
+  await checkScreen(t, phone, 'recovery-would-lose')
+  await press(phone, 'Save a wallet file first')
+  await press(phone, 'Unlock with passkey')
+  await phone.getByRole('button', { name: 'Save the file' }).waitFor()
+  const desk = await openDevice(city.portal)
+  await signInAs(desk, 'Jo Weber', '/more')
+  await openAtDesk(desk, HOLDER.name)
+  await press(desk, 'Unlock the account')
+  await press(desk, 'Yes, unlock it')
+  await desk.getByRole('button', { name: 'Lock the account', exact: true }).waitFor()
+  t.match(await sdk.getAccountAccess(weber.client, city, patient), { isLocked: false })
+
   await phone.goto('about:blank')
   await phone.goto((await invite()).link)
   await see(phone, 'Cannot use the account on this device?')
@@ -123,11 +143,19 @@ export async function guardRecovery(t, { net, openDevice }): Promise<void> {
   await see(contact, 'You have stopped the request')
   t.match(await family.getPetition(adler.client, unasked.id), { open: false })
   await atCity('resume', { account: sister.ids[0], without: [] })
-  await handOn(phone, contact)
+  await handOn(phone, contact, desk)
 
   const actors = [{ kind: 'account', value: weber.id }]
   await stele.setDirective(hana.clients[0], termsOf([ruleOf('deny', { actors })]))
   const own = await ask()
+  const refused = { code: 'STAFF_INVALID' }
+  await t.rejects(lock(weber, true), refused)
+  await t.rejects(lock(weber, false), refused)
+  await t.rejects(sdk.declineApprovalRequest(weber.client, city, own.id), refused)
+  await t.rejects(
+    sdk.confirmShortCode(weber.client, city, { id: own.id, code: codeOf(own.keys) }),
+    refused,
+  )
   const onward = newKeys()
   await t.rejects(sendOn(own, own.keys), BAD_REQUEST, 'the same keys would link her accounts')
   await t.rejects(sendOn(own, onward, 9), BAD_REQUEST)

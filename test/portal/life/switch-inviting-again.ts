@@ -1,6 +1,6 @@
 // What a patient's invitation keeps and refuses, through the SDK.
 import { compileDirective } from '../../../client/directives/choices.ts'
-import { getFamily, nameGuardians } from '../../../client/family/index.ts'
+import { appointRepresentative, getFamily, nameGuardians } from '../../../client/family/index.ts'
 import { createClient, createWallet, setDirective, toHex } from '../../../client/index.ts'
 import * as api from '../../../main/sdk/portal.ts'
 import { newPerson } from '../apps/scene.ts'
@@ -70,6 +70,21 @@ export async function inviteAgain(t, { net }) {
     'her refusal follows him to the new account',
   )
   await t.rejects(api.getFamilyNames(first, at, subject), forbidden)
+
+  const untilMs = Date.now() + 86_400_000
+  const limit = (helper, terms) =>
+    appointRepresentative(client, { representative: helper.signer().id, ...terms })
+  const limits = async () =>
+    (await getFamily(client)).representatives.map(({ level, until }) => [level, Number(until)])
+  await limit(second, { level: 'V', untilMs: untilMs + 1_000 })
+  const beforeLowering = await invite({ replaces: [toHex(second.signer().id)] })
+  await limit(second, { level: 'R', untilMs })
+  const third = await add(beforeLowering)
+  t.same(await limits(), [['R', untilMs]], 'what she has narrowed since the invitation holds')
+  const interrupted = await invite({ replaces: [toHex(third.signer().id)] })
+  await api.removeHelper(client, 'representative', third.signer().id)
+  await add(interrupted)
+  t.same(await limits(), [['R', untilMs]], 'the limits outlast the old appointment')
 
   await nameGuardians(client, { guardians: [id], barsOfficers: true, accessDelayMs: 7_000 })
   await add(await invite({ role: 'contact', name: 'Pia' }))
