@@ -383,6 +383,7 @@ const OFFICE: Row = ['institution', 'administrator', 'clerk']
 const ADMINISTRATORS: Row = ['institution', 'administrator']
 const PAYERS: Row = [...ADMINISTRATORS, 'payer']
 const STEWARDS: Row = [...ADMINISTRATORS, 'privacy-officer', 'auditor']
+const OFFICERS: Row = ['administrator', 'privacy-officer', 'auditor']
 const RESEARCHERS: Row = ['researcher', 'public-health-officer']
 const OWN_STUDY: Row = [...RESEARCHERS, '(for their own study, also anonymously)']
 const CLINICIANS: Row = [
@@ -464,10 +465,10 @@ const portal: Rows = {
   listDuplicatePatients: OFFICE,
   suggestDuplicatePatients: OFFICE,
   patientDetails: STEWARDS,
-  paper_choices: STEWARDS,
-  paper_draft: STEWARDS,
+  paper_choices: OFFICERS,
+  paper_draft: OFFICERS,
   paper_waiting: STEWARDS,
-  paper_introduce: STEWARDS,
+  paper_introduce: OFFICERS,
   lookUpPatients: [...STEWARDS, 'clerk'],
   document_patients: [...OFFICE, ...CLINICIANS, '(a clinician needs an active licence)'],
   document_add: [

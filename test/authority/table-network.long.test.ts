@@ -130,7 +130,7 @@ await t.test("the gateway's log names the staff for whom it acted, and no patien
   const isLogged = ([{ name }, { id, words }]) =>
     lines.some(
       ({ method, account, status }) =>
-        method === name &&
+        method === name.replace(' with subject', '') &&
         status === 200 &&
         account === (id && !words.includes('anyPatient') ? stele.toHex(id) : undefined),
     )
