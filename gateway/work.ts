@@ -18,6 +18,7 @@ import { EARLY_ERRORS } from './fhir/http.ts'
 import { gatewayHealth } from './health.ts'
 import { startMail } from './mail/work.ts'
 import { servePortal } from './portal-routes.ts'
+import { isAnnouncedRecovery } from './portal/recovery/announced.ts'
 import { StaffRenewals } from './portal/staff/staff-renewals.ts'
 import { WalletCopyStore } from './portal/invitations/wallet-copy-store.ts'
 import { NetworkMarks } from './rollback/network-marks.ts'
@@ -78,7 +79,7 @@ export async function startWork(
   context.service(Availability).start(config.database ? undefined : config.file(config.dataDir))
   context.service(NewKeys).start()
   context.service(StaffRenewals).watch(metrics)
-  startMail(context, metrics)
+  startMail(context, metrics, (notice) => isAnnouncedRecovery(context, notice))
   undo.defer(await watchFeed(context, metrics))
   return async () => {
     const [checks] = await Promise.all([gatewayHealth(context), position.tryToAdvance()])

@@ -24,6 +24,7 @@ const AUDIENCES = {
   emergencyExtended: {},
   readingAsked: family('wardReadingAsked'),
   recoveryAsked: family('wardRecoveryAsked'),
+  recoveryApproved: family('wardRecoveryApproved'),
   handoverAsked: family('wardHandoverAsked'),
   representativeAsked: family('wardRepresentativeAsked'),
   newRepresentative: { ...family('wardNewRepresentative'), named: 'wardAppointed' },
@@ -63,8 +64,11 @@ const PETITION_EVENTS: Record<PetitionAim['kind'], EventKind> = {
   takeover: 'representativeAsked',
 }
 
-/** Undefined for a notice that only the portal shows. */
-export function classifyNotice({ kind, event }: Notice): EventKind | undefined {
+/** Undefined for a notice that only the portal shows. `isAnnounced`: its recovery was already mailed. */
+export function classifyNotice(
+  { kind, event }: Notice,
+  isAnnounced: boolean,
+): EventKind | undefined {
   switch (kind) {
     case 'emergency.declared':
       return 'emergency'
@@ -72,6 +76,8 @@ export function classifyNotice({ kind, event }: Notice): EventKind | undefined {
       return 'emergencyExtended'
     case 'guardians.approved': {
       // People are told when a petition begins, and again when its delay does.
+      if (event.aim === 'recovery' && (isAnnounced || event.approvals > 1))
+        return event.approvals === event.needed ? 'recoveryApproved' : undefined
       const isNews = event.approvals === 1 || event.approvals === event.needed
       return isNews ? PETITION_EVENTS[event.aim] : undefined
     }

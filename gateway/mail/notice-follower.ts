@@ -16,14 +16,19 @@ import { Mail } from './mail.ts'
 
 type Place = { readonly sinceMs: number } | { readonly after: string }
 
+/** Whether a notice is about a request that was mailed before the ledger knew of it. */
+export type IsAnnounced = (notice: Notice) => Promise<boolean>
+
 export class NoticeFollower {
   /** When it last had read all notices. */
   caughtUpMs = Date.now()
   readonly #context: GatewayContext
+  readonly #isAnnounced: IsAnnounced
   #place: Place | undefined
 
-  constructor(context: GatewayContext) {
+  constructor(context: GatewayContext, isAnnounced: IsAnnounced) {
     this.#context = context
+    this.#isAnnounced = isAnnounced
   }
 
   /** Calls must not overlap. */
@@ -59,7 +64,7 @@ export class NoticeFollower {
   }
 
   async #handle(notice: Notice): Promise<void> {
-    const kind = classifyNotice(notice)
+    const kind = classifyNotice(notice, await this.#isAnnounced(notice))
     if (kind === undefined) return
     const event = {
       subject: toHex(notice.subject),

@@ -17,6 +17,10 @@ const EN_OWN = {
     'Someone asks to recover your account',
     'If this is not you, stop it in the portal now, or call your hospital. Otherwise it can go ahead without you.',
   ],
+  recoveryApproved: [
+    'Your account will soon move to a new device',
+    'The request was approved, and goes ahead after a wait. If it is not yours, stop it in the portal now, or call your hospital.',
+  ],
   handoverAsked: [
     'Someone asks to take over your account',
     'If this is not you, stop it in the portal now, or call your hospital.',
@@ -84,6 +88,10 @@ const EN_WARD = {
     'There is a request to recover the account of someone you help',
     'It may be waiting for your approval. Speak to that person first, and then answer in the portal.',
   ],
+  wardRecoveryApproved: [
+    'The account of someone you help will soon move to a new device',
+    'The request was approved, and goes ahead after a wait. If that person did not ask for it, call their hospital now.',
+  ],
   wardHandoverAsked: [
     'There is a request to hand an account over to someone you help',
     'After that, nobody else acts for that person. If they did not ask for it, call their hospital now.',
@@ -132,6 +140,10 @@ const ES: Record<MessageKind, Wording> = {
   recoveryAsked: [
     'Alguien pide recuperar su cuenta',
     'Si no es usted, deténgalo ahora en el portal o llame a su hospital. Si no lo detiene, puede seguir adelante sin usted.',
+  ],
+  recoveryApproved: [
+    'Su cuenta pasará pronto a un dispositivo nuevo',
+    'La solicitud se aprobó y seguirá adelante tras una espera. Si no es suya, deténgala ahora en el portal o llame a su hospital.',
   ],
   handoverAsked: [
     'Alguien pide asumir su cuenta',
@@ -196,6 +208,10 @@ const ES: Record<MessageKind, Wording> = {
   wardRecoveryAsked: [
     'Hay una solicitud para recuperar la cuenta de alguien a quien ayuda',
     'Puede que espere su aprobación. Hable primero con esa persona y después responda en el portal.',
+  ],
+  wardRecoveryApproved: [
+    'La cuenta de alguien a quien ayuda pasará pronto a un dispositivo nuevo',
+    'La solicitud se aprobó y seguirá adelante tras una espera. Si esa persona no la hizo, llame ahora a su hospital.',
   ],
   wardHandoverAsked: [
     'Hay una solicitud para que alguien a quien ayuda asuma su propia cuenta',

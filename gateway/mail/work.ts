@@ -3,15 +3,19 @@ import type { MetricsRegister } from '../../primitives/ports.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { Mail } from './mail.ts'
 import { createMailMetrics } from './metrics.ts'
-import { NoticeFollower } from './notice-follower.ts'
+import { NoticeFollower, type IsAnnounced } from './notice-follower.ts'
 import { MailQueue, type Perform } from './queue.ts'
 
 const PAUSE_MS = 2_000
 
-export function startMail(context: GatewayContext, register: MetricsRegister): void {
+export function startMail(
+  context: GatewayContext,
+  register: MetricsRegister,
+  isAnnounced: IsAnnounced,
+): void {
   const metrics = createMailMetrics(register)
   const queue = context.service(MailQueue)
-  const follower = context.service(NoticeFollower)
+  const follower = new NoticeFollower(context, isAnnounced)
   for (const outcome of ['sent', 'failed']) metrics.attempts.inc({ outcome }, 0)
   const perform: Perform = async (item, key) => {
     const failure = await context.service(Mail).perform(item, key)

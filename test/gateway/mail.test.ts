@@ -7,7 +7,7 @@ import t from 'tap'
 import { parseMailAddress } from '../../client/portal/mail-terms.ts'
 import { reportNewDevice } from '../../client/portal/mail.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
-import { listRecipients } from '../../gateway/mail/events.ts'
+import { classifyNotice, listRecipients } from '../../gateway/mail/events.ts'
 import { Mail } from '../../gateway/mail/mail.ts'
 import { deliveryMode } from '../../gateway/mail/outbox.ts'
 import { securityOptions } from '../../gateway/mail/smtp.ts'
@@ -155,6 +155,23 @@ t.test('events about one ward hold back no warning about another', SLOW, async (
   const queued = await gateway.queued()
   t.same([queued.length, queued.filter(({ fromMs }) => fromMs > Date.now()).length], [42, 2])
 })
+
+t.test(
+  'a recovery is mailed when it is asked, and in other words when its delay starts',
+  async (t) => {
+    const mailed = (needed, isAnnounced) =>
+      Array.from({ length: needed }, (_, at) => ({
+        aim: 'recovery',
+        approvals: at + 1,
+        needed,
+      })).flatMap(
+        (event) => classifyNotice({ kind: 'guardians.approved', event }, isAnnounced) ?? [],
+      )
+    t.strictSame(mailed(1, false), ['recoveryAsked'])
+    t.strictSame(mailed(3, false), ['recoveryAsked', 'recoveryApproved'])
+    for (const needed of [1, 2, 3]) t.strictSame(mailed(needed, true), ['recoveryApproved'])
+  },
+)
 
 t.test('the last message to an address is in both languages', async (t) => {
   for (const kind of ['addressChanged', 'addressRemoved'])
