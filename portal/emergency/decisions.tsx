@@ -39,6 +39,17 @@ const vetoable = (
   ...(representatives.some(({ successor }) => successor) ? [text.takenOver(hospital)] : []),
 ]
 
+/** Names the open request that would give away the most. */
+function headingOf(families: readonly FamilyOutcome<FamilyView>[]): string {
+  const aims = families
+    .flatMap((each) => (each.error ? [] : each.value.petitions))
+    .flatMap(({ open, aim }) => (open ? [aim] : []))
+  if (aims.includes('recovery') || aims.includes('handover')) return text.requestToMove
+  return aims.length > 0 && aims.every((aim) => aim === 'access')
+    ? text.requestToRead
+    : text.request
+}
+
 export function Requests(props: {
   readonly families: readonly FamilyOutcome<FamilyView>[]
   readonly onChange: () => void
@@ -66,7 +77,7 @@ export function Requests(props: {
         <Note tone="warning">{text.unreadAt(hospitalsOf(network, unread))}</Note>
       )}
       {sentences.length > 0 && (
-        <Card title={text.request} tone="warning">
+        <Card title={headingOf(props.families)} tone="warning">
           {sentences.map((sentence, at) => (
             <p key={at}>{sentence}</p>
           ))}

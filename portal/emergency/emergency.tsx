@@ -46,8 +46,8 @@ function OwnEmergency(): JSX.Element {
     <Page title={text.title} lead={text.lead}>
       {!isLive && <Note tone="warning">{text.notLive}</Note>}
       {families.error !== undefined && <Problem error={families.error} onRetry={families.reload} />}
-      <KeyReviews />
       <Requests families={families.value ?? []} onChange={reload} />
+      <KeyReviews />
       <Claims notices={notices.value?.notices ?? []} onChange={reload} />
       <Card>
         <List>

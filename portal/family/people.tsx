@@ -1,6 +1,6 @@
 /** The list of a patient's contacts or representatives, her open invitations, and the form for another. */
 import type { ComponentChildren, JSX } from 'preact'
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { toHex } from 'stele'
 import {
   errorCode,
@@ -46,6 +46,9 @@ export function People({ helpers, about, children }: Props): JSX.Element {
   const inviting = useChange()
   const [level, setLevel] = useState<Level>('N')
   const [added, setAdded] = useState<string>()
+  // A new person reaches one hospital after another, so a list from that time has false gaps.
+  const [isOutdated, setOutdated] = useState(false)
+  useEffect(() => setOutdated(false), [load.value])
   const taken = [...people, ...invitations].flatMap(({ name }) => name ?? [])
 
   const invite = (terms: Omit<HelperTerms, 'role'>): Promise<boolean> =>
@@ -66,6 +69,7 @@ export function People({ helpers, about, children }: Props): JSX.Element {
     })
   function onChange(name?: string): void {
     setAdded(name)
+    setOutdated(true)
     saving.reset()
     listed.reload()
     load.reload()
@@ -81,6 +85,9 @@ export function People({ helpers, about, children }: Props): JSX.Element {
               key={toHex(person.posts[0]!.account) + person.posts[0]!.member}
               helpers={helpers}
               person={person}
+              isBeingAdded={
+                isOutdated || invitations.some(({ name }) => name === (person.name ?? name))
+              }
               onInvite={
                 invitations.some(({ name }) => name === person.name)
                   ? undefined
@@ -131,6 +138,7 @@ export function People({ helpers, about, children }: Props): JSX.Element {
 function Person(
   props: Omit<Props, 'about'> & {
     readonly person: Helper
+    readonly isBeingAdded: boolean
     readonly onInvite: (() => unknown) | undefined
   },
 ): JSX.Element {
@@ -158,7 +166,7 @@ function Person(
   return (
     <Row icon="person" title={name} detail={hospitalsOf(network, posts)}>
       {children}
-      {missing.length > 0 && (
+      {missing.length > 0 && !props.isBeingAdded && (
         <Note tone="warning">{text.missing(hospitalsOf(network, missing))}</Note>
       )}
       {person.name === undefined && withPortal.length > 0 && (

@@ -3,12 +3,13 @@ import type { FunctionComponent, JSX } from 'preact'
 import { EmergencyQuestion } from '../emergency/question.tsx'
 import { MailPrompt } from '../mail/cards.tsx'
 import { ContactRequests } from '../recovery/contact-requests.tsx'
-import { AfterRecovery } from '../recovery/home-card.tsx'
+import { AfterRecovery, ReplacedKeys } from '../recovery/home-card.tsx'
 import { OwnAppointments } from '../representatives/own-appointments.tsx'
 import { ContactVetoes } from '../representatives/contact-vetoes.tsx'
 
 /** These need an answer, and stand above the summary. The most urgent comes first. */
 const ATTENTION: readonly FunctionComponent[] = [
+  ReplacedKeys,
   ContactRequests,
   ContactVetoes,
   AfterRecovery,

@@ -26,6 +26,8 @@ const PAGES: Partial<Record<Topic, string>> = {
   followUp: '/erase',
 }
 
+const isUrgent = (topic: Topic): boolean => ['emergency', 'veto', 'move', 'read'].includes(topic)
+
 /** Nothing settles a notice that a representative changed a consent, so it goes by itself. */
 const CHANGE_SHOWN_MS = 14 * 86_400_000
 
@@ -41,6 +43,8 @@ function topicOf(
   if (kind === 'charts.erasureAnnounced') return isFollowUp ? 'followUp' : 'erasure'
   if (kind === 'emergency.declared') return 'emergency'
   if (kind === 'guardians.keysChanged') return event.cause === 'handover' ? 'yours' : 'keys'
+  if (next === 'veto' && kind === 'guardians.approved' && event.aim !== 'takeover')
+    return event.aim === 'access' ? 'read' : 'move'
   return next === 'veto' ? 'veto' : next === 'answer' ? 'claim' : 'family'
 }
 
@@ -110,7 +114,9 @@ export function Decisions(): JSX.Element {
   const places = usePlaces()
   const { patientAccounts, ward } = useSession()
   const requests = inbox.value?.requests ?? []
-  const topics = [...(notices.value?.newest ?? [])]
+  const topics = [...(notices.value?.newest ?? [])].sort(
+    ([a], [b]) => Number(isUrgent(b)) - Number(isUrgent(a)),
+  )
   const warningRows = warnings.value?.rows ?? []
   const isPartial =
     notices.value?.isPartial === true ||
@@ -136,7 +142,7 @@ export function Decisions(): JSX.Element {
               <Row
                 key={topic}
                 icon={topic === 'emergency' ? 'emergency' : 'alert'}
-                tone={topic === 'emergency' || topic === 'veto' ? 'danger' : 'warning'}
+                tone={isUrgent(topic) ? 'danger' : 'warning'}
                 title={text.notices[topic]}
                 detail={formatMoment(timeMs)}
                 to={ward ? '/activity' : (PAGES[topic] ?? '/emergency')}

@@ -18,6 +18,7 @@ export function InvitationLink(props: {
 }): JSX.Element {
   const { name, patientName, link, expiresMs, kind, account } = props.invitation
   const { at } = useStaff()
+  const ownTitle = kind === 'recovery' ? text.readyAgain : text.readyFor
   const copying = useChange()
   return (
     <Page title={text.ready}>
@@ -25,9 +26,7 @@ export function InvitationLink(props: {
         <Note tone="warning">{text.onlyOnce}</Note>
       </div>
       <Card
-        title={
-          patientName ? acting.readyFor(name, patientName, at.name) : text.readyFor(name, at.name)
-        }
+        title={patientName ? acting.readyFor(name, patientName, at.name) : ownTitle(name, at.name)}
         lead={text.howTo}
       >
         <QrCode text={link} label={text.qrLabel} />

@@ -4,6 +4,7 @@ import { publicKeysOf } from 'stele/family'
 import {
   errorCode,
   extendRecovery,
+  getAccountRow,
   getRecoveryStatus,
   mergeWallets,
   type RecoveryStatus,
@@ -17,6 +18,7 @@ export type Stage =
   | 'sent'
   | 'locked'
   | 'lost'
+  | 'replaced'
   | 'unreachable'
 
 interface Asked extends Recovery {
@@ -33,7 +35,7 @@ export interface Followed extends Asked {
 }
 
 export const hasFailed = ({ stage }: Followed): boolean =>
-  ['stopped', 'declined', 'expired', 'lost'].includes(stage)
+  ['stopped', 'declined', 'expired', 'lost', 'replaced'].includes(stage)
 export const isUnderWay = (each: Followed): boolean =>
   each.stage !== 'completed' && !hasFailed(each)
 
@@ -105,7 +107,8 @@ async function advance(
   asked: Asked,
   sender: Asked | undefined,
 ): Promise<Stage> {
-  if (asked.hasAccount) return 'completed'
+  if (asked.hasAccount)
+    return (await stillHasKeys(network, vault, asked)) ? 'completed' : 'replaced'
   const { state = 'unknown', account = asked.account, isLocked, hasKeys } = asked.status ?? {}
   if (account !== undefined && account !== asked.account) {
     await vault.change(({ recoveries = [] }) => ({
@@ -122,6 +125,18 @@ async function advance(
   // This device's node is a block behind, or a later recovery has replaced these keys.
   if (state !== 'unknown') return hasKeys ? 'waiting' : 'declined'
   return stageBeforeApproval(asked, sender)
+}
+
+/** The gateway's yes is enough, because a node that is a block behind would refuse new keys. */
+async function stillHasKeys({ client }: Network, vault: Vault, asked: Asked): Promise<boolean> {
+  if (asked.status?.hasKeys) return true
+  try {
+    await getAccountRow(client, { account: vault.openWallet().wallet.account(asked.index) })
+    return true
+  } catch (error) {
+    if (errorCode(error) !== 'RPC_UNAUTHENTICATED') throw error
+    return false
+  }
 }
 
 /** Only the sending hospital knows of a request that nobody at the other has approved. */

@@ -22,11 +22,35 @@ export function AfterRecovery(): JSX.Element | null {
   )
 }
 
+/** The session leaves out an account that refuses this device's keys, while her others still work. */
+export function ReplacedKeys(): JSX.Element | null {
+  const network = useNetwork()
+  const { ward, wallet, patientAccounts, staff, suspendedRelations } = useSession()
+  if (ward !== undefined) return null
+  const replaced = wallet.relations.filter(
+    ({ account, acting, index, member }) =>
+      account !== undefined &&
+      !acting &&
+      index !== staff?.relation &&
+      !suspendedRelations.includes(index) &&
+      !patientAccounts.some((each) => each.member === member),
+  )
+  return (
+    <>
+      {replaced.map(({ index, member }) => (
+        <Card key={index} title={network.institution(member).name} tone="warning">
+          <p>{text.replaced}</p>
+        </Card>
+      ))}
+    </>
+  )
+}
+
 function MissingHospitals({ vault }: { readonly vault: Vault }): JSX.Element | null {
   const network = useNetwork()
   const { value = [], error, reload } = useRecoveries(vault)
   if (error !== undefined) return <Problem error={error} onRetry={reload} />
-  const missing = value.filter(({ stage }) => stage !== 'completed')
+  const missing = value.filter(({ stage }) => stage !== 'completed' && stage !== 'replaced')
   if (missing.length === 0) return null
   return (
     <Card title={text.title} tone="warning">

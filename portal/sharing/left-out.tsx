@@ -81,6 +81,7 @@ export function LeftOutCard(props: {
 }): JSX.Element {
   const { check, chosen, left, choose } = props.of
   const places = usePlaces()
+  const { ward } = useSession()
   const [showsAll, setShowsAll] = useState(false)
   const warning = (words: string): JSX.Element => (
     <Note tone="warning">
@@ -91,7 +92,13 @@ export function LeftOutCard(props: {
   if (check.value === undefined)
     return check.error === undefined ? <Loading label={text.checking} /> : warning(text.failed)
   const { leftOut, unchecked } = check.value
-  const doubt = unchecked.length > 0 && warning(text.unchecked(places(unchecked)))
+  // The same words for every chart, so that they do not tell whether it has closed records.
+  const isLimited = ward !== undefined && (ward.level !== 'V' || ward.isRestricted)
+  const doubt = isLimited ? (
+    <Note>{text.limited}</Note>
+  ) : (
+    unchecked.length > 0 && warning(text.unchecked(places(unchecked)))
+  )
   if (leftOut.length === 0) return doubt || <Note tone="good">{text.nothing}</Note>
   // A document can tell far more than a doctor needs, so each takes a tap of its own.
   const vital = left.filter(({ kind }) => kind !== 'documents')

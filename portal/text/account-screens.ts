@@ -133,7 +133,8 @@ export const text = {
     'This browser may forget your account if you do not visit for a while. Keep your recovery code.',
 
   sample: 'This is a sample person',
-  sampleLead: 'Passkeys, more hospitals, more devices and a recovery code need a real invitation.',
+  sampleLead:
+    'Passkeys, more hospitals, more devices, wallet files and a recovery code need a real invitation.',
   sampleHow:
     'To get one, sign in as the sample administrator and invite yourself, or run this. Then press Lock, and open the link.',
   sampleCommand: "stele invite --as city-hospital --name 'Your Name' --birth-date 1990-01-31",

@@ -10,7 +10,7 @@ export const text = {
   born: (date: string): string => `Born ${date}`,
   sharedUntil: (date: string): string => `Shared until ${date}`,
   unconfirmed: (n: number): string => `${count(n, 'other hospital')} named, but not shared`,
-  unverified: 'Patients write these names themselves. Check the name at the top of the chart.',
+  unverified: 'These names do not come from the records. Check the name at the top of the chart.',
   unreadable: (n: number): string => `We could not open the name on ${count(n, 'consent')}.`,
   noPatients: 'Nobody shares records with you yet',
   notListed: 'A patient who shares with your whole institution is not listed here.',

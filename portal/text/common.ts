@@ -34,7 +34,10 @@ export const text = {
     noAnswer: 'The service did not answer in time. Try again.',
     unknownOutcome: 'We could not confirm this. Check whether it went through, and try again.',
     denied: 'You do not have permission to do this.',
-    unauthenticated: 'We could not confirm who you are. Check the date and time on this device.',
+    unauthenticated:
+      'We could not confirm who you are. Check the date and time on this device. If they are right, call your hospital now.',
+    shutOut:
+      'Your account was moved to another device, or locked. If that was not you, call your hospital now.',
     busy: 'There have been too many tries. Wait a minute, and try again.',
     other: 'Something went wrong. Try again, and tell your hospital if it keeps happening.',
   },

@@ -60,6 +60,8 @@ export const text = {
   unreadAt: (hospitals: string): string => `We could not check for requests at ${hospitals}.`,
 
   request: 'Someone is asking to act for you',
+  requestToMove: 'Someone is asking to move your account to a new device',
+  requestToRead: 'Someone is asking to read your records',
   aims: {
     access: 'Your emergency contacts asked to read your records',
     recovery: 'Someone asked to move your account to a new device',
@@ -144,7 +146,7 @@ export const text = {
     confirmed: 'You checked what was set up with an old device.',
     answered: (hospital: string, isYou: boolean): string =>
       `You said that the new patient at ${hospital} is ${isYou ? 'you' : 'not you'}.`,
-    directed: 'Someone who acts for you changed what you share.',
-    revoked: 'Someone who acts for you stopped sharing.',
+    directed: 'Someone changed your sharing for you.',
+    revoked: 'Someone stopped a sharing for you.',
   },
 }

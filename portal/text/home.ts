@@ -6,10 +6,12 @@ export const text = {
   notices: {
     emergency: 'Your records were opened in an emergency',
     veto: 'Someone has asked to act for you. You can say no.',
+    move: 'Someone has asked to move your account to a new device. You can say no.',
+    read: 'Someone has asked to read your records. You can say no.',
     claim: 'A hospital asks if a new patient is you',
     yours: 'This account is now yours. See what was shared for you.',
     keys: 'An old device was shut out. Check what was set up with it.',
-    changed: 'Someone who acts for you changed your sharing',
+    changed: 'Someone changed your sharing for you',
     merged: 'A hospital has news about a second file. Check your sharing.',
     followUp: 'Your hospital is finishing an earlier erasure',
     erasure: 'Records of yours are about to be erased',

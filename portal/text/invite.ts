@@ -42,6 +42,8 @@ export const text = {
   refused: (reason: string): string => `That did not work: ${reason}.`,
   ready: 'Invitation ready',
   readyFor: (name: string, institution: string): string => `${name}, join ${institution}`,
+  readyAgain: (name: string, institution: string): string =>
+    `${name}, get back into your account at ${institution}`,
   howTo: 'Scan this code with your phone’s camera, or open the link.',
   qrLabel: 'QR code of the invitation link',
   link: 'Invitation link',

@@ -31,5 +31,7 @@ export const text = {
     'We could not check what this leaves out. An allergy or a medicine may be missing, so tell your doctor about them yourself.',
   unchecked: (hospitals: string): string =>
     `We could not check all your records at ${hospitals}. An allergy or a medicine may be missing, so tell your doctor about them yourself.`,
+  limited:
+    'Your level of access does not allow a full check of what this leaves out. Everyone with your level sees this note. Tell the doctor about the allergies and medicines that you know of.',
   checkAgain: 'Check again',
 }

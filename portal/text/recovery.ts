@@ -14,6 +14,8 @@ export const text = {
   waiting: (when: string): string =>
     `Approved. For your safety there is a wait. Your account opens by itself: ${when}.`,
   completed: 'You are back in. Your old phone and your old recovery code no longer work here.',
+  replaced:
+    'This device no longer works at this hospital. Your account was moved to another device. If that was not you, call the hospital now.',
   locked: 'Your account is still locked because of a theft. Ask this hospital to unlock it.',
   stopped:
     'This request was stopped, by one of your contacts or from your old phone. Ask your contacts. If it was none of them, tell the hospital now that your phone was stolen. To try again, you need a new invitation.',

@@ -452,7 +452,7 @@ await t.test('the portal for staff, and for emergencies', { timeout: 1_800_000 }
     await checkScreen(t, contact, 'helping')
 
     await goTo(phone, '/emergency')
-    await see(phone, 'Someone is asking to act for you')
+    await see(phone, 'Someone is asking to read your records')
     await checkScreen(t, phone, 'emergency')
     await button(phone, 'Stop this').click()
     await see(phone, 'Stopped. The request has ended.')

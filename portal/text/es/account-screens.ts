@@ -133,7 +133,7 @@ export const text: typeof en.text = {
 
   sample: 'Esta es una persona de ejemplo',
   sampleLead:
-    'Para tener llaves de acceso, más hospitales, más dispositivos y un código de recuperación, necesita una invitación real.',
+    'Para tener llaves de acceso, más hospitales, más dispositivos, archivos de cuenta y un código de recuperación, necesita una invitación real.',
   sampleHow:
     'Para obtenerla, entre como el administrador de ejemplo e invítese, o ejecute esto. Luego elija Bloquear y abra el enlace.',
   sampleCommand: "stele invite --as city-hospital --name 'Su Nombre' --birth-date 1990-01-31",

@@ -43,7 +43,9 @@ export const text: typeof en.text = {
     unknownOutcome: 'No pudimos confirmarlo. Revise si se hizo y, si no, inténtelo de nuevo.',
     denied: 'No tiene permiso para hacer esto.',
     unauthenticated:
-      'No pudimos confirmar quién es usted. Revise la fecha y la hora de este dispositivo.',
+      'No pudimos confirmar quién es usted. Revise la fecha y la hora de este dispositivo. Si están bien, llame ahora a su hospital.',
+    shutOut:
+      'Su cuenta pasó a otro dispositivo o se bloqueó. Si no fue usted, llame ahora a su hospital.',
     busy: 'Hubo demasiados intentos. Espere un minuto e inténtelo de nuevo.',
     other: 'Algo salió mal. Inténtelo de nuevo y, si sigue pasando, avise a su hospital.',
   },

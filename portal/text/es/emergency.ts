@@ -63,6 +63,8 @@ export const text: typeof en.text = {
   unreadAt: (hospitals) => `No pudimos consultar las solicitudes en ${hospitals}.`,
 
   request: 'Alguien pide actuar en nombre de usted',
+  requestToMove: 'Alguien pide pasar su cuenta a un dispositivo nuevo',
+  requestToRead: 'Alguien pide leer sus registros',
   aims: {
     access: 'Sus contactos de emergencia pidieron leer sus registros',
     recovery: 'Alguien pidió pasar la cuenta de usted a un dispositivo nuevo',
@@ -148,7 +150,7 @@ export const text: typeof en.text = {
     confirmed: 'Usted revisó lo que se hizo con un dispositivo anterior.',
     answered: (hospital, isYou) =>
       `Usted dijo que ${isYou ? 'sí' : 'no'} es el nuevo paciente de ${hospital}.`,
-    directed: 'Alguien que actúa en nombre de usted cambió lo que comparte.',
-    revoked: 'Alguien que actúa en nombre de usted dejó de compartir.',
+    directed: 'Alguien cambió en su nombre lo que usted comparte.',
+    revoked: 'Alguien dejó de compartir en nombre de usted.',
   },
 }

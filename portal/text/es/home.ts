@@ -7,10 +7,12 @@ export const text: typeof en.text = {
   notices: {
     emergency: 'Sus registros se abrieron en una emergencia',
     veto: 'Alguien pidió actuar en nombre de usted. Puede decir que no.',
+    move: 'Alguien pidió pasar su cuenta a un dispositivo nuevo. Puede decir que no.',
+    read: 'Alguien pidió leer sus registros. Puede decir que no.',
     claim: 'Un hospital pregunta si un paciente nuevo es usted',
     yours: 'Esta cuenta ya es suya. Vea lo que se compartió por usted.',
     keys: 'Se quitó el acceso a un dispositivo. Revise lo que se hizo con él.',
-    changed: 'Alguien que actúa en nombre de usted cambió lo que comparte',
+    changed: 'Alguien cambió en su nombre lo que usted comparte',
     merged: 'Un hospital tiene noticias de un segundo expediente. Revise lo que comparte.',
     followUp: 'Su hospital está terminando un borrado anterior',
     erasure: 'Pronto se borrarán registros suyos',

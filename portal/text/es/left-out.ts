@@ -34,5 +34,7 @@ export const text: typeof en.text = {
     'No pudimos comprobar qué queda fuera. Puede faltar una alergia o un medicamento, así que dígale a su médico cuáles tiene.',
   unchecked: (hospitals) =>
     `No pudimos comprobar todos sus registros en ${hospitals}. Puede faltar una alergia o un medicamento, así que dígale a su médico cuáles tiene.`,
+  limited:
+    'Su nivel de acceso no permite comprobar todo lo que queda fuera. Todas las personas con su nivel ven esta nota. Dígale al médico las alergias y los medicamentos que conozca.',
   checkAgain: 'Comprobar de nuevo',
 }

@@ -16,6 +16,8 @@ export const text: typeof en.text = {
     `Aprobada. Por su seguridad hay una espera. Su cuenta se abrirá sola: ${when}.`,
   completed:
     'Ya tiene acceso otra vez. Su teléfono y su código de recuperación anteriores ya no sirven aquí.',
+  replaced:
+    'Este dispositivo ya no sirve en este hospital. Su cuenta pasó a otro dispositivo. Si no fue usted, llame ahora al hospital.',
   locked: 'Su cuenta sigue bloqueada por un robo. Pida a este hospital que la desbloquee.',
   stopped:
     'Esta solicitud se detuvo, por uno de sus contactos o desde su teléfono anterior. Pregunte a sus contactos. Si no fue ninguno, diga ahora al hospital que le robaron el teléfono. Para intentarlo de nuevo necesita otra invitación.',
