@@ -131,6 +131,8 @@ export function codeWords(concept: unknown): string {
   const best = all.find((each) => each.name) ?? all.find((each) => each.code)
   const { uri = '', code = '', name } = best ?? {}
   if (/^[a-z-]*$/.test(code)) return humanize(code)
+  // C-CDA's placeholder for an observation whose value says it all.
+  if (code === 'ASSERTION') return text.results.finding
   const short = /\/(icd-[\w-]+|ndc|cvx|cpt)$/.exec(uri)?.[1]?.toUpperCase()
   const words = text.code(lookUp(text.systems, uri) ?? short ?? uri, code)
   return name ? `${name} (${words})` : words

@@ -33,12 +33,15 @@ export async function findAccount(reference: Reference, lookup: Lookup): Promise
 
   const candidates: Candidate[] = []
   for (const { account, member: at, name } of people) {
-    candidates.push({ id: toHex(account), label: `${name}@${await lookup.memberName(at)}` })
+    // NAME@MEMBER can be typed back, but a name with a birth date or a number cannot.
+    const joint = name.includes(', ') ? ', at ' : '@'
+    candidates.push({ id: toHex(account), label: name + joint + (await lookup.memberName(at)) })
   }
   const place = member === undefined ? '' : ` at ${await lookup.memberName(member)}`
   const hint = `nobody${place} has this name, identifier or id prefix`
   const { id, label } = onlyMatch(reference, candidates, hint)
-  if (named.length === 0) say(table([[`${reference.text} is ${label} (${id.slice(0, 12)}…)`]]))
+  const lead = label.startsWith(`${reference.text}, `) ? 'found' : `${reference.text} is`
+  if (named.length === 0) say(table([[`${lead} ${label} (${id.slice(0, 12)}…)`]]))
   return fromHex(id)
 }
 

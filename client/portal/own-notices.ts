@@ -23,7 +23,7 @@ export type OwnNotice = Notice & {
 }
 
 /** The accounts that invited, approved, ended, limited or stopped something. */
-function actorsOf({ kind, event }: Notice, all: readonly Notice[]): Uint8Array[] {
+export function actorsOf({ kind, event }: Notice, all: readonly Notice[]): Uint8Array[] {
   if (kind === 'guardians.installed') return [event.invitedBy, ...event.approvers]
   if (kind === 'guardians.completed')
     return all.flatMap((each) =>

@@ -56,6 +56,8 @@ export interface TakeoverTerms {
 export interface ListedRepresentative {
   readonly account: string
   readonly name: string | undefined
+  /** Only staff get it. */
+  readonly birthDate?: string
   readonly state: 'asked' | 'acting' | 'ended'
   /** The level in force, which may be lower than that of `grounds`. */
   readonly level: AppointmentLevel

@@ -83,9 +83,11 @@ const reporterOf = ({ json }: RecordFacts): string[] =>
 const HEADING =
   /^(?:problem|condition|complaint|symptom|diagnosis|functional limitation)$|(?:finding|assertion)$/i
 
+const isHeading = (title: string): boolean => title === text.results.finding || HEADING.test(title)
+
 /** Under a mere heading, each coded value is a finding of its own, and replaces no other. */
 const findingOf = ({ json, title, value }: RecordFacts): string =>
-  json!['valueCodeableConcept'] && HEADING.test(title) ? value : ''
+  json!['valueCodeableConcept'] && isHeading(title) ? value : ''
 
 /**
  * False for the observations that stay among all records: a date that a ward noted under its own
@@ -104,7 +106,7 @@ export function isResultLine(reading: RecordFacts): boolean {
   const answer = json['valueCodeableConcept']
   if (!answer || conceptWords(answer) || !/\d{3}/.test(value)) return true
   const isBareCode = title === codeWords(concept) && !termsOf(concept).some(isExact)
-  return !(HEADING.test(title) || title === type || isBareCode)
+  return !(isHeading(title) || title === type || isBareCode)
 }
 
 function groupOf({ kind, json }: RecordFacts, test?: Test): Group {

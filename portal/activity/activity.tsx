@@ -8,6 +8,7 @@ import { Button } from '../ui/button.tsx'
 import { Check } from '../ui/form.tsx'
 import { formatDate, formatDay, formatTime } from '../ui/format.ts'
 import { Card, Page } from '../ui/page.tsx'
+import { AccountHistory } from './account-history.tsx'
 import { useFeed } from './feed.ts'
 import { MergeHistory } from './merge-history.tsx'
 import { useOwnPageHeader } from './own-header.ts'
@@ -52,6 +53,7 @@ export default function Activity(): JSX.Element {
           {text.older}
         </Button>
       )}
+      {!ward?.isRestricted && <AccountHistory />}
       {!ward?.isRestricted && <PaperHistory />}
     </Page>
   )

@@ -15,16 +15,17 @@ type Accounts = readonly {
   readonly member: number
 }[]
 
-export interface PaperRow {
+export interface HistoryRow {
   readonly id: string
   readonly timeMs: number
   readonly member: number
   readonly sentence: string
+  readonly who: string
 }
 
 /** A step for several merged accounts is listed once. */
-export async function listPaperRows(accounts: Accounts): Promise<PaperRow[]> {
-  const rows = new Map<string, PaperRow>()
+export async function listPaperRows(accounts: Accounts): Promise<HistoryRow[]> {
+  const rows = new Map<string, HistoryRow>()
   for (const { client, subject, member } of accounts) {
     for (const each of await listPaperSteps(client, subject)) {
       const { step, kind, aboutName: whom, officerName, timeMs } = each
@@ -35,6 +36,7 @@ export async function listPaperRows(accounts: Accounts): Promise<PaperRow[]> {
         id,
         timeMs,
         member,
+        who: officerName,
         sentence: text.steps[step](officerName, choice),
       })
     }

@@ -15,6 +15,8 @@ export interface RequestKind {
   facts(request: ApprovalRequest): (readonly [string, string])[]
   /** Adds warnings to the field for the code, or shows what must happen first. */
   readonly Check?: ComponentType<CheckProps>
+  /** Whether the officer with this account can confirm the code, but cannot approve. */
+  onlyConfirms?(request: ApprovalRequest, officer: string): boolean
   /** Signs the approval. The officer has typed the code of `request.keys`. */
   approve?(client: Client, request: ApprovalRequest): Promise<unknown>
 }

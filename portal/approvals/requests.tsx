@@ -100,13 +100,14 @@ function OpenRequest(props: {
   const kind = REQUEST_KINDS[request.kind]
   const Check = kind.Check ?? Fragment
   const hasApproved = request.approvals.includes(toHex(account.id))
+  const approves = isOfficer && !kind.onlyConfirms?.(request, toHex(account.id))
   const asksForCode = state === 'code' || (state === 'collecting' && isOfficer && !hasApproved)
   const run = (work: () => Promise<unknown>): Promise<boolean> =>
     change.run(() => work().catch(explainRefusal).finally(onChange))
   async function confirm(code: string): Promise<void> {
     const { petition } = await confirmShortCode(client, at, { id, code })
     // The keys must be those that this browser has compared, and not those of the answer.
-    if (isOfficer) await kind.approve?.(client, { ...request, ...(petition && { petition }) })
+    if (approves) await kind.approve?.(client, { ...request, ...(petition && { petition }) })
   }
   const facts = [...kind.facts(request), [text.asked, formatMoment(request.createdMs)] as const]
   if (sentBy !== undefined)
@@ -124,7 +125,7 @@ function OpenRequest(props: {
         <Check request={request} onChange={onChange}>
           <CodeForm
             keys={keysFromHex(request.keys)}
-            action={isOfficer ? text.approve : text.confirm}
+            action={approves ? text.approve : text.confirm}
             busy={change.isPending}
             onMatch={(code) => run(() => confirm(code))}
           />

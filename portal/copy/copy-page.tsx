@@ -5,7 +5,7 @@ import { dateWords, joined, type Item, type Json } from 'stele/summary'
 import { useNetwork, useSession } from '../app/session.ts'
 import { Gaps, type ShownChart } from '../chart/gaps.tsx'
 import { PatientHeading } from '../chart/patient-heading.tsx'
-import { momentWords, printPage } from '../chart/printing.ts'
+import { momentWords, printPage, zoneWords } from '../chart/printing.ts'
 import { useReading } from '../chart/reading.ts'
 import { PdfReader } from '../documents/pdf.ts'
 import { text as chartText } from '../text/chart.ts'
@@ -55,7 +55,7 @@ export function CopyPage({ chart, owner, places, back, children }: Props): JSX.E
     <div class="copy">
       <Page
         title={text.title}
-        lead={text.madeBy(name, momentWords(chart.loadedMs), places)}
+        lead={`${text.madeBy(name, momentWords(chart.loadedMs), places)} ${zoneWords()}`}
         {...{ back, actions: print }}
       >
         <PatientHeading summary={reading.summary} fallback={owner} />

@@ -2,6 +2,7 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { toHex } from 'stele'
+import type { Notice } from 'stele/emergency'
 import type { OwnNotice } from 'stele/portal'
 import type { Network } from '../app/network.ts'
 import { useNetwork, useSession } from '../app/session.ts'
@@ -18,7 +19,9 @@ import { useHelperNames, type NameFinder } from '../family/use-names.ts'
 
 const FIRST_SHOWN = 8
 
-function sentenceOf({ kind, event, clinician, isFollowUp }: OwnNotice, network: Network): string {
+type Worded = Notice & Partial<Pick<OwnNotice, 'clinician' | 'isFollowUp'>>
+
+function sentenceOf({ kind, event, clinician, isFollowUp }: Worded, network: Network): string {
   const { said } = text
   const who = clinician
     ? text.personAt(clinician.name ?? text.someone, clinician.institution)
@@ -81,7 +84,7 @@ function sentenceOf({ kind, event, clinician, isFollowUp }: OwnNotice, network: 
 }
 
 /** As `sentenceOf`, with the name of the contact or representative if her hospital has one. */
-function namedSentence(notice: OwnNotice, network: Network, findName: NameFinder): string {
+export function namedSentence(notice: Worded, network: Network, findName: NameFinder): string {
   const { kind, event } = notice
   const { saidOf } = text
   const plain = sentenceOf(notice, network)

@@ -1,6 +1,11 @@
 /** The card of the staff's patient page that lists and changes her choices on paper. */
 import type { JSX } from 'preact'
-import { findPaperPeople, introducePaperPatient, listPaperChoices } from 'stele/portal'
+import {
+  findPaperPeople,
+  introducePaperPatient,
+  listPaperChoices,
+  listRepresentatives,
+} from 'stele/portal'
 import type { PaperInForce, Sharing } from 'stele/portal'
 import { useNetwork } from '../app/session.ts'
 import type { CardProps } from '../desk/card.ts'
@@ -25,7 +30,11 @@ function Choices(props: CardProps): JSX.Element {
     const choices = await listPaperChoices(client, at, patient.account).catch(
       explainWith(text.reason),
     )
-    return { ...choices, people: await findPaperPeople(client, choices.inForce) }
+    const helpers = await Promise.all(
+      patient.accounts.map(({ account }) => listRepresentatives(client, at, account)),
+    )
+    const isRepresented = helpers.flat().some(({ state }) => state === 'acting')
+    return { ...choices, isRepresented, people: await findPaperPeople(client, choices.inForce) }
   }, [patient.account])
   // Her name is sent again, in case it has changed or the approver's browser closed too early.
   const isSharing = listed.value?.inForce.some(({ status }) => status === 'sharing')
@@ -38,7 +47,7 @@ function Choices(props: CardProps): JSX.Element {
     <>
       <Card title={text.title} lead={text.lead}>
         <Loaded load={listed}>
-          {({ inForce, opensCurrent, people }) => (
+          {({ inForce, opensCurrent, isRepresented, people }) => (
             <>
               {inForce.length === 0 && <p>{text.none}</p>}
               {inForce.map((each) => (
@@ -46,13 +55,16 @@ function Choices(props: CardProps): JSX.Element {
               ))}
               {naming.error !== undefined && <Note tone="warning">{text.nameMissing}</Note>}
               <p class="muted">{text.current(opensCurrent)}</p>
+              {isRepresented && <Note>{text.represented}</Note>}
               <div class="actions">
-                <Button onClick={() => open(<ConsentSteps {...props} />)}>{text.share}</Button>
+                {!isRepresented && (
+                  <Button onClick={() => open(<ConsentSteps {...props} />)}>{text.share}</Button>
+                )}
                 <Button onClick={() => open(<RefusalSteps {...props} />)}>{text.refuse}</Button>
                 <Button onClick={() => open(<EmergencySteps {...props} />)}>
                   {text.emergency}
                 </Button>
-                <Button onClick={allowCopy}>{text.allowCopy}</Button>
+                {!isRepresented && <Button onClick={allowCopy}>{text.allowCopy}</Button>}
                 <Button icon="print" onClick={() => open(<PrintedCard {...props} />)}>
                   {text.card}
                 </Button>

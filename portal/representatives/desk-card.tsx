@@ -23,10 +23,12 @@ import { InviteFor } from './invite.tsx'
 /** `patient` is one of the person's merged accounts. */
 type Listed = ListedRepresentative & { readonly patient: string }
 
+type Ending = Listed & { readonly hasLostPhone?: true }
+
 export function RepresentativesCard({ patient, open, close }: CardProps): JSX.Element {
   const { client, at } = useStaff()
   const mayInvite = deskRoleOf(useSession()) !== 'privacy-officer'
-  const [ending, setEnding] = useState<Listed>()
+  const [ending, setEnding] = useState<Ending>()
   const change = useChange()
   const list = useLoad(async () => {
     const lists = patient.accounts.map(async ({ account }): Promise<Listed[]> =>
@@ -37,14 +39,16 @@ export function RepresentativesCard({ patient, open, close }: CardProps): JSX.El
     )
     return (await Promise.all(lists)).flat()
   }, [patient])
-  function end(listed: Listed, voidsConsents: boolean): Promise<boolean> {
+  function end(listed: Ending, voidsConsents: boolean): Promise<boolean> {
     setEnding(undefined)
     const params = { patient: listed.patient, account: listed.account, voidsConsents }
-    return change.run(() =>
-      endRepresentative(client, at, params)
+    return change.run(async () => {
+      await endRepresentative(client, at, params)
         .catch(explainWith(approvals.refused))
-        .finally(list.reload),
-    )
+        .finally(list.reload)
+      if (listed.hasLostPhone)
+        open(<InviteFor kind="representative" stored={patient} earlier={listed} onDone={close} />)
+    })
   }
   const invite = (kind: 'patient' | 'representative'): void =>
     open(<InviteFor kind={kind} stored={patient} onDone={close} />)
@@ -61,14 +65,25 @@ export function RepresentativesCard({ patient, open, close }: CardProps): JSX.El
         <Facts items={appointmentFacts(listed.level, listed.grounds)} />
         {state === 'acting' && !byStaff && <p class="muted">{text.byPatient}</p>}
         {state === 'acting' && byStaff && (
-          <Button
-            kind="danger"
-            label={text.endOf(name)}
-            busy={change.isPending}
-            onClick={() => setEnding(listed)}
-          >
-            {text.end}
-          </Button>
+          <div class="actions">
+            {mayInvite && (
+              <Button
+                label={text.lostPhoneOf(name)}
+                busy={change.isPending}
+                onClick={() => setEnding({ ...listed, hasLostPhone: true })}
+              >
+                {text.lostPhone}
+              </Button>
+            )}
+            <Button
+              kind="danger"
+              label={text.endOf(name)}
+              busy={change.isPending}
+              onClick={() => setEnding(listed)}
+            >
+              {text.end}
+            </Button>
+          </div>
         )}
       </Row>
     )
@@ -92,6 +107,7 @@ export function RepresentativesCard({ patient, open, close }: CardProps): JSX.El
       {ending && (
         <EndDialog
           name={ending.name ?? text.unnamed}
+          lead={ending.hasLostPhone ? text.lostPhoneLead : text.endLead}
           onEnd={(voids) => end(ending, voids)}
           onClose={() => setEnding(undefined)}
         />
@@ -102,13 +118,14 @@ export function RepresentativesCard({ patient, open, close }: CardProps): JSX.El
 
 function EndDialog(props: {
   readonly name: string
+  readonly lead: string
   readonly onEnd: (voidsConsents: boolean) => unknown
   readonly onClose: () => void
 }): JSX.Element {
   const [voids, setVoids] = useState(false)
   return (
     <Dialog title={text.endOf(props.name)} onClose={props.onClose}>
-      <p>{text.endLead}</p>
+      <p>{props.lead}</p>
       <Check label={text.voids} hint={text.voidsHint} checked={voids} onChange={setVoids} />
       <div class="actions">
         <Button onClick={props.onClose}>{common.cancel}</Button>

@@ -1,7 +1,13 @@
 /** The fields in which staff record a representative's standing, proof and highest level. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { ADULT_AGE, isYoungerThan, type Grounds, type Relationship } from 'stele/portal'
+import {
+  ADULT_AGE,
+  isYoungerThan,
+  type Grounds,
+  type ListedRepresentative,
+  type Relationship,
+} from 'stele/portal'
 import { useNetwork } from '../app/session.ts'
 import { text as staff } from '../text/representatives-staff.ts'
 import { text } from '../text/representatives.ts'
@@ -11,11 +17,16 @@ const LEVELS = ['N', 'R', 'V'] as const
 const PROOF_MAX = 256
 
 /** Offers only what the patient's age allows. `birthDate` is empty until it is typed. */
-export function useGrounds(birthDate: string): { grounds: Grounds; fields: JSX.Element } {
+export function useGrounds(
+  birthDate: string,
+  earlier?: Pick<ListedRepresentative, 'grounds' | 'level'>,
+): { grounds: Grounds; fields: JSX.Element } {
   const { childPrivacyAge = ADULT_AGE } = useNetwork().settings
-  const [chosen, setRelationship] = useState<Relationship>('parent')
+  const [chosen, setRelationship] = useState<Relationship>(
+    earlier?.grounds?.relationship ?? 'parent',
+  )
   const [proof, setProof] = useState('')
-  const [wanted, setLevel] = useState<Grounds['level']>('N')
+  const [wanted, setLevel] = useState<Grounds['level']>(earlier?.level ?? 'N')
   const isUnder = (age: number): boolean => birthDate === '' || isYoungerThan(age, birthDate)
   const isChild = isUnder(ADULT_AGE)
   const levels = isChild && !isUnder(childPrivacyAge) ? LEVELS.slice(0, 1) : LEVELS

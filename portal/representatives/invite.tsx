@@ -5,6 +5,7 @@ import {
   ADULT_AGE,
   findOwnPatients,
   isYoungerThan,
+  type ListedRepresentative,
   type NamedPerson,
   type NewInvitation,
   type OwnPatient,
@@ -33,18 +34,20 @@ const WARD_LABELS = { name: text.patientName, birthDate: text.patientBirthDate }
 export function InviteFor(props: {
   readonly kind: 'patient' | 'representative'
   readonly stored: OwnPatient | undefined
+  /** Fills in the form, except for the proof, which staff must see again. */
+  readonly earlier?: ListedRepresentative
   readonly onDone: () => void
 }): JSX.Element {
   const [kind, setKind] = useState(props.kind)
   const [stored, setStored] = useState(props.stored)
   const [made, setMade] = useState<NewInvitation>()
-  const [name, setName] = useState('')
-  const [birthDate, setBirthDate] = useState('')
+  const [name, setName] = useState(props.earlier?.name ?? '')
+  const [birthDate, setBirthDate] = useState(props.earlier?.birthDate ?? '')
   const { patient, fields } = usePatientFields(
     stored,
     kind === 'patient' ? PATIENT_LABELS : WARD_LABELS,
   )
-  const { grounds, fields: groundsFields } = useGrounds(patient.birthDate)
+  const { grounds, fields: groundsFields } = useGrounds(patient.birthDate, props.earlier)
   if (made !== undefined) return <InvitationLink invitation={made} onDone={props.onDone} />
   const form = { onBack: props.onDone, onMade: setMade }
   const onFile = stored === undefined && (

@@ -29,6 +29,9 @@ import { useGrounds } from './grounds-fields.tsx'
 
 const termsOf = ({ terms }: ApprovalRequest): AppointmentTerms => terms as AppointmentTerms
 
+const onlyConfirms = (request: ApprovalRequest, staff: string): boolean =>
+  request.needed === 1 && termsOf(request).grounds?.invitedBy.account === staff
+
 export const appointmentKind: RequestKind = {
   title: (request) => text.asks(request.name, termsOf(request).patient.name),
   facts(request) {
@@ -40,6 +43,7 @@ export const appointmentKind: RequestKind = {
     ]
   },
   Check: AppointmentCheck,
+  onlyConfirms,
   approve: approveAppointment,
 }
 
@@ -74,8 +78,13 @@ function AppointmentCheck(props: CheckProps): JSX.Element {
     session.wallet.relations.some((each) => each.account && toHex(each.account) === account)
   if (isAppointee) return <Note>{text.isYou}</Note>
   if (grounds === undefined) return <RecordProof {...props} />
-  if (request.needed === 1 && grounds.invitedBy.account === toHex(session.staff!.account.id))
-    return <Note>{text.youInvited}</Note>
+  if (onlyConfirms(request, toHex(session.staff!.account.id)))
+    return (
+      <>
+        <Note>{text.youInvited}</Note>
+        {request.state === 'code' && children}
+      </>
+    )
   return deskRoleOf(session) === 'clerk' ? <>{children}</> : <Warnings {...props} />
 }
 

@@ -92,6 +92,7 @@ export const text = {
   notices: 'What has happened',
   noticesLead: 'In the last 6 months.',
   noNotices: 'Nothing has happened',
+  accountHistory: 'Changes to your account',
   incomplete: 'Some of this could not be loaded, so the list may have gaps.',
   notLive: 'This page no longer updates by itself. Open it again to see what is new.',
   unconfirmed: 'Not confirmed yet',

@@ -10,6 +10,8 @@ export const text = {
     `Sensitive medicines and a pregnancy in an emergency: ${isOpen ? 'allowed, unless another choice closes them' : 'not allowed'}.`,
   status: { sharing: 'Sharing', refusal: 'Refusal', limits: 'Limits of a stopped sharing' },
   end: { sharing: 'Stop sharing', refusal: 'Remove this refusal', limits: 'Remove these limits' },
+  represented:
+    'A parent or representative gives consents for this patient, in their own portal. You can still record a refusal.',
   share: 'Record a consent',
   allowCopy: 'Record a request for a copy',
   refuse: 'Record a refusal',

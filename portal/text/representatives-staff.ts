@@ -39,7 +39,7 @@ export const text = {
   endedBefore: (names: string): string =>
     `Earlier appointments have ended: ${names}. Find out why, if this is the same person.`,
   actsAlready: (names: string): string =>
-    `Acting already: ${names}. If this replaces a lost phone, end the old appointment at the patient desk.`,
+    `Acting already: ${names}. If staff appointed someone with this name and date of birth, that appointment ends when this one takes effect. What they shared stays shared.`,
   otherRequest:
     'The request on the ledger is not the one that is shown here. Do not approve it, and tell your operator.',
   incapacity: 'Death or incapacity',
@@ -62,6 +62,10 @@ export const text = {
   unnamed: 'A person whose name this hospital does not have',
   byPatient: 'The patient chose this person, so staff cannot end the appointment.',
   inviteOwn: 'Invite the patient to take over',
+  lostPhone: 'Lost their phone',
+  lostPhoneOf: (name: string): string => `Lost their phone: ${name}`,
+  lostPhoneLead:
+    'The lost phone can then no longer open this patient’s records. Next, you invite them again. Do this for each patient for whom they act.',
   end: 'End',
   endOf: (name: string): string => `End the appointment of ${name}`,
   endLead: 'They can then no longer read or share this patient’s records.',

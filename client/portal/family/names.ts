@@ -12,6 +12,8 @@ export interface FamilyNames {
   readonly patient?: Holder
   /** Present and former helpers, by account in hex. Empty for a contact, and for a refused person. */
   readonly helpers: Readonly<Record<string, string>>
+  /** The staff who invited her to take over, and who approved it. The ledger names neither. */
+  readonly handedOverBy?: readonly string[]
 }
 
 /** For the patient, her contacts and representatives, and her hospital's officers. */

@@ -1,6 +1,7 @@
 /** The methods with which staff see requests, confirm their codes, and decline them. */
 import { Type } from 'typebox'
 import type { ApprovalRequest } from '../../../client/portal/approvals.ts'
+import { isUnclaimed } from '../../../institution/enrolment/unclaimed.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
@@ -48,6 +49,11 @@ export function serveApprovals(
   async function describe(request: StoredRequest): Promise<ApprovalRequest> {
     const { id, kind, patient, name, keys, terms, sentBy, createdMs } = request
     const progress = await approvals.progress(request)
+    // No petition says so yet, but the inviter must know that her approval will not count.
+    const needsOne =
+      kind === 'representative' &&
+      progress.state === 'code' &&
+      (await isUnclaimed(context.institution.client, fromHex(patient)))
     return {
       id,
       kind,
@@ -58,6 +64,7 @@ export function serveApprovals(
       createdMs,
       ...(sentBy !== undefined && { sentBy }),
       ...progress,
+      ...(needsOne && { needed: 1 }),
     }
   }
 

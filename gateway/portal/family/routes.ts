@@ -14,6 +14,7 @@ import { badRequest, forbidden } from '../../core/refusal.ts'
 import { CLOSED, hex32 } from '../../core/schemas.ts'
 import type { Signer } from '../../core/signatures.ts'
 import { requireSteward } from '../../core/staff-methods.ts'
+import { findHandoverStaff } from '../approvals/handover-staff.ts'
 import { findPosition, requireOwnChart } from './callers.ts'
 import { HelperNames } from './names.ts'
 import { directives } from '../../../contracts/consent/directives.ts'
@@ -59,13 +60,15 @@ async function listNames(
   if ((await closedAmong(context, [subject])).size > 0) return { helpers: {} }
   const isLimited = position === 'contact' || position === 'restricted'
   const helpers = isLimited ? {} : await context.service(HelperNames).of(subject)
+  const handedOverBy = isLimited ? [] : await findHandoverStaff(context, subject)
+  const known = { helpers, ...(handedOverBy.length > 0 && { handedOverBy }) }
   // Her own screens need only the helpers, and so keep working while the custodian is down.
-  if (position === 'patient') return { helpers }
+  if (position === 'patient') return known
   const { names, birthDates } = await readShownIdentity(context.institution.door, fromHex(subject))
   const [name] = names
   const [birthDate] = birthDates
-  if (name === undefined) return { helpers }
-  return { helpers, patient: { name, ...(birthDate !== undefined && { birthDate }) } }
+  if (name === undefined) return known
+  return { ...known, patient: { name, ...(birthDate !== undefined && { birthDate }) } }
 }
 
 function readNote(hex: string): PatientNote {

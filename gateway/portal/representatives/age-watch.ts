@@ -10,6 +10,7 @@ import type { GatewayContext } from '../../core/context.ts'
 import { ageLimits, type AgeLimits } from './age-limits.ts'
 import { AppointmentLog, type LoggedAppointment } from './appointment-log.ts'
 import { readAppointment } from './ledger.ts'
+import { endReplaced } from './replaced.ts'
 
 const CHECKS_PER_PASS = 50
 
@@ -65,6 +66,11 @@ export class AgeWatch {
     for (const entry of this.#unchecked.splice(0, CHECKS_PER_PASS)) {
       context.signal.throwIfAborted()
       await applyAgeLimits(context, entry).catch((error: unknown) => failures.push(error))
+      // A gateway with older data lacks the request whose completion does this.
+      const person = { name: entry.name, birthDate: entry.terms.birthDate }
+      await endReplaced(context, entry.patient, person).catch((error: unknown) =>
+        failures.push(error),
+      )
     }
     if (failures.length > 0) throw failures[0]
   }

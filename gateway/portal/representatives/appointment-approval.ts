@@ -10,6 +10,7 @@ import type { ApprovalKind, NewRequest } from '../approvals/approval-kind.ts'
 import { AppointmentLog } from './appointment-log.ts'
 import { checkCandidate, isStaffNamed } from './grounds.ts'
 import { explainCall, readAppointment } from './ledger.ts'
+import { endReplaced } from './replaced.ts'
 
 export const appointmentTerms = ({ terms }: NewRequest): AppointmentTerms =>
   terms as AppointmentTerms
@@ -43,4 +44,10 @@ export const appointmentApproval: ApprovalKind = {
       invitedBy: fromHex(grounds.invitedBy.account),
     }).catch(explainCall)
   },
+
+  finish: (context, request) =>
+    endReplaced(context, request.patient, {
+      name: request.name,
+      birthDate: appointmentTerms(request).birthDate,
+    }),
 }

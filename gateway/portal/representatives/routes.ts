@@ -67,7 +67,9 @@ export function serveRepresentatives(api: PortalApi, context: GatewayContext): v
     if (!seesAll && !(await isContact()))
       throw forbidden('only the patient, her contacts, an officer or a clerk may do that')
     await requireOwnPatient(patient)
-    const items = await listForPatient(context, patient)
+    const items = await listForPatient(context, patient, {
+      isForStaff: hasRole(signer, RECORDS_OFFICE),
+    })
     if (seesAll) return { items }
     // A contact learns only whom he can veto.
     const asked = items.filter(({ state }) => state === 'asked')

@@ -18,6 +18,7 @@ import { readAppointment, readLedger } from './ledger.ts'
 export async function listForPatient(
   context: GatewayContext,
   patient: string,
+  { isForStaff = false } = {},
 ): Promise<ListedRepresentative[]> {
   if ((await closedAmong(context, [patient])).size > 0) return []
   const logged = await context.service(AppointmentLog).ofPatient(patient)
@@ -29,6 +30,7 @@ export async function listForPatient(
       account,
       name: entry?.name ?? names[account],
       grounds: entry?.terms.grounds,
+      ...(isForStaff && entry && { birthDate: entry.terms.birthDate }),
       byStaff: true,
       readyMs: undefined,
     }

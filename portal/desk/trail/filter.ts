@@ -20,6 +20,8 @@ export interface TrailFilter {
 export interface TrailChange {
   readonly timeMs: number
   readonly sentence: string
+  readonly who?: string
+  readonly institution: string
 }
 
 export const NO_FILTER: TrailFilter = { who: '', since: '', until: '', kind: 'all' }
@@ -64,7 +66,10 @@ export function fitsRequest(entry: DescribedEntry, filter: TrailFilter): boolean
   )
 }
 
-export const fitsChange = ({ timeMs, sentence }: TrailChange, filter: TrailFilter): boolean =>
+export const fitsChange = (
+  { timeMs, sentence, institution }: TrailChange,
+  filter: TrailFilter,
+): boolean =>
   (filter.kind === 'all' || filter.kind === 'change') &&
   isInPeriod(timeMs, filter) &&
-  hasWords(sentence, filter.who)
+  hasWords([sentence, institution].join(' '), filter.who)

@@ -1,8 +1,10 @@
 /** Reads the whole trail of each of a patient's accounts at this institution. */
 import { fromHex, listMergeHistory, type Client } from 'stele'
 import { errorCode, getFamilyNames, type DeskPatient, type PortalInstitution } from 'stele/portal'
+import { listAccountRows } from '../../activity/account-history.tsx'
 import { listPaperRows } from '../../activity/paper-history.tsx'
 import { Trail, type Decision } from '../../activity/trail.ts'
+import type { Network } from '../../app/network.ts'
 import { trail as text } from '../../text/desk.ts'
 import { text as mergeText } from '../../text/merges.ts'
 import { UserError } from '../../ui/states.tsx'
@@ -13,20 +15,22 @@ export interface WholeTrail {
   /** Both are newest first. */
   readonly requests: readonly Decision[]
   readonly changes: readonly TrailChange[]
+  readonly mayLackChanges: boolean
 }
 
 interface Reader {
   readonly client: Client
   readonly at: PortalInstitution
+  readonly network: Network
   readonly signal: AbortSignal
   /** Gets the number of requests read so far. */
   readonly onProgress: (count: number) => void
 }
 
 async function readChanges(
-  { client, at, signal }: Reader,
+  { client, at, network, signal }: Reader,
   subjects: readonly Uint8Array[],
-): Promise<TrailChange[]> {
+): Promise<Pick<WholeTrail, 'changes' | 'mayLackChanges'>> {
   const lists = await Promise.all(subjects.map((id) => listMergeHistory(client, id, { signal })))
   // A merge is in the history of both accounts.
   const merges = new Map(lists.flat().map((each) => [each.transaction, each]))
@@ -37,7 +41,12 @@ async function readChanges(
   const onPaper = await listPaperRows(
     subjects.map((subject) => ({ client, subject, member: at.member })),
   )
-  return [...changes, ...onPaper].sort((a, b) => b.timeMs - a.timeMs)
+  const ofAccount = await listAccountRows({ client, member: at.member, network, signal }, subjects)
+  const all = [...changes, ...onPaper, ...ofAccount.rows].sort((a, b) => b.timeMs - a.timeMs)
+  return {
+    changes: all.map((each) => ({ ...each, institution: at.name })),
+    mayLackChanges: !ofAccount.isComplete,
+  }
 }
 
 export async function readWholeTrail(reader: Reader, patient: DeskPatient): Promise<WholeTrail> {
@@ -53,5 +62,5 @@ export async function readWholeTrail(reader: Reader, patient: DeskPatient): Prom
   })
   await Promise.all(trails.map((trail) => trail.readAll(signal)))
   const requests = trails.flatMap(({ entries }) => [...entries.values()])
-  return { trails, requests: requests.sort((a, b) => b.height - a.height), changes }
+  return { trails, requests: requests.sort((a, b) => b.height - a.height), ...changes }
 }

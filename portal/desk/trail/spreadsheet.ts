@@ -38,15 +38,21 @@ function requestRow(request: Decision): Row {
 }
 
 export function trailSpreadsheet(
-  { trails, requests, changes }: WholeTrail,
+  { trails, requests, changes, mayLackChanges }: WholeTrail,
   patient: string,
 ): string {
   const rows: Row[] = [
     ...requests.map(requestRow),
-    ...changes.map(({ timeMs, sentence }) => ({ time: timeCell(timeMs), what: sentence })),
+    ...changes.map(({ timeMs, sentence, who, institution }) => ({
+      time: timeCell(timeMs),
+      what: sentence,
+      who,
+      institution,
+    })),
   ].sort((a, b) => b.time!.localeCompare(a.time!))
   const warnings = trails.flatMap((trail) => trail.warnings)
   const isIncomplete =
+    mayLackChanges ||
     warnings.some(({ kind }) => kind === 'differs' || kind === 'deleted') ||
     requests.some(({ hasGaps }) => hasGaps)
   if (isIncomplete) rows.unshift({ what: text.incomplete })

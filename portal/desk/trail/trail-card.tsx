@@ -5,6 +5,7 @@ import { groupVisits } from 'stele'
 import { EntryPage } from '../../activity/entry.tsx'
 import { EntryRows, NodeWarnings } from '../../activity/rows.tsx'
 import type { Entry } from '../../activity/trail.ts'
+import { useNetwork } from '../../app/session.ts'
 import { momentWords, usePageHeader, usePrinting } from '../../chart/printing.ts'
 import { useStaff } from '../../institution/use-staff.ts'
 import { text as activityText } from '../../text/activity.ts'
@@ -38,11 +39,12 @@ export function TrailCard(props: CardProps): JSX.Element {
 
 function TrailPage({ patient, close }: CardProps): JSX.Element {
   const { client, at } = useStaff()
+  const network = useNetwork()
   const [count, onProgress] = useState(0)
   const [filter, setFilter] = useState(NO_FILTER)
   const [entry, setEntry] = useState<Entry>()
   const load = useLoad(
-    (signal) => readWholeTrail({ client, at, signal, onProgress }, patient),
+    (signal) => readWholeTrail({ client, at, network, signal, onProgress }, patient),
     [patient],
   )
   const noting = useNoting(patient, load.value !== undefined)
@@ -79,6 +81,7 @@ function Matches(props: {
     <>
       <NodeWarnings feed={whole} />
       {whole.requests.some(({ hasGaps }) => hasGaps) && <Note>{activityText.gaps}</Note>}
+      {whole.mayLackChanges && <Note>{text.mayLackChanges}</Note>}
       <HandOver patient={patient} trail={{ ...whole, requests, changes }} noting={noting} />
       <p role="status">
         {[text.shown(requests.length + changes.length, total), ...filterWords(filter)].join(' · ')}

@@ -94,6 +94,7 @@ export const text: typeof en.text = {
   notices: 'Qué ha pasado',
   noticesLead: 'En los últimos 6 meses.',
   noNotices: 'No ha pasado nada',
+  accountHistory: 'Cambios en su cuenta',
   incomplete: 'Una parte no se pudo cargar, así que la lista puede estar incompleta.',
   notLive: 'Esta página ya no se actualiza sola. Ábrala de nuevo para ver las novedades.',
   unconfirmed: 'Aún sin confirmar',

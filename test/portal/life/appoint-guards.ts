@@ -150,6 +150,20 @@ async function guardRefusedInviter(t, { city, adler, weber, ask }) {
   await sdk.declineApprovalRequest(weber, city, carer.id)
 }
 
+async function replaceLostPhone(t, { weber, ask, confirm, approve, list }) {
+  const baby = { name: 'Pia Novak', birthDate: aged(1) }
+  const lost = await approve(weber, await ask(baby, MOTHER))
+  const pia = { ...baby, account: lost.patient }
+  const namesake = await approve(weber, await ask(pia, { ...MOTHER, birthDate: '1960-01-02' }))
+  const again = await ask(pia, MOTHER)
+  await confirm(weber, again)
+  t.match(await lost.status(), { state: 'completed' }, 'a request alone ends nothing')
+  await approve(weber, again)
+  await eventually(lost.status, ({ state }) => state === 'ended')
+  const acting = (await list(pia.account)).filter(({ state }) => state === 'acting')
+  t.same(acting.map(({ account }) => account).sort(), [namesake.account, again.account].sort())
+}
+
 export async function guardAppointments(t, { net }): Promise<void> {
   const office = await openOffice(net)
   const { city, adler, weber, invite, ask, confirm, approve, list } = office
@@ -181,6 +195,7 @@ export async function guardAppointments(t, { net }): Promise<void> {
   t.match(await list(ofTeenager.patient), [{ level: 'N' }], 'a later parent starts at N')
   await guardOwnCase(t, office)
   await guardRefusedInviter(t, office)
+  await replaceLostPhone(t, office)
   const carer = await askForJoined(t, net, office)
 
   await net.gateway(1).child.stopService()

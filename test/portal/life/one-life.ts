@@ -1,5 +1,6 @@
 // One life, from a birth to a carer. Everybody uses only the portal and their mail.
 // The ledger's clock cannot skip years, so the birth is dated sixteen years back.
+import { readFileSync } from 'node:fs'
 import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/browser.ts'
 import { addPasskeyDevice, joinWithPasskey, press } from '../../helpers/portal-join.ts'
 import * as appointing from './appoint-steps.ts'
@@ -145,6 +146,13 @@ async function oldAge(t, { office, officer, carer, newPhone, midwife, smtp }) {
   await checkScreen(t, carer, 'life-carer')
 }
 
+const ACCOUNT_CHANGES = [
+  `appointed ${MOTHER.name} to act for you. By Kim Adler, Jo Weber.`,
+  `${MOTHER.name} can no longer act for you. By Kim Adler, Jo Weber.`,
+  `Your account moved to a new device. By ${FRIEND}.`,
+  `appointed ${CARER.name} to act for you. By Kim Adler, Jo Weber.`,
+]
+
 async function lookingBack(t, { officer, newPhone, smtp }) {
   await openAtDesk(officer, HER.name, 'MRN-8101')
   await openTrail(officer)
@@ -152,7 +160,18 @@ async function lookingBack(t, { officer, newPhone, smtp }) {
   for (const page of [officer, newPhone]) {
     for (const reader of [MOTHER.name, 'Dr Rao', MIDWIFE, CARER.name])
       await see(page, new RegExp(`${reader} .*read \\d`))
+    for (const sentence of ['You took over your account', ...ACCOUNT_CHANGES])
+      await see(page, sentence)
   }
+  await officer.getByLabel('Kind').selectOption('Account changes and choices on paper')
+  await officer.getByLabel('Who', { exact: true }).fill('weber')
+  await see(officer, /^Entries: 3 of/)
+  const saving = officer.waitForEvent('download')
+  await press(officer, 'Export as a spreadsheet')
+  t.match(
+    readFileSync(await (await saving).path(), 'utf8'),
+    /You took over.*,"Kim Adler, Jo Weber",,City Hospital,/,
+  )
   await checkScreen(t, newPhone, 'life-activity')
   const received = smtp.messages.filter(({ to }) => String(to).endsWith('@life.example'))
   t.ok(received.length > 0)

@@ -1,0 +1,76 @@
+/** Who has held the patient's account or acted for her, and who approved that, newest first. */
+import type { JSX } from 'preact'
+import { toHex, type Client } from 'stele'
+import { readAccountHistory } from 'stele/portal'
+import type { Network } from '../app/network.ts'
+import { useNetwork, useSession } from '../app/session.ts'
+import { namedSentence } from '../emergency/notices.tsx'
+import { text } from '../text/emergency.ts'
+import { formatMoment } from '../ui/format.ts'
+import { List, Row } from '../ui/list.tsx'
+import { useLoad } from '../ui/load.tsx'
+import { Card, Note } from '../ui/page.tsx'
+import type { HistoryRow } from './paper-history.tsx'
+
+interface Reader {
+  readonly client: Client
+  readonly member: number
+  readonly network: Network
+  readonly signal: AbortSignal
+}
+
+export async function listAccountRows(
+  { client, member, network, signal }: Reader,
+  subjects: readonly Uint8Array[],
+): Promise<{ readonly rows: HistoryRow[]; readonly isComplete: boolean }> {
+  const at = network.institution(member)
+  const { changes, helpers, isComplete } = await readAccountHistory(client, at, subjects, signal)
+  const findName = (account: Uint8Array): string | undefined => helpers[toHex(account)]
+  const rows = changes.map(({ notice, actors }) => {
+    const who = actors.join(', ')
+    const ended = notice.kind === 'guardians.keysChanged' ? notice.event.representatives : []
+    const parts = [
+      namedSentence(notice, network, findName),
+      ...ended
+        .map(findName)
+        .map((name) => (name ? text.saidOf.dismissed(name) : text.said.dismissed)),
+      who && `${text.said.by(who)}.`,
+      notice.disputed && text.unconfirmed,
+    ]
+    const sentence = parts.filter(Boolean).join(' ')
+    return { id: notice.id, timeMs: notice.timeMs, member, who, sentence }
+  })
+  return { rows, isComplete }
+}
+
+export function AccountHistory(): JSX.Element | null {
+  const { patientAccounts: accounts } = useSession()
+  const network = useNetwork()
+  const { value = [], error } = useLoad(
+    (signal) =>
+      Promise.all(
+        accounts.map(({ client, member, subject }) =>
+          listAccountRows({ client, member, network, signal }, [subject]),
+        ),
+      ),
+    [accounts],
+  )
+  const rows = value.flatMap((each) => each.rows).sort((a, b) => b.timeMs - a.timeMs)
+  const hasGaps = error !== undefined || value.some(({ isComplete }) => !isComplete)
+  if (rows.length === 0 && !hasGaps) return null
+  return (
+    <Card title={text.accountHistory}>
+      {hasGaps && <Note>{text.incomplete}</Note>}
+      <List>
+        {rows.map(({ id, sentence, timeMs, member }) => (
+          <Row
+            key={id}
+            icon="people"
+            title={sentence}
+            detail={`${formatMoment(timeMs)} · ${network.institution(member).name}`}
+          />
+        ))}
+      </List>
+    </Card>
+  )
+}
