@@ -34,6 +34,7 @@ import { serveFamily } from './portal/family/routes.ts'
 import { serveRepresentatives } from './portal/representatives/routes.ts'
 import { recoveryApproval } from './portal/recovery/recovery-approval.ts'
 import { appointmentApproval } from './portal/representatives/appointment-approval.ts'
+import { requireUnrefused } from './portal/representatives/grounds.ts'
 import { takeoverApproval } from './portal/representatives/takeover-approval.ts'
 
 const APPROVAL_KINDS = {
@@ -48,7 +49,7 @@ export const PARTS: readonly PortalPart[] = [
   serveFamily,
   serveInvitations,
   serveRepresentatives,
-  (api, context) => serveApprovals(api, context, APPROVAL_KINDS),
+  (api, context) => serveApprovals(api, context, APPROVAL_KINDS, requireUnrefused),
   serveRecovery,
   serveHealthLinks,
   serveMail,

@@ -15,7 +15,6 @@ import { RECORDS_OFFICE, requireSteward } from '../../core/staff-methods.ts'
 import type { ApprovalKinds, StoredRequest } from './approval-kind.ts'
 import { Approvals, REQUESTS_AT_ONCE } from './approvals.ts'
 import { findNewcomers } from './newcomers.ts'
-import { requireUnrefused } from '../representatives/grounds.ts'
 
 /** Delays take days, and on a development network seconds. */
 const PAUSE_MS = { production: 60_000, development: 2_000 } as const
@@ -39,6 +38,11 @@ export function serveApprovals(
   api: PortalApi,
   context: GatewayContext,
   kinds: ApprovalKinds,
+  requireUnrefused: (
+    context: GatewayContext,
+    patient: Uint8Array,
+    staff: Uint8Array,
+  ) => Promise<void>,
 ): void {
   const approvals = context.service(Approvals)
   approvals.useKinds(kinds)
