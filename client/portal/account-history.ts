@@ -26,7 +26,7 @@ export interface AccountHistory {
   readonly isComplete: boolean
 }
 
-/** For the patient and her hospital's officers. A representative gets what he was told of. */
+/** For the patient and her hospital's officers. */
 export async function readAccountHistory(
   client: Client,
   at: Parameters<typeof getFamilyNames>[1],

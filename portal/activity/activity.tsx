@@ -53,7 +53,7 @@ export default function Activity(): JSX.Element {
           {text.older}
         </Button>
       )}
-      {!ward?.isRestricted && <AccountHistory />}
+      {!ward && <AccountHistory />}
       {!ward?.isRestricted && <PaperHistory />}
     </Page>
   )
