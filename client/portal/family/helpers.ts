@@ -15,7 +15,7 @@ import { ensureDirective } from '../../actions/patient-consents.ts'
 import { attempt } from '../../charts/own-accounts.ts'
 import type { Client } from '../../create-client.ts'
 import { isCurrent, storedDirectives } from '../../directives/stored.ts'
-import type { PortalAddress } from '../../gateway/call.ts'
+import { callPortalSigned, type PortalAddress } from '../../gateway/call.ts'
 import { hasChart } from '../sharing/accounts.ts'
 import { getFamilyNames, type FamilyNames } from './names.ts'
 import type { HelperRole } from './terms.ts'
@@ -33,6 +33,8 @@ export interface FamilyAccount {
 export interface HospitalFamily extends FamilyAccount {
   readonly family: FamilyView
   readonly isErased: boolean
+  /** It takes no invitation now, as when its custodian is down. */
+  readonly isUnavailable: boolean
   /** Undefined if the hospital did not answer. */
   readonly names: FamilyNames['helpers'] | undefined
 }
@@ -64,15 +66,17 @@ const asPatient = ({ client, member }: FamilyAccount) => ({
 /** A gateway that is down hides only names, so she can still remove anybody. */
 export async function readHospitalFamily(own: FamilyAccount): Promise<HospitalFamily> {
   const { client, at } = own
-  const [family, isOpen, told] = await Promise.all([
+  const [family, isOpen, told, listed] = await Promise.all([
     getFamily(client),
     hasChart(client, asPatient(own)),
     attempt(() => getFamilyNames(client, at, client.signer().id), { attempts: 1 }),
+    attempt(() => callPortalSigned(client, at, 'family_invitations', {}), { attempts: 1 }),
   ])
   return {
     ...own,
     family,
     isErased: !isOpen,
+    isUnavailable: listed instanceof SteleError,
     names: told instanceof SteleError ? undefined : told.helpers,
   }
 }

@@ -41,8 +41,8 @@ export const isHelperName = (name: string): boolean =>
 const boxKey = (client: Client): Uint8Array =>
   hmacSha256(client.signer().sealKeys!.secretKey, utf8Bytes('stele/helper/v1/terms'))
 
-const takesInvitations = ({ at, isErased, names }: HospitalFamily): boolean =>
-  at.portal !== undefined && !isErased && names !== undefined
+const takesInvitations = ({ at, isErased, isUnavailable, names }: HospitalFamily): boolean =>
+  at.portal !== undefined && !isErased && !isUnavailable && names !== undefined
 
 /** Makes one link for all the hospitals that have answered. */
 export async function inviteHelper(
