@@ -76,7 +76,7 @@ export function serveApprovals(
     await requireOfficerOrClerk(context, signer)
     const [request] = await approvals.where((each) => each.id === id)
     if (request === undefined) throw notFound()
-    addToLog(signer, { request: id, patient: request.patient })
+    addToLog(signer, { request: id })
     await requireUnrefused(context, fromHex(request.patient), signer.account)
   }
 

@@ -110,7 +110,7 @@ export async function serveRecovery(api: PortalApi, context: GatewayContext): Pr
   api.signed('recovery_lock', locking, async ({ patient, isLocked }, signer) => {
     await requireSteward(context, signer)
     await requireJoined(context, patient)
-    addToLog(signer, { patient, isLocked })
+    addToLog(signer, { isLocked })
     await requireUnrefused(context, fromHex(patient), signer.account)
     await setLocked(context, patient, isLocked)
     return {}

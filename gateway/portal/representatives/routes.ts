@@ -78,7 +78,6 @@ export function serveRepresentatives(api: PortalApi, context: GatewayContext): v
 
   api.signed('representative_refused', aboutPatient, async ({ patient }, signer) => {
     await requireSteward(context, signer)
-    addToLog(signer, { patient })
     // Whom she has refused is the officers' business only while they have a request to judge.
     const open = await context
       .service(Approvals)
@@ -123,8 +122,6 @@ export function serveRepresentatives(api: PortalApi, context: GatewayContext): v
     await requireSteward(context, signer)
     await requireOwnPatient(patient)
     await requireUnrefused(context, fromHex(patient), signer.account)
-    // The ledger shows only the institution.
-    addToLog(signer, { patient })
     await attestIncapacity(context.institution.client, { subject: fromHex(patient), attested })
     return {}
   })
