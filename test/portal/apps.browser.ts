@@ -85,7 +85,7 @@ t.test('applications', { timeout: 3 * LONG.timeout }, async (t) => {
     await page.goto(startOf('launch/patient patient/*.read'))
     await press(page, 'Español')
     await page.getByRole('button', { name: /^Desbloquear/ }).click()
-    await see(page, 'descifra estos registros para Lab Diary')
+    await see(page, 'abre estos registros para Lab Diary')
     await press(page, 'No permitir')
     t.match(await outcomeOn(page), 'access_denied')
     await handOn(page)
