@@ -200,12 +200,13 @@ export class Indexer {
 
   #status(): IndexStatus {
     const { row, segments, isMergeDue } = this.#writer
+    const isCatchingUp = !this.#isSynced || this.#isScanning || this.#isBacklogUnflushed
     return {
       segments: segments.length,
       records: segments.reduce((sum, { records }) => sum + records, 0),
       dealing: row?.dealing.number ?? 0,
       holders: [...(row?.holders ?? [])],
-      busy: !this.#isSynced || this.#isScanning || isMergeDue || this.#isReportDue,
+      busy: isCatchingUp || isMergeDue || this.#isReportDue,
       waiting: this.#progress.waiting,
       unreadable: this.#progress.recordsMissing('unreadable'),
       formatOne: this.#isScanning ? null : this.#progress.recordsMissing('formatOne'),
@@ -336,13 +337,17 @@ export class Indexer {
     return [this.#progress.waitingSinceMs, this.#finder.behindSinceMs].some(isLongAgo)
   }
 
+  /** A backlog ends only when what came in meanwhile is indexed too. */
+  get #isBacklogUnflushed(): boolean {
+    return this.#reported === 'backlog' && isLongAgo(this.#flushedAsOfMs)
+  }
+
   get #gap(): IndexGap | null {
     if (this.#parts.isInheriting?.() === true) return 'backlog'
     const { kind, sinceMs } = this.#progress.noted('scan')!
-    // A backlog ends only when what came in meanwhile is indexed too.
     const goesOn =
-      this.#reported === 'backlog' &&
-      (!this.#isSynced || kind === 'needed' || isLongAgo(this.#flushedAsOfMs))
+      this.#isBacklogUnflushed ||
+      (this.#reported === 'backlog' && (!this.#isSynced || kind === 'needed'))
     if (goesOn || this.#isLate || (kind === 'needed' && isLongAgo(sinceMs))) return 'backlog'
     if (!this.#progress.hasGaps) return null
     // Only a backlog warns those who search by identifier.
