@@ -467,7 +467,7 @@ const portal: Rows = {
   patientDetails: STEWARDS,
   paper_choices: OFFICERS,
   paper_draft: OFFICERS,
-  paper_waiting: STEWARDS,
+  paper_waiting: OFFICERS,
   paper_introduce: OFFICERS,
   lookUpPatients: [...STEWARDS, 'clerk'],
   document_patients: [...OFFICE, ...CLINICIANS, '(a clinician needs an active licence)'],

@@ -38,7 +38,7 @@ import { createTagDictionary, type TagDictionary } from '../../../privacy/tags.t
 import type { PortalApi } from '../../core/api.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { patientDetails } from '../../core/merges.ts'
-import { badRequest, notFound, Refusal } from '../../core/refusal.ts'
+import { badRequest, forbidden, notFound, Refusal } from '../../core/refusal.ts'
 import { addToLog } from '../../core/request-log.ts'
 import { CLOSED, hex32 } from '../../core/schemas.ts'
 import type { Signer } from '../../core/signatures.ts'
@@ -68,6 +68,7 @@ async function beginVisit(
 ): Promise<Visit> {
   if (patient !== undefined) addToLog(signer, { patient })
   await requireSteward(context, signer)
+  if (signer.kind === 'institution') throw forbidden('only an officer handles choices on paper')
   const { client } = context.institution
   const state = remoteState(client, 'linearizable', { signal: context.signal })
   return {
