@@ -2,9 +2,12 @@
 import { randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { startDevGateway } from '../cli/demo/sample-gateways.ts'
 import { SampleNetwork, type SampleOptions } from '../cli/demo/sample-network.ts'
+import { freePorts } from '../cli/devnet/free-ports.ts'
 import * as stele from '../client/index.ts'
 import { loadCustodianConfig } from '../custodian-api/config/config.ts'
+import { setYamlValue } from '../host/yaml-writer.ts'
 import { openInstitution } from '../institution/core/institution.ts'
 import { claimAccount } from '../institution/enrolment/unclaimed.ts'
 import { ed25519KeyId } from '../primitives/signature.ts'
@@ -31,6 +34,23 @@ export async function startSampleNetwork(
   const { signal } = new AbortController()
   await network.start({ signal, configure, onProgress: () => {}, onWarning: console.error })
   return network
+}
+
+/** Restarts a member's gateway, which also empties its caches. */
+export async function restartGateway(
+  { gateways, nodes }: SampleNetwork,
+  member: number,
+): Promise<void> {
+  await gateways[member - 1]!.child.stop()
+  gateways[member - 1] = await startDevGateway(nodes[member - 1]!.folder)
+}
+
+/** Gives member 1 an MLLP listener, and returns its port. */
+export async function openFeed(network: SampleNetwork): Promise<number> {
+  const port = (await freePorts(1))[0]!
+  await setYamlValue(network.gateways[0]!.config, ['mllp'], { port, client: 'development' })
+  await restartGateway(network, 1)
+  return port
 }
 
 export async function startGatewayNetwork(

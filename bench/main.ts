@@ -31,7 +31,7 @@ import type { Report, Row } from './report.ts'
 import { measureSearch } from './search.ts'
 import { measureStudy } from './study.ts'
 import { openInstitutions } from './transactions.ts'
-import { measureWideArea } from './wide-area.ts'
+import { measureWideArea } from './wide-area/wide-area.ts'
 
 const WITH_ETCD = ['latency', 'throughput']
 
