@@ -106,6 +106,7 @@ export class Driver {
     this.#proposer = new Proposer(options, { execution: ports.execution, waiting: ports.waiting, clock: ports.clock })
   }
 
+  get isRunning(): boolean { return !this.#stopped }
   get status(): RaftStatus { return this.#raft.status() }
   /** The leader this node follows or is, 0 while it knows none. */
   get leader(): number { return this.#raft.leader }

@@ -2,7 +2,7 @@ import { SteleError } from '../../primitives/error.ts'
 import type { ReadBarrier } from '../../rpc/ports.ts'
 import type { NodeView } from './node-view.ts'
 
-type ReadsNode = NodeView<'applier' | 'config' | 'driver' | 'world'>
+type ReadsNode = NodeView<'applier' | 'config' | 'polls' | 'world'>
 
 /** Read index of Raft (thesis §6.4), then waiting until the state that readers see has come that far. */
 export class NodeReads implements ReadBarrier {
@@ -13,9 +13,9 @@ export class NodeReads implements ReadBarrier {
   }
 
   async linearizable(signal: AbortSignal, minHeight = Infinity): Promise<void> {
-    const { driver, applier, config, world } = this.#node.parts
+    const { polls, applier, config, world } = this.#node.parts
     if (world.height >= minHeight) return
-    const index = await driver.readIndex()
+    const index = await polls.readIndex()
     if (world.appliedIndex >= index) return
     // A follower that learns of the index may still be cut off before it gets the entries.
     const timeoutMs = 2 * config.consensus.tickMs * config.consensus.electionTicks

@@ -6,6 +6,7 @@ import type { ClockWatch } from './clock-watch.ts'
 import type { Executor } from '../chain/executor.ts'
 import type { PresenceWatch } from '../membership/rollback-guard.ts'
 import type { RosterPursuit } from '../membership/roster-sync.ts'
+import type { ReadPolls } from './read-polls.ts'
 import type { Votes } from './votes.ts'
 import { decodePresence } from '../membership/rollback-guard.ts'
 import type { RaftLines, RaftLinesHandlers } from './raft-transport.ts'
@@ -15,6 +16,7 @@ interface HeardParts {
   readonly finality: Finality
   readonly votes: Votes
   readonly clocks: ClockWatch
+  readonly polls: ReadPolls
   readonly lines: RaftLines
   readonly executor: Executor
   readonly rosterPursuit: RosterPursuit
@@ -47,6 +49,7 @@ export function lineHandlers(parts: () => HeardParts, failed: (error: unknown) =
         lines.blame(from)
       }
     },
+    onPoll: (from, bytes) => parts().polls.receive(from, bytes),
     isRefused: (from) => parts().presence.refused(from) !== undefined,
     mayFollow: () => parts().rosterPursuit.knowsMembers,
     fitting(frame) {

@@ -11,12 +11,15 @@ const VOTE_FRAME = 0x41
 const CLOCK_FRAME = 0x42
 /** Where the sender stands. */
 const PRESENCE_FRAME = 0x43
+/** A follower's poll for a linearizable read, or an answer to it. */
+const POLL_FRAME = 0x44
 
 export interface RaftLinesHandlers {
   readonly onAttestation: (from: number, bytes: Uint8Array) => void
   readonly onVote: (from: number, bytes: Uint8Array) => void
   readonly onClock: (from: number, timeMs: number) => void
   readonly onPresence: (from: number, bytes: Uint8Array) => void
+  readonly onPoll: (from: number, bytes: Uint8Array) => void
   /** True for a node whose words do not count: it came back with less than it had. */
   readonly isRefused: (from: number) => boolean
   /** What this node has room for of a message of Raft. Undefined: it is dropped, and Raft sends it again. */
@@ -52,6 +55,7 @@ export class RaftLines implements Transport {
       else if (frame[0] === VOTE_FRAME) this.#handlers.onVote(from, frame.subarray(1))
       else if (frame[0] === CLOCK_FRAME) this.#takeClock(from, frame)
       else if (this.#handlers.mayFollow()) {
+        if (frame[0] === POLL_FRAME) return this.#handlers.onPoll(from, frame.subarray(1))
         const fitting = this.#handlers.fitting(frame)
         if (fitting !== undefined) handler(from, channel, fitting)
       }
@@ -100,6 +104,15 @@ export class RaftLines implements Transport {
   /** Tells every reachable node where this one stands. */
   broadcastPresence(presence: Uint8Array): void {
     this.#broadcast(PRESENCE_FRAME, presence)
+  }
+
+  sendPoll(to: number, poll: Uint8Array): void {
+    this.#raft.send(to, 'control', Uint8Array.of(POLL_FRAME, ...poll))
+  }
+
+  /** The connected nodes whose messages reach consensus. */
+  trustedPeers(): number[] {
+    return this.#raft.reachable().filter((node) => !this.#handlers.isRefused(node))
   }
 
   #takeClock(from: number, frame: Uint8Array): void {

@@ -32,6 +32,7 @@ import type { StoreKeyHandover } from '../membership/store-key-handover.ts'
 import type { OwnKeys } from '../membership/own-keys.ts'
 import type { PresenceWatch } from '../membership/rollback-guard.ts'
 import type { RaftLines } from '../replication/raft-transport.ts'
+import type { ReadPolls } from '../replication/read-polls.ts'
 import type { Relay } from '../transactions/relay.ts'
 import type { RosterKeeper } from '../membership/roster-keeper.ts'
 import type { RosterPursuit } from '../membership/roster-sync.ts'
@@ -83,6 +84,7 @@ export interface NodeParts {
   readonly wasted: WastedWork
   readonly executor: Executor
   readonly driver: Driver
+  readonly polls: ReadPolls
   readonly finality: Finality
   readonly evidence: EvidenceStore
   readonly contradictions: Contradictions

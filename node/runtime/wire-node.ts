@@ -34,6 +34,7 @@ import { GatedRaft } from '../replication/gated-raft.ts'
 import { systemRandom } from '../../host/system.ts'
 import { pruneBlocks } from '../snapshot/pruner.ts'
 import { RaftLines } from '../replication/raft-transport.ts'
+import { ReadPolls } from '../replication/read-polls.ts'
 import { RecentWrites } from '../chain/recent-writes.ts'
 import { Relay } from '../transactions/relay.ts'
 import type { Ground } from '../repair/state.ts'
@@ -130,7 +131,7 @@ export async function wireNode(ground: WiringGround, events: NodeEvents): Promis
   const own = (): Presence => ({ boot: ledger.recovered.bootCounter, committed: Math.min(driver.status.committedIndex, driver.status.storedIndex), last: ledger.lastIndex(), startTerm: ledger.recovered.hardState.term, startLast: ledger.recovered.lastIndex, start })
   const check = outdated && new StartCheck({ dataDir: config.dataDir, sync: network.sync, own, voters: () => rules.members.voters.map(({ node }) => node), onOutdated: outdated, signal, logger })
   const connections = check === undefined ? network.raft : new GatedRaft(network.raft, (node, closed) => check.admits(node, closed), failed)
-  const lines = new RaftLines(connections, lineHandlers(() => ({ presence, finality, votes, clocks, lines, log, executor, rosterPursuit }), failed, logger))
+  const lines = new RaftLines(connections, lineHandlers(() => ({ presence, finality, votes, clocks, polls, lines, log, executor, rosterPursuit }), failed, logger))
   const start = newStart(systemRandom)
   const presence = new PresenceWatch(config.dataDir, {
     own, broadcast: (bytes) => lines.broadcastPresence(bytes),
@@ -177,6 +178,7 @@ export async function wireNode(ground: WiringGround, events: NodeEvents): Promis
     events.onRoleChange(state)
   }
   const driver = createDriver({ config, ledger, log, world, executor, execution, lines, mempool, watch, votes, witness, mayLead, leadsInVain, onRoleChange, onFenced: events.onFenced, failed, clock, logger })
+  const polls: ReadPolls = new ReadPolls(ledger.recovered.bootCounter, { driver, lines, sync: network.sync, log, clock, logger })
   const admission = new Admission({ chain: rules.chain, lifetimeMsMax: rules.limits.lifetimeMsMax }, { executor, world, window, registry, mempool, cancellations, throttle, store, clock, reader, verifyBatch })
   const relay = new Relay({
     admission, self: config.node, leader: () => driver.leader, waiting: () => mempool.peek(Infinity, Infinity), waits: (key) => mempool.isWaiting(key), onAdmitted: () => driver.kick(),
@@ -190,5 +192,5 @@ export async function wireNode(ground: WiringGround, events: NodeEvents): Promis
     self: config.node, chain: rules.chain, trusted: rules.periods[0]!, rules, lacksLeader: () => driver.leader === 0 && ownKeys.standing !== 'removed', term: () => driver.status.term, height: () => Math.max(world.height, keeper.height),
     voters: () => driver.status.configuration.voters, peers: () => network.raft.reachable(), sync: network.sync, learn: (roster) => keeper.learn(roster), settle: (roster) => keeper.settle(roster), logger,
   })
-  return { registry, versions, ownKeys, storeKey, promotions, keeper, rosterPursuit, presence, evidence, contradictions, votes, lines, clocks, execution, config, genesis, rules, world, ledger, store, mempool, book, cancellations, throttle, wasted, executor, driver, finality, network, admission, relay, verifier, applier, maker, snapshots, watch, pursuit, archives, clock }
+  return { registry, versions, ownKeys, storeKey, promotions, keeper, rosterPursuit, presence, evidence, contradictions, votes, lines, clocks, execution, config, genesis, rules, world, ledger, store, mempool, book, cancellations, throttle, wasted, executor, driver, polls, finality, network, admission, relay, verifier, applier, maker, snapshots, watch, pursuit, archives, clock }
 }
