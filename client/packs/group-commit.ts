@@ -46,8 +46,8 @@ const LIMITS = {
   runningMax: 4,
   waitingMax: 32,
 } as const
-/** A round costs as much as two packs in it, so under load fewer rounds finish more writes. */
-const GATHER_MS = 100
+/** A round costs as much as several packs in it, so under load fewer rounds finish more writes. */
+const GATHER_MS = 60
 /** The JSON around one share. */
 const SHARE_OVERHEAD_BYTES = 32
 /** After this, a node that did not know the methods is asked again. */
@@ -104,7 +104,7 @@ export class GroupCommit {
     return callers.map(() => holders)
   })
   readonly #registering = new Rounds<Registration, Seat | undefined>(
-    { ...LIMITS, itemsMax: ROUND_ITEMS_MAX },
+    { ...LIMITS, itemsMax: ROUND_ITEMS_MAX, gatherMs: GATHER_MS },
     (all, signal) => this.#registerAll(all, signal),
   )
   readonly #staging = new Rounds<Offer, Staged | undefined>(

@@ -8,7 +8,10 @@ export interface RoundLimits {
   /** A round holds up the next for at most this long, while fewer than `runningMax` run. */
   readonly patienceMs: number
   readonly runningMax: number
-  /** After a shared round, the next gathers items for as long as that took, but at most this long. */
+  /**
+   * Items that queued behind a shared round wait for that round's callers to come back: for twice
+   * as long as it took, but at most this long. An item that finds no other never waits.
+   */
   readonly gatherMs?: number
   /** The queue holds the items and bytes of this many full rounds. */
   readonly waitingMax: number
@@ -34,6 +37,8 @@ export class Rounds<T, R> {
   #running = 0
   /** The round for which the queue waits. */
   #awaited: object | undefined
+  /** Once that round has ended, the number of items that the queue waits for. */
+  #expected = Infinity
 
   constructor(limits: RoundLimits, send: Send<T, R>) {
     this.#limits = limits
@@ -64,12 +69,17 @@ export class Rounds<T, R> {
 
   #dequeue(ticket: Ticket<T, R>): void {
     if (this.#queue.delete(ticket)) this.#queuedBytes -= ticket.bytes
+    // Gathering ends when the queue is empty, so that the next item does not wait alone.
+    if (this.#queue.size > 0 || this.#expected === Infinity) return
+    this.#awaited = undefined
+    this.#expected = Infinity
   }
 
   #advance(): void {
     const { itemsMax, bytesMax, runningMax } = this.#limits
     while (this.#queue.size > 0 && this.#running < runningMax) {
-      const isFull = this.#queue.size >= itemsMax || this.#queuedBytes >= bytesMax
+      const isFull =
+        this.#queue.size >= Math.min(itemsMax, this.#expected) || this.#queuedBytes >= bytesMax
       if (this.#awaited !== undefined && !isFull) return
       const round: Ticket<T, R>[] = []
       let bytes = 0
@@ -98,6 +108,7 @@ export class Rounds<T, R> {
     const timer = setTimeout(makeWay, patienceMs)
     const startMs = performance.now()
     this.#awaited = round
+    this.#expected = Infinity
     this.#running++
     try {
       const results = await this.#send(
@@ -110,11 +121,13 @@ export class Rounds<T, R> {
     } finally {
       clearTimeout(timer)
       this.#running--
-      if (gatherMs === 0 || round.length === 1) makeWay()
-      else {
-        setTimeout(makeWay, Math.min(gatherMs, performance.now() - startMs))
+      if (gatherMs > 0 && this.#awaited === round && round.length > 1 && this.#queue.size > 0) {
+        // The last caller is not awaited. It queues behind the next round, which shows that the
+        // load goes on. Otherwise the first caller to come back would look lone, and leave alone.
+        this.#expected = this.#queue.size + round.length - 1
+        setTimeout(makeWay, Math.min(gatherMs, 2 * (performance.now() - startMs)))
         this.#advance()
-      }
+      } else makeWay()
     }
   }
 }

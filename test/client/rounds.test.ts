@@ -1,3 +1,4 @@
+import { mock } from 'node:test'
 import { setImmediate as turn } from 'node:timers/promises'
 import t from 'tap'
 import { Rounds } from '../../client/packs/rounds.ts'
@@ -66,19 +67,67 @@ t.test('a hung round is overtaken, and its failure is its own', async (t) => {
   t.equal(await next, -2)
 })
 
-t.test('only after a shared round does the next one wait for more items', async (t) => {
-  const { sent, rounds } = held({ gatherMs: 5 })
-  const ended = async (at) => {
-    await poll(async () => sent[at], { until: Boolean, pauseMs: 1 })
-    sent[at].end()
+/** Rounds that gather, on a clock that only `pass` moves. */
+function gathering(t) {
+  mock.timers.enable({ apis: ['setTimeout', 'Date'] })
+  mock.method(performance, 'now', () => Date.now())
+  t.teardown(() => mock.reset())
+  const { sent, rounds } = held({ itemsMax: 64, gatherMs: 60 })
+  const pass = (ms) => turn(mock.timers.tick(ms))
+  return {
+    rounds,
+    pass,
+    sizes: () => sent.map(({ items }) => items.length),
+    join: (count) => turn(Array.from({ length: count }, () => rounds.join(1, 0))),
+    async endAfter(ms) {
+      await pass(ms)
+      await turn(sent.at(-1).end())
+    },
   }
-  await Promise.all([rounds.join(1, 1), rounds.join(2, 1), ended(0)])
-  const third = rounds.join(3, 1)
-  await Promise.resolve()
-  t.equal(sent.length, 1)
-  await Promise.all([third, ended(1)])
-  const fourth = rounds.join(4, 1)
-  await Promise.resolve()
-  t.equal(sent.length, 3)
-  await Promise.all([fourth, ended(2)])
+}
+
+t.test('writers that alternate as two groups come to share their rounds', async (t) => {
+  const { join, endAfter, sizes } = gathering(t)
+  await join(8)
+  await join(8)
+  for (let round = 0; round < 3; round++) {
+    await endAfter(50)
+    for (let writer = 0; writer < sizes()[round]; writer++) await join(1)
+  }
+  t.same(sizes(), [8, 15, 15, 15])
+})
+
+for (const { roundMs, waitMs } of [
+  { roundMs: 10, waitMs: 20 },
+  { roundMs: 100, waitMs: 60 },
+])
+  t.test(`the writers of a round of ${roundMs} ms are awaited for ${waitMs} ms`, async (t) => {
+    const { join, endAfter, pass, sizes } = gathering(t)
+    await join(4)
+    await join(2)
+    await endAfter(roundMs)
+    await pass(waitMs - 1)
+    t.same(sizes(), [4])
+    await pass(1)
+    t.same(sizes(), [4, 2])
+  })
+
+t.test('a lone write never waits', async (t) => {
+  const { rounds, join, endAfter, sizes } = gathering(t)
+  await join(8)
+  await endAfter(50)
+  await join(1)
+  t.same(sizes(), [8, 1], 'right after a busy spell')
+  await join(1)
+  await endAfter(50)
+  t.same(sizes(), [8, 1, 1], 'for the writer of another lone write')
+  await endAfter(50)
+  await join(8)
+  const stop = new AbortController()
+  const abandoned = rounds.join(1, 0, stop.signal)
+  await endAfter(50)
+  stop.abort()
+  await t.rejects(abandoned, { name: 'AbortError' })
+  await join(1)
+  t.same(sizes(), [8, 1, 1, 8, 1], 'after the gathered writers have given up')
 })
