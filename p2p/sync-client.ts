@@ -14,6 +14,8 @@ import { ITEM_OVERHEAD_BYTES } from './sync-frames.ts'
 
 export const SYNC_PROTOCOL = '/stele/sync/1'
 const PARTS_FREE = 16
+/** This many streams to each node stay open however long they are unused, because opening one costs a round trip. */
+const STREAMS_KEPT = 8
 
 export interface RequestOptions {
   /** Longest wait: for the whole answer of `request`, for each next item of `stream`. */
@@ -157,9 +159,14 @@ export class SyncClient {
       stream.close('the answer is not wanted any more')
       return
     }
-    const timer = setTimeout(() => stream.close('unused'), this.#options.idleStreamMs)
+    const timer = setTimeout(() => this.#closeIfSurplus(stream), this.#options.idleStreamMs)
     timer.unref()
     this.#streams.set(stream, timer)
+  }
+
+  #closeIfSurplus(stream: ExchangeStream): void {
+    const open = [...this.#streams.keys()].filter(({ node }) => node === stream.node)
+    if (open.length > STREAMS_KEPT) stream.close('unused')
   }
 }
 

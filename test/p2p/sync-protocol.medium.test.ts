@@ -18,6 +18,20 @@ async function startPair(sync: Partial<P2pOptions['sync']> = {}): Promise<{ one:
   return { one: nodes[0]!, two: nodes[1]!, nodes }
 }
 
+t.test('after a pause, eight streams are still open and serve the next requests', async (t) => {
+  const { one, two, nodes } = await startPair({ idleStreamMs: 1 })
+  t.teardown(() => stopAll(nodes))
+  two.network.sync.handle('echo', async (_from, body) => body)
+  const ask = (count: number) => Promise.all(Array.from({ length: count }, () => one.network.sync.request(2, 'echo', bytes('a'))))
+  const open = () => one.network.peers.connection(2)!.streams.filter(({ protocol }) => protocol === '/stele/sync/1').map(({ id }) => id)
+  await ask(10)
+  await new Promise((resolve) => setTimeout(resolve, 5))
+  const kept = open()
+  t.equal(kept.length, 8)
+  await ask(8)
+  t.same(open(), kept)
+})
+
 t.test('each way to fail has its code', async (t) => {
   const { one, two, nodes } = await startPair({ frameBytesMax: 100_000 })
   t.teardown(() => stopAll(nodes))
