@@ -3,6 +3,8 @@ import t from 'tap'
 import { toHex } from '../../../primitives/bytes.ts'
 import { readAccount, readerOf } from '../../../contracts/index.ts'
 import { NodeReads } from '../../../node/api/reads.ts'
+import { p2pError } from '../../../p2p/errors.ts'
+import { poll } from '../../../primitives/retry.ts'
 import { createCluster, lead } from '../../helpers/cluster.ts'
 import { testDirectory } from '../../helpers/directory.ts'
 
@@ -29,6 +31,24 @@ t.test('read index through driver, applier and port', async (t) => {
       t.ok(readAccount(readerOf(node!.parts.world.view()), transaction.id), `node ${node!.parts.config.node} shows the account`)
     }))
   }
+  const follower = cluster.nodes.find((node) => node !== leader)!
+  const { driver, network } = follower.parts
+  const readsAtCore = t.capture(driver, 'readIndex', driver.readIndex)
+  const isPolled = async (): Promise<boolean> => {
+    await new NodeReads(follower).linearizable(signal)
+    return readsAtCore().length === 0
+  }
+  t.ok(await poll(isPolled, { until: Boolean, pauseMs: 20 }), 'a follower reads by its own poll')
+
+  // The leader comes back as a release that knows no polls, and would punish their frames.
+  leader.parts.network.sync.handle('polls', () => Promise.reject(p2pError('P2P_METHOD_UNKNOWN', 'no handler for this method', {})))
+  const isBack = new Promise<void>((resolve) => follower.parts.lines.onConnected(() => resolve()))
+  network.peers.disconnect(leader.parts.config.node, 'a downgrade')
+  await isBack
+  const pollsAtLeader = t.capture(leader.parts.polls, 'receive')
+  for (let read = 0; read < 3; read++) await new NodeReads(follower).linearizable(signal)
+  t.same(pollsAtLeader(), [], 'an earlier release gets no poll, and reads go on')
+
   const left = cluster.nodes.findIndex((node) => node === leader)
   await Promise.all([0, 1, 2].filter((i) => i !== left).map((i) => cluster.stopNode(i)))
   const { height } = leader.parts.world
