@@ -1,4 +1,5 @@
-/** Stores one converted message or document in its patient's chart. */
+/** Stores converted messages or documents in their patient's chart. */
+import { isRetryable } from '../../client/errors.ts'
 import type { Authorship } from '../../client/packs/descriptor.ts'
 import type { Conversion } from '../../interop/conversion.ts'
 import { optionsOf, type Labeller } from '../../interop/labels/labeller.ts'
@@ -7,8 +8,13 @@ import { toHex } from '../../primitives/bytes.ts'
 import { ImportRun } from '../writes/import-run.ts'
 import { IMPORTER } from '../charts/record-lookup.ts'
 import { inCustodian } from '../updates/in-custodian.ts'
-import { withoutTables } from '../updates/messages.ts'
+import { withoutTables, type AuthoredUpdate } from '../updates/messages.ts'
 import { moveVisits } from '../updates/move-visits.ts'
+
+export type { AuthoredUpdate }
+
+/** The most that one request offers. What does not fit in its pack is offered again. */
+const OFFERED_MAX = { messages: 16, bytes: 512 * 1024 } as const
 
 export interface UpdateOptions {
   readonly labeller: Labeller
@@ -37,24 +43,81 @@ export async function storeUpdate(
   conversion: Conversion,
   options: UpdateOptions,
 ): Promise<StoredUpdate> {
-  const { labeller, by, lock = (_accounts, task) => task() } = options
+  const [stored] = await storePack(parts, subject, [{ conversion, by: options.by }], options)
+  return stored!
+}
+
+/**
+ * As `storeUpdate` for each in turn, but consecutive messages share a read and a pack where that
+ * gives the same chart. The outcomes end with the first failure. Repeat the rest after it.
+ */
+export async function storeUpdates(
+  parts: ImportRun['parts'],
+  subject: Uint8Array,
+  updates: readonly AuthoredUpdate[],
+  options: Omit<UpdateOptions, 'by'>,
+): Promise<PromiseSettledResult<StoredUpdate>[]> {
+  const outcomes: PromiseSettledResult<StoredUpdate>[] = []
+  let countMax: number = OFFERED_MAX.messages
+  while (outcomes.length < updates.length) {
+    const offered = withinBytes(updates.slice(outcomes.length, outcomes.length + countMax))
+    try {
+      for (const value of await storePack(parts, subject, offered, options))
+        outcomes.push({ status: 'fulfilled', value })
+    } catch (reason) {
+      if (offered.length === 1 || isRetryable(reason))
+        return [...outcomes, { status: 'rejected', reason }]
+      // Any of them may be at fault, and only that one must fail.
+      countMax = 1
+    }
+  }
+  return outcomes
+}
+
+/** The first updates that fit in one request, and at least one. */
+function withinBytes(updates: readonly AuthoredUpdate[]): readonly AuthoredUpdate[] {
+  let bytes = 0
+  for (const [at, { conversion }] of updates.entries()) {
+    bytes += conversion.bundle.length + (conversion.fullBundle?.length ?? 0)
+    if (at > 0 && bytes > OFFERED_MAX.bytes) return updates.slice(0, at)
+  }
+  return updates
+}
+
+/** Stores the first update, and those after it that the custodian puts in the same pack. */
+async function storePack(
+  parts: ImportRun['parts'],
+  subject: Uint8Array,
+  [first, ...others]: readonly AuthoredUpdate[],
+  { labeller, lock = (_accounts, task) => task() }: Omit<UpdateOptions, 'by'>,
+): Promise<StoredUpdate[]> {
+  const { conversion, by } = first!
   const run = new ImportRun(parts, { source: IMPORTER, by, indexSoon: true })
   const labelling = optionsOf(labeller)
   invariant(labelling !== undefined, 'the labeller comes from createLabeller')
-  const warnings = await lock([toHex(subject)], () =>
-    inCustodian({ run, subject, labelling }, 'applyMessage', withoutTables(conversion)),
+  const following = others.map((each) => ({
+    conversion: withoutTables(each.conversion),
+    by: each.by,
+  }))
+  const offered = { ...withoutTables(conversion), following }
+  const applied = await lock([toHex(subject)], () =>
+    inCustodian({ run, subject, labelling }, 'applyMessage', offered),
   )
+  // Messages share a pack only if nothing can be left out, and no visit moves.
+  if ('together' in applied)
+    return applied.together.map((each) => ({ ...each, refused: 0, closed: 0 }))
   const sources = conversion.moves?.flatMap(({ account }) => account ?? []) ?? []
   const unmoved = conversion.moves?.length
     ? await lock([subject, ...sources].map(toHex), () =>
         moveVisits({ run, subject, labelling }, conversion),
       )
     : []
-  return {
+  const stored = {
     stored: run.counts.stored,
     refused: run.refused,
     closed: run.skipped.withdrawn + run.skipped.erased,
     ...(unmoved.length > 0 && { isPartlyMoved: true }),
-    warnings: [...warnings, ...unmoved],
+    warnings: [...applied, ...unmoved],
   }
+  return [stored]
 }

@@ -1,6 +1,7 @@
 /**
- * Applies one converted message or document to its patient's chart and to the institution chart.
+ * Applies converted messages or documents to their patient's chart and to the institution chart.
  */
+import { setImmediate } from 'node:timers/promises'
 import { LRUCache } from 'lru-cache'
 import type { Conversion } from '../../interop/conversion.ts'
 import { warningsOf } from '../../interop/fhir/converters.ts'
@@ -14,7 +15,11 @@ import { requireTagKey } from '../enrolment/identity-check.ts'
 import type { ImportRun } from '../writes/import-run.ts'
 import { canPack, NO_PACKS } from '../charts/stored-chart.ts'
 import { draftOrCount } from './resends.ts'
-import { applyUpdates, type Update } from './apply-updates.ts'
+import { storeDrafts, type Update } from './apply-updates.ts'
+import type { DraftedMessage } from './drafts.ts'
+import type { AppliedMessage, AuthoredUpdate } from './messages.ts'
+import { isOrdinaryMessage, mayJoin, takesEveryDraft } from './shared-pack.ts'
+import { nameOf, type WorkingView } from './working-view.ts'
 
 /**
  * The digests of what went into an institution chart lately. Most messages name the same few
@@ -22,34 +27,93 @@ import { applyUpdates, type Update } from './apply-updates.ts'
  */
 const storedProviders = new LRUCache<string, string>({ max: 20_000, ttl: 60_000 })
 
-/** Returns the warnings for its sender. */
-export async function applyMessage(update: Update, conversion: Conversion): Promise<string[]> {
-  const { run, subject, labeller } = update
+/** Without `by`, its author is that of the run. */
+type Message = Pick<AuthoredUpdate, 'conversion'> & Partial<AuthoredUpdate>
+
+/** Applies the first message, and as many after it as may share its pack. Returns their outcomes. */
+export async function applyMessages(
+  update: Update,
+  messages: readonly Message[],
+): Promise<AppliedMessage[]> {
+  const { run, subject } = update
   const { parts } = run
-  // Without those of the rules: they tell of the chart, which the sender may have no right to read.
-  const warnings = new WarningList()
-  warningsOf(conversion).forEach(warnings.add)
-  const plan = () => {
-    const open = async function* (): AsyncGenerator<Uint8Array> {
-      yield conversion.bundle
-    }
-    const files = [{ name: 'the message', inFolder: false, open }]
-    return planImport(files, { labeller, spool: memorySpool() })
-  }
   try {
-    const [drafted] = await applyUpdates(update, [conversion], draftOrCount(run))
-    // Also after a resend: the first delivery may have ended before the institution chart.
-    const shared = (drafted?.fresh ?? (await plan()).shared()).filter(
-      (each) => isForInstitutionChart(each) && !run.placed.has(each.name),
-    )
-    const refusal = await storeShared(run, shared)
-    if (refusal !== undefined) warnings.add({ kind: 'left-out', message: refusal })
+    return await storeInPacks(update, messages)
   } catch (error) {
     if (!NO_PACKS.includes(errorCode(error) ?? '') || (await canPack(parts.client, { subject })))
       throw error
+    const { conversion } = messages[0]!
     const route = { subject, tagKey: await requireTagKey(parts.door, subject) }
-    await run.storeFormatOne(route, (await plan()).allResources())
+    await run.storeFormatOne(route, (await planAsSent(update, conversion)).allResources())
+    return [{ stored: run.counts.stored, warnings: listWarnings(run, conversion) }]
   }
+}
+
+async function storeInPacks(
+  update: Update,
+  messages: readonly Message[],
+): Promise<AppliedMessage[]> {
+  const { run } = update
+  const { drafts, storedNames } = await storeDrafts(update, (view) =>
+    draftPack(update, messages, view),
+  )
+  const applied: AppliedMessage[] = []
+  for (const [at, drafted] of drafts.entries()) {
+    const { conversion, by } = messages[at]!
+    // Also after a resend: the first delivery may have ended before the institution chart.
+    const shared = (drafted?.fresh ?? (await planAsSent(update, conversion)).shared())
+      .filter((each) => isForInstitutionChart(each) && !run.placed.has(each.name))
+      .map((each) => ({ ...each, ...(by && { by }) }))
+    const storedBefore = run.counts.stored
+    const refusal = await storeShared(run, shared)
+    const inChart = drafted?.changed.filter(({ draft }) => storedNames.has(draft.name)) ?? []
+    const stored = inChart.length + run.counts.stored - storedBefore
+    applied.push({ stored, warnings: listWarnings(run, conversion, refusal) })
+  }
+  return applied
+}
+
+/** Drafts the messages in order, up to the first that needs a new pack. A resend has no draft. */
+async function draftPack(
+  { run, labeller }: Update,
+  [first, ...following]: readonly Message[],
+  view: WorkingView,
+): Promise<(DraftedMessage | undefined)[]> {
+  const drafts = [await draftOrCount(run)(first!.conversion, view, labeller)]
+  if (following.length === 0 || !isOrdinaryMessage(first!.conversion)) return drafts
+  if (!(await takesEveryDraft(view))) return drafts
+  for (const { conversion, by } of following) {
+    if (!isOrdinaryMessage(conversion)) break
+    for (const { resource, draft, record } of drafts.at(-1)?.changed ?? [])
+      if (record === undefined && isForInstitutionChart(draft)) view.forget(nameOf(resource))
+    // The custodian's other work must not wait for a whole batch.
+    await setImmediate()
+    const next = await draftOrCount(run)(conversion, view, labeller)
+    const earlier = drafts.filter((each) => each !== undefined)
+    if (next !== undefined && !mayJoin(earlier, next)) break
+    drafts.push(next && by ? withAuthor(next, by) : next)
+  }
+  return drafts
+}
+
+function withAuthor(drafted: DraftedMessage, by: AuthoredUpdate['by']): DraftedMessage {
+  const changed = drafted.changed.map((each) => ({ ...each, draft: { ...each.draft, by } }))
+  return { ...drafted, changed }
+}
+
+function planAsSent({ labeller }: Update, { bundle }: Conversion): ReturnType<typeof planImport> {
+  const open = async function* (): AsyncGenerator<Uint8Array> {
+    yield bundle
+  }
+  const files = [{ name: 'the message', inFolder: false, open }]
+  return planImport(files, { labeller, spool: memorySpool() })
+}
+
+/** The rules' warnings stay out: they tell of the chart, which the sender may have no right to read. */
+function listWarnings(run: ImportRun, conversion: Conversion, refusal?: string): string[] {
+  const warnings = new WarningList()
+  warningsOf(conversion).forEach(warnings.add)
+  if (refusal !== undefined) warnings.add({ kind: 'left-out', message: refusal })
   const closed = run.skipped.withdrawn + run.skipped.erased
   const message = `${closed} resources were not stored, because their records were withdrawn or erased`
   if (closed > 0) warnings.add({ kind: 'left-out', message })

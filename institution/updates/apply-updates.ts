@@ -67,11 +67,29 @@ export async function isOutdated(
 }
 
 /** Returns what became of the inputs that were no resends. */
-export function applyUpdates<Input>(
-  { run, subject, labeller }: Update,
+export async function applyUpdates<Input>(
+  update: Update,
   inputs: readonly Input[],
   draftOf: (input: Input, view: WorkingView, labeller: Labeller) => Promise<Drafted | undefined>,
 ): Promise<Drafted[]> {
+  const { drafts } = await storeDrafts(update, async (view) => {
+    const drafted: Drafted[] = []
+    for (const input of inputs) {
+      // The custodian's other work must not wait for a whole batch.
+      await setImmediate()
+      const each = await draftOf(input, view, update.labeller)
+      if (each !== undefined) drafted.push(each)
+    }
+    return drafted
+  })
+  return drafts
+}
+
+/** Runs the steps above. Returns the last attempt's drafts, and the names of the records that got a version. */
+export function storeDrafts<Draft extends Drafted | undefined>(
+  { run, subject }: Update,
+  draftAll: (view: WorkingView) => Promise<Draft[]>,
+): Promise<{ readonly drafts: Draft[]; readonly storedNames: ReadonlySet<string> }> {
   return untilStored(run.parts.client, async () => {
     const parts = withAnswers(run.parts)
     // Storing will need the rule.
@@ -83,13 +101,9 @@ export function applyUpdates<Input>(
     const others = await otherAccounts(parts, subject)
     for (const other of others) homes.push(await openChart(run, other, parts))
     const view = new WorkingView(homes.map(({ chart }) => chart))
-    const drafted: Drafted[] = []
-    for (const input of inputs) {
-      // The custodian's other work must not wait for a whole batch.
-      await setImmediate()
-      const each = await draftOf(input, view, labeller)
-      if (each !== undefined) drafted.push(each)
-    }
+    const drafts = await draftAll(view)
+    const drafted = drafts.flatMap((each): Drafted[] => (each === undefined ? [] : [each]))
+    const storedNames = new Set<string>()
     const resolve = resolverOf(drafted.flatMap(({ planned }) => planned))
     // An original also holds what changes no record, which storing would never look at.
     const forbidden = new Set<ResourceDraft>()
@@ -117,6 +131,7 @@ export function applyUpdates<Input>(
         atRevision: chart.stored.log.head.revision,
         resolve: (reference) => resolve(reference) ?? chart.authorOf(reference),
         onStored(resource, stored) {
+          storedNames.add((resource as ResourceDraft).name)
           if (resource.resourceType === 'DocumentReference') return
           const text = Buffer.from(resource.bytes).toString()
           keepBody(route.subject, stored, { text, fullUrl: fullUrlOf(resource) })
@@ -125,7 +140,7 @@ export function applyUpdates<Input>(
     }
     run.refused += forbidden.size
     await run.shareLabels([subject, ...others])
-    return drafted
+    return { drafts, storedNames }
   })
 }
 

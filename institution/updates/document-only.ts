@@ -12,7 +12,7 @@ import { recognise } from '../../interop/fhir/record.ts'
 import { packLevel } from '../../interop/fhir/spread.ts'
 import type { Labeller } from '../../interop/labels/labeller.ts'
 import { isFixed } from '../../interop/updates/keys.ts'
-import { draftUpdate, isPatient, plan, urnOf, type Drafted } from './drafts.ts'
+import { draftUpdate, isPatient, plan, urnOf, type DraftedMessage } from './drafts.ts'
 import { nameOf, type WorkingView } from './working-view.ts'
 
 /** As `draftUpdate`. If one of those records would stay out, so does the original, and `run` counts it. */
@@ -21,7 +21,7 @@ export async function draftDocumentOnly(
   conversion: SentConversion,
   view: WorkingView,
   labeller: Labeller,
-): Promise<Drafted | undefined> {
+): Promise<DraftedMessage | undefined> {
   const resources = resourcesOf({ ...conversion, bundle: conversion.fullBundle! })
   const patient = resources.find(isPatient)!
   const planned = plan(resources, urnOf, urnOf(patient), labeller)

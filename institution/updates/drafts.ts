@@ -34,6 +34,11 @@ export interface Drafted {
   readonly warnings: readonly string[]
 }
 
+export interface DraftedMessage extends Drafted {
+  /** The DocumentReference that holds the message or document as it came. */
+  readonly original: Resource
+}
+
 export const isPatient = ({ resourceType }: Resource): boolean => resourceType === 'Patient'
 const isReport = ({ resourceType }: Resource): boolean => resourceType === 'DiagnosticReport'
 export const urnOf = ({ id }: Resource): string => `urn:uuid:${id}`
@@ -43,7 +48,7 @@ export async function draftUpdate(
   conversion: SentConversion,
   view: WorkingView,
   labeller: Labeller,
-): Promise<Drafted | undefined> {
+): Promise<DraftedMessage | undefined> {
   const bundle: unknown = JSON.parse(Buffer.from(conversion.bundle).toString())
   const sent = valuesAt(bundle, 'entry.resource') as Resource[]
   const sentPatient = sent.find(isPatient)!
@@ -139,7 +144,7 @@ export async function draftUpdate(
   for (const each of changed) view.put(each)
   linkDrafts(changed, planned, view)
   const fresh = planned.filter((_, at) => originOf(all[at]!, view)?.entry === undefined)
-  return { changed, planned, fresh, warnings: update.warnings }
+  return { changed, planned, fresh, warnings: update.warnings, original: sent.at(-1)! }
 }
 
 /**

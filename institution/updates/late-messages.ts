@@ -4,12 +4,12 @@ import { otherAccounts } from '../charts/merged-charts.ts'
 import { taggerOf } from '../charts/resource-entry.ts'
 import { readStoredChart } from '../charts/stored-chart.ts'
 import { jsonOf, keyed } from '../charts/tagged-chart.ts'
-import type { SentConversion } from './messages.ts'
+import type { AppliedMessages, OfferedMessages, SentConversion } from './messages.ts'
 import { valuesAt } from '../../interop/fhir/json.ts'
 import { typeOf } from '../../interop/updates/elements.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { applyMessage } from './apply-message.ts'
+import { applyMessages } from './apply-message.ts'
 import { applyConversions, openChart, type Update } from './apply-updates.ts'
 import type { CurrentChart } from './current-chart.ts'
 import { WorkingView } from './working-view.ts'
@@ -28,12 +28,19 @@ const NUMBERED_TYPES = [
 const hasMoves = async ({ run, subject }: Update): Promise<boolean> =>
   (await readMoves(run.parts, [subject])).some(({ to }) => to !== toHex(subject))
 
-export const applyMessageAfterMoves: typeof applyMessage = async (update, conversion) => {
-  if (!(await hasMoves(update))) return applyMessage(update, conversion)
+export async function applyMessageAfterMoves(
+  update: Update,
+  { following = [], ...conversion }: OfferedMessages,
+): Promise<AppliedMessages> {
+  if (!(await hasMoves(update))) {
+    const together = await applyMessages(update, [{ conversion }, ...following])
+    return together.length > 1 ? { together } : [...together[0]!.warnings]
+  }
   const warnings = new Set<string>()
   await forEachPart(update, conversion, async (own, part) => {
     if (part.movedFrom) warnings.add(FOLLOWED)
-    for (const warning of await applyMessage(own, part)) warnings.add(warning)
+    const [applied] = await applyMessages(own, [{ conversion: part }])
+    for (const warning of applied!.warnings) warnings.add(warning)
   })
   return [...warnings]
 }

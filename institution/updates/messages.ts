@@ -54,6 +54,25 @@ export interface SentConversion extends Conversion {
   readonly movedFrom?: Uint8Array
 }
 
+export interface AuthoredUpdate {
+  readonly conversion: Conversion
+  readonly by: Authorship
+}
+
+/** A message, and those that wait behind it. A custodian of an earlier release ignores the latter. */
+export interface OfferedMessages extends SentConversion {
+  readonly following?: readonly AuthoredUpdate[]
+}
+
+export interface AppliedMessage {
+  /** New record versions. */
+  readonly stored: number
+  readonly warnings: readonly string[]
+}
+
+/** The warnings if only the first message was applied, or else the outcomes of the first few. */
+export type AppliedMessages = string[] | { readonly together: readonly AppliedMessage[] }
+
 /** The sender's tables have thousands of rows, and only the converter needs them. */
 export function withoutTables(conversion: Conversion): Conversion {
   const { codes: _codes, units: _units, ...sender }: Sender = conversion.sender

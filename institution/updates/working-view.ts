@@ -90,6 +90,12 @@ export class WorkingView implements ChartView {
     }
   }
 
+  /** Takes back the `put` of a new record that will not be stored in these accounts. */
+  forget(name: string): void {
+    this.known.delete(name)
+    for (const names of this.#changed.values()) names.delete(name)
+  }
+
   #withChanged(stored: readonly string[], term: string): Resource[] {
     const changed = this.#changed.get(term) ?? new Set()
     const names = [...stored.filter((name) => !changed.has(name)), ...changed]

@@ -11,12 +11,13 @@ import { levelOf } from '../../institution/charts/stored-chart.ts'
 import { claimAccount } from '../../institution/enrolment/unclaimed.ts'
 import { readBodies } from '../../institution/updates/bodies.ts'
 import { serveUpdate } from '../../institution/updates/serve.ts'
-import { storeUpdate } from '../../institution/ingest/store-update.ts'
+import { storeUpdate, storeUpdates } from '../../institution/ingest/store-update.ts'
 import { planImport } from '../../interop/fhir/plan.ts'
 import { memorySpool } from '../../interop/fhir/resource-store.ts'
 import { convertMessage } from '../../interop/hl7v2/convert.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { parseLabelLists } from '../../interop/labels/lists.ts'
+import { forEachBounded } from '../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { historyOf } from '../../primitives/calls/chart-log.ts'
 import { SteleError } from '../../primitives/error.ts'
@@ -24,6 +25,9 @@ import { createSigner, ed25519KeyId } from '../../primitives/signature.ts'
 import { sealPublicKey } from '../../privacy/seal.ts'
 import { msh, obr, obx, segment } from '../helpers/hl7v2.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { bySize } from '../helpers/size.ts'
+import { EPISODE_NAMES, shortStories } from '../hospital/model/hospital.ts'
+import { openReadableChart } from './message-batches.ts'
 
 t.setTimeout(0)
 t.jobs = 8
@@ -500,4 +504,71 @@ t.test("a document's entry that names another person stays out", long(), async (
     refused.flatMap(({ expression }) => expression),
     ['Bundle.entry[3]'],
   )
+})
+
+const authored = (texts) =>
+  texts.map((text, at) => {
+    const conversion = convert(text)
+    const patient = { ...conversion.patient, leads: conversion.type === 'ADT' }
+    return { conversion: { ...conversion, patient }, by: { writer: `sender ${at}` } }
+  })
+const panels = (number, count) =>
+  Array.from({ length: count }, (_, at) =>
+    message('ORU^R01', number, `OBR|1||B${at}^LAB|24326-1^Panel^LN`, obx('NM', `${at}`)),
+  )
+
+t.test('a batch gives the same answers, chart and history as its messages', long(), async (t) => {
+  const seed = Number(process.env['STELE_TEST_SEED'] ?? 1)
+  const every = bySize({ usual: 8, full: 1 })
+  const episodes = EPISODE_NAMES.filter((_, at) => (at + seed) % every === 0)
+  const packs = { single: 0, batch: 0 }
+  await forEachBounded(episodes, 4, async (episode) => {
+    const story = shortStories(seed, episode).next().value
+    const texts = story.messages.filter(({ isTraining }) => !isTraining).map(({ text }) => text)
+    const updates = authored(texts.filter((text) => text.startsWith('MSH')))
+    const single = await openReadableChart(hospital, withDoor)
+    const answers = []
+    for (const { conversion, by } of updates)
+      answers.push(await storeUpdate(single.parts, single.subject, conversion, { labeller, by }))
+    const batch = await openReadableChart(hospital, withDoor)
+    const outcomes = await storeUpdates(batch.parts, batch.subject, updates, { labeller })
+    const expected = await single.readHistory()
+    const found = await batch.readHistory()
+    t.strictSame(found.versions, expected.versions, `seed ${seed}: ${episode}`)
+    // The count of versions includes doctors, whom only the first run adds to the institution chart.
+    const told = ({ stored, ...rest }) => ({ ...rest, isResend: stored === 0 })
+    t.strictSame(
+      outcomes.map(({ value }) => told(value)),
+      answers.map(told),
+    )
+    packs.single += expected.packs
+    packs.batch += found.packs
+  })
+  t.ok(packs.batch < packs.single, `${packs.batch} packs instead of ${packs.single}`)
+})
+
+t.test('a batch shares one pack, and ends at the message that fails', long(), async (t) => {
+  const { parts, subject, readHistory } = await openReadableChart(hospital, withDoor)
+  const [a, b, c, d, e] = authored(panels(newNumber(), 5))
+  const store = async (...updates) =>
+    (await storeUpdates(parts, subject, updates, { labeller })).map(
+      ({ value, reason }) => value?.stored ?? reason.code,
+    )
+  t.same(await store(a, b, a, c), [4, 3, 0, 3])
+  t.equal((await readHistory()).packs, 1)
+  const tooLarge = { ...e, by: { writer: 'x'.repeat(300_000) } }
+  t.same(await store(d, tooLarge, e), [3, 'IMPORT_RESOURCE_TOO_LARGE'])
+  t.same(await store(d, e), [0, 3])
+})
+
+t.test('a custodian that knows no batches takes the messages one by one', long(), async (t) => {
+  const [first, ...rest] = panels(newNumber(), 4)
+  const { account } = await send(first)
+  function update(subject, request) {
+    const asked = JSON.parse(Buffer.from(request))
+    delete asked.input.following
+    return hospital.door.update(subject, Buffer.from(JSON.stringify(asked)))
+  }
+  await storeUpdates(withDoor({ update }), account, authored(rest), { labeller })
+  t.same(await values(account), [0, 1, 2, 3])
 })

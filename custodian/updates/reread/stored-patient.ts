@@ -22,6 +22,7 @@ import { nameOf } from '../../../institution/updates/working-view.ts'
 import type { LeftReason } from './corrections.ts'
 import { convertAgain, type Settings } from './originals.ts'
 import { listOf, type Original } from './replay.ts'
+import { sentTimeMs } from '../../../institution/updates/shared-pack.ts'
 
 /** Marks the versions that a rereading wrote. They come without an original. */
 export const REREAD = keyed('reread')
@@ -46,8 +47,7 @@ const isEdited = ({ chart, entry: { history } }: Stored): boolean =>
   history.some((each) => each.version > 1 && !chart.isMerged(each))
 const storedMs = (record: Stored, version = arrivalOf(record)): bigint =>
   record.chart.stored.log.rows[version.position]!.timeMs
-const sentMs = ({ resource }: Stored): number =>
-  msOf(textAt(resource, 'date', 'content.attachment.creation')) ?? 0
+const sentMs = ({ resource }: Stored): number => sentTimeMs(resource)
 
 /** A pack hides the order of its entries, so the messages of one import go by their own times. */
 export function byArrival(a: Stored, b: Stored): number {

@@ -1,0 +1,66 @@
+/**
+ * Decides which consecutive messages of one patient may share a pack. They may if the chart, its
+ * history and each sender's answer are then the same as after storing them one by one.
+ */
+import { textAt } from '../../clinical/json.ts'
+import type { PlannedResource } from '../../interop/fhir/plan.ts'
+import { isClosed, packLevel } from '../../interop/fhir/spread.ts'
+import { msOf } from '../../interop/updates/elements.ts'
+import type { Resource } from '../../interop/updates/view.ts'
+import { hasClosedRecords } from '../charts/log-index.ts'
+import { hasErasedChart } from '../tombstones/consult.ts'
+import { collectionRule } from '../writes/collection.ts'
+import { isForInstitutionChart } from '../writes/institution-chart.ts'
+import type { Drafted, DraftedMessage } from './drafts.ts'
+import type { SentConversion } from './messages.ts'
+import { nameOf, type WorkingView } from './working-view.ts'
+
+/** The labels of this many versions fit in one pack. */
+const VERSIONS_MAX = 128
+
+/** The time by which a rereading orders the originals of one pack. */
+export const sentTimeMs = (original: Resource): number =>
+  msOf(textAt(original, 'date', 'content.attachment.creation')) ?? 0
+
+/** The others are compared with stored originals, or change a second chart. */
+export const isOrdinaryMessage = ({ type, fullBundle, moves }: SentConversion): boolean =>
+  type !== 'CDA' && fullBundle === undefined && !moves?.length
+
+/**
+ * Whether every draft will be stored in this one chart. Otherwise a message could build on a draft
+ * that a refusal or a tombstone then keeps out.
+ */
+export async function takesEveryDraft({ charts, home }: WorkingView): Promise<boolean> {
+  const { stored, scope } = home
+  const { log, parts } = stored
+  if (charts.length > 1 || log.originals > 0 || log.lost?.size || hasClosedRecords(log))
+    return false
+  if ((await collectionRule(parts, scope.subject)).length > 0) return false
+  return !(await hasErasedChart(stored, scope))
+}
+
+/** Whether `next` may go into the pack of the messages before it. */
+export function mayJoin(earlier: readonly DraftedMessage[], next: DraftedMessage): boolean {
+  const all = [...earlier, next]
+  if (all.reduce((sum, { changed }) => sum + changed.length, 0) > VERSIONS_MAX) return false
+  // A level spreads through all that is stored together.
+  if (all.some(({ planned }) => planned.some((each) => isClosed(packLevel(each))))) return false
+  return earlier.every((each) => {
+    // An original stands for the versions that its records have in its pack.
+    if (changesRecordOf(next, each)) return false
+    const laterByMs = sentTimeMs(next.original) - sentTimeMs(each.original)
+    return laterByMs > 0 || (laterByMs === 0 && !changesRecordOf(each, next))
+  })
+}
+
+/** Whether one message makes a version of a record that the other changes or repeats. */
+function changesRecordOf(one: Drafted, other: Drafted): boolean {
+  // Every message repeats the Patient, and no original is linked with it.
+  const repeated = other.planned.filter(({ resourceType }) => resourceType !== 'Patient')
+  const others: PlannedResource[] = [...repeated, ...other.changed.map(({ draft }) => draft)]
+  const names = new Set(others.map(({ resourceType, id }) => `${resourceType}/${id}`))
+  return one.changed.some(
+    ({ resource, draft, record }) =>
+      names.has(nameOf(resource)) && (record !== undefined || !isForInstitutionChart(draft)),
+  )
+}
