@@ -1257,6 +1257,30 @@ export interface RpcAllowedPurpose {
   readonly roles?: ReadonlyArray<'physician' | 'nurse' | 'pharmacist' | 'clerk' | 'researcher' | 'therapist' | 'midwife' | 'dentist' | 'technician' | 'paramedic' | 'public-health-officer' | 'privacy-officer' | 'administrator' | 'payer' | 'care-coordinator'>
 }
 
+export interface RpcQueueCopy {
+  /** the number of the message (u64 as a decimal string) */
+  readonly number: string
+  /** the encrypted message */
+  readonly sealed: string
+}
+
+export interface RpcQueueHolding {
+  /** node, from 1; never reused */
+  readonly node: number
+  /** member institution, from 1 */
+  readonly member: number
+  /** `older`: its release holds no queues */
+  readonly status: 'answered' | 'silent' | 'older'
+  /** the earliest epoch whose writes it takes (u64 as a decimal string) */
+  readonly epoch: string
+  /** its newest progress record, encoded */
+  readonly record: string | null
+  readonly numbers: readonly string[]
+}
+
+/** `safe`: on disk here and at enough other members. `local`: on disk here. `refused`: the queue is full, the number is finished, or the member is leaving. `superseded`: a later epoch has begun */
+export type RpcQueueOutcome = 'safe' | 'local' | 'refused' | 'superseded'
+
 export interface RpcReadBackAccount {
   /** account id */
   readonly account: string
@@ -2757,6 +2781,52 @@ export interface SignedMethods {
     }
     readonly result: {
       readonly items: readonly RpcMailboxItem[]
+    }
+  }
+  /** Stores an encrypted message of the queue at every member. */
+  queue_put: {
+    readonly params: {
+      /** the gateway's epoch (u64 as a decimal string) */
+      readonly epoch: string
+      readonly copy: RpcQueueCopy
+    }
+    readonly result: {
+      /** `safe`: on disk here and at enough other members. `local`: on disk here. `refused`: the queue is full, the number is finished, or the member is leaving. `superseded`: a later epoch has begun */
+      readonly outcome: RpcQueueOutcome
+    }
+  }
+  /** Records which messages of the queue are finished, and destroys their copies. */
+  queue_settle: {
+    readonly params: {
+      /** the encoded progress record */
+      readonly record: string
+      /** no record of this epoch is safe yet, so most other members must store it */
+      readonly isFirst: boolean
+    }
+    readonly result: {
+      /** `safe`: on disk here and at enough other members. `local`: on disk here. `refused`: the queue is full, the number is finished, or the member is leaving. `superseded`: a later epoch has begun */
+      readonly outcome: RpcQueueOutcome
+    }
+  }
+  /** Asks every member what it holds of the queue. */
+  queue_list: {
+    readonly params: {
+      /** a new epoch; holders then refuse earlier ones (u64 as a decimal string) */
+      readonly fence?: string
+    }
+    readonly result: {
+      readonly holders: readonly RpcQueueHolding[]
+    }
+  }
+  /** Returns one holder's copies of messages of the queue. */
+  queue_fetch: {
+    readonly params: {
+      /** node, from 1; never reused */
+      readonly node: number
+      readonly numbers: readonly string[]
+    }
+    readonly result: {
+      readonly copies: readonly RpcQueueCopy[] | null
     }
   }
   /** Returns the last good backup, and the end of the node's TLS certificate. */

@@ -27,6 +27,7 @@ import { NodeNotes } from './notes.ts'
 import { NodeNotices } from './notices.ts'
 import { presentSources } from './chart-reader.ts'
 import { NodePolicy } from './policy.ts'
+import { nodeQueue } from './queue.ts'
 import { NodeReads } from './reads.ts'
 import { NodeReaders } from './readers.ts'
 import { NodeRequests } from './requests.ts'
@@ -54,6 +55,7 @@ export function createRpcPorts(node: SteleNode, vault: VaultService, release: Re
     family: new NodeFamily(node, charts.tagKeys, head),
     note: new NodeNotes(node, charts.notes),
     vault: new NodeVault(node, vault, head), mailbox: new NodeMailbox(node, vault, release),
+    queue: nodeQueue(charts.queues),
     notice: new NodeNotices(node, head),
     alert: new NodeAlerts(node, alerts, head),
     search: new NodeSearch(node, searches, head, vault.trail.rows),

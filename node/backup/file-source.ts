@@ -19,7 +19,7 @@ export function* fileItems(path: string, bytes: Uint8Array): Generator<Item> {
   }
 }
 
-/** Sealed notes, evidence and imported archives. Shares and the mailbox hold keys, and stay out. */
+/** Sealed notes, evidence and imported archives. Shares, queues and the mailbox stay out. */
 export async function* nodeFiles(dataDir: string): AsyncGenerator<Item> {
   for (const name of await namesIn(join(dataDir, 'notes')))
     if (/^[0-9a-f]{64}$/.test(name)) yield* settled(dataDir, `notes/${name}`)

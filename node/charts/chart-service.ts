@@ -10,6 +10,8 @@ import { ShareStore } from '../../vault/shares/share-store.ts'
 import { shareDirectory } from '../membership/store-key-handover.ts'
 import { findDecision } from '../records/decisions.ts'
 import { ledgerStateOf } from '../records/final-state.ts'
+import { queueMembers } from '../records/queue-members.ts'
+import { QueueService } from '../records/queue-service.ts'
 import type { VaultService } from '../records/vault-service.ts'
 import type { NodeParts } from '../runtime/node-parts.ts'
 import { DamageScan } from './damage-scan.ts'
@@ -27,6 +29,7 @@ import { TagKeyRelay } from './tag-key-relay.ts'
 export class ChartService {
   readonly store: ShareStore
   readonly notes: NoteService
+  readonly queues: QueueService
   readonly tagKeys: TagKeyRelay
   readonly holder: ShareHolder
   readonly handoff: Handoff
@@ -53,6 +56,13 @@ export class ChartService {
     const indexPath = join(parts.config.dataDir, 'indexes', 'shares.db')
     this.store = new ShareStore({ directory, indexPath }, shareStoreKey(keys.attestation))
     this.notes = new NoteService(parts, logger, signal)
+    this.queues = new QueueService(parts.config, {
+      sync: parts.network.sync,
+      members: queueMembers(parts),
+      clock: parts.clock,
+      tasks,
+      hasStarted: (node) => this.notes.isServedBy(node),
+    })
     this.tagKeys = new TagKeyRelay(parts, changes, logger)
     this.holder = new ShareHolder(keys.attestation, {
       parts,
@@ -113,6 +123,9 @@ export class ChartService {
     this.rounds.start()
     this.tagKeys.start()
     this.damage.start()
+    // Peers take a node that serves notes but no queues for an older release, so keep this order.
+    await this.queues.open()
+    this.#tasks.repeat(this.queues.background)
     await this.notes.open()
     this.#tasks.repeat(...this.notes.background)
   }

@@ -176,6 +176,12 @@ export class NoteService {
     return this.#get(toHex(patient))
   }
 
+  /** Whether the peer answers questions about notes. */
+  async isServedBy(node: number): Promise<boolean> {
+    const asked: Question = { kind: 'get', value: new Uint8Array(32) }
+    return (await this.#ask(node, asked, heldNote)) !== undefined
+  }
+
   senderOf({ body, signer }: PatientNote): Uint8Array | undefined {
     return senderOf(this.#reader, { ...body, signer })
   }

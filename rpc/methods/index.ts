@@ -16,6 +16,7 @@ import { mergeMethods, type MergePorts } from './merge.ts'
 import { noteMethods, type NotePorts } from './note.ts'
 import { noticeMethods, type NoticePorts } from './notice.ts'
 import { policyMethods, type PolicyPorts } from './policy.ts'
+import { queueMethods, type QueuePorts } from './queue.ts'
 import { recordMethods, type RecordPorts } from './record.ts'
 import { indexMethods, type IndexPorts } from './search-index.ts'
 import { searchMethods, type SearchPorts } from './search.ts'
@@ -48,6 +49,7 @@ export type RpcPorts = { readonly requests: RequestVerifier }
   & CustodyPorts
   & IndexPorts
   & VaultPorts
+  & QueuePorts
   & ClusterPorts
   & UpkeepPorts
   & SubscriptionPorts
@@ -73,6 +75,7 @@ const methods = [
   ...custodyMethods,
   ...indexMethods,
   ...vaultMethods,
+  ...queueMethods,
   ...clusterMethods,
   ...upkeepMethods,
   ...subscriptionMethods,

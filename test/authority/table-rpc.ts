@@ -2,6 +2,7 @@
 import { createHash, randomBytes } from 'node:crypto'
 import { withTransport } from '../../client/create-client.ts'
 import * as stele from '../../client/index.ts'
+import { QueueCipher } from '../../gateway/feed/copies/cipher.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { indexRow, keyDealing } from '../../primitives/calls/search.ts'
 import { decode, encode } from '../../primitives/codec.ts'
@@ -185,6 +186,14 @@ async function* charts({ callers: { patient, doctor, auditor } }) {
   yield rpc('index_changes', { after: 0 })
   yield rpc('index_charts', { subjects: [subject] })
   yield rpc('index_packs', { packs: [random()] })
+
+  // The fence supersedes the two writes, so they leave the gateway's queue as it is.
+  yield rpc('queue_list', { fence: '2' })
+  yield rpc('queue_put', { epoch: '1', copy: { number: '1', sealed: random() } })
+  const progress = { epoch: 1n, version: 1n, ownNode: 1, below: 1n, waiting: [] }
+  const settled = new QueueCipher(randomBytes(32)).record(progress)
+  yield rpc('queue_settle', { record: settled, isFirst: false })
+  yield rpc('queue_fetch', { node: 2, numbers: ['1'] })
   yield rpc('chart_holders')
   yield rpc('chart_deal', { subject, pack: random(), number: 1, shares })
   yield rpc('chart_stage', { packs: [{ subject, pack: random(), shares }] })

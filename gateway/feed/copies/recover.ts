@@ -1,0 +1,111 @@
+/** Reads the queue back from the members, and begins a new epoch of it. */
+import { randomInt } from 'node:crypto'
+import { forEachBounded } from '../../../primitives/bounded.ts'
+import { SteleError } from '../../../primitives/error.ts'
+import { epochAt } from '../../../primitives/queue-copies.ts'
+import { QueueCipher } from './cipher.ts'
+import { surveyQueue, type QueueGap, type QueueNode, type Survey } from './survey.ts'
+import { QueueWriter } from './writer.ts'
+
+export { QUEUE_SECRET } from './cipher.ts'
+export type { QueueGap }
+
+/** If the clock has gone back, this still clears the numbers that only an absent member has seen. */
+const EPOCH_STEP = 100_000n
+const COPIES_AT_ONCE = 16
+
+export interface QueuedCopy {
+  readonly number: number
+  readonly content: Uint8Array
+}
+
+export type OpenedQueue =
+  /** The messages are in the order of their arrival. */
+  | { readonly kind: 'open'; readonly messages: QueuedCopy[] }
+  | { readonly kind: 'gap'; readonly gap: QueueGap; readonly found: number }
+  /** The own node failed with `code`, or too few members answered to tell if there is a queue. */
+  | { readonly kind: 'unreachable'; readonly code?: string }
+
+/** An open queue has a writer, unless it was never used. */
+type WritableQueue = OpenedQueue & { readonly writer?: QueueWriter }
+
+/** Says what `openQueue` would find, and changes nothing. */
+export function inspectQueue(node: QueueNode, secret: Uint8Array): Promise<OpenedQueue> {
+  return surveyQueue(node, new QueueCipher(secret)).then(judge, describeFailure)
+}
+
+/**
+ * Returns the unfinished messages, and shuts out every gateway that opened the queue before.
+ * It passes a gap only if `accepted` covers it. The members then record the loss.
+ */
+export async function openQueue(
+  node: QueueNode,
+  secret: Uint8Array,
+  accepted?: QueueGap,
+  { create = false } = {},
+): Promise<WritableQueue> {
+  const cipher = new QueueCipher(secret)
+  try {
+    // A gateway that waits at a gap must not keep fencing off the command that accepts it.
+    const survey = await surveyQueue(node, cipher)
+    const found = judge(survey, accepted)
+    if (found.kind !== 'open' || (survey.use === 'never' && !create)) return found
+    return await beginEpoch(node, cipher, nextEpoch(node.nowMs(), survey.highest), accepted)
+  } catch (error) {
+    return describeFailure(error)
+  }
+}
+
+/** The random part keeps two gateways apart that open the queue in the same millisecond. */
+function nextEpoch(nowMs: number, highest: bigint): bigint {
+  const byClock = epochAt(nowMs)
+  const byNumbers = highest + EPOCH_STEP
+  return (byClock > byNumbers ? byClock : byNumbers) + BigInt(randomInt(1000))
+}
+
+async function beginEpoch(
+  node: QueueNode,
+  cipher: QueueCipher,
+  epoch: bigint,
+  accepted: QueueGap | undefined,
+): Promise<WritableQueue> {
+  const survey = await surveyQueue(node, cipher, epoch)
+  const found = judge(survey, accepted)
+  if (found.kind !== 'open') return found
+
+  // The next record says that the own node has every copy, so it gets them first.
+  const absent = [...survey.bodies].filter(([number]) => !survey.atOwnNode.has(number))
+  await forEachBounded(absent, COPIES_AT_ONCE, async ([number, body]) => {
+    const params = { epoch: String(epoch), copy: cipher.seal(number, body) }
+    const { outcome } = await node.callSigned('queue_put', params)
+    if (outcome === 'local') return
+    const message = 'the node did not take a recovered message'
+    throw new SteleError({ code: 'GATEWAY_UNAVAILABLE', message, details: { outcome } })
+  })
+
+  const writer = new QueueWriter({ epoch, survey }, { node, cipher })
+  const outcome = await writer.publish()
+  return outcome === 'safe' || outcome === 'local' ? { ...found, writer } : { kind: 'unreachable' }
+}
+
+function judge({ use, bodies, gap }: Survey, accepted?: QueueGap): OpenedQueue {
+  if (use === 'unknown') return { kind: 'unreachable' }
+  if (!isCovered(gap, accepted)) return { kind: 'gap', gap, found: bodies.size }
+  const messages = [...bodies].map(([number, { content }]) => ({ number: Number(number), content }))
+  return { kind: 'open', messages: messages.sort((a, b) => a.number - b.number) }
+}
+
+function isCovered(gap: QueueGap, accepted: QueueGap | undefined): boolean {
+  const givenUp = new Set(accepted?.lost)
+  if (!gap.lost.every((number) => givenUp.has(number))) return false
+  if (!gap.isTailUnknown) return true
+  if (accepted?.isTailUnknown !== true) return false
+  return gap.silent.every((member) => accepted.silent.includes(member))
+}
+
+function describeFailure(error: unknown): OpenedQueue {
+  if (!(error instanceof SteleError)) throw error
+  // No message can have been queued through a node of an older release.
+  if (error.code === 'RPC_METHOD_UNKNOWN') return { kind: 'open', messages: [] }
+  return { kind: 'unreachable', code: error.code }
+}

@@ -1,0 +1,144 @@
+/** Collects the queue from all members, and works out what is missing. It trusts no other member. */
+import type { Client } from '../../../client/create-client.ts'
+import { ascending, compareProgress, finishedBy } from '../../../primitives/queue-copies.ts'
+import { firstHolders, HOLDER_LIMITS, numbersIn } from '../../../primitives/queue-copies.ts'
+import { OTHER_HOLDERS, type QueueProgress } from '../../../primitives/queue-copies.ts'
+import type { RpcQueueHolding } from '../../../primitives/rpc-types.ts'
+import type { CopyBody, QueueCipher } from './cipher.ts'
+
+/** A holder that makes up copies must not hold up a recovery for long. */
+const UNSOUND_PAGES_MAX = 4
+
+/** The institution's client, on its own node. */
+export type QueueNode = Pick<Client, 'callSigned' | 'nowMs'>
+
+export interface QueueGap {
+  /** These were stored and are not finished, and no member that answered has a sound copy. */
+  readonly lost: readonly number[]
+  /** Too few members answered to know the newest messages. */
+  readonly isTailUnknown: boolean
+  /** The members that did not answer, or have no sound record of the queue. */
+  readonly silent: readonly number[]
+}
+
+export interface Survey {
+  /** Whether the member has ever had a queue. */
+  readonly use: 'used' | 'never' | 'unknown'
+  readonly ownNode: number
+  /** A new epoch must be above this. */
+  readonly highest: bigint
+  /** The unfinished messages. */
+  readonly bodies: ReadonlyMap<bigint, CopyBody>
+  /** Those of them that the own node has. */
+  readonly atOwnNode: ReadonlySet<bigint>
+  readonly gap: QueueGap
+}
+
+/** `progress` is set if the holder's record is authentic. */
+type Holder = RpcQueueHolding & { readonly progress: QueueProgress | undefined }
+
+/** With `fence`, no earlier gateway can store a message that the result lacks. */
+export async function surveyQueue(
+  node: QueueNode,
+  cipher: QueueCipher,
+  fence?: bigint,
+): Promise<Survey> {
+  const params = fence === undefined ? {} : { fence: String(fence) }
+  const holders = (await node.callSigned('queue_list', params)).holders.map((holder): Holder => {
+    const progress = holder.record === null ? undefined : cipher.verify(holder.record)
+    return { ...holder, progress }
+  })
+  const [own, ...others] = holders as [Holder, ...Holder[]]
+  const records = holders.flatMap(({ progress }) => progress ?? [])
+  const newest = records.sort(compareProgress).at(-1)
+  const isFinished = finishedBy(newest)
+
+  const bodies = new Map<bigint, CopyBody>()
+  const atOwnNode = new Set<bigint>()
+  const reliable = new Set<Holder>()
+  const askedFor = new Map<Holder, bigint[]>()
+  for (const holder of holders) {
+    const wanted = holder.numbers.map(BigInt).filter((n) => !isFinished(n) && !bodies.has(n))
+    for await (const [number, body] of fetchCopies(node, cipher, holder.node, wanted)) {
+      bodies.set(number, body)
+      if (holder === own) atOwnNode.add(number)
+    }
+    askedFor.set(holder, wanted)
+  }
+  for (const [holder, wanted] of askedFor) {
+    // A node without a record may have replaced one that had copies.
+    const knowsQueue = holder.progress !== undefined || holder.status === 'older'
+    if (knowsQueue && wanted.every((number) => bodies.has(number))) reliable.add(holder)
+  }
+
+  const silent = others.filter((holder) => !reliable.has(holder)).map(({ member }) => member)
+  const isOwnComplete =
+    reliable.has(own) &&
+    newest?.ownNode === own.node &&
+    compareProgress(own.progress!, newest) === 0
+  const use = newest !== undefined || bodies.size > 0 ? 'used' : judgeUse(own, others)
+  const isTailUnknown = use !== 'never' && !isOwnComplete && silent.length >= OTHER_HOLDERS
+  const lost = knownNumbers(newest, bodies).filter((n) => !isFinished(n) && !bodies.has(n))
+  const marks = [BigInt(own.epoch), sharedEpoch(others), newest?.below ?? 0n, ...bodies.keys()]
+  return {
+    use,
+    ownNode: own.node,
+    highest: marks.sort(ascending).at(-1)!,
+    bodies,
+    atOwnNode,
+    gap: { lost: lost.map(Number), isTailUnknown, silent },
+  }
+}
+
+/** Yields the authentic copies among `numbers`, until the holder delivers no more of them. */
+async function* fetchCopies(
+  node: QueueNode,
+  cipher: QueueCipher,
+  holder: number,
+  numbers: readonly bigint[],
+): AsyncGenerator<[bigint, CopyBody]> {
+  const left = new Set(numbers.map(String))
+  let unsoundPages = 0
+  while (left.size > 0 && unsoundPages < UNSOUND_PAGES_MAX) {
+    const page = [...left].slice(0, HOLDER_LIMITS.perFetch)
+    const { copies } = await node.callSigned('queue_fetch', { node: holder, numbers: page })
+    if (copies === null || copies.length === 0) return
+    let sound = 0
+    for (const copy of copies) {
+      if (!left.has(copy.number)) return
+      left.delete(copy.number)
+      const body = cipher.open(copy)
+      if (body === undefined) continue
+      sound += 1
+      yield [BigInt(copy.number), body]
+    }
+    if (sound === 0) unsoundPages += 1
+  }
+}
+
+/** Decides whether there has been a queue, when no holder shows anything authentic. */
+function judgeUse(own: Holder, others: readonly Holder[]): Survey['use'] {
+  // Such records were made under another gateway key, or by a thief of the operator key.
+  const foreign = others.filter(({ record }) => record !== null).length
+  const silent = others.filter(({ status }) => status === 'silent').length
+  if (own.record !== null || foreign >= OTHER_HOLDERS) return 'used'
+  return foreign + silent < firstHolders(others.length) ? 'never' : 'unknown'
+}
+
+/** The numbers that the record or a later message proves to have been stored, ascending. */
+function knownNumbers(progress: QueueProgress | undefined, bodies: Survey['bodies']): bigint[] {
+  const known = new Set(numbersIn(progress?.waiting ?? []))
+  let next = 0n
+  for (const number of [...bodies.keys()].sort(ascending)) {
+    const { safeFrom, safeBelow } = bodies.get(number)!
+    if (next < safeFrom) next = safeFrom
+    for (; next < safeBelow; next += 1n) known.add(next)
+  }
+  return [...known].sort(ascending)
+}
+
+/** The latest epoch that two members report, since one alone could make it up. */
+function sharedEpoch(others: readonly Holder[]): bigint {
+  const epochs = others.map(({ epoch }) => BigInt(epoch))
+  return epochs.sort(ascending).at(-OTHER_HOLDERS) ?? 0n
+}
