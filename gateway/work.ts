@@ -11,6 +11,7 @@ import { followAddresses } from './core/addresses.ts'
 import { Availability } from './core/availability.ts'
 import type { GatewayContext } from './core/context.ts'
 import { Sweeper } from './core/sweeper.ts'
+import { FeedQueue } from './feed/queue.ts'
 import { watchFeed } from './feed/statistics.ts'
 import { serveFhir } from './fhir-routes.ts'
 import { AliasRecovery } from './fhir/alias-recovery.ts'
@@ -81,6 +82,7 @@ export async function startWork(
   context.service(StaffRenewals).watch(metrics)
   startMail(context, metrics, (notice) => isAnnouncedRecovery(context, notice))
   undo.defer(await watchFeed(context, metrics))
+  context.service(FeedQueue).start(metrics)
   return async () => {
     const [checks] = await Promise.all([gatewayHealth(context), position.tryToAdvance()])
     return [...checks, ...mark.faults()]

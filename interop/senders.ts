@@ -20,6 +20,7 @@ export interface SenderSettings {
   readonly recordNumbers?: readonly string[]
   readonly registration?: boolean
   readonly snapshots?: boolean
+  readonly acknowledge?: 'charted' | 'queued'
   readonly silentAfterMinutes?: number
   readonly codes?: readonly LocalCode[]
   readonly units?: Readonly<Record<string, string>>

@@ -41,6 +41,13 @@ const sender = {
   snapshots: Type.Optional(
     Type.Boolean({ description: 'Whether each message is a whole snapshot, not only a change.' }),
   ),
+  acknowledge: Type.Optional(
+    Type.Enum(['charted', 'queued'], {
+      description:
+        'When an MLLP message is acknowledged: once the chart has it, or once it is ' +
+        '[queued at two other members](../integrators/hl7v2-feed.md#keep-up-with-a-busy-feed). Default: `charted`.',
+    }),
+  ),
   silentAfterMinutes: Type.Optional(
     Type.Integer({
       minimum: 1,

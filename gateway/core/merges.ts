@@ -14,6 +14,7 @@ import { fromHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { GatewayContext } from './context.ts'
 import { closedAmong } from './contract-calls.ts'
+import { FeedOrder } from './feed-order.ts'
 import { chartLock, withLocks } from './locks.ts'
 import { Refusal } from './refusal.ts'
 
@@ -48,6 +49,7 @@ export async function changeMerge(
   const { institution, locks, signal } = context
   const { from, into } = asked
   const send = asked.action === 'merge' ? mergeAccounts : unmergeAccounts
+  await context.service(FeedOrder).awaitQueued(() => ({ accounts: [from, into] }))
   const key = await recordMerge(context, asked)
   try {
     await withLocks(locks, [from, into].map(chartLock), async () => {

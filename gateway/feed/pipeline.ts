@@ -1,32 +1,22 @@
 /** The way of a message from MLLP or `$ingest`: convert it, then chart or hold each patient's part. */
 import { awaitsSuccession } from '../../custodian-api/succession.ts'
-import { mergedAccounts } from '../../client/actions/merges.ts'
+import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import type { MessageHeading } from '../../client/portal/feed.ts'
 import { recordNumbersOf } from '../../institution/enrolment/claim.ts'
 import type { Conversion } from '../../interop/conversion.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { sha256 } from '../../primitives/hash.ts'
 import type { Caller } from '../auth/caller.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { enrolmentLocks, withLocks } from '../core/locks.ts'
+import { FeedOrder } from '../core/feed-order.ts'
+import { withLocks } from '../core/locks.ts'
 import { authorshipOf } from '../fhir/write/commit.ts'
-import { ReviewQueue } from './review-queue.ts'
+import { NOTICES } from './notices.ts'
+import { findOwners, numberKeys } from './patient-keys.ts'
+import { ReviewQueue, type About } from './review-queue.ts'
 import { chartPart, type Charted, type Doubt } from './steps.ts'
 
+export { admitToQueue, describeForQueue } from './queue-intake.ts'
 export { partsOf } from './steps.ts'
-
-/** Why an accepted message is not in the chart. At most 80 characters, which MSA-3 can hold. */
-const NOTICES = {
-  MESSAGE_HELD: 'held for review, and not charted until staff have confirmed the patient',
-  MESSAGE_SETTLED: 'not charted again: it was held before, and has been applied or discarded',
-  MESSAGE_ERASED: "not stored: the patient's records were erased, and this shows no new care",
-  MESSAGE_PARTLY_CLOSED: 'not charted in full: some of its records were withdrawn or erased',
-  MESSAGE_NOT_CHARTED: 'kept as a document, but its content is not charted',
-  MESSAGE_PARTLY_CHARTED: 'not charted in full: only the original has',
-  MESSAGE_PARTLY_MOVED: 'the visit may not have moved in full: check both charts',
-  MESSAGE_NOT_COLLECTED:
-    'not charted in full: the patient has forbidden the collection of some data',
-} as const
 
 export interface Outcome {
   readonly charted?: Charted
@@ -45,61 +35,94 @@ export interface Incoming {
   readonly parts: readonly Conversion[]
 }
 
-const noticed = (code: keyof typeof NOTICES): Outcome => ({
+/** One patient's part of a message, as the review queue needs it. */
+interface SentPart {
+  readonly bytes: Uint8Array
+  /** Its record numbers. */
+  readonly identity: PatientIdentity
+  readonly about: Omit<About, 'keys' | 'accounts' | 'doubt'>
+}
+
+export const noticed = (code: keyof typeof NOTICES): Outcome => ({
   notice: { code, message: NOTICES[code] },
 })
 
-function leftOutOf({ isCharted, uncharted: positions = [] }: Conversion): Outcome {
+/** The warning that follows from the conversion alone. */
+export function leftOutOf({ isCharted, uncharted: positions = [] }: Conversion): Outcome {
   if (!isCharted) return noticed('MESSAGE_NOT_CHARTED')
   if (positions.length === 0) return {}
   const code = 'MESSAGE_PARTLY_CHARTED'
   return { notice: { code, message: `${NOTICES[code]} ${positions.join(', ')}`, positions } }
 }
 
+export function outcomeOf(charted: Charted, part: Conversion): Outcome {
+  if (charted.isPartlyMoved) return { charted, ...noticed('MESSAGE_PARTLY_MOVED') }
+  if (charted.refused > 0) return { charted, ...noticed('MESSAGE_NOT_COLLECTED') }
+  if (charted.closed > 0) return { charted, ...noticed('MESSAGE_PARTLY_CLOSED') }
+  return { charted, ...leftOutOf(part) }
+}
+
+/** Chooses the one warning of a message from the outcomes of its parts. */
+export function warningOf(outcomes: readonly Outcome[]): Outcome['notice'] {
+  const notices = outcomes.flatMap(({ notice }) => notice ?? [])
+  return notices.find(({ code }) => code === 'MESSAGE_HELD') ?? notices.at(-1)
+}
+
+export async function isBehindHeld(context: GatewayContext, identity: PatientIdentity): Promise<boolean> {
+  const queue = context.service(ReviewQueue)
+  if ((await queue.lines()).all.size === 0) return false
+  const owners = await context.institution.door.findAccounts(identity)
+  return (await queue.lines()).blocks([...numberKeys(identity), ...owners.map(toHex)])
+}
+
+/** Without a doubt, the review queue applies the part by itself as soon as it can. */
+export async function holdPart(context: GatewayContext, { bytes, identity, about }: SentPart, doubt?: Doubt): Promise<Outcome> {
+  const { owners: accounts, merged } = await findOwners(context, identity)
+  const keys = [...numberKeys(identity), ...merged]
+  const isHeld = await context.service(ReviewQueue).hold(bytes, { ...about, keys, doubt, accounts })
+  return noticed(isHeld ? 'MESSAGE_HELD' : 'MESSAGE_SETTLED')
+}
+
+/** Charts or holds one part. No earlier message of its patient may still be queued. */
+export function acceptPart(
+  context: GatewayContext,
+  sent: SentPart,
+  part: Conversion,
+  scopes: Caller['scopes'],
+  onDoubt: 'hold' | 'refuse',
+): Promise<Outcome> {
+  const { identity, about } = sent
+  const hold = (doubt?: Doubt): Promise<Outcome> => holdPart(context, sent, doubt)
+  return withLocks(context.locks, numberKeys(identity), async (): Promise<Outcome> => {
+    if (await isBehindHeld(context, identity)) return hold()
+    const charted = await chartPart(context, part, { ...about, scopes }, identity).catch(
+      (error: unknown) => {
+        if (onDoubt !== 'hold' || !awaitsSuccession(error)) throw error
+        return 'later' as const
+      },
+    )
+    // A refusal would stop the sender's other patients too. The queue tries again by itself.
+    if (charted === 'later') return hold()
+    if (charted === 'erased') return noticed('MESSAGE_ERASED')
+    if ('doubt' in charted)
+      return onDoubt === 'hold' ? hold(charted.doubt) : Promise.reject(charted.refusal)
+    return outcomeOf(charted, part)
+  })
+}
+
 /** Yields each patient's outcome once the network has that part. Safe to repeat. */
 export async function* accept(
   context: GatewayContext,
   caller: Caller,
-  { bytes, parts, heading, client: from }: Incoming,
+  { bytes, parts, heading, client }: Incoming,
   onDoubt: 'hold' | 'refuse',
 ): AsyncGenerator<Outcome> {
-  const { client, door: custodian } = context.institution
-  const queue = context.service(ReviewQueue)
   const by = authorshipOf(caller)
   const { grant, scopes } = caller
+  const identities = parts.map(recordNumbersOf)
+  await context.service(FeedOrder).awaitQueued(() => ({ identities }))
   for (const [at, part] of parts.entries()) {
-    const identity = recordNumbersOf(part)
-    const numbers = enrolmentLocks(identity).map((key) =>
-      toHex(sha256(Buffer.from(key))).slice(0, 32),
-    )
-    const hold = async (doubt?: Doubt): Promise<Outcome> => {
-      const owners = await custodian.findAccounts(identity)
-      const merged = await Promise.all(owners.map((each) => mergedAccounts(client, each)))
-      const keys = [...numbers, ...merged.flatMap(({ accounts }) => accounts.map(toHex))]
-      const about = { heading, client: from, by, keys, doubt, accounts: owners.map(toHex) }
-      const isHeld = await queue.hold(bytes, { ...about, grant, part: [at, parts.length] })
-      return noticed(isHeld ? 'MESSAGE_HELD' : 'MESSAGE_SETTLED')
-    }
-    yield await withLocks(context.locks, numbers, async (): Promise<Outcome> => {
-      if ((await queue.lines()).all.size > 0) {
-        const keys = [...numbers, ...(await custodian.findAccounts(identity)).map(toHex)]
-        if ((await queue.lines()).blocks(keys)) return hold()
-      }
-      const charted = await chartPart(context, part, { by, grant, scopes }, identity).catch(
-        (error: unknown) => {
-          if (onDoubt !== 'hold' || !awaitsSuccession(error)) throw error
-          return 'later' as const
-        },
-      )
-      // A refusal would stop the sender's other patients too. The queue tries again by itself.
-      if (charted === 'later') return hold()
-      if (charted === 'erased') return noticed('MESSAGE_ERASED')
-      if ('doubt' in charted)
-        return onDoubt === 'hold' ? hold(charted.doubt) : Promise.reject(charted.refusal)
-      if (charted.isPartlyMoved) return { charted, ...noticed('MESSAGE_PARTLY_MOVED') }
-      if (charted.refused > 0) return { charted, ...noticed('MESSAGE_NOT_COLLECTED') }
-      if (charted.closed > 0) return { charted, ...noticed('MESSAGE_PARTLY_CLOSED') }
-      return { charted, ...leftOutOf(part) }
-    })
+    const about = { heading, client, by, grant, part: [at, parts.length] as const }
+    yield await acceptPart(context, { bytes, identity: identities[at]!, about }, part, scopes, onDoubt)
   }
 }

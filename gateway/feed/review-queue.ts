@@ -29,6 +29,8 @@ export interface About {
   readonly keys: readonly string[]
   /** Those that its record numbers led to. */
   readonly accounts: readonly string[]
+  /** When it was acknowledged, if it was queued before it was held. */
+  readonly receivedMs?: number | undefined
   doubt?: Doubt | undefined
 }
 
@@ -56,6 +58,9 @@ const UNREADABLE: About = {
   accounts: [],
   doubt: { reason: 'the custodian cannot open it until its keys are recovered', candidates: [] },
 }
+
+export const patientsChanged = (): Refusal =>
+  new Refusal(422, 'GATEWAY_NO_PATIENT', 'its patients are not those that it was held with')
 
 export const isInDoubt = ({ doubt, decision }: Held): boolean => !!doubt && !decision
 
@@ -115,7 +120,7 @@ export class ReviewQueue {
     const message = await this.#store.message(id)
     const parts = await (await import('./steps.ts')).partsOf(this.#context, message, client, scopes)
     if (parts.length === count) return { message, part: parts[at]! }
-    throw new Refusal(422, 'GATEWAY_NO_PATIENT', 'its patients are not those that it was held with')
+    throw patientsChanged()
   }
 
   async decide(id: string, chosen: Pick<HeldDecision, 'choice' | 'account' | 'by'>): Promise<void> {
@@ -252,7 +257,7 @@ export class ReviewQueue {
 
   /** It leaves the queue last. After a kill it is applied again, which changes nothing. */
   async #apply(held: Held): Promise<void> {
-    const { by, grant, decision } = held
+    const { by, grant, decision, receivedMs } = held
     if (decision?.choice === 'discard' || decision?.choice === 'erased') return this.#remove(held)
     if (await this.#isErased(held)) return this.#remove(held, 'erased')
     if (isInDoubt(held)) return
@@ -263,7 +268,7 @@ export class ReviewQueue {
       import('./steps.ts'),
     ])
     requireScopes(scopes, [part])
-    const result = await chartPart(this.#context, part, { by, grant, scopes, decision })
+    const result = await chartPart(this.#context, part, { by, grant, scopes, decision, receivedMs })
     if (result === 'erased' || !('doubt' in result)) return this.#remove(held)
     Object.assign(held, { doubt: result.doubt, decision: undefined, failure: undefined })
   }

@@ -9,6 +9,7 @@ import type { Grant } from '../auth/caller.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { NO_PATIENTS } from '../core/lifetime.ts'
 import { createFeedMetrics } from './metrics.ts'
+import { NOTICES } from './notices.ts'
 import { ReviewQueue } from './review-queue.ts'
 
 const MINUTE_MS = 60_000
@@ -20,6 +21,9 @@ const OTHER = 'other'
 const POSITIONS_MAX = 30
 /** The review queue shows these. */
 const QUEUED = ['MESSAGE_HELD', 'MESSAGE_SETTLED']
+/** Even an early acknowledgement has these, because they follow from the conversion. */
+const EARLY = ['MESSAGE_NOT_CHARTED', 'MESSAGE_PARTLY_CHARTED']
+const LATE = Object.keys(NOTICES).filter((code) => !EARLY.includes(code))
 
 type Counts = Record<string, FeedSender['errors'][string]>
 
@@ -89,6 +93,9 @@ export class SenderStatistics {
     })
     for (const [name, tally] of saved ?? []) this.#tallies.set(name, tally)
     for (const name of this.#configured.keys()) this.#change(name, nowMs)
+    // A series must exist at 0 for Prometheus to see its first increase.
+    for (const sender of [OTHER, ...this.#configured.keys()])
+      for (const code of LATE) this.#metrics.late.inc({ sender, code }, 0)
     this.#metrics.silent.set(0, { sender: OTHER })
     this.#context.service(ReviewQueue).onSize = (size) => this.#metrics.held.set(size)
   }
@@ -98,10 +105,7 @@ export class SenderStatistics {
     { failure, warning }: { failure?: Coded; warning?: Coded },
     atMs = Date.now(),
   ): void {
-    const hasRoom = this.#tallies.has(sender) || this.#tallies.size < SENDERS_MAX
-    const label = this.#configured.has(sender) ? sender : OTHER
-    const names = new Set([hasRoom ? sender : OTHER])
-    if (this.#configured.has(label)) names.add(label)
+    const { label, names } = this.#namesOf(sender)
     for (const name of names) {
       const tally = this.#change(name, atMs)
       const { minutes, errors } = tally
@@ -114,6 +118,15 @@ export class SenderStatistics {
     }
     const outcome = (failure ?? warning)?.code ?? 'stored'
     this.#metrics.messages.inc({ sender: label, outcome })
+  }
+
+  /** Counts the warning of a queued message, which was itself counted at its acknowledgement. */
+  countLate({ sender }: MessageHeading, warning: NonNullable<Coded>, atMs = Date.now()): void {
+    if (!LATE.includes(warning.code)) return
+    const { label, names } = this.#namesOf(sender)
+    this.#metrics.late.inc({ sender: label, code: warning.code })
+    if (QUEUED.includes(warning.code)) return
+    for (const name of names) addTo((this.#change(name, atMs).notCharted ??= {}), warning, atMs)
   }
 
   list(nowMs = Date.now()): FeedSender[] {
@@ -147,6 +160,15 @@ export class SenderStatistics {
     if (!this.#isChanged) return
     this.#isChanged = false
     await (await this.#store()).put('all', [...this.#tallies])
+  }
+
+  /** A sender's label in metrics, and the tallies that count its messages. */
+  #namesOf(sender: string): { label: string; names: Set<string> } {
+    const hasRoom = this.#tallies.has(sender) || this.#tallies.size < SENDERS_MAX
+    const label = this.#configured.has(sender) ? sender : OTHER
+    const names = new Set([hasRoom ? sender : OTHER])
+    if (this.#configured.has(label)) names.add(label)
+    return { label, names }
   }
 
   #change(name: string, sinceMs: number): Tally {

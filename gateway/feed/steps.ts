@@ -1,14 +1,16 @@
 /** The two steps that a live message and a held one share: converting it, and charting a part. */
+import { isDeepStrictEqual } from 'node:util'
 import type { Authorship } from '../../client/packs/descriptor.ts'
 import type { HeldDecision } from '../../client/portal/feed.ts'
-import { recordNumbersOf } from '../../institution/enrolment/claim.ts'
-import { resolvePatient } from '../../institution/identity/resolve.ts'
-import { storeUpdate, type StoredUpdate } from '../../institution/ingest/store-update.ts'
+import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
+import { claimOf, recordNumbersOf } from '../../institution/enrolment/claim.ts'
+import { isRegistration, resolvePatient, type Resolved } from '../../institution/identity/resolve.ts'
+import { storeUpdate, storeUpdates, type StoredUpdate, type UpdateOptions } from '../../institution/ingest/store-update.ts'
 import { looksLikeCcda } from '../../interop/ccda/detect.ts'
 import type { Conversion } from '../../interop/conversion.ts'
 import { convertMessage } from '../../interop/hl7v2/convert.ts'
 import { looksLikeHl7v2 } from '../../interop/hl7v2/split.ts'
-import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import type { Caller } from '../auth/caller.ts'
 import { mayMerge } from '../auth/may-merge.ts'
 import type { GatewayContext } from '../core/context.ts'
@@ -28,6 +30,7 @@ export type Charted = StoredUpdate & { readonly account: string }
 interface Author extends Pick<Caller, 'grant' | 'scopes'> {
   readonly by: Authorship
   readonly decision?: HeldDecision | undefined
+  readonly receivedMs?: number | undefined
 }
 
 /** Release 0.3.0 stored these as documents, so their senders may have the scopes for no more. */
@@ -55,18 +58,35 @@ export async function partsOf(
   return [(await import('../../interop/ccda/convert.ts')).convertCcda(bytes, senders, { client })]
 }
 
+const rightsOf = (context: GatewayContext, { grant, scopes, receivedMs }: Author) => ({
+  mayCorrect: scopes.allows('Patient', 'u'),
+  mayMerge: mayMerge(context, { grant, scopes }),
+  receivedMs,
+})
+
+const updateOptionsOf = (context: GatewayContext): Omit<UpdateOptions, 'by'> => ({
+  labeller: labellerOf(context),
+  lock: (accounts, run) => withLocks(context.locks, accounts.map(chartLock), run),
+})
+
+const toCharted = (found: Resolved, stored: StoredUpdate): Charted => ({
+  ...stored,
+  account: toHex(found.account),
+  warnings: [...found.warnings, ...stored.warnings],
+})
+
 export async function chartPart(
   context: GatewayContext,
   part: Conversion,
-  { by, grant, scopes, decision: chosen }: Author,
+  author: Author,
   numbers = recordNumbersOf(part),
 ): Promise<Charted | { readonly doubt: Doubt; readonly refusal: unknown } | 'erased'> {
   const { institution, locks } = context
+  const { by, decision: chosen } = author
   const decision = chosen?.account
     ? { account: fromHex(chosen.account) }
     : chosen?.choice === 'new' && 'new'
-  const mayCorrect = scopes.allows('Patient', 'u')
-  const rights = { mayCorrect, mayMerge: mayMerge(context, { grant, scopes }) }
+  const rights = rightsOf(context, author)
   // Only the staff's choice of a patient gets a message past its sender's limit of guesses.
   const found = await withLocks(locks, enrolmentLocks(numbers), () =>
     decision
@@ -81,14 +101,58 @@ export async function chartPart(
   }
   for (const merge of found.merges)
     await recordMerge(context, { ...merge, by: { account: by.writerAccount!, name: by.writer! } })
-  const stored = await storeUpdate(institution, found.account, found.conversion, {
-    labeller: labellerOf(context),
-    by,
-    lock: (accounts, run) => withLocks(locks, accounts.map(chartLock), run),
-  })
-  return {
-    ...stored,
-    account: toHex(found.account),
-    warnings: [...found.warnings, ...stored.warnings],
+  const options = { ...updateOptionsOf(context), by }
+  return toCharted(found, await storeUpdate(institution, found.account, found.conversion, options))
+}
+
+/**
+ * Charts parts that name one patient in the same way, and none of which merges or moves anything.
+ * They share a read and a pack. It stops before a part that is in doubt or fails, which the caller
+ * must give to `chartPart` next.
+ */
+export async function chartParts(
+  context: GatewayContext,
+  parts: readonly Conversion[],
+  author: Author,
+  numbers: PatientIdentity,
+): Promise<Charted[]> {
+  const { institution, locks } = context
+  const { by } = author
+  const charted: Charted[] = []
+  const resolved: Resolved[] = []
+  const flush = async (): Promise<void> => {
+    const waiting = resolved.slice(charted.length)
+    if (waiting.length === 0) return
+    const updates = waiting.map(({ conversion }) => ({ conversion, by }))
+    const { account } = waiting[0]!
+    const results = await storeUpdates(institution, account, updates, updateOptionsOf(context))
+    for (const [at, result] of results.entries()) {
+      if (result.status === 'rejected') throw result.reason
+      charted.push(toCharted(waiting[at]!, result.value))
+    }
   }
+  const options = { ...rightsOf(context, author), flush }
+  /** The last claim, if a department made it and it was taken as it was. Its repetition is no news. */
+  let settled: PatientIdentity | undefined
+  try {
+    for (const part of parts) {
+      const last = resolved.at(-1)
+      const claim = isRegistration(institution.senders, part) ? undefined : claimOf(part)
+      if (last && claim && !claim.deceased && part.type !== 'ADT' && isDeepStrictEqual(claim, settled)) {
+        const patient = { ...part.patient, leads: false }
+        resolved.push({ ...last, conversion: { ...part, patient } })
+        continue
+      }
+      const found = await withLocks(locks, enrolmentLocks(numbers), () =>
+        resolveFor(context, by.writerAccount!, part, options),
+      )
+      if ('doubt' in found || (last && !equalBytes(found.account, last.account))) break
+      resolved.push(found)
+      settled = found.conversion.bundle === part.bundle ? claim : undefined
+    }
+    await flush()
+  } catch (error) {
+    if (charted.length === 0) throw error
+  }
+  return charted
 }

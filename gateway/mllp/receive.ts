@@ -6,6 +6,9 @@
  * settled when it is committed to a chart or to the review queue, or is left out on purpose, as for
  * an erased patient. The acknowledgement of a held or omitted part carries a warning.
  *
+ * A sender with `acknowledge: queued` is answered earlier, once two other members store the message.
+ * If they cannot, its message is settled first, like any other.
+ *
  * A negative acknowledgement does not mean that nothing was stored: an earlier part may be
  * committed, and a write may outlast the answer in an outage. Sending the message again is safe.
  *
@@ -21,6 +24,7 @@ import { Availability } from '../core/availability.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { refusalOf } from '../core/refusal.ts'
 import type { Incoming, Outcome } from '../feed/pipeline.ts'
+import { FeedQueue } from '../feed/queue.ts'
 import { barredType, requireScopes } from '../feed/rights.ts'
 import { originOf, SenderStatistics } from '../feed/statistics.ts'
 import { asRefusal } from '../fhir/write/refusals.ts'
@@ -31,7 +35,7 @@ export const FRAME_BYTES_MAX = 32 * 1024 * 1024
 
 let pipeline: typeof import('../feed/pipeline.ts') | undefined
 
-/** Yields acknowledgements, each only after the commit of its message. */
+/** Yields acknowledgements, each only after its message is settled or queued. */
 export async function* receive(
   context: GatewayContext,
   grant: Grant,
@@ -78,19 +82,22 @@ async function store(
   grant: Grant,
   message: Omit<Incoming, 'parts'>,
 ): Promise<Outcome['notice']> {
-  const { accept, partsOf } = (pipeline ??= await import('../feed/pipeline.ts'))
+  const { accept, admitToQueue, describeForQueue, leftOutOf, partsOf, warningOf } = (pipeline ??= await import('../feed/pipeline.ts'))
   // A malformed message is refused for good, also while its sender cannot be looked up.
   const whole = await partsOf(context, message.bytes, message.client, undefined, true)
-  const caller = await callerOf(context, grant)
+  const mayQueue = whole[0]?.sender.acknowledge === 'queued'
+  const caller = await (mayQueue ? admitToQueue : callerOf)(context, grant)
   const parts = barredType(caller.scopes, whole)
     ? await partsOf(context, message.bytes, message.client, caller.scopes, true)
     : whole
   const incoming = { ...message, parts }
   requireScopes(caller.scopes, parts)
-  let warning: Outcome['notice']
-  for await (const { notice } of accept(context, caller, incoming, 'hold'))
-    if (warning?.code !== 'MESSAGE_HELD') warning = notice ?? warning
-  return warning
+  if (mayQueue) {
+    const isQueued = await context.service(FeedQueue).add(describeForQueue(context, caller, incoming))
+    if (isQueued) return warningOf(parts.map(leftOutOf))
+    await caller.recheck()
+  }
+  return warningOf(await Array.fromAsync(accept(context, caller, incoming, 'hold')))
 }
 
 function failureOf({ logger }: GatewayContext, error: unknown): Failure {

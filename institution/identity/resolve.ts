@@ -45,6 +45,8 @@ export interface ResolveOptions {
   readonly mayMerge?: boolean
   /** With false, a correction of the name or birth date is a doubt. */
   readonly mayCorrect?: boolean
+  /** When the message arrived. It shows no new care of a patient who was erased since. */
+  readonly receivedMs?: number | undefined
   /** Stores the earlier messages that the caller still holds. It runs before a chart is read. */
   readonly flush?: () => Promise<void>
   /** Hears of each comparison with an account before anything changes, and may throw. */
@@ -116,7 +118,7 @@ export async function resolvePatient(
 
   const notes = { ...notesOf(claim), decided: decision ? notesOf(claim).decided : [] }
   if (found === 'new') {
-    if (await isErasedPerson(parts, claim, () => resourcesOf(conversion))) return doubted('erased')
+    if (await isErasedPerson(parts, claim, () => resourcesOf(conversion), options.receivedMs)) return doubted('erased')
     if (options.enrols === false) return doubted('unknown')
     const identifiers = decision && !leads ? ownNumbers(claim, likely) : claim.identifiers
     found = await enrol(

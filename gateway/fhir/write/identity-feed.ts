@@ -15,6 +15,7 @@ import { Lookups } from './lookups.ts'
 import { identityOf } from './patients.ts'
 import type { Written } from './results.ts'
 import { isOwnIdentifier } from './siblings.ts'
+import { awaitQueuedMessages } from './named-patients.ts'
 import { transact } from './transact.ts'
 import type { Write } from './write.ts'
 
@@ -98,6 +99,7 @@ export async function feedIdentity(
   caller: Caller,
   write: Write,
 ): Promise<ReadonlyMap<Write, Written>> {
+  await awaitQueuedMessages(context, caller, [write])
   const revision = await asRevision(context, caller, write)
   const written = (await transact(context, caller, [revision], { isAtomic: true })).get(revision)
   if (written === undefined) throw revision.refusal!

@@ -7,6 +7,7 @@ import { toHex } from '../../../primitives/bytes.ts'
 import { requireScope, type Caller } from '../../auth/caller.ts'
 import { mayMerge } from '../../auth/may-merge.ts'
 import type { GatewayContext } from '../../core/context.ts'
+import { FeedOrder } from '../../core/feed-order.ts'
 import { changeMerge } from '../../core/merges.ts'
 import { badRequest, forbidden, Refusal } from '../../core/refusal.ts'
 import { authenticate, baseUrlOf, outcomeOf, sendFhir } from '../http.ts'
@@ -43,7 +44,9 @@ async function accountOf(
     const identifiers = identifiersOf(parameter['valueIdentifier'] ?? identifier)
     if (reference !== undefined || identifiers.length !== 1 || identifiers[0]!.system === '')
       throw badRequest(`${side} must be Patient/ID, or an identifier with its system and value`)
-    const found = await context.institution.door.findAccounts(toIdentity({ identifiers }))
+    const identity = toIdentity({ identifiers })
+    await context.service(FeedOrder).awaitQueued(() => ({ identities: [identity] }))
+    const found = await context.institution.door.findAccounts(identity)
     return found.map((each) => toHex(each))
   }
   const given = parameters.filter(({ name }) => (name as string).startsWith(side))
@@ -87,6 +90,7 @@ export async function mergeOperation(
   const from = await accountOf(context, caller, parameters, 'source-patient')
   const into = await accountOf(context, caller, parameters, 'target-patient')
   if (from === into) throw unprocessable('the source and the target are the same patient')
+  await context.service(FeedOrder).awaitQueued(() => ({ accounts: [from, into] }))
   const [[source], [target]] = await Promise.all([
     allAccountsOf(context, from),
     allAccountsOf(context, into),

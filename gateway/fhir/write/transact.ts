@@ -40,6 +40,7 @@ import { labellerOf } from '../../core/labeller.ts'
 import { withLocks } from '../../core/locks.ts'
 import { Lookups } from './lookups.ts'
 import { followMerge } from './merged.ts'
+import { awaitQueuedMessages } from './named-patients.ts'
 import {
   enrol,
   findPatient,
@@ -86,6 +87,8 @@ export async function transact(
   const writes = caller.grant.author ? sent : await withCopies(context, caller, sent, onlyType)
   const run = new Run(context, caller, writes, options)
   await run.rules.admit(writes)
+  // An application writes only its own records, which no message changes.
+  if (!caller.grant.author) await awaitQueuedMessages(context, caller, writes)
   // Two requests must not give one alias to two resources.
   const named = writes.filter(({ id, type, isCopy }) => id && (!isCopy || type === 'Binary'))
   const ids = named.map(({ type, id }) => `alias ${type}/${id}`)

@@ -22,6 +22,7 @@ import { DAY_MS } from '../../../primitives/time.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { closedAmong } from '../../core/contract-calls.ts'
 import { Refusal } from '../../core/refusal.ts'
+import { FeedOrder } from '../../core/feed-order.ts'
 import { enrolmentLocks, withLocks } from '../../core/locks.ts'
 import { carryRestrictions } from '../staff/lost-account.ts'
 
@@ -54,6 +55,8 @@ export async function patientAccount(
     await claimIdentity(institution.door, fromHex(named), identity, 'check')
     return fromHex(named)
   }
+  // A queued message may be about to give this number to an existing account.
+  if (named === undefined) await context.service(FeedOrder).awaitQueued(() => ({ identities: [identity] }))
   const account = await withLocks(locks, enrolmentLocks(identity), find).catch((error: unknown) => {
     if (!(error instanceof SteleError) || error.code !== 'PATIENT_MISMATCH') throw error
     const { fields } = error.details

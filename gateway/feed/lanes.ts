@@ -1,0 +1,99 @@
+/**
+ * The order of queued messages. Messages that share a key, directly or through others, form a lane.
+ * A lane hands out its messages oldest first, one batch at a time, and the lanes take turns.
+ *
+ * Unlike `Lines`, a lane remembers the keys of the messages that have left it. So the messages of
+ * two accounts keep their order after the merge that joined them has been applied.
+ */
+interface Lane<T> {
+  readonly keys: string[]
+  /** Oldest first. */
+  items: T[]
+  /** Its batches that are handed out. Only lanes that were joined meanwhile have several. */
+  taken: number
+}
+
+export class Lanes<T extends { readonly place: number }> {
+  readonly #byKey = new Map<string, Lane<T>>()
+  readonly #byItem = new Map<T, Lane<T>>()
+  readonly #ready = new Set<Lane<T>>()
+  readonly #empty = new Set<Lane<T>>()
+  readonly #awaited = new Set<T>()
+
+  has(key: string): boolean {
+    return this.#byKey.has(key)
+  }
+
+  /** Items must be added in the order of their places. */
+  add(item: T, keys: readonly string[]): void {
+    const [lane = { keys: [], items: [], taken: 0 }, ...others] = this.#lanesOf(keys)
+    for (const other of others) this.#join(lane, other)
+    for (const key of keys) this.#addKey(lane, key)
+    lane.items.push(item)
+    this.#byItem.set(item, lane)
+    this.#file(lane)
+  }
+
+  /** Hands out the first `count(items)` items of the next lane. That lane waits until `finish`. */
+  take(count: (items: readonly T[]) => number): T[] | undefined {
+    const awaited = [...this.#awaited].map((item) => this.#byItem.get(item)!)
+    const lane = awaited.find((each) => this.#ready.has(each)) ?? this.#ready.values().next().value
+    if (lane === undefined) return undefined
+    lane.taken++
+    this.#file(lane)
+    return lane.items.slice(0, count(lane.items))
+  }
+
+  /** Removes the first `doneCount` items of a batch. The others are handed out again. */
+  finish(batch: readonly T[], doneCount: number): void {
+    const lane = this.#byItem.get(batch[0]!)!
+    for (const item of batch.slice(0, doneCount)) {
+      this.#byItem.delete(item)
+      this.#awaited.delete(item)
+    }
+    lane.items = lane.items.filter((item) => this.#byItem.has(item))
+    lane.taken--
+    this.#file(lane)
+  }
+
+  /** Returns the items under these keys, up to `lastPlace`. Their lanes go before all others. */
+  prioritize(keys: readonly string[], lastPlace: number): T[] {
+    return this.#lanesOf(keys).flatMap(({ items }) => {
+      const earlier = items.filter(({ place }) => place <= lastPlace)
+      if (earlier.length > 0) this.#awaited.add(earlier.at(-1)!)
+      return earlier
+    })
+  }
+
+  /** Forgets the empty lanes. Keys that were looked up before this call must not be added after it. */
+  prune(): void {
+    for (const { keys } of this.#empty) for (const key of keys) this.#byKey.delete(key)
+    this.#empty.clear()
+  }
+
+  #lanesOf(keys: readonly string[]): Lane<T>[] {
+    return [...new Set(keys.flatMap((key) => this.#byKey.get(key) ?? []))]
+  }
+
+  #addKey(lane: Lane<T>, key: string): void {
+    if (this.#byKey.get(key) !== lane) lane.keys.push(key)
+    this.#byKey.set(key, lane)
+  }
+
+  #join(lane: Lane<T>, other: Lane<T>): void {
+    for (const key of other.keys) this.#addKey(lane, key)
+    for (const item of other.items) this.#byItem.set(item, lane)
+    lane.items = [...lane.items, ...other.items].sort((a, b) => a.place - b.place)
+    lane.taken += other.taken
+    this.#ready.delete(other)
+    this.#empty.delete(other)
+  }
+
+  /** Puts the lane into the set that fits its state. A lane that was ready keeps its turn. */
+  #file(lane: Lane<T>): void {
+    if (lane.items.length > 0 && lane.taken === 0) this.#ready.add(lane)
+    else this.#ready.delete(lane)
+    if (lane.items.length === 0) this.#empty.add(lane)
+    else this.#empty.delete(lane)
+  }
+}

@@ -1,0 +1,98 @@
+/** Charts queued messages under the rights and erasures that hold now, or holds them for staff. */
+import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
+import { claimOf } from '../../institution/enrolment/claim.ts'
+import { wasErasedSince } from '../../institution/tombstones/erased-since.ts'
+import type { Conversion } from '../../interop/conversion.ts'
+import type { Caller } from '../auth/caller.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { withLocks } from '../core/locks.ts'
+import { numberKeys } from './patient-keys.ts'
+import { acceptPart, holdPart, isBehindHeld, noticed, outcomeOf, warningOf } from './pipeline.ts'
+import type { Outcome } from './pipeline.ts'
+import { throwIfOutage, type QueuedMessage } from './queued-message.ts'
+import { patientsChanged } from './review-queue.ts'
+import { barredType, remainingScopes, requireScopes } from './rights.ts'
+import { chartParts, partsOf } from './steps.ts'
+
+/**
+ * Settles at least the first message of a batch, and returns the warning of each one that it has
+ * settled. It throws only if the queue must try again, as in an outage. Safe to repeat.
+ */
+export async function applyBatch(
+  context: GatewayContext,
+  batch: readonly QueuedMessage[],
+): Promise<Outcome['notice'][]> {
+  const first = batch[0]!
+  const { grant, by } = first.envelope
+  const scopes = await attempt(context, remainingScopes(context, grant, by.writerAccount!))
+  if (scopes && batch.length > 1) {
+    const outcomes = (await attempt(context, chartTogether(context, batch, scopes))) ?? []
+    if (outcomes.length > 0) return outcomes.map(({ notice }) => notice)
+  }
+  return [warningOf(await settleAlone(context, first, scopes))]
+}
+
+/** Gives undefined if the step fails for another reason than an outage. */
+function attempt<T>(context: GatewayContext, step: Promise<T>): Promise<T | undefined> {
+  return step.catch((error: unknown) => {
+    const { code } = throwIfOutage(context, error)
+    context.logger.warn({ code }, 'a queued message could not be applied')
+    return undefined
+  })
+}
+
+/** The sender's scopes and settings may have changed since the acknowledgement. */
+async function convert(
+  context: GatewayContext,
+  { envelope, bytes, parts: kept }: QueuedMessage,
+  scopes: Caller['scopes'],
+): Promise<readonly Conversion[]> {
+  if (kept && !barredType(scopes, kept)) return kept
+  const parts = await partsOf(context, bytes, envelope.client, scopes, true)
+  if (parts.length !== envelope.patients.length) throw patientsChanged()
+  requireScopes(scopes, parts)
+  return parts
+}
+
+/** Charts the first messages of a batch, up to one that needs more than a write. */
+async function chartTogether(
+  context: GatewayContext,
+  batch: readonly QueuedMessage[],
+  scopes: Caller['scopes'],
+): Promise<Outcome[]> {
+  const { by, grant, receivedMs, patients } = batch[0]!.envelope
+  const identity = toIdentity(patients[0]!.record)
+  const parts: Conversion[] = []
+  return withLocks(context.locks, numberKeys(identity), async () => {
+    if (await isBehindHeld(context, identity)) return []
+    for (const message of batch) parts.push(...(await convert(context, message, scopes)))
+    if (await wasErasedSince(context.institution, claimOf(parts[0]!), receivedMs)) return []
+    const charted = await chartParts(context, parts, { by, grant, scopes, receivedMs }, identity)
+    return charted.map((each, at) => outcomeOf(each, parts[at]!))
+  })
+}
+
+/** Without `scopes`, the sender has been shut out. The review queue shows why a part has failed. */
+async function settleAlone(
+  context: GatewayContext,
+  message: QueuedMessage,
+  scopes: Caller['scopes'] | undefined,
+): Promise<Outcome[]> {
+  const { patients, batchKey: _batchKey, ...about } = message.envelope
+  const parts = scopes && (await attempt(context, convert(context, message, scopes)))
+  const outcomes: Outcome[] = []
+  for (const [at, { record }] of patients.entries()) {
+    const identity = toIdentity(record)
+    const part = parts?.[at]
+    const person = part ? claimOf(part) : identity
+    const position = [at, patients.length] as const
+    const sent = { bytes: message.bytes, identity, about: { ...about, part: position } }
+    const settle = async (): Promise<Outcome | undefined> => {
+      if (await wasErasedSince(context.institution, person, about.receivedMs))
+        return noticed('MESSAGE_ERASED')
+      return scopes && part && acceptPart(context, sent, part, scopes, 'hold')
+    }
+    outcomes.push((await attempt(context, settle())) ?? (await holdPart(context, sent)))
+  }
+  return outcomes
+}

@@ -1,0 +1,60 @@
+/** What happens to a checked message before it is queued: its sender is admitted, and it is described. */
+import { getAccount } from '../../client/actions/identity.ts'
+import { identifying } from '../../custodian-api/patients/patient-identity.ts'
+import { claimOf, recordNumbersOf } from '../../institution/enrolment/claim.ts'
+import type { Conversion } from '../../interop/conversion.ts'
+import { sha256Hex } from '../../primitives/hash.ts'
+import { callerOf, type Caller, type Grant } from '../auth/caller.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { OwnNode } from '../core/own-node.ts'
+import { authorshipOf } from '../fhir/write/commit.ts'
+import type { Incoming } from './pipeline.ts'
+import type { QueuedMessage } from './queued-message.ts'
+
+const ADMISSION_AGE_MS_MAX = 2_000
+
+/** By profile. The configuration bounds the clients that MLLP senders act as. */
+class Admissions {
+  readonly recent = new Map<string, { caller: Caller; atMs: number }>()
+}
+
+/**
+ * Admits a sender to the queue. After a recent admission, it only asks the own node whether the
+ * sender is suspended, which takes no round trip between members. That is not enough for a write:
+ * a quorum confirms the sender's standing when the message is applied.
+ */
+export async function admitToQueue(context: GatewayContext, grant: Grant): Promise<Caller> {
+  const { recent } = context.service(Admissions)
+  const last = recent.get(grant.profile.id)
+  if (last && performance.now() - last.atMs < ADMISSION_AGE_MS_MAX) {
+    const { id } = last.caller.client.signer()
+    const account = await context.service(OwnNode).ask((node, how) => getAccount(node, id, how))
+    if (account?.suspended === false) return last.caller
+  }
+  const caller = await callerOf(context, grant)
+  recent.set(grant.profile.id, { caller, atMs: performance.now() })
+  return caller
+}
+
+const namesOtherPatients = ({ patient, moves = [] }: Conversion): boolean =>
+  moves.length > 0 || (patient?.others ?? []).length > 0
+
+export function describeForQueue(
+  { institution }: GatewayContext,
+  caller: Caller,
+  { bytes, heading, client, parts }: Incoming,
+): QueuedMessage {
+  const { grant } = caller
+  const by = authorshipOf(caller)
+  const claims = parts.map(claimOf)
+  const patients = parts.map(recordNumbersOf).map(({ identifiers, sourceIds }, at) => ({
+    record: { identifiers, sourceIds },
+    all: { identifiers: [...identifiers, ...identifying(claims[at]!)], sourceIds },
+  }))
+  // After a kill a whole batch is applied again, so nothing in it may change who the patient is.
+  const isAlone = parts.length !== 1 || parts.some(namesOtherPatients)
+  const shared = JSON.stringify([grant, by, patients, claims[0]?.notes?.decided])
+  const batchKey = isAlone ? undefined : sha256Hex(Buffer.from(shared))
+  const receivedMs = institution.client.nowMs()
+  return { envelope: { heading, client, by, grant, receivedMs, patients, batchKey }, bytes, parts }
+}

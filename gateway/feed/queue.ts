@@ -1,0 +1,323 @@
+/**
+ * The messages that are acknowledged but not yet charted. Other members store them, and this is
+ * their order in memory.
+ *
+ * A message is stored, sorted into its patient's lane, applied, and destroyed. A lane goes on only
+ * after the copies of its last batch are destroyed. So after a kill, at most that batch is applied
+ * again, and no later message has changed its patient meanwhile.
+ */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
+import { forEachBounded } from '../../primitives/bounded.ts'
+import { noMetrics, type MetricsRegister } from '../../primitives/ports.ts'
+import { Availability } from '../core/availability.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { FeedOrder, type NamePatients } from '../core/feed-order.ts'
+import { Refusal, refusalOf } from '../core/refusal.ts'
+import { QueueCopies } from './copies/queue-copies.ts'
+import { Lanes } from './lanes.ts'
+import { createQueueMetrics } from './metrics.ts'
+import { findKeys, findOwners, LOOKUPS_AT_ONCE, numberKeys } from './patient-keys.ts'
+import { recoverQueue } from './queue-recovery.ts'
+import { decodeQueued, encodeQueued, throwIfOutage, type QueuedMessage } from './queued-message.ts'
+import { SenderStatistics } from './statistics.ts'
+
+const MIB = 1024 * 1024
+export const QUEUED_MAX = { messages: 2_000, bytes: 64 * MIB } as const
+const BATCH = { messages: 50, bytes: MIB } as const
+const LANES_AT_ONCE = 16
+const SORTED_AT_ONCE = 256
+/** A larger conversion is not kept in memory, but made again. */
+const KEPT_BYTES_MAX = 32 * 1024
+const RETRY_MS = 1_000
+/** How long a sender waits for room, and another write for its patient's messages. */
+const WAIT_MS_MAX = 25_000
+const NO_SIGN_PAUSE_MS = 5_000
+const GAUGE_PAUSE_MS = 10_000
+
+interface Entry extends QueuedMessage {
+  /** Of its copies. */
+  readonly number: number
+  readonly size: number
+  /** In the order of acknowledgements. */
+  readonly place: number
+}
+
+export interface QueueStatus {
+  readonly queued: number
+  readonly bytes: number
+  readonly oldestAtMs?: number | undefined
+  readonly bySender: Readonly<Record<string, number>>
+  readonly isFull: boolean
+  /** False until the members' copies are read. */
+  readonly isRecovered: boolean
+  /** Why the recovery or a message waits. */
+  readonly waitsFor?: string | undefined
+}
+
+function batchLength(entries: readonly Entry[]): number {
+  const { batchKey } = entries[0]!.envelope
+  if (batchKey === undefined) return 1
+  let bytes = 0
+  for (const [at, { envelope, size }] of entries.entries()) {
+    if (at === BATCH.messages || bytes >= BATCH.bytes || envelope.batchKey !== batchKey) return at
+    bytes += size
+  }
+  return entries.length
+}
+
+/** The converters are large, so they load with the first message. */
+export class BatchApplier {
+  readonly #context: GatewayContext
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+  }
+
+  /** Returns how many of the first messages are settled. */
+  async apply(batch: readonly QueuedMessage[]): Promise<number> {
+    const context = this.#context
+    await context.service(Availability).require('writes')
+    const warnings = await (await import('./queue-apply.ts')).applyBatch(context, batch)
+    for (const [at, warning] of warnings.entries())
+      if (warning) context.service(SenderStatistics).countLate(batch[at]!.envelope.heading, warning)
+    return warnings.length
+  }
+}
+
+export class FeedQueue {
+  readonly #context: GatewayContext
+  /** Oldest first. */
+  readonly #entries = new Set<Entry>()
+  /** The newest entries, which are in no lane yet. */
+  readonly #unsorted: Entry[] = []
+  readonly #lanes = new Lanes<Entry>()
+  /** Includes the messages that are being stored. */
+  readonly #used = { messages: 0, bytes: 0 }
+  /** Each is called after every change. */
+  readonly #waiters = new Set<() => void>()
+  /** The reasons of the steps that will be tried again. */
+  readonly #failures = new Map<object, string>()
+  #metrics = createQueueMetrics(noMetrics)
+  #lastPlace = 0
+  #running = 0
+  #isSorting = false
+  #isRecovered = false
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+  }
+
+  /** Takes over what an earlier run or another gateway has left, whatever the settings are now. */
+  start(register: MetricsRegister, read = recoverQueue): void {
+    const context = this.#context
+    this.#metrics = createQueueMetrics(register)
+    context.service(FeedOrder).awaitQueued = (name) => this.#awaitQueued(name)
+    context.signal.addEventListener('abort', () => this.#announce())
+    context.every("the queue's gauges", GAUGE_PAUSE_MS, async () => this.#announce())
+    context.spawn('recovering queued messages', () => this.#recover(read))
+  }
+
+  status(): QueueStatus {
+    const envelopes = [...this.#entries].map(({ envelope }) => envelope)
+    const bySender = Map.groupBy(envelopes, ({ heading }) => heading.sender)
+    return {
+      queued: envelopes.length,
+      bytes: this.#used.bytes,
+      oldestAtMs: envelopes[0]?.receivedMs,
+      bySender: Object.fromEntries([...bySender].map(([name, { length }]) => [name, length])),
+      isFull: this.#isFull(),
+      isRecovered: this.#isRecovered,
+      waitsFor: this.#failures.values().next().value,
+    }
+  }
+
+  /**
+   * Waits for room, and resolves with true once the message may be acknowledged. With false, the
+   * other members have not taken it, and the caller must chart it.
+   */
+  async add(message: QueuedMessage): Promise<boolean> {
+    const stored = encodeQueued(message)
+    const hasRoom = (): boolean => this.#isRecovered && !this.#isFull()
+    while (!hasRoom()) await this.#until(hasRoom, 'the queue of messages has no room')
+    this.#use(1, stored.length)
+    try {
+      const copy = await this.#context.service(QueueCopies).put(stored)
+      if (copy.kind === 'refused') return false
+      // A gateway that has taken over meanwhile may have read the queue without this message.
+      this.#context.term?.require()
+      const converted = message.parts?.reduce((sum, { bundle }) => sum + bundle.length, 0) ?? 0
+      const parts = converted <= KEPT_BYTES_MAX ? message.parts : undefined
+      // The bytes that were sent may be a slice of a far larger frame.
+      const bytes = stored.subarray(stored.length - message.bytes.length)
+      this.#enter({ ...message, bytes, parts }, copy.number, stored.length)
+      return true
+    } finally {
+      this.#use(-1, -stored.length)
+      this.#advance()
+    }
+  }
+
+  async #recover(read: typeof recoverQueue): Promise<void> {
+    const { signal } = this.#context
+    for (;;) {
+      const copies = await this.#persist(() =>
+        read(this.#context).catch((error: unknown) => {
+          this.#isRecovered = false
+          throw error
+        }),
+      )
+      for (const { content, number } of copies === 'no sign' ? [] : copies)
+        this.#enter(decodeQueued(content), number, content.length)
+      this.#isRecovered = true
+      this.#advance()
+      if (copies !== 'no sign') return
+      await sleep(NO_SIGN_PAUSE_MS, undefined, { signal })
+    }
+  }
+
+  async #awaitQueued(name: NamePatients): Promise<void> {
+    const reason = 'earlier HL7 v2 messages must be charted first'
+    await this.#until(() => this.#isRecovered, reason)
+    if (this.#entries.size === 0) return
+    const lastPlace = this.#lastPlace
+    const keys = await findKeys(this.#context, await name())
+    await this.#until(() => (this.#unsorted[0]?.place ?? Infinity) > lastPlace, reason)
+    const earlier = this.#lanes.prioritize(keys, lastPlace)
+    await this.#until(() => !earlier.some((entry) => this.#entries.has(entry)), reason)
+  }
+
+  #isFull(): boolean {
+    return this.#used.messages >= QUEUED_MAX.messages || this.#used.bytes >= QUEUED_MAX.bytes
+  }
+
+  #use(messages: number, bytes: number): void {
+    this.#used.messages += messages
+    this.#used.bytes += bytes
+  }
+
+  #enter(message: QueuedMessage, number: number, size: number): void {
+    this.#lastPlace++
+    const entry = { ...message, number, size, place: this.#lastPlace }
+    this.#use(1, size)
+    this.#entries.add(entry)
+    this.#unsorted.push(entry)
+  }
+
+  /** Starts whatever can start now. */
+  #advance(): void {
+    const context = this.#context
+    this.#announce()
+    if (context.signal.aborted) return
+    if (!this.#isSorting) {
+      this.#lanes.prune()
+      if (this.#unsorted.length > 0) context.spawn('sorting queued messages', () => this.#sort())
+    }
+    while (this.#running < LANES_AT_ONCE) {
+      const batch = this.#lanes.take(batchLength)
+      if (batch === undefined) return
+      context.spawn('applying queued messages', () => this.#run(batch))
+    }
+  }
+
+  /** Looks up the accounts of the oldest unsorted messages, and puts each message into its lane. */
+  async #sort(): Promise<void> {
+    const context = this.#context
+    this.#isSorting = true
+    const sorted = this.#unsorted.slice(0, SORTED_AT_ONCE).map((entry) => {
+      const identities = entry.envelope.patients.map(({ all }) => toIdentity(all))
+      return { entry, identities, keys: identities.flatMap(numberKeys) }
+    })
+    // A number that is in a lane has brought its accounts there already.
+    const unknown = sorted.filter(({ keys }) => !keys.every((key) => this.#lanes.has(key)))
+    const firsts = [...Map.groupBy(unknown, ({ keys }) => keys.join()).values()].map(([one]) => one!)
+    const accounts = new Map<Entry, string[]>()
+    await forEachBounded(firsts, LOOKUPS_AT_ONCE, async ({ entry, identities }) => {
+      const lookUp = async (): Promise<string[]> => {
+        const found = await Promise.allSettled(identities.map((each) => findOwners(context, each)))
+        // A fault of one patient must stop no other. It shows again when her message is applied.
+        for (const each of found) if (each.status === 'rejected') throwIfOutage(context, each.reason)
+        return found.flatMap((each) => (each.status === 'fulfilled' ? each.value.merged : []))
+      }
+      accounts.set(entry, await this.#persist(lookUp))
+    })
+    for (const { entry, keys } of sorted)
+      this.#lanes.add(entry, [...keys, ...(accounts.get(entry) ?? [])])
+    this.#unsorted.splice(0, sorted.length)
+    this.#isSorting = false
+    this.#advance()
+  }
+
+  async #run(batch: readonly Entry[]): Promise<void> {
+    const context = this.#context
+    const first = batch[0]!
+    this.#running++
+    const [applied] = await Promise.allSettled([context.service(BatchApplier).apply(batch)])
+    // A lane that pauses, or destroys its copies, leaves its place to another.
+    this.#running--
+    const done = applied.status === 'fulfilled' ? batch.slice(0, applied.value) : []
+    if (applied.status === 'rejected') await this.#pauseAfter(first, applied.reason)
+    else {
+      this.#advance()
+      const numbers = done.map(({ number }) => number)
+      // While members are away, the copies are destroyed later, and the patient's feed goes on.
+      await this.#persist(() => context.service(QueueCopies).destroy(numbers))
+    }
+    for (const entry of done) {
+      this.#entries.delete(entry)
+      this.#failures.delete(entry)
+      this.#use(-1, -entry.size)
+    }
+    this.#lanes.finish(batch, done.length)
+    this.#advance()
+  }
+
+  /** Repeats a step until it succeeds. It throws only when the gateway stops. */
+  async #persist<T>(step: () => Promise<T>): Promise<T> {
+    for (;;) {
+      try {
+        const result = await step()
+        this.#failures.delete(step)
+        return result
+      } catch (error) {
+        await this.#pauseAfter(step, error)
+      }
+    }
+  }
+
+  async #pauseAfter(step: object, error: unknown): Promise<void> {
+    const { logger, signal } = this.#context
+    signal.throwIfAborted()
+    const { code, message } = refusalOf(error, logger)
+    if (this.#failures.size === 0) logger.warn({ code }, 'the queue of messages must wait')
+    this.#failures.set(step, message)
+    await sleep(RETRY_MS, undefined, { signal })
+  }
+
+  /** Waits for a condition, and throws 503 with `reason` if it does not come true in time. */
+  async #until(isMet: () => boolean, reason: string): Promise<void> {
+    if (isMet()) return
+    const { promise, resolve } = Promise.withResolvers<boolean>()
+    const check = (): void => {
+      if (this.#context.signal.aborted) resolve(false)
+      else if (isMet()) resolve(true)
+    }
+    const timer = setTimeout(resolve, WAIT_MS_MAX, false)
+    this.#waiters.add(check)
+    check()
+    const wasMet = await promise
+    clearTimeout(timer)
+    this.#waiters.delete(check)
+    if (wasMet) return
+    const [cause = 'try again'] = this.#failures.values()
+    throw new Refusal(503, 'GATEWAY_UNAVAILABLE', `${reason}; ${cause}`)
+  }
+
+  #announce(): void {
+    const [oldest] = this.#entries
+    this.#metrics.queued.set(this.#entries.size)
+    this.#metrics.oldest.set(oldest ? (Date.now() - oldest.envelope.receivedMs) / 1000 : 0)
+    this.#metrics.blocked.set(Number(!this.#isRecovered))
+    for (const check of this.#waiters) check()
+  }
+}
