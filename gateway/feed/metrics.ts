@@ -23,8 +23,17 @@ export function createFeedMetrics(register: MetricsRegister) {
 
 export function createQueueMetrics(register: MetricsRegister) {
   return {
-    queued: register.gauge('stele_gateway_queued_messages', 'Messages that are acknowledged, but not yet charted or held'),
-    oldest: register.gauge('stele_gateway_queued_oldest_seconds', 'Age of the oldest queued message'),
-    blocked: register.gauge('stele_gateway_queue_blocked', '1 until the gateway has read its queued messages from the other members'),
+    queued: register.gauge(
+      'stele_gateway_queued_messages',
+      'Messages that are acknowledged, but not yet charted or held',
+    ),
+    oldest: register.gauge(
+      'stele_gateway_queued_oldest_seconds',
+      'Age of the oldest queued message',
+    ),
+    blocked: register.gauge(
+      'stele_gateway_queue_blocked',
+      '1 until the gateway has read its queued messages from the other members',
+    ),
   }
 }

@@ -10,4 +10,3 @@ export const NOTICES = {
   MESSAGE_NOT_COLLECTED:
     'not charted in full: the patient has forbidden the collection of some data',
 } as const
-

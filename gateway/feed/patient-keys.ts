@@ -20,7 +20,10 @@ export async function findOwners(
 ): Promise<{ owners: string[]; merged: string[] }> {
   const owners = await custodian.findAccounts(identity)
   const groups = await Promise.all(owners.map((each) => mergedAccounts(client, each)))
-  return { owners: owners.map(toHex), merged: groups.flatMap(({ accounts }) => accounts.map(toHex)) }
+  return {
+    owners: owners.map(toHex),
+    merged: groups.flatMap(({ accounts }) => accounts.map(toHex)),
+  }
 }
 
 /** Finds the keys under which messages of these patients may be queued. It asks no node. */

@@ -68,7 +68,10 @@ export function warningOf(outcomes: readonly Outcome[]): Outcome['notice'] {
   return notices.find(({ code }) => code === 'MESSAGE_HELD') ?? notices.at(-1)
 }
 
-export async function isBehindHeld(context: GatewayContext, identity: PatientIdentity): Promise<boolean> {
+export async function isBehindHeld(
+  context: GatewayContext,
+  identity: PatientIdentity,
+): Promise<boolean> {
   const queue = context.service(ReviewQueue)
   if ((await queue.lines()).all.size === 0) return false
   const owners = await context.institution.door.findAccounts(identity)
@@ -76,7 +79,11 @@ export async function isBehindHeld(context: GatewayContext, identity: PatientIde
 }
 
 /** Without a doubt, the review queue applies the part by itself as soon as it can. */
-export async function holdPart(context: GatewayContext, { bytes, identity, about }: SentPart, doubt?: Doubt): Promise<Outcome> {
+export async function holdPart(
+  context: GatewayContext,
+  { bytes, identity, about }: SentPart,
+  doubt?: Doubt,
+): Promise<Outcome> {
   const { owners: accounts, merged } = await findOwners(context, identity)
   const keys = [...numberKeys(identity), ...merged]
   const isHeld = await context.service(ReviewQueue).hold(bytes, { ...about, keys, doubt, accounts })
@@ -123,6 +130,12 @@ export async function* accept(
   await context.service(FeedOrder).awaitQueued(() => ({ identities }))
   for (const [at, part] of parts.entries()) {
     const about = { heading, client, by, grant, part: [at, parts.length] as const }
-    yield await acceptPart(context, { bytes, identity: identities[at]!, about }, part, scopes, onDoubt)
+    yield await acceptPart(
+      context,
+      { bytes, identity: identities[at]!, about },
+      part,
+      scopes,
+      onDoubt,
+    )
   }
 }

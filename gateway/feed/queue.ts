@@ -32,7 +32,7 @@ const KEPT_BYTES_MAX = 32 * 1024
 const RETRY_MS = 1_000
 /** How long a sender waits for room, and another write for its patient's messages. */
 const WAIT_MS_MAX = 25_000
-const NO_SIGN_PAUSE_MS = 5_000
+const REOPEN_PAUSE_MS = 5_000
 const GAUGE_PAUSE_MS = 10_000
 
 interface Entry extends QueuedMessage {
@@ -159,8 +159,9 @@ export class FeedQueue {
   }
 
   async #recover(read: typeof recoverQueue): Promise<void> {
-    const { signal } = this.#context
+    const { signal, term } = this.#context
     for (;;) {
+      const known = new Set([...this.#entries].map(({ number }) => number))
       const copies = await this.#persist(() =>
         read(this.#context).catch((error: unknown) => {
           this.#isRecovered = false
@@ -168,11 +169,13 @@ export class FeedQueue {
         }),
       )
       for (const { content, number } of copies === 'no sign' ? [] : copies)
-        this.#enter(decodeQueued(content), number, content.length)
+        if (!known.has(number)) this.#enter(decodeQueued(content), number, content.length)
       this.#isRecovered = true
       this.#advance()
-      if (copies !== 'no sign') return
-      await sleep(NO_SIGN_PAUSE_MS, undefined, { signal })
+      if (copies !== 'no sign' && term === undefined) return
+      // A late request of the gateway before may shut this one out, although it has the lease.
+      do await sleep(REOPEN_PAUSE_MS, undefined, { signal })
+      while (this.#context.service(QueueCopies).isOpen)
     }
   }
 
@@ -230,13 +233,16 @@ export class FeedQueue {
     })
     // A number that is in a lane has brought its accounts there already.
     const unknown = sorted.filter(({ keys }) => !keys.every((key) => this.#lanes.has(key)))
-    const firsts = [...Map.groupBy(unknown, ({ keys }) => keys.join()).values()].map(([one]) => one!)
+    const firsts = [...Map.groupBy(unknown, ({ keys }) => keys.join()).values()].map(
+      ([one]) => one!,
+    )
     const accounts = new Map<Entry, string[]>()
     await forEachBounded(firsts, LOOKUPS_AT_ONCE, async ({ entry, identities }) => {
       const lookUp = async (): Promise<string[]> => {
         const found = await Promise.allSettled(identities.map((each) => findOwners(context, each)))
         // A fault of one patient must stop no other. It shows again when her message is applied.
-        for (const each of found) if (each.status === 'rejected') throwIfOutage(context, each.reason)
+        for (const each of found)
+          if (each.status === 'rejected') throwIfOutage(context, each.reason)
         return found.flatMap((each) => (each.status === 'fulfilled' ? each.value.merged : []))
       }
       accounts.set(entry, await this.#persist(lookUp))

@@ -4,8 +4,17 @@ import type { Authorship } from '../../client/packs/descriptor.ts'
 import type { HeldDecision } from '../../client/portal/feed.ts'
 import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { claimOf, recordNumbersOf } from '../../institution/enrolment/claim.ts'
-import { isRegistration, resolvePatient, type Resolved } from '../../institution/identity/resolve.ts'
-import { storeUpdate, storeUpdates, type StoredUpdate, type UpdateOptions } from '../../institution/ingest/store-update.ts'
+import {
+  isRegistration,
+  resolvePatient,
+  type Resolved,
+} from '../../institution/identity/resolve.ts'
+import {
+  storeUpdate,
+  storeUpdates,
+  type StoredUpdate,
+  type UpdateOptions,
+} from '../../institution/ingest/store-update.ts'
 import { looksLikeCcda } from '../../interop/ccda/detect.ts'
 import type { Conversion } from '../../interop/conversion.ts'
 import { convertMessage } from '../../interop/hl7v2/convert.ts'
@@ -138,7 +147,13 @@ export async function chartParts(
     for (const part of parts) {
       const last = resolved.at(-1)
       const claim = isRegistration(institution.senders, part) ? undefined : claimOf(part)
-      if (last && claim && !claim.deceased && part.type !== 'ADT' && isDeepStrictEqual(claim, settled)) {
+      if (
+        last &&
+        claim &&
+        !claim.deceased &&
+        part.type !== 'ADT' &&
+        isDeepStrictEqual(claim, settled)
+      ) {
         const patient = { ...part.patient, leads: false }
         resolved.push({ ...last, conversion: { ...part, patient } })
         continue

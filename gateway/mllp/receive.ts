@@ -82,7 +82,8 @@ async function store(
   grant: Grant,
   message: Omit<Incoming, 'parts'>,
 ): Promise<Outcome['notice']> {
-  const { accept, admitToQueue, describeForQueue, leftOutOf, partsOf, warningOf } = (pipeline ??= await import('../feed/pipeline.ts'))
+  const { accept, admitToQueue, describeForQueue, leftOutOf, partsOf, warningOf } = (pipeline ??=
+    await import('../feed/pipeline.ts'))
   // A malformed message is refused for good, also while its sender cannot be looked up.
   const whole = await partsOf(context, message.bytes, message.client, undefined, true)
   const mayQueue = whole[0]?.sender.acknowledge === 'queued'
@@ -93,11 +94,15 @@ async function store(
   const incoming = { ...message, parts }
   requireScopes(caller.scopes, parts)
   if (mayQueue) {
-    const isQueued = await context.service(FeedQueue).add(describeForQueue(context, caller, incoming))
+    const isQueued = await context
+      .service(FeedQueue)
+      .add(describeForQueue(context, caller, incoming))
     if (isQueued) return warningOf(parts.map(leftOutOf))
     await caller.recheck()
   }
-  return warningOf(await Array.fromAsync(accept(context, caller, incoming, 'hold')))
+  const outcomes: Outcome[] = []
+  for await (const outcome of accept(context, caller, incoming, 'hold')) outcomes.push(outcome)
+  return warningOf(outcomes)
 }
 
 function failureOf({ logger }: GatewayContext, error: unknown): Failure {

@@ -118,7 +118,8 @@ export async function resolvePatient(
 
   const notes = { ...notesOf(claim), decided: decision ? notesOf(claim).decided : [] }
   if (found === 'new') {
-    if (await isErasedPerson(parts, claim, () => resourcesOf(conversion), options.receivedMs)) return doubted('erased')
+    if (await isErasedPerson(parts, claim, () => resourcesOf(conversion), options.receivedMs))
+      return doubted('erased')
     if (options.enrols === false) return doubted('unknown')
     const identifiers = decision && !leads ? ownNumbers(claim, likely) : claim.identifiers
     found = await enrol(

@@ -21,6 +21,7 @@ import { observationsAt } from '../helpers/gateway-patient.ts'
 import { SeededRandom } from '../helpers/raft-random.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { bySize } from '../helpers/size.ts'
+import { checkQueuedMessages } from './queued-steps.ts'
 
 const SEED = Number(process.env['STELE_TEST_SEED'] ?? 1)
 /** A pattern for the titles of the cases to run. */
@@ -235,3 +236,7 @@ for (const each of chosen) {
     t.same(await valuesAt(`Observation?code=${SYSTEM}|${code}&_count=1000`), values, 'the index')
   })
 }
+
+await t.test('queued messages yield to erasures, refusals and suspensions', LONG, (t) =>
+  checkQueuedMessages(t, net),
+)

@@ -4,6 +4,7 @@ import { keysFromSeeds } from '../../client/account.ts'
 import { certifyAttribute } from '../../client/actions/identity.ts'
 import { createClient } from '../../client/create-client.ts'
 import { listHeldMessages } from '../../client/portal/feed.ts'
+import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { enrol } from '../../institution/enrolment/enrolment.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 import { DAY_MS } from '../../primitives/time.ts'
@@ -47,3 +48,11 @@ export const settledQueue = (client, at) =>
     () => listHeldMessages(client, at),
     ({ items }) => items.every(({ state }) => state !== 'applying'),
   )
+
+/** How many acknowledged messages a gateway has yet to chart. Undefined until it knows. */
+export async function queuedCount({ config }) {
+  const { admin } = loadGatewayConfig(config)
+  const text = await (await fetch(`http://127.0.0.1:${admin.port}/metrics`)).text()
+  if (!/^stele_gateway_queue_blocked 0$/m.test(text)) return undefined
+  return Number(/^stele_gateway_queued_messages (\d+)$/m.exec(text)[1])
+}

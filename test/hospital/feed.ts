@@ -5,6 +5,7 @@ import { startCustodian } from '../../cli/demo/start-custodian.ts'
 import { startNode } from '../../cli/devnet/dev-network.ts'
 import { allReady } from '../../cli/devnet/ready.ts'
 import { callPortalSigned } from '../../client/gateway/call.ts'
+import { queuedCount } from '../helpers/feed.ts'
 import { SeededRandom } from '../helpers/raft-random.ts'
 import { HOSPITAL, inLanes, PATIENCE_MS, persist, Switchboard } from './engine.ts'
 
@@ -64,7 +65,7 @@ export async function sendAll({ stories, counts, fault, patienceMs }, connection
 }
 
 /** Ends when all is sent and the queue is empty. It discards what should not have been held. */
-export async function review({ net, stories, counts, fault }) {
+export async function review({ net, stories, counts, fault }, options = {}) {
   const { client } = await net.person('adler')
   const call = (method, params) => callPortalSigned(client, net.gateway(HOSPITAL), method, params)
   const sent = new Map(
@@ -99,12 +100,19 @@ export async function review({ net, stories, counts, fault }) {
   }
 
   for (let changedAt = Date.now(); ; await sleep(1000)) {
-    const isOver = counts.sent === counts.messages
+    const isSent = counts.sent === counts.messages
+    const queued = options.queued ? await persist(() => queuedCount(net.gateway(HOSPITAL))) : 0
+    const isOver = isSent && queued === 0
     const held = await persist(() => round(isOver))
-    if (!isOver || held !== counts.held) changedAt = Date.now()
+    if (!isSent || held !== counts.held || queued !== counts.queued) changedAt = Date.now()
+    counts.queued = queued
+    counts.queuedMax = Math.max(counts.queuedMax, queued ?? 0)
     counts.held = held
     if (isOver && held === 0) break
-    assert.ok(Date.now() - changedAt < PATIENCE_MS, `${held} messages stay in the review queue`)
+    assert.ok(
+      Date.now() - changedAt < PATIENCE_MS,
+      `${held} messages stay held, and ${queued} queued`,
+    )
   }
   for (const [id, { story, decision }] of sent)
     if (decision !== undefined && !seen.has(id)) fault(story, `${id} never reached the clerk`)
@@ -116,7 +124,7 @@ export async function feed(run, options) {
   const switchboard = new Switchboard(run.net, options.port, messages, options.connections)
   const lanes = Array.from({ length: options.connections }, () => switchboard)
   try {
-    await Promise.all([sendAll(run, lanes), crashInTurn(run, options), review(run)])
+    await Promise.all([sendAll(run, lanes), crashInTurn(run, options), review(run, options)])
   } finally {
     switchboard.close()
   }

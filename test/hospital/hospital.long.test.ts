@@ -11,7 +11,10 @@ const { messages, kills } = bySize({
 })
 
 t.setTimeout(0)
-const args = `--json --seed ${SEED} --messages ${messages} --kills ${kills}`.split(' ')
+// The other senders wait for the chart, so both ways meet in one patient.
+const args = `--json --seed ${SEED} --messages ${messages} --kills ${kills} --queued REG,LAB`.split(
+  ' ',
+)
 const { NODE_OPTIONS: _preloads, ...env } = process.env
 const { error, stdout } = await new Promise((resolve) => {
   const command = [...SCRIPT_FLAGS, join(import.meta.dirname, 'main.ts'), ...args]
@@ -24,4 +27,5 @@ t.strictSame(result.faults, {}, 'every chart equals the truth')
 t.error(error)
 t.ok(result.sent >= messages && result.facts >= messages, 'the charts are full')
 t.ok(result.decided >= 3, 'the clerk decided')
+t.ok(result.queuedMax > 0, 'messages were acknowledged before they were charted')
 t.equal(result.killed.length, kills)

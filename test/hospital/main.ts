@@ -15,6 +15,7 @@ Usage: npm run sim:hospital -- [options]
   --messages N     Send at least this many, with every basic event. Default: 300.
   --kills N        SIGKILL the gateway, custodian, own node and another node in turn. Default: 4.
   --connections N  MLLP connections, up to 32. Each department has at least one. Default: 28.
+  --queued APPS    Acknowledge these senders' messages once queued: all, or a list of MSH-3.
   --story 3,17     Play only these patients' stories, of the same --seed and --messages.
   --print          Print the messages and the true charts, and start nothing.
   --compare DIR    Send nothing, and compare the charts that a failed run left in DIR.
@@ -40,6 +41,7 @@ function readOptions() {
       messages: text,
       kills: text,
       connections: text,
+      queued: text,
       story: text,
       compare: text,
       without: text,
@@ -93,7 +95,8 @@ async function play({ stories, ...options }) {
     return 0
   }
   const without = options.without === undefined ? '' : ` --without ${options.without}`
-  const command = `npm run sim:hospital -- --seed ${options.seed} --messages ${options.messages}${without}`
+  const queued = options.queued === undefined ? '' : ` --queued ${options.queued}`
+  const command = `npm run sim:hospital -- --seed ${options.seed} --messages ${options.messages}${queued}${without}`
   console.error(`Replay one story: ${command} --story ${wrong[0]} --kills 0`)
   console.error(`Compare again:    ${command} --story ${wrong} --compare ${folder}`)
   return 1

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { freePorts } from '../../cli/devnet/free-ports.ts'
+import { setYamlValue } from '../../host/yaml-writer.ts'
 import { startOwnNetwork } from '../helpers/sample-network.ts'
 import { ServiceHosts } from '../helpers/service-hosts.ts'
 import { compare } from './compare.ts'
@@ -18,6 +19,7 @@ export function newRun(net, stories, say = () => {}) {
     sent: 0,
     retries: 0,
     held: 0,
+    queuedMax: 0,
     decided: 0,
     killed: [],
     charts: 0,
@@ -29,6 +31,14 @@ export function newRun(net, stories, say = () => {}) {
     faults[number] = [...(faults[number] ?? []), text]
   }
   return { net, stories, counts, faults, fault }
+}
+
+function queueSenders(net, applications) {
+  const senders = applications.split(',').map((application) => ({
+    ...(application !== 'all' && { application }),
+    acknowledge: 'queued',
+  }))
+  return setYamlValue(join(net.folderOf(HOSPITAL), 'custodian.yaml'), ['senders'], senders)
 }
 
 export async function runHospital(stories, options, say) {
@@ -68,6 +78,7 @@ export async function runHospital(stories, options, say) {
     const run = { net, stories, counts, fault }
     if (options.compare === undefined) {
       const [port] = await freePorts(1)
+      if (options.queued !== undefined) await queueSenders(net, options.queued)
       await net.restartGateway(HOSPITAL, { mllp: { port, client: 'development' } })
       await feed(run, { ...options, port })
     }

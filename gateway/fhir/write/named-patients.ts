@@ -10,7 +10,14 @@ import { Aliases } from '../aliases.ts'
 import { isLedgerId } from '../ids.ts'
 import type { Write } from './write.ts'
 
-const PATIENT_PATHS = ['subject', 'patient', 'beneficiary', 'for', 'participant.actor', 'link.other']
+const PATIENT_PATHS = [
+  'subject',
+  'patient',
+  'beneficiary',
+  'for',
+  'participant.actor',
+  'link.other',
+]
 
 function identifiersInQuery(query: string): Identifier[] {
   return new URLSearchParams(query).getAll('identifier').map((token) => {
@@ -20,7 +27,11 @@ function identifiersInQuery(query: string): Identifier[] {
 }
 
 /** Waits until the messages that are queued for the patients of these writes are charted or held. */
-export function awaitQueuedMessages(context: GatewayContext, caller: Caller, writes: readonly Write[]): Promise<void> {
+export function awaitQueuedMessages(
+  context: GatewayContext,
+  caller: Caller,
+  writes: readonly Write[],
+): Promise<void> {
   return context.service(FeedOrder).awaitQueued(() => findNamedPatients(context, caller, writes))
 }
 
@@ -46,7 +57,7 @@ async function findNamedPatients(
     }
   }
   const accounts: string[] = []
-  for (const id of ids) accounts.push(await context.service(Aliases).resolve(caller, 'Patient', id))
+  for (const id of ids) accounts.push((await context.service(Aliases).resolve(caller, 'Patient', id)) ?? id)
   const distinct = new Map(identifiers.map((each) => [JSON.stringify(each), each]))
   return {
     identities: [...distinct.values()].map((each) => toIdentity({ identifiers: [each] })),

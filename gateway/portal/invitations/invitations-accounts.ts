@@ -56,7 +56,8 @@ export async function patientAccount(
     return fromHex(named)
   }
   // A queued message may be about to give this number to an existing account.
-  if (named === undefined) await context.service(FeedOrder).awaitQueued(() => ({ identities: [identity] }))
+  if (named === undefined)
+    await context.service(FeedOrder).awaitQueued(() => ({ identities: [identity] }))
   const account = await withLocks(locks, enrolmentLocks(identity), find).catch((error: unknown) => {
     if (!(error instanceof SteleError) || error.code !== 'PATIENT_MISMATCH') throw error
     const { fields } = error.details
