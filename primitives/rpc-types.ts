@@ -1504,6 +1504,13 @@ export interface RpcTxStatus {
   readonly code: string | null
   /** a quorum of members has certified the block; also applies to failed transactions */
   readonly final: boolean
+  /** only from `tx_send`: the first wrong argument of a call, which fails with `ARGS_INVALID` */
+  readonly argsFault?: {
+    /** such as `args.grantee.kind` or `args.purposes[0]` */
+    readonly path: string
+    /** what that argument must be; it never quotes a value */
+    readonly rule: string
+  }
   /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }

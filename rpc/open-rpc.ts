@@ -1,8 +1,10 @@
 import { Type } from 'typebox'
 import type { TObject } from 'typebox'
+import { describeContracts } from './calls/catalogue.ts'
 import { numberOf } from './error-map.ts'
 import { RPC_ERRORS } from './errors.ts'
 import type { AnyMethod, BoundMethod, WrittenResult } from './registry.ts'
+import { pascalCase, withTitles } from './schema-titles.ts'
 import { Compile } from 'typebox/compile'
 
 export const OPENRPC_VERSION = '1.3.2'
@@ -12,14 +14,15 @@ export const DISCOVER = 'rpc.discover'
 export function openRpcDocument(methods: readonly AnyMethod[], version: string) {
   return {
     openrpc: OPENRPC_VERSION,
-    info: { title: 'Stele JSON-RPC', description: 'JSON-RPC 2.0 at POST /rpc, subscriptions on the WebSocket /ws. Parameters by name, or by position where paramStructure is either. A method with x-positions also takes them by position, in that order; unknown members are refused.', version },
+    info: { title: 'Stele JSON-RPC', description: 'JSON-RPC 2.0 at POST /rpc, subscriptions on the WebSocket /ws. Parameters by name, or by position where paramStructure is either. A method with x-positions also takes them by position, in that order; unknown members are refused. x-contracts describes the contract calls that tx_send carries.', version },
     methods: methods.map(openRpcMethod),
+    'x-contracts': describeContracts(),
   }
 }
 
 function openRpcMethod(method: AnyMethod) {
   const required = new Set<string>(method.params.required ?? [])
-  const params = Object.entries((method.params as TObject).properties).map(([name, schema]) => ({ name, required: required.has(name), schema }))
+  const params = Object.entries((method.params as TObject).properties).map(([name, schema]) => ({ name, required: required.has(name), schema: withTitles(schema, pascalCase(method.name, 'param', name)) }))
   // OpenRPC wants required parameters first. Where that is not the order of the positional form, the list must not be used by position.
   const listed = params.toSorted((a, b) => Number(b.required) - Number(a.required))
   const isReordered = listed.some((param, i) => param !== params[i])
@@ -31,7 +34,7 @@ function openRpcMethod(method: AnyMethod) {
     paramStructure: method.rest === undefined && !isReordered ? 'either' : 'by-name',
     params: listed,
     ...(isReordered && { 'x-positions': params.map(({ name }) => name) }),
-    result: { name: `${method.name}_result`, schema: method.result },
+    result: { name: `${method.name}_result`, schema: withTitles(method.result, pascalCase(method.name, 'result')) },
     errors: errorGroups(method.errors),
     examples: method.examples.map((example) => ({
       name: example.name,
@@ -54,9 +57,9 @@ function errorGroups(codes: readonly string[]) {
 }
 
 /** `rpc.discover`, answered with a document that was made and written once. */
-export function discoverMethod(document: WrittenResult): BoundMethod {
+export function discoverMethod(document: () => WrittenResult): BoundMethod {
   return {
     name: DISCOVER, access: 'public', rateClass: 'heavy', timeoutMs: undefined, rest: undefined, positions: [], required: new Set(), meanings: new Map(),
-    validator: Compile(Type.Object({}, { additionalProperties: false })), handle: () => document,
+    validator: Compile(Type.Object({}, { additionalProperties: false })), handle: document,
   }
 }

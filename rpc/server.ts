@@ -72,7 +72,8 @@ export class RpcServer {
     const { host, tls, allowInsecure } = this.#options
     if (!isLoopback(host) && tls === undefined && !allowInsecure) throw rpcError('RPC_BIND_REFUSED', 'the host is not loopback and the listener is not protected', { details: { host } })
     const definitions = this.#options.specificationExamples ? [...methodList, ...specificationMethods] : methodList
-    const document = new WrittenResult(openRpcDocument(definitions, version))
+    let written: WrittenResult | undefined
+    const document = (): WrittenResult => (written ??= new WrittenResult(openRpcDocument(definitions, version)))
     const page = renderPage(definitions, version)
     const methods = new Map([...bindMethods(definitions, ports), ['rpc.discover', discoverMethod(document)] as const])
     const rpcMetrics = this.#metrics = createRpcMetrics(metrics)
@@ -96,7 +97,7 @@ export class RpcServer {
       await this.#hub.register(app)
       app.post('/rpc', { onRequest: requireJson }, (request, reply) => this.#answer(request, reply))
       app.get('/', (_request, reply) => reply.header('content-type', 'text/html; charset=utf-8').header('content-security-policy', "default-src 'none'; style-src 'unsafe-inline'").send(page))
-      app.get('/openrpc.json', (_request, reply) => reply.header('content-type', JSON_REPLY).send(document.json))
+      app.get('/openrpc.json', (_request, reply) => reply.header('content-type', JSON_REPLY).send(document().json))
       app.route({ method: ['GET', 'PUT', 'PATCH', 'DELETE'], url: '/rpc', onRequest: refuseVerb, handler: refuseVerb })
       addVaultRoutes(app, this.#options, { ports, limiter, logger })
     })

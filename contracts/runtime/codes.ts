@@ -1,9 +1,9 @@
 /** Codes of the runtime in receipts: the transaction is in a block and had no effect. */
 export const RUNTIME_CODES = {
   OK: 'the call took effect',
-  CONTRACT_UNKNOWN: 'no contract with this name is active at this height; check the name against CALLS',
-  CALL_UNKNOWN: 'the contract has no such call; check the name against CALLS',
-  ARGS_INVALID: 'the argument bytes are not the canonical encoding of the call\'s schema; rebuild them with the client',
+  CONTRACT_UNKNOWN: 'no contract with this name is active at this height; check the name against `rpc.discover`',
+  CALL_UNKNOWN: 'the contract has no such call; check the name against `rpc.discover`',
+  ARGS_INVALID: 'the argument bytes are not the canonical encoding of the call\'s schema; `argsFault` in the result of `tx_send` names the wrong argument',
   CALL_ABORTED: 'the call hit a defect in its contract and had no effect; report the transaction id to your node\'s operator',
 } as const
 

@@ -4,9 +4,10 @@ import type { Row } from '../../primitives/authority-callers.ts'
 import { AUTHORITY } from '../../primitives/authority.ts'
 import { OPEN_ROUTES } from '../../primitives/open-routes.ts'
 
-const code = (words: readonly string[]): string => words.map((each) => `\`${each}\``).join(', ')
+export const code = (words: readonly string[]): string =>
+  words.map((each) => `\`${each}\``).join(', ')
 
-const table = (head: readonly string[], rows: readonly (readonly string[])[]): string =>
+export const table = (head: readonly string[], rows: readonly (readonly string[])[]): string =>
   [head, head.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n')
 
 function section(title: string, what: string, rows: Readonly<Record<string, Row>>): string {

@@ -5,6 +5,7 @@ import { receiptBundle } from '../../primitives/receipt.ts'
 import type { TransactionGate } from '../../rpc/methods/tx.ts'
 import type { TxReceipt, TxStatus } from '../../rpc/shapes/transaction.ts'
 import { committedReceipt } from '../chain/chain-store.ts'
+import { findArgsFault } from './args-fault.ts'
 import type { Head } from './head.ts'
 import type { NodeView } from './node-view.ts'
 
@@ -27,7 +28,9 @@ export class NodeTransactions implements TransactionGate {
       relay.relay(transaction, mempool.isUrgent(transaction.key))
       driver.kick()
     }
-    return this.#status(transaction.key)
+    const status = this.#status(transaction.key)
+    const argsFault = findArgsFault(transaction.body)
+    return argsFault === undefined ? status : { ...status, argsFault }
   }
 
   async status(id: string): Promise<TxStatus> {

@@ -56,13 +56,14 @@ const toBytes = (hex: string): Uint8Array => {
 async function send(ports: TxPorts, transaction: string, wait: 'none' | 'accepted' | 'committed' | 'final', waitMs: number, signal: () => AbortSignal): Promise<TxStatus> {
   const status = await ports.transactions.send(toBytes(transaction))
   if (wait === 'none' || wait === 'accepted') return status
-  return ports.transactions.wait(status.id, wait, waitMs, signal())
+  const reached = await ports.transactions.wait(status.id, wait, waitMs, signal())
+  return status.argsFault === undefined ? reached : { ...reached, argsFault: status.argsFault }
 }
 
 const txSend = defineMethod({
   name: 'tx_send',
   summary: 'Submits a signed transaction.',
-  description: 'Only the transaction\'s own signature authorizes it. Sending the same bytes again is harmless and returns the current status. With `wait` set to `none` or `accepted`, the call returns once the node has the transaction. With `committed` or `final`, it returns when the transaction reaches that status or `timeoutMs` passes. A timeout is not a failure: the result is then `pending` and includes the id.',
+  description: 'Only the transaction\'s own signature authorizes it. Sending the same bytes again is harmless and returns the current status. With `wait` set to `none` or `accepted`, the call returns once the node has the transaction. With `committed` or `final`, it returns when the transaction reaches that status or `timeoutMs` passes. A timeout is not a failure: the result is then `pending` and includes the id. If the arguments do not fit the call, `argsFault` names the first wrong one.',
   params: { transaction: hexUpTo(TRANSACTION_BYTES_MAX, 'canonical bytes of the transaction with its signatures'), wait: Type.Optional(oneOf(['none', 'accepted', 'committed', 'final'], 'default: `accepted`')), timeoutMs },
   result: txStatus,
   errors: ['CODEC_NOT_CANONICAL', 'TX_WRONG_CHAIN', 'TX_SIGNATURES_MISMATCH', 'TX_SIGNATURE_INVALID', 'TX_PROOF_INVALID', 'TX_EXPIRED', 'TX_VALID_TOO_FAR', 'TX_CANCELLED', 'ACCOUNT_UNKNOWN', 'ACCOUNT_SUSPENDED', 'ACCOUNT_LIMITED', 'SIGNER_NOT_ACTIVE', 'TX_COST_TOO_HIGH', 'TX_ABORTED', 'ACCOUNT_THROTTLED', 'CONSENSUS_BUSY', 'NO_LEADER'],

@@ -2,7 +2,8 @@
 import { recheckEntries } from '../../contracts/access/chart-decision.ts'
 import * as runtime from '../../contracts/index.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
+import { AUTHORITY_PROTOCOL, NEWEST_PROTOCOL } from '../../primitives/protocol.ts'
+import { undocumented } from '../helpers/documented-outcomes.ts'
 import { registeredBy } from '../helpers/round-args.ts'
 import { demand } from './finding.ts'
 import { steps } from './instrument.ts'
@@ -67,7 +68,7 @@ export class Checks {
   }
 
   /** The runtime catches what a call throws, and gives it a code of its own. */
-  #code({ call, code, isDropped, cause }) {
+  #code({ call, code, isDropped, cause, events }) {
     const { replicas, facts } = this.#scene
     // Protocol 2 is frozen with an overflow of an order's counters. Such a call is left out of the block.
     const isFrozen =
@@ -80,6 +81,9 @@ export class Checks {
       ? code in runtime.AUTHORISATION_CODES
       : EXPECTED.includes(code) || code in contract.codes
     demand(isKnown, 'throws', () => `${call} ended with ${code}`)
+    if (isDropped || facts.protocol < NEWEST_PROTOCOL) return
+    const missing = undocumented(call, code, Object.keys(events))
+    demand(missing.length === 0, 'reference', () => `the reference of ${call} lacks ${missing}`)
   }
 
   #within(taken, cost, what) {

@@ -14,6 +14,7 @@ import type { Transaction } from '../../primitives/transaction.ts'
 import { builtInRegistry, executeBlock, genesisState, ReplayWindow } from '../../contracts/index.ts'
 import type { BlockOutcome, Registry } from '../../contracts/index.ts'
 import { isPresentationItem, verifyPresentation } from '../../privacy/credentials/presentation.ts'
+import { assertDocumented } from './documented-outcomes.ts'
 import { MemoryState } from './memory-state.ts'
 
 /** 32 bytes that depend on the label alone. */
@@ -77,6 +78,7 @@ export class ContractWorld {
       { height: this.height, timeMs: this.timeMs, parentTimeMs, chainId: this.chain }, transactions,
     )
     if ('receipts' in outcome) layer.flush(this.timeMs)
+    if ('receipts' in outcome) assertDocumented(this.state, this.height, transactions, outcome.receipts)
     return outcome
   }
 

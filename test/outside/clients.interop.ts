@@ -7,6 +7,7 @@ import t from 'tap'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { installHapi, JVM_FLAGS } from './hapi.ts'
 import { pollingSteps } from './polling-steps.ts'
+import { pythonSteps } from './python-steps.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
@@ -63,6 +64,8 @@ await t.test("Medplum's client", LONG, async (t) => {
   t.equal((await client.readPatientSummary(me.id)).type, 'document')
   t.equal((await client.searchOne('Patient', { name: 'Plumley' })).id, me.id)
 })
+
+await t.test('the Python example, on the JSON-RPC', LONG, (t) => pythonSteps(t, net))
 
 await t.test('three clients list patients, and poll during a feed', LONG, (t) =>
   pollingSteps(t, net),

@@ -5,6 +5,7 @@ import { installHapi, installIpsProfiles } from './hapi.ts'
 import { installLinkClient } from './health-link-steps.ts'
 import { installPrometheus } from './prometheus.ts'
 import {
+  pythonForExample,
   pythonWithAiosmtpd,
   pythonWithClients,
   pythonWithFhirclient,
@@ -17,6 +18,7 @@ const folders = await Promise.all([
   installIpsProfiles(),
   installLinkClient(),
   installSmartClient(),
+  pythonForExample(),
   pythonWithAiosmtpd(),
   pythonWithClients(),
   pythonWithFhirclient(),

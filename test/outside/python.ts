@@ -1,5 +1,6 @@
 // Provides Python tools that share no code with ours. Needs Python 3.11 or later, with venv.
 import { execFileSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { installed, run } from './cache.ts'
 
@@ -19,6 +20,12 @@ export const pythonWithStatsmodels = (): Promise<string> => pythonWith(['statsmo
 
 /** The `bin` folder of a venv whose `python` can import aiosmtpd. */
 export const pythonWithAiosmtpd = (): Promise<string> => pythonWith(['aiosmtpd==1.4.6'])
+
+/** The `bin` folder of a venv with the requirements of examples/python/. */
+export function pythonForExample(): Promise<string> {
+  const file = join(import.meta.dirname, '../../examples/python/requirements.txt')
+  return pythonWith(readFileSync(file, 'utf8').trim().split('\n'))
+}
 
 async function pythonWith(packages: readonly string[]): Promise<string> {
   // A venv works only with the interpreter that made it.

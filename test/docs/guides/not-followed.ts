@@ -6,6 +6,7 @@ export const RUN_ELSEWHERE = {
   'quick-start.md': 'test/docs/quick-start.long.test.ts',
   'staff/enrolment.md': 'test/docs/quick-start.long.test.ts',
   'integrators/integrating.md': 'test/outside/gateway.interop.ts',
+  'integrators/any-language.md': 'test/outside/python-steps.ts',
   'operators/installation.md': 'test/package/guide.ts',
   'researchers/published-definitions.md': 'test/datasets/atlas/import.test.ts',
   'researchers/vocabularies.md': 'test/datasets/vocabulary/expand.test.ts',
