@@ -1,7 +1,6 @@
 /** The way of a message from MLLP or `$ingest`: convert it, then chart or hold each patient's part. */
 import { awaitsSuccession } from '../../custodian-api/succession.ts'
 import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
-import type { MessageHeading } from '../../client/portal/feed.ts'
 import { recordNumbersOf } from '../../institution/enrolment/claim.ts'
 import type { Conversion } from '../../interop/conversion.ts'
 import { toHex } from '../../primitives/bytes.ts'
@@ -13,10 +12,10 @@ import { authorshipOf } from '../fhir/write/commit.ts'
 import { NOTICES } from './notices.ts'
 import { findOwners, numberKeys } from './patient-keys.ts'
 import { ReviewQueue, type About } from './review-queue.ts'
-import { chartPart, type Charted, type Doubt } from './steps.ts'
+import { chartPart, type Charted, type Doubt, type Incoming } from './steps.ts'
 
 export { admitToQueue, describeForQueue } from './queue-intake.ts'
-export { partsOf } from './steps.ts'
+export { partsOf, type Incoming } from './steps.ts'
 
 export interface Outcome {
   readonly charted?: Charted
@@ -25,14 +24,6 @@ export interface Outcome {
     readonly message: string
     readonly positions?: readonly string[]
   }
-}
-
-export interface Incoming {
-  readonly bytes: Uint8Array
-  readonly heading: MessageHeading
-  /** The id in `clients`, unless a person sent it. */
-  readonly client: string | undefined
-  readonly parts: readonly Conversion[]
 }
 
 /** One patient's part of a message, as the review queue needs it. */

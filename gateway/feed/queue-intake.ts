@@ -8,8 +8,8 @@ import { callerOf, type Caller, type Grant } from '../auth/caller.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { OwnNode } from '../core/own-node.ts'
 import { authorshipOf } from '../fhir/write/commit.ts'
-import type { Incoming } from './pipeline.ts'
 import type { QueuedMessage } from './queued-message.ts'
+import type { Incoming } from './steps.ts'
 
 const ADMISSION_AGE_MS_MAX = 2_000
 

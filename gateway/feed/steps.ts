@@ -1,7 +1,7 @@
 /** The two steps that a live message and a held one share: converting it, and charting a part. */
 import { isDeepStrictEqual } from 'node:util'
 import type { Authorship } from '../../client/packs/descriptor.ts'
-import type { HeldDecision } from '../../client/portal/feed.ts'
+import type { HeldDecision, MessageHeading } from '../../client/portal/feed.ts'
 import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { claimOf, recordNumbersOf } from '../../institution/enrolment/claim.ts'
 import {
@@ -28,6 +28,14 @@ import { chartLock, enrolmentLocks, withLocks } from '../core/locks.ts'
 import { recordMerge } from '../core/merges.ts'
 import { resolveFor } from '../fhir/write/mismatches.ts'
 import { barredType } from './rights.ts'
+
+export interface Incoming {
+  readonly bytes: Uint8Array
+  readonly heading: MessageHeading
+  /** The id in `clients`, unless a person sent it. */
+  readonly client: string | undefined
+  readonly parts: readonly Conversion[]
+}
 
 export interface Doubt {
   readonly reason: string
