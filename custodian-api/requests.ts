@@ -24,6 +24,7 @@ import { defineRequest, done, either, empty, maybe, tagged } from './define-requ
 import { memosAnswer, memosRequest } from './messages/alias-memos.ts'
 import { candidatesAnswer, candidatesRequest, type Question } from './messages/candidates.ts'
 import { visitsAnswer, visitsRequest } from './messages/claims.ts'
+import { rankedRecords, rankingRequest } from './messages/ranking.ts'
 import { repairPace } from './messages/repair-pace.ts'
 import { tokenKeys, tokensRequest } from './messages/search-tokens.ts'
 import { timelinePage, timelineRequest } from './messages/timeline.ts'
@@ -499,6 +500,13 @@ export const REQUESTS = {
       const { type = null, codes = null, identifiers = null, names = null } = question
       return { subject, type, codes, identifiers, names }
     },
+    ifUnknown: () => undefined,
+    ...NO_NEW_DATA,
+  }),
+  /** As `proposeRecords`, but it lists only the first by date, and counts the others. */
+  rankRecords: defineRequest({
+    request: rankingRequest,
+    answer: tagged('rankedRecords', rankedRecords),
     ifUnknown: () => undefined,
     ...NO_NEW_DATA,
   }),

@@ -1661,6 +1661,21 @@ export interface RpcVisitState {
     /** the institution that registered it */
     readonly member: number
   }[]
+  /** the rows in the chart's log, with a read session */
+  readonly revision?: number
+  /** at least those that the reader's rights name */
+  readonly tags?: readonly string[]
+  /** where the first decisions on the whole chart begin */
+  readonly pages?: ReadonlyArray<{
+    /** null in a chart without volumes */
+    readonly volume: string | null
+    readonly after: {
+      /** pack id */
+      readonly pack: string
+      readonly slot: number
+    } | null
+    readonly entries: number
+  }>
   /** the newest version of each of `records`, or 0 if the reader may not open it */
   readonly versions?: readonly number[]
   /** the patient's merged accounts, the survivor first; absent if it is alone */
@@ -2401,6 +2416,10 @@ export interface SignedMethods {
       readonly older?: boolean
       /** judge these packed records, and watch the permitted ones */
       readonly records?: readonly string[]
+      /** return `tags`, if the read session holds */
+      readonly tags?: boolean
+      /** return `pages`, if it holds */
+      readonly pages?: boolean
     }
     readonly result: RpcVisitState
   }
@@ -2481,6 +2500,8 @@ export interface SignedMethods {
       readonly request: string
       /** a volume; default: start with the first */
       readonly after?: string
+      /** of the decision on `after`; a node that has reached it asks no quorum */
+      readonly minHeight?: number
     }
     readonly result: {
       readonly status: 'undivided' | 'found' | 'searching' | 'end'

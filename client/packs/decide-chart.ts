@@ -120,7 +120,8 @@ export async function decideChart(
   if (last !== undefined)
     next = { pack: last.pack, slot: last.slots.at(-1)!, ...(volume && { volume }) }
   else if (volume !== undefined && volume !== NO_VOLUME && decision.decision === 'permit') {
-    next = await afterVolume(client, args, volume, signed).catch(async (error: unknown) => {
+    const previous = { volume, decidedAt: receipt.height }
+    next = await afterVolume(client, args, previous, signed).catch(async (error: unknown) => {
       await deposit()
       throw error
     })

@@ -2,6 +2,7 @@
 import { toHex } from '../../primitives/bytes.ts'
 import { chartRequest, type ChartRequest } from '../../primitives/calls/chart-requests.ts'
 import { encode } from '../../primitives/codec.ts'
+import { errorCode } from '../../primitives/error.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { bytesOf } from '../hex.ts'
 
@@ -12,14 +13,22 @@ export type OnAccounts = (accounts: readonly Uint8Array[]) => void
 export async function nextVolume(
   client: Client,
   asked: ChartRequest,
-  previous: Uint8Array | undefined,
+  previous: { readonly volume: Uint8Array; readonly decidedAt: number } | undefined,
   signed: SignedOptions,
   onAccounts?: OnAccounts,
 ): Promise<Uint8Array | null | undefined> {
   const request = toHex(encode(chartRequest, asked))
-  for (let after = previous && toHex(previous); ;) {
+  // A node that has the decision's block has all that was committed before the reading began.
+  const fresh = previous && { minHeight: previous.decidedAt }
+  for (let after = previous && toHex(previous.volume); ;) {
     const params: { request: string; after?: string } = { request, ...(after && { after }) }
-    const { status, volume, merged } = await client.callSigned('volume_next', params, signed)
+    const { status, volume, merged } = await client
+      .callSigned('volume_next', { ...params, ...fresh }, signed)
+      .catch((error: unknown) => {
+        // An older node does not know `minHeight`.
+        if (errorCode(error) !== 'RPC_PARAMS_INVALID') throw error
+        return client.callSigned('volume_next', params, signed)
+      })
     onAccounts?.(merged?.map((id) => bytesOf('merged', id, 32)) ?? [asked.subject])
     if (status === 'undivided') return undefined
     if (volume === null) return null

@@ -24,6 +24,8 @@ interface PageSteps<Page> {
   readonly nextPart?: () => EntryPart
   /** Runs before the deposit, and must not throw. */
   readonly onDecided?: (decided: ChartDecision) => void
+  /** Takes the place of `decideChart`, for a caller that has asked for decisions in advance. */
+  readonly decide?: typeof decideChart
   readonly onAccounts?: OnAccounts
   /** Pages in flight. With the default of 1, no page is decided until the caller asks for it. */
   readonly atOnce?: number
@@ -39,12 +41,12 @@ export async function* readPages<Page>(
   client: Client,
   input: Omit<ChartRequestInput, 'after'>,
   options: SendOptions & WaitOptions,
-  { atOnce = 1, pagesMax = Infinity, ...steps }: PageSteps<Page>,
+  { atOnce = 1, pagesMax = Infinity, decide = decideChart, ...steps }: PageSteps<Page>,
 ): AsyncGenerator<Page> {
   const inFlight: Promise<Page>[] = []
   const start = async (after: ChartDecision['next']): Promise<ChartDecision['next']> => {
     const asked = { ...input, after, ...(steps.nextPart && { part: steps.nextPart() }) }
-    const { decided, deposit } = await decideChart(client, asked, options, steps.onAccounts)
+    const { decided, deposit } = await decide(client, asked, options, steps.onAccounts)
     steps.onDecided?.(decided)
     const page = deposit().then(() => steps.open(decided))
     // A failure is thrown when the page's turn comes.

@@ -17,7 +17,7 @@ const anyText = text({ max: CANDIDATE_LIMITS.textBytes })
 const some = { max: CANDIDATE_LIMITS.values }
 
 /** Every field that is not null must fit, with any one of its values. */
-export const candidatesRequest = struct({
+export const questionFields = {
   subject: fixedBytes(32),
   type: optional(anyText),
   /** Of the element `code`, without their systems. */
@@ -26,7 +26,8 @@ export const candidatesRequest = struct({
   identifiers: optional(array(u32, some)),
   /** `nameChecksumOf` the id or the `fullUrl` that a source gave the record. */
   names: optional(array(u32, some)),
-})
+}
+export const candidatesRequest = struct(questionFields)
 export type Question = Partial<Omit<Infer<typeof candidatesRequest>, 'subject'>>
 
 /** These fields of a descriptor, with only the codes that were asked for. */

@@ -7,11 +7,13 @@
  */
 import { LRUCache } from 'lru-cache'
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
-import { CANDIDATE_LIMITS } from '../../custodian-api/messages/candidates.ts'
+import { CANDIDATE_LIMITS, candidatesAnswer } from '../../custodian-api/messages/candidates.ts'
 import type { Candidate, Question } from '../../custodian-api/messages/candidates.ts'
+import type { RankedRecords, Ranking } from '../../custodian-api/messages/ranking.ts'
 import { Changes } from '../../host/changes.ts'
 import { FULL_SPEED, gently } from '../../host/gently.ts'
 import type { Task } from '../../host/tasks.ts'
+import { parseRange } from '../../interop/fhir/date-range.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { recordIdOf } from '../../primitives/calls/chart-log.ts'
 import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
@@ -20,6 +22,7 @@ import type { ReadEntry } from '../../institution/charts/read-entries.ts'
 import { checkpointOf, proposeFromDisk, type CheckpointParts } from './checkpoint.ts'
 import { BLOCK_ENTRIES, type Block } from './fact-store.ts'
 import { factsOf, isCandidate, mayBeServed, outlinerFor, type Facts } from './facts.ts'
+import { rank, type Match } from './rank.ts'
 
 /** The facts in memory. Each takes about 600 bytes. */
 const CACHED_ENTRIES_MAX = 200_000
@@ -38,6 +41,8 @@ interface Indexed {
   readonly chart: Chart
   /** Parallel to the chart's first entries. Null for one that was not opened. */
   readonly facts: (Facts | null)[]
+  /** Parallel to `facts`: the start of each date, in ms. */
+  readonly times: (number | undefined)[]
   /** The starts of the blocks that differ from those on disk. */
   readonly unsaved: Set<number>
 }
@@ -46,6 +51,26 @@ const blockAt = ({ subject, entries }: Chart, start: number): Block => ({
   subject,
   start,
   entries: entries.slice(start, start + BLOCK_ENTRIES),
+})
+
+const candidatesFrom = (subject: Uint8Array, matches: readonly Match[]): Candidate[] =>
+  matches.map(({ entry, outline }) => ({
+    record: recordIdOf({ subject }, entry),
+    version: entry.version,
+    position: entry.position,
+    outline,
+  }))
+
+const withinLimit = (found: Candidate[]): Candidate[] | undefined =>
+  found.length <= CANDIDATE_LIMITS.records ? found : undefined
+
+/** An answer that leaves no candidate out. */
+const answerWith = (revision: number, found: Candidate[] | undefined): RankedRecords => ({
+  revision,
+  candidates: candidatesAnswer.wrap(found && withinLimit(found)).value,
+  first: [],
+  hasMore: false,
+  groups: [],
 })
 
 export class CandidateIndex {
@@ -89,13 +114,39 @@ export class CandidateIndex {
   async propose(subject: Uint8Array, question: Question): Promise<Candidate[] | undefined> {
     const isLoaded = this.#charts.has(toHex(subject))
     const saved = isLoaded ? undefined : await proposeFromDisk(this.#parts, subject, question)
-    const found = saved ?? (await this.#proposeFromLog(subject, question))
-    return found && found.length <= CANDIDATE_LIMITS.records ? found : undefined
+    if (saved !== undefined) return withinLimit(saved)
+    const found = await this.#matchesInLog(subject, question)
+    return found && withinLimit(candidatesFrom(subject, found.matches))
   }
 
-  async #proposeFromLog(subject: Uint8Array, question: Question): Promise<Candidate[] | undefined> {
+  /** As `propose`, but it leaves out and counts the candidates that are not among the first. */
+  async rank(subject: Uint8Array, question: Question, ranking: Ranking): Promise<RankedRecords> {
+    const isLoaded = this.#charts.has(toHex(subject))
+    const checkpoint = isLoaded ? undefined : this.#parts.store.checkpoint(subject)
+    const saved = checkpoint && (await proposeFromDisk(this.#parts, subject, question))
+    if (checkpoint && saved) {
+      // Only the log has the labels. It is loaded for the next question.
+      this.changed(subject)
+      return answerWith(checkpoint.revision, saved)
+    }
+    const found = await this.#matchesInLog(subject, question)
+    if (found === undefined) return answerWith(0, undefined)
+    const { head, rows } = found.log
+    // Labels that are newer than the revision must not form groups.
+    if (rows.length !== head.revision)
+      return answerWith(head.revision, candidatesFrom(subject, found.matches))
+    const { listed, ...ranked } = rank({ subject }, found.matches, ranking)
+    if (listed.length > CANDIDATE_LIMITS.records) return answerWith(0, undefined)
+    return { ...answerWith(head.revision, candidatesFrom(subject, listed)), ...ranked }
+  }
+
+  async #matchesInLog(
+    subject: Uint8Array,
+    question: Question,
+  ): Promise<{ readonly log: ChartLog; readonly matches: Match[] } | undefined> {
     const deadline = performance.now() + WORK_MS_MAX
-    const { chart, lost } = await this.#parts.logOf(subject)
+    const log = await this.#parts.logOf(subject)
+    const { chart, lost } = log
     if (lost !== undefined) return undefined
     const indexed = this.#indexOf(chart)
     const { facts, unsaved } = indexed
@@ -107,20 +158,14 @@ export class CandidateIndex {
     if (facts.length < end) return undefined
 
     const outlineOf = outlinerFor(question)
-    const found: Candidate[] = []
+    const matches: Match[] = []
     // The log advances in place, so it may have entries beyond `end` by now.
     chart.entries.forEach((entry, at) => {
       if (!isCandidate(entry)) return
       const outline = outlineOf(facts[at] ?? null)
-      if (outline !== undefined)
-        found.push({
-          record: recordIdOf(chart, entry),
-          version: entry.version,
-          position: entry.position,
-          outline,
-        })
+      if (outline !== undefined) matches.push({ entry, outline, timeMs: indexed.times[at] })
     })
-    return found
+    return { log, matches }
   }
 
   /** Call it once the erased records' keys are destroyed, so that their facts cannot come back. */
@@ -163,13 +208,13 @@ export class CandidateIndex {
     const name = toHex(chart.subject)
     const known = this.#charts.get(name)?.indexed
     const indexed: Indexed =
-      known?.chart === chart ? known : { chart, facts: [], unsaved: new Set() }
+      known?.chart === chart ? known : { chart, facts: [], times: [], unsaved: new Set() }
     this.#charts.set(name, { indexed })
     return indexed
   }
 
   /** Adds the facts up to the end of the next block: from the disk, or else from the packs. */
-  #extend({ chart, facts, unsaved }: Indexed): Promise<void> {
+  #extend({ chart, facts, times, unsaved }: Indexed): Promise<void> {
     const { store, read } = this.#parts
     return this.#lock.run(toHex(chart.subject), async () => {
       const done = facts.length % BLOCK_ENTRIES
@@ -186,6 +231,7 @@ export class CandidateIndex {
         if (own !== stored[at]) unsaved.add(block.start)
         this.#learned.delete(entry)
         facts.push(own)
+        times.push(own?.date ? parseRange(own.date)?.start : undefined)
       })
     })
   }

@@ -220,6 +220,8 @@ export const HANDLERS: Handlers = {
     findTitledRecords({ client, packs: keys.packs }, subject, records),
   aliasMemos: (request, { client, keys }) => readAliasMemos({ client, packs: keys.packs }, request),
   proposeRecords: (request, { candidates }) => candidates.propose(request.subject, request),
+  rankRecords: ({ subject, ranking, ...question }, { candidates }) =>
+    candidates.rank(subject, question, ranking),
   proposeVersions: (request, { timeline }) => timeline.propose(request),
   searchTokens: (request, { indexer }) => indexer.tokens(request),
 

@@ -24,12 +24,14 @@ import { isOneImport, revisionOf, rowAt } from '../charts/chart-walk.ts'
 import { mergedField, mergedForReader } from '../charts/merged-accounts.ts'
 import { permittedOlderRecords } from '../charts/older-records.ts'
 import { finalPermit, releaseRefused, type PermitParts } from '../charts/permits.ts'
+import { planPages } from '../charts/plan-pages.ts'
 import { versionLinks } from '../charts/version-links.ts'
 import { ReadSessionWatch } from '../charts/read-session-watch.ts'
 import { presentSources } from './chart-reader.ts'
 import type { NodeView } from './node-view.ts'
 import { chartsOfRound, mayReadBack } from './round-rows.ts'
 import { Turns } from './turns.ts'
+import { sourcesOfNextBlock } from './volumes.ts'
 
 type ReadSessionsNode = NodeView<keyof PermitParts | 'config' | 'rules'>
 
@@ -82,7 +84,10 @@ export class NodeReadSessions implements VisitPort {
       changed: isResumed ? watch.changes.slice(question.seen) : [],
       divided: watch !== undefined && isDivided(present().reader, subject),
       older: older.map((each) => ({ ...each, record: toHex(each.record) })),
+      ...(watch && { revision: revisionOf(present().reader, subject) }),
       ...(versions && { versions }),
+      ...(isResumed && question.tags && { tags: [...watch.tags] }),
+      ...(isResumed && question.pages && { pages: planPages(sourcesOfNextBlock(parts), use) }),
       ...mergedField(subject, mergedForReader(present(), use)),
     }
   }

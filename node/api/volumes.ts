@@ -15,6 +15,12 @@ import { Turns } from './turns.ts'
 /** One call searches for this long at most. */
 const SEARCH_MS = 3_000
 
+/** Between a vote and its first block, the ledger takes no request for a volume. */
+export function sourcesOfNextBlock(parts: NodeView<'clock' | 'world'>['parts']): UseSources {
+  const present = presentSources(parts)
+  return { ...present, protocol: protocolAt(present.reader, BigInt(parts.world.height + 1)) }
+}
+
 export class NodeVolumes implements VolumePort {
   readonly #node: NodeView<'clock' | 'world'>
   readonly #turns = new Turns(1)
@@ -29,12 +35,7 @@ export class NodeVolumes implements VolumePort {
     catchUp: () => Promise<void>,
   ): Promise<NextVolume> {
     const asked = { ...decode(chartRequest, fromHex(request)), requester: fromHex(caller.account) }
-    const sources = (): UseSources => {
-      const present = presentSources(this.#node.parts)
-      // Between a vote and its first block, the ledger takes no request for a volume.
-      const next = BigInt(this.#node.parts.world.height + 1)
-      return { ...present, protocol: protocolAt(present.reader, next) }
-    }
+    const sources = (): UseSources => sourcesOfNextBlock(this.#node.parts)
     const merged = mergedField(asked.subject, mergedForReader(sources(), asked))
     if (after === undefined && authorityByVolumes(sources(), asked) === undefined)
       return { status: 'undivided', volume: null, ...merged }

@@ -24,6 +24,7 @@ import { PackStager } from './pack-stager.ts'
 import { RoundStager } from './round-stager.ts'
 import { ShareHolder } from './share-holder.ts'
 import { ShareNetwork } from './share-network.ts'
+import { SmallBlobs } from './small-blobs.ts'
 import { TagKeyRelay } from './tag-key-relay.ts'
 
 export class ChartService {
@@ -39,6 +40,7 @@ export class ChartService {
   readonly packs: PackCache
   readonly damage: DamageScan
   readonly erasures: ErasureWorker
+  readonly #smallBlobs: SmallBlobs
   readonly #tasks: Tasks
 
   constructor(
@@ -81,7 +83,8 @@ export class ChartService {
       signal,
       changes,
     })
-    this.packs = new PackCache(vault.blobs)
+    this.#smallBlobs = new SmallBlobs(parts, vault.store, logger)
+    this.packs = new PackCache(vault.blobs, this.#smallBlobs)
     this.damage = new DamageScan(parts, this.store, vault, logger)
     this.erasures = new ErasureWorker(
       { directory, node: parts.config.node, chain: parts.rules.chain },
@@ -119,6 +122,7 @@ export class ChartService {
     this.network.start()
     this.handoff.listen()
     this.#tasks.repeat(...this.erasures.background, ...this.handoff.background)
+    this.#smallBlobs.start()
     this.stager.start()
     this.rounds.start()
     this.tagKeys.start()

@@ -1,6 +1,7 @@
 /** Reads the blobs of packs, from this node or another, and keeps the recent ones ready to serve. */
 import { LRUCache } from 'lru-cache'
 import { concatBytes, toHex } from '../../primitives/bytes.ts'
+import { PAGE_LIMITS } from '../../primitives/calls/chart-requests.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { isPackFault } from '../../primitives/pack-fault.ts'
 import { chunkCount } from '../../privacy/blob.ts'
@@ -8,17 +9,24 @@ import type { BlobRef } from '../../privacy/blob.ts'
 import { loadPack, PACK_BYTES } from '../../privacy/packs/pack-format.ts'
 import type { StoredPack } from '../../privacy/packs/pack-format.ts'
 import type { BlobRepair } from '../records/repair-blobs.ts'
+import { SMALL_BYTES_MAX, type SmallBlobs } from './small-blobs.ts'
 
 const CACHE_BYTES = 64 * 1024 * 1024
 /** The tree and the entry list of a loaded pack, at most. */
 const OVERHEAD_BYTES = 256 * 1024
-const AT_ONCE = { packs: 32, bytes: 4n * 1024n * 1024n } as const
+const AT_ONCE = { packs: PAGE_LIMITS.packsMax, bytes: 4n * 1024n * 1024n } as const
+
+type PackRef = BlobRef & { readonly pack: Uint8Array }
+
+const nameOf = (pack: Uint8Array, blob: Uint8Array): string => toHex(concatBytes(pack, blob))
 
 export class PackCache {
   readonly #blobs: Pick<BlobRepair, 'chunk' | 'small'>
+  readonly #small: Pick<SmallBlobs, 'fetch'>
   readonly #loaded = new LRUCache<string, StoredPack>({ maxSize: CACHE_BYTES })
 
-  constructor(blobs: Pick<BlobRepair, 'chunk' | 'small'>) {
+  constructor(blobs: Pick<BlobRepair, 'chunk' | 'small'>, small: Pick<SmallBlobs, 'fetch'>) {
+    this.#small = small
     this.#blobs = blobs
   }
 
@@ -28,7 +36,7 @@ export class PackCache {
    * registered something that is not a pack. With `isPartial` it yields undefined instead.
    */
   async *loadAll(
-    wanted: readonly (BlobRef & { readonly pack: Uint8Array })[],
+    wanted: readonly PackRef[],
     keeper: number,
     isPartial = false,
   ): AsyncGenerator<StoredPack | undefined> {
@@ -36,19 +44,29 @@ export class PackCache {
       if (!isPartial || !isPackFault(error)) throw error
     }
     for (let next = 0; next < wanted.length;) {
-      const loading: Promise<StoredPack | undefined>[] = []
+      const batch: PackRef[] = []
       let bytes = 0n
-      while (next < wanted.length && loading.length < AT_ONCE.packs && bytes < AT_ONCE.bytes) {
+      while (next < wanted.length && batch.length < AT_ONCE.packs && bytes < AT_ONCE.bytes) {
         const each = wanted[next++]!
         bytes += each.size
-        loading.push(this.load(each.pack, each, keeper).catch(skip))
+        batch.push(each)
       }
-      yield* await Promise.all(loading)
+      const unloaded = batch.filter(({ pack, blob }) => !this.#loaded.has(nameOf(pack, blob)))
+      const fetching = this.#small.fetch(unloaded, keeper)
+      const loading = batch.map((each) => this.load(each.pack, each, keeper, fetching).catch(skip))
+      const [packs] = await Promise.all([Promise.all(loading), fetching])
+      yield* packs
     }
   }
 
-  async load(pack: Uint8Array, { blob, size }: BlobRef, keeper: number): Promise<StoredPack> {
-    const name = toHex(concatBytes(pack, blob))
+  /** `fetching` may bring the blob if it is small. A larger one does not wait for it. */
+  async load(
+    pack: Uint8Array,
+    { blob, size }: BlobRef,
+    keeper: number,
+    fetching?: ReturnType<SmallBlobs['fetch']>,
+  ): Promise<StoredPack> {
+    const name = nameOf(pack, blob)
     const known = this.#loaded.get(name)
     if (known !== undefined) return known
     if (size > BigInt(PACK_BYTES.blobMax)) {
@@ -59,9 +77,10 @@ export class PackCache {
       })
     }
     const indexes = Array.from({ length: chunkCount(size) }, (_, index) => index)
+    const fetched = size <= SMALL_BYTES_MAX ? (await fetching)?.get(toHex(blob)) : undefined
     const chunks =
       indexes.length === 1
-        ? [await this.#blobs.small(blob, keeper)]
+        ? [fetched ?? (await this.#blobs.small(blob, keeper))]
         : await Promise.all(indexes.map((index) => this.#blobs.chunk(blob, index)))
     const loaded = loadPack(pack, concatBytes(...chunks))
     this.#loaded.set(name, loaded, { size: Number(size) + OVERHEAD_BYTES })

@@ -66,6 +66,11 @@ export class ReadSessionWatch {
     )
   }
 
+  /** No other tag changes the verdict on an entry that has no link marks. */
+  get tags(): ReadonlySet<string> {
+    return this.#rights.tags
+  }
+
   /** For the entries of a permit. False if one is closed, or depends on a chart that is not watched. */
   hold(entries: readonly ChartEntry[], { links, groundFor }: Authority): boolean {
     for (const entry of entries) {

@@ -5,12 +5,13 @@ import { readerOf, sourcesAt, type Reader } from '../../contracts/index.ts'
 import { compile } from '../../contracts/policy/compiled.ts'
 import { policyInForce } from '../../contracts/policy/in-force.ts'
 import type { StateView } from '../../contracts/runtime/ports.ts'
-import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
+import { bytesToText, equalBytes, toHex } from '../../primitives/bytes.ts'
 import { NO_END } from '../../primitives/calls/directives.ts'
 import { isClosedByMerge } from '../../contracts/identity/merges/erasures.ts'
 import { groupOf } from '../../contracts/identity/merges/groups.ts'
 
 const MINUTE_MS = 60_000n
+const TAG_BYTES = 16
 
 /**
  * The rights are a function of the rows that deciding reads, and of the clock. So they are the same
@@ -19,6 +20,8 @@ const MINUTE_MS = 60_000n
 export class RightsWatch {
   /** An estimate of its memory. */
   bytes = 0
+  /** In hex: at least the tags that the reader's consents and the patient's refusals name. */
+  readonly tags = new Set<string>()
   readonly #rows = new Map<string, readonly [key: Uint8Array, value: Uint8Array | undefined]>()
   #untilMs: bigint = NO_END
   /** Set if the account is merged. The other accounts' erasures show only in their heads. */
@@ -36,7 +39,7 @@ export class RightsWatch {
     const asksPolicy = authority.policyVersion !== null
     // A policy sees the time in whole minutes.
     if (asksPolicy && compile(policyInForce(reader, parameters).policy).uses('time'))
-      watch.#noteTimes(nowMs - (nowMs % MINUTE_MS) + MINUTE_MS, nowMs)
+      watch.#note(nowMs - (nowMs % MINUTE_MS) + MINUTE_MS, nowMs)
     return watch
   }
 
@@ -61,17 +64,21 @@ export class RightsWatch {
         if (table.id === heads.id || this.#rows.has(name)) return value
         const bytes = view.get(key)
         this.#rows.set(name, [key, bytes])
-        this.bytes += 400 + 4 * (bytes?.length ?? 0)
-        this.#noteTimes(value, nowMs)
+        this.bytes += 400 + 8 * (bytes?.length ?? 0)
+        this.#note(value, nowMs)
         return value
       },
     }
   }
 
-  /** Takes every 64-bit number for a time. One that is none can only end the watch early. */
-  #noteTimes(value: unknown, nowMs: bigint): void {
+  /**
+   * Takes every 64-bit number for a time, and every 16 bytes for a tag. A false time can only end
+   * the watch early, and a false tag fits no entry.
+   */
+  #note(value: unknown, nowMs: bigint): void {
     if (typeof value === 'bigint' && value > nowMs && value < this.#untilMs) this.#untilMs = value
+    if (value instanceof Uint8Array && value.length === TAG_BYTES) this.tags.add(toHex(value))
     if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return
-    for (const each of Object.values(value)) this.#noteTimes(each, nowMs)
+    for (const each of Object.values(value)) this.#note(each, nowMs)
   }
 }

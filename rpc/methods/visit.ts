@@ -32,6 +32,8 @@ export interface ReadSessionQuestion {
   readonly visit?: string
   readonly seen?: number
   readonly older?: boolean
+  readonly tags?: boolean
+  readonly pages?: boolean
   readonly records?: readonly string[]
 }
 
@@ -83,6 +85,8 @@ const check = defineMethod({
         description: 'judge these packed records, and watch the permitted ones',
       }),
     ),
+    tags: Type.Optional(Type.Boolean({ description: 'return `tags`, if the read session holds' })),
+    pages: Type.Optional(Type.Boolean({ description: 'return `pages`, if it holds' })),
   },
   result: visitState,
   errors: ['RPC_UNAUTHENTICATED', 'RPC_FORBIDDEN', ...FRESHNESS_ERRORS],

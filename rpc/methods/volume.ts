@@ -39,6 +39,12 @@ const next = methodDefiner<VolumePorts>()({
     request: hexUpTo(1024, 'the arguments of `access.requestChart`; the cursor is ignored'),
     auth,
     after: Type.Optional(hash('a volume; default: start with the first')),
+    minHeight: Type.Optional(
+      Type.Integer({
+        minimum: 0,
+        description: 'of the decision on `after`; a node that has reached it asks no quorum',
+      }),
+    ),
   },
   result: nextVolume,
   errors: ['RPC_UNAUTHENTICATED', ...FRESHNESS_ERRORS],
@@ -53,7 +59,9 @@ const next = methodDefiner<VolumePorts>()({
   rateClass: 'read',
   timeoutMs: 30_000,
   handle: (ports, params, context) =>
-    ports.volume.next(params, callerOf(context), () => fresh(ports, 'linearizable', context)),
+    ports.volume.next(params, callerOf(context), () =>
+      fresh(ports, 'linearizable', context, params.minHeight),
+    ),
 })
 
 export const volumeMethods = [next] as const

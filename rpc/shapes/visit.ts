@@ -7,6 +7,13 @@ import { chartChanges } from './chart.ts'
 import { directive } from './consent.ts'
 import { mergedAccounts } from './merge.ts'
 
+const plannedPage = record({
+  volume: nullable(hexBytes(32, 'null in a chart without volumes')),
+  after: nullable(record({ pack: hexBytes(32, 'pack id'), slot: Type.Integer({ minimum: 0 }) })),
+  entries: Type.Integer({ minimum: 1 }),
+})
+export type PlannedPage = Static<typeof plannedPage>
+
 export const visitState = record({
   visit: nullable(hexBytes(16, 'the read session that holds now; null if nothing may be kept')),
   count: Type.Integer({ minimum: 0, description: 'its changes so far; pass it as `seen`' }),
@@ -15,6 +22,17 @@ export const visitState = record({
     description: 'whether the read session holds and the chart has volumes',
   }),
   older: chartRecords.properties.items,
+  revision: Type.Optional(
+    Type.Integer({ minimum: 0, description: "the rows in the chart's log, with a read session" }),
+  ),
+  tags: Type.Optional(
+    Type.Array(hexBytes(16, 'tag'), {
+      description: "at least those that the reader's rights name",
+    }),
+  ),
+  pages: Type.Optional(
+    Type.Array(plannedPage, { description: 'where the first decisions on the whole chart begin' }),
+  ),
   versions: Type.Optional(
     Type.Array(Type.Integer({ minimum: 0 }), {
       description: 'the newest version of each of `records`, or 0 if the reader may not open it',

@@ -42,14 +42,24 @@ export async function candidatesScene(t, net) {
   /** A gateway in this process that has just started. `fault` takes its proposals or its records away. */
   function startGateway(fault, afterLookUp) {
     const calls = []
+    /** `judged` counts the records that the node is asked about. `before` may hold a call back. */
+    const probe = { judged: 0, before: undefined }
     const transport = {
       name: 'own',
       nodes: () => [transport],
       bytes: (...args) => hospital.client.transport.bytes(...args),
       async request(method, params, ...rest) {
         calls.push(method)
+        await probe.before?.(method, params)
+        if (method === 'visit_check') probe.judged += (await params()).records?.length ?? 0
+        if (fault === 'old node' && method === 'volume_next' && (await params()).minHeight)
+          throw new SteleError({ code: 'RPC_PARAMS_INVALID', message: 'an older release' })
         if (fault === 'old node' && method === 'visit_check' && (await params()).records)
           throw new SteleError({ code: 'RPC_PARAMS_INVALID', message: 'an older release' })
+        if (fault === 'old node' && method === 'visit_check') {
+          const state = await hospital.client.transport.request(method, params, ...rest)
+          return { ...state, revision: undefined }
+        }
         if (fault === 'old node' && method === 'custody_readable' && (await params()).startsList)
           throw new SteleError({ code: 'RPC_PARAMS_INVALID', message: 'an older release' })
         if (afterLookUp && method === 'custody_readable' && (await params()).startsList)
@@ -72,7 +82,8 @@ export async function candidatesScene(t, net) {
     }
     const ask = (name, args) => {
       calls.push(name)
-      if (fault === 'no custodian' && name === 'proposeRecords')
+      if (fault === 'old custodian' && name === 'rankRecords') return undefined
+      if (fault === 'no custodian' && ['proposeRecords', 'rankRecords'].includes(name))
         throw new SteleError({ code: 'CUSTODIAN_UNREACHABLE', message: 'it is down' })
       if (fault === 'no own node' && name === 'searchTokens')
         throw new SteleError({ code: 'CUSTODIAN_UNREACHABLE', message: 'it is down too' })
@@ -89,17 +100,19 @@ export async function candidatesScene(t, net) {
     return {
       caller,
       calls,
+      probe,
       count: (...names) => calls.filter((each) => names.includes(each)).length,
       async get(url, scope = 'system/*.rs', charts = undefined) {
         return (await answer(context, await callerOf(context, { profile, scope, charts }), url))
           .resource
       },
-      /** The first two pages. */
-      async search(path) {
+      /** The first pages. */
+      async search(path, pagesMax = 2) {
         const get = async (url) => (await answer(context, await caller(), url)).resource
         const nextOf = ({ link }) => link.find(({ relation }) => relation === 'next')?.url
         const pages = [await get(path)]
-        if (nextOf(pages[0])) pages.push(await get(nextOf(pages[0]).split('/').at(-1)))
+        while (pages.length < pagesMax && nextOf(pages.at(-1)))
+          pages.push(await get(nextOf(pages.at(-1)).split('/').at(-1)))
         return pages.map((page) => ({ total: page.total, entry: page.entry, more: !!nextOf(page) }))
       },
       async createUnless(value, resource) {
@@ -144,7 +157,7 @@ export async function candidatesScene(t, net) {
       )
       return stored.entry.map(({ response }) => response.location.split('/')[1])
     }
-    return { ...patient, consent, observation, add }
+    return { ...patient, terms, consent, observation, add }
   }
 
   return { startGateway, send, newPatient }

@@ -10,6 +10,7 @@ import { idInChart } from '../../primitives/calls/pack-labels.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { bySize } from '../helpers/size.ts'
 import { candidatesScene, range, RESTRICTED, SYSTEM } from './candidates-scene.ts'
+import { testLatest, testPlannedPages } from './large-chart-steps.ts'
 import { testLists } from './list-steps.ts'
 
 const SIZE = bySize({
@@ -65,11 +66,6 @@ await t.test(
       )
       t.same(await create(size - 1, 200), { ...steps, checks: 2, permits: 2 }, 'just written')
     }
-    const latest = await stepsOf(async ({ search }) => {
-      const [{ total, entry }] = await search(`Observation?patient=${id}&_sort=-date&_count=10`)
-      t.same([total, entry[0].resource.identifier[0].value], [size, `n${size - 1}`])
-    })
-    t.has(latest, { proposals: 1, volumes: 0, transactions: 3 }, 'two pages of the latest ten')
   },
 )
 
@@ -133,6 +129,7 @@ await t.test('a proposal gives the answers of a listing', LONG, async (t) => {
     ),
     maybe('&_sort=-date', '&_sort=date', '&_sort=status'),
     maybe('&_count=2', '&_count=5'),
+    maybe('&_total=none', '&_total=accurate'),
   )
   const property = fc.asyncProperty(searches, (parts) => compare(all + parts.join('')))
 
@@ -169,6 +166,14 @@ await t.test('a proposal gives the answers of a listing', LONG, async (t) => {
   await revokeConsent(client, consent)
   t.equal((await proposing.search(first))[0].total, 0)
 })
+
+await t.test('the first records by date', LONG, (t) =>
+  testLatest(t, { startGateway, newPatient, send }),
+)
+
+await t.test('pages that are decided at once', LONG, (t) =>
+  testPlannedPages(t, { startGateway, newPatient, send }),
+)
 
 await t.test('lists, worklists and polls', LONG, (t) =>
   testLists(t, { net, startGateway, newPatient, send, storeRaw, RESTRICTED }),

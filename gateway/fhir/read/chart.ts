@@ -5,7 +5,7 @@
  *
  * Three limits apply, in this order: the ledger's decision, a granular scope's query, and the links
  * to records outside the token's scopes. A read session holds all that the ledger permits, so
- * `listing`, `proposed`, `open` and `version` apply the other two for each request. No content
+ * `listing`, `proposal`, `open` and `version` apply the other two for each request. No content
  * leaves in any other way. `rowsOf` and `rowsInScope` return descriptors before all limits have been
  * applied, so their rows must not be served.
  *
@@ -26,20 +26,20 @@ import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { PAGE_LIMITS, type EntryPart } from '../../../primitives/calls/chart-requests.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { RECORD_LOST } from '../../../primitives/pack-fault.ts'
-import type { RpcVisitState } from '../../../primitives/rpc-types.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
-import { OwnNode } from '../../core/own-node.ts'
 import { readableAccountsOf } from '../readable.ts'
 import type { ChartOptions } from './chart-options.ts'
 import { decisionsFor, inPackOrder, Listing, wantedOf, type Row, type Wanted } from './listing.ts'
 import { collect, DECISIONS_AT_ONCE, Permits, unavailable } from './permits.ts'
 import type { Opened, Permitted } from './permits.ts'
-import { proposedListing } from './proposals.ts'
+import { askForPlan } from './planned-pages.ts'
+import { proposeAll, type Propose } from './proposals.ts'
 import { Names, type ReferenceTarget } from './references.ts'
 import type { UnlinkedChart } from './scope-links.ts'
 import { servedOf, withOnePatient, type Served } from './served.ts'
-import { readSessionName, ReadSessions, type ReadSession } from './read-sessions.ts'
+import { askOwnNode, checkedFrom, type ChartParts, type Checked } from './session-check.ts'
+import { readSessionName, ReadSessions, type Proposal, type ReadSession } from './read-sessions.ts'
 
 /** A request keeps this much of a chart's content, so that it opens nothing twice. */
 const HELD_BYTES_MAX = 128 * 1024 * 1024
@@ -48,14 +48,6 @@ const IDENTIFIERS_WEIGHT = 1000
 
 /** Which of a read session's two listings. */
 type Extent = 'listed' | 'summary'
-
-interface Checked {
-  readonly isDivided: boolean
-  readonly session: ReadSession | undefined
-  readonly older: RpcVisitState['older'] | undefined
-  /** Undefined if the own node did not answer. */
-  readonly accounts: readonly string[] | undefined
-}
 
 const gapsIn = (pages: readonly Permitted[]): [id: string, code: string][] =>
   pages.flatMap(({ missing = [] }) => missing).map(({ record, code }) => [toHex(record), code])
@@ -126,18 +118,24 @@ export class Chart implements UnlinkedChart {
 
   /** The part of `listing` that may fit. Undefined if that is no gain, or cannot be had. */
   async proposed(question: Question): Promise<Listing | undefined> {
+    return (await this.proposal((parts) => proposeAll(parts, question)))?.listing
+  }
+
+  /** As `proposed`, with the caller's choice of how to ask the custodian. */
+  async proposal(propose: Propose): Promise<Proposal | undefined> {
     if (this.isListed || this.#options.filter) return undefined
-    const { isDivided, session, older } = await this.#checkToList()
+    const { isDivided, session, older, revision } = await this.#checkToList()
     if (!isDivided || !session || session.listed || older?.length !== 0) return undefined
     const describe = (ids: readonly string[]) =>
       this.#named(session, ids.map(wantedOf), 'descriptor')
-    const parts = { context: this.#context, caller: this.#caller, subject: this.subject }
-    const found = await this.#unlessDown(proposedListing({ ...parts, session, describe }, question))
-    if (!found) return found === null ? undefined : new Listing([])
+    const found = await this.#unlessDown(propose({ ...this.#parts, session, revision, describe }))
+    if (!found) return found === null ? undefined : { listing: new Listing([]) }
     this.isProposed = true
     this.#weigh(session)
-    const withheld = await this.#options.links?.withheldRows(this.hex, found.rows)
-    return withheld?.size ? new Listing(found.rows.filter(({ id }) => !withheld.has(id))) : found
+    const { rows } = found.listing
+    const withheld = await this.#options.links?.withheldRows(this.hex, rows)
+    if (!withheld?.size) return found
+    return { ...found, listing: new Listing(rows.filter(({ id }) => !withheld.has(id))) }
   }
 
   /** It uses a listing if there is one, and otherwise asks only for what the read session lacks. */
@@ -299,20 +297,13 @@ export class Chart implements UnlinkedChart {
   async #check(older: boolean): Promise<Checked> {
     if (this.#options.isClosed)
       return { session: undefined, isDivided: false, older: [], accounts: [this.hex] }
-    const { client, purpose, freshness } = this.#caller
-    const asked = { reader: toHex(client.signer().id), subject: this.hex, purpose, older }
-    const params = { ...asked, ...this.#sessions?.position(this.#name), ...freshness?.('read') }
-    const state = await this.#context
-      .service(OwnNode)
-      .ask((node, options) => node.callSigned('visit_check', params, options))
-    const session = this.#sessions?.resume(this.#name, state)
-    // Without a read session, a consent may begin between this answer and the decision.
-    return {
-      session,
-      isDivided: state?.divided === true,
-      older: state?.visit ? state.older : undefined,
-      accounts: state && (state.merged ?? [this.hex]),
-    }
+    const asked = { older, ...this.#sessions?.position(this.#name) }
+    const state = await askOwnNode(this.#parts, { ...asked, ...this.#caller.freshness?.('read') })
+    return checkedFrom(state, this.#sessions?.resume(this.#name, state), this.hex)
+  }
+
+  get #parts(): ChartParts {
+    return { context: this.#context, caller: this.#caller, subject: this.subject }
   }
 
   /** Nothing reaches the cache but through the node's answer to this request. */
@@ -376,6 +367,9 @@ export class Chart implements UnlinkedChart {
           session?.id,
           partAfter,
           extent === 'summary' ? { classes: [extent] } : {},
+          extent === 'listed'
+            ? await askForPlan(this.#parts, await this.#checkToList())
+            : undefined,
         ))
     if (pages === undefined) return undefined
     const unchanged = listed?.listing.rows.filter(({ id }) => !changed!.has(id)) ?? []

@@ -27,6 +27,7 @@ import { forbidden, Refusal } from '../../core/refusal.ts'
 import { versionTimes, type VersionTimes } from '../chart-facts.ts'
 import { versionKey } from '../readable.ts'
 import type { Row } from './listing.ts'
+import { PlannedDecisions, type PagePlan } from './planned-pages.ts'
 import type { Served } from './served.ts'
 
 const RECORD_BYTES_MAX = 256 * 1024 * 1024
@@ -76,9 +77,12 @@ export function askerOf(caller: Caller): Caller & { readonly details: AuditDetai
  * Undefined for a denial. After a refused release it repeats the whole reading once, and not one
  * page: the later pages are already decided, and a new decision may end at another entry.
  */
-async function unlessDenied<T>(read: () => Promise<T>, mayRepeat = true): Promise<T | undefined> {
+async function unlessDenied<T>(
+  read: (isRepeat: boolean) => Promise<T>,
+  mayRepeat = true,
+): Promise<T | undefined> {
   try {
-    return await read()
+    return await read(!mayRepeat)
   } catch (error) {
     const code = errorCode(error) ?? ''
     if (code === DENIED) return undefined
@@ -121,18 +125,25 @@ export class Permits {
 
   /**
    * The packed records, or those selected. Undefined for a denial. `partAfter` gets the number of
-   * entries and bytes so far. The next decision is asked for while earlier ones are opened.
+   * entries and bytes so far. The next decision is asked for while earlier ones are opened. The
+   * pages of a `plan` are decided at once.
    */
   packed(
     session: string | undefined,
     partAfter: (entries: number, bytes: number) => EntryPart,
     selection: Pick<ChartRequestInput, 'records' | 'classes'> = {},
+    plan?: PagePlan,
   ): Promise<Permitted[] | undefined> {
-    return unlessDenied(async () => {
+    return unlessDenied(async (isRepeat) => {
+      const planned =
+        plan && !isRepeat
+          ? new PlannedDecisions(plan, (entries) => partAfter(entries, 0))
+          : undefined
       let entries = 0
       let bytes = 0
       const pages = readPages(this.#client, { ...this.#asked, ...selection }, this.#options, {
-        atOnce: DECISIONS_AT_ONCE,
+        ...(planned && { decide: planned.decide }),
+        atOnce: Math.max(DECISIONS_AT_ONCE, plan?.pages.length ?? 0),
         nextPart: () => partAfter(entries, bytes),
         onDecided: ({ opened }) => {
           for (const { slots } of opened.packs) entries += slots.length
@@ -144,7 +155,11 @@ export class Permits {
         },
       })
       const all: Permitted[] = []
-      for await (const page of pages) all.push(page)
+      try {
+        for await (const page of pages) all.push(page)
+      } finally {
+        await planned?.depositUnused()
+      }
       return all
     })
   }

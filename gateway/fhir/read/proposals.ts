@@ -16,19 +16,17 @@ import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import { PAGE_LIMITS } from '../../../primitives/calls/chart-requests.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { memoize } from '../../../primitives/memoize.ts'
-import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
-import { OwnNode } from '../../core/own-node.ts'
 import { Successors } from '../../core/successors.ts'
 import { enrollerOf } from '../chart-facts.ts'
 import { Listing, type Row } from './listing.ts'
 import { ROW_WEIGHT, type Permitted } from './permits.ts'
-import type { ReadSession } from './read-sessions.ts'
+import type { Proposal, ReadSession } from './read-sessions.ts'
+import { askInSession, WITHOUT_QUORUM, type ChartParts } from './session-check.ts'
 
-export interface ProposalParts {
-  readonly context: GatewayContext
-  readonly caller: Caller
-  readonly subject: Uint8Array
+export interface ProposalParts extends ChartParts {
+  /** Of the chart's log when the request began. Undefined with a node of an earlier release. */
+  readonly revision: number | undefined
   readonly session: ReadSession
   /** Asks the ledger for the descriptors of these records. Undefined for a denial. */
   readonly describe: (ids: readonly string[]) => Promise<Permitted[] | undefined>
@@ -40,32 +38,46 @@ interface Draft {
   readonly due: readonly string[]
 }
 
+/** Gives null if there is no proposal. */
+export type Propose = (parts: ProposalParts) => Promise<Proposal | null>
+
 /** At least the permitted records that fit the question. Null if there is no proposal. */
-export function proposedListing(parts: ProposalParts, question: Question): Promise<Listing | null> {
-  const { session, describe } = parts
+export function proposeAll(parts: ProposalParts, question: Question): Promise<Proposal | null> {
+  const { session } = parts
   const name = JSON.stringify(question)
   return session.lock.run(name, async () => {
     const asOf = session.seen
     const known = session.proposals.get(name)
-    if (known?.asOf === asOf) return known.listing
+    if (known?.asOf === asOf) return known
     const draft = known
       ? without(known.listing, session.changedAfter(known.asOf))
       : await firstDraft(parts, question)
-    if (draft === undefined) return null
-    // A search must show in the trail even if it finds nothing. A random id opens no record.
-    const isAudited = draft.due.length > 0 || session.hasPermit
-    const due = isAudited ? draft.due : [draft.rows[0]?.id ?? toHex(randomBytes(32))]
-    const pages = await describe(due)
-    if (!pages?.every((page) => page.keptUntilMs !== undefined && !page.missing?.length))
-      return null
-    for (const { keptUntilMs } of pages) session.addPermit(keptUntilMs!)
-    const described = pages.flatMap(({ items }) => items.map(({ row }) => row))
-    for (const row of described) session.described.set(row.id, row)
-    const listing = new Listing(draft.rows.concat(described))
+    const listing = draft && (await completeDraft(parts, withAudit(session, draft)))
+    if (listing === undefined) return null
     // Each conditional write asks for another identifier, and would only evict the other lists.
     if (!question.identifiers) session.proposals.set(name, { listing, asOf })
-    return listing
+    return { listing }
   })
+}
+
+/** A search must show in the trail even if it finds nothing. A random id opens no record. */
+export function withAudit(session: ReadSession, draft: Draft): Draft {
+  if (draft.due.length > 0 || session.hasPermit) return draft
+  return { ...draft, due: [draft.rows[0]?.id ?? toHex(randomBytes(32))] }
+}
+
+/** Adds the descriptors that are due. Undefined if one cannot be had, or cannot be watched. */
+export async function completeDraft(
+  { session, describe }: ProposalParts,
+  { rows, due }: Draft,
+): Promise<Listing | undefined> {
+  const pages = await describe(due)
+  if (!pages?.every((page) => page.keptUntilMs !== undefined && !page.missing?.length))
+    return undefined
+  for (const { keptUntilMs } of pages) session.addPermit(keptUntilMs!)
+  const described = pages.flatMap(({ items }) => items.map(({ row }) => row))
+  for (const row of described) session.described.set(row.id, row)
+  return new Listing(rows.concat(described))
 }
 
 const without = ({ rows }: Listing, changed: ReadonlySet<string>): Draft => ({
@@ -74,8 +86,24 @@ const without = ({ rows }: Listing, changed: ReadonlySet<string>): Draft => ({
 })
 
 async function firstDraft(parts: ProposalParts, question: Question): Promise<Draft | undefined> {
-  const candidates = await candidatesFor(parts, question)
-  if (candidates === undefined) return undefined
+  const candidates = await askCustodian(parts, (custodian) =>
+    custodian.proposeRecords(parts.subject, question),
+  )
+  if (!candidates) return undefined
+  const versions = await permittedVersions(
+    parts,
+    candidates.map(({ record }) => record),
+  )
+  return versions && draftFrom(parts.session, question, candidates, versions)
+}
+
+/** `versions` has the node's verdict on each candidate. */
+export function draftFrom(
+  session: ReadSession,
+  question: Question,
+  candidates: readonly Candidate[],
+  versions: readonly number[],
+): Draft {
   const rows: Row[] = []
   const due: string[] = []
   const descriptorOf = memoize(({ date, ...stated }: Outline) => ({
@@ -83,68 +111,66 @@ async function firstDraft(parts: ProposalParts, question: Question): Promise<Dra
     ...stated,
     ...(date !== null && { date }),
   }))
-  for (let from = 0; from < candidates.length; from += PAGE_LIMITS.entriesMax) {
-    const some = candidates.slice(from, from + PAGE_LIMITS.entriesMax)
-    const ids = some.map(({ record }) => toHex(record))
-    const versions = await permittedVersions(parts, ids)
-    if (versions === undefined) return undefined
-    some.forEach(({ record, version, position, outline }, at) => {
-      const id = ids[at]!
-      if (versions[at] === 0) return
-      const described = parts.session.described.get(id)
-      if (described && described.version === versions[at]) return void rows.push(described)
-      // A total by code would tell a diagnosis, so the trail must list each record behind it.
-      if (question.codes || outline === null || versions[at] !== version) return void due.push(id)
-      const descriptor = descriptorOf(outline)
-      const weight = ROW_WEIGHT
-      rows.push({
-        record,
-        id,
-        version,
-        descriptor,
-        weight,
-        format: 2,
-        timeMs: undefined,
-        pack: String(position),
-      })
+  candidates.forEach(({ record, version, position, outline }, at) => {
+    const id = toHex(record)
+    if (versions[at] === 0) return
+    const described = session.described.get(id)
+    if (described && described.version === versions[at]) return void rows.push(described)
+    // A total by code would tell a diagnosis, so the trail must list each record behind it.
+    if (question.codes || outline === null || versions[at] !== version) return void due.push(id)
+    const descriptor = descriptorOf(outline)
+    const weight = ROW_WEIGHT
+    rows.push({
+      record,
+      id,
+      version,
+      descriptor,
+      weight,
+      format: 2,
+      timeMs: undefined,
+      pack: String(position),
     })
-  }
+  })
   return { rows, due }
 }
 
-/** Reads do not depend on the custodian, so its failure only means that there is no proposal. */
-async function candidatesFor(
+/** Null if it does not keep the chart, or fails. Reads do not depend on the custodian. */
+export async function askCustodian<T>(
   { context, subject }: ProposalParts,
-  question: Question,
-): Promise<Candidate[] | undefined> {
+  ask: (custodian: GatewayContext['institution']['door']) => Promise<T>,
+): Promise<T | null> {
   const { client, door: custodian, member } = context.institution
-  if (equalBytes(subject, client.signer().id)) return undefined
+  if (equalBytes(subject, client.signer().id)) return null
   const enroller = await enrollerOf(context, subject)
-  if (context.service(Successors).custodianOf(enroller) !== member) return undefined
+  if (context.service(Successors).custodianOf(enroller) !== member) return null
   try {
-    return await custodian.proposeRecords(subject, question)
+    return await ask(custodian)
   } catch (error) {
     const code = errorCode(error) ?? ''
     // The codec refuses a question with too many values.
     if (!/^(?:CUSTODIAN|CODEC)_/.test(code)) throw error
     context.logger.warn({ code }, 'the custodian proposed no records, so the chart is listed')
-    return undefined
+    return null
   }
 }
 
-/** Undefined if the node is down or too old, or cannot watch the records for this read session. */
-async function permittedVersions(
-  { context, caller, subject, session }: ProposalParts,
-  records: string[],
-): Promise<readonly number[] | undefined> {
-  const { client, purpose, freshness } = caller
-  const asked = { reader: toHex(client.signer().id), subject: toHex(subject), purpose, records }
-  const params = { ...asked, visit: session.id, seen: session.seen, ...freshness?.('read') }
-  const state = await context.service(OwnNode).ask((node, options) =>
-    node.callSigned('visit_check', params, options).catch((error: unknown) => {
-      if (errorCode(error) !== 'RPC_PARAMS_INVALID') throw error
-      return undefined
-    }),
-  )
-  return state?.versions
+/**
+ * The newest version of each record, or 0 if it is withheld. Undefined if the node is down or too
+ * old, cannot watch the records for this read session, or has the chart at another `revision`.
+ */
+export async function permittedVersions(
+  parts: ProposalParts,
+  records: readonly Uint8Array[],
+  revision?: number,
+): Promise<number[] | undefined> {
+  const versions: number[] = []
+  for (let from = 0; from < records.length; from += PAGE_LIMITS.entriesMax) {
+    const some = records.slice(from, from + PAGE_LIMITS.entriesMax).map((record) => toHex(record))
+    const freshness = revision === undefined ? parts.caller.freshness?.('read') : WITHOUT_QUORUM
+    const state = await askInSession(parts, parts.session, { records: some, ...freshness })
+    if (state?.versions === undefined) return undefined
+    if (revision !== undefined && state.revision !== revision) return undefined
+    versions.push(...state.versions)
+  }
+  return versions
 }

@@ -38,6 +38,15 @@ export interface Body {
 
 const weightOf = ({ row, bytes }: Body): number => WEIGHTS.body + row.weight + bytes.length
 
+/** At least the permitted records that fit a question, or the first of them by date. */
+export interface Proposal {
+  readonly listing: Listing
+  /** How many permitted matches were counted instead of listed. */
+  readonly unlisted?: number
+  /** If set, the listing may lack matches that come after this one. */
+  readonly last?: readonly [timeMs: number, id: string] | undefined
+}
+
 /** `asOf` is the value of `seen` before the decision was asked for. Later changes outdate it. */
 export class ReadSession {
   readonly id: string
@@ -52,7 +61,7 @@ export class ReadSession {
   /** At least the records of the class `summary`, which holds the Patient. */
   summary: ReadSession['listed']
   /** The parts of the chart that may fit the latest questions. */
-  readonly proposals = new LRUCache<string, NonNullable<ReadSession['listed']>>({
+  readonly proposals = new LRUCache<string, Proposal & { readonly asOf: number }>({
     max: PROPOSALS_MAX,
   })
   /**

@@ -1,15 +1,9 @@
 /** FHIR's rules for comparing tokens and dates (R4 §3.1.1.4). */
+import { parseRange, type Range } from '../../../interop/fhir/date-range.ts'
 import { asList, asObject } from '../../../interop/fhir/json.ts'
 import { tokensOf, type Token } from '../../../interop/fhir/tokens.ts'
-import { DAY_MS } from '../../../primitives/time.ts'
 
-export { tokensOf, type Token }
-
-/** In ms; `end` is exclusive. */
-export interface Range {
-  readonly start: number
-  readonly end: number
-}
+export { parseRange, tokensOf, type Range, type Token }
 
 /** Splits where no backslash escapes the separator, and keeps the escapes. */
 export function splitAt(text: string, separator: ',' | '|'): string[] {
@@ -36,27 +30,7 @@ export const matchesToken = (wanted: Token, value: unknown): boolean =>
       (wanted.system === undefined || system === undefined || wanted.system === system),
   )
 
-const DATE =
-  /^(\d{4})(?:-(\d\d)(?:-(\d\d)(?:T([01]\d|2[0-3]):([0-5]\d)(?::([0-5]\d|60)(\.\d+)?)?(Z|[+-](?:0\d|1[0-4]):[0-5]\d)?)?)?)?$/
 const ZONE = /(?:Z|[ +-]\d\d:\d\d)$/
-
-/** The span that a date covers at its precision. Without a zone it is in UTC. */
-export function parseRange(text: string): Range | undefined {
-  const [, year, month, day, hour, minute, second, fraction, zone = 'Z'] = DATE.exec(text) ?? []
-  const date = `${year}-${month ?? '01'}-${day ?? '01'}`
-  const midnight = new Date(`${date}T00:00Z`)
-  // `Date` moves a day that does not exist into the next month.
-  if (Number.isNaN(midnight.getTime()) || !midnight.toISOString().startsWith(date)) return undefined
-  if (hour === undefined) {
-    const start = midnight.getTime()
-    if (day !== undefined) return { start, end: start + DAY_MS }
-    return { start, end: midnight.setUTCMonth(midnight.getUTCMonth() + (month ? 1 : 12)) }
-  }
-  const digits = fraction?.slice(1, 4) ?? ''
-  const ms = Number(second ?? 0) * 1000 + Number(digits.padEnd(3, '0'))
-  const start = Date.parse(`${date}T${hour}:${minute}${zone}`) + ms
-  return { start, end: start + (second === undefined ? 60_000 : 10 ** (3 - digits.length)) }
-}
 
 /** Of a date, a Period, or the outer limits of a Timing. `asWritten` leaves the zones out. */
 export function rangeOf(value: unknown, asWritten = false): Range | undefined {

@@ -38,7 +38,7 @@ export function openCursor(key: Uint8Array, audience: string, cursor: string): P
   }
 }
 
-function compareKeys(a: SortKey, b: SortKey, descending: readonly boolean[]): number {
+export function compareKeys(a: SortKey, b: SortKey, descending: readonly boolean[]): number {
   for (let at = 0; at < a.length; at++) {
     const x = a[at] ?? null
     const y = b[at] ?? null

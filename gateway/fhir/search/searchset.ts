@@ -7,13 +7,14 @@ import type { FhirJson } from '../json.ts'
 import { listPage, type ListPage } from './list-page.ts'
 import { isList } from './list-question.ts'
 import type { Chart } from '../read/chart.ts'
-import type { Row } from '../read/listing.ts'
+import type { Listing, Row } from '../read/listing.ts'
 import { CHARTS_AT_ONCE, type RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { entryOf, INCLUDE, MATCH, PageRequest } from './bundle.ts'
 import { candidatesIn } from './candidates.ts'
 import { decides, outlineOf, type Comparable } from './described.ts'
 import { keepMatches, rowTest } from './filter.ts'
+import { firstHitsByDate, type ChartHits } from './first-by-date.ts'
 import { judgeBodies, openPage, type Hit, type Page } from './hits.ts'
 import { asIheServes } from './ihe-results.ts'
 import { includedBy } from './includes.ts'
@@ -95,11 +96,11 @@ async function keysOf(
 
 /**
  * Opens only the bodies whose descriptors do not decide, and those once in a read session. Of very
- * many, it opens only enough for the page, and then does not have `all` hits.
+ * many, it opens only enough for the page, and then has no total.
  */
-async function hitsIn(search: Search, chart: Chart): Promise<{ hits: Hit[]; all: boolean }> {
+async function hitsIn(search: Search, chart: Chart, listing: Listing): Promise<ChartHits> {
   const { reading, query, known, order, after } = search
-  const rows = (await candidatesIn(reading, chart, query)).ofTypes([query.type])
+  const rows = listing.ofTypes([query.type])
   const rules = [...query.filters, ...query.sort]
   const name = hash('sha256', JSON.stringify([query.type, rules]))
   // These depend on aliases and on other records, so their verdicts last for one search only.
@@ -158,7 +159,8 @@ async function hitsIn(search: Search, chart: Chart): Promise<{ hits: Hit[]; all:
     }
   }
   const matches = rows.filter((row) => keys.get(row))
-  return { hits: matches.map((row) => ({ key: keys.get(row)!, chart, row })), all }
+  const hits = matches.map((row) => ({ key: keys.get(row)!, chart, row }))
+  return { hits, total: all ? hits.length : undefined }
 }
 
 async function sortedPage(search: Search, places: Places): Promise<Found> {
@@ -166,11 +168,15 @@ async function sortedPage(search: Search, places: Places): Promise<Found> {
   const indexed = places.codes ? await recordsWith(reading, query.type, places.codes) : []
   const keys = await keysOf(search, indexed.concat(places.served ?? []))
   let hits: Hit[] = [...keys].map(([served, key]) => ({ key, served }))
-  let isCounted = true
+  let total: number | undefined = hits.length
+  const isOnlyPlace = hits.length === 0 && places.charts?.length === 1
   await forEachBounded(places.charts ?? [], CHARTS_AT_ONCE, async (chart) => {
-    const found = await hitsIn(search, chart)
+    const judge = (listing: Listing): Promise<ChartHits> => hitsIn(search, chart, listing)
+    const found =
+      (await firstHitsByDate(search, { chart, isOnlyPlace }, judge)) ??
+      (await judge(await candidatesIn(reading, chart, query)))
     hits = found.hits.concat(hits)
-    isCounted &&= found.all
+    total = total === undefined || found.total === undefined ? undefined : total + found.total
   })
   const byKey = { ...order, keyOf: ({ key }: Hit) => key }
   const start = search.offset > 0 ? pageOf(hits, byKey, search.offset).page.at(-1)?.key : after
@@ -187,7 +193,6 @@ async function sortedPage(search: Search, places: Places): Promise<Found> {
     )
   }
   const { page, next } = await openPage(hits, order.descending, query.count, start)
-  const total = isCounted ? hits.length : undefined
   // A record may have been corrected since its descriptor was read.
   return { page: await keepMatches(reading, page, query, known), next, total }
 }

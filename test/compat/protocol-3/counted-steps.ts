@@ -73,7 +73,8 @@ export async function countSteps(t, f: Fixture): Promise<void> {
   )
   async function isProposed(title, work) {
     const calls = await callsOf(work)
-    t.same([count(calls, 'proposeRecords'), count(calls, 'volume_next')], [1, 0], title)
+    const proposals = count(calls, 'proposeRecords') + count(calls, 'rankRecords')
+    t.same([proposals, count(calls, 'volume_next')], [1, 0], title)
   }
   for (const [n, status] of [
     [RECORDS + 1, 201],

@@ -1,0 +1,92 @@
+/** Picks the first candidates by date, and counts the others by their labels (ADR 0171). */
+import type { Candidate } from '../../custodian-api/messages/candidates.ts'
+import type { RankedRecords, Ranking } from '../../custodian-api/messages/ranking.ts'
+import { bytesToText, compareBytes } from '../../primitives/bytes.ts'
+import { flagsOf, recordIdOf } from '../../primitives/calls/chart-log.ts'
+import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { marksOf } from '../../primitives/calls/link-tags.ts'
+import type { PackLabels } from '../../primitives/calls/pack-labels.ts'
+import { memoize } from '../../primitives/memoize.ts'
+
+/** A live entry that may fit a question. */
+export interface Match {
+  readonly entry: ChartEntry
+  readonly outline: Candidate['outline']
+  /** The start of its date. */
+  readonly timeMs: number | undefined
+}
+
+type Subject = Pick<Chart, 'subject'>
+
+/** `listed` keeps the order of `matches`. */
+export function rank(
+  chart: Subject,
+  matches: readonly Match[],
+  ranking: Ranking,
+): Pick<RankedRecords, 'first' | 'hasMore' | 'groups'> & { readonly listed: Match[] } {
+  const ranked = matches.filter((match) => canBeRanked(match, ranking))
+  const { first, hasMore } = takeFirst(chart, ranked, ranking)
+  const others = new Set(ranked)
+  for (const match of first) others.delete(match)
+  return {
+    listed: matches.filter((match) => !others.has(match)),
+    first: first.map(({ timeMs, entry }) => ({
+      timeMs: String(timeMs),
+      record: recordIdOf(chart, entry),
+    })),
+    hasMore,
+    groups: ranking.tags === null ? [] : countAlike(chart, others, ranking.tags),
+  }
+}
+
+/** An entry with link marks opens only with other records, so no sample can stand for it. */
+function canBeRanked({ entry, outline, timeMs }: Match, { elements }: Ranking): boolean {
+  if (outline === null || timeMs === undefined || marksOf(entry) !== undefined) return false
+  return elements === null || outline.elements.some((name) => elements.includes(name))
+}
+
+function takeFirst(
+  chart: Subject,
+  matches: readonly Match[],
+  { isDescending, after, count }: Ranking,
+): { readonly first: Match[]; readonly hasMore: boolean } {
+  const sign = isDescending ? -1 : 1
+  const rankOf = ({ timeMs }: Match): number => sign * timeMs!
+  const idOf = memoize(({ entry }: Match) => recordIdOf(chart, entry))
+  const start = after === null ? -Infinity : sign * Number(after.timeMs)
+  const rest = matches.filter((match) =>
+    rankOf(match) === start ? compareBytes(idOf(match), after!.record) > 0 : rankOf(match) > start,
+  )
+  // Plain numbers sort fast, and only the few matches up to the bound then need their ids.
+  const bound = Float64Array.from(rest.map(rankOf)).sort()[count - 1] ?? Infinity
+  const near = rest.filter((match) => rankOf(match) <= bound)
+  near.sort((a, b) => rankOf(a) - rankOf(b) || compareBytes(idOf(a), idOf(b)))
+  return { first: near.slice(0, count), hasMore: rest.length > count }
+}
+
+/**
+ * Groups entries by all that a verdict on them depends on: their flags, the kinds of label that
+ * their importer looked for, and which of the consents' tags they have.
+ */
+function countAlike(
+  chart: Subject,
+  matches: Iterable<Match>,
+  tags: readonly Uint8Array[],
+): RankedRecords['groups'] {
+  const numbers = new Map(tags.map((tag, number) => [bytesToText(tag), number]))
+  const readPack = memoize((labels: PackLabels) => ({
+    kinds: labels.kinds.join(),
+    tagNumbers: numbers.size === 0 ? [] : labels.tags.map((tag) => numbers.get(bytesToText(tag))),
+  }))
+  const groups = new Map<string, { readonly sample: Uint8Array; count: number }>()
+  for (const { entry } of matches) {
+    const { kinds, tagNumbers } = readPack(entry.labels)
+    let name = `${flagsOf(entry)} ${kinds}`
+    for (const index of entry.labels.indexes[entry.at]!)
+      if (tagNumbers[index] !== undefined) name += ` ${tagNumbers[index]}`
+    const group = groups.get(name)
+    if (group === undefined) groups.set(name, { sample: recordIdOf(chart, entry), count: 1 })
+    else group.count++
+  }
+  return [...groups.values()]
+}

@@ -1,0 +1,96 @@
+/**
+ * Asks for the decisions on several pages of a chart at once (ADR 0171).
+ *
+ * A page begins where the decision before it ended, so the own node predicts those places. The
+ * reading still follows the ledger's cursors, and uses an early decision only if it begins at one.
+ * A wrong prediction therefore costs a decision, and loses no record.
+ */
+import { decideChart } from '../../../client/packs/decide-chart.ts'
+import type { ChartCursor, ChartRequestInput } from '../../../client/packs/request-types.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { PAGE_LIMITS, type EntryPart } from '../../../primitives/calls/chart-requests.ts'
+import { askInSession, WITHOUT_QUORUM, type ChartParts, type Checked } from './session-check.ts'
+
+type Decided = Awaited<ReturnType<typeof decideChart>>
+
+export interface PagePlan {
+  /** Not empty. */
+  readonly pages: readonly { readonly after: ChartCursor; readonly entries: number }[]
+  /** Whether the caller's rights and records are still those of the plan, at or above a height. */
+  holdsAt(height: number): Promise<boolean>
+}
+
+const nameOf = (cursor: ChartRequestInput['after']): string =>
+  cursor ? [cursor.volume && toHex(cursor.volume), toHex(cursor.pack), cursor.slot].join() : ''
+
+/** Undefined for a short chart, and if the own node makes no plan. */
+export async function askForPlan(
+  parts: ChartParts,
+  { session, revision, isDivided }: Checked,
+): Promise<PagePlan | undefined> {
+  if (session === undefined || revision === undefined) return undefined
+  if (!isDivided && revision <= PAGE_LIMITS.packsMax) return undefined
+  const planned = await askInSession(parts, session, { pages: true, ...WITHOUT_QUORUM })
+  if (!planned?.pages?.length) return undefined
+  return {
+    pages: planned.pages.map(({ volume, after, entries }) => {
+      const start = { pack: fromHex(after?.pack ?? ''), slot: after?.slot ?? 0 }
+      return { after: volume === null ? start : { ...start, volume: fromHex(volume) }, entries }
+    }),
+    holdsAt: async (minHeight) =>
+      (await askInSession(parts, session, { minHeight }))?.count === planned.count,
+  }
+}
+
+/** For one reading. Pass `decide` to `readPages`, and call `depositUnused` however it ends. */
+export class PlannedDecisions {
+  readonly #plan: PagePlan
+  readonly #partAfter: (entries: number) => EntryPart
+  readonly #unused = new Set<Decided>()
+  /** By the cursor at which each begins. */
+  readonly #usable = new Map<string, Decided>()
+
+  constructor(plan: PagePlan, partAfter: (entries: number) => EntryPart) {
+    this.#plan = plan
+    this.#partAfter = partAfter
+  }
+
+  readonly decide: typeof decideChart = async (client, input, options) => {
+    if (!input.after) await this.#decideAll(client, input, options)
+    const name = nameOf(input.after ?? this.#plan.pages[0]!.after)
+    const early = this.#usable.get(name)
+    if (early !== undefined && this.#unused.delete(early)) return early
+    // The pages that follow must be decided after this one.
+    this.#usable.clear()
+    return decideChart(client, input, options)
+  }
+
+  /** The trail must tell who asked, also for a decision that opened nothing. */
+  async depositUnused(): Promise<void> {
+    await Promise.all([...this.#unused].map((each) => each.deposit()))
+  }
+
+  async #decideAll(...[client, input, options]: Parameters<typeof decideChart>): Promise<void> {
+    const { pages, holdsAt } = this.#plan
+    const asking = pages.map(async ({ after }, at) => {
+      const entriesBefore = pages.slice(0, at).reduce((sum, { entries }) => sum + entries, 0)
+      const part = this.#partAfter(entriesBefore)
+      const early = await decideChart(client, { ...input, after, part }, options)
+      this.#unused.add(early)
+      return early
+    })
+    // Even if one fails, the others need their deposits.
+    await Promise.allSettled(asking)
+    const all = await Promise.all(asking)
+    const height = Math.max(...all.map(({ decided }) => decided.receipt.height))
+    const isUnchanged = all.length === 1 || (await holdsAt(height))
+    for (const [at, early] of all.entries()) {
+      // The ledger took the requests in any order, and a correction moves a record to the chart's
+      // end. After a change, the last page must therefore be decided again, after all the others.
+      const { next } = early.decided
+      const endsAsPlanned = next !== null && nameOf(next) === nameOf(pages[at + 1]?.after)
+      if (at === 0 || isUnchanged || endsAsPlanned)
+        this.#usable.set(nameOf(pages[at]!.after), early)
+    }
+  }
+}

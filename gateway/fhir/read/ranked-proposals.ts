@@ -1,0 +1,132 @@
+/**
+ * Lists only the first records of a large chart by date, and counts the others (ADR 0171).
+ *
+ * 1. The own node tells which tags the caller's rights name.
+ * 2. The custodian proposes the first candidates. It counts the others in groups whose labels those
+ *    rights cannot tell apart, and names one sample of each group.
+ * 3. The node judges the candidates and the samples. A group counts only if its sample is permitted.
+ *
+ * A sample stands for its group only under the same rights and labels. So step 3 must find the read
+ * session of step 1 and the chart's revision of step 2. Otherwise every candidate is judged.
+ */
+import { CANDIDATE_LIMITS, candidatesAnswer } from '../../../custodian-api/messages/candidates.ts'
+import type { Candidate, Question } from '../../../custodian-api/messages/candidates.ts'
+import type { RankedRecords, Ranking } from '../../../custodian-api/messages/ranking.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { askCustodian, completeDraft, draftFrom, permittedVersions } from './proposals.ts'
+import { proposeAll, withAudit, type ProposalParts } from './proposals.ts'
+import type { Proposal } from './read-sessions.ts'
+import { askInSession, WITHOUT_QUORUM } from './session-check.ts'
+
+/** A write to the chart between steps 2 and 3 spoils an attempt. */
+const SPOILED_MAX = 3
+/** If the candidates were too few, so many times more are asked for. */
+export const GROWTH = 8
+
+interface PermittedRecords extends Pick<RankedRecords, 'first'> {
+  readonly candidates: readonly Candidate[]
+  /** The records of the permitted groups. */
+  readonly counted: number
+}
+
+export interface RankedQuestion {
+  readonly question: Question
+  /** Its `count` is of permitted records. */
+  readonly ranking: Omit<Ranking, 'tags'>
+  readonly needsCount: boolean
+  /** The caller opens a listed record if there is one, and that decision shows in the trail. */
+  readonly opensRecord: boolean
+}
+
+/** Null if there is no proposal. */
+export async function proposeFirst(
+  parts: ProposalParts,
+  asked: RankedQuestion,
+): Promise<Proposal | null> {
+  const { session, revision } = parts
+  if (revision === undefined) return proposeAll(parts, asked.question)
+  // The node does not watch the records that were only counted, so any new row outdates the count.
+  const name = JSON.stringify([revision, asked])
+  return session.lock.run(name, async () => {
+    const asOf = session.seen
+    const known = session.proposals.get(name)
+    if (known?.asOf === asOf) return known
+    const found = await rankAndJudge(parts, asked)
+    if (found === undefined) return proposeAll(parts, asked.question)
+    if (found !== null) session.proposals.set(name, { ...found, asOf })
+    return found
+  })
+}
+
+/** Null if the chart must be listed. Undefined if a proposal of all candidates may still work. */
+async function rankAndJudge(
+  parts: ProposalParts,
+  asked: RankedQuestion,
+): Promise<Proposal | null | undefined> {
+  const tags = asked.needsCount ? await tagsOfRights(parts) : null
+  if (tags === undefined) return undefined
+  const { type = null, codes = null, identifiers = null, names = null } = asked.question
+  const question = { subject: parts.subject, type, codes, identifiers, names }
+  let count = 2 * asked.ranking.count
+  for (let spoiled = 0; spoiled < SPOILED_MAX;) {
+    const request = { ...question, ranking: { ...asked.ranking, tags, count } }
+    const ranked = await askCustodian(parts, (custodian) => custodian.rankRecords(request))
+    if (!ranked) return ranked
+    if (ranked.candidates === null) return null
+    const permitted = await dropWithheld(parts, ranked)
+    if (permitted === undefined) spoiled++
+    else if (ranked.hasMore && permitted.first.length <= asked.ranking.count) count *= GROWTH
+    else return listFirst(parts, asked, permitted)
+  }
+  return undefined
+}
+
+/** Undefined if the node does not tell, or if they are too many for the custodian. */
+async function tagsOfRights(parts: ProposalParts): Promise<Uint8Array[] | undefined> {
+  const state = await askInSession(parts, parts.session, { tags: true, ...WITHOUT_QUORUM })
+  if (state?.tags === undefined || state.tags.length > CANDIDATE_LIMITS.values) return undefined
+  return state.tags.map((tag) => fromHex(tag))
+}
+
+/** Undefined if the node gave no verdicts at the custodian's revision. */
+async function dropWithheld(
+  parts: ProposalParts,
+  { revision, candidates: value, first, groups }: RankedRecords,
+): Promise<PermittedRecords | undefined> {
+  const candidates = candidatesAnswer.unwrap({ kind: 'proposedRecords', value })!
+  const records = [...candidates.map(({ record }) => record), ...groups.map(({ sample }) => sample)]
+  const versions = await permittedVersions(parts, records, revision)
+  if (versions === undefined) return undefined
+  const permitted = new Set(records.filter((_, at) => versions[at]! > 0).map((id) => toHex(id)))
+  const counted = groups.filter(({ sample }) => permitted.has(toHex(sample)))
+  return {
+    candidates: candidates.filter(({ record }) => permitted.has(toHex(record))),
+    first: first.filter(({ record }) => permitted.has(toHex(record))),
+    counted: counted.reduce((sum, { count }) => sum + count, 0),
+  }
+}
+
+/** Lists no more than was asked for, so that the decisions do not depend on withheld records. */
+async function listFirst(
+  parts: ProposalParts,
+  { question, ranking, opensRecord }: RankedQuestion,
+  { candidates, first, counted }: PermittedRecords,
+): Promise<Proposal | null> {
+  const surplus = new Set(first.slice(ranking.count).map(({ record }) => toHex(record)))
+  const listed = candidates.filter(({ record }) => !surplus.has(toHex(record)))
+  // At one revision, the node and the custodian know the same versions.
+  const versions = listed.map(({ version }) => version)
+  const draft = draftFrom(parts.session, question, listed, versions)
+  const isAuditedLater = opensRecord && draft.rows.length > 0
+  const listing = await completeDraft(
+    parts,
+    isAuditedLater ? draft : withAudit(parts.session, draft),
+  )
+  if (listing === undefined) return null
+  const last = surplus.size > 0 ? first[ranking.count - 1] : undefined
+  return {
+    listing,
+    unlisted: counted + surplus.size,
+    last: last && [Number(last.timeMs), toHex(last.record)],
+  }
+}

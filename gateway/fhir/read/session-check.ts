@@ -1,0 +1,78 @@
+/** Asks the institution's own node about one caller's read session on one chart. */
+import { toHex } from '../../../primitives/bytes.ts'
+import { errorCode } from '../../../primitives/error.ts'
+import type { RpcParams, RpcVisitState } from '../../../primitives/rpc-types.ts'
+import type { Caller } from '../../auth/caller.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { OwnNode } from '../../core/own-node.ts'
+import type { ReadSession } from './read-sessions.ts'
+
+export interface ChartParts {
+  readonly context: GatewayContext
+  readonly caller: Caller
+  readonly subject: Uint8Array
+}
+
+export type SessionQuestion = Omit<
+  RpcParams<'visit_check'>,
+  'reader' | 'subject' | 'purpose' | 'auth'
+>
+
+/**
+ * For a further question of a request whose first check was linearizable. The node's state only
+ * advances, and a node that has restarted knows the read session no more.
+ */
+export const WITHOUT_QUORUM = { minHeight: 0 } as const
+
+/** What a request's first check has told. */
+export interface Checked {
+  readonly isDivided: boolean
+  readonly session: ReadSession | undefined
+  readonly older: RpcVisitState['older'] | undefined
+  /** Of the chart's log. A node of an earlier release does not tell it. */
+  readonly revision?: number | undefined
+  /** Undefined if the own node did not answer. */
+  readonly accounts: readonly string[] | undefined
+}
+
+export const checkedFrom = (
+  state: RpcVisitState | undefined,
+  session: ReadSession | undefined,
+  subject: string,
+): Checked => ({
+  session,
+  isDivided: state?.divided === true,
+  revision: state?.revision,
+  // Without a read session, a consent may begin between this answer and the decision.
+  older: state?.visit ? state.older : undefined,
+  accounts: state && (state.merged ?? [subject]),
+})
+
+/** Undefined if the node is down, or too old for the question. */
+export function askOwnNode(
+  { context, caller: { client, purpose }, subject }: ChartParts,
+  question: SessionQuestion,
+): Promise<RpcVisitState | undefined> {
+  const params = {
+    reader: toHex(client.signer().id),
+    subject: toHex(subject),
+    purpose,
+    ...question,
+  }
+  return context.service(OwnNode).ask((node, options) =>
+    node.callSigned('visit_check', params, options).catch((error: unknown) => {
+      if (errorCode(error) !== 'RPC_PARAMS_INVALID' || !question.records) throw error
+      return undefined
+    }),
+  )
+}
+
+/** As `askOwnNode`, but also undefined if the read session has ended. */
+export async function askInSession(
+  parts: ChartParts,
+  { id, seen }: ReadSession,
+  question: SessionQuestion,
+): Promise<RpcVisitState | undefined> {
+  const state = await askOwnNode(parts, { ...question, visit: id, seen })
+  return state?.visit === id ? state : undefined
+}

@@ -1,0 +1,88 @@
+/** Fills a page in the order of dates from the first candidates of a large chart (ADR 0171). */
+import type { Ranking } from '../../../custodian-api/messages/ranking.ts'
+import { fromHex } from '../../../primitives/bytes.ts'
+import { isLedgerId } from '../ids.ts'
+import type { Chart } from '../read/chart.ts'
+import type { Listing } from '../read/listing.ts'
+import { GROWTH, proposeFirst } from '../read/ranked-proposals.ts'
+import type { RequestReading } from '../read/reading.ts'
+import { mayHaveLinks } from '../read/scope-links.ts'
+import { questionOf } from './candidates.ts'
+import type { Hit } from './hits.ts'
+import { compareKeys, type SortKey } from './paging.ts'
+import type { TypeParameters } from './parameters.ts'
+import type { Query } from './query.ts'
+
+const DATE_CHOICES = ['', 'Date', 'DateTime', 'Instant']
+
+export interface ChartHits {
+  /** At least those of the page, and one more if there is a next page. */
+  readonly hits: Hit[]
+  /** Of all matches in the chart. Undefined if they were not counted. */
+  readonly total: number | undefined
+}
+
+interface PagedSearch {
+  readonly reading: RequestReading
+  readonly query: Query
+  readonly known: TypeParameters
+  readonly after: SortKey | undefined
+}
+
+/** Undefined unless the order is by one date, which an outline may state. */
+function dateOrder({
+  query,
+  known,
+}: PagedSearch): Pick<Ranking, 'isDescending' | 'elements'> | undefined {
+  if (query.sort.length === 0) return { isDescending: true, elements: null }
+  const { parameter, isDescending } = query.sort[0]!
+  const [element, ...further] = parameter.paths.flat()
+  if (query.sort.length > 1 || parameter.type !== 'date') return undefined
+  if (typeof element !== 'string' || further.length > 0) return undefined
+  const isRead = (name: string): boolean => known.valuesOf(parameter, { [name]: '2000' }).length > 0
+  return { isDescending, elements: DATE_CHOICES.map((choice) => element + choice).filter(isRead) }
+}
+
+/** Undefined for a cursor among the records without a date. */
+function placeAfter(after: SortKey | undefined): Ranking['after'] | undefined {
+  if (after === undefined) return null
+  const [timeMs, id] = after
+  if (typeof timeMs !== 'number' || typeof id !== 'string' || !isLedgerId(id)) return undefined
+  return { timeMs: String(timeMs), record: fromHex(id) }
+}
+
+/**
+ * Has `judge` look at more and more candidates, until the page is full. Undefined if the search must
+ * look at them all. `isOnlyPlace` says that the whole page comes from this chart.
+ */
+export async function firstHitsByDate(
+  search: PagedSearch,
+  { chart, isOnlyPlace }: { readonly chart: Chart; readonly isOnlyPlace: boolean },
+  judge: (listing: Listing) => Promise<ChartHits>,
+): Promise<ChartHits | undefined> {
+  const { reading, query, after } = search
+  const question = questionOf(query)
+  const order = dateOrder(search)
+  const place = placeAfter(after)
+  if (!question || question.identifiers || !order || place === undefined) return undefined
+  // The custodian's counts know neither the filters nor the links to records outside the scopes.
+  const isFiltered = query.filters.length > 0
+  if (isFiltered && query.hasTotal) return undefined
+  if (reading.scopeLinks && mayHaveLinks(query.type)) return undefined
+
+  const opensRecord = isOnlyPlace && !isFiltered && after === undefined
+  const isAfter = (key: SortKey, other: SortKey | undefined): boolean =>
+    other === undefined || compareKeys(key, other, [order.isDescending]) > 0
+  for (let count = query.count + 1; ; count *= GROWTH) {
+    const ranking = { ...order, after: place, count }
+    const asked = { question, ranking, needsCount: query.hasTotal, opensRecord }
+    const proposal = await chart.proposal((parts) => proposeFirst(parts, asked))
+    if (proposal === undefined) return judge(await chart.listing())
+    const { listing, last, unlisted = 0 } = proposal
+    const { hits, total } = await judge(listing)
+    // A hit after `last` may have to give way to a record that was not listed.
+    const isCertain = ({ key }: Hit): boolean => isAfter(key, after) && !isAfter(key, last)
+    if (last === undefined || hits.filter(isCertain).length > query.count)
+      return { hits, total: query.hasTotal && total !== undefined ? total + unlisted : undefined }
+  }
+}
