@@ -97,6 +97,7 @@ async function dropWithheld(
   const records = [...candidates.map(({ record }) => record), ...groups.map(({ sample }) => sample)]
   const versions = await permittedVersions(parts, records, revision)
   if (versions === undefined) return undefined
+  if (candidates.some(({ version }, at) => ![0, version].includes(versions[at]!))) return undefined
   const permitted = new Set(records.filter((_, at) => versions[at]! > 0).map((id) => toHex(id)))
   const counted = groups.filter(({ sample }) => permitted.has(toHex(sample)))
   return {
@@ -114,7 +115,6 @@ async function listFirst(
 ): Promise<Proposal | null> {
   const surplus = new Set(first.slice(ranking.count).map(({ record }) => toHex(record)))
   const listed = candidates.filter(({ record }) => !surplus.has(toHex(record)))
-  // At one revision, the node and the custodian know the same versions.
   const versions = listed.map(({ version }) => version)
   const draft = draftFrom(parts.session, question, listed, versions)
   const isAuditedLater = opensRecord && draft.rows.length > 0
