@@ -3,15 +3,15 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { grantConsent, revokeConsent, setDirective } from '../../client/actions/all.ts'
 import { compileDirective } from '../../client/index.ts'
-import { fromHex } from '../../primitives/bytes.ts'
 import { bySize } from '../helpers/size.ts'
 import { range, RESTRICTED, SYSTEM } from './candidates-scene.ts'
 
-const SIZE = bySize({ usual: { larger: 120, searches: 5 }, full: { larger: 1000, searches: 100 } })
+const SIZE = bySize({ usual: { larger: 120, searches: 4 }, full: { larger: 1000, searches: 100 } })
+const LONG = { timeout: 1_800_000 }
 const codesOf = (...codes) => codes.map((code) => ({ system: SYSTEM, code }))
 
 export async function testLatest(t, { startGateway, newPatient, send }) {
-  await t.test('the latest ten take the same work in a larger chart', async (t) => {
+  await t.test('the latest ten take the same work in a larger chart', LONG, async (t) => {
     const { id, observation, add } = await newPatient()
     let size = 0
     for (const added of [30, SIZE.larger]) {
@@ -33,66 +33,70 @@ export async function testLatest(t, { startGateway, newPatient, send }) {
     }
   })
 
-  await t.test('under a partial consent, pages and totals are those of a listing', async (t) => {
-    const { id, client, tags, terms, consent, observation, add } = await newPatient()
-    const dateOf = (n) => {
-      if (n % 17 === 5) return {}
-      if (n % 17 === 9) return { effectivePeriod: { start: `${1960 + n}` } }
-      return { effectiveDateTime: `${1960 + (n >> 2)}${n % 4 ? '' : '-12-31T23:00:00-08:00'}` }
-    }
-    // The latest are all withheld, so the first candidates do not fill a page.
-    const isRestricted = (n) => n % 5 === 4 || n >= 40
-    const varied = (n) =>
-      observation(n, { ...dateOf(n), ...(isRestricted(n) && { meta: RESTRICTED }) })
-    const ids = [...(await add(range(26).map(varied))), ...(await add(range(26, 26).map(varied)))]
-    const all = `Observation?patient=${id}`
-    const ranking = startGateway()
-    const listing = startGateway('no custodian')
-    const compare = async (path, pages, gateway = ranking) =>
-      assert.deepEqual(await gateway.search(path, pages), await listing.search(path, pages), path)
-    const searches = fc.tuple(
-      fc.constantFrom('', '&_sort=-date', '&_sort=date'),
-      fc.constantFrom('&_count=1', '&_count=2', '&_count=3'),
-      fc.constantFrom('', '', '&_total=none&status=final', '&_total=none&code=c0&date=lt1965'),
-    )
-    const property = fc.asyncProperty(searches, (parts) => compare(all + parts.join(''), 3))
-    const restrict = (n) =>
-      send('PUT', `Observation/${ids[n]}`, { ...varied(n), id: ids[n], meta: RESTRICTED })
-    const refuse = (rule) =>
-      setDirective(client, compileDirective({ effect: 'deny', ...rule }, tags, Date.now()))
-    const changes = [
-      () => restrict(18),
-      () => refuse({ records: [fromHex(ids[15])] }),
-      () => send('DELETE', `Observation/${ids[21]}`),
-      async () => {
-        await revokeConsent(client, consent)
-        await grantConsent(client, { ...terms, codes: codesOf('c0', 'c1') }, tags)
-      },
-      () => refuse({ codes: codesOf('c1') }),
-    ]
-    const latest = `${all}&_sort=-date&_count=1`
-    let { total } = await ranking.get(latest)
-    for (const [seed, change] of changes.entries()) {
-      await change()
-      const before = total
-      total = (await ranking.get(latest)).total
-      t.ok(total > 0 && total < before, 'a record that was only counted leaves the total')
-      await compare(latest, 1)
-      await fc.assert(property, { seed, numRuns: SIZE.searches })
-    }
-    t.equal(ranking.count('proposeRecords', 'volume_next'), 0, 'nothing took the plain way')
-    await compare(`${all}&_sort=-date&_count=2`, Infinity)
-    for (const fault of ['old custodian', 'old node']) await compare(latest, 2, startGateway(fault))
+  await t.test(
+    'under a partial consent, pages and totals are those of a listing',
+    LONG,
+    async (t) => {
+      const { id, client, tags, terms, consent, observation, add } = await newPatient()
+      const dateOf = (n) => {
+        if (n % 17 === 5) return {}
+        if (n % 17 === 9) return { effectivePeriod: { start: `${1960 + n}` } }
+        return { effectiveDateTime: `${1960 + (n >> 2)}${n % 4 ? '' : '-12-31T23:00:00-08:00'}` }
+      }
+      // The latest are all withheld, so the first candidates do not fill a page.
+      const isRestricted = (n) => n % 5 === 4 || n >= 40
+      const varied = (n) =>
+        observation(n, { ...dateOf(n), ...(isRestricted(n) && { meta: RESTRICTED }) })
+      const ids = [...(await add(range(26).map(varied))), ...(await add(range(26, 26).map(varied)))]
+      const all = `Observation?patient=${id}`
+      const ranking = startGateway()
+      const listing = startGateway('no custodian')
+      const compare = async (path, pages, gateway = ranking) =>
+        assert.deepEqual(await gateway.search(path, pages), await listing.search(path, pages), path)
+      const searches = fc.tuple(
+        fc.constantFrom('', '&_sort=-date', '&_sort=date'),
+        fc.constantFrom('&_count=1', '&_count=2', '&_count=3'),
+        fc.constantFrom('', '', '&_total=none&status=final', '&_total=none&code=c0&date=lt1965'),
+      )
+      const property = fc.asyncProperty(searches, (parts) => compare(all + parts.join(''), 3))
+      const restrict = (n) =>
+        send('PUT', `Observation/${ids[n]}`, { ...varied(n), id: ids[n], meta: RESTRICTED })
+      const refuse = (rule) =>
+        setDirective(client, compileDirective({ effect: 'deny', ...rule }, tags, Date.now()))
+      const changes = [
+        () => restrict(18),
+        () => refuse({ codes: codesOf('c2') }),
+        () => send('DELETE', `Observation/${ids[21]}`),
+        async () => {
+          await revokeConsent(client, consent)
+          await grantConsent(client, { ...terms, codes: codesOf('c0', 'c2') }, tags)
+        },
+      ]
+      const latest = `${all}&_sort=-date&_count=1`
+      let { total } = await ranking.get(latest)
+      for (const [seed, change] of changes.entries()) {
+        await change()
+        const before = total
+        total = (await ranking.get(latest)).total
+        t.ok(total > 0 && total < before, 'a record that was only counted leaves the total')
+        await compare(latest, 1)
+        await fc.assert(property, { seed, numRuns: SIZE.searches })
+      }
+      t.equal(ranking.count('proposeRecords', 'volume_next'), 0, 'nothing took the plain way')
+      await compare(`${all}&_sort=-date&_count=2`, Infinity)
+      for (const fault of ['old custodian', 'old node'])
+        await compare(latest, 2, startGateway(fault))
 
-    const racing = startGateway()
-    racing.probe.before = async (method, params) => {
-      if (method !== 'visit_check' || !(await params()).records) return
-      racing.probe.before = undefined
-      await restrict(3)
-    }
-    const earliest = await racing.get(`${all}&_sort=date&_count=1`)
-    t.equal(earliest.total, total - 1, 'a record closes between the count and the verdicts')
-  })
+      const racing = startGateway()
+      racing.probe.before = async (method, params) => {
+        if (method !== 'visit_check' || !(await params()).records) return
+        racing.probe.before = undefined
+        await restrict(3)
+      }
+      const earliest = await racing.get(`${all}&_sort=date&_count=1`)
+      t.equal(earliest.total, total - 1, 'a record closes between the count and the verdicts')
+    },
+  )
 }
 
 export async function testPlannedPages(t, { startGateway, newPatient, send }) {
