@@ -36,6 +36,7 @@ export class SyncClient {
   readonly #slots = new Map<number, Slots>()
   /** Every open stream; with a timer while it waits for its next use. */
   readonly #streams = new Map<ExchangeStream, NodeJS.Timeout | undefined>()
+  readonly #openingSpare = new Set<number>()
   #running = false
 
   constructor(options: { readonly sync: SyncOptions; readonly chain: Uint8Array; readonly self: number }, collaborators: SyncClientCollaborators) {
@@ -115,7 +116,10 @@ export class SyncClient {
       }
     } finally {
       slots.give()
-      if (slots.unused) this.#slots.delete(node)
+      if (slots.unused) {
+        this.#slots.delete(node)
+        this.#openSpare(node)
+      }
     }
   }
 
@@ -136,6 +140,27 @@ export class SyncClient {
         return stream
       }
     }
+    return this.#open(node, method, signal)
+  }
+
+  /** Opens a stream ahead of need, so that two requests that overlap later do not wait for one. */
+  #openSpare(node: number): void {
+    if (this.#openingSpare.has(node) || this.#streamCount(node) >= STREAMS_KEPT) return
+    this.#openingSpare.add(node)
+    // A failure is reported by the next request that must open a stream itself.
+    void Promise.allSettled([this.#open(node, '', AbortSignal.timeout(this.#options.requestTimeoutMs))]).then(([opened]) => {
+      this.#openingSpare.delete(node)
+      if (opened.status === 'rejected') return
+      if (this.#running) this.#release(opened.value)
+      else opened.value.close('stopping')
+    })
+  }
+
+  #streamCount(node: number): number {
+    return [...this.#streams.keys()].filter((stream) => stream.node === node).length
+  }
+
+  async #open(node: number, method: string, signal: AbortSignal): Promise<ExchangeStream> {
     const connection = this.#running ? this.#with.peers.connection(node) : undefined
     if (connection === undefined) throw p2pError('P2P_UNREACHABLE', 'there is no connection to this node', { node, method }, undefined, true)
     const raw = await connection.newStream(SYNC_PROTOCOL, { signal }).catch((cause: unknown) => {
@@ -159,14 +184,14 @@ export class SyncClient {
       stream.close('the answer is not wanted any more')
       return
     }
+    if (this.#streamCount(stream.node) > this.#options.concurrentPerPeerMax) return stream.close('unused')
     const timer = setTimeout(() => this.#closeIfSurplus(stream), this.#options.idleStreamMs)
     timer.unref()
     this.#streams.set(stream, timer)
   }
 
   #closeIfSurplus(stream: ExchangeStream): void {
-    const open = [...this.#streams.keys()].filter(({ node }) => node === stream.node)
-    if (open.length > STREAMS_KEPT) stream.close('unused')
+    if (this.#streamCount(stream.node) > STREAMS_KEPT) stream.close('unused')
   }
 }
 

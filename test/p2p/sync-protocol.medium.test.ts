@@ -24,6 +24,9 @@ t.test('after a pause, eight streams are still open and serve the next requests'
   two.network.sync.handle('echo', async (_from, body) => body)
   const ask = (count: number) => Promise.all(Array.from({ length: count }, () => one.network.sync.request(2, 'echo', bytes('a'))))
   const open = () => one.network.peers.connection(2)!.streams.filter(({ protocol }) => protocol === '/stele/sync/1').map(({ id }) => id)
+  await ask(1)
+  // A spare one opens by itself.
+  await poll(() => open().length === 2)
   await ask(10)
   await new Promise((resolve) => setTimeout(resolve, 5))
   const kept = open()
