@@ -16,6 +16,8 @@ const CACHE_BYTES = 256 * 1024 * 1024
 /** A larger log counts as this much, so that it stays in the cache and leaves room for others. */
 const COUNTED_BYTES_MAX = CACHE_BYTES / 4
 const BYTES_PER = { log: 4096, row: 1000, entry: 500 } as const
+/** Callers that fetch one chart's new rows at the same time. Each gets all of those rows. */
+const ASKING_MAX = 4
 
 class FollowedLog {
   readonly #subject: Uint8Array
@@ -25,18 +27,39 @@ class FollowedLog {
   /** The last row in force, as fetched. A ledger that was recovered without it has another. */
   #last: string | undefined
   #queue: Promise<unknown> = Promise.resolve()
+  #callers = 0
 
   constructor(subject: Uint8Array) {
     this.#subject = subject
     this.#fold = startFold(subject, compactEntry)
   }
 
-  /** Callers take turns. Each asks the node itself, which checks that it may see the chart. */
+  /**
+   * Each caller asks the node itself, which checks that it may see the chart. Callers take turns
+   * to add their rows, but a few ask at once, so that a write does not wait for a background read.
+   */
   update(fetch: (from: number) => Promise<FetchedRows>): Promise<ChartLog> {
-    const run = (): Promise<ChartLog> => this.#update(fetch)
-    const turn = this.#queue.then(run, run)
+    const from = this.#revision - 1
+    const asksEarly = from >= 0 && this.#callers > 0 && this.#callers < ASKING_MAX
+    const early = asksEarly ? fetch(from) : undefined
+    this.#callers++
+    const turn = Promise.allSettled([this.#queue, early])
+      .then(async () => {
+        const log = early && this.#appendEarly(from, await early)
+        return log ?? this.#update(fetch)
+      })
+      .finally(() => this.#callers--)
     this.#queue = turn
     return turn
+  }
+
+  /** Undefined if an earlier caller may have seen a newer or another log than this answer. */
+  #appendEarly(from: number, fetched: FetchedRows): ChartLog | undefined {
+    const known = this.#revision - from
+    const hasPendingRows = this.#rows.length > this.#revision
+    if (hasPendingRows || known < 1 || fetched.head.revision < this.#revision) return undefined
+    if (fetched.rows[known - 1] !== this.#last) return undefined
+    return this.#append({ ...fetched, rows: fetched.rows.slice(known) })
   }
 
   async #update(fetch: (from: number) => Promise<FetchedRows>): Promise<ChartLog> {

@@ -27,6 +27,9 @@ export const UNBOUNDED_ROUNDS = {
   patienceMs: 250,
 } as const
 
+/** A question waits at most this long for a running round, which may need a long round trip. */
+const QUEUE_MS = 20
+
 /** How an earlier release, or the node of another member, refuses a round. */
 const UNSUPPORTED = ['RPC_PARAMS_INVALID', 'RPC_METHOD_UNKNOWN', 'RPC_FORBIDDEN']
 const UNSUPPORTED_MS = 60_000
@@ -54,7 +57,7 @@ export class RowRounds {
   readonly #client: Client
   readonly #ask: AskNode
   readonly #rounds = new Rounds<Question, Answer | undefined>(
-    { ...UNBOUNDED_ROUNDS, itemsMax: ROW_LIMITS.questions },
+    { ...UNBOUNDED_ROUNDS, itemsMax: ROW_LIMITS.questions, patienceMs: QUEUE_MS },
     (questions) => this.#send(questions),
   )
   /** By subject, the read whose question has not left yet. */

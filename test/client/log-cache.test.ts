@@ -3,7 +3,8 @@ import fc from 'fast-check'
 import t from 'tap'
 import { erasePatient } from '../../client/actions/erase.ts'
 import { getChartLog } from '../../client/actions/get-chart-log.ts'
-import { followChartLog } from '../../client/charts/log-cache.ts'
+import { followChartLog, followWith } from '../../client/charts/log-cache.ts'
+import { fetchRows } from '../../client/charts/log-pages.ts'
 import { SizedCache } from '../../client/charts/sized-cache.ts'
 import { heads } from '../../contracts/charts/tables.ts'
 import { newestTagged } from '../../institution/charts/log-index.ts'
@@ -157,6 +158,26 @@ t.test('a followed log equals the whole log, folded at once', async (t) => {
     },
   )
   await t.resolves(fc.assert(property, { seed: 1, numRuns: 150 }))
+})
+
+t.test('overlapping reads ask at once, and a late answer never takes the log back', async (t) => {
+  const { node, client } = ledger()
+  const grow = (n) => node.rows.push(rowOf(packOf([n], n), n))
+  grow(1)
+  await followChartLog(client, subject)
+  const gate = Promise.withResolvers()
+  const slow = followWith(client, subject, async (from) => {
+    await gate.promise
+    return fetchRows(client, subject, from, {})
+  })
+  const overtaken = followChartLog(client, subject)
+  t.equal(node.served, 2, 'the second asks while the first waits')
+  grow(2)
+  const current = followChartLog(client, subject)
+  gate.resolve()
+  for (const { head, chart } of await Promise.all([slow, overtaken, current]))
+    t.same([head.revision, plain(chart)], [2, plain(foldChart(subject, node.rows))])
+  t.equal(node.served, 7, 'only the overtaken read asks again')
 })
 
 t.test('a long log is fetched once, and never in part', async (t) => {

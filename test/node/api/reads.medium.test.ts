@@ -40,6 +40,19 @@ t.test('read index through driver, applier and port', async (t) => {
   }
   t.ok(await poll(isPolled, { until: Boolean, pauseMs: 20 }), 'a follower reads by its own poll')
 
+  const { lines, admission, world } = leader.parts
+  const send = lines.send.bind(lines)
+  lines.send = (to, channel, frame) => (to === follower.parts.config.node && channel === 'append') || send(to, channel, frame)
+  const missed = cluster.enrolment()
+  const next = world.height + 1
+  await admission.admit(missed.bytes)
+  leader.parts.driver.kick()
+  await poll(async () => world.height >= next, { until: Boolean, pauseMs: 5 })
+  const seen = new NodeReads(follower).linearizable(signal).then(() => readAccount(readerOf(follower.parts.world.view()), missed.id))
+  t.ok(await follower.parts.polls.readIndex() > follower.parts.world.appliedIndex, 'the poll reveals a block that the follower has missed')
+  lines.send = send
+  t.ok(await seen, 'and the read waits for it')
+
   // The leader comes back as a release that knows no polls, and would punish their frames.
   leader.parts.network.sync.handle('polls', () => Promise.reject(p2pError('P2P_METHOD_UNKNOWN', 'no handler for this method', {})))
   const isBack = new Promise<void>((resolve) => follower.parts.lines.onConnected(() => resolve()))
