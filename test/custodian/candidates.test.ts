@@ -7,9 +7,11 @@ import t from 'tap'
 import { candidatesAnswer, checksumOf } from '../../custodian-api/messages/candidates.ts'
 import { CandidateIndex } from '../../custodian/candidates/candidate-index.ts'
 import { FactStore } from '../../custodian/candidates/fact-store.ts'
+import { rank } from '../../custodian/candidates/rank.ts'
 import { readingAhead } from '../../custodian/search/read-ahead.ts'
 import { toHex, u32Bytes, utf8Bytes } from '../../primitives/bytes.ts'
 import { chartRow } from '../../primitives/calls/chart-row.ts'
+import { originalMark } from '../../primitives/calls/link-tags.ts'
 import { encode } from '../../primitives/codec.ts'
 import { sha256 } from '../../primitives/hash.ts'
 import { IndexDb } from '../../storage/index-db.ts'
@@ -187,6 +189,60 @@ t.test('an answer sends each outline of a pack once, and loses no candidate', as
     assert.deepEqual(new Set(candidatesAnswer.unwrap(sent)), new Set(found))
   })
   fc.assert(property, { seed: 123 })
+})
+
+t.test('a ranking lists the first, and counts each other match with its like', async () => {
+  // The reader's rights name the first two tags, and not the third.
+  const tags = [...[1, 2, 3].map((n) => new Uint8Array(16).fill(n)), originalMark(1)]
+  const drawn = fc.record({
+    timeMs: fc.option(fc.integer({ min: -3, max: 3 }), { nil: undefined }),
+    flags: fc.nat(1),
+    kinds: fc.subarray(['code']),
+    indexes: fc.subarray([0, 1, 2, 3]),
+  })
+  const lists = fc.array(drawn, { maxLength: 80, size: 'max' })
+  const likeness = ({ flags, kinds, indexes }) =>
+    String([flags, kinds, indexes.filter((n) => n < 2)])
+  const placeOf = ({ timeMs, entry }) => ({ timeMs: String(timeMs), record: entry.original })
+  const property = fc.property(lists, fc.boolean(), fc.nat(5), (list, isDescending, offset) => {
+    const matches = list.map((each, n) => {
+      const labels = { kinds: each.kinds, tags, flags: [each.flags], indexes: [each.indexes] }
+      return { ...each, outline: {}, entry: { original: Uint8Array.of(n), labels, at: 0 } }
+    })
+    const sorted = matches
+      .filter(({ timeMs, indexes }) => timeMs !== undefined && !indexes.includes(3))
+      .sort((a, b) => (isDescending ? b.timeMs - a.timeMs : a.timeMs - b.timeMs))
+    const from = Math.min(offset, sorted.length)
+    const after = from === 0 ? null : placeOf(sorted[from - 1])
+    const ranking = { isDescending, elements: null, after, count: 3, tags: tags.slice(0, 2) }
+    const { listed, first, hasMore, groups } = rank({ subject }, matches.toReversed(), ranking)
+    const others = sorted.toSpliced(from, 3)
+    assert.deepEqual(first, sorted.slice(from, from + 3).map(placeOf))
+    assert.equal(hasMore, sorted.length > from + 3)
+    assert.deepEqual(
+      listed.toReversed(),
+      matches.filter((each) => !others.includes(each)),
+    )
+    const counted = groups.flatMap(({ sample, count }) =>
+      Array(count).fill(likeness(list[sample[0]])),
+    )
+    assert.deepEqual(counted.sort(), others.map(likeness).sort())
+    assert.equal(groups.length, new Set(counted).size)
+  })
+  fc.assert(property, { seed: 171 })
+})
+
+t.test('after a restart, a ranking lists every candidate, and has the log loaded', async (t) => {
+  const [scene] = await savedScene(t)
+  scene.restart()
+  scene.logsRead = 0
+  const ranking = { isDescending: true, elements: null, after: null, count: 3, tags: [] }
+  const { candidates, ...rest } = await scene.index.rank(subject, { type: 'List' }, ranking)
+  t.same(rest, { revision: 300, first: [], hasMore: false, groups: [] })
+  t.same([candidates.flatMap(({ records }) => records).length, scene.logsRead], [300, 0])
+  await scene.index.catchUp()
+  t.equal(scene.logsRead, 1)
+  scene.index.close()
 })
 
 t.test('an erasure reaches the disk, also while the chart is being read', async (t) => {

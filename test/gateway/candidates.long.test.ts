@@ -35,7 +35,7 @@ await t.test(
   'the steps of a first request do not follow the size of the chart',
   LONG,
   async (t) => {
-    const { id, subject, observation, add } = await newPatient()
+    const { subject, observation, add } = await newPatient()
     async function stepsOf(work) {
       const gateway = startGateway()
       await work(gateway)

@@ -3,6 +3,9 @@
 import assert from 'node:assert/strict'
 import t from 'tap'
 import { backlogBytes } from '../../../contracts/charts/volumes/advance.ts'
+import { sourcesAt } from '../../../contracts/index.ts'
+import { planPages } from '../../../node/charts/plan-pages.ts'
+import { toHex } from '../../../primitives/bytes.ts'
 import { Draw, times } from '../../fuzz/draw.ts'
 import { CHANGES, COMPACTIONS, ModelledChart, store } from '../../helpers/modelled-chart.ts'
 import { bySize } from '../../helpers/size.ts'
@@ -122,6 +125,24 @@ function checkProbes(w, d, reader) {
   reached.add(`a cursor in a ${isCompacted ? 'compacted' : 'logged'} pack`)
 }
 
+/** A node predicts where the ledger begins each page. `volumes` has undefined for the whole chart. */
+function checkPlan(w, [actor, use], volumes) {
+  const asked = { ...w.requestArgs(use), requester: actor.account }
+  const planned = planPages(sourcesAt(w.reader, w.timeMs), asked)
+  const decided = []
+  for (const volume of volumes) {
+    let after = null
+    for (const { opened } of w.pages(actor, { ...use, volume })) {
+      const slots = opened.packs.flatMap((each) => each.slots)
+      if (slots.length === 0) continue
+      decided.push({ volume: volume ? toHex(volume) : null, after, entries: slots.length })
+      note('a planned cursor', after)
+      after = { pack: toHex(opened.packs.at(-1).pack), slot: slots.at(-1) }
+    }
+  }
+  assert.deepEqual(planned, decided.slice(0, 16))
+}
+
 function play(seed) {
   const w = new ModelledChart()
   const d = new Draw(`readers ${seed}`)
@@ -138,12 +159,15 @@ function play(seed) {
     times(packs, () => 1),
   )
   for (let step = 0; step < 30; step++) anyOf(d, CHANGES)(w, d)
+  checkPlan(w, w.readers.patient, [undefined])
   // Until the next write, all of the log is backlog.
   w.divide(volumeBytes)
   for (let step = 0; step < STEPS; step++) {
     if (step === STEPS - 3 && seed % 4 === 0) store(w, d, [400, 400, 400])
     note('an index and a backlog', step > 50 && backlogBytes(w.reader, w.subject) > 0)
     check([checkSelection, d.of(checkVersions, checkVersions, checkProbes, checkMovingChart)])
+    for (const reader of step % 25 === 0 ? [w.readers.doctor, w.readers.patient] : [])
+      checkPlan(w, reader, w.volumesFor(...reader))
     if (w.model.isClosed) CHANGES.settleErasure(w, d)
     anyOf(d, CHANGES)(w, d)
   }
@@ -157,6 +181,7 @@ t.strictSame(
   [
     'a cursor in a compacted pack',
     'a cursor in a logged pack',
+    'a planned cursor',
     'a second page of a chart',
     'a second page of a volume',
     'a withheld volume',
