@@ -74,7 +74,7 @@ export interface SyncOptions {
   readonly requestTimeoutMs: number
   /** Largest complete answer unless the caller says otherwise. */
   readonly answerBytesMax: number
-  /** How long an unused stream is kept for the next request. The last few to each node stay open. */
+  /** How long an unused stream is kept for the next request. Some to each node stay open. */
   readonly idleStreamMs: number
 }
 

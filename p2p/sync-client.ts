@@ -15,7 +15,7 @@ import { ITEM_OVERHEAD_BYTES } from './sync-frames.ts'
 export const SYNC_PROTOCOL = '/stele/sync/1'
 const PARTS_FREE = 16
 /** This many streams to each node stay open however long they are unused, because opening one costs a round trip. */
-const STREAMS_KEPT = 8
+const STREAMS_KEPT = 24
 
 export interface RequestOptions {
   /** Longest wait: for the whole answer of `request`, for each next item of `stream`. */

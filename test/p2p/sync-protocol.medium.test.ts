@@ -18,7 +18,7 @@ async function startPair(sync: Partial<P2pOptions['sync']> = {}): Promise<{ one:
   return { one: nodes[0]!, two: nodes[1]!, nodes }
 }
 
-t.test('after a pause, eight streams are still open and serve the next requests', async (t) => {
+t.test('after a pause, 24 streams are still open and serve the next requests', async (t) => {
   const { one, two, nodes } = await startPair({ idleStreamMs: 1 })
   t.teardown(() => stopAll(nodes))
   two.network.sync.handle('echo', async (_from, body) => body)
@@ -27,11 +27,11 @@ t.test('after a pause, eight streams are still open and serve the next requests'
   await ask(1)
   // A spare one opens by itself.
   await poll(() => open().length === 2)
-  await ask(10)
+  await ask(30)
   await new Promise((resolve) => setTimeout(resolve, 5))
   const kept = open()
-  t.equal(kept.length, 8)
-  await ask(8)
+  t.equal(kept.length, 24)
+  await ask(24)
   t.same(open(), kept)
 })
 
