@@ -1,4 +1,5 @@
 import type { RpcAuditEntry } from '../primitives/rpc-types.ts'
+import { timeoutSignal } from '../primitives/timeout-signal.ts'
 import { withTransport, type Client, type SignedOptions } from './create-client.ts'
 import { collectPages } from './pages.ts'
 import { unlessSilent } from './transports/silence.ts'
@@ -24,7 +25,7 @@ const LIST_MS = 15_000
 export async function fetchAuditLists(client: Client, part: AuditPart, options: SignedOptions): Promise<{ readonly lists: readonly AuditList[]; readonly silent: readonly string[] }> {
   const nodes = client.transport.nodes().map((node) => withTransport(client, node))
   if (nodes.length > 1) {
-    const signal = AbortSignal.any([AbortSignal.timeout(Math.max(LIST_MS, options.timeoutMs ?? 0)), ...(options.signal ? [options.signal] : [])])
+    const signal = AbortSignal.any([timeoutSignal(Math.max(LIST_MS, options.timeoutMs ?? 0)), ...(options.signal ? [options.signal] : [])])
     const answers = await Promise.allSettled(nodes.map((node) => unlessSilent(client.transport, node.transport, fetchList(node, part, { retries: 2, ...options, signal }))))
     options.signal?.throwIfAborted()
     const lists = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []))

@@ -1,6 +1,7 @@
 /** Calls the gateways of other members as this institution. */
 import type { Static, TSchema } from 'typebox'
 import { Value } from 'typebox/value'
+import { timeoutSignal } from '../../primitives/timeout-signal.ts'
 import { failureOf } from '../../client/failed-call.ts'
 import { callPortalSigned } from '../../client/gateway/call.ts'
 import { portalOf } from './addresses.ts'
@@ -16,7 +17,7 @@ export async function askMember<S extends TSchema>(
 ): Promise<Static<S> | undefined> {
   const { institution, logger, signal: stopping } = context
   const at = portalOf(context, member)
-  const signal = AbortSignal.any([stopping, AbortSignal.timeout(WAIT_MS)])
+  const signal = AbortSignal.any([stopping, timeoutSignal(WAIT_MS)])
   try {
     const value = await callPortalSigned(institution.client, at, method, params, { signal })
     if (Value.Check(answer, value)) return value

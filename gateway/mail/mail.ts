@@ -4,6 +4,7 @@
  */
 import { callPortalSigned } from '../../client/gateway/call.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
+import { timeoutSignal } from '../../primitives/timeout-signal.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { portalOf } from '../core/addresses.ts'
 import type { GatewayContext } from '../core/context.ts'
@@ -121,7 +122,7 @@ export class Mail {
     const { institution, signal: stopping } = this.#context
     const at = portalOf(this.#context, member)
     if (at.portal === undefined) return
-    const signal = AbortSignal.any([stopping, AbortSignal.timeout(MEMBER_WAIT_MS)])
+    const signal = AbortSignal.any([stopping, timeoutSignal(MEMBER_WAIT_MS)])
     try {
       await callPortalSigned(institution.client, at, 'mail_tell', event, { signal })
     } catch (error) {

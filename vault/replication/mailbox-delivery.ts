@@ -1,3 +1,4 @@
+import { timeoutSignal } from '../../primitives/timeout-signal.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import { noMetrics } from '../../primitives/ports.ts'
@@ -106,7 +107,7 @@ export class PostOffice {
     if (await this.#mailbox.isDeleted(address)) throw notFound(address)
     const others: MailboxEntry[] = []
     const enough = new AbortController()
-    const limits = AbortSignal.any([enough.signal, AbortSignal.timeout(ANSWER_MS), ...(signal === undefined ? [] : [signal])])
+    const limits = AbortSignal.any([enough.signal, timeoutSignal(ANSWER_MS), ...(signal === undefined ? [] : [signal])])
     const fromAuthor = await Promise.any(this.#client.nodes().map(async ({ node, member }) => {
       const found = await this.#collect(node, address, limits)
       if (found === undefined || await this.#mayPost(member, address).catch(whenPruned) !== true) {
@@ -166,7 +167,7 @@ export class PostOffice {
 
   async #toAll(request: Mail, untilMs: number | null, signal?: AbortSignal): Promise<DeliveryReport> {
     const report = { delivered: [] as number[], waiting: [] as number[], refused: [] as number[] }
-    const limits = AbortSignal.any([AbortSignal.timeout(ANSWER_MS), ...(signal === undefined ? [] : [signal])])
+    const limits = AbortSignal.any([timeoutSignal(ANSWER_MS), ...(signal === undefined ? [] : [signal])])
     await Promise.all(this.#client.nodes().map(async ({ node, member }) => {
       const delivery: Delivery = { member, request, untilMs }
       const outcome = this.#hanging.has(member) ? 'silent' : await this.#deliver(node, delivery, limits)

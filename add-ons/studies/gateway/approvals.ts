@@ -8,6 +8,7 @@ import { studyId, type Offer } from '../datasets/definition.ts'
 import { studyError } from '../datasets/errors.ts'
 import { dataWarnings } from '../datasets/findings.ts'
 import { riskOf } from '../datasets/risk.ts'
+import { timeoutSignal } from '../../../primitives/timeout-signal.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
 import type { GatewayContext } from '../../../gateway/core/context.ts'
 import { forbidden, Refusal } from '../../../gateway/core/refusal.ts'
@@ -33,7 +34,7 @@ export async function receiveOffer(
 ): Promise<Results['offer']> {
   const id = studyId(offer)
   const store = await offeredStudies(context)
-  const signal = AbortSignal.any([context.signal, AbortSignal.timeout(STEP_WAIT_MS / 2)])
+  const signal = AbortSignal.any([context.signal, timeoutSignal(STEP_WAIT_MS / 2)])
   const decided = Promise.allSettled([once(context.service(Decisions), id, { signal })])
   const { decision } = await store.exclusive(id, async () => {
     const offered = (await store.get(id)) ?? (await describe(context, id, offer))

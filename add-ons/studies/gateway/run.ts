@@ -5,6 +5,7 @@ import { postToPortal, signedMethod } from '../../../client/gateway/call.ts'
 import type { Study, StudyWait } from '../client/study-types.ts'
 import type { Offer } from '../datasets/definition.ts'
 import { studyError } from '../datasets/errors.ts'
+import { timeoutSignal } from '../../../primitives/timeout-signal.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import { portalOf } from '../../../gateway/core/addresses.ts'
@@ -176,6 +177,6 @@ export function postStep<S extends Step>(
       'content-type': 'application/octet-stream',
     },
     body: new Uint8Array(body),
-    signal: AbortSignal.any([signal, AbortSignal.timeout(CALL_TIMEOUT_MS)]),
+    signal: AbortSignal.any([signal, timeoutSignal(CALL_TIMEOUT_MS)]),
   })
 }

@@ -1,5 +1,6 @@
 /** An export as a job: its limits, what it stores, and how another gateway runs it again. */
 import { randomUUID } from 'node:crypto'
+import { timeoutSignal } from '../../../primitives/timeout-signal.ts'
 import type { Purpose } from '../../../primitives/calls/purposes.ts'
 import { retry } from '../../../primitives/retry.ts'
 import { HOUR_MS } from '../../../primitives/time.ts'
@@ -127,7 +128,7 @@ export class ExportJobs {
   }
 
   async #run(job: ExportJob, caller: Caller, request: ExportRequest, stop: AbortSignal) {
-    const overdue = AbortSignal.timeout(RUN_MS_MAX)
+    const overdue = timeoutSignal(RUN_MS_MAX)
     await runExport(this.#context, {
       caller,
       request,
