@@ -15,7 +15,8 @@ import { SizedCache } from './sized-cache.ts'
 const CACHE_BYTES = 256 * 1024 * 1024
 /** A larger log counts as this much, so that it stays in the cache and leaves room for others. */
 const COUNTED_BYTES_MAX = CACHE_BYTES / 4
-const BYTES_PER = { log: 4096, row: 1000, entry: 500 } as const
+/** An encoded row is mostly tags. A writer's index of them lives as long as the log, and is larger. */
+const BYTES_PER = { log: 4096, row: 1000, entry: 500, encodedByte: 4 } as const
 /** Callers that fetch one chart's new rows at the same time. Each gets all of those rows. */
 const ASKING_MAX = 4
 
@@ -94,7 +95,10 @@ class FollowedLog {
 const caches = new WeakMap<Client, SizedCache<string, FollowedLog>>()
 
 const sizeOf = ({ head, rows, chart }: ChartLog): number =>
-  BYTES_PER.log + head.bytes + rows.length * BYTES_PER.row + chart.entries.length * BYTES_PER.entry
+  BYTES_PER.log +
+  head.bytes * BYTES_PER.encodedByte +
+  rows.length * BYTES_PER.row +
+  chart.entries.length * BYTES_PER.entry
 
 /**
  * As `getChartLog`, at the cost of the new rows only.

@@ -14,13 +14,15 @@ import type { Pace } from '../ports.ts'
 
 /** Hashes of complete blobs held in memory at most, over all blobs (about 64 bytes each). */
 const CACHED_HASHES_MAX = 65_536
+/** A cached index takes this many hashes' worth of memory besides its own. Most blobs have one hash. */
+export const INDEX_OVERHEAD_HASHES = 7
 
 /** Blobs that are whole, wherever the driver keeps them. Every read is hashed. The caller holds the blob's lock around changes. */
 export class CompleteBlobs {
   readonly driver: BlobDriver
   readonly #logger: Logger
   readonly #metrics: VaultMetrics
-  readonly #indexes = new LRUCache<string, BlobIndex>({ maxSize: CACHED_HASHES_MAX, sizeCalculation: (index) => index.hashes.length })
+  readonly #indexes = new LRUCache<string, BlobIndex>({ maxSize: CACHED_HASHES_MAX, sizeCalculation: (index) => INDEX_OVERHEAD_HASHES + index.hashes.length })
   readonly #damaged = new Map<string, Set<number>>()
 
   constructor(driver: BlobDriver, { logger, metrics }: { readonly logger: Logger; readonly metrics: VaultMetrics }) {

@@ -5,6 +5,7 @@ import { chunkLength } from '../../privacy/blob.ts'
 import type { BlobRef } from '../../privacy/blob.ts'
 import type { VaultPeerClient } from './peer-client.ts'
 import type { BlobStore } from '../ports.ts'
+import { INDEX_OVERHEAD_HASHES } from '../blobs/complete-blobs.ts'
 
 /** Hashes of remote blobs held in memory at most, over all blobs. */
 const CACHED_HASHES_MAX = 65_536
@@ -15,7 +16,7 @@ interface RemoteBlob { readonly ref: BlobRef; readonly hashes: readonly Uint8Arr
 export class BlobReader {
   readonly #store: BlobStore
   readonly #client: VaultPeerClient
-  readonly #remote = new LRUCache<string, RemoteBlob>({ maxSize: CACHED_HASHES_MAX, sizeCalculation: (blob) => blob.hashes.length })
+  readonly #remote = new LRUCache<string, RemoteBlob>({ maxSize: CACHED_HASHES_MAX, sizeCalculation: (blob) => INDEX_OVERHEAD_HASHES + blob.hashes.length })
 
   constructor({ store, client }: { readonly store: BlobStore; readonly client: VaultPeerClient }) {
     this.#store = store
