@@ -169,6 +169,17 @@ export const REQUESTS = {
     account: ({ account }) => account,
     needsBackup: ({ tagKey }) => tagKey !== null,
   }),
+  /** Stages the first backup ahead of `enrolNewcomer`. It enrols nobody, and writes no file. */
+  stageNewcomer: defineRequest({
+    request: struct({
+      transaction,
+      tagKey,
+      identity: identitySchema,
+      notes: optional(notesSchema),
+    }),
+    answer: done,
+    ifUnknown: () => undefined,
+  }),
   /** Sends a kept enrolment with the first backup. Without a height, the caller does each step. */
   enrolNewcomer: defineRequest({
     request: struct({

@@ -42,6 +42,11 @@ export class Answers<T> {
     this.#schema = schema
   }
 
+  /** Asks one node once, while the permit is pending. `gather` asks again for what is missing. */
+  async askEarly(client: Client, options: SignedOptions): Promise<void> {
+    await this.#ask(client, { ...options, retries: 0 })
+  }
+
   /** Asks until `isEnough`. A node may hold answers back, so each node gets a turn. */
   async gather(client: Client, isEnough: () => boolean, options: SignedOptions): Promise<void> {
     const nodes = client.transport.nodes()

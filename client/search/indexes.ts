@@ -1,15 +1,21 @@
 /** Proves which hospitals have an index, and what it consists of now. */
 import { successorKey, successorRow } from '../../primitives/audit-rows.ts'
-import { concatBytes, u32Bytes } from '../../primitives/bytes.ts'
+import { concatBytes, toHex, u32Bytes } from '../../primitives/bytes.ts'
 import { memberRow } from '../../primitives/calls/membership.ts'
 import { indexGap, indexRow, nameKeyRow, withNameKey } from '../../primitives/calls/search.ts'
 import type { IndexGap, SearchIndex } from '../../primitives/calls/search.ts'
-import { LARGE_INDEX_PROTOCOL, NAME_SEARCH_PROTOCOL } from '../../primitives/protocol.ts'
+import { decode } from '../../primitives/codec.ts'
+import {
+  LARGE_INDEX_PROTOCOL,
+  NAME_SEARCH_PROTOCOL,
+  POLICY_PROTOCOL,
+} from '../../primitives/protocol.ts'
 import { stateKeyOf } from '../../primitives/state-key.ts'
 import type { ChartSource } from '../charts/types.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
-import { provenPolicyRows } from '../policy-rows.ts'
+import { provenPolicyRows, type RowReader } from '../policy-rows.ts'
+import { proveEach, type OnProven } from '../proven-rows.ts'
 
 export interface Hospital {
   readonly source: ChartSource
@@ -29,12 +35,37 @@ const memberKey = (id: number): Uint8Array => stateKeyOf({ kind: 'member', id })
 const ascending = (members: readonly number[]): number[] =>
   [...new Set(members)].sort((a, b) => a - b)
 
+/** Proves the rows without asking a quorum. Undefined unless every proof has reached `minHeight`. */
+async function provenSince(
+  client: Client,
+  keys: (protocol: number) => Uint8Array[],
+  minHeight: number,
+  options: SignedOptions,
+): Promise<RowReader | undefined> {
+  if (minHeight === Infinity) return undefined
+  const { protocol = 1, asOf } = await client.call('node_info', {}, options)
+  if (protocol < POLICY_PROTOCOL || asOf.height < Math.max(1, minHeight)) return undefined
+  const values = new Map<string, Uint8Array | undefined>()
+  let isStale = false
+  const onProven: OnProven = (key, value, { height }) => {
+    values.set(toHex(key), value)
+    if (height < minHeight) isStale = true
+  }
+  await proveEach(client, keys(protocol), onProven, options)
+  if (isStale) return undefined
+  return (schema, key) => {
+    const value = values.get(toHex(key))
+    return value && decode(schema, value)
+  }
+}
+
 /** Ascending by member. A departed member is listed only if it was asked for, or left an index and no successor. */
 export async function provenHospitals(
   client: Client,
   wanted: readonly number[] | undefined,
   options: SignedOptions,
   isByName = false,
+  minHeight = Infinity,
 ): Promise<Hospital[]> {
   const refuse = (rule: string): Error =>
     clientError('CLIENT_CALL_INVALID', { details: { path: 'hospitals', rule } })
@@ -49,7 +80,9 @@ export async function provenHospitals(
     ...(protocol >= LARGE_INDEX_PROTOCOL ? members.map(gapKey) : []),
     ...(isByName && protocol >= NAME_SEARCH_PROTOCOL ? members.map(nameKey) : []),
   ]
-  const read = await provenPolicyRows(client, keys, options)
+  const read =
+    (await provenSince(client, keys, minHeight, options)) ??
+    (await provenPolicyRows(client, keys, options))
   // Verifying the proof may have brought news of further members.
   if (known().length > members.length) return provenHospitals(client, wanted, options, isByName)
   return members.flatMap((member): Hospital[] => {

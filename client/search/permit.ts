@@ -2,15 +2,25 @@
 import { toHex } from '../../primitives/bytes.ts'
 import { blindedHash } from '../../primitives/calls/search.ts'
 import type { SearchedEvent, SearchIndex } from '../../primitives/calls/search.ts'
+import { encode } from '../../primitives/codec.ts'
 import { createSigner } from '../../primitives/signature.ts'
 import type { Signer } from '../../primitives/signature.ts'
 import type { Group } from '../../privacy/search/group.ts'
-import { NOT_ASKED, permitHash } from '../../privacy/search/messages.ts'
+import {
+  evaluateQuestion,
+  evaluations,
+  NOT_ASKED,
+  permitHash,
+  type Evaluations,
+} from '../../privacy/search/messages.ts'
 import { blind } from '../../privacy/search/oprf.ts'
 import type { Blinded } from '../../privacy/search/oprf.ts'
 import { termInput } from '../../privacy/search/segment.ts'
-import { sendAndWait } from '../actions/wait-for-receipt.ts'
+import { sendTransaction } from '../actions/send-transaction.ts'
+import { waitForReceipt } from '../actions/wait-for-receipt.ts'
+import { signedOf } from '../charts/sources.ts'
 import type { Client } from '../create-client.ts'
+import { Answers } from './answers.ts'
 import { searchClientError } from './errors.ts'
 import { planTerms } from './query.ts'
 import type { ParsedQuery, PlannedTerm } from './query.ts'
@@ -33,6 +43,8 @@ export interface Permit {
   readonly elements: Uint8Array
   /** Signs the permit's one query. */
   readonly signer: Signer
+  /** The holders' evaluations of the elements, as far as they have come. */
+  readonly answers: Answers<Evaluations>
 }
 
 const UNUSED: Blinded = { input: new Uint8Array(0), blind: 1n, element: NOT_ASKED }
@@ -74,7 +86,23 @@ export async function requestPermit(
   }
   const isByName = terms[0]!.field === 'name'
   const call = { contract: 'search', call: isByName ? 'requestByName' : 'request', args } as const
-  const { events } = await sendAndWait(client, call, { ...options, until: 'final' })
+  const { transaction } = await sendTransaction(client, call, options)
+  const question = {
+    search: transaction.id,
+    queryKey: signer.publicKey,
+    elements: blinded.map(({ element }) => element),
+  }
+  const answers = new Answers('evaluate', encode(evaluateQuestion, question), evaluations)
+  // A write waits for this search. Each holder answers only once the permit is final there.
+  const early =
+    kind === 'enrolment'
+      ? Promise.allSettled([answers.askEarly(client, signedOf(options))])
+      : undefined
+  const { events } = await waitForReceipt(client, transaction.id, {
+    ...options,
+    until: 'final',
+    resend: transaction,
+  })
   const event = events.find(({ name }) => name === 'searched')!.data as SearchedEvent
   const details = { search: toHex(event.search), purpose }
   if (event.outcome === 'forbidden') throw searchClientError('CLIENT_SEARCH_FORBIDDEN', details)
@@ -83,5 +111,6 @@ export async function requestPermit(
       ...details,
       remaining: event.remaining,
     })
-  return { event, targets, terms, cover: query.cover, blinded, known, elements, signer }
+  await early
+  return { event, targets, terms, cover: query.cover, blinded, known, elements, signer, answers }
 }

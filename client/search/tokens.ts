@@ -1,14 +1,12 @@
 /** Has the holders evaluate a permit's elements, verifies their proofs, and derives the tokens. */
 import { INDEX_FIELDS } from '../../primitives/calls/search.ts'
-import { encode } from '../../primitives/codec.ts'
 import type { Group } from '../../privacy/search/group.ts'
-import { batchesOf, evaluateQuestion, evaluations } from '../../privacy/search/messages.ts'
+import { batchesOf } from '../../privacy/search/messages.ts'
 import type { Evaluations, SearchQuery } from '../../privacy/search/messages.ts'
 import { finalize, isEvaluationValid, publicShare } from '../../privacy/search/oprf.ts'
 import type { Evaluation } from '../../privacy/search/oprf.ts'
 import { tokenOf } from '../../privacy/search/segment.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
-import { Answers } from './answers.ts'
 import type { Permit } from './permit.ts'
 import type { SearchFault } from './types.ts'
 
@@ -16,12 +14,10 @@ import type { SearchFault } from './types.ts'
 export async function deriveQuery(
   client: Client,
   group: Group,
-  { event, targets, terms, cover, blinded, known, signer }: Permit,
+  { event, targets, terms, cover, blinded, known, answers }: Permit,
   options: SignedOptions,
 ): Promise<{ readonly query: SearchQuery; readonly faults: SearchFault[] }> {
   const elements = blinded.map(({ element }) => element)
-  const asked = { search: event.search, queryKey: signer.publicKey, elements }
-  const answers = new Answers('evaluate', encode(evaluateQuestion, asked), evaluations)
   const batches = batchesOf({ ...event, fields: terms.map(({ field }) => field) })
   /** For each target, the valid evaluations of its batches, by node. */
   const valid = targets.map(() => new Map<number, readonly Evaluation[]>())

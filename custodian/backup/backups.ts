@@ -4,6 +4,7 @@
  * needed; a background task catches every other change.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
+import { LRUCache } from 'lru-cache'
 import { storeEntries } from '../../client/actions/store-entries.ts'
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
@@ -37,7 +38,8 @@ import { institutionTagKeyOf } from '../../institution/charts/institution-tag-ke
 import type { AccountLabels, Mark } from '../labels/account-labels.ts'
 import { labelsOf } from '../../custodian-api/labels/items.ts'
 import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
-import { enrolNewcomer, sendKeptEnrolment } from './enrol-newcomer.ts'
+import { enrolNewcomer, sendKeptEnrolment, stageNewcomer } from './enrol-newcomer.ts'
+import type { FirstBackup, StagedBackup } from './first-backup.ts'
 import { backupUnread, mayHaveLostFile, restoreLostFile } from './lost-file.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import { blocksOf, sealBlocks, type Block } from '../../custodian-api/patients/tombstone-blocks.ts'
@@ -58,6 +60,8 @@ export const BACKUP_TIMES = {
 const ATTEMPTS = 5
 /** With more labels than this in the copies, a change is stored as an increment. */
 const SMALL_COPY_ITEMS = 256
+/** Each caller stages for one newcomer at a time, and searches for at most 30 s. */
+const STAGED = { max: 16, ttl: 40_000, ttlAutopurge: true } as const
 const NO_NOTE = new Uint8Array(0)
 
 /** Causes that concern one account, and that trying again does not cure. */
@@ -117,6 +121,8 @@ export class Backups {
   readonly #due = new Map<string, number>()
   /** The accounts of this member whose backup was given up, for a cause that needs the operator. */
   readonly #failed = new Set<string>()
+  /** By account, the first backups that wait for their enrolments. */
+  readonly #staged = new LRUCache<string, StagedBackup>(STAGED)
   #inBackground: { readonly name: string; readonly done: Promise<unknown> } | undefined
   #busyAt = performance.now()
   #isScanned = false
@@ -187,15 +193,29 @@ export class Backups {
     return this.#parts.keys.unsaved.unflagIf(subject, () => this.isCurrent(subject))
   }
 
-  /** `enrolNewcomer`, in turn with the other backups of the account. It needs protocol 4. */
-  async enrol(enrolment: Transaction, claim: PatientIdentity): Promise<number | undefined> {
+  async #hasRounds(): Promise<boolean> {
     const { client, signal } = this.#parts
     if (this.#protocol < ROUNDS_PROTOCOL)
       this.#protocol = (await client.call('node_info', {}, { signal })).protocol ?? 1
-    if (this.#protocol < ROUNDS_PROTOCOL) return undefined
+    return this.#protocol >= ROUNDS_PROTOCOL
+  }
+
+  /** Stages a newcomer's backup, so that `enrol` has only to commit it. */
+  async stage(backup: FirstBackup): Promise<void> {
+    if (!(await this.#hasRounds())) return
+    const parts = { ...this.#parts, member: this.#member, timeoutMs: this.#times.enrolMs / 2 }
+    const staged = await stageNewcomer(parts, backup)
+    if (staged !== undefined) this.#staged.set(backup.enrolment.key, staged)
+  }
+
+  /** `enrolNewcomer`, in turn with the other backups of the account. It needs protocol 4. */
+  async enrol(enrolment: Transaction, claim: PatientIdentity): Promise<number | undefined> {
+    if (!(await this.#hasRounds())) return undefined
+    const staged = this.#staged.get(enrolment.key)
+    this.#staged.delete(enrolment.key)
     return this.#locks.run(enrolment.key, async () => {
       const parts = { ...this.#parts, member: this.#member, timeoutMs: this.#times.enrolMs }
-      const height = await enrolNewcomer(parts, enrolment, claim)
+      const height = await enrolNewcomer(parts, enrolment, claim, staged)
       if (height === undefined) return undefined
       this.#due.delete(enrolment.key)
       if (!(await this.#unflagIfCurrent(enrolment.id))) this.changed(enrolment.id)

@@ -2,7 +2,7 @@
  * Enrols a patient and stores the first backup of her file, as one item of a round (ADR 0126).
  *
  * 1. The index lists her identifiers. They lead nowhere yet, because she has no file.
- * 2. The round makes the account and registers the backup.
+ * 2. The round makes the account and registers the backup, which `stageNewcomer` may have staged.
  * 3. Her file is written.
  *
  * After a crash before step 3, a lookup meets a listed account without a file, and restores that
@@ -10,11 +10,13 @@
  * still be pending then, so `Backups.settleEnrolment` runs before another account gets her numbers.
  */
 import { storeEntries } from '../../client/actions/store-entries.ts'
-import { waitForReceipt } from '../../client/actions/wait-for-receipt.ts'
-import { NO_LABELS } from '../../custodian-api/patients/patient-file.ts'
-import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
-import { blocksOf, sealBlocks } from '../../custodian-api/patients/tombstone-blocks.ts'
-import { institutionTagKeyOf } from '../../institution/charts/institution-tag-key.ts'
+import {
+  mergeIdentities,
+  NO_IDENTITY,
+  storedForm,
+  type PatientIdentity,
+} from '../../custodian-api/patients/patient-identity.ts'
+import { timeoutSignal } from '../../primitives/timeout-signal.ts'
 import { finish } from '../../institution/enrolment/enrolment.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
@@ -23,7 +25,9 @@ import { withSplitNumbers } from '../patients/joined-numbers.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import type { Client } from '../../client/create-client.ts'
 import type { Logger } from '../../primitives/ports.ts'
-import { copyEntry, digestOf, divideFile, markDigest } from './backup-copy.ts'
+import { markDigest } from './backup-copy.ts'
+import { buildEntry, commitStaged, stageBackup } from './first-backup.ts'
+import type { FirstBackup, StagedBackup, StoredBackup } from './first-backup.ts'
 
 interface Parts {
   readonly client: Client
@@ -34,6 +38,17 @@ interface Parts {
   readonly signal: AbortSignal
 }
 
+/** Stages the backup that `enrolNewcomer` will store, unless other patients' numbers change her claim. */
+export function stageNewcomer(
+  parts: Parts,
+  claimed: FirstBackup,
+): Promise<StagedBackup | undefined> {
+  const identity = withSplitNumbers(storedForm(mergeIdentities(NO_IDENTITY, claimed.identity)))
+  return tryInTime(parts, claimed.enrolment, 'a first backup was not staged early', (signal) =>
+    stageBackup({ ...parts, signal }, { ...claimed, identity }),
+  )
+}
+
 /**
  * The custodian must have the account's tag key. Returns the height. Without one, any of the steps
  * may have happened, and the caller finishes them one by one, which also names the fault.
@@ -42,22 +57,34 @@ export async function enrolNewcomer(
   parts: Parts,
   enrolment: Transaction,
   claim: PatientIdentity,
+  staged: StagedBackup | undefined,
 ): Promise<number | undefined> {
-  const { keys, logger } = parts
+  const { keys } = parts
   const tagKey = await keys.tagKey(enrolment.id)
   if (tagKey === undefined) return undefined
-  return keys.patients.reserve(enrolment.id, claim, async (identity) => {
-    const timeout = AbortSignal.timeout(parts.timeoutMs)
-    const signal = AbortSignal.any([parts.signal, timeout])
-    try {
-      return await store({ ...parts, signal }, enrolment, tagKey, identity)
-    } catch (error) {
-      if (!(error instanceof SteleError) && !timeout.aborted) throw error
-      const code = timeout.aborted ? 'CLIENT_TIMED_OUT' : errorCode(error)
-      logger.info({ account: enrolment.key, code }, 'an enrolment goes on outside a round')
-      return undefined
-    }
-  })
+  return keys.patients.reserve(enrolment.id, claim, (identity) =>
+    tryInTime(parts, enrolment, 'an enrolment goes on outside a round', (signal) =>
+      store({ ...parts, signal }, { enrolment, tagKey, identity }, staged),
+    ),
+  )
+}
+
+/** Runs a step that has a slower substitute. If it is refused or late, this logs `failure`. */
+async function tryInTime<T>(
+  { logger, signal, timeoutMs }: Parts,
+  enrolment: Transaction,
+  failure: string,
+  step: (signal: AbortSignal) => Promise<T>,
+): Promise<T | undefined> {
+  const timeout = timeoutSignal(timeoutMs)
+  try {
+    return await step(AbortSignal.any([signal, timeout]))
+  } catch (error) {
+    if (!(error instanceof SteleError) && !timeout.aborted) throw error
+    const code = timeout.aborted ? 'CLIENT_TIMED_OUT' : errorCode(error)
+    logger.info({ account: enrolment.key, code }, failure)
+    return undefined
+  }
 }
 
 /** True once the ledger has the account. False if it has expired, or no round can have enrolled it. */
@@ -73,11 +100,11 @@ export async function sendKeptEnrolment(
 }
 
 async function store(
-  { client, keys, member, signal }: Parts,
-  enrolment: Transaction,
-  tagKey: Uint8Array,
-  stored: PatientIdentity,
+  parts: Parts,
+  { enrolment, tagKey, identity: stored }: FirstBackup,
+  staged: StagedBackup | undefined,
 ): Promise<number> {
+  const { keys } = parts
   const subject = enrolment.id
   const identity = withSplitNumbers(stored)
   const snapshot = await keys.patients.labels.read(subject, ({ epoch }) => ({
@@ -85,19 +112,27 @@ async function store(
     unsaved: new Map(),
     memosFrom: 0,
   }))
-  const copy = { tagKey, file: divideFile({ identity, labels: NO_LABELS })[0]!, replaces: [] }
-  const key = await institutionTagKeyOf(keys, client.signer())
-  const tags = sealBlocks(key, subject, blocksOf(identity))
-  const entry = copyEntry(subject, copy, { tags, note: digestOf(copy) }, client.random)
+  const digest = markDigest(tagKey, identity)
+  const { record, height } =
+    staged?.digest === digest
+      ? await commitStaged(parts, staged)
+      : await joinRound(parts, { enrolment, tagKey, identity })
+  await keys.patients.putIfMissing(subject, stored, () => keys.requireNotErased(subject))
+  const mark = { digest, revision: 0, copies: [toHex(record)] }
+  await keys.patients.labels.backedUp(subject, snapshot, mark)
+  return height
+}
+
+async function joinRound(parts: Parts, backup: FirstBackup): Promise<StoredBackup> {
+  const { client, keys, member, signal } = parts
+  const { enrolment } = backup
+  const subject = enrolment.id
+  const entry = await buildEntry(parts, backup)
   const [pack] = await storeEntries(
     client,
     { subject, custodian: member, revision: 0, kinds: [], entries: [entry], enrolment },
     { keepPack: (each) => keys.packs.put(each, client.nowMs()), isConcurrent: true },
     { signal },
   )
-  await keys.patients.putIfMissing(subject, stored, () => keys.requireNotErased(subject))
-  const mark = { digest: markDigest(tagKey, identity), revision: 0, copies: [toHex(entry.record)] }
-  await keys.patients.labels.backedUp(subject, snapshot, mark)
-  // Callers go on to prove the account, and proofs are of final blocks.
-  return (await waitForReceipt(client, pack!.transaction, { signal })).height
+  return { record: entry.record, height: pack!.height }
 }

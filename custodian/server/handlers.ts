@@ -7,6 +7,7 @@ import type { CustodianConfig } from '../../custodian-api/config/config.ts'
 import { isContradiction, type ClaimResult } from '../../custodian-api/patients/identity-claims.ts'
 import { splitNotes } from '../../custodian-api/patients/patient-identity.ts'
 import type { RequestName, RequestResult, RequestValue } from '../../custodian-api/wire.ts'
+import { noteEnrolled } from '../../institution/charts/first-read.ts'
 import { checkNode } from '../../institution/core/health-checks.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
@@ -93,6 +94,11 @@ export const HANDLERS: Handlers = {
     if (tagKey !== null) await keys.putTagKey(account, tagKey)
     await keys.enrolments.put(card, transaction)
   },
+  async stageNewcomer({ transaction, tagKey, identity, notes }, { backups }) {
+    const enrolment = inspectTransaction(transaction)
+    if (enrolment.body.call !== 'enrollUnclaimed') return
+    await backups.stage({ enrolment, tagKey, identity: notes ? { ...identity, notes } : identity })
+  },
   async enrolNewcomer({ subject, transaction, identity, notes }, parts) {
     const enrolment = inspectTransaction(transaction)
     if (!equalBytes(enrolment.id, subject) || enrolment.body.call !== 'enrollUnclaimed')
@@ -100,6 +106,7 @@ export const HANDLERS: Handlers = {
     const height = await parts.backups.enrol(enrolment, notes ? { ...identity, notes } : identity)
     if (height === undefined) return undefined
     await identityChanged(subject, notes !== null, parts)
+    noteEnrolled(enrolment.key)
     return BigInt(height)
   },
   enrolment: async ({ card }, { keys }) => ({

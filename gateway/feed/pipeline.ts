@@ -88,17 +88,17 @@ export function acceptPart(
   part: Conversion,
   scopes: Caller['scopes'],
   onDoubt: 'hold' | 'refuse',
+  admittedAt?: number,
 ): Promise<Outcome> {
   const { identity, about } = sent
   const hold = (doubt?: Doubt): Promise<Outcome> => holdPart(context, sent, doubt)
   return withLocks(context.locks, numberKeys(identity), async (): Promise<Outcome> => {
     if (await isBehindHeld(context, identity)) return hold()
-    const charted = await chartPart(context, part, { ...about, scopes }, identity).catch(
-      (error: unknown) => {
-        if (onDoubt !== 'hold' || !awaitsSuccession(error)) throw error
-        return 'later' as const
-      },
-    )
+    const author = { ...about, scopes, admittedAt }
+    const charted = await chartPart(context, part, author, identity).catch((error: unknown) => {
+      if (onDoubt !== 'hold' || !awaitsSuccession(error)) throw error
+      return 'later' as const
+    })
     // A refusal would stop the sender's other patients too. The queue tries again by itself.
     if (charted === 'later') return hold()
     if (charted === 'erased') return noticed('MESSAGE_ERASED')
@@ -127,6 +127,7 @@ export async function* accept(
       part,
       scopes,
       onDoubt,
+      caller.admittedAt,
     )
   }
 }

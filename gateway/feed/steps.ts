@@ -44,7 +44,7 @@ export interface Doubt {
 
 export type Charted = StoredUpdate & { readonly account: string }
 
-interface Author extends Pick<Caller, 'grant' | 'scopes'> {
+interface Author extends Pick<Caller, 'grant' | 'scopes' | 'admittedAt'> {
   readonly by: Authorship
   readonly decision?: HeldDecision | undefined
   readonly receivedMs?: number | undefined
@@ -75,10 +75,11 @@ export async function partsOf(
   return [(await import('../../interop/ccda/convert.ts')).convertCcda(bytes, senders, { client })]
 }
 
-const rightsOf = (context: GatewayContext, { grant, scopes, receivedMs }: Author) => ({
+const rightsOf = (context: GatewayContext, { grant, scopes, receivedMs, admittedAt }: Author) => ({
   mayCorrect: scopes.allows('Patient', 'u'),
   mayMerge: mayMerge(context, { grant, scopes }),
   receivedMs,
+  minHeight: admittedAt,
 })
 
 const updateOptionsOf = (context: GatewayContext): Omit<UpdateOptions, 'by'> => ({

@@ -15,7 +15,7 @@ import { cardBytes } from './card-file.ts'
 import type { Card } from './card-file.ts'
 import { claimIdentity } from './identity-check.ts'
 import { deathElsewhere, lookElsewhere, tellPatients } from './identity-elsewhere.ts'
-import type { CheckResult } from './identity-elsewhere.ts'
+import type { CheckParts, CheckResult } from './identity-elsewhere.ts'
 import { closeDuplicateReview, reasonToStop, requireApproval } from './identity-review.ts'
 import { identityTerms } from '../../custodian-api/patients/patient-identity.ts'
 import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
@@ -31,6 +31,9 @@ export interface UnclaimedCard extends Pick<Card, 'sealKey' | 'tagKey'> { readon
 
 /** What a card is known by: its public keys. */
 export const cardId = (card: Card | UnclaimedCard): Uint8Array => 'id' in card ? card.id : sha256(concatBytes(utf8Bytes('stele/card/v1\0'), card.signKey, card.sealKey))
+
+/** An enrolment that was built before a slow search is used only with this much of its lifetime left. */
+const VALID_MS_MIN = 20_000
 
 /** Refusals after which the account of an earlier try cannot come to be any more. */
 const OVER: ReadonlySet<string | undefined> = new Set(['TX_EXPIRED', 'TX_CANCELLED', 'CLIENT_TX_EXPIRED', 'CLIENT_TX_FAILED'])
@@ -50,7 +53,7 @@ async function complete(client: Client, begun: Enrolled | Transaction): Promise<
 }
 
 /** The account of an earlier try, or else a new transaction that the custodian has kept. */
-async function begin(desk: EnrolDesk, kind: EnrolledKind, card: Card | UnclaimedCard, onForgetful: () => void = () => {}): Promise<Enrolled | Transaction> {
+async function begin(desk: EnrolDesk, kind: EnrolledKind, card: Card | UnclaimedCard, onForgetful: () => void = () => {}, built?: Transaction): Promise<Enrolled | Transaction> {
   if (card.account !== undefined) return recognise(desk, kind, card, card.account)
   const { client, door } = desk
   const { chain } = client
@@ -59,13 +62,17 @@ async function begin(desk: EnrolDesk, kind: EnrolledKind, card: Card | Unclaimed
   if (memory === undefined) onForgetful()
   const earlier = memory?.transaction === undefined ? undefined : await finish(client, decodeTransaction(memory.transaction, chain.id), kind)
   if (earlier !== undefined) return earlier
-  const { sealKey, tagKey } = card
-  const from = { chain: chain.id, account: client.signer(), contract: 'identity' } as const
-  const transaction = 'id' in card
+  const transaction = built && built.body.validUntil > client.nowMs() + VALID_MS_MIN ? built : buildEnrolment(client, kind, card)
+  if (memory !== undefined) await door.keepEnrolment({ card: id, account: transaction.id, transaction: transaction.bytes, tagKey: kind === 'patient' ? card.tagKey : null })
+  return transaction
+}
+
+function buildEnrolment(client: Client, kind: EnrolledKind, card: Card | UnclaimedCard): Transaction {
+  const { sealKey } = card
+  const from = { chain: client.chain.id, account: client.signer(), contract: 'identity' } as const
+  return 'id' in card
     ? buildTransaction({ ...from, call: 'enrollUnclaimed', args: { sealKey } }, client)
     : buildTransaction({ ...from, call: 'enroll', args: { kind, signKey: card.signKey, sealKey } }, client)
-  if (memory !== undefined) await door.keepEnrolment({ card: id, account: transaction.id, transaction: transaction.bytes, tagKey: kind === 'patient' ? tagKey : null })
-  return transaction
 }
 
 /**
@@ -74,13 +81,15 @@ async function begin(desk: EnrolDesk, kind: EnrolledKind, card: Card | Unclaimed
  * `PATIENT_MISMATCH` until that review is approved. A patient who has the identifier at another
  * institution is told; `elsewhere` says if that check could not run. Safe to repeat, like `enrol`.
  * If nothing is in doubt, `inRound` may send the enrolment and store the identity, and returns the height if it has.
+ * `stage` may prepare that during the search, and must neither keep nor send the enrolment.
  */
 export async function enrolPatient(
-  desk: EnrolDesk & { readonly door: Pick<CustodianDoorClient, 'claimIdentity' | 'reviews' | 'identity'> },
+  desk: EnrolDesk & Pick<CheckParts, 'minHeight'> & { readonly door: Pick<CustodianDoorClient, 'claimIdentity' | 'reviews' | 'identity'> },
   card: Card | UnclaimedCard,
   identity: PatientIdentity,
   samePerson: boolean,
   inRound?: (enrolment: Transaction) => Promise<number | undefined>,
+  stage?: (enrolment: Transaction) => Promise<void>,
 ): Promise<Enrolled & { readonly elsewhere: CheckResult }> {
   const { client, door } = desk
   const about = cardId(card)
@@ -91,7 +100,9 @@ export async function enrolPatient(
   const reason = reasonToStop(result, samePerson)
   const doubts: Doubt[] = reason === undefined ? [] : [{ reason, about, account: null, identity, others: result.owners }]
   for (const doubt of doubts) await requireApproval(door, doubt)
-  const lookup = await lookElsewhere(desk, account === about ? undefined : account, identity)
+  const isPlainNewcomer = account === about && doubts.length === 0 && !samePerson
+  const built = stage && isPlainNewcomer ? buildEnrolment(client, 'patient', card) : undefined
+  const [lookup] = await Promise.all([lookElsewhere(desk, account === about ? undefined : account, identity), built && stage?.(built)])
   // An outage must not let through what an earlier attempt has stopped.
   const wasStopped = (review: Review): boolean =>
     review.reason === 'deceased-elsewhere' && identityTerms(review.identity).some((term) => lookup.terms.includes(term))
@@ -100,7 +111,7 @@ export async function enrolPatient(
     await requireApproval(door, doubts.at(-1)!)
   }
 
-  const begun = await begin(desk, 'patient', card)
+  const begun = await begin(desk, 'patient', card, undefined, built)
   if ('body' in begun && doubts.length === 0 && !samePerson) {
     const height = await inRound?.(begun)
     if (height !== undefined) return { account: begun.id, height, isNew: true, elsewhere: await tellPatients(desk, begun.id, lookup) }

@@ -24,6 +24,8 @@ export interface CheckParts {
   readonly member: number
   readonly client: Client
   readonly door: Pick<CustodianDoorClient, 'reviews' | 'identity'>
+  /** A height that a quorum confirmed after the request arrived. It spares the search that wait. */
+  readonly minHeight?: number | undefined
   /** Ends the work early, which leaves the check due. */
   readonly signal?: AbortSignal
 }
@@ -50,7 +52,7 @@ const searches = new WeakMap<Client, SharedSearch>()
 
 /** Searches for the identifiers that were not checked for her account, if she has one. A failure only defers. */
 export async function lookElsewhere(
-  { member: own, client, door: custodian, signal }: CheckParts,
+  { member: own, client, door: custodian, signal, minHeight }: CheckParts,
   account: Uint8Array | undefined,
   identity: PatientIdentity,
 ): Promise<Lookup> {
@@ -63,7 +65,10 @@ export async function lookElsewhere(
   const late = new AbortController()
   const timer = setTimeout(() => late.abort(), LOOKUP_MS)
   const limit = signal === undefined ? late.signal : AbortSignal.any([late.signal, signal])
-  return { terms, ...(await shared.find(terms, limit).finally(() => clearTimeout(timer))) }
+  return {
+    terms,
+    ...(await shared.find(terms, limit, minHeight).finally(() => clearTimeout(timer))),
+  }
 }
 
 async function searchOthers(
@@ -72,6 +77,7 @@ async function searchOthers(
   terms: readonly string[],
   signal: AbortSignal,
   isShared = false,
+  minHeight = Infinity,
 ): Promise<Searched> {
   const handles: SearchHandle[] = []
   const failedAt: number[] = []
@@ -80,7 +86,7 @@ async function searchOthers(
 
   async function look(): Promise<string | undefined> {
     signal.throwIfAborted()
-    const others = (await provenHospitals(client, undefined, { signal })).filter(
+    const others = (await provenHospitals(client, undefined, { signal }, false, minHeight)).filter(
       ({ source, index, gap }) =>
         source.member !== own && (index?.segments.length || gap === 'backlog'),
     )

@@ -31,7 +31,13 @@ type Search = (
   terms: readonly string[],
   signal: AbortSignal,
   isShared?: boolean,
+  minHeight?: number,
 ) => Promise<Searched>
+
+interface Question {
+  readonly terms: readonly string[]
+  readonly minHeight: number
+}
 
 /** Sizes count terms. */
 const LIMITS = {
@@ -49,29 +55,38 @@ const isConclusive = ({ living, isDead, isRefused }: Searched): boolean =>
 
 export class SharedSearch {
   readonly #search: Search
-  readonly #rounds: Rounds<readonly string[], { found: Searched; isOwn: boolean }>
+  readonly #rounds: Rounds<Question, { found: Searched; isOwn: boolean }>
   #aloneTerms = 0
 
   /** `search` reports its failures, and an aborted signal, as `deferred`. */
   constructor(search: Search) {
-    this.#search = async (terms, signal, isShared) => {
-      const found = await search(terms, signal, isShared)
+    this.#search = async (terms, signal, isShared, minHeight) => {
+      const found = await search(terms, signal, isShared, minHeight)
       this.#aloneTerms = isConclusive(found) ? this.#aloneTerms - terms.length : ALONE_TERMS
       return found
     }
     this.#rounds = new Rounds(LIMITS, async (all, signal) => {
-      const found = await this.#search([...new Set(all.flat())], signal, all.length > 1)
+      const terms = [...new Set(all.flatMap((each) => each.terms))]
+      const minHeight = Math.max(...all.map((each) => each.minHeight))
+      const found = await this.#search(terms, signal, all.length > 1, minHeight)
       return all.map(() => ({ found, isOwn: all.length === 1 }))
     })
   }
 
-  /** The matches of one patient's terms. */
-  async find(terms: readonly string[], signal: AbortSignal): Promise<Matches> {
+  /** The matches of one patient's terms, in the indexes of `minHeight` or later, or else the newest. */
+  async find(
+    terms: readonly string[],
+    signal: AbortSignal,
+    minHeight = Infinity,
+  ): Promise<Matches> {
     // A death that the first of several searches finds must outlast a timeout in a later one.
-    if (this.#aloneTerms > 0 || terms.length > LIMITS.bytesMax) return this.#search(terms, signal)
-    const shared = await this.#rounds.join(terms, terms.length, signal).catch((error: unknown) => {
-      if (!signal.aborted && errorCode(error) !== 'CLIENT_BUSY') throw error
-    })
+    if (this.#aloneTerms > 0 || terms.length > LIMITS.bytesMax)
+      return this.#search(terms, signal, false, minHeight)
+    const shared = await this.#rounds
+      .join({ terms, minHeight }, terms.length, signal)
+      .catch((error: unknown) => {
+        if (!signal.aborted && errorCode(error) !== 'CLIENT_BUSY') throw error
+      })
     if (shared && (shared.isOwn || isConclusive(shared.found))) return shared.found
     const own = await this.#search(terms, signal)
     // The death may be hers, until the members that reported it have cleared her.

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import type { Client } from '../../client/create-client.ts'
+import { isRetryable } from '../../client/errors.ts'
 import { explainMissingVote } from '../../client/failed-call.ts'
 import {
   identitySchema,
@@ -13,11 +14,16 @@ import { encode } from '../../primitives/codec.ts'
 import { sha256 } from '../../primitives/hash.ts'
 import type { Transaction } from '../../primitives/transaction.ts'
 import { sealPublicKey } from '../../privacy/seal.ts'
+import { noteEnrolled } from '../charts/first-read.ts'
 import { enrolPatient } from './enrolment.ts'
+import type { CheckParts } from './identity-elsewhere.ts'
 import type { Institution } from '../core/institution.ts'
 import { retry } from '../core/retry.ts'
 
-type Parts = Pick<Institution, 'client' | 'door' | 'member'>
+type Parts = Pick<Institution, 'client' | 'door' | 'member'> & Pick<CheckParts, 'minHeight'>
+
+/** How many enrolments each client has under way. */
+const running = new WeakMap<Client, number>()
 
 /** The same details give the same account. `isConfirmed` allows numbers that another account has. */
 export async function enrolUnclaimed(
@@ -37,13 +43,36 @@ export async function enrolUnclaimed(
   let height: number | undefined
   const inRound = async (enrolment: Transaction): Promise<number | undefined> =>
     (height = await enrolInRound(institution, enrolment, identity))
-  const { account } = await enrolPatient(institution, card, identity, isConfirmed, inRound).catch(
-    explainMissingVote,
-  )
+  const { client } = institution
+  const others = running.get(client) ?? 0
+  running.set(client, others + 1)
+  // A backup that is staged early takes a round of its own. Concurrent newcomers share one instead.
+  const stage =
+    others > 0
+      ? undefined
+      : (enrolment: Transaction) => stageEarly(institution, enrolment, card.tagKey, identity)
+  const { account } = await enrolPatient(institution, card, identity, isConfirmed, inRound, stage)
+    .catch(explainMissingVote)
+    .finally(() => running.set(client, running.get(client)! - 1))
   await carryRefusals(institution, account)
   // Records that came before the patient file would be nobody's after the loss of the custodian.
-  if (height === undefined) await retry(institution.client, () => institution.door.backUp(account))
+  if (height === undefined) await retry(client, () => institution.door.backUp(account))
+  else noteEnrolled(toHex(account))
   return account
+}
+
+/** Has the custodian stage her first backup. After a passing fault, `enrolInRound` does that too. */
+async function stageEarly(
+  { door: custodian }: Parts,
+  { bytes: transaction }: Transaction,
+  tagKey: Uint8Array,
+  { notes, ...identity }: PatientIdentity,
+): Promise<void> {
+  try {
+    await custodian.stageNewcomer({ transaction, tagKey, identity, notes: notes ?? null })
+  } catch (error) {
+    if (!isRetryable(error)) throw error
+  }
 }
 
 /** Has the custodian enrol her, keep her identity and back it up. Undefined if it has not done all. */

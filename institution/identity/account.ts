@@ -12,10 +12,11 @@ import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { Institution } from '../core/institution.ts'
 import { claimIdentity } from '../enrolment/identity-check.ts'
+import type { CheckParts } from '../enrolment/identity-elsewhere.ts'
 import { carryRefusals, enrolUnclaimed } from '../enrolment/unclaimed.ts'
 import { ERASED_PERSON, isErasedPerson } from '../tombstones/consult.ts'
 
-type Parts = Pick<Institution, 'client' | 'door' | 'member'>
+type Parts = Pick<Institution, 'client' | 'door' | 'member'> & Pick<CheckParts, 'minHeight'>
 
 const NO_ACCOUNT = {
   none: 'the patient has no account',

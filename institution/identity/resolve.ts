@@ -21,6 +21,7 @@ import type { Senders } from '../../interop/senders.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { requirePatient, requireTagKey } from '../enrolment/identity-check.ts'
+import type { CheckParts } from '../enrolment/identity-elsewhere.ts'
 import type { Institution } from '../core/institution.ts'
 import { isErasedPerson } from '../tombstones/consult.ts'
 import { enrolUnclaimed, isUnclaimed } from '../enrolment/unclaimed.ts'
@@ -37,7 +38,7 @@ type Parts = Pick<Institution, 'client' | 'door' | 'member' | 'senders'>
 const REFUSALS_KEPT =
   'refusals of the other patient still close this chart; see `stele patient release-refusals`'
 
-export interface ResolveOptions {
+export interface ResolveOptions extends Pick<CheckParts, 'minHeight'> {
   readonly decision?: PatientDecision | undefined
   /** With false, a patient without an account is the doubt `unknown`. */
   readonly enrols?: boolean
@@ -123,7 +124,7 @@ export async function resolvePatient(
     if (options.enrols === false) return doubted('unknown')
     const identifiers = decision && !leads ? ownNumbers(claim, likely) : claim.identifiers
     found = await enrol(
-      parts,
+      { ...parts, minHeight: options.minHeight },
       { ...claim, identifiers, notes: { ...notes, asOfMs: BigInt(leads ? statement.atMs : 0) } },
       likely,
     )
@@ -270,7 +271,7 @@ function ownNumbers(claim: PatientIdentity, others: readonly Candidate[]): Ident
 }
 
 async function enrol(
-  parts: Parts,
+  parts: Parts & Pick<CheckParts, 'minHeight'>,
   identity: PatientIdentity,
   likely: readonly Candidate[],
 ): Promise<Candidate | Doubted> {

@@ -48,19 +48,27 @@ export function releaseRefused(request: Uint8Array, reason: string, retryable = 
 }
 
 /** The events of a transaction, once it is final and applied here. Undefined if that takes too long. */
-export async function finalEvents(
+export const finalEvents = (
   parts: PermitParts,
   request: Uint8Array,
+): Promise<Receipt['events'] | undefined> => awaitEvents(parts, request, 'final')
+
+/** As `finalEvents`. Events that are only committed must release nothing. */
+export async function awaitEvents(
+  parts: PermitParts,
+  request: Uint8Array,
+  until: 'committed' | 'final',
 ): Promise<Receipt['events'] | undefined> {
   const { applier, book, finality, store } = parts
   const id = toHex(request)
-  const finalHeight = (): number | undefined => {
+  const reachedHeight = (): number | undefined => {
     const seen = book.get(id)
     const height =
       seen?.status === 'committed' ? seen.height : committedReceipt(store, request)?.location.height
+    if (until === 'committed') return height
     return height !== undefined && height <= finality.finalHeight ? height : undefined
   }
-  if (finalHeight() === undefined) {
+  if (reachedHeight() === undefined) {
     await new Promise<void>((resolve) => {
       const finish = (): void => {
         clearTimeout(timer)
@@ -68,10 +76,10 @@ export async function finalEvents(
         resolve()
       }
       const timer = setTimeout(finish, CATCH_UP_MS)
-      const unwatch = book.watch(id, () => finalHeight() !== undefined && finish())
+      const unwatch = book.watch(id, () => reachedHeight() !== undefined && finish())
     })
   }
-  const height = finalHeight()
+  const height = reachedHeight()
   if (height === undefined) return undefined
   await applier.reached(height)
   return committedReceipt(store, request)?.receipt.events ?? []

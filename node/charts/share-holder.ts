@@ -60,7 +60,7 @@ import type { EntryPermit, PermitParts } from './permits.ts'
 export type HolderParts = PermitParts & Pick<NodeParts, 'config' | 'rules'>
 
 /** An enrolment is final before every node has it, and the first records follow at once. */
-const ENROLMENT_WAIT = { attempts: 100, pauseMs: 50 } as const
+const ENROLMENT_WAIT = { attempts: 500, pauseMs: 10 } as const
 
 /** One holder's sealed shares of one dealing. */
 export interface Delivery {

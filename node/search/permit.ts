@@ -5,7 +5,7 @@ import type { OpenSearch } from '../../contracts/search/tables.ts'
 import { searchedEvent } from '../../primitives/calls/search.ts'
 import type { IndexField, SearchedEvent } from '../../primitives/calls/search.ts'
 import { decode } from '../../primitives/codec.ts'
-import { finalEvents } from '../charts/permits.ts'
+import { awaitEvents } from '../charts/permits.ts'
 import type { PermitParts } from '../charts/permits.ts'
 import { searchRefusal } from './codes.ts'
 
@@ -19,8 +19,12 @@ export const noPermit = (): Error =>
   searchRefusal('SEARCH_PERMIT_INVALID', 'the caller has no open search that fits this question')
 
 /** Throws `SEARCH_NOT_FINAL` and `SEARCH_PERMIT_INVALID`. */
-export async function searchPermit(parts: PermitParts, search: Uint8Array): Promise<SearchPermit> {
-  const events = await finalEvents(parts, search)
+export async function searchPermit(
+  parts: PermitParts,
+  search: Uint8Array,
+  until: 'committed' | 'final' = 'final',
+): Promise<SearchPermit> {
+  const events = await awaitEvents(parts, search, until)
   if (events === undefined) throw searchRefusal('SEARCH_NOT_FINAL', 'the search is not final')
   const found = events.find(({ contract, name }) => contract === 'search' && name === 'searched')
   if (found === undefined) throw noPermit()

@@ -43,11 +43,12 @@ export interface RelayParts {
   readonly metrics: MetricsRegister
 }
 
-/** A decoded question under its open permit. */
+/** A decoded question under its open permit, which is committed but may not be final yet. */
 interface Admitted {
   readonly permit: SearchPermit
   /** The searcher has found the first answers to differ, and wants to hear every node. */
   readonly isRepeated: boolean
+  /** Waits until the permit is final at this node. */
   answer(): Promise<SignedAnswer>
 }
 
@@ -128,8 +129,10 @@ export class SearchRelay {
       this.#metrics.refused.inc()
       throw error
     }
-    const permit = await searchPermit(parts, asked.search).catch(counted)
+    // The question travels to the other voters while their attestations travel here.
+    const committed = await searchPermit(parts, asked.search, 'committed').catch(counted)
     const answer = async (): Promise<SignedAnswer> => {
+      const permit = await searchPermit(parts, asked.search).catch(counted)
       const body =
         'query' in asked
           ? encode(lookUpAnswer, await responder.lookUp(permit, asked).catch(counted))
@@ -141,6 +144,6 @@ export class SearchRelay {
         signature: signer.sign(answerBytes(parts.rules.chain, step, question, signed)),
       }
     }
-    return { permit, isRepeated: 'query' in asked && asked.round > 0, answer }
+    return { permit: committed, isRepeated: 'query' in asked && asked.round > 0, answer }
   }
 }

@@ -76,7 +76,7 @@ t.test('every request and answer keeps its tag, its bounds and its bytes', async
 
 const TAKE_THE_REQUEST = `keepEnrolment keepPack findByName tombstones addLabels replaceLabels
   finishLabels readHeld aliasMemos readFact findVisits studyRows countGenomes gatewayMark
-  enrolNewcomer likelyDuplicates proposeVersions searchTokens`.split(/\s+/)
+  stageNewcomer enrolNewcomer likelyDuplicates proposeVersions searchTokens`.split(/\s+/)
 
 /** The arguments of a client's method. Most take the fields of their request, in order. */
 function argumentsOf(method, seed) {

@@ -2,6 +2,8 @@
 import { getChartLog } from '../../client/actions/get-chart-log.ts'
 import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { Backups } from '../../custodian/backup/backups.ts'
+import { noteEnrolled } from '../../institution/charts/first-read.ts'
+import { RowRounds } from '../../institution/charts/row-rounds.ts'
 import { enrolUnclaimed } from '../../institution/enrolment/unclaimed.ts'
 import { registerPatient } from '../../institution/identity/account.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
@@ -54,6 +56,65 @@ export async function enrolInRounds(t, clientWith) {
   t.equal((await transactionsOf('before the vote'))[0], 'enrollUnclaimed')
   instead = {}
   t.same(await transactionsOf('plain'), ['registerRound'])
+
+  await t.test(
+    'her backup is staged during the search, and nothing is kept before its end',
+    async (t) => {
+      const staged = Promise.withResolvers()
+      const searched = Promise.withResolvers()
+      const subjects = []
+      instead = {
+        identity_account: (send) => searched.promise.then(send),
+        chart_round(send, { items }) {
+          subjects.push(fromHex(items[0].subject))
+          return send().finally(staged.resolve)
+        },
+      }
+      sent.clear()
+      const enrolling = enrolUnclaimed(desk, person('early'), false)
+      await staged.promise
+      t.equal(await keys.tagKey(subjects[0]), undefined)
+      t.same(await door.findAccounts(person('early')), [])
+      t.equal(sent.size, 0)
+      searched.resolve()
+      t.same([await enrolling], subjects, 'it is staged once')
+    },
+  )
+  instead = {}
+
+  await t.test('a backup that was staged with other details is not used', async (t) => {
+    const stage = backups.stage.bind(backups)
+    t.capture(backups, 'stage', (backup) => stage({ ...backup, identity: person('another') }))
+    t.same(await transactionsOf('changed'), ['registerRound'])
+  })
+
+  await t.test('only the first read of an untouched chart asks no quorum', async (t) => {
+    const account = await enrolUnclaimed(desk, person('read'), false)
+    const rounds = new RowRounds(client, (call) => call(client, {}))
+    async function confirmations(calls = {}) {
+      let count = 0
+      instead = { ...calls, visit_rows: () => void count++ }
+      t.match(await rounds.logForWrite(account), {
+        head: { revision: 1 },
+        collection: { length: 0 },
+      })
+      return count
+    }
+    t.equal(await confirmations(), 0)
+    t.equal(await confirmations(), 1)
+    const changing = (fields) => async (send) => ({ ...(await send()), ...fields })
+    for (const calls of [
+      { chart_changes: () => refuse('RPC_NOT_FOUND') },
+      { chart_changes: changing({ head: null, rows: [] }) },
+      { chart_changes: changing({ merged: [toHex(account)] }) },
+      { consent_directives: changing({ items: [{}] }) },
+      { consent_directives: changing({ inherited: [{}] }) },
+    ]) {
+      noteEnrolled(toHex(account))
+      t.equal(await confirmations(calls), 1)
+    }
+  })
+  instead = {}
 
   const twins = await Promise.allSettled(
     ['1980-01-02', '1980-01-03'].map((day) =>
@@ -124,12 +185,12 @@ export async function enrolInRounds(t, clientWith) {
   instead = { chart_round: (send) => send().then(withoutLast) }
   t.same(await transactionsOf('absent holder'), ['enrollUnclaimed', 'registerPack'])
 
-  instead = {
-    chart_round() {
-      instead = {}
-      return refuse('RPC_FORBIDDEN')
-    },
-  }
+  const failingRounds = (count) => ({
+    chart_round: () => (count-- > 0 ? refuse('RPC_FORBIDDEN') : undefined),
+  })
+  instead = failingRounds(1)
+  t.same(await transactionsOf('failed early staging'), ['registerRound'])
+  instead = failingRounds(2)
   t.same(await transactionsOf('failed round'), ['enrollUnclaimed', 'registerRound'])
 
   let offered
@@ -150,6 +211,8 @@ export async function enrolInRounds(t, clientWith) {
   await t.rejects(offer('00'), { code: 'RPC_PARAMS_INVALID' })
   t.equal((await offer(item.newcomer)).receipts.length, 4)
 
+  t.capture(backups, 'stage', () => refuse('CODEC_VALUE_INVALID'))
+  t.same(await transactionsOf('custodian that does not stage'), ['registerRound'])
   t.capture(backups, 'enrol', () => refuse('CODEC_VALUE_INVALID'))
   t.same(await transactionsOf('older custodian'), ['enrollUnclaimed', 'registerRound'])
 }

@@ -272,6 +272,27 @@ t.test('a death elsewhere stops an enrolment, and an outage defers the check', a
   t.match(await mal.enrol('--identifier', ssn('ben')), { code: 0 })
 })
 
+t.test('a death elsewhere stops a newcomer whose backup is staged already', async (t) => {
+  const dan = toIdentity({ identifiers: [{ system: SSN, value: '999-18-2946' }] })
+  await enrolUnclaimed(city, { ...dan, deceased: true }, false)
+  await city.indexed()
+  const asked = { consistency: 'linearizable' }
+  const countCharts = async () => (await lake.client.callSigned('custody_subjects', asked)).total
+  const before = await countCharts()
+  const minHeight = network.nodes[1].parts.world.height
+  const enrol = () => enrolUnclaimed({ ...lake, minHeight }, dan, false)
+  const stagings = t.capture(lake.door, 'stageNewcomer', lake.door.stageNewcomer)
+  const error = await enrol().catch((thrown) => thrown)
+  t.match(error, { code: 'PATIENT_MISMATCH', details: { reason: 'deceased-elsewhere' } })
+  t.equal(stagings().length, 1)
+  t.same(await lake.door.findAccounts(dan), [])
+  t.equal(await countCharts(), before)
+
+  await lake.identity('review', 'approve', error.details.review)
+  t.same([await enrol()], await lake.door.findAccounts(dan))
+  t.equal(await countCharts(), before + 1)
+})
+
 t.test('the custodian checks by itself, and the doctor shows what it finds', async (t) => {
   const { folder } = network.nodes[1]
   // The doctor asks only a fixed port.

@@ -207,6 +207,55 @@ async function steps() {
   return { permit, query, ask }
 }
 
+t.test('no node evaluates under a permit that is committed but not final there', async (t) => {
+  const { event, blinded, signer } = (await steps()).permit
+  const elements = blinded.map(({ element }) => element)
+  const fields = { search: event.search, queryKey: signer.publicKey, elements }
+  const question = toHex(encode(evaluateQuestion, fields))
+  const client = withTransport(researcher.client, stele.http(scene.network.nodes[0].rpc))
+  await scene.network.catchUp()
+  for (const { parts } of scene.network.nodes) {
+    const { finality } = parts
+    const get = (_, name) =>
+      name === 'finalHeight' ? 0 : (finality[name]?.bind?.(finality) ?? finality[name])
+    t.intercept(parts, 'finality', { value: new Proxy({}, { get }) })
+  }
+  const evaluate = (without) =>
+    client.callSigned('search_evaluate', { question, without }, { retries: 0 })
+  const code = 'SEARCH_NOT_FINAL'
+  const [others] = await Promise.all([evaluate([1]), t.rejects(evaluate([]), { code })])
+  t.match(others, { answers: { length: 0 }, refusals: [{ code }, { code }, { code }] })
+})
+
+t.test('the indexes are proven without a quorum only from a confirmed height on', async (t) => {
+  const { client } = scene.hospitals[0]
+  async function confirmations(minHeight, statedHeight) {
+    let count = 0
+    const transport = {
+      async request(method, ...rest) {
+        if (method === 'identity_account') count++
+        const answer = await client.transport.request(method, ...rest)
+        return method === 'node_info' && statedHeight
+          ? { ...answer, asOf: { height: statedHeight } }
+          : answer
+      },
+    }
+    const [{ index }] = await provenHospitals(
+      withTransport(client, transport),
+      [1],
+      {},
+      false,
+      minHeight,
+    )
+    t.ok(index.segments.length > 0)
+    return count
+  }
+  t.equal(await confirmations(1), 0)
+  t.equal(await confirmations(undefined), 1)
+  t.equal(await confirmations(1e9), 1)
+  t.equal(await confirmations(1e9, 1e9), 1, 'the proof decides')
+})
+
 t.test('bad input gets a typed refusal', SLOW, async (t) => {
   for (const where of [[{ colour: 'red' }], [{ code: 'a|' }], [{ identifier: 'a|1' }], []])
     await t.rejects(search(where), { code: 'SEARCH_TERM_INVALID' })

@@ -29,11 +29,12 @@ const ONLY = new RegExp(process.env['STELE_TEST_CASE'] ?? '')
 const LONG = { timeout: 600_000 }
 const MEMBER = 3
 const SYSTEM = 'urn:example:round-kills'
-/** The first of them leaves alone, and the others share a round. */
-const AT_ONCE = 3
+/** The first of them is staged early, the second leaves alone, and the others share a round. */
+const AT_ONCE = 4
 const WAVES_MAX = 20
 /** The sender and name of each call, from a newcomer's search to the labels of a write. */
 const STEPS = [
+  ['gateway', 'stageNewcomer'],
   ['gateway', 'search_lookup'],
   ['gateway', 'keepEnrolment'],
   ['gateway', 'enrolNewcomer'],

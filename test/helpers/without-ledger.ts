@@ -18,6 +18,7 @@ export const NO_INDEX = {
 const IDLE_PARTS = {
   backups: {
     backUp() {},
+    stage() {},
     enrol() {},
     busy() {},
     changed() {},

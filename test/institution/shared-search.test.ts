@@ -22,6 +22,17 @@ function scene(working = Infinity) {
   return { asked, find: (people) => Promise.all(people.map((each) => shared.find(each, signal))) }
 }
 
+t.test('a shared search is as fresh as its most demanding patient needs', async (t) => {
+  const heights = []
+  const shared = new SharedSearch(async (terms, _signal, _isShared, minHeight) => {
+    heights.push(minHeight)
+    return matchesOf(terms)
+  })
+  for (const other of [9, undefined])
+    await Promise.all([shared.find(['a'], signal, 7), shared.find(['b'], signal, other)])
+  t.same(heights, [9, Infinity])
+})
+
 t.test('each gets her own matches, and no outage hides a death that was seen', async (t) => {
   const kinds = fc.array(fc.constantFrom('none', 'none', 'none', 'living', 'dead'), {
     minLength: 1,

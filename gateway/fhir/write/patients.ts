@@ -162,11 +162,12 @@ export async function enrol(
   context: GatewayContext,
   lookups: Lookups,
   write: Write,
+  minHeight: number | undefined,
 ): Promise<void> {
   const identity = await identityOf(lookups, write)
   const custodian = waitingCustodian(context.institution.door)
   const { account, isNew } = await withLocks(context.locks, enrolmentLocks(identity), () =>
-    registerPatient({ ...context.institution, door: custodian }, identity),
+    registerPatient({ ...context.institution, door: custodian, minHeight }, identity),
   )
   write.enrolled = { account: toHex(account), isNew }
 }

@@ -252,8 +252,10 @@ class Run {
     if (!(await rehearsal.draft({ isDry: existing.size === 0 }))) return false
     if (existing.size > 0 && !(await rehearsal.check(existing))) return false
 
+    // A bulk import runs long after its admission.
+    const minHeight = isImport ? undefined : this.#caller.admittedAt
     for (const write of newcomers) {
-      await refusing([write], () => enrol(context, lookups, write))
+      await refusing([write], () => enrol(context, lookups, write, minHeight))
       if (isAtomic && write.refusal !== undefined) break
     }
     // An account that was there after all may be merged, or be that of another entry.
