@@ -16,14 +16,17 @@ const KEYS = new Map<string, readonly string[]>()
 /** The values at a path such as `code.coding.code`, through any lists. */
 export function valuesAt(value: unknown, path: string): unknown[] {
   const keys = KEYS.get(path) ?? KEYS.set(path, path.split('.')).get(path)!
-  if (isObject(value) && value[keys[0]!] === undefined) return []
-  let found = listOf(value)
-  for (const key of keys) {
-    const next: unknown[] = []
-    for (const each of found) for (const inner of listOf(objectOf(each)[key])) next.push(inner)
-    if ((found = next).length === 0) break
-  }
+  const found: unknown[] = []
+  collect(value, keys, 0, found)
   return found
+}
+
+/** Adds the values at the keys from `depth` on. */
+function collect(value: unknown, keys: readonly string[], depth: number, found: unknown[]): void {
+  for (const each of listOf(value)) {
+    if (depth === keys.length) found.push(each)
+    else if (isObject(each)) collect(each[keys[depth]!], keys, depth + 1, found)
+  }
 }
 
 export const textsAt = (value: unknown, path: string): string[] =>

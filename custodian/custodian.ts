@@ -16,6 +16,7 @@ import type { Transport } from '../client/transports/transport.ts'
 import type { Genesis } from '../primitives/genesis.ts'
 import { sectionStateKey } from '../primitives/state-key.ts'
 import { takeLock } from '../host/lock.ts'
+import { systemRandom } from '../host/system.ts'
 import { Tasks } from '../host/tasks.ts'
 import type { CustodianConfig } from '../custodian-api/config/config.ts'
 import { CustodianCursor } from './release/cursor.ts'
@@ -67,7 +68,7 @@ export class Custodian {
     const { config, genesis, operator, masterKey } = settings
     const chain = chainFromGenesis(genesis)
     const account = institutionAccount(chain.id, config.member, operator.sign, operator.seal)
-    const client = createClient({ transport, chain, account })
+    const client = createClient({ transport, chain, account, random: systemRandom })
     shareRows(client)
     const { signal } = this.#tasks = new Tasks(logger)
     this.#settings = settings

@@ -80,13 +80,14 @@ export function readAscii(cursor: Cursor): string | Miss {
   const length = readAsciiLength(cursor)
   const end = cursor.at + length
   if (length < 0 || end > bytes.length) return MISS
-  let value = ''
+  const codes: number[] = []
   for (let at = cursor.at; at < end; at++) {
     if (bytes[at]! >= 0x80) return MISS
-    value += String.fromCharCode(bytes[at]!)
+    codes.push(bytes[at]!)
   }
   cursor.at = end
-  return value
+  // In one piece: a text that grows by single characters is a chain of them to V8.
+  return String.fromCharCode(...codes)
 }
 
 /** One of these words, given as their ASCII bytes: its position, or −1. Words that are undefined are left to the slow way. */

@@ -9,11 +9,15 @@ const SALT_BYTES = 32
 const TAG_BYTES = 16
 /** It may be fixed, because every file has its own key. */
 const NONCE = new Uint8Array(12)
+const MAC_DOMAINS = {
+  check: utf8Bytes('stele/key-store/check/v1\0'),
+  name: utf8Bytes('stele/key-store/name/v1\0'),
+}
 
 export function fileCipher(masterKey: Uint8Array, valueBytesMax: number) {
   const content = struct({ id: bytes({ max: 256 }), value: bytes({ max: valueBytesMax }) })
   const mac = (purpose: 'check' | 'name', id: Uint8Array): Uint8Array =>
-    hmacSha256(masterKey, utf8Bytes(`stele/key-store/${purpose}/v1\0`), id)
+    hmacSha256(masterKey, MAC_DOMAINS[purpose], id)
   const keyOf = (salt: Uint8Array) =>
     createSecretKey(hkdfSha256(masterKey, salt, 'stele/key-store/file/v1'))
 

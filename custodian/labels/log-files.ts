@@ -18,6 +18,7 @@ import { setImmediate } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { LRUCache } from 'lru-cache'
 import { syncDirectory } from '../../host/durable-file.ts'
+import { drawRandomBytes } from '../../host/random-bytes.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { decryptOnce, encryptOnce } from '../../primitives/cipher.ts'
 import { SteleError } from '../../primitives/error.ts'
@@ -139,7 +140,7 @@ export class LogFiles {
       let end = from
       for (const text of frames) {
         if (end > from) await setImmediate()
-        const header = randomBytes(HEADER_BYTES)
+        const header = Buffer.from(drawRandomBytes(HEADER_BYTES))
         const sealed = encryptOnce(this.#keyOf(account, end, header), Buffer.from(text))
         header.writeInt32BE(sealed.length, 0)
         header.writeInt32BE(~sealed.length, 4)

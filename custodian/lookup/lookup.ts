@@ -2,10 +2,11 @@
  * An encrypted index on disk, from terms to the values of one store. Without the master key it shows
  * how long its lists are, but neither their terms nor their rows (docs/reference/spec/lookups.md).
  */
-import { createCipheriv, createDecipheriv, createSecretKey, randomBytes } from 'node:crypto'
+import { createCipheriv, createDecipheriv, createSecretKey } from 'node:crypto'
 import type { Cipheriv, Decipheriv } from 'node:crypto'
 import { closeSync, fdatasync, openSync } from 'node:fs'
 import { promisify } from 'node:util'
+import { drawRandomBytes } from '../../host/random-bytes.ts'
 import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { hkdfSha256, hmacSha256 } from '../../primitives/hmac.ts'
 import { IndexDb } from '../../storage/index-db.ts'
@@ -85,12 +86,12 @@ export class Lookup<Note> {
     const name = this.#nameOf(id)
     db.transaction(() => {
       db.run('DELETE FROM changing WHERE name = ?', name)
-      const known = this.rowOf(id)
+      const known = this.#rowNamed(name)
       if (known === undefined && described === undefined) return
       const before = new Set(known === undefined ? [] : this.read(known)!.terms)
       const after = new Set(described?.terms)
       if (known === undefined) db.run('INSERT INTO rows (name) VALUES (?)', name)
-      const row = known ?? this.rowOf(id)!
+      const row = known ?? this.#rowNamed(name)!
       for (const term of [...before].filter((each) => !after.has(each)))
         db.run('DELETE FROM lists WHERE token = ? AND entry = ?', ...this.#entry(term, row))
       for (const term of [...after].filter((each) => !before.has(each)))
@@ -123,8 +124,11 @@ export class Lookup<Note> {
   }
 
   rowOf(id: Uint8Array): number | undefined {
-    return this.db.get<{ row: number }>('SELECT row FROM rows WHERE name = ?', this.#nameOf(id))
-      ?.row
+    return this.#rowNamed(this.#nameOf(id))
+  }
+
+  #rowNamed(name: Uint8Array): number | undefined {
+    return this.db.get<{ row: number }>('SELECT row FROM rows WHERE name = ?', name)?.row
   }
 
   read(row: number): Row<Note> | undefined {
@@ -196,7 +200,7 @@ export class Lookup<Note> {
 }
 
 function seal(key: Uint8Array, plain: Uint8Array): Uint8Array {
-  const nonce = randomBytes(BYTES.nonce)
+  const nonce = drawRandomBytes(BYTES.nonce)
   const cipher = createCipheriv('aes-256-gcm', createSecretKey(key), nonce)
   return Buffer.concat([nonce, cipher.update(plain), cipher.final(), cipher.getAuthTag()])
 }

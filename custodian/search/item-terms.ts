@@ -2,9 +2,10 @@
 import type { Descriptor } from '../../client/packs/descriptor.ts'
 import { readCoding } from '../../interop/fhir/codings.ts'
 import { categoryFacets } from '../../interop/fhir/facets.ts'
-import { asObject, valuesAt } from '../../interop/fhir/json.ts'
+import { valuesAt } from '../../interop/fhir/json.ts'
 import type { JsonObject } from '../../interop/fhir/json.ts'
 import { drugOf } from '../../interop/fhir/medication.ts'
+import { parseOnce } from '../../interop/fhir/parse-once.ts'
 import type { IndexedItem } from '../../privacy/search/segment.ts'
 import { ANY_RECORD, codingTerms, typeTerms } from '../../privacy/search/terms.ts'
 
@@ -48,8 +49,8 @@ export const weightOf = ({ terms }: ItemTerms): number =>
 export function resourceIn(content: Uint8Array | undefined, type: string): JsonObject | undefined {
   if (content === undefined) return undefined
   try {
-    const json = asObject(JSON.parse(new TextDecoder().decode(content)))
-    return json?.['resourceType'] === type ? json : undefined
+    const json = parseOnce(content)
+    return json['resourceType'] === type ? json : undefined
   } catch (error) {
     if (error instanceof SyntaxError) return undefined
     throw error

@@ -1,10 +1,10 @@
 /** Derives the record id of an imported resource from its name, and finds the record. */
 import type { Client } from '../../client/create-client.ts'
 import { collectPages } from '../../client/pages.ts'
-import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import { toHex } from '../../primitives/bytes.ts'
 import { firstHalf } from '../../primitives/calls/pack-labels.ts'
 import { errorCode } from '../../primitives/error.ts'
-import { sha256 } from '../../primitives/hash.ts'
+import { sha256, sha256Hex } from '../../primitives/hash.ts'
 import type { RpcRecordVersion } from '../../primitives/rpc-types.ts'
 import type { TagDictionary, TagMeaning } from '../../privacy/tags.ts'
 import { retry } from '../core/retry.ts'
@@ -19,12 +19,23 @@ export interface RecordScope {
   readonly source: { readonly system: string; readonly value: string }
 }
 
+/** Each step of a write looks a name up again. The ids last only as long as that write's scope. */
+const derivedIds = new WeakMap<RecordScope, Map<string, Uint8Array>>()
+const DERIVED_IDS_MAX = 1024
+
 /** A resource takes the first of its ids, counted by `attempt`, that nobody else has registered. */
-export function recordIdOf(
-  { tags, source }: RecordScope,
-  name: string,
-  attempt: number,
-): Uint8Array {
+export function recordIdOf(scope: RecordScope, name: string, attempt: number): Uint8Array {
+  if (attempt > 0) return deriveRecordId(scope, name, attempt)
+  let ids = derivedIds.get(scope)
+  if (ids === undefined || ids.size >= DERIVED_IDS_MAX) {
+    ids = new Map()
+    derivedIds.set(scope, ids)
+  }
+  if (!ids.has(name)) ids.set(name, deriveRecordId(scope, name, 0))
+  return ids.get(name)!
+}
+
+function deriveRecordId({ tags, source }: RecordScope, name: string, attempt: number): Uint8Array {
   return sha256(tags.tagOf(secretOf('resource', [attempt, source.system, source.value, name])))
 }
 
@@ -90,6 +101,6 @@ export function secretOf(
   kind: 'resource' | 'content' | 'import' | 'link' | 'stay',
   parts: readonly (string | number)[],
 ): TagMeaning {
-  const value = toHex(sha256(utf8Bytes(JSON.stringify(parts))))
+  const value = sha256Hex(Buffer.from(JSON.stringify(parts)))
   return { kind: 'source', system: `urn:stele:${kind}`, value }
 }

@@ -29,15 +29,18 @@ export type Tagger = (meaning: TagMeaning) => Uint8Array
  * the other kinds grow with every resource.
  */
 export function taggerOf(tags: TagDictionary): Tagger {
-  const known = new Map<string, Uint8Array>()
+  // By system, kind and value. Joining them into one key would cost more than the look-ups.
+  const known = new Map<string, Partial<Record<TagMeaning['kind'], Map<string, Uint8Array>>>>()
   const clean = (text: string): string => text.toWellFormed().replaceAll('\0', '\uFFFD')
   return ({ kind, system, value }) => {
-    const name = `${kind}\0${system.length}\0${system}${value}`
-    if (!known.has(name)) {
-      const meaning = { kind, system: clean(system), value: clean(value) }
-      known.set(name, kind === 'type' || kind === 'code' ? tags.add(meaning) : tags.tagOf(meaning))
-    }
-    return known.get(name)!
+    const found = known.get(system)?.[kind]?.get(value)
+    if (found !== undefined) return found
+    const meaning = { kind, system: clean(system), value: clean(value) }
+    const tag = kind === 'type' || kind === 'code' ? tags.add(meaning) : tags.tagOf(meaning)
+    const byKind = known.get(system) ?? {}
+    byKind[kind] = (byKind[kind] ?? new Map()).set(value, tag)
+    known.set(system, byKind)
+    return tag
   }
 }
 

@@ -54,10 +54,10 @@ export class TaggedChart {
   readonly scope: RecordScope
   protected readonly tagOf: Tagger
 
-  constructor(stored: StoredChart, scope: RecordScope) {
+  constructor(stored: StoredChart, scope: RecordScope, tagOf = taggerOf(scope.tags)) {
     this.stored = stored
     this.scope = scope
-    this.tagOf = taggerOf(scope.tags)
+    this.tagOf = tagOf
   }
 
   /** The live records that were stored as `Type/id`, or that the gateway shows so. */

@@ -14,6 +14,7 @@ import {
 } from '../../custodian-api/patients/patient-matching.ts'
 import type { Conversion, VisitMove } from '../../interop/conversion.ts'
 import { asList, valuesAt } from '../../interop/fhir/json.ts'
+import { parseOnce } from '../../interop/fhir/parse-once.ts'
 import { fhirRoles } from '../../interop/fhir/patient-numbers.ts'
 import { personOf } from '../../interop/fhir/person.ts'
 import { identifiersOf } from '../../interop/fhir/search.ts'
@@ -27,8 +28,8 @@ const patientIn = (bundle: unknown): Resource =>
     (each) => each['resourceType'] === 'Patient',
   ) ?? {}
 
-export const patientOf = ({ bundle }: Pick<Conversion, 'bundle'>): Resource =>
-  patientIn(JSON.parse(new TextDecoder().decode(bundle)))
+export const patientOf = ({ bundle }: Pick<Conversion, 'bundle'>): Readonly<Resource> =>
+  patientIn(parseOnce(bundle))
 
 export const resourcesOf = ({ bundle }: Pick<Conversion, 'bundle'>): Resource[] =>
   valuesAt(JSON.parse(new TextDecoder().decode(bundle)), 'entry.resource') as Resource[]

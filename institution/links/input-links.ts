@@ -1,7 +1,7 @@
 /** The links among the resources of one input, as their content shows them. It reads no chart. */
 import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
 import { referenceNames } from '../../interop/fhir/citations.ts'
-import { asObject, asText, type JsonObject } from '../../interop/fhir/json.ts'
+import { asText, type JsonObject } from '../../interop/fhir/json.ts'
 import { linksOf } from '../../interop/fhir/links.ts'
 import {
   CITED_TYPES,
@@ -10,6 +10,7 @@ import {
   ORIGINAL_TYPES,
 } from '../../interop/fhir/originals.ts'
 import { partsOf, quotes, TRAIL_TYPES, wordsOfFile } from '../../interop/fhir/originals.ts'
+import { parseOnce } from '../../interop/fhir/parse-once.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { memoize } from '../../primitives/memoize.ts'
 
@@ -37,8 +38,7 @@ const CITING_TYPE = /^(?:Communication|DiagnosticReport|DocumentReference|Media|
 /** The label graph has names with a word in front, such as "holding Binary/7". */
 const isPlain = (name: string): boolean => !/^[a-z]+ /.test(name)
 
-const jsonOf = ({ bytes }: Linkable): JsonObject =>
-  asObject(JSON.parse(new TextDecoder().decode(bytes))) ?? {}
+const jsonOf = ({ bytes }: Linkable): JsonObject => parseOnce(bytes)
 
 /** The names by which others may cite a resource. */
 export function citableNames({ resourceType, id, reference, citedAs = [] }: Linkable): string[] {

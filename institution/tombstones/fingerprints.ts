@@ -14,6 +14,7 @@ import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
 import type { Coding } from '../../interop/fhir/codings.ts'
 import { recordDate } from '../../interop/fhir/fields.ts'
 import { asObject, valuesAt, type JsonObject } from '../../interop/fhir/json.ts'
+import { parseOnce } from '../../interop/fhir/parse-once.ts'
 import { identifiersOf } from '../../interop/fhir/search.ts'
 import { PROVIDER_TYPES, SHARED_TYPES } from '../../interop/labels/elements.ts'
 import { codeOf, isValue, msOf, typeOf } from '../../interop/updates/elements.ts'
@@ -51,7 +52,7 @@ export const fingerprintTag = (key: Uint8Array, text: string): Uint8Array =>
   hmacSha256(key, Buffer.from(text)).slice(0, TAG_BYTES)
 
 export const parseResource = ({ bytes }: Pick<FhirResource, 'bytes'>): JsonObject =>
-  asObject(JSON.parse(new TextDecoder().decode(bytes))) ?? {}
+  parseOnce(bytes)
 
 /** New care names the same patient, drugs and doctors again, so these have no fingerprints. */
 export const isReusable = (type: string): boolean =>

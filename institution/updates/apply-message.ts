@@ -18,7 +18,7 @@ import { draftOrCount } from './resends.ts'
 import { storeDrafts, type Update } from './apply-updates.ts'
 import type { DraftedMessage } from './drafts.ts'
 import type { AppliedMessage, AuthoredUpdate } from './messages.ts'
-import { isOrdinaryMessage, mayJoin, takesEveryDraft } from './shared-pack.ts'
+import { isOrdinaryMessage, isRestricted, mayJoin, takesEveryDraft } from './shared-pack.ts'
 import { nameOf, type WorkingView } from './working-view.ts'
 
 /**
@@ -81,6 +81,7 @@ async function draftPack(
 ): Promise<(DraftedMessage | undefined)[]> {
   const drafts = [await draftOrCount(run)(first!.conversion, view, labeller)]
   if (following.length === 0 || !isOrdinaryMessage(first!.conversion)) return drafts
+  if (drafts[0] !== undefined && isRestricted(drafts[0])) return drafts
   if (!(await takesEveryDraft(view))) return drafts
   for (const { conversion, by } of following) {
     if (!isOrdinaryMessage(conversion)) break

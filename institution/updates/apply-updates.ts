@@ -34,7 +34,7 @@ import { CurrentChart } from './current-chart.ts'
 import type { Drafted } from './drafts.ts'
 import type { SentConversion } from './messages.ts'
 import { WorkingView } from './working-view.ts'
-import { type ResourceDraft } from '../writes/pack-import.ts'
+import { entryMakerOf, type ResourceDraft } from '../writes/pack-import.ts'
 
 export interface Update {
   readonly run: ImportRun
@@ -126,6 +126,7 @@ export function storeDrafts<Draft extends Drafted | undefined>(
       // Even with nothing to store, it finishes a relabelling that a crash cut short.
       await run.storePacks(route, newestFirst, {
         parts,
+        scope: chart.scope,
         sharesLater: true,
         forbidden: own.filter((draft) => forbidden.has(draft)),
         atRevision: chart.stored.log.head.revision,
@@ -154,5 +155,8 @@ export async function openChart(
     subject,
     tagKey: await retry(parts.client, () => requireTagKey(parts.door, subject)),
   }
-  return { parts, route, chart: new CurrentChart(parts, stored, run.scopeOf(route)) }
+  const scope = run.scopeOf(route)
+  // The rules look for the same tags that storing then gives.
+  const { tagOf } = entryMakerOf(parts, scope)
+  return { parts, route, chart: new CurrentChart(parts, stored, scope, tagOf) }
 }

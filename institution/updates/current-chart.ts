@@ -11,7 +11,7 @@ import { bytesToText, equalBytes, toHex } from '../../primitives/bytes.ts'
 import { newestOf, recordIdOf } from '../../primitives/calls/chart-log.ts'
 import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
 import type { RecordScope } from '../charts/record-lookup.ts'
-import { instanceOf, typeAndCodes } from '../charts/resource-entry.ts'
+import { instanceOf, typeAndCodes, type Tagger } from '../charts/resource-entry.ts'
 import { type StoredChart } from '../charts/stored-chart.ts'
 import { keyed, keyTagsOf, newest, TaggedChart, typed } from '../charts/tagged-chart.ts'
 import { readBodies, type BodyParts } from './bodies.ts'
@@ -44,8 +44,8 @@ export class CurrentChart extends TaggedChart {
   readonly #rewound = new Map<ChartEntry, ChartEntry | undefined>()
   readonly #scans = new Map<string, Promise<Untagged>>()
 
-  constructor(parts: BodyParts, stored: StoredChart, scope: RecordScope) {
-    super(stored, scope)
+  constructor(parts: BodyParts, stored: StoredChart, scope: RecordScope, tagOf?: Tagger) {
+    super(stored, scope, tagOf)
     this.#parts = parts
   }
 

@@ -152,6 +152,7 @@ export async function draftUpdate(
  * the records of which it may be a version.
  */
 function levelOfParts(whole: Resource, parts: readonly Known[]): number {
+  if (parts.length === 0) return 0
   if (stateOf(whole)?.text !== 'whole' && codeOf(whole) !== PANEL) return 0
   const codes = [whole, ...halvesOf(whole)].map(codeOf)
   return parts

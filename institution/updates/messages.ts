@@ -4,6 +4,7 @@ import type { Conversion } from '../../interop/conversion.ts'
 import type { LabellerOptions } from '../../interop/labels/labeller.ts'
 import type { Sender } from '../../interop/senders.ts'
 import { invariant } from '../../primitives/assert.ts'
+import { toBase64 } from '../../primitives/bytes.ts'
 import type { SteleErrorInit } from '../../primitives/error.ts'
 import type { ImportRun } from '../writes/import-run.ts'
 import type { StoredRecord } from '../writes/record-import.ts'
@@ -90,18 +91,27 @@ function toJson(value: unknown): unknown {
   if (typeof value === 'bigint') return String(value)
   if (typeof value !== 'object' || value === null) return value
   if (Array.isArray(value)) return value.map(toJson)
-  if (value instanceof Uint8Array) return { $bytes: Buffer.from(value).toString('base64') }
+  if (value instanceof Uint8Array) return { $bytes: toBase64(value) }
   if (value instanceof Map) return { $map: toJson([...value]) }
   if (value instanceof Set) return { $set: toJson([...value]) }
-  return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, toJson(each)]))
+  const members: Record<string, unknown> = { ...value }
+  for (const key of Object.keys(members)) members[key] = toJson(members[key])
+  return members
 }
 
-type Tagged = { $bytes?: unknown; $map?: unknown; $set?: unknown } | null
+const decoder = new TextDecoder()
 
 export const decodeMessage = (bytes: Uint8Array): unknown =>
-  JSON.parse(new TextDecoder().decode(bytes), (_key, value: Tagged) => {
-    if (typeof value?.$bytes === 'string')
-      return new Uint8Array(Buffer.from(value.$bytes, 'base64'))
-    if (Array.isArray(value?.$map)) return new Map(value.$map)
-    return Array.isArray(value?.$set) ? new Set(value.$set) : value
-  })
+  revive(JSON.parse(decoder.decode(bytes)))
+
+/** Undoes `toJson` in freshly parsed JSON. A reviver would make parsing several times slower. */
+function revive(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null) return value
+  if (Array.isArray(value)) return value.map(revive)
+  const members = value as Record<string, unknown>
+  for (const key of Object.keys(members)) members[key] = revive(members[key])
+  const { $bytes, $map, $set } = members
+  if (typeof $bytes === 'string') return new Uint8Array(Buffer.from($bytes, 'base64'))
+  if (Array.isArray($map)) return new Map($map)
+  return Array.isArray($set) ? new Set($set) : members
+}

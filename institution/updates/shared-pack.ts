@@ -39,12 +39,15 @@ export async function takesEveryDraft({ charts, home }: WorkingView): Promise<bo
   return !(await hasErasedChart(stored, scope))
 }
 
+/** Such a message is stored alone, because its level may raise the records of the others. */
+export const isRestricted = ({ planned, changed }: Drafted): boolean =>
+  [...planned, ...changed.map(({ draft }) => draft)].some((each) => isClosed(packLevel(each)))
+
 /** Whether `next` may go into the pack of the messages before it. */
 export function mayJoin(earlier: readonly DraftedMessage[], next: DraftedMessage): boolean {
   const all = [...earlier, next]
   if (all.reduce((sum, { changed }) => sum + changed.length, 0) > VERSIONS_MAX) return false
-  // A level spreads through all that is stored together.
-  if (all.some(({ planned }) => planned.some((each) => isClosed(packLevel(each))))) return false
+  if (isRestricted(next)) return false
   return earlier.every((each) => {
     // An original stands for the versions that its records have in its pack.
     if (changesRecordOf(next, each)) return false

@@ -99,6 +99,8 @@ type Route = Readonly<Record<'subject' | 'tagKey', Uint8Array>>
 /** For resources that were worked out from the chart as `parts` has read it. */
 interface Basis extends Partial<Pick<PackImportOptions, 'atRevision' | 'resolve' | 'onStored'>> {
   readonly parts?: Parts
+  /** The caller's scope of the route, in which it has already derived the record ids. */
+  readonly scope?: RecordScope
   /** What the caller has already found that the patient forbids. */
   readonly forbidden?: readonly PlannedResource[]
   /** The caller writes to several merged accounts, and calls `shareLabels` after the last. */
@@ -203,7 +205,7 @@ export class ImportRun {
     basis: Basis = {},
   ): Promise<void> {
     const { parts = this.parts, resolve = this.#resolve, atRevision, onStored, sharesLater } = basis
-    const scope = this.scopeOf(route)
+    const scope = basis.scope ?? this.scopeOf(route)
     const { subject } = scope
 
     // 1. Leave out what belongs to the institution chart, and what the patient has forbidden.

@@ -6,6 +6,7 @@ import type { FhirResource } from './fhir-resource.ts'
 import { readCoding, SYSTEM } from './codings.ts'
 import { authorPaths, codePaths } from './fields.ts'
 import { asObject, asText, valuesAt, type JsonObject } from './json.ts'
+import { parseOnce } from './parse-once.ts'
 import { REFERENCE_SYSTEM } from './record.ts'
 import { localName, targetNames } from './references.ts'
 import type { Sensitivity } from './sensitivity.ts'
@@ -69,7 +70,7 @@ export function fullUrlOf({ resourceType, reference, id }: Named): string | unde
 
 export function facetsOf(resource: FhirResource, resolve: Resolver): Facets {
   const { resourceType, id, author, date, sensitivities, bytes } = resource
-  const json = asObject(JSON.parse(new TextDecoder().decode(bytes))) ?? {}
+  const json = parseOnce(bytes)
   const targets = (paths: readonly string[], type: string): string[] =>
     paths
       .flatMap((path) => valuesAt(json, path))

@@ -5,7 +5,7 @@ type Numbers = Int32Array | Float64Array
 /** A growing list of numbers, kept in blocks so that growing copies little. */
 export class Column {
   static readonly #BLOCK = 4096
-  /** Most inputs are one resource, so the first block starts this small. */
+  /** Most inputs are one resource, so the first block starts this small, and grows in steps. */
   static readonly #FIRST = 8
   readonly #kind: new (length: number) => Numbers
   readonly #blocks: Numbers[] = []
@@ -18,8 +18,8 @@ export class Column {
   push(value: number): void {
     if (this.length % Column.#BLOCK === 0)
       this.#blocks.push(new this.#kind(this.length === 0 ? Column.#FIRST : Column.#BLOCK))
-    if (this.length === Column.#FIRST) {
-      const grown = new this.#kind(Column.#BLOCK)
+    if (this.length < Column.#BLOCK && this.length === this.#blocks[0]!.length) {
+      const grown = new this.#kind(Math.min(8 * this.length, Column.#BLOCK))
       grown.set(this.#blocks[0]!)
       this.#blocks[0] = grown
     }
@@ -41,7 +41,7 @@ export class HashIndex {
   readonly #values = new Column()
   /** The row before this one in its bucket, plus one. */
   readonly #previous = new Column()
-  #buckets = new Int32Array(256)
+  #buckets = new Int32Array(16)
 
   get size(): number {
     return this.#hashes.length

@@ -15,12 +15,26 @@ export function asList(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : [value]
 }
 
+/** The steps of each path. To look a member up by a freshly cut string is slow. */
+const PATHS = new Map<string, readonly string[]>()
+const PATHS_MAX = 4096
+
 /** Follows `a.b.c` through objects, taking every item of each list on the way; depth first, in document order. */
 export function valuesAt(root: unknown, path: string): unknown[] {
-  const dot = path.indexOf('.')
-  const values = asList(asObject(root)?.[dot < 0 ? path : path.slice(0, dot)])
-  if (values.length === 0) return []
-  if (dot < 0) return [...values]
-  const rest = path.slice(dot + 1)
-  return values.length === 1 ? valuesAt(values[0], rest) : values.flatMap((value) => valuesAt(value, rest))
+  let steps = PATHS.get(path)
+  if (steps === undefined) {
+    if (PATHS.size >= PATHS_MAX) PATHS.clear()
+    steps = path.split('.')
+    PATHS.set(path, steps)
+  }
+  const found: unknown[] = []
+  collectValues(root, steps, 0, found)
+  return found
+}
+
+function collectValues(from: unknown, steps: readonly string[], depth: number, found: unknown[]): void {
+  if (depth === steps.length) return void found.push(from)
+  const value = asObject(from)?.[steps[depth]!]
+  if (Array.isArray(value)) for (const item of value) collectValues(item, steps, depth + 1, found)
+  else if (value !== undefined && value !== null) collectValues(value, steps, depth + 1, found)
 }

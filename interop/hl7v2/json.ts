@@ -46,16 +46,22 @@ export function toJson(value: unknown, spend?: Spend): string | undefined {
     spend?.(json?.length ?? 0)
     return json
   }
+  const parts: string[] = []
   if (Array.isArray(value)) {
-    const items = value.flatMap((item) => toJson(item, spend) ?? [])
-    return items.length === 0 ? undefined : `[${items.join(',')}]`
+    for (const item of value) {
+      const json = toJson(item, spend)
+      if (json !== undefined) parts.push(json)
+    }
+    return parts.length === 0 ? undefined : `[${parts.join(',')}]`
   }
-  const members = Object.entries(value).flatMap(([key, member]) => {
-    const json = toJson(member, spend)
-    if (json !== undefined) spend?.(key.length)
-    return json === undefined ? [] : `"${key}":${json}`
-  })
-  return members.length === 0 ? undefined : `{${members.join(',')}}`
+  for (const key of Object.keys(value)) {
+    const member: unknown = Reflect.get(value, key)
+    const json = member === undefined ? undefined : toJson(member, spend)
+    if (json === undefined) continue
+    spend?.(key.length)
+    parts.push(`"${key}":${json}`)
+  }
+  return parts.length === 0 ? undefined : `{${parts.join(',')}}`
 }
 
 /** A lookup in a table from each result to the codes that give it, in any letter case. */

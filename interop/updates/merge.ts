@@ -66,9 +66,10 @@ export function mergeVersion(stored: Resource | undefined, version: Version): Re
     if (!wins('value')) given.delete(name)
     else if (wins(name) && fields.delete(name)) stamps.delete(name)
   }
+  const defaults = hints.defaults?.map(fieldOf)
   for (const name of new Set([...given.keys(), ...cleared])) {
     const field = given.get(name)
-    const isDefault = hints.defaults?.map(fieldOf).includes(name) || (field && isPlaceholder(field))
+    const isDefault = defaults?.includes(name) || (field && isPlaceholder(field))
     if (field && isDefault && !cleared.has(name)) {
       const own = fields.get(name)
       if (!stamps.has(name) && (!own || isPlaceholder(own))) fields.set(name, field)

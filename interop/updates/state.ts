@@ -94,9 +94,18 @@ function isWellFormed(state: Resource): boolean {
 
 const isState = (extension: unknown): boolean => textAt(extension, 'url') === UPDATE_URI
 
+/** By extension. The rules ask for a state many times, and never change an extension or a state. */
+const parsed = new WeakMap<object, State | undefined>()
+
 /** A FHIR client can write the extension too, so one that is not well formed counts as absent. */
 export function stateOf(resource: Resource | undefined): State | undefined {
-  const text = textAt(valuesAt(resource, 'meta.extension').find(isState), 'valueString')
+  const extension = valuesAt(resource, 'meta.extension').find(isState) as object | undefined
+  if (extension === undefined) return undefined
+  if (!parsed.has(extension)) parsed.set(extension, parseState(textAt(extension, 'valueString')))
+  return parsed.get(extension)
+}
+
+function parseState(text: string): State | undefined {
   try {
     const state = asObject(text && JSON.parse(text))
     return state && isWellFormed(state) ? state : undefined

@@ -26,7 +26,8 @@ import { sealPublicKey } from '../../privacy/seal.ts'
 import { msh, obr, obx, segment } from '../helpers/hl7v2.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { bySize } from '../helpers/size.ts'
-import { EPISODE_NAMES, shortStories } from '../hospital/model/hospital.ts'
+import { needsNetwork } from '../hospital/in-process.ts'
+import { EPISODE_NAMES, shortStories, simulate } from '../hospital/model/hospital.ts'
 import { openReadableChart } from './message-batches.ts'
 
 t.setTimeout(0)
@@ -519,11 +520,16 @@ const panels = (number, count) =>
 
 t.test('a batch gives the same answers, chart and history as its messages', long(), async (t) => {
   const seed = Number(process.env['STELE_TEST_SEED'] ?? 1)
-  const every = bySize({ usual: 8, full: 1 })
+  const every = bySize({ usual: 13, full: 1 })
   const episodes = EPISODE_NAMES.filter((_, at) => (at + seed) % every === 0)
   const packs = { single: 0, batch: 0 }
-  await forEachBounded(episodes, 4, async (episode) => {
-    const story = shortStories(seed, episode).next().value
+  const stories = [
+    ...simulate(seed, 500)
+      .filter((story) => !needsNetwork(story))
+      .slice(0, bySize({ usual: 1, full: 4 })),
+    ...episodes.map((episode) => shortStories(seed, episode).next().value),
+  ]
+  await forEachBounded(stories, 8, async (story) => {
     const texts = story.messages.filter(({ isTraining }) => !isTraining).map(({ text }) => text)
     const updates = authored(texts.filter((text) => text.startsWith('MSH')))
     const single = await openReadableChart(hospital, withDoor)
@@ -534,7 +540,7 @@ t.test('a batch gives the same answers, chart and history as its messages', long
     const outcomes = await storeUpdates(batch.parts, batch.subject, updates, { labeller })
     const expected = await single.readHistory()
     const found = await batch.readHistory()
-    t.strictSame(found.versions, expected.versions, `seed ${seed}: ${episode}`)
+    t.strictSame(found.versions, expected.versions, `seed ${seed}: ${story.events}`)
     // The count of versions includes doctors, whom only the first run adds to the institution chart.
     const told = ({ stored, ...rest }) => ({ ...rest, isResend: stored === 0 })
     t.strictSame(
@@ -571,4 +577,22 @@ t.test('a custodian that knows no batches takes the messages one by one', long()
   }
   await storeUpdates(withDoor({ update }), account, authored(rest), { labeller })
   t.same(await values(account), [0, 1, 2, 3])
+})
+
+t.test('each message of a batch is told what was closed of it', long(), async (t) => {
+  const [first, ...rest] = panels(newNumber(), 3)
+  const { account } = await send(first)
+  const [{ id }] = await search(account, 'Observation')
+  await withdrawRecords(hospital.client, {
+    subject: account,
+    records: [fromHex(id)],
+    reason: 'entered-in-error',
+  })
+  const updates = authored([rest[0], first, rest[1]])
+  const outcomes = await storeUpdates(hospital, account, updates, { labeller })
+  t.same(
+    outcomes.map(({ value }) => value.closed > 0),
+    [false, true, false],
+  )
+  t.same(await values(account), [1, 2])
 })
