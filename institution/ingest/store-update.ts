@@ -15,6 +15,8 @@ export type { AuthoredUpdate }
 
 /** The most that one request offers. What does not fit in its pack is offered again. */
 const OFFERED_MAX = { messages: 16, bytes: 512 * 1024 } as const
+/** A request offers this many times as many messages as the last pack took. */
+const OFFER_GROWTH = 4
 
 export interface UpdateOptions {
   readonly labeller: Labeller
@@ -62,8 +64,10 @@ export async function storeUpdates(
   while (outcomes.length < updates.length) {
     const offered = withinBytes(updates.slice(outcomes.length, outcomes.length + countMax))
     try {
-      for (const value of await storePack(parts, subject, offered, options))
-        outcomes.push({ status: 'fulfilled', value })
+      const stored = await storePack(parts, subject, offered, options)
+      for (const value of stored) outcomes.push({ status: 'fulfilled', value })
+      // Where few messages share a pack, long offers would be encoded and decoded in vain.
+      if (countMax > 1) countMax = Math.min(OFFER_GROWTH * stored.length, OFFERED_MAX.messages)
     } catch (reason) {
       if (offered.length === 1 || isRetryable(reason))
         return [...outcomes, { status: 'rejected', reason }]
