@@ -43,4 +43,3 @@ export async function messagesPerSecond(
   const ms = await timeMs(() => Promise.all(feeds.map((messages) => send(port, messages))))
   return (1000 * feeds.flat().length) / ms
 }
-

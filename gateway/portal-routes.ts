@@ -5,6 +5,7 @@ import { serveApps } from './apps/routes.ts'
 import type { GatewayAddOn, PortalPart } from './core/add-on.ts'
 import type { GatewayContext } from './core/context.ts'
 import { serveCredentials } from './credentials/routes.ts'
+import { serveFeedQueue } from './feed/queue-routes.ts'
 import { serveFeed } from './feed/routes.ts'
 import { serveHealthLinks } from './health-links/routes.ts'
 import { serveMail } from './mail/routes.ts'
@@ -59,6 +60,7 @@ export const PARTS: readonly PortalPart[] = [
   serveDocuments,
   serveReports,
   serveFeed,
+  serveFeedQueue,
   servePaperChoices,
   serveMerges,
   servePatientDetails,

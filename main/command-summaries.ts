@@ -27,6 +27,7 @@ export const SUMMARIES: Readonly<Record<string, string>> = {
   erasure: "list the erasures that wait, and undo them or skip their delay",
   gateway: "serve the institution's portal and its FHIR API",
   client: "register the systems and applications that may call the FHIR API",
+  feed: "check the queue of acknowledged HL7 v2 messages",
   search: "search the encrypted records of all hospitals; no node learns the terms",
   credential: "ask anonymously with a credential, or vote to learn who did",
   dataset: "release anonymized data from several institutions, based on patient consent",

@@ -411,6 +411,8 @@ const portal: Rows = {
   'feed.message': OFFICE,
   'feed.decide': OFFICE,
   'feed.decisions': OFFICE,
+  'feed.queue': OFFICE,
+  'feed.acceptLoss': ['institution'],
   inviteStaff: ADMINISTRATORS,
   listInvitations: OFFICE,
   cancelInvitation: [...ADMINISTRATORS, "(and a clerk, for a patient's)"],

@@ -43,7 +43,7 @@ async function untilIdle({ network: { nodes, custodians, gateways } }: WideNetwo
   await Promise.all(
     nodes.map(async ({ pid }, at) => {
       const pids = [pid, custodians[at]!.pid, gateways[at]!.child.pid]
-      for (let looks = 0; looks < IDLE_LOOKS && performance.now() < deadline; ) {
+      for (let looks = 0; looks < IDLE_LOOKS && performance.now() < deadline;) {
         looks = pids.some(isBusy) ? 0 : looks + 1
         await sleep(LOOK_MS)
       }

@@ -1,5 +1,4 @@
 /** `stele client`: the systems and applications that may call the FHIR API. */
-import { dirname, join } from 'node:path'
 import { Option, type Command } from 'commander'
 import { approveReadBack, listReadBack } from '../../client/actions/read-back.ts'
 import type { Client } from '../../client/create-client.ts'
@@ -11,17 +10,12 @@ import { readText } from '../../host/yaml.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import { ROLES, type Role } from '../../primitives/calls/attributes.ts'
 import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
-import { openDesk } from '../support/command-options.ts'
-import { institutionOptions } from '../support/network-options.ts'
 import { print, printJson, say, table } from '../support/output.ts'
+import { atOwnGateway, ownGatewayOptions, type OwnGatewayOptions } from '../support/own-gateway.ts'
 import { timeText, usage } from '../support/usage.ts'
 
 /** An option that starts with `--no-` gives false. */
-interface Options {
-  readonly config: string
-  readonly rpc: readonly string[]
-  readonly json?: boolean
-  readonly gateway?: string
+interface Options extends OwnGatewayOptions {
   readonly governance?: string
   readonly name?: string
   readonly scopes?: string
@@ -67,9 +61,11 @@ export function register(program: Command): void {
   function subcommand(name: string, description: string, run: (call: Call) => Promise<void>) {
     const command = parent.command(name).description(description).addHelpText('after', HELP)
     if (name !== 'list') command.argument('<id>', 'the OAuth client id')
-    return institutionOptions(command)
-      .option('--gateway <file>', 'gateway configuration (default: gateway.yaml beside --config)')
-      .action(() => atGateway(command.args[0] ?? '', command.opts<Options>(), run))
+    return ownGatewayOptions(command).action(() => {
+      const options = command.opts<Options>()
+      const id = command.args[0] ?? ''
+      return atOwnGateway(options, (client, at) => run({ client, at, id, options }))
+    })
   }
   settingOptions(subcommand('add', 'add a client; it needs --name and --scopes', add)).option(
     '--read-back',
@@ -101,16 +97,6 @@ const settingOptions = (command: Command): Command =>
     .option('--endpoint <url>', 'a URL prefix for its subscriptions; repeatable', repeated)
     .option('--governance <file>', "for a client with read-back: this member's governance key file")
     .option('--governance-passphrase-file <file>', "file containing that key's passphrase")
-
-async function atGateway(id: string, options: Options, run: (call: Call) => Promise<void>) {
-  const { loadGatewayConfig } = await import('../../gateway/config/config.ts')
-  const path = options.gateway ?? join(dirname(options.config), 'gateway.yaml')
-  const portal = loadGatewayConfig(path).portal?.url
-  if (portal === undefined) throw usage(`${path} needs a \`portal\`, which may listen on loopback`)
-  const institution = await openDesk(options)
-  const { client, member } = institution
-  await run({ client, at: { member, portal }, id, options }).finally(() => institution.close())
-}
 
 const find = async ({ client, at, id }: Call): Promise<FhirClient | undefined> =>
   (await listFhirClients(client, at)).find(({ settings }) => settings.id === id)

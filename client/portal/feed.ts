@@ -54,6 +54,44 @@ export interface HeldDecision extends MessageHeading {
   readonly atMs: number
 }
 
+/** What is missing from the queue. No message is applied until it is found, or its loss accepted. */
+export interface FeedGap {
+  /** Changes whenever something else is missing. */
+  readonly id: string
+  /** How many messages were stored, but have no sound copy at the members that answered. */
+  readonly lost: number
+  /** How many messages were found, and wait behind the gap. */
+  readonly found: number
+  /** Too few members answered to tell whether there were newer messages. */
+  readonly isTailUnknown: boolean
+  /** The members that did not answer, or have no sound record of the queue. */
+  readonly silent: readonly { readonly member: number; readonly name: string }[]
+}
+
+/** The messages that are acknowledged, but not yet in a chart or held for review. */
+export interface FeedQueueStatus {
+  /** Whether any sender is set to be acknowledged from the queue. */
+  readonly isUsed: boolean
+  /** False until the gateway has read the members' copies, which it does at each start. */
+  readonly isRecovered: boolean
+  readonly queued: number
+  readonly oldestAtMs?: number | undefined
+  readonly isFull: boolean
+  /** The outage that stops the queue. */
+  readonly waitsFor?: string | undefined
+  readonly gap?: FeedGap | undefined
+}
+
+export const getFeedQueue = (client: Client, at: PortalAddress) =>
+  callPortalSigned<FeedQueueStatus>(client, at, 'feed.queue', {})
+
+/**
+ * Gives up the messages of the gap with this id. It needs the operator key, and resolves once the
+ * loss is recorded. `accepted` is null if nothing was missing any more.
+ */
+export const acceptFeedLoss = (client: Client, at: PortalAddress, gap: string) =>
+  callPortalSigned<{ accepted: FeedGap | null }>(client, at, 'feed.acceptLoss', { gap })
+
 export const listFeedSenders = (client: Client, at: PortalAddress) =>
   callPortalSigned<{ items: FeedSender[] }>(client, at, 'feed.senders', {})
 

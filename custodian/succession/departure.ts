@@ -9,6 +9,7 @@ import type { CustodianKeys } from '../stores/master-key.ts'
 import type { Tombstones } from '../tombstones/tombstones.ts'
 import type { CustodyWatch } from './custody-watch.ts'
 import { countHeldMessages } from './leftovers.ts'
+import { hasQueuedMessages } from './queued-messages.ts'
 
 const ACCOUNTS_AT_ONCE = 128
 
@@ -17,6 +18,7 @@ const OBSTACLES = {
     "tag keys or patient files are not backed up yet; the custodian's log names any that fail",
   formatOne:
     'format 1 records would be lost; run `stele record repack --all`, and withdraw those that it leaves',
+  queued: 'messages are still queued, or may be; start the gateway, and see `stele feed status`',
   held: 'held messages would not reach the successor; apply or discard them in the portal',
 } as const
 
@@ -50,6 +52,8 @@ export class Departure {
     if (plan.proposal !== this.#proposal) await this.#begin(plan.proposal)
     await tombstones.prepareHandover()
     if (await this.#hasFormatOne()) return OBSTACLES.formatOne
+    // The queue comes first, because a queued message may become a held one.
+    if (await hasQueuedMessages(client, signal)) return OBSTACLES.queued
     const { chart } = await followChartLog(client, client.signer().id, { signal })
     if (countHeldMessages(chart) > 0) return OBSTACLES.held
     return (await backups.storeNow(this.#sinceMs)) ? undefined : OBSTACLES.backups

@@ -1,7 +1,8 @@
 /** Reads the messages that an earlier run, or another gateway, has left queued at the members. */
 import type { GatewayContext } from '../core/context.ts'
 import { Refusal } from '../core/refusal.ts'
-import { QueueCopies, type QueuedCopy } from './copies/queue-copies.ts'
+import type { QueuedCopy } from './copies/queue-copies.ts'
+import { QueueGaps } from './queue-gaps.ts'
 
 /** The node then refuses every write too, with an error that says more. */
 const SHUT_OUT = ['RPC_FORBIDDEN', 'RPC_UNAUTHENTICATED']
@@ -15,9 +16,10 @@ const unavailable = (message: string): Refusal => new Refusal(503, 'GATEWAY_UNAV
 export async function recoverQueue(
   context: GatewayContext,
 ): Promise<readonly QueuedCopy[] | 'no sign'> {
-  const opened = await context.service(QueueCopies).open()
+  const opened = await context.service(QueueGaps).open()
   if (opened.kind === 'open') return opened.messages
-  if (opened.kind === 'gap') throw unavailable('some queued messages may be missing')
+  if (opened.kind === 'gap')
+    throw unavailable('some queued messages may be missing; run `stele feed status`')
   if (opened.code !== undefined && !SHUT_OUT.includes(opened.code))
     throw unavailable(`the institution's node does not list the queued messages (${opened.code})`)
   if (context.institution.senders.some(({ acknowledge }) => acknowledge === 'queued'))

@@ -274,3 +274,44 @@ tests:
             exp_annotations:
               summary: messages have been held at a for over an hour
               runbook_url: docs/operators/runbooks.md#stelemessagesheld
+
+  - name: the queue reports what its acknowledgements cannot, from the first message on
+    interval: 1m
+    input_series:
+      - { series: 'stele_gateway_queue_blocked{instance="a"}', values: '1 0 1 1 1 0' }
+      - { series: 'stele_gateway_queued_oldest_seconds{instance="a"}', values: '290 350 stale 0' }
+      - series: 'stele_gateway_queued_warnings_total{instance="a",sender="lab",code="MESSAGE_HELD"}'
+        values: '_ _ 1x80 2x10'
+    alert_rule_test:
+      - { eval_time: 3m, alertname: SteleQueueBlocked, exp_alerts: [] }
+      - { eval_time: 0m, alertname: SteleQueueDelayed, exp_alerts: [] }
+      - { eval_time: 1m, alertname: SteleQueuedNotCharted, exp_alerts: [] }
+      - { eval_time: 70m, alertname: SteleQueuedNotCharted, exp_alerts: [] }
+      - eval_time: 4m
+        alertname: SteleQueueBlocked
+        exp_alerts:
+          - exp_labels: { severity: page, instance: a }
+            exp_annotations:
+              summary: a cannot recover its queue, and takes no HL7 v2 message; run stele feed status
+              runbook_url: docs/operators/runbooks.md#stelequeueblocked
+      - eval_time: 3m
+        alertname: SteleQueueDelayed
+        exp_alerts:
+          - exp_labels: { severity: page, instance: a }
+            exp_annotations:
+              summary: acknowledged messages have been queued at a for over five minutes
+              runbook_url: docs/operators/runbooks.md#stelequeuedelayed
+      - eval_time: 3m
+        alertname: SteleQueuedNotCharted
+        exp_alerts:
+          - exp_labels: { severity: warn, instance: a, sender: lab, code: MESSAGE_HELD }
+            exp_annotations:
+              summary: acknowledged messages from lab were not charted in full (MESSAGE_HELD); see the Feed page
+              runbook_url: docs/operators/runbooks.md#stelequeuednotcharted
+      - eval_time: 85m
+        alertname: SteleQueuedNotCharted
+        exp_alerts:
+          - exp_labels: { severity: warn, instance: a, sender: lab, code: MESSAGE_HELD }
+            exp_annotations:
+              summary: acknowledged messages from lab were not charted in full (MESSAGE_HELD); see the Feed page
+              runbook_url: docs/operators/runbooks.md#stelequeuednotcharted

@@ -1,7 +1,7 @@
 /** Held messages, each sender's state, and recent decisions. It updates itself. */
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import { listFeedSenders, listHeldDecisions, listHeldMessages } from 'stele/portal'
+import { getFeedQueue, listFeedSenders, listHeldDecisions, listHeldMessages } from 'stele/portal'
 import type { FeedSender, HeldMessage } from 'stele/portal'
 import { useStaff } from '../institution/use-staff.ts'
 import { messageName, text } from '../text/feed.ts'
@@ -11,6 +11,7 @@ import { Loaded, useLoad, type Load } from '../ui/load.tsx'
 import { Badge, Card, Page } from '../ui/page.tsx'
 import { Empty } from '../ui/states.tsx'
 import { Decide } from './decide.tsx'
+import { Queue } from './queue.tsx'
 
 const REFRESH_MS = 3_000
 const TONES = { doubt: 'warning', failed: 'danger', applying: 'info' } as const
@@ -25,10 +26,13 @@ function All({ onOpen }: { readonly onOpen: (held: HeldMessage) => void }): JSX.
   const held = useLoad(() => listHeldMessages(client, at), [client])
   const senders = useLoad(() => listFeedSenders(client, at), [client])
   const decisions = useLoad(() => listHeldDecisions(client, at), [client])
+  const queue = useLoad(() => getFeedQueue(client, at), [client])
+  useRefresh(queue)
   useRefresh(held)
   useRefresh(senders)
   return (
     <Page title={text.title} lead={text.lead} wide>
+      <Loaded load={queue}>{(status) => <Queue {...status} />}</Loaded>
       <Card title={text.held} lead={!!held.value?.total && text.heldLead(held.value.total)}>
         {held.value?.total === 0 && <Empty icon="check" title={text.noneHeld} />}
         <Loaded load={held}>

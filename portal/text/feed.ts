@@ -39,6 +39,20 @@ export function messageName(type: string): string {
 export const text = {
   title: 'Feed',
   lead: "Messages from your institution's other systems.",
+  queue: {
+    title: 'Queue',
+    lead: 'Messages that we have accepted, and that clinicians cannot see yet.',
+    waiting: 'Waiting',
+    oldest: 'Oldest',
+    recovering: 'The queue is being fetched from the other institutions. Senders must wait.',
+    full: 'The queue is full, so senders must wait. Nothing is lost.',
+    waitsFor: (reason: string) =>
+      `Messages are delayed, but not lost. If this lasts, tell your IT team: ${reason}.`,
+    gap: 'Accepted messages may be lost, so the feed has stopped. Ask your IT team to run “stele feed status” now.',
+    missing: 'Missing',
+    atLeast: (count: number) => (count === 0 ? 'Not known' : `At least ${count}`),
+    silent: 'No copies from',
+  },
   held: 'Held messages',
   heldLead: (total: number) => `${total} in all. Each patient's first message is listed.`,
   noneHeld: 'No message is held',

@@ -656,6 +656,8 @@ async function* feed(scene) {
   // The message stays in doubt, so that later callers are refused only for who they are.
   yield call('feed.decide', { id, choice: 'retry' }, { by: 'administrator' })
   yield call('feed.decisions')
+  yield call('feed.queue')
+  yield call('feed.acceptLoss', { gap: '5f0c2a9e' })
 }
 
 export const PORTAL_CASES = [

@@ -10,8 +10,9 @@ function stepsFor({
   isDevelopment = false,
   protocol = 3,
   isSite = false,
+  gateway,
 }) {
-  const manifest = { member: 1, formatOne: 0, configs: { node: {}, custodian } }
+  const manifest = { member: 1, formatOne: 0, configs: { node: {}, custodian, gateway } }
   const membership = {
     ...waiting,
     needed: voters.length - 1,
@@ -66,4 +67,11 @@ t.test('a lost node is replaced at once, and a running one after the dealing', a
 t.test('no step waits for another change of members', async (t) => {
   const waits = (waiting) => stepIds({ protocol: 5, waiting }).includes('wait')
   t.same([{ underWay: null }, { underWay: {} }, { plan: {} }].map(waits), [true, false, false])
+})
+
+t.test('a hospital that queues messages checks its queue once the gateway runs', async (t) => {
+  const site = { isSite: true, gateway: {} }
+  const custodian = { senders: [{ client: 'lab' }, { acknowledge: 'queued' }] }
+  t.same(stepIds({ ...site, custodian }).slice(-2), ['run', 'queue'])
+  t.equal(stepIds(site).at(-1), 'run')
 })

@@ -14,7 +14,7 @@ const labelsOf = new Map([
     type === 'histogram' ? [`${name}_bucket`, [...labels, 'le']] : [name, labels],
   ),
 ])
-const OPERATORS = new Set(['and', 'or', 'unless', 'sum'])
+const OPERATORS = new Set(['and', 'or', 'unless', 'offset', 'sum'])
 const GROUPING = /\b(?:by|on|without|ignoring) \(([^)]*)\)/g
 
 /** The metrics and labels that a query and its display text name, but that do not exist. */

@@ -52,6 +52,18 @@ await t.test('a held message, a merge and its undo', { timeout: 1_200_000 }, asy
   await see(page, 'The message is marked as training or test data.')
   await see(page, 'This kind of message is kept only as a document.')
   await checkScreen(t, page, 'feed')
+  // Two members cannot keep a queue, so these answers are given. The outage simulator has real ones.
+  const gap = { lost: 2, found: 14, isTailUnknown: true, silent: [{ name: 'lake-clinic' }] }
+  const full = { isRecovered: true, queued: 2_000, oldestAtMs: Date.now(), isFull: true }
+  for (const [name, json, shown] of [
+    ['feed-queue', full, 'The queue is full'],
+    ['feed-gap', { gap }, 'At least 2'],
+  ]) {
+    await page.route('**/feed.queue', (route) => route.fulfill({ json }))
+    await see(page, shown)
+    await checkScreen(t, page, name)
+  }
+  await page.unroute('**/feed.queue')
   await press(/Test result from LAB at North.*, number 2/)
   await see(page, '3 Feb 1916')
   await see(page, '3 Feb 1961')

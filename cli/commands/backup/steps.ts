@@ -107,6 +107,13 @@ export function remainingSteps(
         'Until this step, the gateway answers 503. 24 hours after the announcement, stop the custodian, run this, and start it again:',
         ...recover,
       ),
+    manifest.configs.gateway &&
+      hasQueuedSender(manifest) &&
+      step(
+        'queue',
+        'The gateway now asks every member for the messages that it had queued, and applies them first. This exits with 0 once none is missing, and otherwise says what to do:',
+        ...['feed', 'status', ...custodian],
+      ),
     !isSite && step('shares', `${noShares} this exits with 0:`, ...shares),
     manifest.formatOne > 0 &&
       step(
@@ -115,6 +122,11 @@ export function remainingSteps(
       ),
   ]
   return steps.filter((each) => typeof each === 'object')
+}
+
+function hasQueuedSender({ configs }: Manifest): boolean {
+  const senders = configs.custodian['senders'] as { acknowledge?: string }[] | null | undefined
+  return senders?.some(({ acknowledge }) => acknowledge === 'queued') ?? false
 }
 
 function voteSteps(

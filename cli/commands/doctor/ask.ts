@@ -77,6 +77,20 @@ export function askMetrics(site: Site): Promise<Answer<ReadonlyMap<string, numbe
   })
 }
 
+/**
+ * The gateway's metrics that have no labels. There are none if it does not answer, which the check
+ * of the processes reports.
+ */
+export async function askGatewayMetrics(site: Site): Promise<ReadonlyMap<string, number>> {
+  if (site.gateway?.admin === undefined) return new Map()
+  const { admin, file } = site.gateway
+  const tls = admin.tls && { certificate: file(admin.tls.certificate) }
+  const token = { tokenFile: site.custodian?.statusTokenFile }
+  const { value } = await attempt(() => askLocal(site, { ...admin, tls }, '/metrics', token))
+  const samples = [...(value?.body ?? '').matchAll(/^stele_gateway_(\w+) (\S+)$/gm)]
+  return new Map(samples.map(([, name, sample]) => [name!, Number(sample)]))
+}
+
 export function askCluster(site: Site): Promise<Answer<RpcClusterStatus>> {
   const { node, custodian } = site
   const method = 'cluster_status'

@@ -1,9 +1,10 @@
 /** Runs all of the doctor's checks. */
-import { askCluster, askMetrics } from './ask.ts'
+import { askCluster, askGatewayMetrics, askMetrics } from './ask.ts'
 import { checkAuthority } from './authority.ts'
 import { checkBackup } from './backup.ts'
 import { checkClock } from './clock.ts'
 import { checkDurability } from './durability.ts'
+import { checkFeed } from './feed.ts'
 import { checkCertificates, checkDisks, checkPermissions } from './files.ts'
 import type { Finding } from './finding.ts'
 import { checkMail } from './mail.ts'
@@ -19,10 +20,11 @@ export async function examine(
   otherNodes: readonly string[] = [],
 ): Promise<Finding[]> {
   const { site, findings } = loadSite(paths)
-  const [processes, metrics, cluster] = await Promise.all([
+  const [processes, metrics, cluster, gatewayMetrics] = await Promise.all([
     checkProcesses(site),
     askMetrics(site),
     askCluster(site),
+    askGatewayMetrics(site),
   ])
   const [clock, peers] = await Promise.all([
     checkClock(site, metrics.value, otherNodes),
@@ -37,6 +39,7 @@ export async function examine(
     ...checkPermissions(site),
     ...checkCertificates(site),
     ...checkMllp(site),
+    ...checkFeed(gatewayMetrics),
     ...(await checkMail(site)),
     ...(await checkBackup(site)),
     ...peers,

@@ -1,7 +1,7 @@
 /** Checks that the SMTP server accepts the gateway, and that no e-mail is stuck. It sends nothing. */
 import { existsSync } from 'node:fs'
 import { probeSmtp, type SmtpSettings } from '../../../gateway/mail/smtp.ts'
-import { ASK_MS, askLocal, attempt } from './ask.ts'
+import { ASK_MS, askGatewayMetrics } from './ask.ts'
 import { findingsOf, type Finding } from './finding.ts'
 import type { Site } from './site.ts'
 
@@ -27,13 +27,8 @@ async function checkServer(settings: SmtpSettings): Promise<Finding> {
   return found.fail(`the SMTP server ${host} cannot be used (${failure.reason})`, NEXT)
 }
 
-/** A gateway that does not answer is reported by the check of the processes. */
 async function checkQueue(site: Site): Promise<Finding[]> {
-  if (site.gateway?.admin === undefined) return []
-  const { admin, file } = site.gateway
-  const tls = admin.tls && { certificate: file(admin.tls.certificate) }
-  const { value } = await attempt(() => askLocal(site, { ...admin, tls }, '/metrics'))
-  const seconds = Number(/^stele_gateway_mail_delay_seconds (\S+)$/m.exec(value?.body ?? '')?.[1])
+  const seconds = (await askGatewayMetrics(site)).get('mail_delay_seconds') ?? 0
   if (seconds > DELAY_SECONDS_MAX)
     return [found.warn(`e-mail has waited for ${Math.floor(seconds / 60)} minutes`, NEXT)]
   return []

@@ -62,6 +62,7 @@ const BACKUP: Guide = {
     // The option would install units on this machine, so the services run in the foreground.
     '--systemd': () => start('city'),
     'custody status': eventually,
+    'feed status': eventually,
     'cd city': (command) => all('cd $TOP', command),
     'rm -r city': (command) => all(stop('city'), command),
     'restore backups': (command) => all(command, rejoin()),
@@ -70,6 +71,7 @@ const BACKUP: Guide = {
   after: `STELE_TLS_CA=tls/ca.pem stele chart --wallet ../ana.json`,
   shows: [
     /the recovery has ended[^]*failed: 0[^]*the recovery has ended/,
+    /no acknowledged message is missing/,
     /restored the gateway's data/,
     /Hemoglobin/,
   ],
