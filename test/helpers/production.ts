@@ -62,6 +62,8 @@ async function planSite(directory, member, node = member) {
     portal: `https://localhost:${ports.portal}`,
     fhir: `https://${HOST}:${ports.fhir}/fhir`,
     children: {},
+    /** Further variables for the process of a role. */
+    env: {},
   }
 }
 
@@ -134,11 +136,11 @@ class ProductionNetwork {
 
   /** Resolves once it listens. It logs to `ROLE.log` in the member's folder. */
   async start(member, role) {
-    const { folder, children } = this.site(member)
+    const { folder, children, env } = this.site(member)
     const args = [COMMANDS[role][0], '--config', this.configOf(member, role), '--json']
     children[role] = this.#isHere(member, role)
       ? await START_HERE[role](folder)
-      : await startChild(role, args, folder, { env: this.env, tied: true })
+      : await startChild(role, args, folder, { env: { ...this.env, ...env[role] }, tied: true })
   }
 
   async kill(member, role) {

@@ -5,6 +5,7 @@ import t from 'tap'
 import { CASES } from './cases.ts'
 import { drawLife, MOMENTS, SHORT_LIVES } from './life/script.ts'
 import { pairsOf } from './pairs.ts'
+import { queueCases } from './queue/cases.ts'
 
 /** Stands in for the network, and records what is done to its processes. */
 function recorder() {
@@ -39,7 +40,7 @@ t.test('each case has a name of its own, by which the command chooses it', async
 t.test("each case belongs to one row of the operators' table, and no row names none", async (t) => {
   const page = readFileSync(new URL('../../docs/operators/failures.md', import.meta.url), 'utf8')
   const patterns = [...page.matchAll(/\| `([\w*-]+)` \|$/gm)].map(([, pattern]) => pattern)
-  const names = [...CASES, ...pairsOf(1), ...SHORT_LIVES].map(({ name }) => name)
+  const names = [...CASES, ...pairsOf(1), ...queueCases(1), ...SHORT_LIVES].map(({ name }) => name)
   const rows = patterns.map((pattern) => names.filter((name) => matchesGlob(name, pattern)))
   t.same(rows.flat().sort(), names.sort())
   t.ok(rows.every(({ length }) => length > 0))

@@ -7,10 +7,13 @@ import { CASES } from './cases.ts'
 import { describeStep, drawLife, SHORT_LIVES } from './life/script.ts'
 import { enterNamespace, whyNoNamespace } from './namespace.ts'
 import { pairsOf } from './pairs.ts'
+import { queueCases } from './queue/cases.ts'
 
 const HELP = `Kills, freezes and cuts off each process of four production institutions in turn, under the simulated
 hospital's feed. It also fills disks, and takes the network down. In a pair of faults, one node is away
 while another institution is killed or destroyed. The pairs come last.
+
+The queue's cases kill a process, or lose the machine, at each step of a message that is acknowledged early.
 
 A life is a sequence of joins, departures, removals, replacements and new node keys, under steady writes.
 In one step a machine is lost and restored. Each life has a network of its own.
@@ -18,13 +21,16 @@ In one step a machine is lost and restored. Each life has a network of its own.
 Usage: npm run sim:outages -- [options] [PATTERN...]
 
   PATTERN       A regular expression for the cases to play, in the order given. Default: all single faults.
-                One that starts with "pair" chooses among the pairs, and one with "life" among the lives of one step.
+                One that starts with "pair" chooses among the pairs, one with "queue" among the queue's cases,
+                and one with "life" among the lives of one step.
   --pairs N     Play N of the 48 pairs, chosen by the seed.
   --lives N     Play N lives of four steps, from the seed on.
   --without plans
                 Change the members before the shares are dealt. A loss just afterwards must then fail.
   --without handoff
                 Run under protocol 3, which keeps no shares for an absent node. A pair must then fail.
+  --without replay
+                A gateway that starts ignores the members' copies of its queue. queue-lose-waiting-old must then fail.
   --list        Print the chosen cases, and start nothing.
   --seed N      Fixes the patients, the messages and the pairs, but not the timing. Default: 1.
   --messages N  Messages of the feed in each case. Default: 20.
@@ -34,6 +40,7 @@ Examples:
   npm run sim:outages -- '^cut' disk
   npm run sim:outages -- --pairs 30 --messages 4
   npm run sim:outages -- pair-freeze-destroy-writes --without handoff
+  npm run sim:outages -- queue --messages 2
   npm run sim:outages -- --lives 30
   npm run sim:outages -- life-leave-after --without plans
 
@@ -55,13 +62,14 @@ function readOptions() {
   for (const name of ['seed', 'messages', 'pairs', 'lives'])
     if (name in values && !/^[1-9]\d{0,8}$/.test(values[name]))
       throw new Error(`--${name} needs a positive whole number`)
-  if (![undefined, 'handoff', 'plans'].includes(values.without))
-    throw new Error('--without takes only "handoff" or "plans"')
+  if (![undefined, 'handoff', 'plans', 'replay'].includes(values.without))
+    throw new Error('--without takes only "handoff", "plans" or "replay"')
   const pairs = pairsOf(Number(values.seed))
+  const queue = queueCases(Number(values.seed))
   const patterns = positionals.length > 0 || values.pairs || values.lives ? positionals : ['']
   const chosen = patterns.flatMap((pattern) => {
-    const family = /^\^?(pair|life)/.exec(pattern)?.[1]
-    const found = ({ pair: pairs, life: SHORT_LIVES }[family] ?? CASES).filter(({ name }) =>
+    const family = /^\^?(pair|queue|life)/.exec(pattern)?.[1]
+    const found = ({ pair: pairs, queue, life: SHORT_LIVES }[family] ?? CASES).filter(({ name }) =>
       new RegExp(pattern).test(name),
     )
     if (found.length === 0) throw new Error(`no case matches "${pattern}"`)
@@ -69,6 +77,7 @@ function readOptions() {
   })
   const outages = [
     ...chosen.filter((each) => CASES.includes(each)),
+    ...chosen.filter((each) => queue.includes(each)),
     ...chosen.filter((each) => pairs.includes(each)),
     ...pairs.slice(0, Number(values.pairs ?? 0)),
   ]

@@ -69,7 +69,7 @@ export class Operator {
     this.members = this.members.filter((each) => each !== member)
   }
 
-  /** Follows the steps up to the start of the custodian. */
+  /** Follows the steps up to the start of the custodian, and returns them all. */
   async restore(member, backup, through = this.members[0]) {
     const net = this.#net
     const others = [...this.members]
@@ -82,15 +82,23 @@ export class Operator {
     for (const name of KEPT_SAFE)
       cpSync(this.#safe(member, name), join(net.folderOf(member), name), { recursive: true })
     const { needed } = await this.membership(through)
+    const { steps } = JSON.parse(printed)
     let proposal
-    for (const { id, command } of JSON.parse(printed).steps.filter((step) => step.command)) {
-      if (id === 'custodian') return
+    for (const { id, command } of steps.filter((step) => step.command)) {
+      if (id === 'custodian') return steps
       if (id === 'node') await net.start(member, 'node')
       else if (id === 'propose') proposal = await this.at(member, command)
       else if (id === 'vote')
         await this.#vote(command.with(command.indexOf('ID'), proposal), others.slice(0, needed - 1))
       else await this.at(member, command, id === 'recover' ? 3 : 0)
     }
+  }
+
+  /** Repeats the printed step that checks the queue, until it succeeds. */
+  untilQueueIsWhole(member, steps) {
+    const { command } = steps.find(({ id }) => id === 'queue')
+    const isWhole = (printed) => printed.includes('no acknowledged message is missing')
+    return eventually(() => this.at(member, command), isWhole, PATIENCE_MS)
   }
 
   /** Passes the vote on a further member, whose node does not run yet. Returns its number. */

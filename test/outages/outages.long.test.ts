@@ -6,8 +6,9 @@ import { bySize } from '../helpers/size.ts'
 import { CASES } from './cases.ts'
 import { whyNoNamespace } from './namespace.ts'
 import { pairsOf } from './pairs.ts'
+import { queueCases } from './queue/cases.ts'
 
-const ALL = [...CASES, ...pairsOf(1)]
+const ALL = [...CASES, ...queueCases(1), ...pairsOf(1)]
 const { names, messages, lives } = bySize({
   usual: {
     names: [
@@ -16,6 +17,8 @@ const { names, messages, lives } = bySize({
       'cut-custodian-2',
       'disk-custodian',
       'network-kill',
+      'queue-kill-applied-gateway',
+      'queue-kill-stored-node',
       'pair-freeze-destroy-writes',
     ],
     messages: 4,

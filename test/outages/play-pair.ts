@@ -49,7 +49,7 @@ const BEGIN = {
 }
 
 export async function playPair(scene, pair, tell) {
-  const { net, wards, feed, share, operator, firstBackups, shared } = scene
+  const { net, wards, feed, share, operator, firstBackups, shared, queues } = scene
   const { absence, loss, activity, victim, away, delayMs } = pair
   const survivor = wards.find(({ member }) => member !== victim)
   const backup = loss === 'destroy' ? await operator.backUp(victim) : firstBackups[victim]
@@ -62,11 +62,14 @@ export async function playPair(scene, pair, tell) {
   shared.push(ward)
   tell(`hospitals write without the node of hospital ${away}`)
   await persist(() => net.signInAgain(survivor.member))
+  const queue = queues[victim]
+  await queue.fill()
   await BEGIN[activity]({ net, operator, victim, newcomer, ward })
   const fed = feed.send(share)
   await sleep(delayMs)
   await Promise.all(ROLES.map((role) => net.kill(victim, role)))
   if (loss !== 'kill') operator.destroy(victim)
+  queue.resume()
   tell(`hospital ${victim} is ${loss === 'kill' ? 'killed' : 'destroyed'}`)
 
   if (absence !== 'slow' && newcomer === undefined) {
@@ -81,10 +84,12 @@ export async function playPair(scene, pair, tell) {
   tell(`the node is back, and hospital ${survivor.member} has read what it missed`)
 
   if (loss === 'kill') await net.start(victim, 'node')
-  else await operator.restore(victim, backup)
+  const steps = loss === 'kill' ? undefined : await operator.restore(victim, backup)
   const cureAgain = loss === 'rewind' ? await ABSENCES[absence](net, away) : undefined
   for (const role of ['custodian', 'gateway']) await net.start(victim, role)
   await ward.write()
+  if (steps !== undefined) await operator.untilQueueIsWhole(victim, steps)
+  await queue.untilEmpty()
   await cureAgain?.()
   await persist(() => net.signInAgain(victim))
   tell(`hospital ${victim} writes again`)
@@ -94,6 +99,6 @@ export async function playPair(scene, pair, tell) {
     await operator.remove(newcomer)
     await untilAllHold(net)
   }
-  await ward.verify()
+  await Promise.all([ward.verify(), queue.verify()])
   tell('all is ready, and every node holds its shares')
 }

@@ -16,6 +16,8 @@ import { checkProbes, checkRefusal, untilAllHold } from './checks.ts'
 import { isInside, startInGroups } from './namespace.ts'
 import { Operator } from './operator.ts'
 import { playPair } from './play-pair.ts'
+import { playQueue } from './queue/play.ts'
+import { prepareQueues, Queue } from './queue/queue.ts'
 import { Ward } from './ward.ts'
 
 const CONNECTIONS = 4
@@ -103,10 +105,14 @@ async function play({ net, wards, feed, share }, outage, say) {
 }
 
 /** Throws if a promise is broken. `t` needs only `teardown`. */
-export async function runOutages(t, { outages, folder, seed, share, protocol }, say) {
+export async function runOutages(t, { outages, folder, seed, share, protocol, without }, say) {
   // The second hospital reads the charts at the end.
   const serving = [...new Set([HOSPITAL, 2, ...outages.flatMap((each) => each.serving)])]
-  function configure(net) {
+  const pairs = outages.filter(({ loss }) => loss !== undefined)
+  const queueFaults = outages.filter(({ step }) => step !== undefined)
+  const queuing = [...new Set([...pairs, ...queueFaults].map(({ victim = HOSPITAL }) => victim))]
+  async function configure(net) {
+    await prepareQueues(net, queuing, without)
     if (!isInside()) return
     startInGroups(net)
     net.nodeDisks = {}
@@ -129,12 +135,12 @@ export async function runOutages(t, { outages, folder, seed, share, protocol }, 
   const wards = serving.map((member) => new Ward(net, member))
   await Promise.all(wards.map((ward) => ward.write().then(() => ward.verify())))
 
-  const pairs = outages.filter(({ loss }) => loss !== undefined)
   const operator = new Operator(net)
   t.teardown(operator.stop)
   const firstBackups = {}
-  for (const { victim } of pairs.filter(({ loss }) => loss === 'rewind'))
-    firstBackups[victim] ??= await operator.backUp(victim)
+  for (const { victim = HOSPITAL, loss, backup } of outages)
+    if (loss === 'rewind' || backup === 'old')
+      firstBackups[victim] ??= await operator.backUp(victim)
 
   let wanted = (outages.length + pairs.length) * (share + 2 * CONNECTIONS)
   const stories = simulate(seed, wanted).filter(
@@ -142,11 +148,14 @@ export async function runOutages(t, { outages, folder, seed, share, protocol }, 
   )
   const run = newRun(net, stories, say)
   const feed = startFeed(run)
-  const scene = { net, wards, feed, share, operator, firstBackups, shared: [] }
+  const queues = Object.fromEntries(queuing.map((member) => [member, new Queue(net, member)]))
+  const scene = { net, wards, feed, share, operator, firstBackups, queues, shared: [] }
   for (const [at, outage] of outages.entries()) {
     say(`${outage.name} (${at + 1} of ${outages.length}), at ${Math.round(process.uptime())} s`)
     assert.ok(run.counts.sent < run.counts.messages, 'the feed has messages left')
-    await (pairs.includes(outage) ? playPair(scene, outage, timed(say)) : play(scene, outage, say))
+    if (pairs.includes(outage)) await playPair(scene, outage, timed(say))
+    else if (queueFaults.includes(outage)) await playQueue(scene, outage, timed(say))
+    else await play(scene, outage, say)
   }
   say('Comparing the charts with the truth')
   await Promise.all([feed.send(Infinity), feed.done])

@@ -1,6 +1,6 @@
 // Plays one change of members. After the proposal, the operators take the steps that `member list` prints.
 import assert from 'node:assert/strict'
-import { cpSync, rmSync } from 'node:fs'
+import { cpSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { setYamlValue } from '../../../host/yaml-writer.ts'
@@ -17,6 +17,8 @@ export class Change {
   #net
   #operator
   #feeds
+  /** The queue of a member that leaves, if it has one. */
+  #queue
   #step
   #tell
   #isImmediate
@@ -26,10 +28,11 @@ export class Change {
   #proposal
   #taken = new Set()
 
-  constructor({ net, operator, feeds, isImmediate }, step, tell) {
+  constructor({ net, operator, feeds, queue, isImmediate }, step, tell) {
     this.#net = net
     this.#operator = operator
     this.#feeds = feeds
+    this.#queue = queue
     this.#isImmediate = isImmediate
     this.#step = step
     this.#tell = tell
@@ -41,6 +44,7 @@ export class Change {
   async play() {
     const { kind, member, successor, loss } = this.#step
     if (loss) this.#backup = await this.#operator.backUp(loss.victim)
+    await this.#queue?.fill()
     const { proposal } = await this.#propose()
     this.#proposal = proposal
     await this.#followSteps()
@@ -51,6 +55,7 @@ export class Change {
     if (kind === 'join') await this.#operator.welcome(member)
     await this.#operator.untilSharesAreSound(this.#observer)
     this.#tell('all is repaired')
+    await this.#queue?.verify(successor)
     await this.#loseMachineAt('repaired')
     assert.ok(!loss || this.#taken.has('loss'), `the moment "${loss?.moment}" came`)
     if (loss?.moment === 'repaired') await this.#operator.untilSharesAreSound(this.#observer)
@@ -116,6 +121,7 @@ export class Change {
     const { kind } = this.#step
     await this.#vote()
     await this.#loseMachineAt('voted')
+    if (this.#queue) await this.#resumeQueueOnceAwaited()
     if (kind === 'join') await this.#operator.startNewcomer(this.#step.member, this.#observer)
     for (const deadline = Date.now() + 3 * PATIENCE_MS; ; await sleep(POLL_MS)) {
       const listed = await this.#list()
@@ -136,6 +142,15 @@ export class Change {
     }
     this.#tell('the change has taken effect')
     await this.#loseMachineAt('after')
+  }
+
+  async #resumeQueueOnceAwaited() {
+    const log = this.#file('custodian.log')
+    const isAwaited = async () => readFileSync(log, 'utf8').includes('messages are still queued')
+    await eventually(isAwaited, Boolean, PATIENCE_MS)
+    assert.equal((await this.#list()).plan.stage, 'dealing')
+    this.#tell('the departure waits for the queue')
+    this.#queue.resume()
   }
 
   async #vote() {

@@ -1,6 +1,7 @@
 // Plays a consortium's life on one production network, and reads every acknowledged write at its end.
 import { startProduction } from '../../helpers/production.ts'
 import { Operator } from '../operator.ts'
+import { prepareQueues, Queue } from '../queue/queue.ts'
 import { timed } from '../run.ts'
 import { Change } from './change.ts'
 import { Feeds } from './feeds.ts'
@@ -11,14 +12,20 @@ import { describeStep } from './script.ts'
  * `isImmediate`, no change waits for its dealing. `t` needs only `teardown`.
  */
 export async function runLife(t, { life, folder, isImmediate }, say) {
-  const net = await startProduction(t, folder, { members: life.founders })
+  const queuing = life.steps
+    .filter(({ kind, member }) => kind === 'leave' && member <= life.founders && !isImmediate)
+    .map(({ member }) => member)
+  const configure = (net) => prepareQueues(net, queuing)
+  const net = await startProduction(t, folder, { members: life.founders, configure })
   const operator = new Operator(net)
   t.teardown(operator.stop)
   const feeds = new Feeds(net)
   for (const step of life.steps) {
     await Promise.all(operator.members.map((member) => feeds.admit(member)))
     say(describeStep(step))
-    await new Change({ net, operator, feeds, isImmediate }, step, timed(say)).play()
+    const isQueuing = step.kind === 'leave' && queuing.includes(step.member)
+    const queue = isQueuing ? new Queue(net, step.member) : undefined
+    await new Change({ net, operator, feeds, queue, isImmediate }, step, timed(say)).play()
   }
   await Promise.all(operator.members.map((member) => feeds.admit(member)))
   await feeds.stopAll()
