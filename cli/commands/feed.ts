@@ -67,9 +67,10 @@ function describeQueue(status: FeedQueueStatus): string[] {
 
 function describeGap({ lost, found, isTailUnknown, silent }: FeedGap): string[] {
   const names = silent.map(({ member, name }) => `${plain(name)} (member ${member})`)
+  const estimate = lost === 0 ? 'an unknown number' : `at least ${lost}`
+  const missing = isTailUnknown ? `${estimate}; only the members below can know the newest` : lost
   return [
-    `  messages known to be missing: ${lost}`,
-    ...(isTailUnknown ? ['  newer messages may be missing, because too few members answered'] : []),
+    `  messages missing: ${missing}`,
     `  messages found: ${found}`,
     `  members that have not answered, or have lost their copies: ${names.join(', ') || 'none'}`,
   ]
