@@ -14,7 +14,7 @@ import { ITEM_OVERHEAD_BYTES } from './sync-frames.ts'
 
 export const SYNC_PROTOCOL = '/stele/sync/1'
 const PARTS_FREE = 16
-/** This many streams to each node stay open however long they are unused, because opening one costs a round trip. */
+/** This many streams to each node stay open however long they are unused, because opening one costs a round trip. Each page of a chart that is being opened takes three. */
 const STREAMS_KEPT = 24
 
 export interface RequestOptions {
@@ -143,7 +143,7 @@ export class SyncClient {
     return this.#open(node, method, signal)
   }
 
-  /** Opens a stream ahead of need, so that two requests that overlap later do not wait for one. */
+  /** Opens streams ahead of need, one after another, so that requests that overlap later do not wait for one. */
   #openSpare(node: number): void {
     if (this.#openingSpare.has(node) || this.#streamCount(node) >= STREAMS_KEPT) return
     this.#openingSpare.add(node)
@@ -153,6 +153,7 @@ export class SyncClient {
       if (opened.status === 'rejected') return
       if (this.#running) this.#release(opened.value)
       else opened.value.close('stopping')
+      this.#openSpare(node)
     })
   }
 

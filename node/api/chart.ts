@@ -235,6 +235,7 @@ export class NodeChart implements ChartPort {
       dealings.every(
         ({ threshold }, i) => answers.filter(({ held }) => held[i]).length >= threshold,
       )
+    await this.#service.holder.awaitDetails(decision.request)
     const { answers, refusals } = await this.#service.network.collect(
       decision.request,
       asked,

@@ -62,6 +62,9 @@ export type HolderParts = PermitParts & Pick<NodeParts, 'config' | 'rules'>
 /** An enrolment is final before every node has it, and the first records follow at once. */
 const ENROLMENT_WAIT = { attempts: 500, pauseMs: 10 } as const
 
+/** A gateway may send a permit's audit details and its request for shares at the same time. */
+const DETAILS_WAIT = { attempts: 50, pauseMs: 5 } as const
+
 /** One holder's sealed shares of one dealing. */
 export interface Delivery {
   readonly subject: Uint8Array
@@ -306,6 +309,18 @@ export class ShareHolder {
     if (missing.length > 0)
       await this.#fetchBoxes(missing, async () => (await findMissing()).length === 0)
     return sets
+  }
+
+  /** Waits briefly until this node has a permit's details, so that they reach the holders first. */
+  async awaitDetails(request: Uint8Array): Promise<void> {
+    const address = { request, section: 0, kind: 'details' } as const
+    const hasArrived = (): Promise<boolean> =>
+      this.#vault.mailbox.get(address).then(Boolean, (error: unknown) => {
+        // The other holders have their own copies, and `release` reports this node's fault.
+        if (!(error instanceof SteleError)) throw error
+        return true
+      })
+    await poll(hasArrived, { ...DETAILS_WAIT, until: Boolean })
   }
 
   /** Keeps its own copy of the details, so that they outlast the node that they came from. */

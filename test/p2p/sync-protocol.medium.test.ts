@@ -25,8 +25,8 @@ t.test('after a pause, 24 streams are still open and serve the next requests', a
   const ask = (count: number) => Promise.all(Array.from({ length: count }, () => one.network.sync.request(2, 'echo', bytes('a'))))
   const open = () => one.network.peers.connection(2)!.streams.filter(({ protocol }) => protocol === '/stele/sync/1').map(({ id }) => id)
   await ask(1)
-  // A spare one opens by itself.
-  await poll(() => open().length === 2)
+  // The spare ones open by themselves.
+  await poll(() => open().length === 24)
   await ask(30)
   await new Promise((resolve) => setTimeout(resolve, 5))
   const kept = open()

@@ -158,7 +158,7 @@ export class Permits {
       try {
         for await (const page of pages) all.push(page)
       } finally {
-        await planned?.depositUnused()
+        await planned?.deposited()
       }
       return all
     })

@@ -4,14 +4,19 @@
  * A page begins where the decision before it ended, so the own node predicts those places. The
  * reading still follows the ledger's cursors, and uses an early decision only if it begins at one.
  * A wrong prediction therefore costs a decision, and loses no record.
+ *
+ * The audit details travel together with the request for keys. Each holder releases its shares only
+ * once it has stored them.
  */
 import { decideChart } from '../../../client/packs/decide-chart.ts'
-import type { ChartCursor, ChartRequestInput } from '../../../client/packs/request-types.ts'
+import type {
+  ChartCursor,
+  ChartDecision,
+  ChartRequestInput,
+} from '../../../client/packs/request-types.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { PAGE_LIMITS, type EntryPart } from '../../../primitives/calls/chart-requests.ts'
 import { askInSession, WITHOUT_QUORUM, type ChartParts, type Checked } from './session-check.ts'
-
-type Decided = Awaited<ReturnType<typeof decideChart>>
 
 export interface PagePlan {
   /** Not empty. */
@@ -42,13 +47,13 @@ export async function askForPlan(
   }
 }
 
-/** For one reading. Pass `decide` to `readPages`, and call `depositUnused` however it ends. */
+/** For one reading. Pass `decide` to `readPages`, and await `deposited` however it ends. */
 export class PlannedDecisions {
   readonly #plan: PagePlan
   readonly #partAfter: (entries: number) => EntryPart
-  readonly #unused = new Set<Decided>()
+  readonly #deposits: Promise<void>[] = []
   /** By the cursor at which each begins. */
-  readonly #usable = new Map<string, Decided>()
+  readonly #usable = new Map<string, ChartDecision>()
 
   constructor(plan: PagePlan, partAfter: (entries: number) => EntryPart) {
     this.#plan = plan
@@ -58,16 +63,19 @@ export class PlannedDecisions {
   readonly decide: typeof decideChart = async (client, input, options) => {
     if (!input.after) await this.#decideAll(client, input, options)
     const name = nameOf(input.after ?? this.#plan.pages[0]!.after)
-    const early = this.#usable.get(name)
-    if (early !== undefined && this.#unused.delete(early)) return early
+    const decided = this.#usable.get(name)
+    this.#usable.delete(name)
+    // Its deposit is already under way.
+    if (decided !== undefined) return { decided, deposit: async () => {} }
     // The pages that follow must be decided after this one.
     this.#usable.clear()
     return decideChart(client, input, options)
   }
 
   /** The trail must tell who asked, also for a decision that opened nothing. */
-  async depositUnused(): Promise<void> {
-    await Promise.all([...this.#unused].map((each) => each.deposit()))
+  async deposited(): Promise<void> {
+    await Promise.allSettled(this.#deposits)
+    await Promise.all(this.#deposits)
   }
 
   async #decideAll(...[client, input, options]: Parameters<typeof decideChart>): Promise<void> {
@@ -75,19 +83,22 @@ export class PlannedDecisions {
     const asking = pages.map(async ({ after }, at) => {
       const entriesBefore = pages.slice(0, at).reduce((sum, { entries }) => sum + entries, 0)
       const part = this.#partAfter(entriesBefore)
-      const early = await decideChart(client, { ...input, after, part }, options)
-      this.#unused.add(early)
-      return early
+      const { decided, deposit } = await decideChart(client, { ...input, after, part }, options)
+      const depositing = deposit()
+      // `deposited` throws a failure.
+      depositing.catch(() => {})
+      this.#deposits.push(depositing)
+      return decided
     })
     // Even if one fails, the others need their deposits.
     await Promise.allSettled(asking)
     const all = await Promise.all(asking)
-    const height = Math.max(...all.map(({ decided }) => decided.receipt.height))
+    const height = Math.max(...all.map(({ receipt }) => receipt.height))
     const isUnchanged = all.length === 1 || (await holdsAt(height))
     for (const [at, early] of all.entries()) {
       // The ledger took the requests in any order, and a correction moves a record to the chart's
       // end. After a change, the last page must therefore be decided again, after all the others.
-      const { next } = early.decided
+      const { next } = early
       const endsAsPlanned = next !== null && nameOf(next) === nameOf(pages[at + 1]?.after)
       if (at === 0 || isUnchanged || endsAsPlanned)
         this.#usable.set(nameOf(pages[at]!.after), early)
