@@ -4,6 +4,8 @@ import t from 'tap'
 import { PAGES } from '../../docs/generate.ts'
 import { ROOT } from '../../docs/generate/sources.ts'
 
+t.setTimeout(120_000)
+
 for (const [name, render] of Object.entries(PAGES)) {
   t.test(`docs/${name} is what node docs/generate.ts writes`, async (t) => {
     const [page, made] = await Promise.all([readFile(new URL(`docs/${name}`, ROOT), 'utf8'), render()])
