@@ -17,6 +17,7 @@ import { entriesInPack, openEntry } from '../../privacy/packs/pack-format.ts'
 import { EncryptedFiles } from '../../storage/encrypted-files.ts'
 import { fileCipher } from '../../storage/file-cipher.ts'
 import { IndexDb } from '../../storage/index-db.ts'
+import { queuedAt } from './queues.ts'
 import { Sightings, wordsIn } from './words.ts'
 
 const valueBytesMax = 0xffff_ffff
@@ -152,6 +153,9 @@ async function openMember(net, member) {
     })
     const storeKey = (name) => deriveSecret(gatewayKey, `store ${name}`)
     await searchFolder(seen, gateway.file(gateway.dataDir), storeKey)
+    for (const node of net.network.nodes)
+      for (const content of await queuedAt(join(node.folder, 'data'), gatewayKey, member))
+        seen.add(`the queue at node ${node.id}`, content)
     for (const name of readdirSync(folder).filter((each) => each.endsWith('.log')))
       seen.add(name, readFileSync(join(folder, name)))
   }
