@@ -71,7 +71,7 @@ async function lookInBulk(scene, stories, when, readers = BULK_READERS) {
 }
 
 /** Destruction follows an erasure in the background, so this waits for that of the `awaited`. */
-async function lookInStores({ searchStores }, stories, when, awaited = unbroken(stories)) {
+export async function lookInStores({ searchStores }, stories, when, awaited = unbroken(stories)) {
   const deadline = performance.now() + DESTRUCTION_MS_MAX
   const isClean = (seen) => awaited.every((story) => story.faultsInStores(seen).length === 0)
   const seen = await poll(() => eventually(() => searchStores(unbroken(stories)), Boolean), {

@@ -18,8 +18,8 @@ import { registerReader } from '../helpers/reading-system.ts'
 import { startReceiver } from '../helpers/receiver.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 
-export async function startScene(t) {
-  const net = await startSampleNetwork(t, { members: 2 })
+export async function startScene(t, { members = 2 } = {}) {
+  const net = await startSampleNetwork(t, { members })
   const { directory, custodians } = net.network
   const folder = net.folderOf(1)
   const config = join(folder, 'custodian.yaml')

@@ -34,7 +34,7 @@ function newPerson(family) {
 }
 
 /** Takes the place of member 1's gateway, and charts nothing. */
-async function startStalledGateway(net, passphrase) {
+export async function startStalledGateway(net, passphrase) {
   await net.gateway().child.stopService()
   const config = loadGatewayConfig(net.gateway().config)
   const context = new GatewayContext(config, {

@@ -1,0 +1,73 @@
+// The marker test for the queue: no member keeps a word that was erased while it was still queued.
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { startNode } from '../../cli/devnet/dev-network.ts'
+import { startStalledGateway } from '../gateway/queued-steps.ts'
+import { eventually } from '../helpers/dev.ts'
+import { factOf, oruOf } from './facts.ts'
+import { lookInStores } from './round.ts'
+import { startScene } from './scene.ts'
+import { openStores } from './stores.ts'
+import { Story } from './story.ts'
+import { wordOf } from './words.ts'
+
+t.setTimeout(0)
+const scene = await startScene(t, { members: 4 })
+const { net } = scene
+const { nodes, directory } = net.network
+const searchStores = await openStores(net)
+
+const stories = ['she erases the record', 'she erases everything'].map((closing, index) => {
+  const plan = { seed: 1, index, route: 'ORU by MLLP', kind: 'result', closing }
+  return new Story(scene, plan)
+})
+for (const story of stories) {
+  await story.enrol()
+  await story.plant()
+}
+
+const newResults = stories.map(({ index }) =>
+  factOf('result', wordOf(index, 'queued'), { isSibling: true }),
+)
+const queuedFacts = [...stories.map(({ fact }) => fact), ...newResults]
+const queuesWith = (seen, { word }) => seen.placesOf(word).filter((place) => /queue/.test(place))
+
+/** Waits until the queues of exactly these nodes hold the words, and returns that search. */
+function whenQueuedAt(...ids: number[]) {
+  const expected = ids.map((id) => `the queue at node ${id}`).join()
+  return eventually(
+    () => searchStores(stories),
+    (seen) => queuedFacts.every((fact) => queuesWith(seen, fact).join() === expected),
+  )
+}
+
+await t.test('an erasure reaches the queue at every member', { timeout: 900_000 }, async (t) => {
+  // Each patient's queue gets her charted fact again, and a new result that no chart has yet.
+  const passphrase = readFileSync(join(net.folderOf(1), 'passphrase'), 'utf8').trim()
+  const stalled = await startStalledGateway(net, passphrase)
+  t.teardown(() => stalled.context.stop())
+  for (const [i, story] of stories.entries()) {
+    const visit = { ...story, time: new Date().toISOString(), facts: [newResults[i]] }
+    for (const message of [oruOf(story, 1), oruOf(visit, 'new')])
+      t.equal(await stalled.send('development', message), 'AA')
+  }
+  await stalled.context.stop()
+
+  const before = await whenQueuedAt(1, 2, 3, 4)
+  t.equal(before.placesOf(newResults[1].word).length, 4, 'only the queues have the new result')
+
+  for (const story of stories) await story.close()
+  await nodes[3].child.stop()
+  await net.reopenGateway(1)
+  await whenQueuedAt(4)
+  t.comment('only the node that is away still has copies')
+  nodes[3] = await startNode(4, nodes[3].name, directory, undefined, true, net.launch)
+  await whenQueuedAt()
+
+  const after = await lookInStores({ searchStores }, stories, 'at the end')
+  for (const { faults, plan } of stories) t.same(faults, [], plan.closing)
+  t.match(after.placesOf(newResults[0].word).join(), /in a pack/, 'a result that was not erased')
+  t.same(after.placesOf(newResults[1].word), [], 'a result of the erased patient')
+  t.same(after.unopened, [])
+})
