@@ -29,11 +29,6 @@ export type OpenedQueue =
 /** An open queue has a writer, unless it was never used. */
 type WritableQueue = OpenedQueue & { readonly writer?: QueueWriter }
 
-/** Says what `openQueue` would find, and changes nothing. */
-export function inspectQueue(node: QueueNode, secret: Uint8Array): Promise<OpenedQueue> {
-  return surveyQueue(node, new QueueCipher(secret)).then(judge, describeFailure)
-}
-
 /**
  * Returns the unfinished messages, and shuts out every gateway that opened the queue before.
  * It passes a gap only if `accepted` covers it. The members then record the loss.
@@ -46,7 +41,7 @@ export async function openQueue(
 ): Promise<WritableQueue> {
   const cipher = new QueueCipher(secret)
   try {
-    // A gateway that waits at a gap must not keep fencing off the command that accepts it.
+    // The first look writes nothing, because there may be no queue, or a gap to wait at.
     const survey = await surveyQueue(node, cipher)
     const found = judge(survey, accepted)
     if (found.kind !== 'open' || (survey.use === 'never' && !create)) return found
