@@ -57,7 +57,8 @@ async function findNamedPatients(
     }
   }
   const accounts: string[] = []
-  for (const id of ids) accounts.push((await context.service(Aliases).resolve(caller, 'Patient', id)) ?? id)
+  for (const id of ids)
+    accounts.push((await context.service(Aliases).resolve(caller, 'Patient', id)) ?? id)
   const distinct = new Map(identifiers.map((each) => [JSON.stringify(each), each]))
   return {
     identities: [...distinct.values()].map((each) => toIdentity({ identifiers: [each] })),
