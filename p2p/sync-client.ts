@@ -32,6 +32,7 @@ export class SyncClient {
   readonly #options: SyncOptions
   readonly #chain: Uint8Array
   readonly #self: number
+  readonly #streamsKept: number
   readonly #with: SyncClientCollaborators
   readonly #slots = new Map<number, Slots>()
   /** Every open stream; with a timer while it waits for its next use. */
@@ -43,6 +44,7 @@ export class SyncClient {
     this.#options = options.sync
     this.#chain = options.chain
     this.#self = options.self
+    this.#streamsKept = Math.min(STREAMS_KEPT, options.sync.concurrentPerPeerMax)
     this.#with = collaborators
   }
 
@@ -143,9 +145,9 @@ export class SyncClient {
     return this.#open(node, method, signal)
   }
 
-  /** Opens streams ahead of need, one after another, so that requests that overlap later do not wait for one. */
-  #openSpare(node: number): void {
-    if (this.#openingSpare.has(node) || this.#streamCount(node) >= STREAMS_KEPT) return
+  /** Opens streams ahead of need, one after another, so that requests that overlap later do not wait for one. The attempts are counted, because a peer may reset each stream. */
+  #openSpare(node: number, attemptsLeft = this.#streamsKept): void {
+    if (attemptsLeft === 0 || this.#openingSpare.has(node) || this.#streamCount(node) >= this.#streamsKept) return
     this.#openingSpare.add(node)
     // A failure is reported by the next request that must open a stream itself.
     void Promise.allSettled([this.#open(node, '', AbortSignal.timeout(this.#options.requestTimeoutMs))]).then(([opened]) => {
@@ -153,7 +155,7 @@ export class SyncClient {
       if (opened.status === 'rejected') return
       if (this.#running) this.#release(opened.value)
       else opened.value.close('stopping')
-      this.#openSpare(node)
+      this.#openSpare(node, attemptsLeft - 1)
     })
   }
 
@@ -192,7 +194,7 @@ export class SyncClient {
   }
 
   #closeIfSurplus(stream: ExchangeStream): void {
-    if (this.#streamCount(stream.node) > STREAMS_KEPT) stream.close('unused')
+    if (this.#streamCount(stream.node) > this.#streamsKept) stream.close('unused')
   }
 }
 

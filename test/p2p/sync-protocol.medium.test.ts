@@ -35,6 +35,31 @@ t.test('after a pause, 24 streams are still open and serve the next requests', a
   t.same(open(), kept)
 })
 
+for (const [name, isReset, expected] of [['stop at the limit of concurrent requests', false, 3], ['are given up if each is reset', true, 4]] as const) {
+  t.test(`spare streams ${name}`, async (t) => {
+    const { one, two, nodes } = await startPair({ concurrentPerPeerMax: 4 })
+    t.teardown(() => stopAll(nodes))
+    const connection = one.network.peers.connection(2)!
+    const newStream = connection.newStream.bind(connection)
+    let [started, finished] = [0, 0]
+    // By now the request has its own stream, so only the spare ones are counted.
+    two.network.sync.handle('echo', async (_from, body) => {
+      connection.newStream = async (protocol, options) => {
+        if (protocol !== '/stele/sync/1') return newStream(protocol, options)
+        started++
+        const stream = await newStream(protocol, options)
+        if (isReset) setImmediate(() => stream.abort(new Error('reset by the test')))
+        finished++
+        return stream
+      }
+      return body
+    })
+    await one.network.sync.request(2, 'echo', bytes('a'))
+    await poll(() => finished >= expected)
+    t.equal(started, expected)
+  })
+}
+
 t.test('each way to fail has its code', async (t) => {
   const { one, two, nodes } = await startPair({ frameBytesMax: 100_000 })
   t.teardown(() => stopAll(nodes))
