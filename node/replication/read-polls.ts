@@ -21,7 +21,8 @@ const ASK_AGAIN_MS = 5_000
 
 interface Collaborators {
   readonly driver: Pick<Driver, 'isRunning' | 'readIndex' | 'status'>
-  readonly lines: Pick<RaftLines, 'blame' | 'onPeerChange' | 'sendPoll' | 'trustedPeers'>
+  readonly lines: Pick<RaftLines, 'blame' | 'sendPoll' | 'trustedPeers'>
+  readonly peers: Pick<Network['peers'], 'onConnection'>
   readonly sync: Pick<Network['sync'], 'handle' | 'request'>
   readonly log: Pick<LogView, 'term'>
   readonly clock: Clock
@@ -50,7 +51,8 @@ export class ReadPolls {
 
   serve(): void {
     this.#with.sync.handle(METHOD, async () => NOTHING)
-    this.#with.lines.onPeerChange((node) => this.#peers.delete(node))
+    // Raft's lines report no change when one connection replaces another.
+    this.#with.peers.onConnection((node) => this.#peers.delete(node))
   }
 
   /** As `Driver.readIndex`. */

@@ -178,7 +178,7 @@ export async function wireNode(ground: WiringGround, events: NodeEvents): Promis
     events.onRoleChange(state)
   }
   const driver = createDriver({ config, ledger, log, world, executor, execution, lines, mempool, watch, votes, witness, mayLead, leadsInVain, onRoleChange, onFenced: events.onFenced, failed, clock, logger })
-  const polls: ReadPolls = new ReadPolls(ledger.recovered.bootCounter, { driver, lines, sync: network.sync, log, clock, logger })
+  const polls: ReadPolls = new ReadPolls(ledger.recovered.bootCounter, { driver, lines, peers: network.peers, sync: network.sync, log, clock, logger })
   const admission = new Admission({ chain: rules.chain, lifetimeMsMax: rules.limits.lifetimeMsMax }, { executor, world, window, registry, mempool, cancellations, throttle, store, clock, reader, verifyBatch })
   const relay = new Relay({
     admission, self: config.node, leader: () => driver.leader, waiting: () => mempool.peek(Infinity, Infinity), waits: (key) => mempool.isWaiting(key), onAdmitted: () => driver.kick(),
