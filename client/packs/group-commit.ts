@@ -133,6 +133,11 @@ export class GroupCommit {
     return this.#holders ?? this.#finding.join(null, 0, signal)
   }
 
+  /** Makes the next call of `holders` ask the node. */
+  forgetHolders(): void {
+    this.#holders = undefined
+  }
+
   /**
    * Stores and registers a pack as an item of a round. Undefined if it must go on alone. `attempt`
    * runs each step that is safe to repeat. Throws `CLIENT_TX_FAILED` if the contract refuses the item.

@@ -71,7 +71,8 @@ export async function stageBackup(
 ): Promise<StagedBackup | undefined> {
   const { client, signal } = parts
   const { enrolment, tagKey, identity } = backup
-  const holders = await groupOf(client, {}).holders(signal)
+  const group = groupOf(client, {})
+  const holders = await group.holders(signal)
   if (holders.nodes.length < holders.voters.length || holders.planned) return undefined
   const entry = await buildEntry(parts, backup)
   const spool = memorySpool()
@@ -81,7 +82,13 @@ export async function stageBackup(
   const newcomer = newcomerOf(enrolment.body)
   const item = { ...args, revision: 0, importId: client.random.bytes(16), newcomer }
   const offer = { item, keys, blob: await spool.get(0, 0) }
-  const { args: round } = await stageRound(client, [offer], { holders, sendBox }, { signal })
+  let round: RoundArgs | undefined
+  try {
+    round = (await stageRound(client, [offer], { holders, sendBox }, { signal })).args
+  } finally {
+    // Otherwise her round, and each later newcomer, would wait for the same missing holder.
+    if (round === undefined) group.forgetHolders()
+  }
   if (round === undefined) return undefined
   return { digest: markDigest(tagKey, identity), record: entry.record, packKeys: keys, round }
 }

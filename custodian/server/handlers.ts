@@ -7,7 +7,6 @@ import type { CustodianConfig } from '../../custodian-api/config/config.ts'
 import { isContradiction, type ClaimResult } from '../../custodian-api/patients/identity-claims.ts'
 import { splitNotes } from '../../custodian-api/patients/patient-identity.ts'
 import type { RequestName, RequestResult, RequestValue } from '../../custodian-api/wire.ts'
-import { noteEnrolled } from '../../institution/charts/first-read.ts'
 import { checkNode } from '../../institution/core/health-checks.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
@@ -106,7 +105,6 @@ export const HANDLERS: Handlers = {
     const height = await parts.backups.enrol(enrolment, notes ? { ...identity, notes } : identity)
     if (height === undefined) return undefined
     await identityChanged(subject, notes !== null, parts)
-    noteEnrolled(enrolment.key)
     return BigInt(height)
   },
   enrolment: async ({ card }, { keys }) => ({

@@ -9,7 +9,6 @@ import { toHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { ROW_LIMITS } from '../../primitives/row-limits.ts'
 import type { RpcParams, RpcResult } from '../../primitives/rpc-types.ts'
-import { readNewChart, takeFirstRead } from './first-read.ts'
 
 /** Runs a call at the own node. Undefined if that cannot be asked now. */
 export type AskNode = <T>(
@@ -49,10 +48,6 @@ export const sharesRows = (client: Client): boolean => shared.has(client)
 /** As `followChartLog`. A log that came in a round also has `collection`. */
 export const readLog = (client: Client, subject: Uint8Array): Promise<ChartLog> =>
   shared.get(client)?.log(subject) ?? followChartLog(client, subject)
-
-/** As `readLog`, for a write, which the ledger refuses if the log is stale. */
-export const readLogForWrite = (client: Client, subject: Uint8Array): Promise<ChartLog> =>
-  shared.get(client)?.logForWrite(subject) ?? followChartLog(client, subject)
 
 /**
  * Every answer includes all blocks that were committed before its question: a question joins only
@@ -102,17 +97,6 @@ export class RowRounds {
       })
     this.#unsent.set(subject, log)
     return log
-  }
-
-  /** As `log`, but the first read after an enrolment asks no quorum (`first-read.ts`). */
-  async logForWrite(id: Uint8Array): Promise<ChartLog> {
-    if (!takeFirstRead(toHex(id))) return this.log(id)
-    const fetched = await this.#ask((node, options) => readNewChart(node, toHex(id), options))
-    if (fetched === undefined) return this.log(id)
-    // Another reader may have followed the log further meanwhile.
-    return followWith(this.#client, id, async (from) =>
-      from === 0 ? fetched : fetchRows(this.#client, id, from, {}),
-    )
   }
 
   /** The questions of one turn of the event loop leave together. */

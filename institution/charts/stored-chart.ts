@@ -22,7 +22,7 @@ import { closedMsOf, newestTagged } from './log-index.ts'
 import { contentOf, entryKeyOf, recordIdOf, type RecordScope } from './record-lookup.ts'
 import { recordIdIn } from './record-names.ts'
 import { typeAndCodes } from './resource-entry.ts'
-import { readLogForWrite } from './row-rounds.ts'
+import { readLog } from './row-rounds.ts'
 import { retry } from '../core/retry.ts'
 import type { ClosedVersion, StoredVersion } from './version-rules.ts'
 
@@ -113,7 +113,7 @@ async function fetchChart(
   given?: ChartLog,
 ): Promise<StoredChart> {
   const { client } = parts
-  const log = given ?? (await retry(client, () => readLogForWrite(client, subject)))
+  const log = given ?? (await retry(client, () => readLog(client, subject)))
   const originals: Original[] = []
   while (originals.length < log.originals) {
     const asked = {

@@ -14,7 +14,6 @@ import { encode } from '../../primitives/codec.ts'
 import { sha256 } from '../../primitives/hash.ts'
 import type { Transaction } from '../../primitives/transaction.ts'
 import { sealPublicKey } from '../../privacy/seal.ts'
-import { noteEnrolled } from '../charts/first-read.ts'
 import { enrolPatient } from './enrolment.ts'
 import type { CheckParts } from './identity-elsewhere.ts'
 import type { Institution } from '../core/institution.ts'
@@ -57,7 +56,6 @@ export async function enrolUnclaimed(
   await carryRefusals(institution, account)
   // Records that came before the patient file would be nobody's after the loss of the custodian.
   if (height === undefined) await retry(client, () => institution.door.backUp(account))
-  else noteEnrolled(toHex(account))
   return account
 }
 

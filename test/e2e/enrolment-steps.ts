@@ -1,9 +1,10 @@
 // A new patient as an item of a round, and with a custodian that dies at each step of that.
 import { getChartLog } from '../../client/actions/get-chart-log.ts'
+import { groupOf } from '../../client/packs/group-commit.ts'
 import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { Backups } from '../../custodian/backup/backups.ts'
-import { noteEnrolled } from '../../institution/charts/first-read.ts'
-import { RowRounds } from '../../institution/charts/row-rounds.ts'
+import { shareRows } from '../../institution/charts/row-rounds.ts'
+import { readStoredChart } from '../../institution/charts/stored-chart.ts'
 import { enrolUnclaimed } from '../../institution/enrolment/unclaimed.ts'
 import { registerPatient } from '../../institution/identity/account.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
@@ -88,33 +89,15 @@ export async function enrolInRounds(t, clientWith) {
     t.same(await transactionsOf('changed'), ['registerRound'])
   })
 
-  await t.test('only the first read of an untouched chart asks no quorum', async (t) => {
+  await t.test("another request's read of a new chart asks the quorum", async (t) => {
+    const methods = []
+    const { client: other } = clientWith((method) => void methods.push(method))
+    shareRows(other)
     const account = await enrolUnclaimed(desk, person('read'), false)
-    const rounds = new RowRounds(client, (call) => call(client, {}))
-    async function confirmations(calls = {}) {
-      let count = 0
-      instead = { ...calls, visit_rows: () => void count++ }
-      t.match(await rounds.logForWrite(account), {
-        head: { revision: 1 },
-        collection: { length: 0 },
-      })
-      return count
-    }
-    t.equal(await confirmations(), 0)
-    t.equal(await confirmations(), 1)
-    const changing = (fields) => async (send) => ({ ...(await send()), ...fields })
-    for (const calls of [
-      { chart_changes: () => refuse('RPC_NOT_FOUND') },
-      { chart_changes: changing({ head: null, rows: [] }) },
-      { chart_changes: changing({ merged: [toHex(account)] }) },
-      { consent_directives: changing({ items: [{}] }) },
-      { consent_directives: changing({ inherited: [{}] }) },
-    ]) {
-      noteEnrolled(toHex(account))
-      t.equal(await confirmations(calls), 1)
-    }
+    const { log } = await readStoredChart({ ...desk, client: other }, account)
+    t.equal(log.head.revision, 1)
+    t.ok(methods.includes('visit_rows'))
   })
-  instead = {}
 
   const twins = await Promise.allSettled(
     ['1980-01-02', '1980-01-03'].map((day) =>
@@ -192,6 +175,24 @@ export async function enrolInRounds(t, clientWith) {
   t.same(await transactionsOf('failed early staging'), ['registerRound'])
   instead = failingRounds(2)
   t.same(await transactionsOf('failed round'), ['enrollUnclaimed', 'registerRound'])
+
+  await t.test('only a failed early staging drops the cached holders', async (t) => {
+    const group = groupOf(client, {})
+    const stage = backups.stage.bind(backups)
+    const kept = []
+    t.capture(backups, 'stage', async (backup) => {
+      const before = await group.holders()
+      await stage(backup)
+      instead = {}
+      kept.push(before === (await group.holders()))
+    })
+    const absent = { chart_round: (send) => send().then(withoutLast) }
+    for (const calls of [{}, absent, failingRounds(1)]) {
+      instead = calls
+      await enrolUnclaimed(desk, person(`holders ${kept.length}`), false)
+    }
+    t.same(kept, [true, false, false])
+  })
 
   let offered
   instead = {
