@@ -159,7 +159,7 @@ export class FeedQueue {
   }
 
   async #recover(read: typeof recoverQueue): Promise<void> {
-    const { signal, term } = this.#context
+    const { signal } = this.#context
     for (;;) {
       const known = new Set([...this.#entries].map(({ number }) => number))
       const copies = await this.#persist(() =>
@@ -168,14 +168,21 @@ export class FeedQueue {
           throw error
         }),
       )
+      // A put that was on its way may have entered its message meanwhile.
+      for (const { number } of this.#entries) known.add(number)
       for (const { content, number } of copies === 'no sign' ? [] : copies)
         if (!known.has(number)) this.#enter(decodeQueued(content), number, content.length)
       this.#isRecovered = true
       this.#advance()
-      if (copies !== 'no sign' && term === undefined) return
-      // A late request of the gateway before may shut this one out, although it has the lease.
-      do await sleep(REOPEN_PAUSE_MS, undefined, { signal })
+      if (copies === 'no sign') {
+        await sleep(REOPEN_PAUSE_MS, undefined, { signal })
+        continue
+      }
+      // A late request of the gateway before may shut this one out, with or without a lease.
+      do await sleep(RETRY_MS, undefined, { signal })
       while (this.#context.service(QueueCopies).isOpen)
+      this.#isRecovered = false
+      this.#announce()
     }
   }
 
@@ -266,8 +273,12 @@ export class FeedQueue {
     else {
       this.#advance()
       const numbers = done.map(({ number }) => number)
-      // While members are away, the copies are destroyed later, and the patient's feed goes on.
-      await this.#persist(() => context.service(QueueCopies).destroy(numbers))
+      // While members are away, their copies are destroyed later, and the patient's feed goes on.
+      await this.#persist(async () => {
+        if (await context.service(QueueCopies).destroy(numbers)) return
+        const message = "the institution's node has not recorded that queued messages are charted"
+        throw new Refusal(503, 'GATEWAY_UNAVAILABLE', message)
+      })
     }
     for (const entry of done) {
       this.#entries.delete(entry)

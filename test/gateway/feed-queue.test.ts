@@ -49,6 +49,7 @@ function startQueue({ apply, copies = new Map(), merges = new Merges(), delay = 
   }
   const context = new GatewayContext({}, { institution: { door, client }, logger: silentLogger })
   const members = {
+    isOpen: true,
     async put(content) {
       const number = decodeQueued(content).envelope.id
       copies.set(number, { number, content })
@@ -57,6 +58,7 @@ function startQueue({ apply, copies = new Map(), merges = new Merges(), delay = 
     async destroy(numbers) {
       await delay()
       if (!context.signal.aborted) for (const number of numbers) copies.delete(number)
+      return true
     },
   }
   const service = context.service.bind(context)

@@ -20,6 +20,9 @@ export class QueueCopies {
   readonly #context: GatewayContext
   readonly #node: QueueNode
   readonly #secret: Uint8Array
+  /** Finished numbers that two other members have not confirmed. They outlast a writer. */
+  readonly #finished = new Set<number>()
+  #isKnownToExist = false
   #isOpen = false
   #writer: QueueWriter | undefined
   /** A member that never queues leaves nothing at the others, so the first put creates the queue. */
@@ -39,16 +42,25 @@ export class QueueCopies {
     return this.#isOpen && this.#writer?.isSuperseded !== true
   }
 
+  /** Whether this gateway has seen or made a record of the queue, even if `open` then failed. */
+  get isKnownToExist(): boolean {
+    return this.#isKnownToExist
+  }
+
   /**
    * Returns the unfinished messages, and shuts out earlier gateways. The result may include a
-   * message that was applied but not yet destroyed, or one that was never acknowledged.
+   * message that another gateway applied but did not destroy, or one that was never acknowledged.
    */
   async open(accepted?: QueueGap): Promise<OpenedQueue> {
     this.#isOpen = false
-    const { writer, ...opened } = await openQueue(this.#node, this.#secret, accepted)
+    const { writer, hasRecord, ...opened } = await openQueue(this.#node, this.#secret, accepted)
+    this.#isKnownToExist ||= hasRecord
     this.#writer = writer
-    this.#isOpen = opened.kind === 'open'
-    return opened
+    if (opened.kind !== 'open') return opened
+    this.#isOpen = true
+    if (this.#finished.size > 0) writer?.finish([...this.#finished].map(BigInt))
+    const messages = opened.messages.filter(({ number }) => !this.#finished.has(number))
+    return { kind: 'open', messages }
   }
 
   /** A message that is `stored` is on disk at the own node and at two other members. */
@@ -62,15 +74,31 @@ export class QueueCopies {
     return result
   }
 
-  /** Destroys the copies everywhere. If two other members have not confirmed, it keeps trying. */
+  /**
+   * Destroys the copies everywhere, and returns whether the own node has recorded that. It keeps
+   * trying until two other members have confirmed.
+   */
   async destroy(numbers: readonly number[]): Promise<boolean> {
-    this.#writer?.finish(numbers.map(BigInt))
-    return (await this.#writer?.publish()) === 'safe'
+    for (const number of numbers) this.#finished.add(number)
+    if (!this.isOpen) return false
+    // No member knows of a queue any more, so nothing can come back.
+    if (this.#writer === undefined) return true
+    this.#writer.finish(numbers.map(BigInt))
+    return this.#publish(this.#writer)
+  }
+
+  async #publish(writer: QueueWriter): Promise<boolean> {
+    const numbers = [...this.#finished]
+    const outcome = await writer.publish()
+    if (!this.isOpen || writer !== this.#writer) return false
+    if (outcome === 'safe') for (const number of numbers) this.#finished.delete(number)
+    return outcome === 'safe' || outcome === 'local'
   }
 
   async #create(): Promise<void> {
     this.#mustRetryCreation = false
     const opened = await openQueue(this.#node, this.#secret, undefined, { create: true })
+    this.#isKnownToExist ||= opened.hasRecord || opened.writer !== undefined
     if (opened.kind === 'unreachable') return
     // If another gateway has queued messages since `open`, the caller must recover them first.
     if (opened.kind === 'gap' || opened.messages.length > 0) this.#isOpen = false
@@ -79,7 +107,7 @@ export class QueueCopies {
 
   async #retry(): Promise<void> {
     if (!this.isOpen) return
-    if (this.#writer !== undefined) await this.#writer.publish()
+    if (this.#writer !== undefined) await this.#publish(this.#writer)
     else if (this.#mustRetryCreation) await this.#create()
   }
 

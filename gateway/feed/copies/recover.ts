@@ -4,7 +4,7 @@ import { forEachBounded } from '../../../primitives/bounded.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { epochAt } from '../../../primitives/queue-copies.ts'
 import { QueueCipher } from './cipher.ts'
-import { surveyQueue, type QueueGap, type QueueNode, type Survey } from './survey.ts'
+import { listHolders, surveyQueue, type QueueGap, type QueueNode, type Survey } from './survey.ts'
 import { QueueWriter } from './writer.ts'
 
 export { QUEUE_SECRET } from './cipher.ts'
@@ -38,16 +38,21 @@ export async function openQueue(
   secret: Uint8Array,
   accepted?: QueueGap,
   { create = false } = {},
-): Promise<WritableQueue> {
+): Promise<WritableQueue & { readonly hasRecord: boolean }> {
   const cipher = new QueueCipher(secret)
+  let hasRecord = false
   try {
     // The first look writes nothing, because there may be no queue, or a gap to wait at.
-    const survey = await surveyQueue(node, cipher)
+    const holders = await listHolders(node, cipher)
+    hasRecord = holders.some(({ progress }) => progress !== undefined)
+    const survey = await surveyQueue(node, cipher, holders)
     const found = judge(survey, accepted)
-    if (found.kind !== 'open' || (survey.use === 'never' && !create)) return found
-    return await beginEpoch(node, cipher, nextEpoch(node.nowMs(), survey.highest), accepted)
+    if (found.kind !== 'open' || (survey.use === 'never' && !create)) return { ...found, hasRecord }
+    const epoch = nextEpoch(node.nowMs(), survey.highest)
+    return { ...(await beginEpoch(node, cipher, epoch, accepted)), hasRecord }
   } catch (error) {
-    return describeFailure(error)
+    if (!(error instanceof SteleError)) throw error
+    return { kind: 'unreachable', code: error.code, hasRecord }
   }
 }
 
@@ -64,7 +69,7 @@ async function beginEpoch(
   epoch: bigint,
   accepted: QueueGap | undefined,
 ): Promise<WritableQueue> {
-  const survey = await surveyQueue(node, cipher, epoch)
+  const survey = await surveyQueue(node, cipher, await listHolders(node, cipher, epoch))
   const found = judge(survey, accepted)
   if (found.kind !== 'open') return found
 
@@ -96,11 +101,4 @@ function isCovered(gap: QueueGap, accepted: QueueGap | undefined): boolean {
   if (!gap.isTailUnknown) return true
   if (accepted?.isTailUnknown !== true) return false
   return gap.silent.every((member) => accepted.silent.includes(member))
-}
-
-function describeFailure(error: unknown): OpenedQueue {
-  if (!(error instanceof SteleError)) throw error
-  // No message can have been queued through a node of an older release.
-  if (error.code === 'RPC_METHOD_UNKNOWN') return { kind: 'open', messages: [] }
-  return { kind: 'unreachable', code: error.code }
 }

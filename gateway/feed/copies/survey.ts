@@ -38,47 +38,53 @@ export interface Survey {
 type Holder = RpcQueueHolding & { readonly progress: QueueProgress | undefined }
 
 /** With `fence`, no earlier gateway can store a message that the result lacks. */
-export async function surveyQueue(
+export async function listHolders(
   node: QueueNode,
   cipher: QueueCipher,
   fence?: bigint,
-): Promise<Survey> {
+): Promise<Holder[]> {
   const params = fence === undefined ? {} : { fence: String(fence) }
-  const holders = (await node.callSigned('queue_list', params)).holders.map((holder): Holder => {
+  return (await node.callSigned('queue_list', params)).holders.map((holder): Holder => {
     const progress = holder.record === null ? undefined : cipher.verify(holder.record)
     return { ...holder, progress }
   })
+}
+
+export async function surveyQueue(
+  node: QueueNode,
+  cipher: QueueCipher,
+  holders: readonly Holder[],
+): Promise<Survey> {
   const [own, ...others] = holders as [Holder, ...Holder[]]
   const records = holders.flatMap(({ progress }) => progress ?? [])
   const newest = records.sort(compareProgress).at(-1)
   const isFinished = finishedBy(newest)
 
   const bodies = new Map<bigint, CopyBody>()
-  const atOwnNode = new Set<bigint>()
-  const reliable = new Set<Holder>()
-  const askedFor = new Map<Holder, bigint[]>()
-  for (const holder of holders) {
-    const wanted = holder.numbers.map(BigInt).filter((n) => !isFinished(n) && !bodies.has(n))
-    for await (const [number, body] of fetchCopies(node, cipher, holder.node, wanted)) {
+  const isWanted = (number: bigint): boolean => !isFinished(number) && !bodies.has(number)
+  const listedUse = newest === undefined ? judgeUse(own, others) : 'used'
+  async function collect(holder: Holder): Promise<void> {
+    if (listedUse === 'never') return
+    for await (const [number, body] of fetchCopies(node, cipher, holder, isWanted))
       bodies.set(number, body)
-      if (holder === own) atOwnNode.add(number)
-    }
-    askedFor.set(holder, wanted)
   }
-  for (const [holder, wanted] of askedFor) {
+  await collect(own)
+  const atOwnNode = new Set(bodies.keys())
+  await Promise.all(others.map(collect))
+
+  const isOlderEmpty = !provesRollback(others, records, bodies)
+  function isReliable({ progress, status, numbers }: Holder): boolean {
+    if (status === 'older') return isOlderEmpty
     // A node without a record may have replaced one that had copies.
-    const knowsQueue = holder.progress !== undefined || holder.status === 'older'
-    if (knowsQueue && wanted.every((number) => bodies.has(number))) reliable.add(holder)
+    return progress !== undefined && !numbers.map(BigInt).some(isWanted)
   }
 
-  const silent = others.filter((holder) => !reliable.has(holder)).map(({ member }) => member)
+  const silent = others.filter((holder) => !isReliable(holder)).map(({ member }) => member)
   const isOwnComplete =
-    reliable.has(own) &&
-    newest?.ownNode === own.node &&
-    compareProgress(own.progress!, newest) === 0
-  const use = newest !== undefined || bodies.size > 0 ? 'used' : judgeUse(own, others)
+    isReliable(own) && newest?.ownNode === own.node && compareProgress(own.progress!, newest) === 0
+  const use = bodies.size > 0 ? 'used' : listedUse
   const isTailUnknown = use !== 'never' && !isOwnComplete && silent.length >= OTHER_HOLDERS
-  const lost = knownNumbers(newest, bodies).filter((n) => !isFinished(n) && !bodies.has(n))
+  const lost = knownNumbers(newest, bodies).filter(isWanted)
   const marks = [BigInt(own.epoch), sharedEpoch(others), newest?.below ?? 0n, ...bodies.keys()]
   return {
     use,
@@ -90,23 +96,25 @@ export async function surveyQueue(
   }
 }
 
-/** Yields the authentic copies among `numbers`, until the holder delivers no more of them. */
+/** Yields the authentic copies that are still wanted, until the holder delivers no more of them. */
 async function* fetchCopies(
   node: QueueNode,
   cipher: QueueCipher,
-  holder: number,
-  numbers: readonly bigint[],
+  holder: Holder,
+  isWanted: (number: bigint) => boolean,
 ): AsyncGenerator<[bigint, CopyBody]> {
-  const left = new Set(numbers.map(String))
+  const left = new Set(holder.numbers)
   let unsoundPages = 0
-  while (left.size > 0 && unsoundPages < UNSOUND_PAGES_MAX) {
-    const page = [...left].slice(0, HOLDER_LIMITS.perFetch)
-    const { copies } = await node.callSigned('queue_fetch', { node: holder, numbers: page })
+  while (unsoundPages < UNSOUND_PAGES_MAX) {
+    const page = [...left]
+      .filter((number) => isWanted(BigInt(number)))
+      .slice(0, HOLDER_LIMITS.perFetch)
+    if (page.length === 0) return
+    const { copies } = await node.callSigned('queue_fetch', { node: holder.node, numbers: page })
     if (copies === null || copies.length === 0) return
     let sound = 0
     for (const copy of copies) {
-      if (!left.has(copy.number)) return
-      left.delete(copy.number)
+      if (!page.includes(copy.number) || !left.delete(copy.number)) return
       const body = cipher.open(copy)
       if (body === undefined) continue
       sound += 1
@@ -114,6 +122,20 @@ async function* fetchCopies(
     }
     if (sound === 0) unsoundPages += 1
   }
+}
+
+/**
+ * A node of an older release hides copies if it was rolled back, and has none if it awaits its
+ * upgrade. The first is certain only if the newer nodes are too few to have taken the messages.
+ */
+function provesRollback(
+  others: readonly Holder[],
+  records: readonly QueueProgress[],
+  bodies: Survey['bodies'],
+): boolean {
+  const hadMessages = bodies.size > 0 || records.some(({ epoch, below }) => below > epoch)
+  const newer = others.filter(({ status }) => status !== 'older')
+  return hadMessages && newer.length < firstHolders(others.length)
 }
 
 /** Decides whether there has been a queue, when no holder shows anything authentic. */
