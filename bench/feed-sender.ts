@@ -7,6 +7,10 @@ import { frameOf, FrameReader } from '../gateway/mllp/frames.ts'
 export const STAY_MESSAGES = 20
 const PANEL = ['2951-2^Sodium', '2823-3^Potassium', '2075-0^Chloride', '1963-8^Bicarbonate']
 
+/** When the gateway acknowledges. Each way has a sending facility, so one network serves both. */
+export const FACILITIES = { charted: 'BENCH', queued: 'BUSY' }
+export type Answer = keyof typeof FACILITIES
+
 export const newNumber = (): string => randomUUID().slice(0, 13)
 
 /** Waits for each acknowledgement, and throws unless it accepts the message without a warning. */
@@ -32,7 +36,7 @@ export async function send(port: number, messages: readonly string[]): Promise<v
 }
 
 /** A new patient's admission, a transfer, 14 panels, 3 corrections and the discharge. */
-export function stay(patient = newNumber()): string[] {
+export function stay(answer: Answer = 'charted', patient = newNumber()): string[] {
   const id = newNumber()
   const timeOf = (step: number): string => `20260301${String(step).padStart(2, '0')}0000-0500`
   const visit = (bed: number, end = ''): string =>
@@ -40,7 +44,7 @@ export function stay(patient = newNumber()): string[] {
   return Array.from({ length: STAY_MESSAGES }, (_, step) => {
     const message = (sender: string, type: string, ...segments: string[]): string =>
       [
-        `MSH|^~\\&|${sender}|BENCH|STELE|HUB|${timeOf(step)}||${type}|${id}-${step}|P|2.5.1`,
+        `MSH|^~\\&|${sender}|${FACILITIES[answer]}|STELE|HUB|${timeOf(step)}||${type}|${id}-${step}|P|2.5.1`,
         `PID|1||${patient}^^^BENCH^MR||Marlow^Ines||19700101|F`,
         ...segments,
       ].join('\r')

@@ -12,6 +12,7 @@ import { openInstitution } from '../institution/core/institution.ts'
 import { claimAccount } from '../institution/enrolment/unclaimed.ts'
 import { ed25519KeyId } from '../primitives/signature.ts'
 import type { Cleanup } from './cleanup.ts'
+import { FACILITIES } from './feed-sender.ts'
 
 export interface GatewayNetwork {
   readonly network: SampleNetwork
@@ -36,20 +37,14 @@ export async function startSampleNetwork(
   return network
 }
 
-/** Restarts a member's gateway, which also empties its caches. */
-export async function restartGateway(
-  { gateways, nodes }: SampleNetwork,
-  member: number,
-): Promise<void> {
-  await gateways[member - 1]!.child.stop()
-  gateways[member - 1] = await startDevGateway(nodes[member - 1]!.folder)
-}
-
 /** Gives member 1 an MLLP listener, and returns its port. */
 export async function openFeed(network: SampleNetwork): Promise<number> {
   const port = (await freePorts(1))[0]!
   await setYamlValue(network.gateways[0]!.config, ['mllp'], { port, client: 'development' })
-  await restartGateway(network, 1)
+  const senders = [{ facility: FACILITIES.queued, acknowledge: 'queued' }]
+  await setYamlValue(join(network.nodes[0]!.folder, 'custodian.yaml'), ['senders'], senders)
+  await network.gateways[0]!.child.stop()
+  network.gateways[0] = await startDevGateway(network.nodes[0]!.folder)
   return port
 }
 

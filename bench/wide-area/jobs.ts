@@ -48,7 +48,9 @@ export async function growByMessages(
   messages: number,
 ): Promise<string> {
   const number = newNumber()
-  const stays = Array.from({ length: Math.ceil(messages / STAY_MESSAGES) }, () => stay(number))
+  const stays = Array.from({ length: Math.ceil(messages / STAY_MESSAGES) }, () =>
+    stay('charted', number),
+  )
   await send(port, stays.flat().slice(0, messages))
   return patientIn(await net.fhir(1, `Patient?identifier=${number}`))
 }

@@ -1,38 +1,75 @@
 /** Writes, the feed and charts when the members are far apart. */
 import type { Cleanup } from '../cleanup.ts'
+import { messagesPerSecond, nameOfLoad } from '../feed.ts'
 import { openFeed, type GatewayNetwork } from '../gateway-network.ts'
 import { timeMs } from '../measure.ts'
 import type { Sizes } from '../options.ts'
 import type { Row } from '../report.ts'
-import { messagesPerSecond } from '../feed.ts'
-import { chartOpening, newBundle, writeOne } from './jobs.ts'
-import { startWideNetwork } from './network.ts'
+import { countersOf } from './counts.ts'
+import { chartOpening, growByMessages, newBundle, writeOne } from './jobs.ts'
+import { startWideNetwork, type WideNetwork } from './network.ts'
 
-const ROUND_TRIPS_MS = [0, 20, 80, 160]
+const ROUND_TRIPS_MS = [0, 20, 40, 80, 160]
+/** The feed takes long, so it is measured at two distances only. */
+const FEED_ROUND_TRIPS_MS = [40, 160]
 const WRITES = 20
+const GROWTH_MAX = 300
 
 export async function measureWideArea(
-  { runs }: Sizes,
+  { runs, writes }: Sizes,
   cleanup: Cleanup,
   say: (text: string) => void,
 ): Promise<Row[]> {
   const net = await startWideNetwork(cleanup)
   const port = await openFeed(net.network)
+  const growth = Math.min(writes, GROWTH_MAX)
   say('warming up')
-  await writeAndRead(net)
+  // A new caller's first two requests enrol it and prove its standing.
+  for (let run = 0; run < 3; run++) await writeAndRead(net)
   const rows: Row[] = []
+  for (const [name, count] of Object.entries(countersOf(net, port, growth))) {
+    say(`counting the round trips of ${name}`)
+    rows.push({ figure: name, unit: 'round trips', values: [await count()] })
+  }
   for (const ms of ROUND_TRIPS_MS) {
     say(`${ms} ms between the members`)
-    net.setLinks({ delayMs: ms / 2 })
-    const times: Record<string, number[]>[] = []
-    for (let run = 0; run < runs; run++) times.push(await writeAndRead(net))
-    for (const name of Object.keys(times[0]!)) {
-      const values = times.flatMap((each) => each[name]!)
-      const goal = ms === 80 && name.startsWith('chart') && { goal: { atMost: 1000 } }
-      rows.push({ figure: `${name}, round trip of ${ms} ms`, unit: 'ms', values, ...goal })
-    }
-    const values = [await messagesPerSecond(port, 1, 20)]
-    rows.push({ figure: `MLLP messages, round trip of ${ms} ms`, unit: '/s', values })
+    const timed = [
+      ...(await timeFhir(net, ms, runs)),
+      ...(FEED_ROUND_TRIPS_MS.includes(ms) ? await timeFeed(net, port, ms, growth) : []),
+    ]
+    rows.push(...timed.map((row) => ({ ...row, figure: `${row.figure}, round trip of ${ms} ms` })))
+  }
+  return rows
+}
+
+async function timeFhir(net: WideNetwork, ms: number, runs: number): Promise<Row[]> {
+  net.setLinks({ delayMs: ms / 2 })
+  const times: Record<string, number[]>[] = []
+  for (let run = 0; run < runs; run++) times.push(await writeAndRead(net))
+  return Object.keys(times[0]!).map((figure) => {
+    const goal = ms === 80 && figure.startsWith('chart') && { goal: { atMost: 1000 } }
+    return { figure, unit: 'ms', values: times.flatMap((each) => each[figure]!), ...goal }
+  })
+}
+
+async function timeFeed(
+  net: WideNetwork,
+  port: number,
+  ms: number,
+  growth: number,
+): Promise<Row[]> {
+  net.setLinks({ delayMs: 0 })
+  const open = await chartOpening(net, await growByMessages(net, port, growth), growth)
+  net.setLinks({ delayMs: ms / 2 })
+  const figure = `chart that grew by ${growth} messages`
+  const rows: Row[] = [{ figure, unit: 'ms', values: [await timeMs(open)] }]
+  for (const load of [
+    { answer: 'charted', connections: 1, count: 40 },
+    { answer: 'queued', connections: 1, count: 200, isMixed: true },
+  ] as const) {
+    const values = [await messagesPerSecond(net.network, load)]
+    const goal = ms === 40 && load.answer === 'queued' && { goal: { atLeast: 12 } }
+    rows.push({ figure: nameOfLoad(load), unit: '/s', values, ...goal })
   }
   return rows
 }
