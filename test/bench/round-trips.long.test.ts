@@ -21,6 +21,7 @@ const GROWTH = 40
 /** A new connection or a background transaction can add a wait, but nothing can remove one. */
 const ATTEMPTS = 5
 
+t.setTimeout(600_000)
 const cleanup = new Cleanup()
 t.teardown(() => cleanup.run())
 const net = await startWideNetwork(cleanup)
@@ -45,7 +46,7 @@ t.test('the counter adds requests in a row, and not those sent together', async 
 })
 
 for (const [job, count] of Object.entries(counters)) {
-  t.test(job, async (t) => {
+  t.test(job, { timeout: 300_000 }, async (t) => {
     const max = ROUND_TRIPS_MAX[job]
     const counted = await leastOf(count, max)
     t.ok(counted >= 1 && counted <= max, `${counted} round trips, of at most ${max}`)
