@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { grantConsent, revokeConsent, setDirective } from '../../client/actions/all.ts'
 import { compileDirective } from '../../client/index.ts'
+import { PlannedDecisions } from '../../gateway/fhir/read/planned-pages.ts'
 import { bySize } from '../helpers/size.ts'
 import { range, RESTRICTED, SYSTEM } from './candidates-scene.ts'
 
@@ -31,6 +32,20 @@ export async function testLatest(t, { startGateway, newPatient, send }) {
         t.same([probe.judged, ...work], [judged, 1, 0, 1], 'and asking again adds none')
       }
     }
+  })
+
+  await t.test('a count is not told if the decision on its page is a denial', LONG, async (t) => {
+    const { id, client, consent, observation, add } = await newPatient()
+    await add(range(6).map((n) => observation(n)))
+    const { search, count, probe } = startGateway()
+    probe.before = async (method) => {
+      if (method !== 'tx_send') return
+      probe.before = undefined
+      await revokeConsent(client, consent)
+    }
+    const [{ total, entry = [], more }] = await search(`Observation?patient=${id}&_count=1`)
+    t.strictSame([total, entry, more], [undefined, [], false])
+    t.same([count('rankRecords'), count('tx_send')], [1, 1])
   })
 
   await t.test(
@@ -116,6 +131,24 @@ export async function testPlannedPages(t, { startGateway, newPatient, send }) {
   t.ok(pages > 2)
   t.equal(planned.count('tx_send'), pages, 'no decision is wasted')
   t.ok(planned.calls.lastIndexOf('tx_send') < planned.calls.indexOf('tx_receipt'), 'none waits')
+
+  const slow = startGateway()
+  const late = Promise.withResolvers()
+  slow.probe.before = async (method) => {
+    if (method === 'vault_mailbox_put') await late.promise
+    // A reader waits three seconds for shares.
+    if (method === 'chart_shares' && slow.count(method) === 1) setTimeout(late.resolve, 4500)
+  }
+  t.same(await everything(slow), await everything(plain), 'late details leave no gap')
+  t.equal(slow.count('tx_send'), pages, 'and cost no decision')
+
+  const decidedAtOnce = (length, bodies) =>
+    new PlannedDecisions({ pages: range(length).map(() => ({ entries: 48 })) }, (entries) =>
+      entries < bodies ? 'body' : 'descriptor',
+    ).pages.length
+  t.equal(decidedAtOnce(7, 1000), 7, 'the bodies of 300 single writes are decided at once')
+  t.equal(decidedAtOnce(16, 1000), 8, 'further bodies wait for the budget of bytes')
+  t.equal(decidedAtOnce(16, 100), 16, 'descriptors do not wait')
 
   /** The last page is decided, then `change` is made, and then the other pages are decided. */
   function withChangeBetween(change) {

@@ -63,6 +63,8 @@ export class Chart implements UnlinkedChart {
   isOutOfReach = false
   /** A proposal has taken the place of the listing. */
   isProposed = false
+  /** This request has got a permit for bodies or for a listing, even one that opened nothing. */
+  hasPermit = false
   readonly #context: GatewayContext
   readonly #caller: Caller
   readonly #options: ChartOptions
@@ -438,6 +440,7 @@ export class Chart implements UnlinkedChart {
 
   #keep(session: ReadSession | undefined, asOf: number, pages: readonly Permitted[]): void {
     for (const { items, keptUntilMs } of pages) {
+      this.hasPermit = true
       for (const item of items) if (item.content) this.#held.set(item.row.id, item)
       if (session === undefined || keptUntilMs === undefined) continue
       session.addPermit(keptUntilMs)

@@ -143,13 +143,13 @@ export class Permits {
       let bytes = 0
       const pages = readPages(this.#client, { ...this.#asked, ...selection }, this.#options, {
         ...(planned && { decide: planned.decide }),
-        atOnce: Math.max(DECISIONS_AT_ONCE, plan?.pages.length ?? 0),
+        atOnce: Math.max(DECISIONS_AT_ONCE, planned?.pages.length ?? 0),
         nextPart: () => partAfter(entries, bytes),
         onDecided: ({ opened }) => {
           for (const { slots } of opened.packs) entries += slots.length
         },
         open: async (decided) => {
-          const found = await this.#open(decided, session, { partial: true })
+          const found = await this.#openPage(decided, session, planned?.depositOf(decided))
           for (const { size } of found.items) bytes += size
           return found
         },
@@ -214,6 +214,18 @@ export class Permits {
       else first.set(toHex(record), inFormatOne(record, version, descriptor, bytes))
     }
     return [...first.values()]
+  }
+
+  /** Holders release nothing before `depositing` ends, which may outlast the wait for their shares. */
+  async #openPage(
+    decided: ChartDecision,
+    session: string | undefined,
+    depositing: Promise<void> | undefined,
+  ): Promise<Permitted> {
+    const found = await this.#open(decided, session, { partial: true })
+    if (depositing === undefined || !found.missing?.length) return found
+    await depositing
+    return this.#open(decided, session, { partial: true })
   }
 
   async #open(

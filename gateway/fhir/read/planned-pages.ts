@@ -18,6 +18,9 @@ import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { PAGE_LIMITS, type EntryPart } from '../../../primitives/calls/chart-requests.ts'
 import { askInSession, WITHOUT_QUORUM, type ChartParts, type Checked } from './session-check.ts'
 
+/** Sizes show only when pages open, so a reading can exceed its budget of bytes by so many pages. */
+const BODY_PAGES_MAX = 8
+
 export interface PagePlan {
   /** Not empty. */
   readonly pages: readonly { readonly after: ChartCursor; readonly entries: number }[]
@@ -49,20 +52,26 @@ export async function askForPlan(
 
 /** For one reading. Pass `decide` to `readPages`, and await `deposited` however it ends. */
 export class PlannedDecisions {
-  readonly #plan: PagePlan
-  readonly #partAfter: (entries: number) => EntryPart
-  readonly #deposits: Promise<void>[] = []
+  /** The first pages of the plan. The reading decides any others one by one. */
+  readonly pages: readonly { readonly after: ChartCursor; readonly part: EntryPart }[]
+  readonly #holdsAt: PagePlan['holdsAt']
+  readonly #deposits = new Map<ChartDecision, Promise<void>>()
   /** By the cursor at which each begins. */
   readonly #usable = new Map<string, ChartDecision>()
 
-  constructor(plan: PagePlan, partAfter: (entries: number) => EntryPart) {
-    this.#plan = plan
-    this.#partAfter = partAfter
+  constructor({ pages, holdsAt }: PagePlan, partAfter: (entries: number) => EntryPart) {
+    const all = pages.map(({ after }, at) => {
+      const entriesBefore = pages.slice(0, at).reduce((sum, { entries }) => sum + entries, 0)
+      return { after, part: partAfter(entriesBefore) }
+    })
+    const withBodies = all.filter(({ part }) => part === 'body')
+    this.pages = withBodies.length > BODY_PAGES_MAX ? all.slice(0, BODY_PAGES_MAX) : all
+    this.#holdsAt = holdsAt
   }
 
   readonly decide: typeof decideChart = async (client, input, options) => {
     if (!input.after) await this.#decideAll(client, input, options)
-    const name = nameOf(input.after ?? this.#plan.pages[0]!.after)
+    const name = nameOf(input.after ?? this.pages[0]!.after)
     const decided = this.#usable.get(name)
     this.#usable.delete(name)
     // Its deposit is already under way.
@@ -72,29 +81,32 @@ export class PlannedDecisions {
     return decideChart(client, input, options)
   }
 
+  /** Undefined unless the decision was an early one, whose page opens while its details travel. */
+  depositOf(decided: ChartDecision): Promise<void> | undefined {
+    return this.#deposits.get(decided)
+  }
+
   /** The trail must tell who asked, also for a decision that opened nothing. */
   async deposited(): Promise<void> {
-    await Promise.allSettled(this.#deposits)
-    await Promise.all(this.#deposits)
+    await Promise.allSettled(this.#deposits.values())
+    await Promise.all(this.#deposits.values())
   }
 
   async #decideAll(...[client, input, options]: Parameters<typeof decideChart>): Promise<void> {
-    const { pages, holdsAt } = this.#plan
-    const asking = pages.map(async ({ after }, at) => {
-      const entriesBefore = pages.slice(0, at).reduce((sum, { entries }) => sum + entries, 0)
-      const part = this.#partAfter(entriesBefore)
+    const { pages } = this
+    const asking = pages.map(async ({ after, part }) => {
       const { decided, deposit } = await decideChart(client, { ...input, after, part }, options)
       const depositing = deposit()
       // `deposited` throws a failure.
       depositing.catch(() => {})
-      this.#deposits.push(depositing)
+      this.#deposits.set(decided, depositing)
       return decided
     })
     // Even if one fails, the others need their deposits.
     await Promise.allSettled(asking)
     const all = await Promise.all(asking)
     const height = Math.max(...all.map(({ receipt }) => receipt.height))
-    const isUnchanged = all.length === 1 || (await holdsAt(height))
+    const isUnchanged = all.length === 1 || (await this.#holdsAt(height))
     for (const [at, early] of all.entries()) {
       // The ledger took the requests in any order, and a correction moves a record to the chart's
       // end. After a change, the last page must therefore be decided again, after all the others.

@@ -127,6 +127,7 @@ async function listFirst(
   return {
     listing,
     unlisted: counted + surplus.size,
+    awaitsPermit: isAuditedLater,
     last: last && [Number(last.timeMs), toHex(last.record)],
   }
 }

@@ -43,6 +43,8 @@ export interface Proposal {
   readonly listing: Listing
   /** How many permitted matches were counted instead of listed. */
   readonly unlisted?: number
+  /** The caller may tell nothing of it until the ledger has permitted the opening of a page. */
+  readonly awaitsPermit?: boolean
   /** If set, the listing may lack matches that come after this one. */
   readonly last?: readonly [timeMs: number, id: string] | undefined
 }

@@ -20,6 +20,8 @@ export interface ChartHits {
   readonly hits: Hit[]
   /** Of all matches in the chart. Undefined if they were not counted. */
   readonly total: number | undefined
+  /** As in `Proposal`. */
+  readonly awaitsPermit?: boolean
 }
 
 interface PagedSearch {
@@ -78,11 +80,12 @@ export async function firstHitsByDate(
     const asked = { question, ranking, needsCount: query.hasTotal, opensRecord }
     const proposal = await chart.proposal((parts) => proposeFirst(parts, asked))
     if (proposal === undefined) return judge(await chart.listing())
-    const { listing, last, unlisted = 0 } = proposal
+    const { listing, last, unlisted = 0, awaitsPermit = false } = proposal
     const { hits, total } = await judge(listing)
     // A hit after `last` may have to give way to a record that was not listed.
     const isCertain = ({ key }: Hit): boolean => isAfter(key, after) && !isAfter(key, last)
+    const counted = query.hasTotal && total !== undefined ? total + unlisted : undefined
     if (last === undefined || hits.filter(isCertain).length > query.count)
-      return { hits, total: query.hasTotal && total !== undefined ? total + unlisted : undefined }
+      return { hits, total: counted, awaitsPermit }
   }
 }

@@ -169,12 +169,14 @@ async function sortedPage(search: Search, places: Places): Promise<Found> {
   const keys = await keysOf(search, indexed.concat(places.served ?? []))
   let hits: Hit[] = [...keys].map(([served, key]) => ({ key, served }))
   let total: number | undefined = hits.length
+  const awaitingPermit: Chart[] = []
   const isOnlyPlace = hits.length === 0 && places.charts?.length === 1
   await forEachBounded(places.charts ?? [], CHARTS_AT_ONCE, async (chart) => {
     const judge = (listing: Listing): Promise<ChartHits> => hitsIn(search, chart, listing)
     const found =
       (await firstHitsByDate(search, { chart, isOnlyPlace }, judge)) ??
       (await judge(await candidatesIn(reading, chart, query)))
+    if (found.awaitsPermit) awaitingPermit.push(chart)
     hits = found.hits.concat(hits)
     total = total === undefined || found.total === undefined ? undefined : total + found.total
   })
@@ -193,6 +195,9 @@ async function sortedPage(search: Search, places: Places): Promise<Found> {
     )
   }
   const { page, next } = await openPage(hits, order.descending, query.count, start)
+  // Each record on a page has a permit, from this request or from its read session.
+  if (page.length === 0 && awaitingPermit.some(({ hasPermit }) => !hasPermit))
+    return { page, next: undefined, total: undefined }
   // A record may have been corrected since its descriptor was read.
   return { page: await keepMatches(reading, page, query, known), next, total }
 }
