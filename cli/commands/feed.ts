@@ -15,8 +15,9 @@ Examples:
   stele feed accept-loss --dir /srv/stele --gap 5f0c2a9e   give it up
 
 The gateway must be running. At each start it asks every member for its queue. If messages are
-missing, it takes no HL7 v2 message until they are found, or you accept their loss. The commands
-exit with 3 while the queue waits. See docs/operators/backup.md#a-gap-in-the-queue.`
+missing, it takes no HL7 v2 message and no FHIR write until they are found, or you accept their
+loss. The commands exit with 3 while the queue waits.
+See docs/operators/backup.md#a-gap-in-the-queue.`
 
 const RESEND =
   'Have the senders repeat their messages from before the failure, in order. None is stored twice.'
@@ -76,9 +77,12 @@ function describeGap({ lost, found, isTailUnknown, silent }: FeedGap): string[] 
   ]
 }
 
-function adviseOnGap(gap: FeedGap, { config, gateway }: OwnGatewayOptions): string[] {
+export function adviseOnGap(gap: FeedGap, { config, gateway }: OwnGatewayOptions): string[] {
   const files = ['--config', config, ...(gateway === undefined ? [] : ['--gateway', gateway])]
-  const lines = ['the queue has a gap, so the gateway takes no HL7 v2 message', ...describeGap(gap)]
+  const lines = [
+    'the queue has a gap, so the gateway takes no HL7 v2 message and no FHIR write',
+    ...describeGap(gap),
+  ]
   if (gap.silent.length > 0)
     lines.push('Ask those members to bring their nodes back. The gap may then close by itself.')
   return [

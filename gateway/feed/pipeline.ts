@@ -1,6 +1,6 @@
 /** The way of a message from MLLP or `$ingest`: convert it, then chart or hold each patient's part. */
 import { awaitsSuccession } from '../../custodian-api/succession.ts'
-import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
+import { toIdentity, type PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { recordNumbersOf } from '../../institution/enrolment/claim.ts'
 import type { Conversion } from '../../interop/conversion.ts'
 import { toHex } from '../../primitives/bytes.ts'
@@ -11,6 +11,8 @@ import { withLocks } from '../core/locks.ts'
 import { authorshipOf } from '../fhir/write/commit.ts'
 import { NOTICES } from './notices.ts'
 import { findOwners, numberKeys } from './patient-keys.ts'
+import { allNumbersOf } from './queue-intake.ts'
+import { throwIfOutage } from './queued-message.ts'
 import { ReviewQueue, type About } from './review-queue.ts'
 import { chartPart, type Charted, type Doubt, type Incoming } from './steps.ts'
 
@@ -27,7 +29,7 @@ export interface Outcome {
 }
 
 /** One patient's part of a message, as the review queue needs it. */
-interface SentPart {
+export interface SentPart {
   readonly bytes: Uint8Array
   /** Its record numbers. */
   readonly identity: PatientIdentity
@@ -73,9 +75,16 @@ export async function isBehindHeld(
 export async function holdPart(
   context: GatewayContext,
   { bytes, identity, about }: SentPart,
-  doubt?: Doubt,
+  { doubt, keepsFailing }: { doubt?: Doubt | undefined; keepsFailing?: boolean } = {},
 ): Promise<Outcome> {
-  const { owners: accounts, merged } = await findOwners(context, identity)
+  const { owners: accounts, merged } = await findOwners(context, identity).catch(
+    (error: unknown) => {
+      // Only an acknowledged message cannot go back to its sender. It is held by its numbers alone.
+      if (about.receivedMs === undefined) throw error
+      if (!keepsFailing) throwIfOutage(context, error)
+      return { owners: [], merged: [] }
+    },
+  )
   const keys = [...numberKeys(identity), ...merged]
   const isHeld = await context.service(ReviewQueue).hold(bytes, { ...about, keys, doubt, accounts })
   return noticed(isHeld ? 'MESSAGE_HELD' : 'MESSAGE_SETTLED')
@@ -91,7 +100,7 @@ export function acceptPart(
   admittedAt?: number,
 ): Promise<Outcome> {
   const { identity, about } = sent
-  const hold = (doubt?: Doubt): Promise<Outcome> => holdPart(context, sent, doubt)
+  const hold = (doubt?: Doubt): Promise<Outcome> => holdPart(context, sent, { doubt })
   return withLocks(context.locks, numberKeys(identity), async (): Promise<Outcome> => {
     if (await isBehindHeld(context, identity)) return hold()
     const author = { ...about, scopes, admittedAt }
@@ -117,13 +126,14 @@ export async function* accept(
 ): AsyncGenerator<Outcome> {
   const by = authorshipOf(caller)
   const { grant, scopes } = caller
-  const identities = parts.map(recordNumbersOf)
-  await context.service(FeedOrder).awaitQueued(() => ({ identities }))
+  await context
+    .service(FeedOrder)
+    .awaitQueued(() => ({ identities: parts.map((part) => toIdentity(allNumbersOf(part))) }))
   for (const [at, part] of parts.entries()) {
     const about = { heading, client, by, grant, part: [at, parts.length] as const }
     yield await acceptPart(
       context,
-      { bytes, identity: identities[at]!, about },
+      { bytes, identity: recordNumbersOf(part), about },
       part,
       scopes,
       onDoubt,

@@ -4,21 +4,58 @@ import { claimOf } from '../../institution/enrolment/claim.ts'
 import { wasErasedSince } from '../../institution/tombstones/erased-since.ts'
 import type { Conversion } from '../../interop/conversion.ts'
 import type { Caller } from '../auth/caller.ts'
+import { Availability } from '../core/availability.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { withLocks } from '../core/locks.ts'
+import { refusalOf } from '../core/refusal.ts'
+import { Faults } from './faults.ts'
 import { numberKeys } from './patient-keys.ts'
 import { acceptPart, holdPart, isBehindHeld, noticed, outcomeOf, warningOf } from './pipeline.ts'
-import type { Outcome } from './pipeline.ts'
+import type { Outcome, SentPart } from './pipeline.ts'
 import { throwIfOutage, type QueuedMessage } from './queued-message.ts'
-import { patientsChanged } from './review-queue.ts'
+import { patientsChanged, ReviewQueue } from './review-queue.ts'
 import { barredType, remainingScopes, requireScopes } from './rights.ts'
 import { chartParts, partsOf } from './steps.ts'
+
+/** How long a message is tried again before it is held, unless there is an outage. */
+const FAILING_MS_MAX = 60_000
 
 /**
  * Settles at least the first message of a batch, and returns the warning of each one that it has
  * settled. It throws only if the queue must try again, as in an outage. Safe to repeat.
  */
 export async function applyBatch(
+  context: GatewayContext,
+  batch: readonly QueuedMessage[],
+): Promise<Outcome['notice'][]> {
+  try {
+    await context.service(Availability).require('writes')
+    return await settleBatch(context, batch)
+  } catch (error) {
+    const parts = sentPartsOf(batch[0]!)
+    const queue = context.service(ReviewQueue)
+    // Behind a held message it would be held anyway.
+    const isBehind = parts.every(({ identity }) => queue.blocks(numberKeys(identity)))
+    const limitMs = isBehind ? 0 : FAILING_MS_MAX
+    if (!(await context.service(Faults).hasLasted(batch[0]!, limitMs))) throw error
+    const { code } = refusalOf(error, context.logger)
+    context.logger.warn({ code }, 'a queued message keeps failing')
+    const outcomes: Outcome[] = []
+    for (const sent of parts) outcomes.push(await holdPart(context, sent, { keepsFailing: true }))
+    return [warningOf(outcomes)]
+  }
+}
+
+function sentPartsOf({ envelope, bytes }: QueuedMessage): SentPart[] {
+  const { patients, batchKey: _batchKey, ...about } = envelope
+  return patients.map(({ record }, at) => ({
+    bytes,
+    identity: toIdentity(record),
+    about: { ...about, part: [at, patients.length] },
+  }))
+}
+
+async function settleBatch(
   context: GatewayContext,
   batch: readonly QueuedMessage[],
 ): Promise<Outcome['notice'][]> {
@@ -78,17 +115,13 @@ async function settleAlone(
   message: QueuedMessage,
   scopes: Caller['scopes'] | undefined,
 ): Promise<Outcome[]> {
-  const { patients, batchKey: _batchKey, ...about } = message.envelope
   const parts = scopes && (await attempt(context, convert(context, message, scopes)))
   const outcomes: Outcome[] = []
-  for (const [at, { record }] of patients.entries()) {
-    const identity = toIdentity(record)
+  for (const [at, sent] of sentPartsOf(message).entries()) {
     const part = parts?.[at]
-    const person = part ? claimOf(part) : identity
-    const position = [at, patients.length] as const
-    const sent = { bytes: message.bytes, identity, about: { ...about, part: position } }
+    const person = part ? claimOf(part) : sent.identity
     const settle = async (): Promise<Outcome | undefined> => {
-      if (await wasErasedSince(context.institution, person, about.receivedMs))
+      if (await wasErasedSince(context.institution, person, message.envelope.receivedMs))
         return noticed('MESSAGE_ERASED')
       return scopes && part && acceptPart(context, sent, part, scopes, 'hold')
     }

@@ -8,7 +8,7 @@ import { callerOf, type Caller, type Grant } from '../auth/caller.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { OwnNode } from '../core/own-node.ts'
 import { authorshipOf } from '../fhir/write/commit.ts'
-import type { QueuedMessage } from './queued-message.ts'
+import type { Numbers, QueuedMessage } from './queued-message.ts'
 import type { Incoming } from './steps.ts'
 
 const ADMISSION_AGE_MS_MAX = 2_000
@@ -39,6 +39,15 @@ export async function admitToQueue(context: GatewayContext, grant: Grant): Promi
 const namesOtherPatients = ({ patient, moves = [] }: Conversion): boolean =>
   moves.length > 0 || (patient?.others ?? []).length > 0
 
+/** All numbers by which a part's patient may be found. They decide its lane. */
+export function allNumbersOf(
+  part: Conversion,
+  { identifiers, sourceIds }: Numbers = recordNumbersOf(part),
+  claim = claimOf(part),
+): Numbers {
+  return { identifiers: [...identifiers, ...identifying(claim)], sourceIds }
+}
+
 export function describeForQueue(
   { institution }: GatewayContext,
   caller: Caller,
@@ -49,7 +58,7 @@ export function describeForQueue(
   const claims = parts.map(claimOf)
   const patients = parts.map(recordNumbersOf).map(({ identifiers, sourceIds }, at) => ({
     record: { identifiers, sourceIds },
-    all: { identifiers: [...identifiers, ...identifying(claims[at]!)], sourceIds },
+    all: allNumbersOf(parts[at]!, { identifiers, sourceIds }, claims[at]),
   }))
   // After a kill a whole batch is applied again, so nothing in it may change who the patient is.
   const isAlone = parts.length !== 1 || parts.some(namesOtherPatients)

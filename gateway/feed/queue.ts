@@ -10,11 +10,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { noMetrics, type MetricsRegister } from '../../primitives/ports.ts'
-import { Availability } from '../core/availability.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { FeedOrder, type NamePatients } from '../core/feed-order.ts'
 import { Refusal, refusalOf } from '../core/refusal.ts'
 import { QueueCopies } from './copies/queue-copies.ts'
+import { Faults } from './faults.ts'
 import { Lanes } from './lanes.ts'
 import { createQueueMetrics } from './metrics.ts'
 import { findKeys, findOwners, LOOKUPS_AT_ONCE, numberKeys } from './patient-keys.ts'
@@ -30,6 +30,10 @@ const SORTED_AT_ONCE = 256
 /** A larger conversion is not kept in memory, but made again. */
 const KEPT_BYTES_MAX = 32 * 1024
 const RETRY_MS = 1_000
+/** How long a failing lookup may delay everybody, unless there is an outage. */
+const LOOKUP_MS_MAX = 5_000
+/** Messages whose accounts are unknown may be one patient's, so they share a lane by this key. */
+const UNKNOWN_ACCOUNT = 'unknown'
 /** How long a sender waits for room, and another write for its patient's messages. */
 const WAIT_MS_MAX = 25_000
 const REOPEN_PAUSE_MS = 5_000
@@ -77,7 +81,6 @@ export class BatchApplier {
   /** Returns how many of the first messages are settled. */
   async apply(batch: readonly QueuedMessage[]): Promise<number> {
     const context = this.#context
-    await context.service(Availability).require('writes')
     const warnings = await (await import('./queue-apply.ts')).applyBatch(context, batch)
     for (const [at, warning] of warnings.entries())
       if (warning) context.service(SenderStatistics).countLate(batch[at]!.envelope.heading, warning)
@@ -247,10 +250,13 @@ export class FeedQueue {
     await forEachBounded(firsts, LOOKUPS_AT_ONCE, async ({ entry, identities }) => {
       const lookUp = async (): Promise<string[]> => {
         const found = await Promise.allSettled(identities.map((each) => findOwners(context, each)))
+        const failed = found.filter((each) => each.status === 'rejected')
         // A fault of one patient must stop no other. It shows again when her message is applied.
-        for (const each of found)
-          if (each.status === 'rejected') throwIfOutage(context, each.reason)
-        return found.flatMap((each) => (each.status === 'fulfilled' ? each.value.merged : []))
+        if (failed.length > 0 && !(await context.service(Faults).hasLasted(sorted, LOOKUP_MS_MAX)))
+          for (const { reason } of failed) throwIfOutage(context, reason)
+        return found.flatMap((each) =>
+          each.status === 'fulfilled' ? each.value.merged : UNKNOWN_ACCOUNT,
+        )
       }
       accounts.set(entry, await this.#persist(lookUp))
     })

@@ -8,7 +8,7 @@ import { refusalOf, type Refusal } from '../core/refusal.ts'
 import { asRefusal } from '../fhir/write/refusals.ts'
 import type { About } from './review-queue.ts'
 
-type Numbers = Pick<PatientIdentity, 'identifiers' | 'sourceIds'>
+export type Numbers = Pick<PatientIdentity, 'identifiers' | 'sourceIds'>
 
 /** Stored with the message, so later releases must go on reading these fields. */
 export interface Envelope extends Pick<About, 'heading' | 'client' | 'by' | 'grant'> {

@@ -1,6 +1,8 @@
 /** Messages that wait for staff. The network has them all; this is an index of it in memory. */
 import type { Authorship } from '../../client/packs/descriptor.ts'
 import type { HeldDecision, MessageHeading } from '../../client/portal/feed.ts'
+import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
+import { wasErasedSince } from '../../institution/tombstones/erased-since.ts'
 import type { Conversion } from '../../interop/conversion.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
@@ -75,6 +77,8 @@ export class ReviewQueue {
   readonly #drain: Drain<Held>
   /** Those that finish during one write to the ledger share the next. */
   readonly #leaving = new Set<Held>()
+  /** Saves opening a message at every sweep. An entry goes with its message. */
+  readonly #claims = new WeakMap<Held, PatientIdentity>()
 
   constructor(context: GatewayContext) {
     this.#context = context
@@ -85,6 +89,11 @@ export class ReviewQueue {
   /** As far as is known, without asking the network. */
   get held(): Held[] {
     return [...this.#lines.all.values()]
+  }
+
+  /** Whether a held message has one of these keys, as far as is known. */
+  blocks(keys: readonly string[]): boolean {
+    return this.#lines.blocks(keys)
   }
 
   async lines(): Promise<Lines<Held>> {
@@ -147,7 +156,8 @@ export class ReviewQueue {
       // A message in doubt may be another person's, and so may those behind it.
       const isDoubted = isInDoubt(held) || held.keys.some((key) => doubted.has(key))
       if (isDoubted) for (const key of held.keys) doubted.add(key)
-      if (!(await this.#isErased(held, erased)) || isDoubted) continue
+      const isGone = await this.#isErased(held, erased)
+      if (isDoubted || !(isGone || (await this.#isKnownOvertaken(held)))) continue
       await this.#context.locks.run(`held ${held.id}`, () => this.#remove(held, 'erased'))
     }
     this.#start(this.held)
@@ -223,6 +233,26 @@ export class ReviewQueue {
     return candidates.length === 0
   }
 
+  /** Whether an erasure followed its acknowledgement. She may have had no account when it was held. */
+  async #isOvertaken(held: Held): Promise<boolean> {
+    const { receivedMs, decision } = held
+    if (receivedMs === undefined || isInDoubt(held)) return false
+    const { claimOf } = await import('../../institution/enrolment/claim.ts')
+    const claim = this.#claims.get(held) ?? claimOf((await this.open(held)).part)
+    this.#claims.set(held, claim)
+    const chosen = decision?.account ? fromHex(decision.account) : undefined
+    return wasErasedSince(this.#context.institution, claim, receivedMs, chosen)
+  }
+
+  /** One message's fault must not end a sweep. It is checked again before it is charted. */
+  #isKnownOvertaken(held: Held): Promise<boolean> {
+    return this.#isOvertaken(held).catch((error: unknown) => {
+      const code = errorCode(error)
+      this.#context.logger.warn({ code }, 'a held message could not be checked for an erasure')
+      return false
+    })
+  }
+
   #isReady(held: Held): boolean {
     return !isInDoubt(held) && (!held.failure || !!held.isDue) && this.#lines.isFirst(held)
   }
@@ -261,6 +291,7 @@ export class ReviewQueue {
     if (decision?.choice === 'discard' || decision?.choice === 'erased') return this.#remove(held)
     if (await this.#isErased(held)) return this.#remove(held, 'erased')
     if (isInDoubt(held)) return
+    if (await this.#isOvertaken(held)) return this.#remove(held, 'erased')
     if (!decision || decision.choice === 'retry') await this.#requireKnown(held)
     const scopes = await remainingScopes(this.#context, grant, by.writerAccount!)
     const [{ part }, { chartPart }] = await Promise.all([

@@ -167,6 +167,27 @@ t.test('a patient who must wait delays no other, and is tried again', async (t) 
   t.same([applied, queue.status().waitsFor], [[2, 0, 1], undefined])
 })
 
+t.test('a failing lookup is waited out in an outage, and otherwise stops nobody', async (t) => {
+  const applied = []
+  const { context, queue, awaitQueued } = startQueue({
+    apply: async ([{ envelope }]) => (applied.push(envelope.id), 1),
+  })
+  t.teardown(() => context.stop())
+  let nowMs = 0
+  t.capture(performance, 'now', () => (nowMs += 10_000))
+  const { door, client } = context.institution
+  const { findAccounts } = door
+  const refuse = () => Promise.reject(new Refusal(503, 'GATEWAY_UNAVAILABLE', 'it is down'))
+  let tries = 0
+  client.signer = () => ({})
+  door.reachesNode = async () => tries > 2
+  door.findAccounts = (who) =>
+    who.identifiers[0].value === 'M470' ? (tries++, refuse()) : findAccounts(who)
+  for (const number of [0, 2]) await queue.add(messageOf(number, [number]))
+  await awaitQueued(2)
+  t.same([applied, tries], [[0, 2], 4], 'the two tries in the outage do not count')
+})
+
 for (const [bound, count, size] of [
   ['count', QUEUED_MAX.messages, 1],
   ['bytes', 4, QUEUED_MAX.bytes / 4],

@@ -15,6 +15,8 @@ import { reachability } from './reachability.ts'
 
 /** A node that stays silent for this long is taken as lost, and not as restarting. */
 const RESTART_SECONDS = 30
+const QUEUE_WARNING =
+  'warning: an immediate removal loses the HL7 v2 messages that the member has acknowledged but not yet charted. If its gateway can run, stop its senders first, and wait until `stele feed status` there shows no queued messages'
 
 export interface TermsOptions {
   readonly now?: boolean
@@ -72,12 +74,16 @@ export async function chooseTerms(
   if (old === undefined && options.now)
     throw membershipUsage('--now is only for a removal or a replacement')
   if (old === undefined || !runsProtocol(membership, PLANS_PROTOCOL)) return NO_TERMS
-  if (options.now || old.refused !== null) return { isPlanned: false, successor }
+  const termsOf = (isPlanned: boolean): ChangeTerms => {
+    if (!isPlanned && change.kind === 'remove') say(QUEUE_WARNING)
+    return { isPlanned, successor }
+  }
+  if (options.now || old.refused !== null) return termsOf(false)
 
   const answers = async (): Promise<boolean> =>
     (await reachability(client)).nodes.some(({ node, reachable }) => node === old.node && reachable)
   const isAnswering = await answers()
-  if (isAnswering || !options.awaitsRestart) return { isPlanned: isAnswering, successor }
+  if (isAnswering || !options.awaitsRestart) return termsOf(isAnswering)
   say(
     `node ${old.node} does not answer; waiting ${RESTART_SECONDS} seconds in case it is restarting. If it can come back, press Ctrl-C and start it first. If it is lost, --now skips this wait`,
   )
@@ -86,7 +92,7 @@ export async function chooseTerms(
     pauseMs: 500,
     until: (isBack) => isBack || Date.now() > deadline,
   })
-  return { isPlanned, successor }
+  return termsOf(isPlanned)
 }
 
 /** The words that follow the description of a removal or a replacement. */
