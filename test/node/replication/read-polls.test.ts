@@ -3,7 +3,9 @@ import { ReadPolls } from '../../../node/replication/read-polls.ts'
 import { silentLogger as logger } from '../../../primitives/ports.ts'
 
 t.test('a peer is polled only after it has agreed on its present connection', async (t) => {
-  const [listeners, answers, polled] = [[], [], []]
+  const listeners = []
+  const answers = []
+  const polled = []
   const configuration = { voters: [1, 2], outgoing: [] }
   const status = { id: 1, role: 'follower', term: 1, leader: 2, configuration }
   const polls = new ReadPolls(1, {
