@@ -292,7 +292,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: page, instance: a }
             exp_annotations:
-              summary: a cannot recover its queue, and takes no HL7 v2 message; run stele feed status
+              summary: a cannot recover its queue, and takes no message or write; run stele feed status
               runbook_url: docs/operators/runbooks.md#stelequeueblocked
       - eval_time: 3m
         alertname: SteleQueueDelayed

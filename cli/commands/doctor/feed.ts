@@ -9,7 +9,7 @@ const found = findingsOf('feed')
 
 export function checkFeed(gatewayMetrics: ReadonlyMap<string, number>): Finding[] {
   if (gatewayMetrics.get('queue_blocked') === 1)
-    return [found.fail('the gateway cannot recover its queue, and takes no HL7 v2 message', NEXT)]
+    return [found.fail('the gateway cannot recover its queue, and takes no message or write', NEXT)]
   const seconds = gatewayMetrics.get('queued_oldest_seconds') ?? 0
   if (seconds <= DELAY_SECONDS_MAX) return []
   const minutes = Math.floor(seconds / 60)
