@@ -1,5 +1,5 @@
 /**
- * Prints each process's memory while one hospital takes messages and writes, half of each.
+ * Prints each process's memory while one hospital takes a message for every three writes.
  * Usage: node bench/memory.ts [COUNT], where the default is 100,000.
  */
 import { ownMiB } from './capacity/usage.ts'
@@ -13,9 +13,9 @@ const STEP = 4000
 
 /** Every step brings new patients, so that the caches fill. */
 async function takeStep(net: GatewayNetwork): Promise<void> {
-  await messagesPerSecond(net.network, { answer: 'queued', connections: 5, count: 1600 })
-  await messagesPerSecond(net.network, { answer: 'charted', connections: 20, count: 400 })
-  await Promise.all(Array.from({ length: 50 }, () => growByWrites(net, 40)))
+  await messagesPerSecond(net.network, { answer: 'queued', connections: 5, count: 800 })
+  await messagesPerSecond(net.network, { answer: 'charted', connections: 10, count: 200 })
+  await Promise.all(Array.from({ length: 50 }, () => growByWrites(net, 60)))
 }
 
 const count = Number(process.argv[2] ?? 100_000)
