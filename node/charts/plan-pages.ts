@@ -8,8 +8,11 @@ import { PAGE_LIMITS } from '../../primitives/calls/chart-requests.ts'
 import { VOLUMES_PROTOCOL } from '../../primitives/protocol.ts'
 import type { PlannedPage } from '../../rpc/shapes/visit.ts'
 
-/** A plan ends early after so many pages, or with the volume in which it has judged so many entries. */
-const PLAN_LIMITS = { pages: 16, entries: 2 * PAGE_LIMITS.entriesMax } as const
+/**
+ * A plan ends early after so many pages, or with the volume in which it has judged so many entries.
+ * A revocation can deny all its pages, so they are fewer than the denials that raise an alert.
+ */
+const PLAN_LIMITS = { pages: 8, entries: 2 * PAGE_LIMITS.entriesMax } as const
 const EVERYTHING = { classes: [], keys: [], changedAfter: 0n }
 
 /** The first pages that have a permitted entry. Empty if it cannot tell. */

@@ -140,7 +140,7 @@ function checkPlan(w, [actor, use], volumes) {
       after = { pack: toHex(opened.packs.at(-1).pack), slot: slots.at(-1) }
     }
   }
-  assert.deepEqual(planned, decided.slice(0, 16))
+  assert.deepEqual(planned, decided.slice(0, 8))
 }
 
 function play(seed) {
