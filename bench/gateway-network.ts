@@ -24,16 +24,18 @@ export interface GatewayNetwork {
   consent(account: Uint8Array): Promise<stele.Client>
 }
 
+type Layout = Pick<SampleOptions, 'members' | 'configure'>
+
 const read = (path: string): string => readFileSync(path, 'utf8').trim()
 
 export async function startSampleNetwork(
   cleanup: Cleanup,
-  configure?: SampleOptions['configure'],
+  layout: Layout = {},
 ): Promise<SampleNetwork> {
   const network = new SampleNetwork(undefined)
   cleanup.add(() => network.stop().then(() => network.removeFolder()))
   const { signal } = new AbortController()
-  await network.start({ signal, configure, onProgress: () => {}, onWarning: console.error })
+  await network.start({ ...layout, signal, onProgress: () => {}, onWarning: console.error })
   return network
 }
 
@@ -50,9 +52,9 @@ export async function openFeed(network: SampleNetwork): Promise<number> {
 
 export async function startGatewayNetwork(
   cleanup: Cleanup,
-  configure?: SampleOptions['configure'],
+  layout: Layout = {},
 ): Promise<GatewayNetwork> {
-  const network = await startSampleNetwork(cleanup, configure)
+  const network = await startSampleNetwork(cleanup, layout)
   const config = loadCustodianConfig(join(network.nodes[0]!.folder, 'custodian.yaml'))
   const hospital = await openInstitution(config, read(config.passphraseFile!))
   cleanup.add(() => hospital.close())

@@ -1,5 +1,5 @@
 /**
- * Prints each process's memory while one hospital takes a message for every three writes.
+ * Prints each process's memory while one of two hospitals takes a message for every four writes.
  * Usage: node bench/memory.ts [COUNT], where the default is 100,000.
  */
 import { ownMiB } from './capacity/usage.ts'
@@ -9,13 +9,13 @@ import { openFeed, startGatewayNetwork, type GatewayNetwork } from './gateway-ne
 import { growByWrites } from './wide-area/jobs.ts'
 
 /** The messages and writes of `takeStep`. */
-const STEP = 4000
+const STEP = 5000
 
 /** Every step brings new patients, so that the caches fill. */
 async function takeStep(net: GatewayNetwork): Promise<void> {
-  await messagesPerSecond(net.network, { answer: 'queued', connections: 5, count: 800 })
-  await messagesPerSecond(net.network, { answer: 'charted', connections: 10, count: 200 })
-  await Promise.all(Array.from({ length: 50 }, () => growByWrites(net, 60)))
+  await messagesPerSecond(net.network, { answer: 'queued', connections: 5, count: 900 })
+  await messagesPerSecond(net.network, { answer: 'charted', connections: 5, count: 100 })
+  await Promise.all(Array.from({ length: 50 }, () => growByWrites(net, 80)))
 }
 
 const count = Number(process.argv[2] ?? 100_000)
@@ -23,7 +23,7 @@ if (!Number.isInteger(count) || count < 1) throw new RangeError('COUNT must be a
 const cleanup = new Cleanup()
 cleanup.onSignals()
 try {
-  const net = await startGatewayNetwork(cleanup)
+  const net = await startGatewayNetwork(cleanup, { members: 2 })
   await openFeed(net.network)
   const { nodes, custodians, gateways } = net.network
   const pids = [0, 1].flatMap((at) => [

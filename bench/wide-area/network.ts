@@ -19,13 +19,14 @@ export interface WideNetwork extends GatewayNetwork {
 export async function startWideNetwork(cleanup: Cleanup): Promise<WideNetwork> {
   let links: readonly TcpLink[] = []
   cleanup.add(async () => void (await Promise.all(links.map((link) => link.close()))))
-  const net = await startGatewayNetwork(cleanup, async (folders) => {
+  const configure = async (folders: readonly string[]): Promise<void> => {
     links = await routeThroughLinks(folders)
     for (const [at, folder] of folders.entries()) {
       const ticks = ELECTION_TICKS[at + 1 === LEADER ? 'leader' : 'follower']
       await setYamlValue(join(folder, 'config.yaml'), ['consensus', 'electionTicks'], ticks)
     }
-  })
+  }
+  const net = await startGatewayNetwork(cleanup, { configure })
   const { leader } = await net.hospital.call('cluster_status', {})
   if (leader !== LEADER) throw new Error(`node ${leader} leads instead of node ${LEADER}`)
   return {
