@@ -22,7 +22,7 @@ export async function prepareQueues(net, members, without = '') {
     mkdirSync(stopsFolder(net, member))
     await setYamlValue(net.configOf(member, 'custodian'), ['senders'], senders)
     const query = new URLSearchParams({ folder: stopsFolder(net, member), without })
-    const preload = `--import=${new URL(`stops.ts?${query}`, import.meta.url)}`
+    const preload = `--import=${new URL(`stops.js?${query}`, import.meta.url)}`
     const flags = `${process.env.STELE_NODE_FLAGS ?? ''} ${preload}`
     net.site(member).env.gateway = { STELE_NODE_FLAGS: flags }
   }
