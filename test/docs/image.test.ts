@@ -10,6 +10,7 @@ const dockerfile = await text('Dockerfile')
 
 t.test('every folder that the node reaches by imports is copied, and the builder may see it', async (t) => {
   const sources = await readSources()
+  const folders = new Set(sources.map(({ path }) => path.split('/')[0]))
   const reached = new Set(['node', 'main'])
   for (let size = 0; size !== reached.size;) {
     size = reached.size
@@ -17,7 +18,7 @@ t.test('every folder that the node reaches by imports is copied, and the builder
       if (!reached.has(path.split('/')[0]!)) continue
       for (const [, target] of code.matchAll(/(?:from|import\()\s*['"](\.\.\/[^'"]+)/g)) {
         const [other] = posix.join(path, '..', target!).split('/')
-        if (sources.some((source) => source.path.startsWith(`${other}/`))) reached.add(other!)
+        if (folders.has(other)) reached.add(other!)
       }
     }
   }
