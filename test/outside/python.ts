@@ -15,8 +15,12 @@ export const pythonWithPyx12 = (): Promise<string> => pythonWith(['pyx12==4.0.0'
 /** The `bin` folder of a venv whose `python` can import SMART's fhirclient. */
 export const pythonWithFhirclient = (): Promise<string> => pythonWith(['fhirclient==4.4.0'])
 
-/** The `bin` folder of a venv whose `python` can import statsmodels. */
-export const pythonWithStatsmodels = (): Promise<string> => pythonWith(['statsmodels==0.14.6'])
+/**
+ * The `bin` folder of a venv whose `python` can import statsmodels. pip would compile 70 MB of
+ * sources, of which one test imports a small part once.
+ */
+export const pythonWithStatsmodels = (): Promise<string> =>
+  pythonWith(['statsmodels==0.14.6'], '--no-compile')
 
 /** The `bin` folder of a venv whose `python` can import aiosmtpd. */
 export const pythonWithAiosmtpd = (): Promise<string> => pythonWith(['aiosmtpd==1.4.6'])
@@ -27,12 +31,13 @@ export function pythonForExample(): Promise<string> {
   return pythonWith(readFileSync(file, 'utf8').trim().split('\n'))
 }
 
-async function pythonWith(packages: readonly string[]): Promise<string> {
+async function pythonWith(packages: readonly string[], ...flags: string[]): Promise<string> {
   // A venv works only with the interpreter that made it.
   const python = execFileSync('python3', ['-c', 'import sys; print(sys.base_prefix, sys.version)'])
   const venv = await installed('python', `${python}${packages}`, async (folder) => {
     await run('python3', ['-m', 'venv', folder])
-    await run(join(folder, 'bin/python'), ['-m', 'pip', 'install', '--quiet', ...packages])
+    const install = ['-m', 'pip', 'install', '--quiet', ...flags]
+    await run(join(folder, 'bin/python'), [...install, ...packages])
   })
   return join(venv, 'bin')
 }
