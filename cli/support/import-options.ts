@@ -63,10 +63,11 @@ export async function labellingOf(
 /** Reads the FHIR files with these options, shows progress, and calls `use` with their plan. */
 export async function withPlan<T>(
   paths: readonly string[],
-  options: ImportOptions & Pick<PlanOptions, 'isPreview' | 'isCheck' | 'senders'>,
+  options: ImportOptions &
+    Pick<PlanOptions, 'isPreview' | 'isCheck' | 'senders' | 'showsConverted'>,
   use: (plan: ImportPlan) => T | Promise<T>,
 ): Promise<T> {
-  const { isPreview, isCheck, senders } = options
+  const { isPreview, isCheck, senders, showsConverted } = options
   const labeller = await labellerOf(options)
   let next = PROGRESS_STEP
   const onProgress = (count: number): void => {
@@ -76,7 +77,15 @@ export async function withPlan<T>(
   }
   return withImportPlan(
     paths,
-    { labeller, validator: await loadValidator(), isPreview, isCheck, senders, onProgress },
+    {
+      labeller,
+      validator: await loadValidator(),
+      isPreview,
+      isCheck,
+      senders,
+      showsConverted,
+      onProgress,
+    },
     use,
   )
 }

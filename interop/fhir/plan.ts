@@ -51,6 +51,8 @@ export interface ResourceSummary extends Verdict, SourcePosition {
   readonly owner: number | keyof typeof OWNER
   /** The resource whose level it took, such as `Condition/7`, or "an earlier import". */
   readonly follows?: string
+  /** With `showsConverted`, the JSON text that a converter made. */
+  readonly converted?: string
 }
 
 export interface PlannedResource extends FhirResource, Naming, ResourceSummary {
@@ -82,6 +84,8 @@ export interface PlanOptions extends Pick<ConverterOptions, 'senders' | 'isCheck
   readonly validator?: Validator | undefined
   /** Keep only what `summaries` needs; the plan then gives no resources. */
   readonly isPreview?: boolean | undefined
+  /** The summaries of resources from messages and C-CDA documents include their content. */
+  readonly showsConverted?: boolean | undefined
   /** Nothing goes into charts, so a bundle may hold several patients, and two may share an id. */
   readonly isCohort?: boolean | undefined
   /** Gets every warning; the plan lists only the first of each kind. */
@@ -285,6 +289,7 @@ export class ImportPlan {
       unjudged: [...(head.unjudged ?? []), ...(missing?.unjudged ?? [])],
       ...placeOf(head),
       ...(head.id !== undefined && { id: head.id }),
+      ...(head.converted !== undefined && { converted: head.converted }),
       ...(source && {
         follows: source.key === head.key ? 'another version of it' : nameOf(source),
       }),

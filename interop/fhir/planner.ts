@@ -38,6 +38,7 @@ export interface PlannerOptions {
   readonly warn: Warn
   /** Keep only what a preview needs. */
   readonly isPreview?: boolean | undefined
+  readonly showsConverted?: boolean | undefined
   /** See `PlanOptions`. */
   readonly isCohort?: boolean | undefined
   /** These are single resources of a larger export, so its only patient does not own them all. */
@@ -210,6 +211,7 @@ export class Planner {
     const versionId = asText(asObject(raw.json['meta'])?.['versionId'])
     const order = orderOf(raw)
     this.#isAllConverted &&= order === 'converted'
+    const isShown = order === 'converted' && this.#options.showsConverted === true
     const head: Head = {
       type,
       entry,
@@ -225,6 +227,7 @@ export class Planner {
       ...(verdict.reasons.length > 0 && { reasons: verdict.reasons }),
       ...(verdict.unjudged.length > 0 && { unjudged: verdict.unjudged }),
       ...(awaited.length > 0 && { awaited }),
+      ...(isShown && { converted: new TextDecoder().decode(raw.bytes) }),
       ...(described.stayCopy && { stayCopy: described.stayCopy }),
       ...(isClosed(senderLevel) && {
         labelled: { names: described.labelledAs, level: senderLevel },

@@ -39,6 +39,8 @@ export interface Head extends SourcePosition {
   readonly gist: number
   /** Use `Decisions.stayCopyOf`, which also knows the other resources. */
   readonly stayCopy?: StayCopy
+  /** The JSON text of a converted resource, if the plan is to show it. */
+  readonly converted?: string
 }
 
 /** What storing needs besides. */

@@ -83,6 +83,9 @@ t.test('`record check` reads the whole folder', { skip }, async (t) => {
   const { stdout } = await shell.run('record', 'check', folder, '--json')
   const { patients, resources } = JSON.parse(stdout)
   t.equal(patients.length, 13)
+  const report = convert(readFileSync(join(folder, 'LAB-ORU-2.hl7')), WITH_TRAINING)
+  const result = report.one('Observation')
+  t.strictSame(resources.find(({ id }) => id === result.id).resource, result)
   t.same(
     resources.filter(({ patient }) => patient === null),
     [],

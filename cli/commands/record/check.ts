@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import type { Command } from 'commander'
 import { previewRefusals } from '../../../institution/ingest/fhir-import.ts'
 import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
+import { parseWithDecimals } from '../../../interop/fhir/decimals.ts'
 import type { ImportPlan, ResourceSummary } from '../../../interop/fhir/plan.ts'
 import { isClosed } from '../../../interop/fhir/tally.ts'
 import { hexBytes, openDesk } from '../../support/command-options.ts'
@@ -50,6 +51,8 @@ Examples:
   stele record check bulk-export/ --label-list our-codes.json --all
   stele record check Patient.ndjson Observation.ndjson.gz --json
 
+With --json, each resource from a message or C-CDA document has its FHIR content in "resource".
+
 Nothing is stored, and without --config nothing is sent. One bundle must be about one patient;
 NDJSON files and folders may hold many. Labelling is a heuristic: read the summary before you
 import.`,
@@ -66,7 +69,13 @@ async function check(paths: readonly string[], options: CheckOptions): Promise<v
       ? undefined
       : (await import('../../../custodian-api/config/config.ts')).loadCustodianConfig(config)
           .senders
-  const reading = { ...options, isPreview: config === undefined, isCheck: true, senders }
+  const reading = {
+    ...options,
+    isPreview: config === undefined,
+    isCheck: true,
+    senders,
+    showsConverted: options.json,
+  }
   await withPlan(paths, reading, async (plan) => {
     const refused = config === undefined ? undefined : await countRefused(plan, config, options)
     const parts =
@@ -157,5 +166,6 @@ function resourceJson(resource: ResourceSummary): object {
     ...(reasons.length > 0 && { reasons }),
     ...(follows !== undefined && { follows }),
     ...(unjudged.length > 0 && { unjudged }),
+    ...(resource.converted !== undefined && { resource: parseWithDecimals(resource.converted) }),
   }
 }
