@@ -1,10 +1,11 @@
 /** A resource that is about to be stored, and what it says about its own age. */
 import { textAt } from '../../clinical/json.ts'
 import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
-import { recordDate } from '../../interop/fhir/fields.ts'
+import { mainCodings, recordDate } from '../../interop/fhir/fields.ts'
 import { asObject, type JsonObject } from '../../interop/fhir/json.ts'
 import { linksOf } from '../../interop/fhir/links.ts'
 import { msOf, typeOf } from '../../interop/updates/elements.ts'
+import { identityForm } from '../../interop/updates/identity-form.ts'
 import { originOf } from '../../interop/updates/keys.ts'
 import { stateOf } from '../../interop/updates/state.ts'
 import { DAY_MS } from '../../primitives/time.ts'
@@ -45,6 +46,18 @@ export function arrivalOf(
   const isConverted = originOf(json) !== undefined || stateOf(json) !== undefined
   const date = recordDate(type, json)
   return { ...fingerprintsOf(json, codes), json, type, codes, date, updated, isConverted }
+}
+
+/** A converted resource is also checked in the form in which an earlier release stored it. */
+export function withIdentityForm(arrival: Arrival): Arrival[] {
+  if (originOf(arrival.json) === undefined) return [arrival]
+  const json = identityForm(arrival.json)
+  const { type } = arrival
+  // A category stands in for the code of a resource that has none.
+  const codes =
+    json['category'] === arrival.json['category'] ? arrival.codes : mainCodings(type, json)
+  const date = recordDate(type, json)
+  return [arrival, { ...arrival, ...fingerprintsOf(json, codes), json, codes, date }]
 }
 
 /**

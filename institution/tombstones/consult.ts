@@ -15,7 +15,14 @@ import { hasClosedRecords } from '../charts/log-index.ts'
 import type { RecordScope } from '../charts/record-lookup.ts'
 import { retry } from '../core/retry.ts'
 import { readStoredChart, type PackParts, type StoredChart } from '../charts/stored-chart.ts'
-import { ageOf, ageOfCare, arrivalOf, mayBeResent, withUntagged } from './arrival.ts'
+import {
+  ageOf,
+  ageOfCare,
+  arrivalOf,
+  mayBeResent,
+  withIdentityForm,
+  withUntagged,
+} from './arrival.ts'
 import {
   fingerprintsOf,
   isOriginal,
@@ -172,7 +179,7 @@ export async function findBarred(
     const isLoneFile = binaries.length === resources.length
     const asked = { ...arrival, files, isLoneFile, isMoved: resource.isMoved === true }
     const isByApplication = resource.moreTags?.some(({ system }) => system === addedBy('').system)
-    const closure = (isByApplication ? [asked] : withUntagged(asked))
+    const closure = (isByApplication ? [asked] : withUntagged(asked).flatMap(withIdentityForm))
       .flatMap((form) => [...tombstones.map((each) => each.bars(form, record)), former?.bars(form)])
       .find(Boolean)
     if (closure !== undefined) barred.set(known, closure)
@@ -273,7 +280,9 @@ export async function isErasedPerson(
   const admitted = care.filter(
     (each) =>
       !mayBeResent(each, erasedMs) &&
-      !withUntagged(each).some((form) => charts.some((chart) => chart.bars(form))),
+      !withUntagged(each)
+        .flatMap(withIdentityForm)
+        .some((form) => charts.some((chart) => chart.bars(form))),
   )
   // Beside erased data, a resource without a date is no sign of new care.
   const isDated = admitted.some((each) => ageOfCare(each, erasedMs) !== 'unknown')

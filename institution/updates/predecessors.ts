@@ -5,9 +5,11 @@
 import { termOfKey } from '../../custodian-api/labels/names.ts'
 import { FORMER, IDENTITY } from '../../custodian-api/labels/remnants.ts'
 import { dateFacets } from '../../interop/fhir/facets.ts'
+import { mainCodings, recordDate } from '../../interop/fhir/fields.ts'
 import type { PlannedResource } from '../../interop/fhir/plan.ts'
 import { isClosed } from '../../interop/fhir/spread.ts'
 import { codeOf, hasFillerNumber, idOf, timeOf, typeOf } from '../../interop/updates/elements.ts'
+import { identityForm } from '../../interop/updates/identity-form.ts'
 import { identityKeys, isFixed, numberKeys, originOf } from '../../interop/updates/keys.ts'
 import { stateOf } from '../../interop/updates/state.ts'
 import type { Resource } from '../../interop/updates/view.ts'
@@ -28,15 +30,24 @@ const orderKeys = (resource: Resource): string[] =>
 const needsCode = (resource: Resource): boolean =>
   !KNOWN_BY_NUMBER.includes(typeOf(resource)) || numberKeys(resource).length === 0
 
+/** Leaves out a category that stands in for a missing code, if an earlier release gave none. */
+function identityCodes(resource: Resource, { codes }: PlannedResource): PlannedResource['codes'] {
+  const earlier = identityForm(resource)
+  return earlier['category'] === resource['category']
+    ? codes
+    : mainCodings(typeOf(resource), earlier)
+}
+
 const hash = (...parts: string[]): string => termOfKey(JSON.stringify(parts))
 
 /** `own` are the names that it goes by, and `sought` those of the records that it may follow. */
 function identitiesOf(
   resource: Resource,
-  { codes }: PlannedResource,
+  planned: PlannedResource,
 ): Record<'own' | 'sought', string[]> {
   if (isFixed(resource)) return { own: [], sought: [] }
   const type = typeOf(resource)
+  const codes = identityCodes(resource, planned)
   const code = needsCode(resource) ? codeOf(resource) || (codes[0]?.code ?? '') : ''
   const day = KNOWN_BY_DAY.includes(type) ? timeOf(resource).slice(0, 10) : ''
   const part = type === 'DocumentReference' ? (stateOf(resource)?.subId ?? '') : day
@@ -75,13 +86,15 @@ export function withPredecessors(
 
 /** The packed level of those predecessors that the logs show. A withdrawn record has no remnant. */
 export function levelOfClosed(
-  { codes, date }: PlannedResource,
+  planned: PlannedResource,
   resource: Resource,
   charts: readonly TaggedChart[],
 ): number {
   const withClosed = charts.filter(({ stored }) => hasClosedRecords(stored.log))
   if (withClosed.length === 0 || isFixed(resource)) return 0
   const type = typeOf(resource)
+  const codes = identityCodes(resource, planned)
+  const date = recordDate(type, identityForm(resource))
   const code = needsCode(resource) ? typeAndCodes(type, codes).slice(1, 2) : []
   const day = date && KNOWN_BY_DAY.includes(type) ? dateFacets(date).slice(0, 1) : []
   // The ids in a document are too often a template's.

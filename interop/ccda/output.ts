@@ -1,6 +1,7 @@
 /** Collects the resources of one document, names each by its content, and counts what is left out. */
 import { sha256Hex } from '../../primitives/hash.ts'
 import type { Conversion, Spend } from '../conversion.ts'
+import { identityForm } from '../updates/identity-form.ts'
 import { checkLimit } from './limits.ts'
 
 /** FHIR JSON under construction. Undefined and empty members are removed at the end. */
@@ -37,8 +38,9 @@ export class Output {
 
   /** Adds a resource, unless an equal one is there. `salt` tells equal resources apart. */
   addOnce(resource: Fields, salt = ''): Reference {
-    const { resourceType, ...fields } = prune(resource, this.spend) as Fields
-    const id = uuidOf(salt + JSON.stringify([resourceType, fields]))
+    const fields = prune(resource, this.spend) as Fields
+    const { resourceType, ...identity } = identityForm(fields, 'document')
+    const id = uuidOf(salt + JSON.stringify([resourceType, identity]))
     const fullUrl = `urn:uuid:${id}`
     const entry = { fullUrl, resource: { resourceType, id, ...fields } }
     this.#entries.set(fullUrl, JSON.stringify(entry))

@@ -11,6 +11,7 @@ import { isDocumentOnly } from '../fhir/originals.ts'
 import { ChartDraft, isMarked, type Item } from './draft.ts'
 import { findQuoted, replaceQuotes } from './echoes.ts'
 import { idOf, msOf, typeOf, valueOf } from './elements.ts'
+import { identityForm } from './identity-form.ts'
 import { identify } from './identity.ts'
 import { identityKeys, isFixed, numberKeys } from './keys.ts'
 import { settleList } from './lists.ts'
@@ -130,7 +131,7 @@ async function identifyAll(draft: ChartDraft, items: readonly Item[], ids: Ids):
     // An entry without an id is known by what it says.
     if (!item.resource['identifier'])
       item.state.name ??= digestOf(
-        JSON.stringify({ ...item.resource, id: 0, meta: 0, subject: 0, patient: 0 }),
+        JSON.stringify({ ...identityForm(item.resource), id: 0, meta: 0, subject: 0, patient: 0 }),
       )
     await identify(draft, item, (key) => (uses.get(key)?.length ?? 0) > 1)
     if (item.stored) item.isCreator = draft.idsOf(item).includes(idOf(item.stored))

@@ -14,6 +14,7 @@ import {
   typeOf,
   valueOf,
 } from './elements.ts'
+import { identityForm } from './identity-form.ts'
 import { DOCUMENTS_KEY, EVENTS, identityKeys, numberKeys, originOf, visitKey } from './keys.ts'
 import { inferState } from './merge.ts'
 import { mayNameAnother, nameKey, namesAnother } from './names.ts'
@@ -110,13 +111,18 @@ function mayContinue(entry: Resource, other: Resource): boolean {
 }
 
 /** What tells apart the entries that a vendor gave one id and one code. */
-const detailOf = (entry: Resource): unknown[] => [
-  valueOf(entry),
-  timeOf(entry),
-  ...['category', 'onsetDateTime', 'bodySite', 'condition', 'dosage', 'dosageInstruction'].map(
-    (name) => entry[name],
-  ),
-]
+function detailOf(resource: Resource): unknown[] {
+  const entry = identityForm(resource)
+  const names = [
+    'category',
+    'onsetDateTime',
+    'bodySite',
+    'condition',
+    'dosage',
+    'dosageInstruction',
+  ]
+  return [valueOf(entry), timeOf(entry), ...names.map((name) => entry[name])]
+}
 
 /** An entry without a state has the time of the newest document that lists it. */
 async function withDocumentTime(draft: ChartDraft, entry: Resource): Promise<Resource> {
