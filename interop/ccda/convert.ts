@@ -3,6 +3,7 @@ import { SteleError } from '../../primitives/error.ts'
 import { sha256Hex } from '../../primitives/hash.ts'
 import { createBudget, type Conversion, type ConvertOptions } from '../conversion.ts'
 import { senderOf, type Origin, type Senders } from '../senders.ts'
+import { CLINICAL_NOTE } from '../us-core.ts'
 import { encounter } from './care.ts'
 import { concept, identifiers, isEmpty } from './datatypes.ts'
 import { checkLimit } from './limits.ts'
@@ -114,6 +115,7 @@ function documentReference(
     masterIdentifier: identifiers(document)[0],
     status: 'current',
     type: concept(scope, first(document, 'code')),
+    category: [CLINICAL_NOTE],
     subject: scope.patient,
     date: created?.includes('T') ? created : undefined,
     author: addAuthors(scope, document),

@@ -1,5 +1,6 @@
 /** Makes DocumentReferences: of the document in an MDM message, and of every original message. */
 import { DOCUMENT_ONLY } from '../fhir/originals.ts'
+import { CLINICAL_NOTE } from '../us-core.ts'
 import type { Header } from './ack.ts'
 import type { Chart } from './chart.ts'
 import { clinicalSystem, concept, localUri, mappedCodings } from './codes.ts'
@@ -39,6 +40,7 @@ export function mapDocument(chart: Chart): void {
     status: isCancelled ? 'entered-in-error' : status,
     docStatus: completion(txa.get(17)),
     type: concept(txa.first(2), 'HL70270'),
+    category: [CLINICAL_NOTE],
     subject: chart.subject,
     date: times.instant(txa, 6) ?? times.instant(txa, 4),
     author: txa.cleared(9) ?? txa.all(9).map(clinician),
@@ -102,6 +104,8 @@ export function addOriginal(
     identifier: header.controlId && [{ system, value: header.controlId }],
     status: 'current',
     type: { coding: [{ system: localUri('message-type'), code }], text: 'HL7 v2 message' },
+    // US Core requires a category, but a search for notes must not find raw messages.
+    category: [{ text: 'Original message' }],
     subject: chart.subject,
     date: chart.times.sent,
     content: [{ attachment }],

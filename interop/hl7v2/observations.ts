@@ -4,6 +4,7 @@ import { isUcum } from '../../clinical/units/ucum-syntax.ts'
 import type { Hints } from '../conversion.ts'
 import { OWN_DOCUMENT } from '../fhir/links.ts'
 import { SECTION_URI } from '../updates/elements.ts'
+import { CLINICAL_NOTE } from '../us-core.ts'
 import {
   HALVES,
   halvesIn,
@@ -212,6 +213,7 @@ function addFile(chart: Chart, reading: SentResult, attachments: readonly Elemen
     status: isError ? state : 'current',
     docStatus: documentStatus(state),
     type,
+    category: [CLINICAL_NOTE],
     subject: chart.subject,
     date: chart.times.instant(obx, 14),
     description: notesAfter(lines.flat(), 'OBX'),
