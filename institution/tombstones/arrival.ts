@@ -5,6 +5,7 @@ import { mainCodings, recordDate } from '../../interop/fhir/fields.ts'
 import { asObject, type JsonObject } from '../../interop/fhir/json.ts'
 import { linksOf } from '../../interop/fhir/links.ts'
 import { msOf, typeOf } from '../../interop/updates/elements.ts'
+import { withoutEventTime } from '../../interop/updates/event-time.ts'
 import { identityForm } from '../../interop/updates/identity-form.ts'
 import { originOf } from '../../interop/updates/keys.ts'
 import { stateOf } from '../../interop/updates/state.ts'
@@ -44,7 +45,7 @@ export function arrivalOf(
 ): Arrival {
   const type = typeOf(json)
   const isConverted = originOf(json) !== undefined || stateOf(json) !== undefined
-  const date = recordDate(type, json)
+  const date = recordDate(type, withoutEventTime(json))
   return { ...fingerprintsOf(json, codes), json, type, codes, date, updated, isConverted }
 }
 

@@ -18,6 +18,7 @@ import { parseOnce } from '../../interop/fhir/parse-once.ts'
 import { identifiersOf } from '../../interop/fhir/search.ts'
 import { PROVIDER_TYPES, SHARED_TYPES } from '../../interop/labels/elements.ts'
 import { codeOf, isValue, msOf, typeOf } from '../../interop/updates/elements.ts'
+import { withoutEventTime } from '../../interop/updates/event-time.ts'
 import { isFixed, originOf } from '../../interop/updates/keys.ts'
 import { TAG_BYTES } from '../../primitives/calls/labels.ts'
 import { hmacSha256 } from '../../primitives/hmac.ts'
@@ -74,7 +75,8 @@ export function fingerprintTags(key: Uint8Array, resource: FhirResource): Uint8A
 }
 
 /** `codes` include those of the Medication that the resource cites, where that is known. */
-export function fingerprintsOf(json: JsonObject, codes: readonly Coding[]): Fingerprints {
+export function fingerprintsOf(resource: JsonObject, codes: readonly Coding[]): Fingerprints {
+  const json = withoutEventTime(resource)
   const type = typeOf(json)
   const date = recordDate(type, json)
   // Senders use the control ids of their messages again.

@@ -1,9 +1,11 @@
 /** Maps OBX segments, with the NTE segments after them, to Observations and documents. */
+import { emergencyKindOf } from '../../clinical/emergency-kind.ts'
 import { ucumCode } from '../../clinical/units/spellings.ts'
 import { isUcum } from '../../clinical/units/ucum-syntax.ts'
 import type { Hints } from '../conversion.ts'
 import { OWN_DOCUMENT } from '../fhir/links.ts'
 import { SECTION_URI } from '../updates/elements.ts'
+import { eventTimeElements } from '../updates/event-time.ts'
 import { CLINICAL_NOTE } from '../us-core.ts'
 import {
   HALVES,
@@ -250,7 +252,27 @@ function addResult(
     ...(heading.service?.isStated || reading.vitalCode ? [] : ['category']),
     ...(heading.specimen?.['reference'] ? [] : ['specimen']),
   ]
-  return chart.add('Observation', key, observation, [], { ...hints, cleared, defaults, ...source })
+  const dated = { ...observation, ...inferTime(chart, reading, heading, observation) }
+  return chart.add('Observation', key, dated, [], { ...hints, cleared, defaults, ...source })
+}
+
+/**
+ * Dates an observation without a time by its message's event. A laboratory result, a report's
+ * finding, a pregnancy or a code status may be much older, and must not pass for the newest one.
+ */
+function inferTime(
+  { recorded, times, segments }: Chart,
+  { obx, category }: SentResult,
+  heading: Heading,
+  observation: Element,
+): Element | undefined {
+  if (obx.get(14) || heading.effective) return undefined
+  if (category !== 'vital-signs') {
+    if (heading.service || category === 'laboratory') return undefined
+    if (emergencyKindOf({ ...observation, resourceType: 'Observation' })) return undefined
+  }
+  const time = heading.recorded ?? recorded ?? times.dateTime(segments[0]!, 7)
+  return time === undefined ? undefined : eventTimeElements(time)
 }
 
 function observationOf(chart: Chart, reading: SentResult, heading: Heading): Element {

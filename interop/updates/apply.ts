@@ -9,7 +9,7 @@ import { parseWithDecimals } from '../fhir/decimals.ts'
 import { linksOf } from '../fhir/links.ts'
 import { isDocumentOnly } from '../fhir/originals.ts'
 import { ChartDraft, isMarked, type Item } from './draft.ts'
-import { findQuoted, replaceQuotes } from './echoes.ts'
+import { findQuoted, replaceQuotes, withEarliestEvent } from './echoes.ts'
 import { idOf, msOf, typeOf, valueOf } from './elements.ts'
 import { identityForm } from './identity-form.ts'
 import { identify } from './identity.ts'
@@ -149,7 +149,7 @@ async function identifyAll(draft: ChartDraft, items: readonly Item[], ids: Ids):
       const quoted = await findQuoted(draft, item)
       if (quoted) {
         ids.set(idOf(item.resource), idOf(quoted))
-        draft.put(draft.current(quoted), quoted)
+        draft.put(withEarliestEvent(draft.current(quoted), item.resource), quoted)
         leftOut.add(item)
       } else {
         await replaceQuotes(draft, item)

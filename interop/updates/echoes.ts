@@ -1,6 +1,7 @@
 /** A result that an order or an ADT message quotes is charted once, and gives way to its report. */
 import type { ChartDraft, Item } from './draft.ts'
 import { idOf, isSameTime, timeOf, typeOf, valueOf } from './elements.ts'
+import { eventTimeElements, replacesEventTime } from './event-time.ts'
 import { codingKey, quoteKey } from './keys.ts'
 import { namesAnother } from './names.ts'
 import { stateOf, withState } from './state.ts'
@@ -28,6 +29,12 @@ export async function findQuoted(draft: ChartDraft, item: Item): Promise<Resourc
       isSameReading(resource, each) &&
       (!stateOf(each)?.isQuote || amountOf(each) === amountOf(resource)),
   )
+}
+
+/** Dates an undated quote by the earliest event that carried it, whichever message arrived first. */
+export function withEarliestEvent(quoted: Resource, repeat: Resource): Resource {
+  if (!stateOf(quoted)?.isQuote || !replacesEventTime(repeat, quoted)) return quoted
+  return { ...quoted, ...eventTimeElements(String(repeat['effectiveDateTime'])) }
 }
 
 /** A new result takes over the record of a quote that overtook it, and keeps only its labels. */

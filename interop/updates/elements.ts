@@ -1,5 +1,6 @@
 /** Reads the elements that identify a resource, whatever its type. */
 import { textAt, valuesAt } from '../../clinical/json.ts'
+import { hasEventTime } from './event-time.ts'
 import type { Resource } from './view.ts'
 
 const CONCEPTS = ['code', 'vaccineCode', 'medicationCodeableConcept', 'relationship', 'type']
@@ -24,7 +25,9 @@ export function codeOf(resource: Resource): string {
   return textAt(concept, 'coding.code') || textAt(concept, 'text').toLowerCase()
 }
 
-export const timeOf = (resource: Resource): string => textAt(resource, ...TIMES, 'period.start')
+/** The time that the source stated. */
+export const timeOf = (resource: Resource): string =>
+  hasEventTime(resource) ? '' : textAt(resource, ...TIMES, 'period.start')
 export const msOf = (time = ''): number | undefined => Date.parse(time) || undefined
 
 /** A time without an offset is stored as UTC until its sender gets a time zone. */

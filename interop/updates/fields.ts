@@ -9,7 +9,7 @@ import type { Resource } from './view.ts'
 /** Each field is a part of the resource, such as `{ period: { end } }` under `period.end`. */
 export type Fields = Map<string, Resource>
 
-const CHOICE = /^(effective|onset|performed|occurrence|medication|asNeeded)[A-Z]/
+const CHOICE = /^_?(effective|onset|performed|occurrence|medication|asNeeded)[A-Z]/
 const STATUS = /^(?:clinicalStatus|statusReason|abatement[A-Z]\w+)$/
 const UNKNOWN =
   /^\{"\w+":[[{]*(?:"\w+":[[{]*)?"extension":\[\{"url":"[^"]*\/data-absent-reason"[^{]*$/

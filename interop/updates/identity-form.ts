@@ -7,6 +7,7 @@
  */
 import { lookUp } from '../../clinical/json.ts'
 import { typeOf } from './elements.ts'
+import { withoutEventTime } from './event-time.ts'
 import { originOf } from './keys.ts'
 import type { Resource } from './view.ts'
 
@@ -26,7 +27,7 @@ const REDUCTIONS: Readonly<Record<'message' | 'document', Record<string, Reducti
 export function identityForm(resource: Resource, origin = originOf(resource)): Resource {
   if (origin === undefined) return resource
   const earlier = lookUp(REDUCTIONS[origin], typeOf(resource))?.(resource)
-  const elements = Object.entries({ ...resource, ...earlier })
+  const elements = Object.entries({ ...withoutEventTime(resource), ...earlier })
   return Object.fromEntries(elements.filter(([, value]) => value !== undefined))
 }
 

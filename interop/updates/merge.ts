@@ -5,6 +5,7 @@ import { asObject, valuesAt } from '../fhir/json.ts'
 import { clearDosage, shareDosage } from './dosage.ts'
 import { isValue, msOf, numberOf, typeOf, valueOf } from './elements.ts'
 import { verdictOf } from './entries.ts'
+import { replacesEventTime } from './event-time.ts'
 import { fieldOf, isPlaceholder, join, split, type Fields } from './fields.ts'
 import { originOf } from './keys.ts'
 import { rulingOn } from './owners.ts'
@@ -72,7 +73,8 @@ export function mergeVersion(stored: Resource | undefined, version: Version): Re
     const isDefault = defaults?.includes(name) || (field && isPlaceholder(field))
     if (field && isDefault && !cleared.has(name)) {
       const own = fields.get(name)
-      if (!stamps.has(name) && (!own || isPlaceholder(own))) fields.set(name, field)
+      const isGap = !own || isPlaceholder(own) || replacesEventTime(field, own)
+      if (!stamps.has(name) && isGap) fields.set(name, field)
     } else if (wins(name)) {
       if (field) fields.set(name, field)
       else if (!isAffirmed(fields.get(name))) fields.delete(name)
