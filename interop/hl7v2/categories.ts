@@ -70,7 +70,9 @@ const testOf = (name: Value): Test | undefined => testOfLoinc(loincOf(name)) ?? 
 function isLaboratory(obx: Segment): boolean {
   const test = testOf(obx.first(3))
   if (test) return test.category === 'laboratory'
-  return CONCENTRATION.test(ucumCode(unitOf(obx.first(6)).name) ?? '')
+  // The category is part of an undated result's fingerprint, so it follows the unit as it was sent.
+  const unit = unitOf(obx.first(6))
+  return CONCENTRATION.test(ucumCode((unit.sent ?? unit).name) ?? '')
 }
 
 /** `order` begins with its OBR. */

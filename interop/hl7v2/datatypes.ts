@@ -1,5 +1,8 @@
 /** Turns identifiers, names, addresses, phone numbers and quantities into FHIR's. */
+import { ucumCode } from '../../clinical/units/spellings.ts'
+import { isUcum } from '../../clinical/units/ucum-syntax.ts'
 import { mappedUnit } from '../senders.ts'
+import { sentUnitExtensions, type SentUnit } from '../updates/sent-units.ts'
 import {
   hasExponent,
   isStandardCode,
@@ -20,10 +23,9 @@ export type Identifier = {
   readonly value: string
 }
 
-export interface Unit {
-  readonly name: string
-  /** In UCUM. */
-  readonly code: string | undefined
+export interface Unit extends SentUnit {
+  /** What its code alone says, if its name or its UCUM code comes from elsewhere. */
+  readonly sent?: SentUnit | undefined
 }
 
 const nameUse = table({
@@ -151,11 +153,24 @@ export function telecom(xtn: Value, use: string): Element | undefined {
 
 /** `parts` are the unit's code, text and code system, if they are not the components of `value`. */
 export function unitOf(value: Value, parts = unitParts(value)): Unit {
-  const [id = '', text = '', system = ''] = parts
+  const [id = '', text = '', system = '', otherId = '', otherText = '', otherSystem = ''] = parts
   // Some systems number their units, as in `43^mg/hr`.
   const name = /^\d*$/.test(id) ? text || id : id
-  const isUcum = system.toUpperCase() === 'UCUM' && /^[^\s^]+$/.test(id)
-  return { name, code: mappedUnit(value.sender, id || text) ?? (isUcum ? id : undefined) }
+  const claimsUcum = system.toUpperCase() === 'UCUM' && /^[^\s^]+$/.test(id)
+  const sent = { name, code: mappedUnit(value.sender, id || text) ?? (claimsUcum ? id : undefined) }
+  const translation = otherSystem.toUpperCase() === 'UCUM' && isUcum(otherId) ? otherId : undefined
+  const words = text || translation || otherText
+  const unit = {
+    name: words && !claimsUcum && !isKnownUnit(id) ? words : name,
+    code: sent.code ?? translation,
+  }
+  return name === '' || (unit.name === name && unit.code === sent.code) ? unit : { ...unit, sent }
+}
+
+function isKnownUnit(id: string): boolean {
+  // UCUM's syntax would read a serial number, such as `43` or `U001`, as a factor or a power.
+  if (/^(?:[\d.]*|[a-z]+-?\d{2,})$/i.test(id)) return false
+  return (['degrees', 'cells'] as const).some((scale) => ucumCode(id, { scale }) !== undefined)
 }
 
 /** A `^` before an exponent separates nothing. */
@@ -174,11 +189,12 @@ export function quantity(
 ): Element | undefined {
   const value = Decimal.parse(number)
   if (value === undefined) return undefined
-  const { name, code } = 'parts' in unit ? unitOf(unit) : unit
+  const { name, code, sent } = 'parts' in unit ? unitOf(unit) : unit
   return {
     value,
     comparator,
     unit: name,
     ...(code && { system: 'http://unitsofmeasure.org', code }),
+    extension: sent && sentUnitExtensions(sent),
   }
 }

@@ -313,9 +313,15 @@ function observationOf(chart: Chart, reading: SentResult, heading: Heading): Ele
   }
 }
 
-/** A sender may call a unit UCUM that is none, such as `beats/min`. */
 function resultUnit({ obx, test }: SentResult): Unit {
-  const { name, code } = unitOf(obx.first(6))
+  const given = unitOf(obx.first(6))
+  const unit = withUcumCode(given, test)
+  const sent = given.sent && withUcumCode(given.sent, test)
+  return sent?.name === unit.name && sent.code === unit.code ? unit : { ...unit, sent }
+}
+
+/** A sender may call a unit UCUM that is none, such as `beats/min`. */
+function withUcumCode({ name, code }: Unit, test: Meaning['test']): Unit {
   if (name === '' || (code && (code !== name || isUcum(code)))) return { name, code }
   return { name, code: ucumCode(name, test) }
 }

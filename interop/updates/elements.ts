@@ -1,6 +1,7 @@
 /** Reads the elements that identify a resource, whatever its type. */
 import { textAt, valuesAt } from '../../clinical/json.ts'
 import { hasEventTime } from './event-time.ts'
+import { withSentUnits } from './sent-units.ts'
 import type { Resource } from './view.ts'
 
 const CONCEPTS = ['code', 'vaccineCode', 'medicationCodeableConcept', 'relationship', 'type']
@@ -65,7 +66,7 @@ export const isValue = (name: string): boolean => /^(?:value[A-Z]|component$)/.t
 /** An Observation's value, as text to compare. Earlier releases stored fewer units with their codes. */
 export function valueOf(resource: Resource): string {
   const parts = Object.entries(resource).filter(([name]) => isValue(name))
-  return parts.length === 0 ? '' : JSON.stringify(parts).replaceAll(UNIT_CODE, '')
+  return parts.length === 0 ? '' : JSON.stringify(withSentUnits(parts)).replaceAll(UNIT_CODE, '')
 }
 
 /** An Observation's value, if it is text or a code. */

@@ -9,6 +9,7 @@ import { lookUp } from '../../clinical/json.ts'
 import { typeOf } from './elements.ts'
 import { withoutEventTime } from './event-time.ts'
 import { originOf } from './keys.ts'
+import { withSentUnits } from './sent-units.ts'
 import type { Resource } from './view.ts'
 
 /** Returns the earlier value of each element that differs. Undefined stands for no element. */
@@ -27,7 +28,7 @@ const REDUCTIONS: Readonly<Record<'message' | 'document', Record<string, Reducti
 export function identityForm(resource: Resource, origin = originOf(resource)): Resource {
   if (origin === undefined) return resource
   const earlier = lookUp(REDUCTIONS[origin], typeOf(resource))?.(resource)
-  const elements = Object.entries({ ...withoutEventTime(resource), ...earlier })
+  const elements = Object.entries(withSentUnits({ ...withoutEventTime(resource), ...earlier }))
   return Object.fromEntries(elements.filter(([, value]) => value !== undefined))
 }
 

@@ -130,10 +130,15 @@ function tiedToValue(stored: Fields, given: Fields): string[] {
 /** The unit is a field of its own in HL7 v2, so an absent one is unchanged. */
 function shareUnit(...versions: Fields[]): void {
   const quantities = versions.map((each) => asObject(each.get('value')?.['valueQuantity']))
-  const { unit, system, code } = quantities.find((each) => each?.['unit']) ?? {}
+  const { unit, system, code, extension } = quantities.find((each) => each?.['unit']) ?? {}
   quantities.forEach((own, at) => {
     if (!unit || !own || own['unit']) return
-    const valueQuantity = { ...own, unit, ...(code !== undefined && { system, code }) }
+    const valueQuantity = {
+      ...own,
+      unit,
+      ...(code !== undefined && { system, code }),
+      ...(extension !== undefined && { extension }),
+    }
     versions[at]!.set('value', { ...versions[at]!.get('value'), valueQuantity })
   })
 }

@@ -1,0 +1,41 @@
+/** A Quantity whose unit the converter has named or coded keeps the sender's unit in extensions. */
+import { isObject, listOf, textAt } from '../../clinical/json.ts'
+import type { Resource } from './view.ts'
+
+const UNIT_URI = 'urn:stele:unit-as-sent'
+const CODE_URI = 'urn:stele:unit-code-as-sent'
+
+export interface SentUnit {
+  readonly name: string
+  /** In UCUM. */
+  readonly code: string | undefined
+}
+
+export const sentUnitExtensions = ({ name, code }: SentUnit): Resource[] => [
+  { url: UNIT_URI, valueString: name },
+  ...(code ? [{ url: CODE_URI, valueString: code }] : []),
+]
+
+/** Gives each Quantity within a value the sender's unit back, as earlier releases stored it. */
+export function withSentUnits<T>(value: T): T {
+  return hasSentUnit(value) ? (restoreUnits(value) as T) : value
+}
+
+function hasSentUnit(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return value === UNIT_URI
+  return Object.values(value).some(hasSentUnit)
+}
+
+function restoreUnits(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(withSentUnits)
+  if (!isObject(value)) return value
+  const { extension, unit: _unit, system: _system, code: _code, ...amount } = value
+  const [unit, code] = [UNIT_URI, CODE_URI].map((url) => {
+    const found = listOf(extension).find((each) => textAt(each, 'url') === url)
+    return textAt(found, 'valueString')
+  })
+  if (unit) return { ...amount, unit, ...(code && { system: 'http://unitsofmeasure.org', code }) }
+  return Object.fromEntries(
+    Object.entries(value).map(([name, each]) => [name, withSentUnits(each)]),
+  )
+}
