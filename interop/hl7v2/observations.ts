@@ -317,6 +317,10 @@ function resultUnit({ obx, test }: SentResult): Unit {
   const given = unitOf(obx.first(6))
   const unit = withUcumCode(given, test)
   const sent = given.sent && withUcumCode(given.sent, test)
+  // Elsewhere, an ounce may be a fluid ounce.
+  const isWeight = test?.category === 'vital-signs' || /weight|\bwt\b|\bmass\b/i.test(obx.raw(3))
+  if (!unit.code && isWeight && /^(?:ozs?\.?|ounces?)$/i.test(unit.name))
+    return { name: unit.name, code: '[oz_av]', sent: sent ?? unit }
   return sent?.name === unit.name && sent.code === unit.code ? unit : { ...unit, sent }
 }
 
