@@ -1,5 +1,6 @@
 /** Makes DocumentReferences: of the document in an MDM message, and of every original message. */
 import { DOCUMENT_ONLY } from '../fhir/originals.ts'
+import { NOTE_TYPES } from '../updates/identity-form.ts'
 import { CLINICAL_NOTE } from '../us-core.ts'
 import type { Header } from './ack.ts'
 import type { Chart } from './chart.ts'
@@ -27,7 +28,7 @@ export function mapDocument(chart: Chart): void {
   const attachments = [...attachmentsOf(chart, observations).values()].flat()
   if (text.trim() !== '') {
     const data = Buffer.from(text).toString('base64')
-    attachments.unshift({ contentType: 'text/plain; charset=utf-8', data, title })
+    attachments.unshift({ contentType: NOTE_TYPES.plain, data, title })
   }
   const number = entityIdentifier(txa.first(12), facility, 'document')
   const parent = entityIdentifier(txa.first(13), facility, 'document')
@@ -49,7 +50,7 @@ export function mapDocument(chart: Chart): void {
       relation(event) && [{ code: relation(event), target: { identifier: parent } }],
     description: title,
     content: (attachments.length > 0 ? attachments : [{ title: title || 'No content' }]).map(
-      (attachment) => ({ attachment }),
+      (attachment) => ({ attachment: withRtfType(attachment) }),
     ),
     context: { encounter: [chart.encounter], period: { start: times.dateTime(txa, 4) } },
   }
@@ -68,6 +69,13 @@ export function mapDocument(chart: Chart): void {
   for (const obx of observations) if (DOCUMENT_TYPES.has(valueType(obx))) obx.skip(3)
   const [, ...lines] = cutBefore(segments, ({ name }) => name === 'OBX')
   addObservations(chart, lines.filter(([obx]) => !DOCUMENT_TYPES.has(valueType(obx!))).flat(), {})
+}
+
+/** Senders put RTF into text fields too. */
+function withRtfType(attachment: Element): Element {
+  if (attachment['contentType'] !== NOTE_TYPES.plain) return attachment
+  const opening = Buffer.from(String(attachment['data']).slice(0, 256), 'base64').toString()
+  return /^\s*\{\\rtf/.test(opening) ? { ...attachment, contentType: NOTE_TYPES.rtf } : attachment
 }
 
 /** If the lines have several names in OBX-3, each name is the heading of its lines. */

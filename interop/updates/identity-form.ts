@@ -5,12 +5,18 @@
  * converter that adds an element must therefore take it out again here. Otherwise a resent entry
  * would be stored twice, and an erased one would return. See ADR 0173.
  */
-import { lookUp } from '../../clinical/json.ts'
+import { listOf, lookUp, objectOf } from '../../clinical/json.ts'
 import { typeOf } from './elements.ts'
 import { withoutEventTime } from './event-time.ts'
 import { originOf } from './keys.ts'
 import { withSentUnits } from './sent-units.ts'
 import type { Resource } from './view.ts'
+
+/** The media types of the text in an MDM message. An encapsulated file names no character set. */
+export const NOTE_TYPES = {
+  plain: 'text/plain; charset=utf-8',
+  rtf: 'application/rtf; charset=utf-8',
+} as const
 
 /** Returns the earlier value of each element that differs. Undefined stands for no element. */
 type Reduction = (resource: Resource) => Resource
@@ -32,8 +38,14 @@ export function identityForm(resource: Resource, origin = originOf(resource)): R
   return Object.fromEntries(elements.filter(([, value]) => value !== undefined))
 }
 
-function reduceMessageDocument(_document: Resource): Resource {
+function reduceMessageDocument(document: Resource): Resource {
+  const content = listOf(document['content']).map((each) => {
+    const attachment = objectOf(objectOf(each)['attachment'])
+    if (attachment['contentType'] !== NOTE_TYPES.rtf) return each
+    return { attachment: { ...attachment, contentType: NOTE_TYPES.plain } }
+  })
   return {
     category: undefined,
+    content,
   }
 }
