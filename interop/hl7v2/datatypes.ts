@@ -142,13 +142,17 @@ export function address(xad: Value): Element | undefined {
   }
 }
 
-export function telecom(xtn: Value, use: string): Element | undefined {
-  const email = [xtn(4), xtn(1)].find((text) => text.includes('@'))
+/** An XTN, which may hold both a number and an e-mail address. */
+export function telecoms(xtn: Value, defaultUse: string): Element[] {
+  const email = [xtn(4), xtn(1), xtn(12)].find((text) => text.includes('@'))
   const parts = [xtn(5) && `+${xtn(5).replace('+', '')}`, xtn(6), xtn(7), xtn(8) && `x${xtn(8)}`]
-  const value = email ?? (xtn(7) ? parts.filter(Boolean).join(' ') : xtn(1) || xtn(12))
-  if (value === '') return undefined
-  const system = email === undefined ? (phoneSystem(xtn(3)) ?? 'phone') : 'email'
-  return { system, value, use: xtn(3) === 'CP' ? 'mobile' : (phoneUse(xtn(2)) ?? use) }
+  const written = [xtn(1), xtn(12)].find((text) => text !== '' && !text.includes('@'))
+  const number = xtn(7) ? parts.filter(Boolean).join(' ') : written
+  const use = xtn(3) === 'CP' ? 'mobile' : (phoneUse(xtn(2)) ?? defaultUse)
+  return [
+    { system: phoneSystem(xtn(3)) ?? 'phone', value: number, use },
+    { system: 'email', value: email, use },
+  ].filter(({ value }) => value !== undefined)
 }
 
 /** `parts` are the unit's code, text and code system, if they are not the components of `value`. */

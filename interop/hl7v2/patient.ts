@@ -4,7 +4,14 @@ import type { PatientFacts, PatientNumbers } from '../conversion.ts'
 import { isListedIn, roleOfType, rolesOf } from '../fhir/patient-numbers.ts'
 import { patientIdentifiers, type Chart } from './chart.ts'
 import { concept } from './codes.ts'
-import { address, humanName, identifier, identifierKey, spellingsOf, telecom } from './datatypes.ts'
+import {
+  address,
+  humanName,
+  identifier,
+  identifierKey,
+  spellingsOf,
+  telecoms,
+} from './datatypes.ts'
 import { table, toJson, type Element } from './json.ts'
 import { checkLimit, named, type Message, type Segment } from './message.ts'
 
@@ -129,10 +136,10 @@ function contact(nk1: Segment): Element | undefined {
   return { relationship, ...details, gender: gender(nk1.get(15)) }
 }
 
-function phones(segment: Segment, home: number, work: number): (Element | undefined)[] {
+function phones(segment: Segment, home: number, work: number): Element[] {
   return [
-    ...segment.all(home).map((xtn) => telecom(xtn, 'home')),
-    ...segment.all(work).map((xtn) => telecom(xtn, 'work')),
+    ...segment.all(home).flatMap((xtn) => telecoms(xtn, 'home')),
+    ...segment.all(work).flatMap((xtn) => telecoms(xtn, 'work')),
   ]
 }
 
