@@ -10,6 +10,7 @@ import {
   entityIdentifier,
   identifier,
   identifierKey,
+  numberedClinician,
   placeName,
   type Identifier,
 } from './datatypes.ts'
@@ -137,7 +138,7 @@ function addVisit(chart: Chart, pv1: Segment, key: string): Reference {
     participant: PARTICIPANTS.flatMap(([field, role]) =>
       pv1
         .all(field)
-        .map(clinician)
+        .map((xcn) => numberedClinician(xcn, facility))
         .map(
           (individual) =>
             individual && { type: [standardConcept('v3-ParticipationType', role)], individual },

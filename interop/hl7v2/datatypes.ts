@@ -119,6 +119,13 @@ export function clinicianIdentifier(xcn: Value, facility: string): Identifier | 
   return { type: identifierType(xcn(13)), system, value: xcn(1, 1) }
 }
 
+/** An XCN, as a reference that has the clinician's number too. */
+export function numberedClinician(xcn: Value, facility: string): Element | undefined {
+  const name = clinician(xcn)
+  const number = clinicianIdentifier(xcn, facility)
+  return number ? { type: 'Practitioner', identifier: number, ...name } : name
+}
+
 /** A PL. A part with one `&`, such as `A&E`, is a name. With two it is a name and its OID. */
 export function placeName(pl: Value): string {
   const names = [4, 1, 2, 3].map((at) =>

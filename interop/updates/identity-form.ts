@@ -5,7 +5,7 @@
  * converter that adds an element must therefore take it out again here. Otherwise a resent entry
  * would be stored twice, and an erased one would return. See ADR 0173.
  */
-import { listOf, lookUp, objectOf } from '../../clinical/json.ts'
+import { listOf, lookUp, objectOf, textAt } from '../../clinical/json.ts'
 import { typeOf } from './elements.ts'
 import { withoutEventTime } from './event-time.ts'
 import { originOf } from './keys.ts'
@@ -24,6 +24,9 @@ type Reduction = (resource: Resource) => Resource
 const REDUCTIONS: Readonly<Record<'message' | 'document', Record<string, Reduction>>> = {
   message: {
     DocumentReference: reduceMessageDocument,
+    Encounter: ({ participant }) => ({
+      participant: participant && listOf(participant).map(reduceParticipant),
+    }),
   },
   document: {
     DocumentReference: () => ({ category: undefined }),
@@ -47,5 +50,12 @@ function reduceMessageDocument(document: Resource): Resource {
   return {
     category: undefined,
     content,
+  }
+}
+
+function reduceParticipant(participant: unknown): Resource {
+  return {
+    ...objectOf(participant),
+    individual: { display: textAt(participant, 'individual.display') },
   }
 }
