@@ -115,7 +115,9 @@ export function addOrder(chart: Chart, order: readonly Segment[], isDrug: boolea
     encounter: chart.encounter,
     authoredOn: isNew && orc ? chart.times.dateTime(orc, 9) : undefined,
     requester: orCleared(
-      (orc && clinician(orc.first(12))) ?? (obr && clinician(obr.first(16))),
+      (orc && clinician(orc.first(12))) ??
+        (obr && clinician(obr.first(16))) ??
+        findPrescriber(order),
       orc?.cleared(12),
       obr?.cleared(16),
     ),
@@ -148,6 +150,15 @@ export function addOrder(chart: Chart, order: readonly Segment[], isDrug: boolea
       }),
   })
   addObservations(chart, order, { key: JSON.stringify(['order', key]) })
+}
+
+/** The name in RXO-14 or RXE-13. The DEA number beside it stays in the original. */
+function findPrescriber(order: readonly Segment[]): Element | undefined {
+  const xcn = [
+    ...named(order, 'RXO').map((rxo) => rxo.first(14)),
+    ...named(order, 'RXE').map((rxe) => rxe.first(13)),
+  ].find((each) => each(2))
+  return xcn && { type: 'Practitioner', ...clinician(xcn) }
 }
 
 /** Some prescribing systems send the pharmacy's encoded order too, so that proves no owner. */

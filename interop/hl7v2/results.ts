@@ -2,8 +2,8 @@
 import { serviceOf } from './categories.ts'
 import type { Chart, Reference } from './chart.ts'
 import { concept, conceptKey, UNKNOWN } from './codes.ts'
-import { entityIdentifier, identifierKey, type Identifier } from './datatypes.ts'
-import { table } from './json.ts'
+import { entityIdentifier, identifierKey, numberedClinician, type Identifier } from './datatypes.ts'
+import { table, type Element } from './json.ts'
 import { cutBefore, cutOrders, named, type Segment } from './message.ts'
 import { addObservations, notesAfter, notesCleared } from './observations.ts'
 import { addOrder } from './orders.ts'
@@ -108,6 +108,7 @@ function addReport(chart: Chart, segments: readonly Segment[], orc: Segment | un
   })
   const members = chart.added.slice(countBefore)
   const report = {
+    extension: [orderingClinician(obr, orc, facility)],
     identifier: [placer, filler],
     status: cancels ? 'cancelled' : (chart.lookUp(obr, 25, reportStatus) ?? 'unknown'),
     category: service.reportCategories,
@@ -126,6 +127,21 @@ function addReport(chart: Chart, segments: readonly Segment[], orc: Segment | un
   chart.adopt(chart.add('DiagnosticReport', [key], report, [], hints), members)
   // To give up one specimen does not end a standing order.
   if (isAboutOrder(orc) && !(cancels && filler)) addOrder(chart, [orc!, obr], false)
+}
+
+/** R4 names this clinician only in the order, which a laboratory may have no scope to create. */
+function orderingClinician(
+  obr: Segment,
+  orc: Segment | undefined,
+  facility: string,
+): Element | undefined {
+  const clinicians = [obr.first(16), orc?.first(12)].map(
+    (xcn) => xcn && numberedClinician(xcn, facility),
+  )
+  const found = clinicians.find(Boolean)
+  return (
+    found && { url: 'urn:stele:ordered-by', valueReference: { type: 'Practitioner', ...found } }
+  )
 }
 
 /** OBR-15 has the specimen's type, additives, method and site, each with its code and text. */

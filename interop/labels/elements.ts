@@ -116,6 +116,7 @@ export function displaysName(resourceType: string, key: string, element: JsonObj
   if (key === 'tag' && (system.startsWith(WRITER_SYSTEM) || system === ORDER_SYSTEM)) return true
   if (element['code'] !== undefined || (VISIT_TYPES.has(resourceType) && PLACE_KEYS.has(key)))
     return false
+  if (key === 'valueReference' && element['type'] === 'Practitioner') return true
   return PARTY_KEYS.has(key) || PARTY_REFERENCE.test(asText(element['reference']) ?? '')
 }
 

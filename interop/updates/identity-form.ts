@@ -23,6 +23,10 @@ type Reduction = (resource: Resource) => Resource
 
 const REDUCTIONS: Readonly<Record<'message' | 'document', Record<string, Reduction>>> = {
   message: {
+    DiagnosticReport: () => ({ extension: undefined }),
+    // Only a prescriber from RXO or RXE has a type.
+    MedicationRequest: ({ requester }) =>
+      textAt(requester, 'type') ? { requester: undefined } : {},
     DocumentReference: reduceMessageDocument,
     Encounter: ({ participant }) => ({
       participant: participant && listOf(participant).map(reduceParticipant),
