@@ -17,9 +17,7 @@ import { all, attribute, descendants, first, parseXml, textOf, type Element } fr
 export { looksLikeCcda } from './detect.ts'
 
 const CUSTODIAN = 'custodian/assignedCustodian/representedCustodianOrganization'
-const UNMAPPED_HEADER = `recordTarget/patientRole/patient/raceCode
-  recordTarget/patientRole/patient/ethnicGroupCode
-  recordTarget/patientRole/patient/religiousAffiliationCode
+const UNMAPPED_HEADER = `recordTarget/patientRole/patient/religiousAffiliationCode
   recordTarget/patientRole/patient/birthplace recordTarget/patientRole/providerOrganization
   dataEnterer informant informationRecipient authenticator participant inFulfillmentOf
   documentationOf/serviceEvent/performer relatedDocument authorization`.split(/\s+/)

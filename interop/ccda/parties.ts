@@ -1,5 +1,6 @@
 /** Maps the patient, and the people, devices and organizations that take part in care. */
 import { isFillerDate } from '../../clinical/death.ts'
+import { groupExtension, type StatedGroup } from '../us-core.ts'
 import { concept, concepts, genderOf, identifiers, isEmpty } from './datatypes.ts'
 import type { Fields, Reference } from './output.ts'
 import { lookUp, resource, type Scope } from './scope.ts'
@@ -56,6 +57,13 @@ function telecoms(role: Element | undefined): Fields[] {
   })
 }
 
+function readGroups(person: Element | undefined, name: string): StatedGroup[] {
+  return [...all(person, name), ...all(person, `sdtc:${name}`)].map((each) => ({
+    code: each.attributes['code'],
+    text: each.attributes['displayName'] ?? textOf(first(each, 'originalText')),
+  }))
+}
+
 /** It has no label: a label on a Patient would close that patient's whole chart. */
 export function patientOf(scope: Scope, role: Element): Fields {
   const person = first(role, 'patient')
@@ -66,6 +74,10 @@ export function patientOf(scope: Scope, role: Element): Fields {
   )
   return {
     resourceType: 'Patient',
+    extension: [
+      groupExtension('race', readGroups(person, 'raceCode')),
+      groupExtension('ethnicity', readGroups(person, 'ethnicGroupCode')),
+    ],
     identifier: identifiers(role),
     name: names(scope, person),
     telecom: telecoms(role),

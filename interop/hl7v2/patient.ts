@@ -12,6 +12,7 @@ import {
   spellingsOf,
   telecoms,
 } from './datatypes.ts'
+import { mapDemographics } from './demographics.ts'
 import { table, toJson, type Element } from './json.ts'
 import { checkLimit, named, type Message, type Segment } from './message.ts'
 
@@ -23,10 +24,13 @@ const MERGES = /^A(?:18|30|34|36|39|40|46|47|48)$/
 const CLEARED_BY = {
   birthDate: 7,
   gender: 8,
+  race: 10,
   address: 11,
   telecom: 13,
   workTelecom: 14,
+  communication: 15,
   maritalStatus: 16,
+  ethnicity: 22,
   multipleBirth: 24,
 }
 
@@ -56,6 +60,7 @@ export function addPatient(chart: Chart, message: Message): PatientFacts {
       ? { multipleBirthInteger: Number(birthOrder) }
       : { multipleBirthBoolean: isMultiple }),
     contact: named(segments, 'NK1').map(contact),
+    ...mapDemographics(chart),
     link: former.map((identifier) => ({
       other: { type: 'Patient', identifier },
       type: 'replaces',
@@ -67,6 +72,7 @@ export function addPatient(chart: Chart, message: Message): PatientFacts {
   )
   if (isCleared(pid, 29) || isCleared(pid, 30)) cleared.push('deceased')
   if (named(segments, 'NK1').some((nk1) => isCleared(nk1, 2))) cleared.push('contact')
+  if (named(segments, 'PD1').some((pd1) => isCleared(pd1, 4))) cleared.push('generalPractitioner')
   const unlinked = [...named(message.segments, 'PID').slice(0, 2), ...named(segments, 'MRG')]
   const others = chart.event === 'A37' ? unlinked.filter((each) => each !== pid) : merged
   checkLimit('patientCountMax', others.length)

@@ -33,6 +33,7 @@ const REDUCTIONS: Readonly<Record<'message' | 'document', Record<string, Reducti
     }),
   },
   document: {
+    Patient: () => ({ extension: undefined }),
     DocumentReference: () => ({ category: undefined }),
   },
 }

@@ -152,7 +152,10 @@ export function mergePatient(
       })),
     ],
   })
-  const isSent = PHONES.every((name) => isEqual(fields.get(name), sent.get(name)))
+  const joinList = (element: string, names: readonly string[]): unknown =>
+    names.every((name) => isEqual(fields.get(name), sent.get(name)))
+      ? incoming[element]
+      : names.flatMap((name) => valuesAt(fields.get(name), element))
   return withoutEmpty({
     // This keeps the sender's order of elements.
     ...Object.fromEntries(Object.keys(incoming).map((key) => [key, undefined])),
@@ -161,20 +164,24 @@ export function mergePatient(
     meta,
     ...lists,
     ...Object.fromEntries([...fields.values()].flatMap(Object.entries)),
-    telecom: isSent
-      ? incoming['telecom']
-      : PHONES.flatMap((name) => valuesAt(fields.get(name), 'telecom')),
+    telecom: joinList('telecom', PHONES),
+    extension: joinList('extension', EXTENSIONS),
   })
 }
 
 /** PID-13 and PID-14 are sent and cleared separately. */
 const PHONES = ['telecom', 'workTelecom'] as const
+/** A message that states a race leaves the other extensions as they are. */
+const EXTENSIONS = ['race', 'ethnicity', 'extension'] as const
+
+const classifyExtension = (extension: unknown): string =>
+  /\/us-core-(race|ethnicity)$/.exec(String(asObject(extension)?.['url']))?.[1] ?? 'extension'
 
 /** Groups the elements that change together, such as `birthDate` and `_birthDate`. */
 function fieldsOf(patient: JsonObject = {}): Map<string, JsonObject> {
   const fields = new Map<string, JsonObject>()
   for (const [key, value] of Object.entries(patient)) {
-    if (/^(?:resourceType|id|meta|identifier|link|telecom)$/.test(key)) continue
+    if (/^(?:resourceType|id|meta|identifier|link|telecom|extension)$/.test(key)) continue
     const name = key.replace(/^_/, '').replace(/^(deceased|multipleBirth).*/, '$1')
     fields.set(name, { ...fields.get(name), [key]: value })
   }
@@ -183,6 +190,8 @@ function fieldsOf(patient: JsonObject = {}): Map<string, JsonObject> {
     (each) => PHONES[asObject(each)?.['use'] === 'work' ? 1 : 0],
   )
   for (const [name, telecom] of phones) fields.set(name, { telecom })
+  for (const [name, extension] of groupBy(asList(patient['extension']), classifyExtension))
+    fields.set(name, { extension })
   return fields
 }
 
