@@ -14,7 +14,7 @@ import {
   type Concept,
 } from './datatypes.ts'
 import { decimal, type Fields } from './output.ts'
-import { addPerformers, addPractitioner } from './parties.ts'
+import { addPerformers, addPractitioner, nameReference } from './parties.ts'
 import {
   hasTemplate,
   isEvent,
@@ -267,9 +267,16 @@ export function medication(outer: Scope, activity: Element): Fields | undefined 
     intent: isPrescribed ? 'order' : intentOf(activity),
     doNotPerform: isNegated(activity) || undefined,
     authoredOn: authoredAt(scope, activity),
-    requester: addPractitioner(scope, first(activity, 'author/assignedAuthor')),
+    requester:
+      addPractitioner(scope, first(activity, 'author/assignedAuthor')) ?? findPrescriber(activity),
     dosageInstruction: [dosageOf(scope, activity, row, { event: [boundsDateTime], boundsPeriod })],
   })
+}
+
+/** The author of the Medication Supply Order. */
+function findPrescriber(activity: Element): Fields | undefined {
+  const order = statementsIn(activity).find((each) => hasTemplate(each, '22.4.17'))
+  return nameReference(first(order, 'author/assignedAuthor'))
 }
 
 export function intentOf({ attributes: { moodCode } }: Element): string {

@@ -1,5 +1,7 @@
 /** Maps observations and their values, result panels and blood pressures. */
 import { sha256Hex } from '../../primitives/hash.ts'
+import { sentUnitExtensions } from '../updates/sent-units.ts'
+import { US_CORE } from '../us-core.ts'
 import {
   bounds,
   codingsOf,
@@ -19,7 +21,7 @@ import {
 import type { Fields, Reference } from './output.ts'
 import { addPerformers } from './parties.ts'
 import { hasTemplate, isNegated, lookUp, notesOf, resource, statusIn, type Scope } from './scope.ts'
-import { HL7, LOINC } from './systems.ts'
+import { HL7, LOINC, UCUM } from './systems.ts'
 import { dateTime, timeChoice } from './time.ts'
 import { all, attribute, first, type Element } from './xml.ts'
 
@@ -131,6 +133,15 @@ function categoryOf(
   return isImaging ? 'imaging' : 'laboratory'
 }
 
+/** US Core's categories for what FHIR's own list lacks. */
+function assessmentCategory({ section }: Scope, observation: Element): Concept | undefined {
+  const isCognitive = hasTemplate(observation, '22.4.73', '22.4.74') || section === '10190-7'
+  const isFunctional = hasTemplate(observation, '22.4.67', '22.4.68') || section === '47420-5'
+  if (!isCognitive && !isFunctional) return undefined
+  const code = isCognitive ? 'cognitive-status' : 'functional-status'
+  return { coding: [{ system: `${US_CORE}/CodeSystem/us-core-category`, code }] }
+}
+
 /** The Results section holds radiology too, which CPT numbers from 70000. */
 export function hasImagingCode(statement: Element): boolean {
   return codingsOf(first(statement, 'code')).some(
@@ -163,11 +174,15 @@ export function observation(scope: Scope, element: Element): Fields | undefined 
   if (required !== undefined && !hasCode(code, required)) {
     code = { ...code, coding: [...code!.coding!, { system: LOINC, code: required }] }
   }
+  if (required !== undefined) result = withInchCode(result)
   const interpretation = concepts(scope, element, 'interpretationCode')
   return resource(scope, 'Observation', {
     identifier: identifiers(element),
     status: statusIn(scope, element, STATUSES) ?? 'unknown',
-    category: [hl7Concept('observation-category', categoryOf(scope, element, code))],
+    category: [
+      hl7Concept('observation-category', categoryOf(scope, element, code)) ??
+        assessmentCategory(scope, element),
+    ],
     code: code ?? UNKNOWN,
     subject: scope.patient,
     ...timeChoice(scope, 'effective', timeOf(scope, element)),
@@ -182,6 +197,14 @@ export function observation(scope: Scope, element: Element): Fields | undefined 
       rangeOf(scope, each),
     ),
   })
+}
+
+/** Vendors write a height in survey inches, which differ from FHIR's by two parts in a million. */
+function withInchCode(result: Fields): Fields {
+  const amount = result['valueQuantity'] as Fields | undefined
+  if (amount?.['unit'] !== '[in_us]' || amount['code'] || amount['comparator']) return result
+  const extension = sentUnitExtensions({ name: '[in_us]', code: undefined })
+  return { valueQuantity: { ...amount, unit: 'in', system: UCUM, code: '[in_i]', extension } }
 }
 
 /** FHIR has one Observation for a blood pressure. Joins the halves that have the same time. */
@@ -222,6 +245,18 @@ export function joinBloodPressures(resources: readonly Fields[]): Fields[] {
   return joined
 }
 
+/** When the panel, or else the last of its results, was written down. It needs a time of day. */
+function findIssueTime(scope: Scope, organizer: Element): string | undefined {
+  const [own, ofResults] = ['author/time', 'component/observation/author/time'].map((path) =>
+    all(organizer, path)
+      .flatMap((time) => dateTime(scope, time) ?? [])
+      .filter((time) => time.includes('T'))
+      .sort((a, b) => Date.parse(a) - Date.parse(b))
+      .at(-1),
+  )
+  return own ?? ofResults
+}
+
 export function report(scope: Scope, organizer: Element, result: Reference[]): Fields {
   const time = first(organizer, 'effectiveTime') ?? first(organizer, 'component/*/effectiveTime')
   const isImaging = categoryOf(scope, organizer, undefined, hasImagingCode(organizer)) === 'imaging'
@@ -232,6 +267,7 @@ export function report(scope: Scope, organizer: Element, result: Reference[]): F
     code: concept(scope, first(organizer, 'code')) ?? UNKNOWN,
     subject: scope.patient,
     ...timeChoice(scope, 'effective', time),
+    issued: findIssueTime(scope, organizer),
     performer: addPerformers(scope, organizer),
     specimen: [specimenOf(scope, organizer)],
     result,

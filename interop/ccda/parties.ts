@@ -130,6 +130,15 @@ export function addPractitioner(scope: Scope, role: Element | undefined): Refere
   return scope.output.addOnce(resource(scope, 'Practitioner', { ...fields, address }))
 }
 
+/** A reference by name alone, which needs no record and no scope. */
+export function nameReference(role: Element | undefined): Fields | undefined {
+  const name = first(role, 'assignedPerson/name')
+  if (name === undefined) return undefined
+  const parts = ['prefix', 'given', 'family'].flatMap((part) => texts(name, part))
+  const display = parts.join(' ') || textOf(name)
+  return display === undefined ? undefined : { display }
+}
+
 /** The person of each `performer`, or else the organization. */
 export function addPerformers(scope: Scope, element: Element): Reference[] {
   return all(element, 'performer/assignedEntity').flatMap(

@@ -35,6 +35,13 @@ const REDUCTIONS: Readonly<Record<'message' | 'document', Record<string, Reducti
   document: {
     Patient: () => ({ extension: undefined }),
     DocumentReference: () => ({ category: undefined }),
+    DiagnosticReport: () => ({ issued: undefined }),
+    MedicationRequest: ({ requester }) =>
+      textAt(requester, 'reference') ? {} : { requester: undefined },
+    Observation: ({ category }) =>
+      textAt(category, 'coding.system').endsWith('/observation-category')
+        ? {}
+        : { category: undefined },
   },
 }
 
