@@ -6,10 +6,10 @@ import {
   identifiers,
   isEmpty,
   takeValues,
-  UNKNOWN,
   type Concept,
 } from './datatypes.ts'
 import { intentOf } from './medications.ts'
+import { UNKNOWN } from './missing-data.ts'
 import { valueOf } from './observations.ts'
 import type { Fields } from './output.ts'
 import { addPerformers, addPractitioner } from './parties.ts'

@@ -22,13 +22,6 @@ export interface Concept {
   readonly text?: string | undefined
 }
 
-/** For a required element that the document does not give. */
-export const UNKNOWN = {
-  extension: [
-    { url: 'http://hl7.org/fhir/StructureDefinition/data-absent-reason', valueCode: 'unknown' },
-  ],
-}
-
 /** A concept of one of HL7's own code systems. */
 export function hl7Concept(system: string, code: string | undefined): Concept | undefined {
   return code === undefined ? undefined : { coding: [{ system: HL7 + system, code }] }

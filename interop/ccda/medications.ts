@@ -10,9 +10,9 @@ import {
   nameOf,
   quantity,
   takeValues,
-  UNKNOWN,
   type Concept,
 } from './datatypes.ts'
+import { UNKNOWN } from './missing-data.ts'
 import { decimal, type Fields } from './output.ts'
 import { addPerformers, addPractitioner, nameReference } from './parties.ts'
 import {

@@ -15,9 +15,9 @@ import {
   nameOf,
   quantity,
   range,
-  UNKNOWN,
   type Concept,
 } from './datatypes.ts'
+import { UNKNOWN } from './missing-data.ts'
 import type { Fields, Reference } from './output.ts'
 import { addPerformers } from './parties.ts'
 import { hasTemplate, isNegated, lookUp, notesOf, resource, statusIn, type Scope } from './scope.ts'

@@ -3,6 +3,7 @@ import { sha256Hex } from '../../primitives/hash.ts'
 import type { Conversion, Spend } from '../conversion.ts'
 import { identityForm } from '../updates/identity-form.ts'
 import { checkLimit } from './limits.ts'
+import { withAbsentReasons } from './missing-data.ts'
 
 /** FHIR JSON under construction. Undefined and empty members are removed at the end. */
 export type Fields = Record<string, unknown>
@@ -42,7 +43,7 @@ export class Output {
     const { resourceType, ...identity } = identityForm(fields, 'document')
     const id = uuidOf(salt + JSON.stringify([resourceType, identity]))
     const fullUrl = `urn:uuid:${id}`
-    const entry = { fullUrl, resource: { resourceType, id, ...fields } }
+    const entry = { fullUrl, resource: { resourceType, id, ...withAbsentReasons(fields) } }
     this.#entries.set(fullUrl, JSON.stringify(entry))
     checkLimit('resourceCountMax', this.#entries.size)
     return { reference: fullUrl }

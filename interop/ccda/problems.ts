@@ -12,9 +12,9 @@ import {
   qualified,
   takeAge,
   takeValues,
-  UNKNOWN,
   type Concept,
 } from './datatypes.ts'
+import { UNKNOWN } from './missing-data.ts'
 import type { Fields } from './output.ts'
 import {
   hasTemplate,

@@ -16,6 +16,7 @@ const UNKNOWN =
 
 export function fieldOf(name: string): string {
   if (isValue(name) || name === 'dataAbsentReason') return 'value'
+  if (name === '_issued') return 'issued'
   if (name === 'contained' || name === 'supportingInformation') return 'medication'
   return STATUS.test(name) ? 'status' : (CHOICE.exec(name)?.[1] ?? name)
 }

@@ -35,7 +35,8 @@ const REDUCTIONS: Readonly<Record<'message' | 'document', Record<string, Reducti
   document: {
     Patient: () => ({ extension: undefined }),
     DocumentReference: () => ({ category: undefined }),
-    DiagnosticReport: () => ({ issued: undefined }),
+    DiagnosticReport: () => ({ issued: undefined, _issued: undefined }),
+    Encounter: ({ type }) => (textAt(type, 'extension.url') ? { type: undefined } : {}),
     MedicationRequest: ({ requester }) =>
       textAt(requester, 'reference') ? {} : { requester: undefined },
     Observation: ({ category }) =>
