@@ -82,7 +82,8 @@ export class Chart {
       cleared: clearedPaths(resource),
       ...hints,
     })
-    this.added.push({ reference: `urn:uuid:${id}` })
+    // The type tells a later rereading of the original that its sender could chart insurance.
+    this.added.push({ reference: `urn:uuid:${id}`, ...(type === 'Coverage' && { type }) })
     return this.added.at(-1)!
   }
 

@@ -63,6 +63,7 @@ function reduceMessageDocument(document: Resource): Resource {
   return {
     category: undefined,
     content,
+    context: withoutCoverage(objectOf(document['context'])),
   }
 }
 
@@ -71,4 +72,10 @@ function reduceParticipant(participant: unknown): Resource {
     ...objectOf(participant),
     individual: { display: textAt(participant, 'individual.display') },
   }
+}
+
+function withoutCoverage({ related, ...context }: Resource): Resource | undefined {
+  const others = listOf(related).filter((each) => textAt(each, 'type') !== 'Coverage')
+  if (others.length > 0) return { ...context, related: others }
+  return Object.keys(context).length > 0 ? context : undefined
 }
