@@ -6,6 +6,7 @@ import type { Header } from './ack.ts'
 import type { Chart } from './chart.ts'
 import { clinicalSystem, concept, localUri, mappedCodings } from './codes.ts'
 import { clinician, entityIdentifier, identifierKey } from './datatypes.ts'
+import { withStandardType } from './document-types.ts'
 import { attachmentsOf } from './files.ts'
 import { table, type Element } from './json.ts'
 import { cutBefore, named, type Segment } from './message.ts'
@@ -40,7 +41,7 @@ export function mapDocument(chart: Chart): void {
     masterIdentifier: number,
     status: isCancelled ? 'entered-in-error' : status,
     docStatus: completion(txa.get(17)),
-    type: concept(txa.first(2), 'HL70270'),
+    type: withStandardType(concept(txa.first(2), 'HL70270')),
     category: [CLINICAL_NOTE],
     subject: chart.subject,
     date: times.instant(txa, 6) ?? times.instant(txa, 4),
@@ -111,7 +112,10 @@ export function addOriginal(
     ...(asDocument && { meta: { tag: [DOCUMENT_ONLY] } }),
     identifier: header.controlId && [{ system, value: header.controlId }],
     status: 'current',
-    type: { coding: [{ system: localUri('message-type'), code }], text: 'HL7 v2 message' },
+    type: withStandardType({
+      coding: [{ system: localUri('message-type'), code }],
+      text: 'HL7 v2 message',
+    }),
     // US Core requires a category, but a search for notes must not find raw messages.
     category: [{ text: 'Original message' }],
     subject: chart.subject,

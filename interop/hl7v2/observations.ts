@@ -20,6 +20,7 @@ import { meaningOf, type Meaning, type Service } from './categories.ts'
 import type { Chart, Reference } from './chart.ts'
 import { concept, conceptKey, standardConcept, UNKNOWN } from './codes.ts'
 import { clinician, entityIdentifier, unitOf, type Identifier, type Unit } from './datatypes.ts'
+import { withStandardType } from './document-types.ts'
 import { attachmentsOf } from './files.ts'
 import { clearedPaths, table, type Element } from './json.ts'
 import { cutBefore, named, type Segment, type Value } from './message.ts'
@@ -209,7 +210,7 @@ const suffixOf = (name: Value): string =>
 function addFile(chart: Chart, reading: SentResult, attachments: readonly Element[]): Element[] {
   const { obx, lines, state, key, hints } = reading
   const isError = state === 'entered-in-error'
-  const type = concept(obx.first(3))
+  const type = withStandardType(concept(obx.first(3)))
   if (attachments.length === 0 && !isError) return []
   const document = {
     status: isError ? state : 'current',

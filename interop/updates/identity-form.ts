@@ -5,7 +5,7 @@
  * converter that adds an element must therefore take it out again here. Otherwise a resent entry
  * would be stored twice, and an erased one would return. See ADR 0173.
  */
-import { listOf, lookUp, objectOf, textAt } from '../../clinical/json.ts'
+import { listOf, lookUp, objectOf, textAt, valuesAt } from '../../clinical/json.ts'
 import { typeOf } from './elements.ts'
 import { withoutEventTime } from './event-time.ts'
 import { originOf } from './keys.ts'
@@ -60,7 +60,11 @@ function reduceMessageDocument(document: Resource): Resource {
     if (attachment['contentType'] !== NOTE_TYPES.rtf) return each
     return { attachment: { ...attachment, contentType: NOTE_TYPES.plain } }
   })
+  const coding = valuesAt(document, 'type.coding').filter(
+    (each) => objectOf(each)['userSelected'] !== false,
+  )
   return {
+    ...(coding.length > 0 && { type: { ...objectOf(document['type']), coding } }),
     category: undefined,
     content,
     context: withoutCoverage(objectOf(document['context'])),
