@@ -24,6 +24,7 @@ import { isErasedPerson } from '../../institution/tombstones/consult.ts'
 import { readBundle } from '../../interop/fhir/bundle.ts'
 import { recognise } from '../../interop/fhir/record.ts'
 import { convertMessage } from '../../interop/hl7v2/convert.ts'
+import { identityForm } from '../../interop/updates/identity-form.ts'
 import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { announcingChanges, undoingChange } from '../../primitives/calls/announcements.ts'
 import { chartHead } from '../../primitives/calls/chart-log.ts'
@@ -31,7 +32,9 @@ import { chartRow } from '../../primitives/calls/chart-row.ts'
 import { LABEL_KINDS } from '../../primitives/calls/pack-labels.ts'
 import { encode } from '../../primitives/codec.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
+import { weight } from '../helpers/detailed-sources.ts'
 import { adt, at } from '../helpers/feed-messages.ts'
+import { convert } from '../helpers/hl7v2.ts'
 
 const SEED = Number(process.env['STELE_TEST_SEED'] ?? 1)
 const BEFORE = '2024-03-01T09:00:00Z'
@@ -451,4 +454,25 @@ await t.test('a fingerprint key is stored last, and no other tag passes for it',
         expected,
         'as released',
       )
+})
+
+await t.test('a converted record stays erased, whichever release converted it', async (t) => {
+  const messages = [
+    (time) => adt('A08', 7, {}, weight()).replace(at(7), time),
+    (time) =>
+      adt('A08', 7, {}, weight('120', { 6: 'C48519^Ounce^NCIT', 14: at(1) })).replace(at(7), time),
+  ]
+  for (const messageAt of messages) {
+    const [first, repeat] = [at(7), '202507010900'].map((time) =>
+      convert(messageAt(time)).one('Observation'),
+    )
+    for (const stored of [first, identityForm(first)]) {
+      const world = newWorld()
+      const chart = world.newChart()
+      world.close(chart, [erasure((await world.send(chart, [stored])).records)])
+      t.same((await world.send(chart, [repeat], { sender: 'clinic' })).closed, ['erased'])
+      const other = { ...repeat, valueQuantity: { ...repeat.valueQuantity, value: 71 } }
+      t.same((await world.send(chart, [other], { sender: 'clinic' })).closed, [])
+    }
+  }
 })

@@ -1,0 +1,210 @@
+// Goal: the converters chart what US Core applications look for, and records keep their identity.
+import { hash } from 'node:crypto'
+import fc from 'fast-check'
+import t from 'tap'
+import { resourcesOf } from '../../institution/enrolment/claim.ts'
+import { createLabeller } from '../../interop/labels/labeller.ts'
+import { applyUpdate } from '../../interop/updates/apply.ts'
+import { identityForm } from '../../interop/updates/identity-form.ts'
+import { mergePatient } from '../../interop/updates/patient.ts'
+import { convert as convertDocument } from '../helpers/ccda.ts'
+import {
+  DETAILED_DOCUMENT,
+  DETAILED_MESSAGES,
+  insurance,
+  person,
+  weight,
+} from '../helpers/detailed-sources.ts'
+import { adt, mdm, order, oru } from '../helpers/feed-messages.ts'
+import { convert, obx } from '../helpers/hl7v2.ts'
+import { MemoryChart } from '../helpers/memory-chart.ts'
+import { rereadInMemory, resourcesIn } from '../helpers/reread.ts'
+import { NARROW, partsWith } from '../helpers/scoped-parts.ts'
+
+const SEED = Number(process.env['STELE_TEST_SEED'] ?? 1)
+/** Of what the converters of release 0.4.0 make of each source, without the Patient. */
+const RELEASED_DIGESTS = {
+  admission: '3626f877c7cd97d1',
+  person: 'e7f2fc9698ac6256',
+  note: '6866f4b423a6a72a',
+  measurements: '4ff4a52fc6e53dc4',
+  prescription: '9eda841d9ec5c949',
+  document: '80c6e7aa8357892d',
+}
+const UNKNOWN = { extension: [{ valueCode: 'unknown' }] }
+const document = convertDocument(DETAILED_DOCUMENT)
+const codesIn = (concept) => concept.coding?.map(({ code }) => code)
+const levelOf = (each) => createLabeller().judge(each.resourceType, each).confidentiality
+
+t.test('each resource reduces to what release 0.4.0 made, with the same id', async (t) => {
+  for (const [name, digest] of Object.entries(RELEASED_DIGESTS)) {
+    const { resources } = name === 'document' ? document : convert(DETAILED_MESSAGES[name])
+    const forms = resources
+      .filter(({ resourceType }) => !/Patient|Coverage/.test(resourceType))
+      .map((each) => identityForm(each))
+    t.equal(hash('sha256', JSON.stringify(forms)).slice(0, 16), digest, name)
+  }
+})
+
+t.test('a later message or document continues the records of that release', async (t) => {
+  const quote = adt('A08', 7, {}, weight('120', { 6: 'C48519^Ounce^NCIT' }))
+  for (const source of [...Object.values(DETAILED_MESSAGES), quote, DETAILED_DOCUMENT]) {
+    const chart = new MemoryChart()
+    await chart.send(source)
+    chart.store(resourcesIn(chart).map((each) => identityForm(each)))
+    const count = chart.records.size
+    await chart.send(source.replace(/202403010|202003041/, '202403020'))
+    t.equal(chart.records.size, count + 1, 'only the original is new')
+  }
+})
+
+t.test('a note has its category, type and format, and a raw message is no note', async (t) => {
+  const [note, original] = convert(DETAILED_MESSAGES.note).all('DocumentReference')
+  const all = [note, document.of('DocumentReference')[0], original]
+  t.same(
+    all.map(({ category }) => codesIn(category[0])),
+    [['clinical-note'], ['clinical-note'], undefined],
+  )
+  t.match(note.content[0].attachment.contentType, /^application\/rtf/)
+  t.equal(levelOf(note), 'V')
+  for (const [kind, code] of Object.entries({
+    DS: '18842-5',
+    'PR^Progress note': '11506-3',
+    'PN^Progress note': 'UNK',
+  })) {
+    const plain = convert(mdm('T02', 9, { 2: kind }, 'well')).one('DocumentReference')
+    t.same([codesIn(plain.type), levelOf(plain)], [[kind.slice(0, 2), code], 'N'])
+  }
+})
+
+t.test(
+  `an undated weight has the time of its first event, in any order (seed ${SEED})`,
+  async (t) => {
+    const histories = fc.array(fc.integer({ min: 10, max: 20 }), { minLength: 1, maxLength: 5 })
+    for (const hours of fc.sample(histories, { seed: SEED, numRuns: 12 })) {
+      const chart = new MemoryChart([{ snapshots: hours[0] % 2 === 0 }])
+      await chart.send(...hours.map((hour) => adt('A08', hour, {}, weight())))
+      t.same(
+        chart.list('Observation').map((each) => each.effectiveDateTime),
+        [`2024-03-01T${Math.min(...hours)}:00:00+01:00`],
+      )
+    }
+  },
+)
+
+t.test('what may be old stays undated', async (t) => {
+  for (const line of [
+    obx('NM', '5'),
+    obx('ST', 'Full code', { 3: 'CS^Code status^L' }),
+    weight('70', { 14: 'last year' }),
+  ])
+    t.equal(convert(adt('A01', 7, {}, line)).one('Observation').effectiveDateTime, undefined, line)
+})
+
+t.test('a unit is named by its code only if that is a unit', async (t) => {
+  const cases = [
+    ['0004-0f20^mmHg^MDIL', 'mmHg', 'mm[Hg]'],
+    ['U001^grams^L', 'grams', 'g'],
+    ['X7^Torr units^L^mm[Hg]^^UCUM', 'Torr units', 'mm[Hg]'],
+    ['X7^^L^kg^^UCUM', 'kg', 'kg'],
+    ['kg^kilogram^ISO+', 'kg', 'kg'],
+    ['X7', 'X7', undefined],
+    ['oz', 'oz', '[oz_av]'],
+    ['oz', 'oz', undefined, { 3: 'IN^Oral intake^L' }],
+  ]
+  for (const [sent, unit, code, more] of cases) {
+    const { valueQuantity } = convert(oru(9, order('F'), weight('7', { 6: sent, ...more }))).one(
+      'Observation',
+    )
+    t.same([valueQuantity.unit, valueQuantity.code], [unit, code], sent)
+  }
+  const [dosage] = convert(DETAILED_MESSAGES.prescription).one(
+    'MedicationRequest',
+  ).dosageInstruction
+  t.equal(dosage.doseAndRate[0].doseQuantity.unit, 'Tablet')
+})
+
+t.test('clinicians are charted, and their names restrict nothing', async (t) => {
+  const { admission, measurements, prescription } = DETAILED_MESSAGES
+  t.equal(convert(admission).one('Encounter').participant[0].individual.identifier.value, '77')
+  t.equal(convert(prescription).one('MedicationRequest').requester.display, 'Ida Reyes')
+  const { presentedForm: _files, ...report } = convert(measurements).one('DiagnosticReport')
+  t.same([report.extension[0].valueReference.display, levelOf(report)], ['Al Cocaine', 'N'])
+})
+
+t.test("a patient's details are charted, and change one by one", async (t) => {
+  const patient = convert(DETAILED_MESSAGES.person).one('Patient')
+  const groupsOf = ({ extension }) =>
+    extension.map(
+      (each) =>
+        each.extension?.map((one) => one.valueString ?? one.valueCoding.code).join() ?? each.url,
+    )
+  t.same(groupsOf(patient), ['2028-9,2106-3,White, Asian', '2135-2,Hispanic or Latino'])
+  t.same(groupsOf(document.of('Patient')[0]), ['2106-3,White'])
+  t.same(
+    patient.telecom.map(({ value }) => value),
+    ['555 0100', 'nora@example.org'],
+  )
+  t.same(codesIn(patient.communication[0].language), ['es'])
+  t.equal(patient.generalPractitioner[0].display, 'Ben Okafor')
+  for (const language of ['UNK', 'und', 'SP', 'CH^Chinese'])
+    t.notOk(
+      convert(person(8, { 15: language })).one('Patient').communication[0].language.coding,
+      language,
+    )
+
+  const stored = { ...patient, extension: [...patient.extension, { url: 'urn:other' }] }
+  const update = convert(person(8, { 10: '""', 22: 'H^Indian' }))
+  t.same(groupsOf(mergePatient(stored, update.one('Patient'), update.patient)), [
+    'Indian',
+    'urn:other',
+  ])
+})
+
+t.test('insurance gets a version only when it changes', async (t) => {
+  const chart = new MemoryChart()
+  const { unchanged } = await chart.send(person(1, {}, insurance()), person(2, {}, insurance()))
+  t.match(unchanged, [{ subscriberId: 'M55', payor: [{ display: 'Birch Mutual' }] }])
+  await chart.send(person(3, {}, insurance({ 13: '20240630' })))
+  t.same(
+    chart.list('Coverage').map(({ period }) => period),
+    [{ end: '2024-06-30' }],
+  )
+  t.same(await rereadInMemory(chart), { changes: [], left: [] })
+})
+
+t.test('without its scope, insurance stays in the original, also on rereading', async (t) => {
+  const [part] = await partsWith(NARROW, DETAILED_MESSAGES.person)
+  t.same(
+    resourcesOf(part).map(({ resourceType }) => resourceType),
+    ['Patient', 'DocumentReference'],
+  )
+  t.same(part.unmapped, ['IN1 (1)'])
+  const chart = new MemoryChart()
+  chart.store((await applyUpdate(part, chart)).resources)
+  t.same(await rereadInMemory(chart), { changes: [], left: [] })
+})
+
+t.test('a C-CDA gives each mandatory fact, or says that it is unknown', async (t) => {
+  const { of } = document
+  t.match(of('DiagnosticReport'), [{ issued: '2020-03-02T09:00:00-05:00' }, { _issued: UNKNOWN }])
+  t.match(of('MedicationRequest'), [
+    { requester: { display: 'Ida Reyes' } },
+    { requester: UNKNOWN },
+  ])
+  t.match(of('Encounter'), [{ type: [UNKNOWN] }])
+  const [height, mobility] = of('Observation')
+  t.has(height.valueQuantity, { value: 65, code: '[in_i]' })
+  t.same(codesIn(mobility.category[0]), ['functional-status'])
+
+  const chart = new MemoryChart()
+  await chart.send(DETAILED_DOCUMENT, DETAILED_DOCUMENT.replace(/<author><time.*?<.author>/, ''))
+  t.same(
+    chart
+      .list('DiagnosticReport')
+      .map((each) => 'issued' in each && !('_issued' in each))
+      .sort(),
+    [false, true],
+    'an unknown time replaces no known one',
+  )
+})
