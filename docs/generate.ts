@@ -7,6 +7,7 @@ import { renderConfiguration } from './generate/configuration.ts'
 import { renderErrors } from './generate/errors.ts'
 import { renderMetrics } from './generate/metrics.ts'
 import { renderRpcTypes } from './generate/rpc-types.ts'
+import { renderSdkExports } from './generate/sdk.ts'
 import { renderShapeModules } from './generate/shape-modules.ts'
 
 /** The files that are made from the sources, by their path from docs/; tests compare the files with what this would write. docs/reference/rpc.md comes from rpc/generate-docs.ts. */
@@ -16,6 +17,7 @@ export const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
   '../rpc/calls/outcomes.json': renderOutcomes,
   '../rpc/shape-modules.ts': renderShapeModules,
   ...CALL_PAGES,
+  'reference/interfaces/sdk-exports.md': renderSdkExports,
   'errors.md': renderErrors,
   'reference/metrics.md': renderMetrics,
   '../main/command-summaries.ts': renderCommandSummaries,

@@ -83,6 +83,18 @@ t.test('groupBy equals Map.groupBy, order included', async (t) => {
   }
 })
 
+// The page is made from the source text. This compares it with what the entries export when run.
+t.test('the reference lists exactly the exports of each entry', async (t) => {
+  const page = readFileSync(join(ROOT, 'docs/reference/interfaces/sdk-exports.md'), 'utf8')
+  const rows = [...page.matchAll(/^\| \[`(\w+).*? \| `stele(\S*)` \|/gm)]
+  const { exports } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
+  for (const [subpath, { 'stele-source': source }] of Object.entries(exports)) {
+    if (source === undefined) continue
+    const listed = rows.filter(([, , from]) => `.${from}` === subpath).map(([, name]) => name)
+    t.strictSame(listed.sort(), Object.keys(await import(join(ROOT, source))), subpath)
+  }
+})
+
 // install.long.test.ts runs it.
 t.test('docs/integrators/sdk.md shows the whole example', async (t) => {
   const example = readFileSync(join(ROOT, 'docs/examples/first-record.ts'), 'utf8')
