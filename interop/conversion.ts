@@ -110,8 +110,6 @@ export interface ConvertOptions {
   readonly isCheck?: boolean | undefined
   /** An HL7 v2 message gives only its Patient and its original, which is tagged to say so. */
   readonly asDocument?: boolean | undefined
-  /** Insurance stays in the original, because the sender has no scope for it. */
-  readonly withoutCoverage?: boolean | undefined
 }
 
 /** Counts characters that a conversion makes, and throws once there are too many. */

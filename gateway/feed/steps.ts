@@ -62,8 +62,7 @@ export async function partsOf(
   isHl7v2 = !looksLikeCcda(bytes.subarray(0, 16 * 1024)),
 ): Promise<readonly Conversion[]> {
   if (isHl7v2 || looksLikeHl7v2(bytes)) {
-    const withoutCoverage = scopes?.allows('Coverage', 'c') === false
-    const { header, conversions } = convertMessage(bytes, senders, { client, withoutCoverage })
+    const { header, conversions } = convertMessage(bytes, senders, { client })
     const barred = scopes && ONCE_DOCUMENTS.test(header.type) && barredType(scopes, conversions)
     if (!barred) return conversions
     const documents = convertMessage(bytes, senders, { client, asDocument: true }).conversions

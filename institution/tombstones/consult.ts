@@ -268,10 +268,9 @@ export async function isErasedPerson(
   const erasedMs = Math.max(...charts.map((chart) => chart.erasedMs))
   if (receivedMs <= erasedMs) return true
   const arrivals = read().map((json) => arrivalOf(json))
-  const care = arrivals
-    .filter(({ type, json }) => type !== 'Patient' && !isAccessory(type) && !isOriginal(json))
-    // Every ADT message repeats her insurance, which may also begin in the future.
-    .filter(({ type, isConverted }) => !(type === 'Coverage' && isConverted))
+  const care = arrivals.filter(
+    ({ type, json }) => type !== 'Patient' && !isAccessory(type) && !isOriginal(json),
+  )
   if (care.length === 0) {
     const ages = arrivals
       .filter(({ type, json }) => type === 'Patient' || isOriginal(json))

@@ -191,9 +191,7 @@ export function withoutForeignName(
 const actorOf = (resource: Resource): unknown =>
   resource['resourceType'] === 'Appointment' && valuesAt(resource, 'participant.actor')[0]
 export const subjectOf = (resource: Resource): unknown =>
-  asObject(
-    resource['subject'] ?? resource['patient'] ?? resource['beneficiary'] ?? actorOf(resource),
-  )?.['reference']
+  asObject(resource['subject'] ?? resource['patient'] ?? actorOf(resource))?.['reference']
 
 /** Each sender has its own id for the patient, and the chart has one Patient. */
 export function withSubject(resource: Resource, reference: unknown): Resource {
@@ -202,7 +200,7 @@ export function withSubject(resource: Resource, reference: unknown): Resource {
     const [patient, ...others] = valuesAt(resource, 'participant')
     return { ...resource, participant: [{ ...asObject(patient), actor: { reference } }, ...others] }
   }
-  const field = ['subject', 'patient'].find((name) => name in resource) ?? 'beneficiary'
+  const field = 'subject' in resource ? 'subject' : 'patient'
   return { ...resource, [field]: { ...asObject(resource[field]), reference } }
 }
 

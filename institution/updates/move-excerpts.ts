@@ -19,9 +19,8 @@ const MOVED_TAG = {
 export const isMessage = (resource: Resource): boolean =>
   textAt(resource, 'type.coding.system') === 'urn:stele:hl7v2:message-type'
 
-/** Senders copy a patient's allergies and insurance from her file into the messages of any visit. */
-export const isOfPerson = (resource: Resource): boolean =>
-  ['AllergyIntolerance', 'Coverage'].includes(typeOf(resource))
+/** Senders copy a patient's allergies from her file into the messages of any visit. */
+export const isOfPerson = (resource: Resource): boolean => typeOf(resource) === 'AllergyIntolerance'
 
 /** Latin-1 keeps each byte, whatever the message's character set. */
 const segmentsOf = (original: Resource): string[] =>

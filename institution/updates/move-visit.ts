@@ -40,8 +40,7 @@ const WARNINGS = {
   same: 'both numbers belong to one patient, so nothing was moved',
   empty: 'the former patient has no record of this visit, so only later messages will move',
   unread: "some of the former patient's records cannot be opened, and were not moved",
-  allergies:
-    'allergies or insurance that came with the visit stay with the former patient; check both charts',
+  allergies: 'allergies that came with the visit stay with the former patient; check both charts',
   mixed: 'a document that also holds other records of the former patient was only withdrawn',
 } as const
 

@@ -82,8 +82,7 @@ export class Chart {
       cleared: clearedPaths(resource),
       ...hints,
     })
-    // The type tells a later rereading of the original that its sender could chart insurance.
-    this.added.push({ reference: `urn:uuid:${id}`, ...(type === 'Coverage' && { type }) })
+    this.added.push({ reference: `urn:uuid:${id}` })
     return this.added.at(-1)!
   }
 

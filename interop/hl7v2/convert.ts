@@ -9,7 +9,6 @@ import { mapAppointment } from './appointments.ts'
 import { Chart, facilityOf, patientKey } from './chart.ts'
 import { addOriginal, mapDocument } from './documents.ts'
 import { mapImmunizations } from './immunizations.ts'
-import { addCoverages } from './insurance.ts'
 import { checkLimit, cutBefore, parseMessage, type Message, type Segment } from './message.ts'
 import { visitMovesOf, withoutMrg } from './moves.ts'
 import { mapAdministrations, mapOrders } from './orders.ts'
@@ -58,7 +57,7 @@ const SKIPPED_ACK: Conversion = {
 export function convertMessage(
   input: Uint8Array,
   senders?: Senders,
-  { client, isCheck = false, ...options }: ConvertOptions = {},
+  { client, isCheck = false, asDocument = false }: ConvertOptions = {},
 ): ConvertedMessage {
   checkLimit('messageBytesMax', input.length)
   const [source, second] = splitMessages(input)
@@ -72,7 +71,7 @@ export function convertMessage(
   if (byPatient.size === 1) {
     return {
       header,
-      conversions: [convertPatient(message, segments, source.bytes, charset, options)],
+      conversions: [convertPatient(message, segments, source.bytes, charset, asDocument)],
     }
   }
   checkLimit('patientCountMax', byPatient.size)
@@ -90,7 +89,7 @@ export function convertMessage(
   const conversions = [...byPatient.values()].map((own) => {
     const part = [...envelope, ...own.flat()]
     const original = Buffer.from(part.map((segment) => segment.source).join('\r'))
-    return convertPatient({ ...message, warnings }, part, original, 'utf-8', options)
+    return convertPatient({ ...message, warnings }, part, original, 'utf-8', asDocument)
   })
   return { header, conversions }
 }
@@ -135,7 +134,7 @@ function convertPatient(
   segments: readonly Segment[],
   original: Uint8Array,
   charset: string,
-  { asDocument = false, withoutCoverage = false }: ConvertOptions,
+  asDocument: boolean,
 ): Conversion {
   const { header, sender } = message
   const chart = new Chart(message, segments)
@@ -147,7 +146,6 @@ function convertPatient(
     chart.encounter = { identifier: visitNumber(chart) }
   const countBefore = chart.added.length
   map?.(chart)
-  if (map === mapAdmission && !withoutCoverage) addCoverages(chart)
   const visitMoves = visitMovesOf(chart)
   const isCharted =
     map === mapAdmission || visitMoves.length > 0 || chart.added.length > countBefore

@@ -10,7 +10,7 @@ import { linksOf } from '../fhir/links.ts'
 import { isDocumentOnly } from '../fhir/originals.ts'
 import { ChartDraft, isMarked, type Item } from './draft.ts'
 import { findQuoted, replaceQuotes, withEarliestEvent } from './echoes.ts'
-import { canonical, idOf, msOf, typeOf, valueOf } from './elements.ts'
+import { idOf, msOf, typeOf, valueOf } from './elements.ts'
 import { identityForm } from './identity-form.ts'
 import { identify } from './identity.ts'
 import { identityKeys, isFixed, numberKeys } from './keys.ts'
@@ -166,20 +166,12 @@ function merge(draft: ChartDraft, item: Item, ids: Ids): void {
   relink(item.resource, ids)
   item.resource = { ...item.resource, id: ids.get(idOf(item.resource)) }
   const merged = mergeVersion(stored && draft.current(stored), item)
-  draft.put(stored && repeatsCoverage(merged, stored) ? stored : merged, stored)
+  draft.put(merged, stored)
   const last = stored && stampOf(stored, valueOf(item.resource) ? 'value' : 'status')
   if (last && compareStamps(item.stamp, last) < 0)
     draft.warnings.add(
       `the chart has a newer version of one ${type} or more, so only gaps were filled`,
     )
-}
-
-/** Every ADT message repeats the insurance, and a version for each would only renew its times. */
-function repeatsCoverage(merged: Resource, stored: Resource): boolean {
-  if (typeOf(merged) !== 'Coverage') return false
-  const contentOf = (each: Resource): string =>
-    canonical({ ...each, beneficiary: undefined, meta: valuesAt(each, 'meta.security') })
-  return contentOf(merged) === contentOf(stored)
 }
 
 function markDoubts(draft: ChartDraft, { resource, doubts = [] }: Item): void {

@@ -67,7 +67,6 @@ function reduceMessageDocument(document: Resource): Resource {
     ...(coding.length > 0 && { type: { ...objectOf(document['type']), coding } }),
     category: undefined,
     content,
-    context: withoutCoverage(objectOf(document['context'])),
   }
 }
 
@@ -76,10 +75,4 @@ function reduceParticipant(participant: unknown): Resource {
     ...objectOf(participant),
     individual: { display: textAt(participant, 'individual.display') },
   }
-}
-
-function withoutCoverage({ related, ...context }: Resource): Resource | undefined {
-  const others = listOf(related).filter((each) => textAt(each, 'type') !== 'Coverage')
-  if (others.length > 0) return { ...context, related: others }
-  return Object.keys(context).length > 0 ? context : undefined
 }

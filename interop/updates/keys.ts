@@ -21,7 +21,7 @@ export function originOf(resource: Resource): 'message' | 'document' | undefined
 
 /** An original, or a party of a document. It is named by its content, and has no versions. */
 export function isFixed(resource: Resource): boolean {
-  if (typeOf(resource) === 'Appointment' || typeOf(resource) === 'Coverage') return false
+  if (typeOf(resource) === 'Appointment') return false
   if (!('subject' in resource || 'patient' in resource)) return true
   if (typeOf(resource) !== 'DocumentReference') return false
   const system = textAt(resource, 'type.coding.system')

@@ -2,9 +2,7 @@
 import { hash } from 'node:crypto'
 import fc from 'fast-check'
 import t from 'tap'
-import { resourcesOf } from '../../institution/enrolment/claim.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
-import { applyUpdate } from '../../interop/updates/apply.ts'
 import { identityForm } from '../../interop/updates/identity-form.ts'
 import { mergePatient } from '../../interop/updates/patient.ts'
 import { convert as convertDocument } from '../helpers/ccda.ts'
@@ -18,8 +16,7 @@ import {
 import { adt, mdm, order, oru } from '../helpers/feed-messages.ts'
 import { convert, obx } from '../helpers/hl7v2.ts'
 import { MemoryChart } from '../helpers/memory-chart.ts'
-import { rereadInMemory, resourcesIn } from '../helpers/reread.ts'
-import { NARROW, partsWith } from '../helpers/scoped-parts.ts'
+import { resourcesIn } from '../helpers/reread.ts'
 
 const SEED = Number(process.env['STELE_TEST_SEED'] ?? 1)
 /** Of what the converters of release 0.4.0 make of each source, without the Patient. */
@@ -40,7 +37,7 @@ t.test('each resource reduces to what release 0.4.0 made, with the same id', asy
   for (const [name, digest] of Object.entries(RELEASED_DIGESTS)) {
     const { resources } = name === 'document' ? document : convert(DETAILED_MESSAGES[name])
     const forms = resources
-      .filter(({ resourceType }) => !/Patient|Coverage/.test(resourceType))
+      .filter(({ resourceType }) => resourceType !== 'Patient')
       .map((each) => identityForm(each))
     t.equal(hash('sha256', JSON.stringify(forms)).slice(0, 16), digest, name)
   }
@@ -161,28 +158,9 @@ t.test("a patient's details are charted, and change one by one", async (t) => {
   ])
 })
 
-t.test('insurance gets a version only when it changes', async (t) => {
-  const chart = new MemoryChart()
-  const { unchanged } = await chart.send(person(1, {}, insurance()), person(2, {}, insurance()))
-  t.match(unchanged, [{ subscriberId: 'M55', payor: [{ display: 'Birch Mutual' }] }])
-  await chart.send(person(3, {}, insurance({ 13: '20240630' })))
-  t.same(
-    chart.list('Coverage').map(({ period }) => period),
-    [{ end: '2024-06-30' }],
-  )
-  t.same(await rereadInMemory(chart), { changes: [], left: [] })
-})
-
-t.test('without its scope, insurance stays in the original, also on rereading', async (t) => {
-  const [part] = await partsWith(NARROW, DETAILED_MESSAGES.person)
-  t.same(
-    resourcesOf(part).map(({ resourceType }) => resourceType),
-    ['Patient', 'DocumentReference'],
-  )
-  t.same(part.unmapped, ['IN1 (1)'])
-  const chart = new MemoryChart()
-  chart.store((await applyUpdate(part, chart)).resources)
-  t.same(await rereadInMemory(chart), { changes: [], left: [] })
+t.test('insurance stays in the original, and is listed as unmapped', async (t) => {
+  const { all, unmapped } = convert(person(1, {}, insurance()))
+  t.same([all('Coverage'), unmapped], [[], ['IN1 (1)']])
 })
 
 t.test('a C-CDA gives each mandatory fact, or says that it is unknown', async (t) => {

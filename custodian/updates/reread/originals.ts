@@ -28,13 +28,11 @@ export function convertAgain(
   if (isExcerpt || original['status'] !== 'current') return 'incomplete'
   const bytes = Buffer.from(textAt(original, 'content.attachment.data'), 'base64')
   const asDocument = isDocumentOnly(original)
-  const withoutCoverage = !textsAt(original, 'context.related.type').includes('Coverage')
   // It was accepted once, whatever its processing id.
   const convert = (client: string | undefined): Conversion =>
     originOf(original) === 'document'
       ? convertCcda(bytes, senders, { client })
-      : convertMessage(bytes, senders, { client, isCheck: true, asDocument, withoutCoverage })
-          .conversions[0]!
+      : convertMessage(bytes, senders, { client, isCheck: true, asDocument }).conversions[0]!
   try {
     const conversion = convert(clients.get(writer))
     // A file has no client.
