@@ -12,14 +12,13 @@ const LANGUAGE_NAMES = new Intl.DisplayNames('en', { type: 'language', fallback:
 export function mapDemographics({ pid, segments, facility }: Chart): Element {
   const [pd1] = named(segments, 'PD1')
   const doctors = pd1?.all(4).map((xcn) => numberedClinician(xcn, facility)) ?? []
-  const practices = pd1?.all(3).map((xon) => ({ display: xon.whole(1) })) ?? []
   return {
     extension: [
       groupExtension('race', pid.all(10).map(readGroup)),
       groupExtension('ethnicity', pid.all(22).map(readEthnicity)),
     ],
     communication: pid.all(15).map((each) => ({ language: readLanguage(each) })),
-    generalPractitioner: [...doctors, ...practices],
+    generalPractitioner: doctors,
   }
 }
 

@@ -163,6 +163,15 @@ t.test('insurance stays in the original, and is listed as unmapped', async (t) =
   t.same([all('Coverage'), unmapped], [[], ['IN1 (1)']])
 })
 
+t.test('a practice stays out of the Patient, who keeps her family doctor', async (t) => {
+  const chart = new MemoryChart()
+  await chart.send(DETAILED_MESSAGES.person, person(8, {}, 'PD1|||Methadone Clinic'))
+  t.same(
+    chart.list('Patient')[0].generalPractitioner.map(({ display }) => display),
+    ['Ben Okafor'],
+  )
+})
+
 t.test('a C-CDA gives each mandatory fact, or says that it is unknown', async (t) => {
   const { of } = document
   t.match(of('DiagnosticReport'), [{ issued: '2020-03-02T09:00:00-05:00' }, { _issued: UNKNOWN }])
