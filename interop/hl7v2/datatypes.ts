@@ -169,10 +169,13 @@ export function unitOf(value: Value, parts = unitParts(value)): Unit {
   const name = /^\d*$/.test(id) ? text || id : id
   const claimsUcum = system.toUpperCase() === 'UCUM' && /^[^\s^]+$/.test(id)
   const sent = { name, code: mappedUnit(value.sender, id || text) ?? (claimsUcum ? id : undefined) }
+  if (isKnownUnit(id)) return sent
   const translation = otherSystem.toUpperCase() === 'UCUM' && isUcum(otherId) ? otherId : undefined
-  const words = text || translation || otherText
+  const words = [text, translation, otherText].find((each) => each && !/^[\d\s.,+-]+$/.test(each))
+  // What follows a word may be no name for it, as in `cells^L`.
+  const isWord = /^[^\d_]+$/.test(id)
   const unit = {
-    name: words && !claimsUcum && !isKnownUnit(id) ? words : name,
+    name: words && !claimsUcum && !isWord ? words : name,
     code: sent.code ?? translation,
   }
   return name === '' || (unit.name === name && unit.code === sent.code) ? unit : { ...unit, sent }

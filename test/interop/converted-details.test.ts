@@ -98,7 +98,7 @@ t.test('what may be old stays undated', async (t) => {
     t.equal(convert(adt('A01', 7, {}, line)).one('Observation').effectiveDateTime, undefined, line)
 })
 
-t.test('a unit is named by its code only if that is a unit', async (t) => {
+t.test('a unit is named by its code only if that is a unit or a word', async (t) => {
   const cases = [
     ['0004-0f20^mmHg^MDIL', 'mmHg', 'mm[Hg]'],
     ['U001^grams^L', 'grams', 'g'],
@@ -106,6 +106,13 @@ t.test('a unit is named by its code only if that is a unit', async (t) => {
     ['X7^^L^kg^^UCUM', 'kg', 'kg'],
     ['kg^kilogram^ISO+', 'kg', 'kg'],
     ['X7', 'X7', undefined],
+    ['C28253^Milligram^NCIT', 'Milligram', undefined],
+    ['IU^^L^1^^UCUM', 'IU', '[IU]'],
+    ['mg^mg^L^g^g^UCUM', 'mg', 'mg'],
+    ['cells^L', 'cells', undefined],
+    ['TAB^1', 'TAB', undefined],
+    ['X7^1', 'X7', undefined],
+    ['X7^^L^1^^UCUM', 'X7', '1'],
     ['oz', 'oz', '[oz_av]'],
     ['oz', 'oz', undefined, { 3: 'IN^Oral intake^L' }],
   ]
