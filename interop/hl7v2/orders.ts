@@ -105,6 +105,8 @@ export function addOrder(chart: Chart, order: readonly Segment[], isDrug: boolea
       .join('\n'),
     isDrug ? '' : orc?.get(16, 2) || orc?.get(16),
   ]
+  const orderer = (orc && clinician(orc.first(12))) ?? (obr && clinician(obr.first(16)))
+  const prescriber = orderer ? undefined : findPrescriber(order)
   const request = {
     identifier,
     ...(isDrug
@@ -114,13 +116,7 @@ export function addOrder(chart: Chart, order: readonly Segment[], isDrug: boolea
     subject: chart.subject,
     encounter: chart.encounter,
     authoredOn: isNew && orc ? chart.times.dateTime(orc, 9) : undefined,
-    requester: orCleared(
-      (orc && clinician(orc.first(12))) ??
-        (obr && clinician(obr.first(16))) ??
-        findPrescriber(order),
-      orc?.cleared(12),
-      obr?.cleared(16),
-    ),
+    requester: orCleared(orderer ?? prescriber, orc?.cleared(12), obr?.cleared(16)),
     ...detail,
     reasonCode: orCleared(
       [detail['reasonCode'], diagnoses.map(describedConcept)].flat(),
@@ -137,6 +133,7 @@ export function addOrder(chart: Chart, order: readonly Segment[], isDrug: boolea
   chart.add(isDrug ? 'MedicationRequest' : 'ServiceRequest', key, request, labels, {
     recorded: orc && chart.times.instant(orc, 9),
     ...voiceOf(chart, order, control, stated),
+    ...(prescriber && { defaults: ['requester'] }),
     // A change of state often repeats only a part of the order.
     ...(!isNew &&
       !/^(?:XO|XX|XR|RE|SC|)$/.test(control) && {

@@ -13,8 +13,8 @@ import {
   person,
   weight,
 } from '../helpers/detailed-sources.ts'
-import { adt, mdm, order, oru } from '../helpers/feed-messages.ts'
-import { convert, obx } from '../helpers/hl7v2.ts'
+import { adt, mdm, order, oru, sent } from '../helpers/feed-messages.ts'
+import { convert, obx, segment } from '../helpers/hl7v2.ts'
 import { MemoryChart } from '../helpers/memory-chart.ts'
 import { resourcesIn } from '../helpers/reread.ts'
 
@@ -116,11 +116,11 @@ t.test('a unit is named by its code only if that is a unit or a word', async (t)
     ['oz', 'oz', '[oz_av]'],
     ['oz', 'oz', undefined, { 3: 'IN^Oral intake^L' }],
   ]
-  for (const [sent, unit, code, more] of cases) {
-    const { valueQuantity } = convert(oru(9, order('F'), weight('7', { 6: sent, ...more }))).one(
+  for (const [given, unit, code, more] of cases) {
+    const { valueQuantity } = convert(oru(9, order('F'), weight('7', { 6: given, ...more }))).one(
       'Observation',
     )
-    t.same([valueQuantity.unit, valueQuantity.code], [unit, code], sent)
+    t.same([valueQuantity.unit, valueQuantity.code], [unit, code], given)
   }
   const [dosage] = convert(DETAILED_MESSAGES.prescription).one(
     'MedicationRequest',
@@ -177,6 +177,23 @@ t.test('a practice stays out of the Patient, who keeps her family doctor', async
     chart.list('Patient')[0].generalPractitioner.map(({ display }) => display),
     ['Ben Okafor'],
   )
+})
+
+t.test('the prescriber in RXO-14 replaces no stated requester, in either order', async (t) => {
+  const rxo = segment('RXO', { 1: '11289^Warfarin^RXNORM', 14: 'AB1^Reyes^Ida' })
+  const placed = sent('OMP^O09', 9, segment('ORC', { 1: 'NW', 2: 'P1', 12: '88^Okafor^Ben' }), rxo)
+  const changed = sent('OMP^O09', 10, 'ORC|XO|P1', rxo)
+  for (const messages of [
+    [placed, changed],
+    [changed, placed],
+  ]) {
+    const chart = new MemoryChart()
+    await chart.send(...messages)
+    t.same(
+      chart.list('MedicationRequest').map(({ requester }) => requester.display),
+      ['Ben Okafor'],
+    )
+  }
 })
 
 t.test('a C-CDA gives each mandatory fact, or says that it is unknown', async (t) => {
