@@ -9,8 +9,9 @@ import { parseWithDecimals } from '../fhir/decimals.ts'
 import { linksOf } from '../fhir/links.ts'
 import { isDocumentOnly } from '../fhir/originals.ts'
 import { ChartDraft, isMarked, type Item } from './draft.ts'
-import { findQuoted, replaceQuotes, withEarliestEvent } from './echoes.ts'
+import { findQuoted, mayRepeatOlder, replaceQuotes, withEarliestEvent } from './echoes.ts'
 import { idOf, msOf, typeOf, valueOf } from './elements.ts'
+import { withoutEventTime } from './event-time.ts'
 import { identityForm } from './identity-form.ts'
 import { identify } from './identity.ts'
 import { identityKeys, isFixed, numberKeys } from './keys.ts'
@@ -152,6 +153,8 @@ async function identifyAll(draft: ChartDraft, items: readonly Item[], ids: Ids):
         draft.put(withEarliestEvent(draft.current(quoted), item.resource), quoted)
         leftOut.add(item)
       } else {
+        if (await mayRepeatOlder(draft, item, members))
+          item.resource = withoutEventTime(item.resource)
         await replaceQuotes(draft, item)
         await place(item)
       }

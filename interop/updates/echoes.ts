@@ -1,8 +1,9 @@
 /** A result that an order or an ADT message quotes is charted once, and gives way to its report. */
-import type { ChartDraft, Item } from './draft.ts'
-import { idOf, isSameTime, timeOf, typeOf, valueOf } from './elements.ts'
-import { eventTimeElements, replacesEventTime } from './event-time.ts'
-import { codingKey, quoteKey } from './keys.ts'
+import { textAt, valuesAt } from '../../clinical/json.ts'
+import { CANDIDATES_MAX, type ChartDraft, type Item } from './draft.ts'
+import { codeOf, idOf, isSameTime, timeOf, typeOf, valueOf } from './elements.ts'
+import { eventTimeElements, hasEventTime, replacesEventTime } from './event-time.ts'
+import { codingKey, quoteKey, testKeys } from './keys.ts'
 import { namesAnother } from './names.ts'
 import { stateOf, withState } from './state.ts'
 import type { Resource } from './view.ts'
@@ -35,6 +36,43 @@ export async function findQuoted(draft: ChartDraft, item: Item): Promise<Resourc
 export function withEarliestEvent(quoted: Resource, repeat: Resource): Resource {
   if (!stateOf(quoted)?.isQuote || !replacesEventTime(repeat, quoted)) return quoted
   return { ...quoted, ...eventTimeElements(String(repeat['effectiveDateTime'])) }
+}
+
+/**
+ * Whether an undated value may only repeat one with an earlier, stated time, in the chart or among
+ * those `sent` with it. With its event's time, it would pass for the newest.
+ */
+export async function mayRepeatOlder(
+  draft: ChartDraft,
+  { resource, stored }: Item,
+  sent: readonly Item[],
+): Promise<boolean> {
+  if (!hasEventTime(resource) || (stored && hasEventTime(stored))) return false
+  const keys = [codingKey(resource), ...testKeys(resource)]
+  const charted = await draft.find('Observation', keys, CANDIDATES_MAX)
+  const beside = sent
+    .slice(0, CANDIDATES_MAX)
+    .map((each) => each.resource)
+    .filter((each) => codeOf(each) === codeOf(resource))
+  const event = Date.parse(textAt(resource, 'effectiveDateTime'))
+  const figures = figuresOf(resource)
+  const isRepeated = (each: Resource): boolean =>
+    Date.parse(timeOf(each)) < event && figuresOf(each) === figures
+  // A full list may have left the repeated value out.
+  return charted.length >= CANDIDATES_MAX || [...charted, ...beside].some(isRepeated)
+}
+
+/** Sources differ in how they spell a unit, and in the order of a panel's parts. */
+function figuresOf(result: Resource): string {
+  const numbers = ['valueQuantity.value', 'component.valueQuantity.value'].flatMap((path) =>
+    valuesAt(result, path),
+  )
+  return (
+    numbers
+      .map((each) => Number(JSON.stringify(each)))
+      .sort((a, b) => a - b)
+      .join() || amountOf(result)
+  )
 }
 
 /** A new result takes over the record of a quote that overtook it, and keeps only its labels. */

@@ -6,6 +6,7 @@ import { digestOf, stateOf } from './state.ts'
 import type { Resource } from './view.ts'
 
 const NUMBERS_MAX = 8
+const CODINGS_MAX = 4
 /** These happen at a time. Problems, allergies and medicines last. */
 export const EVENTS = /^(?:Observation|DiagnosticReport|Encounter|Procedure|Immunization)$/
 export const DOCUMENTS_KEY = 'documents'
@@ -43,9 +44,16 @@ export const quoteKey = (result: Resource): string => timeKey('quote', result)
 export const codingKey = (result: Resource): string =>
   `coding ${textAt(valuesAt(result, 'code.coding')[0], 'system')} ${codeOf(result)}`
 
+/** Unlike `codingKey`, these also find quotes, a document's results and those written in FHIR. */
+export const testKeys = (result: Resource): string[] =>
+  valuesAt(result, 'code.coding')
+    .slice(0, CODINGS_MAX)
+    .map((each) => `test ${textAt(each, 'system')} ${textAt(each, 'code')}`)
+    .filter(codingIn)
+
 /** Every release has tagged a record with its codings, so such a key needs no tag of its own. */
 export function codingIn(key: string): Coding | undefined {
-  const [, system, code] = /^coding (\S+) (.+)$/.exec(key) ?? []
+  const [, system, code] = /^(?:coding|test) (\S+) (.+)$/.exec(key) ?? []
   return system && code ? { system, code } : undefined
 }
 
@@ -79,10 +87,11 @@ export function keysOf(resource: Resource): string[] {
   const type = typeOf(resource)
   const origin = originOf(resource)
   if (origin === 'document' && type === 'DocumentReference') return [DOCUMENTS_KEY]
-  if (origin === undefined || isFixed(resource)) return []
+  const tests = type === 'Observation' ? testKeys(resource) : []
+  if (origin === undefined || isFixed(resource)) return tests
   const { group, name, rival, isQuote } = stateOf(resource) ?? {}
   const isResult = type === 'Observation' && origin === 'message'
-  const quotable = isResult ? [(isQuote ? quoteKey : codingKey)(resource)] : []
+  const quotable = isResult ? [(isQuote ? quoteKey : codingKey)(resource), ...tests] : tests
   if (group !== undefined) {
     const instances = instanceKeys(group, resource)
     const own = rival ? [rival] : [codeKey(group, resource), timeKey(group, resource), ...instances]

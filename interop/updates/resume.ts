@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { textAt, valuesAt } from '../../clinical/json.ts'
 import { citedIds, idOf, msOf, numberOf } from './elements.ts'
 import { split } from './fields.ts'
-import { keysOf } from './keys.ts'
+import { keysOf, testKeys } from './keys.ts'
 import { inferState } from './merge.ts'
 import { digestOf, stateOf, withState, type Stamp } from './state.ts'
 import { newest, RANK, rankOf } from './versions.ts'
@@ -71,7 +71,8 @@ export function resume(written: Resource, converted: Resource): Resource {
     at,
     names.filter((name) => !changed.includes(name)),
   ])
-  const keys = keysOf(withState(resource, state))
+  // A test key identifies no record, so it need not be remembered.
+  const keys = [...keysOf(withState(resource, state)), ...testKeys(converted)]
   const lost = keysOf(converted).filter((key) => !keys.includes(key))
   return withState(resource, {
     ...state,

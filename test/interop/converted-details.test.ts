@@ -16,7 +16,7 @@ import {
 import { adt, mdm, order, oru, sent } from '../helpers/feed-messages.ts'
 import { convert, obx, segment } from '../helpers/hl7v2.ts'
 import { MemoryChart } from '../helpers/memory-chart.ts'
-import { resourcesIn } from '../helpers/reread.ts'
+import { rereadInMemory, resourcesIn } from '../helpers/reread.ts'
 
 const SEED = Number(process.env['STELE_TEST_SEED'] ?? 1)
 /** Of what the converters of release 0.4.0 make of each source, without the Patient. */
@@ -88,6 +88,34 @@ t.test(
     }
   },
 )
+
+t.test('an undated repeat of a dated value does not become the newest', async (t) => {
+  const dated = [
+    weight('70.0', { 6: 'KG', 14: '202301010800' }),
+    weight('80', { 14: '202402010800' }),
+  ]
+  const repeat = adt('A08', 12, {}, weight())
+  const height = obx('NM', '65', { 3: '8302-2^Height^LN', 6: 'in' })
+  const histories = {
+    report: [oru(9, order('F'), ...dated), repeat, repeat, adt('A08', 13, {}, weight())],
+    admission: [adt('A01', 9, {}, ...dated), repeat],
+    together: [adt('A01', 9, {}, ...dated, weight())],
+    document: [DETAILED_DOCUMENT, adt('A08', 12, {}, height)],
+  }
+  for (const [name, sources] of Object.entries(histories)) {
+    const chart = new MemoryChart()
+    await chart.send(...sources, adt('A08', 14, {}, weight('75')))
+    const inMarch = chart
+      .list('Observation')
+      .filter((each) => each.effectiveDateTime?.startsWith('2024-03'))
+    t.same(
+      inMarch.map((each) => each.valueQuantity.value),
+      [75],
+      name,
+    )
+    t.same((await rereadInMemory(chart)).changes, [], name)
+  }
+})
 
 t.test('what may be old stays undated', async (t) => {
   for (const line of [
