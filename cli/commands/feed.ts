@@ -16,7 +16,8 @@ Examples:
 
 The gateway must be running. At each start it asks every member for its queue. If messages are
 missing, it takes no HL7 v2 message and no FHIR write until they are found, or you accept their
-loss. The commands exit with 3 while the queue waits.
+loss. The commands exit with 3 while the queue waits, or the gateway does not answer.
+Messages that are held for staff have left the queue, and the portal's Feed page lists them.
 See docs/operators/backup.md#a-gap-in-the-queue.`
 
 const RESEND =

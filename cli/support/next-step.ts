@@ -31,6 +31,7 @@ function reviewHint({ review, reason, status }: Readonly<Record<string, unknown>
 export function nextStep(code: string, details: Readonly<Record<string, unknown>> = {}, addOnErrors: readonly Table[] = []): string | undefined {
   const { result } = details
   if (code === 'CLIENT_UNREACHABLE' && tlsHint(details) !== undefined) return tlsHint(details)
+  if (code === 'CLIENT_UNREACHABLE' && details['portal'] !== undefined) return "The institution's gateway does not answer. Check that it runs, and that its portal can be reached from here."
   if (code === 'PATIENT_MISMATCH' && details['review'] !== undefined) return reviewHint(details)
   return code === 'CLIENT_TX_FAILED' && typeof result === 'string' ? textOf(RESULTS, result) : textOf([...ERRORS, ...addOnErrors], code)
 }

@@ -80,11 +80,12 @@ function All({ onOpen }: { readonly onOpen: (held: HeldMessage) => void }): JSX.
   )
 }
 
-function useRefresh({ value, reload }: Load<unknown>): void {
+/** Reloads after each answer, and also after each failure. */
+function useRefresh({ value, error, reload }: Load<unknown>): void {
   useEffect(() => {
-    const timer = value === undefined ? undefined : setTimeout(reload, REFRESH_MS)
+    const timer = (value ?? error) === undefined ? undefined : setTimeout(reload, REFRESH_MS)
     return () => clearTimeout(timer)
-  }, [value])
+  }, [value, error])
 }
 
 const cellsOf = ({ name, isSilent, last, lastHour, held }: FeedSender) => [
