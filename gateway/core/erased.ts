@@ -3,11 +3,17 @@ import { listErasures } from '../../client/actions/erase.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import type { GatewayContext } from './context.ts'
 
-/** Asking the custodian is cheap, but it also lacks a tag key after a restore. */
-export async function isErased({ institution }: GatewayContext, account: string): Promise<boolean> {
+/** When her chart closed. Undefined unless that erasure is final. */
+export async function findErasureMs(
+  { institution }: GatewayContext,
+  account: string,
+): Promise<number | undefined> {
   const subject = fromHex(account)
-  if ((await institution.door.tagKey(subject)) !== undefined) return false
-  return (await listErasures(institution.client, { subject })).some(
-    ({ all, waiting }) => all && !waiting,
-  )
+  // Asking the custodian is cheap, but it also lacks a tag key after a restore.
+  if ((await institution.door.tagKey(subject)) !== undefined) return undefined
+  const erasures = await listErasures(institution.client, { subject })
+  return erasures.find(({ all, waiting }) => all && !waiting)?.timeMs
 }
+
+export const isErased = async (context: GatewayContext, account: string): Promise<boolean> =>
+  (await findErasureMs(context, account)) !== undefined

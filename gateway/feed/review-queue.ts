@@ -8,9 +8,9 @@ import { fromHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { Caller, Grant } from '../auth/caller.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { isErased } from '../core/erased.ts'
+import { findErasureMs, isErased } from '../core/erased.ts'
 import { notFound, Refusal, refusalOf } from '../core/refusal.ts'
-import { asRefusal } from '../fhir/write/refusals.ts'
+import { asRefusal, awaitsErasure } from '../fhir/write/refusals.ts'
 import { Drain } from './drain.ts'
 import { HeldStore, queueFull } from './held-store.ts'
 import { Lines } from './lines.ts'
@@ -45,6 +45,9 @@ export interface Held extends About {
   isDue?: boolean
   isRunning?: boolean
 }
+
+/** By account. Undefined for one that is not erased. */
+type ErasureTimes = Map<string, number | undefined>
 
 /** Stands for a message that the custodian cannot open, so that staff still see it. */
 const UNREADABLE: About = {
@@ -148,11 +151,11 @@ export class ReviewQueue {
   /** Destroys the messages of erased patients, and tries again what failed for a passing reason. */
   async sweep(): Promise<void> {
     await this.#context.locks.run('review queue', () => this.#rebuild())
-    const erased = new Map<string, boolean>()
+    const erased: ErasureTimes = new Map()
     const doubted = new Set<string>()
     for (const held of this.#lines.all.values()) {
       this.#context.signal.throwIfAborted()
-      if ((held.failure?.status ?? 0) >= 429) held.isDue = true
+      if ((held.failure?.status ?? 0) >= 429 || awaitsErasure(held.failure)) held.isDue = true
       // A message in doubt may be another person's, and so may those behind it.
       const isDoubted = isInDoubt(held) || held.keys.some((key) => doubted.has(key))
       if (isDoubted) for (const key of held.keys) doubted.add(key)
@@ -221,14 +224,20 @@ export class ReviewQueue {
     }).finally(() => this.#leaving.delete(held))
   }
 
-  /** Whether all its possible patients are. If only some are, the others must not get it unasked. */
-  async #isErased(held: Held, known = new Map<string, boolean>()): Promise<boolean> {
+  /**
+   * Whether all its possible patients were erased, and it came before that. If only some were, the
+   * others must not get it unasked.
+   */
+  async #isErased(held: Held, known: ErasureTimes = new Map()): Promise<boolean> {
     const { choice, account } = held.decision ?? {}
     const accounts = account ? [account] : choice === 'new' ? [] : held.accounts
     for (const each of accounts)
-      known.set(each, known.get(each) ?? (await isErased(this.#context, each)))
-    const candidates = accounts.filter((each) => !known.get(each))
+      if (!known.has(each)) known.set(each, await findErasureMs(this.#context, each))
+    const candidates = accounts.filter((each) => known.get(each) === undefined)
     if (candidates.length === accounts.length) return false
+    // What came during an erasure's delay may be new care, so it is judged like a new message.
+    const cameMs = held.receivedMs ?? held.atMs
+    if (accounts.every((each) => cameMs > (known.get(each) ?? Infinity))) return false
     held.doubt ??= { reason: 'one of its possible patients was erased', candidates }
     return candidates.length === 0
   }
@@ -300,7 +309,8 @@ export class ReviewQueue {
     ])
     requireScopes(scopes, [part])
     const result = await chartPart(this.#context, part, { by, grant, scopes, decision, receivedMs })
-    if (result === 'erased' || !('doubt' in result)) return this.#remove(held)
+    if (result === 'erased') return this.#remove(held, 'erased')
+    if (!('doubt' in result)) return this.#remove(held)
     Object.assign(held, { doubt: result.doubt, decision: undefined, failure: undefined })
   }
 }

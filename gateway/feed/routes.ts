@@ -18,7 +18,7 @@ import { findPatientAccount } from '../core/own-patients.ts'
 import { badRequest, Refusal } from '../core/refusal.ts'
 import { hasRole } from '../core/signatures.ts'
 import { methodsFor, RECORDS_OFFICE } from '../core/staff-methods.ts'
-import { asRefusal, unknownPatient } from '../fhir/write/refusals.ts'
+import { asRefusal, awaitsErasure, unknownPatient } from '../fhir/write/refusals.ts'
 import { HeldStore } from './held-store.ts'
 import { isInDoubt, isUnreadable, ReviewQueue, type Held } from './review-queue.ts'
 import { isSamePerson } from './rights.ts'
@@ -74,9 +74,7 @@ export function serveFeed(api: PortalApi, context: GatewayContext): void {
       ...held.heading,
       id: held.id,
       heldAtMs: held.atMs,
-      // The gateway retries after an outage by itself, so that must not invite a discard.
-      state: held.failure?.retryable === false ? 'failed' : isInDoubt(held) ? 'doubt' : 'applying',
-      reason: held.failure?.message ?? held.doubt?.reason ?? '',
+      ...statusOf(held),
       behind: lines.behind(held),
     }))
     return { total: lines.all.size, items }
@@ -129,6 +127,17 @@ export function serveFeed(api: PortalApi, context: GatewayContext): void {
     const found = await store.describe<HeldDecision>('seen', ids.splice(skip, SHOWN.decisions))
     return { items: [...found.values()] }
   })
+}
+
+/** What the gateway tries again by itself has not failed, and must not invite a discard. */
+function statusOf(held: Held): Pick<HeldMessage, 'state' | 'reason'> {
+  const { failure, doubt, decision } = held
+  // Staff who have chosen that patient must be able to choose again.
+  if (awaitsErasure(failure) && !decision?.account && !isInDoubt(held))
+    return { state: 'applying', reason: "it waits until its patient's erasure is final or undone" }
+  const reason = failure?.message ?? doubt?.reason ?? ''
+  if (failure?.retryable === false) return { state: 'failed', reason }
+  return { state: isInDoubt(held) ? 'doubt' : 'applying', reason }
 }
 
 const personOf = ({ names, birthDates, identifiers }: HeldPerson): HeldPerson => ({

@@ -2,7 +2,7 @@
 // of four members. A gateway in this process queues them and ends, and the real one takes over.
 import { join } from 'node:path'
 import { sendAndWait, setDirective } from '../../client/actions/all.ts'
-import { skipErasureDelay } from '../../client/actions/waiting-erasures.ts'
+import { skipErasureDelay, undoErasure } from '../../client/actions/waiting-erasures.ts'
 import { compileDirective } from '../../client/directives/choices.ts'
 import { decideHeldMessage, listFeedSenders } from '../../client/portal/feed.ts'
 import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
@@ -11,6 +11,7 @@ import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
 import { gatewayKeyOf } from '../../gateway/database/key.ts'
 import { BatchApplier, FeedQueue } from '../../gateway/feed/queue.ts'
+import { ReviewQueue } from '../../gateway/feed/review-queue.ts'
 import { senderGrant } from '../../gateway/mllp/listener.ts'
 import { receive } from '../../gateway/mllp/receive.ts'
 import { readText } from '../../host/yaml.ts'
@@ -53,7 +54,13 @@ export async function startStalledGateway(net, passphrase) {
   return { context, send }
 }
 
-export async function checkQueuedMessages(t, net) {
+/** By its date, this result is care after an erasure of today. */
+function newCare(person, value) {
+  const tomorrow = new Date(Date.now() + 86_400_000).toISOString().slice(0, 10).replaceAll('-', '')
+  return resultOf(person.pid, value).replaceAll('20250301', tomorrow)
+}
+
+async function openHospital(net) {
   const hospital = net.institution(1)
   const { client: office, door: custodian } = hospital
   const fileOf = (name) => join(net.folderOf(1), name)
@@ -65,6 +72,47 @@ export async function checkQueuedMessages(t, net) {
     const { json } = await net.fhir(1, 'GET', `Observation?patient=${toHex(account)}`)
     return (json.entry ?? []).map(({ resource }) => resource.valueQuantity.value).sort()
   }
+  return { hospital, office, custodian, passphrase, governance, ingest, valuesOf }
+}
+
+/** One patient's erasure becomes final, and the other's is undone. */
+export async function checkErasureDelay(t, net) {
+  const { office, custodian, passphrase, governance, ingest, valuesOf } = await openHospital(net)
+  const [erased, restored] = ['Gale', 'Hart'].map(newPerson)
+  await ingest(resultOf(erased.pid, 10), resultOf(restored.pid, 10))
+  const { context, send } = await startStalledGateway(net, passphrase)
+  t.teardown(() => context.stop())
+  const applier = context.service(BatchApplier)
+  const stalled = applier.apply
+  const review = context.service(ReviewQueue)
+  const theirs = async () => review.held.filter(({ heading }) => heading.sender === 'LAB at North')
+  for (const [person, endDelay] of [
+    [erased, skipErasureDelay],
+    [restored, undoErasure],
+  ]) {
+    applier.apply = stalled
+    t.equal(await send('development', newCare(person, 21)), 'AA')
+    const [subject] = await custodian.findAccounts(person.identity)
+    const { transaction } = await sendChartCall(office, 'eraseAll', { subject })
+    applier.apply = BatchApplier.prototype.apply
+    for (const text of [resultOf(person.pid, 10), newCare(person, 22)])
+      t.equal(await send('development', text), 'AA')
+    await eventually(theirs, (held) => held.length === 3 && held[0].failure !== undefined)
+    await endDelay(office, transaction, { governanceKey: governance })
+    await eventually(
+      () => review.sweep().then(theirs),
+      (held) => held.length === 0,
+    )
+  }
+  await context.stop()
+  await net.reopenGateway(1)
+  t.same(await valuesOf(erased), [22], 'only the new care that came after the erasure')
+  t.same(await valuesOf(restored), [10, 21, 22], 'nobody has to press Try again')
+}
+
+export async function checkQueuedMessages(t, net) {
+  const { hospital, office, custodian, passphrase, governance, ingest, valuesOf } =
+    await openHospital(net)
   const names = ['Aldous', 'Aldous', 'Birch', 'Cole', 'Dunn', 'Eze', 'Frost']
   const [former, renumbered, erased, returned, refusing, doubted, late] = names.map(newPerson)
   const wallet = await enrolPatient(net, 1, null)
@@ -77,9 +125,6 @@ export async function checkQueuedMessages(t, net) {
 
   const { context, send } = await startStalledGateway(net, passphrase)
   t.teardown(() => context.stop())
-  // By its date, this would be care after the erasure.
-  const tomorrow = new Date(Date.now() + 86_400_000).toISOString().slice(0, 10).replaceAll('-', '')
-  const newCare = (person, value) => resultOf(person.pid, value).replaceAll('20250301', tomorrow)
   const messages = [
     ...[11, 12, 13, 12].map((value) => resultOf(former.pid, value)),
     resultOf(former.pid, 14, { order: 'order-11', status: 'C' }),

@@ -21,7 +21,7 @@ import { observationsAt } from '../helpers/gateway-patient.ts'
 import { SeededRandom } from '../helpers/raft-random.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { bySize } from '../helpers/size.ts'
-import { checkQueuedMessages } from './queued-steps.ts'
+import { checkErasureDelay, checkQueuedMessages } from './queued-steps.ts'
 
 const SEED = Number(process.env['STELE_TEST_SEED'] ?? 1)
 /** A pattern for the titles of the cases to run. */
@@ -240,4 +240,8 @@ for (const each of chosen) {
 
 await t.test('queued messages yield to erasures, refusals and suspensions', LONG, (t) =>
   checkQueuedMessages(t, net),
+)
+
+await t.test("what is acknowledged during an erasure's delay is kept", LONG, (t) =>
+  checkErasureDelay(t, net),
 )

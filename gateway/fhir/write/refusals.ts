@@ -9,10 +9,13 @@ export const noPatient = (message: string): Refusal =>
 export const unknownPatient = (): Refusal =>
   noPatient('the patient is not one of this institution; create the Patient first')
 
-export const patientBeingErased = (): Refusal =>
-  noPatient(
-    "this patient's records are being erased; send new care again when the erasure is final or undone",
-  )
+const BEING_ERASED =
+  "this patient's records are being erased; send new care again when the erasure is final or undone"
+
+export const patientBeingErased = (): Refusal => noPatient(BEING_ERASED)
+
+export const awaitsErasure = (refusal: Refusal | undefined): boolean =>
+  refusal?.message === BEING_ERASED
 
 export const recordClosed = (state: 'withdrawn' | 'erased'): Refusal =>
   new Refusal(410, 'GATEWAY_RECORD_CLOSED', `the record was ${state}; new care needs a later date`)
