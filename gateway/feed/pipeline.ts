@@ -126,11 +126,12 @@ export async function* accept(
 ): AsyncGenerator<Outcome> {
   const by = authorshipOf(caller)
   const { grant, scopes } = caller
+  const arrivedMs = context.institution.client.nowMs()
   await context
     .service(FeedOrder)
     .awaitQueued(() => ({ identities: parts.map((part) => toIdentity(allNumbersOf(part))) }))
   for (const [at, part] of parts.entries()) {
-    const about = { heading, client, by, grant, part: [at, parts.length] as const }
+    const about = { heading, client, by, grant, arrivedMs, part: [at, parts.length] as const }
     yield await acceptPart(
       context,
       { bytes, identity: recordNumbersOf(part), about },

@@ -33,6 +33,8 @@ export interface About {
   readonly accounts: readonly string[]
   /** When it was acknowledged, if it was queued before it was held. */
   readonly receivedMs?: number | undefined
+  /** When it came, if it was not queued. Earlier releases stored no time. */
+  readonly arrivedMs?: number | undefined
   doubt?: Doubt | undefined
 }
 
@@ -68,6 +70,16 @@ export const patientsChanged = (): Refusal =>
   new Refusal(422, 'GATEWAY_NO_PATIENT', 'its patients are not those that it was held with')
 
 export const isInDoubt = ({ doubt, decision }: Held): boolean => !!doubt && !decision
+
+/** It goes on by itself after its patient's erasure. Staff who have chosen her may choose again. */
+export const waitsOutErasure = (held: Held): boolean =>
+  awaitsErasure(held.failure) && !held.decision?.account && !isInDoubt(held)
+
+/** Leaves out the messages that wait for an erasure's delay, and those behind them. */
+export function findOldestOverdue(all: readonly Held[]): Held | undefined {
+  const waiting = new Set(all.filter(waitsOutErasure).flatMap(({ keys }) => keys))
+  return all.find(({ keys }) => !keys.some((key) => waiting.has(key)))
+}
 
 export class ReviewQueue {
   /** Hears the number of held messages whenever it may have changed. */
@@ -236,7 +248,7 @@ export class ReviewQueue {
     const candidates = accounts.filter((each) => known.get(each) === undefined)
     if (candidates.length === accounts.length) return false
     // What came during an erasure's delay may be new care, so it is judged like a new message.
-    const cameMs = held.receivedMs ?? held.atMs
+    const cameMs = held.receivedMs ?? held.arrivedMs ?? 0
     if (accounts.every((each) => cameMs > (known.get(each) ?? Infinity))) return false
     held.doubt ??= { reason: 'one of its possible patients was erased', candidates }
     return candidates.length === 0
@@ -277,8 +289,10 @@ export class ReviewQueue {
       try {
         if (this.#isReady(held)) await this.#apply(held)
       } catch (error) {
-        held.failure = asRefusal(error) ?? refusalOf(error, logger)
-        logger.warn({ code: held.failure.code }, 'a held message could not be applied')
+        const failure = asRefusal(error) ?? refusalOf(error, logger)
+        if (failure.code !== held.failure?.code)
+          logger.warn({ code: failure.code }, 'a held message could not be applied')
+        held.failure = failure
       }
       held.isRunning = held.isDue = false
     })
@@ -301,6 +315,8 @@ export class ReviewQueue {
     if (await this.#isErased(held)) return this.#remove(held, 'erased')
     if (isInDoubt(held)) return
     if (await this.#isOvertaken(held)) return this.#remove(held, 'erased')
+    if (decision?.account && (await isErased(this.#context, decision.account)))
+      return this.#askStaff(held, { reason: 'the chosen patient was erased', candidates: [] })
     if (!decision || decision.choice === 'retry') await this.#requireKnown(held)
     const scopes = await remainingScopes(this.#context, grant, by.writerAccount!)
     const [{ part }, { chartPart }] = await Promise.all([
@@ -311,7 +327,11 @@ export class ReviewQueue {
     const result = await chartPart(this.#context, part, { by, grant, scopes, decision, receivedMs })
     if (result === 'erased') return this.#remove(held, 'erased')
     if (!('doubt' in result)) return this.#remove(held)
-    Object.assign(held, { doubt: result.doubt, decision: undefined, failure: undefined })
+    this.#askStaff(held, result.doubt)
+  }
+
+  #askStaff(held: Held, doubt: Doubt): void {
+    Object.assign(held, { doubt, decision: undefined, failure: undefined })
   }
 }
 

@@ -18,9 +18,9 @@ import { findPatientAccount } from '../core/own-patients.ts'
 import { badRequest, Refusal } from '../core/refusal.ts'
 import { hasRole } from '../core/signatures.ts'
 import { methodsFor, RECORDS_OFFICE } from '../core/staff-methods.ts'
-import { asRefusal, awaitsErasure, unknownPatient } from '../fhir/write/refusals.ts'
+import { asRefusal, unknownPatient } from '../fhir/write/refusals.ts'
 import { HeldStore } from './held-store.ts'
-import { isInDoubt, isUnreadable, ReviewQueue, type Held } from './review-queue.ts'
+import { isInDoubt, isUnreadable, ReviewQueue, waitsOutErasure, type Held } from './review-queue.ts'
 import { isSamePerson } from './rights.ts'
 import { SenderStatistics } from './statistics.ts'
 
@@ -131,9 +131,8 @@ export function serveFeed(api: PortalApi, context: GatewayContext): void {
 
 /** What the gateway tries again by itself has not failed, and must not invite a discard. */
 function statusOf(held: Held): Pick<HeldMessage, 'state' | 'reason'> {
-  const { failure, doubt, decision } = held
-  // Staff who have chosen that patient must be able to choose again.
-  if (awaitsErasure(failure) && !decision?.account && !isInDoubt(held))
+  const { failure, doubt } = held
+  if (waitsOutErasure(held))
     return { state: 'applying', reason: "it waits until its patient's erasure is final or undone" }
   const reason = failure?.message ?? doubt?.reason ?? ''
   if (failure?.retryable === false) return { state: 'failed', reason }

@@ -10,7 +10,7 @@ import type { GatewayContext } from '../core/context.ts'
 import { NO_PATIENTS } from '../core/lifetime.ts'
 import { createFeedMetrics } from './metrics.ts'
 import { NOTICES } from './notices.ts'
-import { ReviewQueue } from './review-queue.ts'
+import { findOldestOverdue, ReviewQueue } from './review-queue.ts'
 
 const MINUTE_MS = 60_000
 const PAUSE_MS = 30_000
@@ -156,7 +156,7 @@ export class SenderStatistics {
       metrics.silent.set(Number(isSilent), { sender })
     }
     metrics.held.set(held.length)
-    metrics.oldest.set((nowMs - (held[0]?.atMs ?? nowMs)) / 1000)
+    metrics.oldest.set((nowMs - (findOldestOverdue(held)?.atMs ?? nowMs)) / 1000)
     if (!this.#isChanged) return
     this.#isChanged = false
     await (await this.#store()).put('all', [...this.#tallies])

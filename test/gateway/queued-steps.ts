@@ -11,7 +11,7 @@ import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
 import { gatewayKeyOf } from '../../gateway/database/key.ts'
 import { BatchApplier, FeedQueue } from '../../gateway/feed/queue.ts'
-import { ReviewQueue } from '../../gateway/feed/review-queue.ts'
+import { findOldestOverdue, ReviewQueue } from '../../gateway/feed/review-queue.ts'
 import { senderGrant } from '../../gateway/mllp/listener.ts'
 import { receive } from '../../gateway/mllp/receive.ts'
 import { readText } from '../../host/yaml.ts'
@@ -98,6 +98,7 @@ export async function checkErasureDelay(t, net) {
     for (const text of [resultOf(person.pid, 10), newCare(person, 22)])
       t.equal(await send('development', text), 'AA')
     await eventually(theirs, (held) => held.length === 3 && held[0].failure !== undefined)
+    t.equal(findOldestOverdue(await theirs()), undefined, 'the wait raises no alert')
     await endDelay(office, transaction, { governanceKey: governance })
     await eventually(
       () => review.sweep().then(theirs),
