@@ -91,6 +91,22 @@ export function findContext(saved: SavedContexts, named?: string): Context | und
   })
 }
 
+/** Finds a person or institution by name, or throws `USAGE_CONTEXT`. Undefined without a name. */
+export function actorOf<T extends { readonly name: string }>(
+  actors: readonly T[],
+  name: string | null,
+  context: Context,
+  kind: string,
+): T | undefined {
+  const found = actors.find((each) => each.name === name?.toLowerCase())
+  if (found !== undefined || name === null) return found
+  throw new SteleError({
+    code: 'USAGE_CONTEXT',
+    message: `the context "${context.name}" has no ${kind} named "${name}"`,
+    details: { choices: actors.map((each) => each.name) },
+  })
+}
+
 /** Replaces the item with the same name, or appends the item. */
 export function withNamed<T extends { readonly name: string }>(list: readonly T[], item: T): T[] {
   const at = list.findIndex((each) => each.name === item.name)

@@ -16,7 +16,7 @@ import { PASSPHRASE_VARIABLE } from '../../keystore/passphrase.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { chainIdOf } from '../../primitives/genesis.ts'
-import type { Context } from './context-file.ts'
+import { actorOf, type Context } from './context-file.ts'
 import { say } from './output.ts'
 import { type ContextNeeds, type ContextSelection, selectedContext } from './context-selection.ts'
 
@@ -170,21 +170,6 @@ function valuesFrom(
   const isComplete = given.rpc !== undefined && wallet !== undefined && existsSync(wallet)
   const genesis = given.genesis === undefined && !isComplete ? { genesis: context.genesis } : {}
   return { ...signer, ...rpc, ...genesis }
-}
-
-function actorOf<T extends { readonly name: string }>(
-  actors: readonly T[],
-  name: string | null,
-  context: Context,
-  kind: string,
-): T | undefined {
-  const found = actors.find((each) => each.name === name?.toLowerCase())
-  if (found !== undefined || name === null) return found
-  throw new SteleError({
-    code: 'USAGE_CONTEXT',
-    message: `the context "${context.name}" has no ${kind} named "${name}"`,
-    details: { choices: actors.map((each) => each.name) },
-  })
 }
 
 /** The genesis file of the current context, for a command that verifies offline. */

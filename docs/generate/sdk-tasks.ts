@@ -12,7 +12,9 @@ export const TASKS: readonly Task[] = [
     files:
       /^(host|custodian-api)\/|^client\/(account|chain|gateway|actions\/index)|core\/institution/,
     everyday: {
-      openInstitution: 'Acts as an institution. Close the result at the end.',
+      connectInstitution: 'Acts as an institution of a saved context. Close the result at the end.',
+      connectPerson:
+        'Acts as a person of a saved context. Returns `client`, `account` and `wallet`.',
       createClient: 'Makes a client from a `transport`, a `chain` and the `account` that signs.',
       fetchChain: "Gets a network's genesis from a node. Pass the chain id as `expected`.",
       http: 'Makes a transport to one node.',
@@ -28,6 +30,7 @@ export const TASKS: readonly Task[] = [
       createWallet: "Makes an empty wallet for a person's keys on one `chain`.",
       saveWallet: 'Writes a wallet to an encrypted file.',
       openWallet: 'Reads a wallet from its encrypted file.',
+      enrolPatient: "Opens an account for a FHIR Patient, under her wallet's keys.",
       certifyAttribute: "Certifies a clinician's role, specialty or licence, as an institution.",
     },
   },
@@ -36,8 +39,7 @@ export const TASKS: readonly Task[] = [
     files:
       /^(institution|interop)\/|^client\/(record-input|cipher-spool)|actions\/(register-record|store-entries)|portal\/(imports|feed|writing)/,
     everyday: {
-      withImportPlan: 'Reads FHIR files, and makes the plan that `importFhir` takes.',
-      importFhir: "Stores a plan's resources in their patients' charts.",
+      storeFhir: "Stores a resource, a Bundle or an array of resources in their patients' charts.",
       withdrawRecords: 'Closes records that were stored in error.',
     },
   },

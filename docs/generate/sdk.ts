@@ -87,6 +87,6 @@ ${TASKS.map((task) => renderEveryday(task, all)).join('')}
 
 The portal, the commands and the everyday functions are built from these. They stay from release to release, but many
 do only one step of a task. **\`enrolAccount\`, \`importResources\` and \`storeRecord\` bypass the patient index**, so the
-gateway cannot find their patient, and may give her a second account. Use \`importFhir\`.
+gateway cannot find their patient, and may give her a second account. Use \`enrolPatient\` and \`storeFhir\`.
 ${TASKS.map((task) => renderLowLevel(task, byTask.get(task))).join('')}`
 }

@@ -17,6 +17,7 @@ import { processesOf, startUp } from '../helpers/up.ts'
 import { startReader } from './guides/follow.ts'
 import { FURTHER, USUAL } from './guides/followed.ts'
 import { TOURS } from './guides/tours.ts'
+import { useSdk } from './sdk-cases.ts'
 
 const SLOW = { timeout: 280_000 }
 const WHOLE = { timeout: bySize({ usual: 1_200_000, full: 3_600_000 }) }
@@ -118,6 +119,13 @@ t.test('the commands of the guides run as printed', WHOLE, async (t) => {
   t.teardown(reader.close)
   for (const guide of bySize({ usual: USUAL, full: [...USUAL, ...FURTHER] }))
     await t.test(guide.page, SLOW, (t) => reader.follow(t, guide))
+})
+
+t.test('the SDK stores a record, and another hospital reads it', SLOW, (t) => {
+  const data = /^data +(\S+)/m.exec(printed)![1]
+  const fhir = /http:\S+\/fhir/.exec(printed)![0]
+  const token = readFileSync(join(data, 'city-hospital/gateway-token'), 'utf8').trim()
+  return useSdk(t, { contexts, fhir, token })
 })
 
 t.test('SIGTERM leaves no process, folder or context behind', SLOW, async (t) => {

@@ -95,7 +95,7 @@ t.test('the reference lists exactly the exports of each entry', async (t) => {
   }
 })
 
-// install.long.test.ts runs it.
+// install.long.test.ts and test/docs/sdk-cases.ts run it.
 t.test('docs/integrators/sdk.md shows the whole example', async (t) => {
   const example = readFileSync(join(ROOT, 'docs/examples/first-record.ts'), 'utf8')
   const page = readFileSync(join(ROOT, 'docs/integrators/sdk.md'), 'utf8')

@@ -11,7 +11,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { basename, join, resolve } from 'node:path'
 import { build } from 'esbuild'
 import t from 'tap'
 import { SOURCES, versionOfSources } from '../../host/build-version.ts'
@@ -164,8 +164,9 @@ t.test('installed from a tarball', async (t) => {
   )
 
   // No network runs meanwhile, because even an idle one takes processor time.
-  const examples = ['first-consent.ts', 'first-record.ts']
-  for (const name of examples) copyFileSync(join(ROOT, 'docs/examples', name), join(project, name))
+  const programs = [...filesLike('docs/examples/*.ts'), 'test/package/low-level-record.ts']
+  for (const path of programs) copyFileSync(join(ROOT, path), join(project, basename(path)))
+  const examples = programs.map((path) => basename(path))
   const forBundler = ['--module', 'preserve', '--moduleResolution', 'bundler', '--noEmit']
   // The declarations themselves are checked once, under Node's stricter rules.
   const bundled = await tsc(project, ...forBundler, '--skipLibCheck', ...examples)

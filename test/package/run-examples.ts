@@ -13,7 +13,7 @@ export async function runExamples(t, project, env, { net, rpc, custodian }) {
     const run = (...args) => runIn(project, env, node, ...args)
     const version = (await run('--version')).trim()
     t.match(await run('first-consent.js', rpc, net), /^receipt valid$/m, version)
-    const read = JSON.parse(await run('first-record.js', custodian, ...bundle))
+    const read = JSON.parse(await run('low-level-record.js', custodian, ...bundle))
     const stored = sample.entry.find(({ resource }) => resource.id === read.id)
     t.equal(read.resourceType, 'Observation', version)
     t.strictSame(read, stored.resource, version)
@@ -21,4 +21,9 @@ export async function runExamples(t, project, env, { net, rpc, custodian }) {
   // Each resource takes a transaction, so only one run stores the whole sample bundle.
   await runWith('node')
   await runWith(join(project, 'node_modules/.bin/node'), 'small.json')
+
+  // test/docs/sdk-cases.ts runs the guide's example on Node 24.
+  const withContexts = { ...env, STELE_CONTEXTS: join(project, 'contexts.json') }
+  const args = ['--experimental-websocket', 'first-record.js']
+  t.match(await runIn(project, withContexts, 'node', ...args), /"valueString": ?"A\+"/)
 }

@@ -60,7 +60,7 @@ async function startProject(_: Test, folder: string) {
     // npx must not fetch a package by the bare name.
     npm_config_yes: 'false',
   }
-  const reader = openReader(folder, { 8500: await freePortBase(40) }, variables)
+  const reader = openReader(folder, {}, variables)
   async function close() {
     await reader.type(
       'for id in $groups; do kill -- -$id; while kill -0 -- -$id; do sleep 0.2; done; done',
@@ -78,10 +78,7 @@ const SDK: Guide = {
   page: 'integrators/sdk.md',
   before: `${all(`npm pack --silent '${CHECKOUT}'`, "echo '{}' > package.json", 'npm install ./stele-*.tgz')}
     ${write('first-record.mts', blocksOf('integrators/sdk.md', 'ts')[0])}`,
-  around: {
-    'stele dev': serving('^ready', 'dev.log'),
-    'stele custodian': serving('custodian.sock', 'custodian.log'),
-  },
+  around: { 'stele up': serving('^ready', 'up.log') },
   shows: [/(?:"resourceType": ?"Observation"[^]*){2}/],
 }
 
