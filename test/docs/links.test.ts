@@ -3,6 +3,7 @@ import { existsSync, readFileSync, readdirSync } from 'node:fs'
 import { posix } from 'node:path'
 import t from 'tap'
 import { ROOMS, ROOT } from '../../docs/generate/sources.ts'
+import { filesToSave } from './guides/pages.ts'
 
 const FOLDERS = [...ROOMS, '.ci', 'docs', 'ops', 'scripts', 'test']
 /** Build output, and the fixtures that a release wrote, which keep the paths of their time. */
@@ -103,7 +104,8 @@ t.test('every source path that a page sets as code exists', async (t) => {
     // A page may name a TypeScript file by the end of its path.
     const names = inline.filter((span) => /^\w[\w./-]*\.tsx?$/.test(span))
     const unknown = names.filter((name) => !files.some((file) => `/${file}`.endsWith(`/${name}`)))
-    return [...missing, ...unknown]
+    const created = filesToSave(read(page))
+    return [...missing, ...unknown].filter((path) => !created.has(path))
   })
   t.strictSame(broken, [])
 })

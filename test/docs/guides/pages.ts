@@ -21,6 +21,12 @@ export function blocksOf(page: string, language = 'sh'): string[] {
   )
 }
 
+/** Maps each path after "Save this as" in a page's text to the code block that follows it. */
+export function filesToSave(text: string): Map<string, string> {
+  const found = text.matchAll(/Save this as\s`([^`]+)`:\n\n```ts\n(.*?)^```$/gms)
+  return new Map([...found].map(([, path, code]) => [path, code]))
+}
+
 export const pagesWithCommands = () =>
   globSync('**/*.md', { cwd: DOCS }).filter((page) => blocksOf(page).length > 0)
 
