@@ -25,7 +25,8 @@ function parameterName(node: ESTree.Node): string {
   if (node.type === 'Property') return parameterName(node.key)
   if (node.type === 'ObjectPattern') return `{ ${node.properties.map(parameterName).join(', ')} }`
   if (node.type !== 'Identifier') return '…'
-  return node.optional ? `${node.name}?` : node.name
+  const { name, optional } = node
+  return optional ? `${name}?` : name
 }
 
 function commentBefore(text: string, offset: number): string {
