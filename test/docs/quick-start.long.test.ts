@@ -114,18 +114,19 @@ t.test('a new patient and a new clinician are enrolled as the page shows', SLOW,
   showsOutput(t, 'docs/staff/enrolment.md', output)
 })
 
-t.test('the commands of the guides run as printed', WHOLE, async (t) => {
-  const reader = await startReader(join(folder, 'reader'), printed)
-  t.teardown(reader.close)
-  for (const guide of bySize({ usual: USUAL, full: [...USUAL, ...FURTHER] }))
-    await t.test(guide.page, SLOW, (t) => reader.follow(t, guide))
-})
-
+// This comes before the guides, which leave City Hospital's gateway stopped.
 t.test('the SDK stores a record, and another hospital reads it', SLOW, (t) => {
   const data = /^data +(\S+)/m.exec(printed)![1]
   const fhir = /http:\S+\/fhir/.exec(printed)![0]
   const token = readFileSync(join(data, 'city-hospital/gateway-token'), 'utf8').trim()
   return useSdk(t, { contexts, fhir, token })
+})
+
+t.test('the commands of the guides run as printed', WHOLE, async (t) => {
+  const reader = await startReader(join(folder, 'reader'), printed)
+  t.teardown(reader.close)
+  for (const guide of bySize({ usual: USUAL, full: [...USUAL, ...FURTHER] }))
+    await t.test(guide.page, SLOW, (t) => reader.follow(t, guide))
 })
 
 t.test('SIGTERM leaves no process, folder or context behind', SLOW, async (t) => {
