@@ -46,15 +46,20 @@ const ABSENT_REASONS = {
 const SECTION_CATEGORIES = { '8716-3': 'vital-signs', '29762-2': 'social-history' }
 
 /** FHIR requires one LOINC code for each vital sign, beside any more specific one. */
-const VITAL_SIGNS: readonly (readonly [string, ...string[]])[] = [
-  ['2708-6', '2710-2', '59408-5', '20564-1'],
-  ['29463-7', '3141-9', '3142-7', '8350-1', '8351-9', '75292-3'],
-  ['8302-2', '3137-7', '3138-5', '8306-3', '8308-9'],
-  ['9843-4', '8287-5'],
-  ['8867-4', '8893-0', '8889-8'],
-  ['8310-5', '8331-1', '8332-9', '8328-7', '8333-7'],
-  ['9279-1'],
-  ['39156-5'],
+interface VitalSign {
+  readonly required: string
+  readonly specific: readonly string[]
+}
+
+const VITAL_SIGNS: readonly VitalSign[] = [
+  { required: '2708-6', specific: ['2710-2', '59408-5', '20564-1'] },
+  { required: '29463-7', specific: ['3141-9', '3142-7', '8350-1', '8351-9', '75292-3'] },
+  { required: '8302-2', specific: ['3137-7', '3138-5', '8306-3', '8308-9'] },
+  { required: '9843-4', specific: ['8287-5'] },
+  { required: '8867-4', specific: ['8893-0', '8889-8'] },
+  { required: '8310-5', specific: ['8331-1', '8332-9', '8328-7', '8333-7'] },
+  { required: '9279-1', specific: [] },
+  { required: '39156-5', specific: [] },
 ]
 const SYSTOLIC = '8480-6'
 const DIASTOLIC = '8462-4'
@@ -63,6 +68,9 @@ const loinc = (code: string): Concept => ({ coding: [{ system: LOINC, code }] })
 const absent = (reason = 'unknown'): Fields => ({
   dataAbsentReason: hl7Concept('data-absent-reason', reason),
 })
+
+const findVitalSign = (code: Concept | undefined): VitalSign | undefined =>
+  VITAL_SIGNS.find(({ required, specific }) => hasCode(code, required, ...specific))
 
 /** `value[x]`, by the declared type or else by the attributes. Empty if there is no value. */
 export function valueOf(scope: Scope, value: Element | undefined): Fields {
@@ -77,9 +85,8 @@ export function valueOf(scope: Scope, value: Element | undefined): Fields {
   if (type === 'IVL_TS') return timeChoice(scope, 'value', value)
   if (type === 'INT' && /^-?\d{1,9}$/.test(written ?? '')) return { valueInteger: Number(written) }
   if (type.startsWith('RTO')) {
-    const [numerator, denominator] = ['numerator', 'denominator'].map((part) =>
-      quantity(scope, first(value, part)),
-    )
+    const numerator = quantity(scope, first(value, 'numerator'))
+    const denominator = quantity(scope, first(value, 'denominator'))
     return numerator && denominator ? { valueRatio: { numerator, denominator } } : {}
   }
   const { low, high } = bounds(scope, value)
@@ -123,7 +130,7 @@ function categoryOf(
   isImaging = scope.parent?.isImaging,
 ): string | undefined {
   if (hasTemplate(observation, '22.4.27')) return 'vital-signs'
-  if (VITAL_SIGNS.some((codes) => hasCode(code, ...codes))) return 'vital-signs'
+  if (findVitalSign(code)) return 'vital-signs'
   if (hasTemplate(observation, '6.2.12', '6.2.13', '6.2.14')) return 'imaging'
   if (hasTemplate(observation, '22.4.69', '22.4.86')) return 'survey'
   if (hasTemplate(observation, '22.4.13')) return 'procedure'
@@ -170,7 +177,7 @@ export function observation(scope: Scope, element: Element): Fields | undefined 
     if (denied === undefined) return undefined
     result = { valueCodeableConcept: { text: `Not found: ${nameOf(denied)}` } }
   }
-  const [required] = VITAL_SIGNS.find((codes) => hasCode(code, ...codes)) ?? []
+  const required = findVitalSign(code)?.required
   if (required !== undefined && !hasCode(code, required)) {
     code = { ...code, coding: [...code!.coding!, { system: LOINC, code: required }] }
   }
@@ -247,14 +254,13 @@ export function joinBloodPressures(resources: readonly Fields[]): Fields[] {
 
 /** When the panel, or else the last of its results, was written down. It needs a time of day. */
 function findIssueTime(scope: Scope, organizer: Element): string | undefined {
-  const [own, ofResults] = ['author/time', 'component/observation/author/time'].map((path) =>
+  const latestAt = (path: string): string | undefined =>
     all(organizer, path)
       .flatMap((time) => dateTime(scope, time) ?? [])
       .filter((time) => time.includes('T'))
       .sort((a, b) => Date.parse(a) - Date.parse(b))
-      .at(-1),
-  )
-  return own ?? ofResults
+      .at(-1)
+  return latestAt('author/time') ?? latestAt('component/observation/author/time')
 }
 
 export function report(scope: Scope, organizer: Element, result: Reference[]): Fields {

@@ -26,14 +26,20 @@ function hasSentUnit(value: unknown): boolean {
   return Object.values(value).some(hasSentUnit)
 }
 
+/** The name is empty if the extensions hold no unit. */
+function readSentUnit(extensions: unknown): SentUnit {
+  const read = (url: string): string => {
+    const found = listOf(extensions).find((each) => textAt(each, 'url') === url)
+    return textAt(found, 'valueString')
+  }
+  return { name: read(UNIT_URI), code: read(CODE_URI) || undefined }
+}
+
 function restoreUnits(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withSentUnits)
   if (!isObject(value)) return value
   const { extension, unit: _unit, system: _system, code: _code, ...amount } = value
-  const [unit, code] = [UNIT_URI, CODE_URI].map((url) => {
-    const found = listOf(extension).find((each) => textAt(each, 'url') === url)
-    return textAt(found, 'valueString')
-  })
+  const { name: unit, code } = readSentUnit(extension)
   if (unit) return { ...amount, unit, ...(code && { system: 'http://unitsofmeasure.org', code }) }
   return Object.fromEntries(
     Object.entries(value).map(([name, each]) => [name, withSentUnits(each)]),
