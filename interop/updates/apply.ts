@@ -21,6 +21,7 @@ import { amendRequest, settleMembers, settleRequest, targetsOf } from './orders.
 import { linkParents, withdrawChildren } from './parents.ts'
 import { mergePatient } from './patient.ts'
 import { identifyResults } from './results.ts'
+import { withTimelines } from './returns.ts'
 import { seriesKeys } from './series.ts'
 import { digestOf, withState } from './state.ts'
 import { hasClosedPart } from './texts.ts'
@@ -59,7 +60,7 @@ export async function applyUpdate(conversion: Conversion, view: ChartView): Prom
       await settleRequest(draft, target)
     }
   }
-  const items = await identifyAll(draft, sent, ids)
+  const items = await identifyAll(draft, withTimelines(sent, conversion), ids)
   for (const item of items) merge(draft, item, ids)
   const members = groupBy(items, ({ state }) => state.group)
   for (const item of isMessage ? items : []) {

@@ -5,6 +5,7 @@ import { codeOf, idOf, isSameTime, timeOf, typeOf, valueOf } from './elements.ts
 import { eventTimeElements, hasEventTime, replacesEventTime } from './event-time.ts'
 import { codingKey, quoteKey, testKeys } from './keys.ts'
 import { namesAnother } from './names.ts'
+import { findRepeated } from './returns.ts'
 import { stateOf, withState } from './state.ts'
 import type { Resource } from './view.ts'
 
@@ -25,11 +26,16 @@ export async function findQuoted(draft: ChartDraft, item: Item): Promise<Resourc
   const { resource, state, stored } = item
   if (!state.isQuote || stored) return undefined
   const keys = [quoteKey(resource), codingKey(resource)]
-  return (await draft.find('Observation', keys, RECENT_MAX)).find(
+  const recent = await draft.find('Observation', keys, RECENT_MAX)
+  const equals = recent.filter(
     (each) =>
       isSameReading(resource, each) &&
       (!stateOf(each)?.isQuote || amountOf(each) === amountOf(resource)),
   )
+  const others = recent.filter(
+    (each) => !equals.includes(each) && valueOf(each) && !namesAnother(resource, each),
+  )
+  return findRepeated(item, equals, others)
 }
 
 /** Dates an undated quote by the earliest event that carried it, whichever message arrived first. */

@@ -68,6 +68,8 @@ export type State = Optional<{
   text: string
   /** It came in an order or an ADT message, and no report has it. */
   isQuote: boolean
+  /** A digest of the sender and the visit of an undated vital sign. See returns.ts. */
+  timeline: string
   /** The report was final, whatever it is now. */
   wasFinal: boolean
   /** The id of the report of a result that follows from another result. */

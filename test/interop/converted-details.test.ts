@@ -13,7 +13,7 @@ import {
   person,
   weight,
 } from '../helpers/detailed-sources.ts'
-import { adt, mdm, order, oru, sent } from '../helpers/feed-messages.ts'
+import { adt, at, mdm, order, oru, sent } from '../helpers/feed-messages.ts'
 import { convert, obx, segment } from '../helpers/hl7v2.ts'
 import { MemoryChart } from '../helpers/memory-chart.ts'
 import { rereadInMemory, resourcesIn } from '../helpers/reread.ts'
@@ -114,6 +114,50 @@ t.test('an undated repeat of a dated value does not become the newest', async (t
       name,
     )
     t.same((await rereadInMemory(chart)).changes, [], name)
+  }
+})
+
+/** An update whose event is at `hour`, with undated weights. */
+const weighed = (hour: number, amounts: number[], sentHour = hour) =>
+  adt('A08', sentHour, {}, ...amounts.map((each) => weight(String(each)))).replace(
+    '\rPID',
+    `\rEVN|A08|${at(hour)}\rPID`,
+  )
+const weightsIn = (chart: MemoryChart) =>
+  chart
+    .list('Observation')
+    .sort((a, b) => a.effectiveDateTime.localeCompare(b.effectiveDateTime))
+    .map((each) => each.valueQuantity.value)
+
+t.test(`each change of an undated weight is charted once (seed ${SEED})`, async (t) => {
+  const histories = fc.array(fc.constantFrom(70, 80, 90), { minLength: 3, maxLength: 7 })
+  for (const amounts of [[70, 80, 70], ...fc.sample(histories, { seed: SEED, numRuns: 8 })]) {
+    const messages = amounts.map((amount, hour) => weighed(hour, [amount]))
+    const restamped = amounts.map((amount, hour) => weighed(hour, [amount], 20))
+    const changes = amounts.filter((amount, hour) => amount !== amounts[hour - 1])
+    for (const arrivals of [messages, messages.toReversed()]) {
+      const chart = new MemoryChart()
+      await chart.send(...arrivals)
+      t.same(weightsIn(chart), changes)
+      const before = chart.list('Observation')
+      await chart.send(...restamped.toReversed(), ...messages)
+      t.same(chart.list('Observation'), before, 'a resend changes nothing')
+      t.same((await rereadInMemory(chart)).changes, [])
+    }
+  }
+})
+
+t.test('an undated weight that may be stale does not become the newest', async (t) => {
+  const repeats = {
+    'another sender': weighed(3, [70]).replace('&|', '&|OTHER'),
+    'another visit': weighed(3, [70]).replace('|V1', '|V0'),
+    'no time in EVN': adt('A08', 3, {}, weight('70')),
+    'a list of both weights': weighed(3, [70, 80]),
+  }
+  for (const [name, repeat] of Object.entries(repeats)) {
+    const chart = new MemoryChart()
+    await chart.send(weighed(1, [70]), weighed(2, [80]), repeat)
+    t.same(weightsIn(chart), [70, 80], name)
   }
 })
 
