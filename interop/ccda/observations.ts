@@ -1,4 +1,5 @@
 /** Maps observations and their values, result panels and blood pressures. */
+import { ucumCode } from '../../clinical/units/spellings.ts'
 import { sha256Hex } from '../../primitives/hash.ts'
 import { sentUnitExtensions } from '../updates/sent-units.ts'
 import { US_CORE } from '../us-core.ts'
@@ -181,7 +182,7 @@ export function observation(scope: Scope, element: Element): Fields | undefined 
   if (required !== undefined && !hasCode(code, required)) {
     code = { ...code, coding: [...code!.coding!, { system: LOINC, code: required }] }
   }
-  if (required !== undefined) result = withInchCode(result)
+  if (required !== undefined || hasCode(code, SYSTOLIC, DIASTOLIC)) result = withUnitCode(result)
   const interpretation = concepts(scope, element, 'interpretationCode')
   return resource(scope, 'Observation', {
     identifier: identifiers(element),
@@ -206,12 +207,17 @@ export function observation(scope: Scope, element: Element): Fields | undefined 
   })
 }
 
-/** Vendors write a height in survey inches, which differ from FHIR's by two parts in a million. */
-function withInchCode(result: Fields): Fields {
+/** FHIR requires UCUM for a vital sign, whose unit vendors spell in many ways. */
+function withUnitCode(result: Fields): Fields {
   const amount = result['valueQuantity'] as Fields | undefined
-  if (amount?.['unit'] !== '[in_us]' || amount['code'] || amount['comparator']) return result
-  const extension = sentUnitExtensions({ name: '[in_us]', code: undefined })
-  return { valueQuantity: { ...amount, unit: 'in', system: UCUM, code: '[in_i]', extension } }
+  const name = amount?.['unit']
+  if (!amount || typeof name !== 'string' || amount['code'] || amount['comparator']) return result
+  // A survey inch differs from FHIR's inch by two parts in a million.
+  const unit = name === '[in_us]' ? 'in' : name
+  const code = ucumCode(unit, { scale: 'degrees' })
+  if (code === undefined) return result
+  const extension = sentUnitExtensions({ name, code: undefined })
+  return { valueQuantity: { ...amount, unit, system: UCUM, code, extension } }
 }
 
 /** FHIR has one Observation for a blood pressure. Joins the halves that have the same time. */

@@ -200,6 +200,22 @@ t.test('a unit is named by its code only if that is a unit or a word', async (t)
   t.equal(dosage.doseAndRate[0].doseQuantity.unit, 'Tablet')
 })
 
+t.test("a document's vital sign gains its unit's code, and keeps its identity", async (t) => {
+  for (const { loinc, unit, code } of [
+    { loinc: '39156-5', unit: 'kg/m²', code: 'kg/m2' },
+    { loinc: '8310-5', unit: '°F', code: '[degF]' },
+    { loinc: '8867-4', unit: 'beats/min', code: '/min' },
+    { loinc: '8480-6', unit: 'MMHG', code: 'mm[Hg]' },
+    { loinc: '8302-2', unit: 'hands', code: undefined },
+  ]) {
+    const source = DETAILED_DOCUMENT.replace('8302-2', loinc).replace('[in_us]', unit)
+    const [sign] = convertDocument(source).of('Observation')
+    const amountOf = (each) => (each.component?.[0] ?? each).valueQuantity
+    t.equal(amountOf(sign).code, code, unit)
+    t.equal(JSON.stringify(amountOf(identityForm(sign))), JSON.stringify({ value: 65, unit }))
+  }
+})
+
 t.test('clinicians are charted, and their names restrict nothing', async (t) => {
   const { admission, measurements, prescription } = DETAILED_MESSAGES
   t.equal(convert(admission).one('Encounter').participant[0].individual.identifier.value, '77')
