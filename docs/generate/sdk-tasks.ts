@@ -88,7 +88,7 @@ export const TASKS: readonly Task[] = [
   {
     title: 'Send transactions and verify proofs',
     files:
-      /^node\/|^client\/(verify-|transaction)|actions\/(send-transaction|watch|get-(head|checkpoint|proof|state-proof))/,
+      /^node\/|^client\/(verify-|transaction|ledger)|actions\/(send-transaction|watch|get-(head|checkpoint|proof|state-proof))/,
     everyday: {
       sendAndWait:
         'Sends any [contract call](../calls/README.md), and returns its verified receipt.',

@@ -46,6 +46,9 @@ export function SignIn(): JSX.Element {
       <Button kind="quiet" to="/wallet-file">
         {text.haveFile}
       </Button>
+      <Button kind="quiet" to="/check">
+        {text.checkProof}
+      </Button>
     </Page>
   )
 }

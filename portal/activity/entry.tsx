@@ -167,9 +167,14 @@ function Proof({ request: { client, decision, bundle } }: RequestProps): JSX.Ele
     <Card title={text.proof}>
       <p>{text.proofChecked}</p>
       <p class="muted">{text.proofUse}</p>
-      <Button icon="download" busy={saving.isPending} onClick={save}>
-        {text.saveProof}
-      </Button>
+      <div class="actions">
+        <Button icon="download" busy={saving.isPending} onClick={save}>
+          {text.saveProof}
+        </Button>
+        <Button kind="quiet" to="/check">
+          {text.checkProof}
+        </Button>
+      </div>
       <ChangeStatus change={saving} pending={common.loading}>
         {text.proofSaved}
       </ChangeStatus>

@@ -2,15 +2,18 @@
 import type { JSX } from 'preact'
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { SteleError } from 'stele'
-import { MONITOR, NetworkMonitor, type NetworkView } from 'stele/portal'
+import { MONITOR, NetworkMonitor, type BlockQuery, type NetworkView } from 'stele/portal'
 import { useNetwork, usePortal } from '../app/session.ts'
 import { LOCALE } from '../text/common.ts'
-import { text } from '../text/network.ts'
+import { blockText, text } from '../text/network.ts'
+import { Button } from '../ui/button.tsx'
 import { formatDay, formatNumber } from '../ui/format.ts'
 import { LineChart } from '../ui/line-chart.tsx'
 import { List, Row, Table } from '../ui/list.tsx'
 import { Badge, Card, Facts, Note, Page } from '../ui/page.tsx'
 import { PlannedChange } from '../ui/planned-change.tsx'
+import { BlockSearch, type OpensBlock } from './block-search.tsx'
+import { BlockPage } from './block.tsx'
 import { ShareAlarms } from './share-alarms.tsx'
 import { Empty, Loading } from '../ui/states.tsx'
 import { UpkeepCard } from './upkeep.tsx'
@@ -57,6 +60,10 @@ function useMeasurements(): { readonly view?: NetworkView; readonly failure?: st
 export default function NetworkPage(): JSX.Element {
   const { view, failure } = useMeasurements()
   const staff = usePortal().session?.staff
+  // The query stays out of the address, because the browser's history would keep a transaction id.
+  const [query, setQuery] = useState<BlockQuery>()
+  if (query !== undefined)
+    return <BlockPage query={query} onOpen={setQuery} onBack={() => setQuery(undefined)} />
   return (
     <Page title={text.title} lead={view && text.updated(clock(view.timeMs))} wide>
       {view && <ShareAlarms view={view} />}
@@ -79,7 +86,7 @@ export default function NetworkPage(): JSX.Element {
       {view && (
         <>
           <Graphs view={view} />
-          <Blocks view={view} />
+          <Blocks view={view} onOpen={setQuery} />
         </>
       )}
     </Page>
@@ -178,12 +185,18 @@ function Graphs({ view: { throughput, latency } }: Shown): JSX.Element {
   )
 }
 
-function Blocks({ view: { blocks, status } }: Shown): JSX.Element {
+function Blocks({ view: { blocks, status }, onOpen }: Shown & OpensBlock): JSX.Element {
   const network = useNetwork()
   const rows = blocks.map(({ height, timeMs, transactions, proposer, final }) => {
     const member = status.nodes.find(({ node }) => node === proposer)?.member
     return [
-      formatNumber(height),
+      <Button
+        kind="quiet"
+        label={blockText.open(formatNumber(height))}
+        onClick={() => onOpen({ height })}
+      >
+        {formatNumber(height)}
+      </Button>,
       `${formatDay(timeMs)}, ${clock(timeMs)}`,
       formatNumber(transactions),
       member === undefined ? text.formerNode : network.institution(member).name,
@@ -191,7 +204,8 @@ function Blocks({ view: { blocks, status } }: Shown): JSX.Element {
     ]
   })
   return (
-    <Card title={text.blocks}>
+    <Card title={text.blocks} lead={text.blocksLead}>
+      <BlockSearch onOpen={onOpen} />
       {rows.length === 0 ? (
         <Empty icon="inbox" title={text.noBlocks} />
       ) : (

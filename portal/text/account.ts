@@ -12,6 +12,7 @@ export const text = {
   howToJoin: 'You join by invitation. Ask your hospital for your link or QR code, and open it.',
   howToAddDevice: 'Joined on another device? Open Account there, and choose “Add a device”.',
   haveInvitation: 'I have an invitation',
+  checkProof: 'Check a proof',
   haveFile: 'I have a wallet file',
   staffLost:
     'Staff: if you lost your device and your code, ask your administrator for a new account.',

@@ -70,6 +70,7 @@ export const text = {
     'We have no proof for this. A new entry gets one in a moment. A very old one may have none left.',
   proofUse: 'You can save the proof and give it to someone else to check. It holds no names.',
   saveProof: 'Save the proof',
+  checkProof: 'Check a proof',
   proofSaved: 'The proof is saved.',
   proofFile: 'activity-proof.json',
   concern: 'Worried about this? Stop sharing, and ask your hospital for its privacy officer.',

@@ -131,3 +131,14 @@ export const text = {
     reason: 'Monitoring the device alerts that the patient set',
   },
 }
+
+export const proofText = {
+  title: 'Compare the device’s key',
+  compare:
+    'Each reading was signed with the key below it. Anyone can make a key, so accept a reading ' +
+    'only if a source you trust gives you the same key.',
+  limits: 'The proof does not show who wore the device, or whether it was reported stolen.',
+  from: 'From',
+  to: 'To',
+  key: 'Key',
+}

@@ -53,6 +53,8 @@ export const text = {
   checking: 'Checking…',
   proof: 'Proof link',
   proofFile: 'Or a proof file',
+  proofFileHint:
+    'It can prove a fact, an activity, a transaction, a ledger entry or a device’s reading.',
   ownRequest: 'Your request link',
   ownRequestHint: 'Leave it empty if you did not make a request.',
   holds: 'The proof is valid',
@@ -78,7 +80,16 @@ export const text = {
     PROOF_FACT_MALFORMED: 'This is not a whole proof. Ask for it again.',
     PROOF_FACT_EXPIRED: 'This proof is out of date. Ask for a new one.',
     PROOF_FACT_OTHER_CHALLENGE: 'This proof was not made for your request. Do not accept it.',
+    CODEC_TOO_LARGE: 'This file is too big to be a proof.',
+    CODEC_NOT_CANONICAL: 'Another program has rewritten this proof. Ask for the original file.',
+    RECEIPT_NOT_FINAL: 'This was saved before the hospitals had signed it. Ask for a new copy.',
+    CLIENT_BLOCK_SUPERSEDED:
+      'The hospitals discarded this part of the ledger after a breakdown. Do not accept this proof.',
     PROOF_WRONG_CHAIN: 'This proof is from another network of hospitals.',
   } as Readonly<Record<string, string>>,
+  unreadable:
+    'This is not a proof, or it is damaged. Ask for the original file. A sharing receipt or a copy of records is not a proof.',
+  notAnAnswer:
+    'This does not answer your request. To check it by itself, remove your request link first.',
   notTrue: 'This proof is not valid. Do not accept it.',
 }

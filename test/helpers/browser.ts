@@ -195,8 +195,8 @@ async function changeFragment(path) {
   await new Promise((resolve) => addEventListener('hashchange', resolve, { once: true }))
 }
 
-/** Asserts that the screen passes axe, fits its width, shows no hex id, and has had no fault. */
-export async function checkScreen(t, page, name) {
+/** Asserts that the screen passes axe, fits its width, shows no hex id but `ids`, and has had no fault. */
+export async function checkScreen(t, page, name, ids = []) {
   await page.waitForFunction(
     () => document.querySelector('h1') && !document.querySelector('.loading'),
   )
@@ -207,7 +207,7 @@ export async function checkScreen(t, page, name) {
     await page.setViewportSize(viewport)
     await page.emulateMedia({ colorScheme })
     const view = `${viewport.width}-${colorScheme}`
-    faults.push(...(await page.evaluate(findFaults)).map((fault) => `${view}: ${fault}`))
+    faults.push(...(await page.evaluate(findFaults, ids)).map((fault) => `${view}: ${fault}`))
     if (SCREENSHOTS === undefined) continue
     mkdirSync(SCREENSHOTS, { recursive: true })
     await page.screenshot({ path: join(SCREENSHOTS, `${name}-${view}.png`), fullPage: true })
@@ -217,7 +217,7 @@ export async function checkScreen(t, page, name) {
 }
 
 /** Runs in the page. */
-async function findFaults() {
+async function findFaults(ids) {
   const { violations } = await window.axe.run(document, {
     resultTypes: ['violations'],
     preload: false,
@@ -227,6 +227,7 @@ async function findFaults() {
     ({ id, nodes }) => `${id}: ${nodes[0].html} ${nodes[0].failureSummary}`,
   )
   if (document.documentElement.scrollWidth > innerWidth) faults.push('the page scrolls sideways')
-  const id = /\b(?=\d*[a-f])(?=[a-f]*\d)[0-9a-f]{12,}\b/.exec(document.body.innerText)
-  return id === null ? faults : [...faults, `a hex id is in view: ${id[0]}`]
+  const shown = document.body.innerText.match(/\b(?=\d*[a-f])(?=[a-f]*\d)[0-9a-f]{12,}\b/g)
+  const id = shown?.find((each) => !ids.includes(each))
+  return id === undefined ? faults : [...faults, `a hex id is in view: ${id}`]
 }

@@ -23,6 +23,7 @@ import {
 import { eventually } from '../helpers/dev.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { spawnStele } from '../helpers/stele.ts'
+import { ledgerSteps } from './ledger-steps.ts'
 import { homeScriptBytes } from './loaded-scripts.ts'
 
 t.setTimeout(0)
@@ -168,6 +169,7 @@ t.test('a patient', { timeout: 1_800_000 }, async (t) => {
     const verified = await spawnStele(['verify', 'proof', proof, '--genesis', genesis])
     t.equal(verified.code, 0, verified.stderr)
     t.match(verified.stdout, toHex(rao.id))
+    await t.test('a visitor sees the ledger', LONG, (t) => ledgerSteps(t, net, openDevice, proof))
 
     await press(link('Sharing'))
     await press(link('Change what Dr Rao can see'))

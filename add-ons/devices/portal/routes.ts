@@ -1,4 +1,5 @@
 /** A patient's devices, and the alerts that reach a carer. */
+import type { ProofKind } from '../../../portal/app/add-on.ts'
 import { isPatient, type Route } from '../../../portal/app/router.ts'
 import { text } from '../../../portal/text/device-menu.ts'
 
@@ -18,3 +19,8 @@ export const routes: readonly Route[] = [
     load: () => import('./alerts.tsx'),
   },
 ]
+
+export const proofKind: ProofKind = {
+  pattern: /"sourceHash"/,
+  check: async (network, json) => (await import('./proof.tsx')).checkPointProofs(network, json),
+}

@@ -1,43 +1,69 @@
-/** The public page: anyone makes a request for a proof, and checks a link or a file. */
+/** The public page: anyone makes a request for a proof, and checks a link or a file of any kind. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import {
   challengeLink,
+  checkLedgerProof,
   newChallenge,
-  PROOF_TEXT_MAX,
   readChallenge,
+  readProofFile,
   verifyRecordProof,
+  type ProofFile,
   type RecordProofReport,
 } from 'stele/portal'
+import { useAddOns, type ProofVerdict } from '../../../portal/app/add-on.ts'
 import { useNetwork } from '../../../portal/app/session.ts'
+import { LedgerProofFacts } from '../../../portal/ledger/proof-facts.tsx'
 import { text } from '../../../portal/text/proofs.ts'
 import { Button } from '../../../portal/ui/button.tsx'
 import { ChangeStatus, useChange } from '../../../portal/ui/change.tsx'
 import { Field, FileField, Form } from '../../../portal/ui/form.tsx'
 import { formatDate, formatMoment } from '../../../portal/ui/format.ts'
 import { Card, Facts, Note, Page } from '../../../portal/ui/page.tsx'
+import { UserError } from '../../../portal/ui/states.tsx'
 import { LinkToSend, plainly, useArrival } from './shared.tsx'
 import { FIRST_DRAFT, StatementFields, statementOf } from './statement-fields.tsx'
 
 export default function CheckProof(): JSX.Element {
-  const { client } = useNetwork()
+  const network = useNetwork()
+  const addOns = useAddOns()
   const [proof, setProof] = useState('')
   const [request, setRequest] = useState('')
-  const [report, setReport] = useState<RecordProofReport>()
+  const [verdict, setVerdict] = useState<ProofVerdict>()
   const checking = useChange('read')
-  const check = (shown: string | Promise<string>): Promise<boolean> =>
+
+  async function verify(file: ProofFile): Promise<ProofVerdict> {
+    const { client } = network
+    const challenge = request.trim() === '' ? undefined : readChallenge(request)
+    if (file.text.includes('stele-proof-')) {
+      const report = await verifyRecordProof(file.text, { chain: client.chain.id, challenge })
+      return { title: text.holds, content: <ProvenFact report={report} /> }
+    }
+    // Otherwise any valid receipt would pass for the answer to a request.
+    if (challenge !== undefined) throw new UserError(text.notAnAnswer)
+    const kind = addOns.find(({ proofKind }) => proofKind?.pattern.test(file.text))?.proofKind
+    if (kind !== undefined) return kind.check(network, file.text)
+    const proven = await checkLedgerProof(client, file)
+    return { title: text.holds, content: <LedgerProofFacts {...proven} /> }
+  }
+
+  const check = (shown: string | File): Promise<boolean> =>
     checking.run(() =>
       plainly(async () => {
-        const challenge = request.trim() === '' ? undefined : readChallenge(request)
-        setReport(await verifyRecordProof(await shown, { chain: client.chain.id, challenge }))
+        const file = await readProofFile(new Blob([shown]))
+        setVerdict(await verify(file))
       }),
     )
   useArrival('/check', (word) => {
     setProof(word)
     void check(word)
   })
-  if (report !== undefined && checking.state === 'final')
-    return <Verdict report={report} onBack={checking.reset} />
+  if (verdict !== undefined && checking.state === 'final')
+    return (
+      <Page title={verdict.title} back={checking.reset}>
+        {verdict.content}
+      </Page>
+    )
   return (
     <Page title={text.checkTitle} lead={text.checkLead}>
       <Card>
@@ -51,7 +77,9 @@ export default function CheckProof(): JSX.Element {
           <Field label={text.proof} value={proof} onInput={setProof} required />
           <FileField
             label={text.proofFile}
-            onChange={([file]) => file && check(file.slice(0, PROOF_TEXT_MAX + 1).text())}
+            hint={text.proofFileHint}
+            onChange={([file]) => file && check(file)}
+            clears
           />
           <div class="actions">
             <Button kind="primary" submit busy={checking.isPending}>
@@ -89,16 +117,13 @@ function Ask({ onMade }: { readonly onMade: (link: string) => void }): JSX.Eleme
   )
 }
 
-function Verdict(props: {
-  readonly report: RecordProofReport
-  readonly onBack: () => void
-}): JSX.Element {
+function ProvenFact(props: { readonly report: RecordProofReport }): JSX.Element {
   const { statement, issuer, attestedMs, expiresMs, isReplayable } = props.report
   const { institution } = useNetwork()
   // The day is in UTC, and must read the same in every time zone.
   const day = attestedMs + new Date(attestedMs).getTimezoneOffset() * 60_000
   return (
-    <Page title={text.holds} back={props.onBack}>
+    <>
       <Card title={text.statement(statement)} tone="good">
         <Facts
           items={[
@@ -112,6 +137,6 @@ function Verdict(props: {
         <p>{isReplayable ? text.replayable : text.fresh}</p>
         <p>{text.notWho}</p>
       </Note>
-    </Page>
+    </>
   )
 }

@@ -7,6 +7,9 @@ import { Button } from '../../../portal/ui/button.tsx'
 import { ChangeStatus, useChange } from '../../../portal/ui/change.tsx'
 import { UserError } from '../../../portal/ui/states.tsx'
 
+const UNREADABLE = /^(?:CODEC_|RECEIPT_UNREADABLE)/
+const INVALID = /^(?:PROOF|CERTIFICATE|HISTORY|RECOVERY|RECEIPT|DEVICE_PROOF)_/
+
 /** Takes what follows `?` out of the address bar, so that it does not stay in view. */
 export function useArrival(path: string, onArrival: (word: string) => void): void {
   const handler = useRef(onArrival)
@@ -34,7 +37,8 @@ export async function plainly(work: () => unknown): Promise<void> {
     const { code, details } = error
     const words = text.problems[code === 'FACT_NOT_ATTESTED' ? String(details['reason']) : code]
     if (words !== undefined) throw new UserError(words)
-    throw /^(PROOF|CERTIFICATE|HISTORY|RECOVERY)_/.test(code) ? new UserError(text.notTrue) : error
+    if (UNREADABLE.test(code)) throw new UserError(text.unreadable)
+    throw INVALID.test(code) ? new UserError(text.notTrue) : error
   }
 }
 

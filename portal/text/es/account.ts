@@ -15,6 +15,7 @@ export const text: typeof en.text = {
   howToAddDevice:
     '¿Ya se unió en otro dispositivo? Abra Cuenta allí y elija “Agregar un dispositivo”.',
   haveInvitation: 'Tengo una invitación',
+  checkProof: 'Verificar un comprobante',
   haveFile: 'Tengo un archivo de cuenta',
   staffLost:
     'Personal: si perdió su dispositivo y su código, pida una cuenta nueva a su administrador.',

@@ -73,6 +73,7 @@ export const text: typeof en.text = {
   proofUse:
     'Puede guardar el comprobante y dárselo a otra persona para que lo revise. No contiene nombres.',
   saveProof: 'Guardar el comprobante',
+  checkProof: 'Verificar un comprobante',
   proofSaved: 'El comprobante se guardó.',
   proofFile: 'comprobante-de-actividad.json',
   concern:

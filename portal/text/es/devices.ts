@@ -133,3 +133,14 @@ export const text: typeof en.text = {
     reason: 'Seguimiento de las alertas que creó el paciente',
   },
 }
+
+export const proofText: typeof en.proofText = {
+  title: 'Compare la clave del dispositivo',
+  compare:
+    'Cada medición se firmó con la clave que aparece debajo. Cualquiera puede crear una clave, ' +
+    'así que acepte una medición solo si una fuente de confianza le da la misma clave.',
+  limits: 'El comprobante no demuestra quién usaba el dispositivo ni si se reportó como robado.',
+  from: 'Desde',
+  to: 'Hasta',
+  key: 'Clave',
+}

@@ -76,6 +76,8 @@ export const text: typeof en.text = {
   checking: 'Verificando…',
   proof: 'Enlace del comprobante',
   proofFile: 'O el archivo del comprobante',
+  proofFileHint:
+    'Puede demostrar un dato, una actividad, una transacción, una entrada del libro de la red o una medición.',
   ownRequest: 'Enlace de su solicitud',
   ownRequestHint: 'Déjelo vacío si no creó una solicitud.',
   holds: 'El comprobante es válido',
@@ -101,7 +103,18 @@ export const text: typeof en.text = {
     PROOF_FACT_MALFORMED: 'Este comprobante no está completo. Pídalo de nuevo.',
     PROOF_FACT_EXPIRED: 'Este comprobante venció. Pida uno nuevo.',
     PROOF_FACT_OTHER_CHALLENGE: 'Este comprobante no se hizo para su solicitud. No lo acepte.',
+    CODEC_TOO_LARGE: 'Este archivo es demasiado grande para ser un comprobante.',
+    CODEC_NOT_CANONICAL: 'Otro programa reescribió este comprobante. Pida el archivo original.',
+    RECEIPT_NOT_FINAL:
+      'Esto se guardó antes de que los hospitales lo firmaran. Pida una copia nueva.',
+    CLIENT_BLOCK_SUPERSEDED:
+      'Los hospitales descartaron esta parte del libro de la red tras una avería. No acepte este comprobante.',
     PROOF_WRONG_CHAIN: 'Este comprobante es de otra red de hospitales.',
   },
+  unreadable:
+    'Esto no es un comprobante, o está dañado. Pida el archivo original. Un recibo de permiso o ' +
+    'una copia de registros no es un comprobante.',
+  notAnAnswer:
+    'Esto no responde a su solicitud. Para verificarlo por separado, borre primero el enlace de su solicitud.',
   notTrue: 'Este comprobante no es válido. No lo acepte.',
 }
