@@ -8,6 +8,7 @@ import { profileOf } from '../../gateway/auth/tokens.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
 import { answer } from '../../gateway/fhir/interactions/interactions.ts'
+import { Lookups } from '../../gateway/fhir/write/lookups.ts'
 import { transact } from '../../gateway/fhir/write/transact.ts'
 import { writeOf } from '../../gateway/fhir/write/write.ts'
 import { gatewayKeyOf } from '../../gateway/gateway.ts'
@@ -106,6 +107,9 @@ export async function candidatesScene(t, net) {
         return (await answer(context, await callerOf(context, { profile, scope, charts }), url))
           .resource
       },
+      /** The record that a conditional DELETE or PATCH would act on. */
+      match: async (type, condition) =>
+        new Lookups(context, await caller()).match(type, condition, { createsNothing: true }),
       /** The first pages. */
       async search(path, pagesMax = 2) {
         const get = async (url) => (await answer(context, await caller(), url)).resource

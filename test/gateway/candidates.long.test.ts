@@ -12,6 +12,7 @@ import { bySize } from '../helpers/size.ts'
 import { candidatesScene, range, RESTRICTED, SYSTEM } from './candidates-scene.ts'
 import { testLatest, testPlannedPages } from './large-chart-steps.ts'
 import { testLists } from './list-steps.ts'
+import { testScans } from './scan-steps.ts'
 
 const SIZE = bySize({
   usual: { bundles: 3, perBundle: 30, searches: 12 },
@@ -177,4 +178,8 @@ await t.test('pages that are decided at once', LONG, (t) =>
 
 await t.test('lists, worklists and polls', LONG, (t) =>
   testLists(t, { net, startGateway, newPatient, send, storeRaw, RESTRICTED }),
+)
+
+await t.test('scans, counts and conditions without a patient', LONG, (t) =>
+  testScans(t, { net, startGateway, newPatient, send, storeRaw }),
 )

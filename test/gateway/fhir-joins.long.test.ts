@@ -212,7 +212,8 @@ await t.test('results under a partial consent', LONG, async (t) => {
     ['MedicationRequest?patient=@p&medication.code=salt', 'order'],
     ['MedicationRequest?patient=@p&medication.code=mass', ''],
     ...words('code:not=mass code:text=mass _id:not=@a patient:missing=false').map((each) => [
-      `Observation?${each}`,
+      // These do not say where to look, so they make a list, which has no such order.
+      `Observation?${each}&_sort=identifier`,
       '400',
     ]),
   ])

@@ -265,10 +265,10 @@ t.test('reading through the gateway', { timeout: 1_800_000 }, async (t) => {
     t.equal((await get(1, `Practitioner?identifier=${RUN}`)).json.total, 1)
     t.match(resources(await get(1, `Patient?identifier=${RUN}`)), [{ id: ida.id }])
     for (const path of [
-      'Observation',
-      'Observation?status=final',
+      'Observation?_sort=status',
+      'Observation?status=final&_offset=1',
       `Observation?${mine}&code:exact=a`,
-      'Patient?gender=female',
+      'Patient?gender=female&_summary=count',
     ])
       t.match(
         await get(1, path),

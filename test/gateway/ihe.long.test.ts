@@ -63,7 +63,7 @@ await t.test('PDQm finds by name and birth date, and filters by the rest', LONG,
   t.equal((await send('GET', 'Patient?family=Quenard&_summary=count')).total, 2)
   const [inBlue] = await found(`Patient?family=Quenard&identifier=${BLUE}|`)
   t.same(inBlue.identifier, [{ system: BLUE, value: 'B-777' }])
-  t.equal((await get('Patient?gender=female')).status, 400)
+  t.equal((await get('Patient?gender=female&_sort=family')).status, 400)
   t.equal((await net.fhir(2, 'GET', 'Patient?name=Quenard')).json.total, 0, 'own patients only')
 })
 

@@ -4,11 +4,11 @@ import { agreeToMerge, eraseRecords, listAudit, revokeConsent } from '../../clie
 import { COST_MS, SearchAllowance } from '../../gateway/fhir/patients/allowance.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 
-const nextOf = ({ link }) =>
+export const nextOf = ({ link }) =>
   link.find(({ relation }) => relation === 'next')?.url.split('/fhir/')[1]
-const resourcesOf = (...pages) =>
+export const resourcesOf = (...pages) =>
   pages.flatMap(({ entry = [] }) => entry.map(({ resource }) => resource))
-const idsOf = (...pages) => resourcesOf(...pages).map(({ id }) => id)
+export const idsOf = (...pages) => resourcesOf(...pages).map(({ id }) => id)
 const versionsOf = (...pages) =>
   resourcesOf(...pages).map(({ id, meta }) => `${id}/${meta.versionId}`)
 
@@ -270,14 +270,14 @@ export async function testLists(t, { net, startGateway, newPatient, send, storeR
 
   await t.test('refusals name their cause', async (t) => {
     for (const [path, message] of Object.entries({
-      'Encounter?status=planned&type=a': /filters only by: status, class, date, location/,
-      'Observation?_count=2': /use Observation\?_sort=_lastUpdated$/,
-      'Task?status=ready&owner:text=a': /does not take: owner:text$/,
-      'Task?owner:identifier=urn:a|': /does not take: owner:identifier without a value$/,
-      'Encounter?location.name=a': /does not take: a chain on location$/,
-      'Patient?active=true': /does not take: active$/,
-      'Patient?_summary=count': /cannot be counted/,
-      'Patient?_offset=5': /or skipped/,
+      'Encounter?status=planned&type=a&_count=0': /opened to test type;/,
+      'Task?status=ready&owner:text=a&_offset=1': /opened to test owner:text;/,
+      'Task?owner=a&_summary=count': /opened to test owner;/,
+      'Encounter?location.name=a&_count=0': /opened to test a chain on location;/,
+      'Patient?active=true&_summary=count': /cannot be counted or skipped/,
+      'Patient?_offset=100001': /skips too many/,
+      'Consent?status=active': /must name one of: patient/,
+      'Bundle?identifier=a': /must name one of: patient/,
       'Patient?_sort=family': /must be one of: _lastUpdated/,
       'Task/_history?_since=yesterday': /_since must be an instant/,
     }))

@@ -52,7 +52,7 @@ t.test('results with an unknown code are grouped by their text', async (t) => {
   t.equal(newestByCode(items, 1).length, 2)
 })
 
-t.test('a search in too many charts is refused before any is opened', async (t) => {
+t.test('a search in too many charts opens none, and is left to a list', async (t) => {
   let pages = 0
   const callSigned = async () => ({
     items: Array.from({ length: 60 }, () => ({ subject: '00' })),
@@ -65,10 +65,7 @@ t.test('a search in too many charts is refused before any is opened', async (t) 
   }
   const by = (name) => ({ type: 'Encounter', filters: [{ parameter: { name } }] })
   t.equal(await chartsToScan(reading, by('status')), undefined)
-  await t.rejects(chartsToScan(reading, by('identifier')), {
-    status: 400,
-    code: 'GATEWAY_TOO_LARGE',
-  })
+  t.equal(await chartsToScan(reading, by('identifier')), undefined)
   t.equal(pages, 2)
 })
 

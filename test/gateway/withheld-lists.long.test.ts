@@ -15,6 +15,7 @@ import { registerReader } from '../helpers/reading-system.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { bySize } from '../helpers/size.ts'
 import { DAYS, ListWorld, nameOf, resourceOf, RESTRICTED, STATUSES } from './list-world.ts'
+import { checkCounts, unindexedFiltersOf } from './withheld-scans.ts'
 
 t.setTimeout(0)
 const LISTS_AT_ONCE = 6
@@ -53,13 +54,19 @@ function listsIn(world) {
   const start = Math.min(...times)
   const plain = TYPES.flatMap((type) => [
     ...filtersOf(world, type).map(([first]) => ({ type, filters: [first], count: 2 })),
+    ...unindexedFiltersOf(type).map(([first]) => ({
+      type,
+      filters: [since('_lastUpdated=ge', start), first],
+      count: 3,
+    })),
     { type, filters: [since('_lastUpdated=ge', start)], count: 50 },
     { type, filters: [since('_since=', start)], count: 3, isHistory: true },
   ])
   const random = TYPES.flatMap((type) => {
     const common = { type: fc.constant(type), count: fc.constantFrom(1, 2, 3, 4, 50) }
     const recent = (prefix) => fc.constantFrom(...times).map((ms) => since(prefix, ms))
-    const some = filtersOf(world, type).map((each) => fc.subarray(each, { maxLength: 1 }))
+    const choices = [...filtersOf(world, type), ...unindexedFiltersOf(type)]
+    const some = choices.map((each) => fc.subarray(each, { maxLength: 1 }))
     const orders = [
       '_lastUpdated',
       '-_lastUpdated',
@@ -97,14 +104,17 @@ const matchesOf = ({ versions }, { type, isHistory, filters }) =>
     )
     .filter((each) => filters.every(({ holds }) => holds(each)))
 
+const get = (net, url, token) =>
+  eventually(
+    () => net.fhir(1, 'GET', url, undefined, token),
+    (answer) => answer.status !== 429,
+  )
+
 /** Every page, without the watermark and the encrypted cursors. */
 async function pagesOf(net, list, token) {
   const pages = []
   for (let url = pathOf(list); url;) {
-    const { status, text, json } = await eventually(
-      () => net.fhir(1, 'GET', url, undefined, token),
-      (answer) => answer.status !== 429,
-    )
+    const { status, text, json } = await get(net, url, token)
     assert.equal(status, 200, `${pathOf(list)}: ${text}`)
     const { meta: _watermark, ...page } = JSON.parse(text.replaceAll(/_cursor=[\w-]+/g, '~'))
     pages.push(page)
@@ -238,6 +248,8 @@ t.test('lists and writes reveal nothing that is withheld', { timeout: 1_800_000 
     await forEachBounded([...lists.entries()], LISTS_AT_ONCE, async ([at, list]) => {
       if (at % 50 === 0) signingIn = reader.signIn()
       answers[at] = await read(list, await signingIn, isPermitted)
+      if (!list.isHistory)
+        await checkCounts(async (url) => get(net, url, await signingIn), pathOf(list), answers[at])
     })
     for (const list of histories) answers.push(await read(list, applications.patient, isHers))
     return answers

@@ -3,7 +3,7 @@ import type { FastifyInstance } from 'fastify'
 import { tokenUrlOf } from '../../auth/smart.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { baseUrlOf, sendFhir } from '../http.ts'
-import { listParametersOf } from '../search/list-question.ts'
+import { countedParametersOf, isListedType, sortParametersOf } from '../search/list-question.ts'
 import { INTERACTIONS } from './interactions.ts'
 import { PROVIDER_TYPES } from '../read/reading.ts'
 import {
@@ -123,9 +123,14 @@ const WRITING = {
   conditionalUpdate: true,
 }
 
+const listRuleOf = (type: string): string =>
+  "lists across this institution's patients. A list takes every parameter, and its pages may be short or empty. " +
+  `It sorts only by ${sortParametersOf(type).join(' or ')}. ` +
+  `It can be counted and takes _offset if it has no filter but ${countedParametersOf(type).join(', ')}.`
+
 function searchRuleOf({ type, filters }: TypeParameters): string {
   if (type === 'Patient')
-    return 'A search must have _id, identifier, name, family, given or birthdate. With no filter but _lastUpdated, it lists the permitted patients of this institution.'
+    return `A search without _id, identifier, name, family, given or birthdate ${listRuleOf(type)}`
   if (PROVIDER_TYPES.includes(type))
     return "A search without patient or _id is in this institution's directory."
   if (CATALOGUE_TYPES.has(type))
@@ -133,14 +138,14 @@ function searchRuleOf({ type, filters }: TypeParameters): string {
   if (type === 'AuditEvent')
     return 'A search must name the patient, and needs read-back or the role privacy-officer.'
   const others = ['code', ...INTO_A_CHART].filter((name) => filters.has(name))
-  const listable = listParametersOf(type).join(', ')
-  const orList =
-    listable && ` With no filter but ${listable}, it lists across this institution's patients.`
-  const rule = `Unless the token is for one patient, a search must have ${[...PATIENT_PARAMETERS, ...others].join(', ')} or _id.${orList}`
+  const places = `${[...PATIENT_PARAMETERS, ...others].join(', ')} or _id`
+  const rule = `Unless the token is for one patient, a search must have ${places}.`
   if (type === 'Bundle')
     return `${rule} Only documents can be created. To find one, search for its Composition, which has the same id.`
+  if (!isListedType(type)) return rule
+  const list = `A search without ${places} ${listRuleOf(type)}`
   const few = `For a caller who may read at most ${SEARCH_LIMITS.placesMax} charts`
-  return type in UNINDEXED ? `${rule} ${few}, ${UNINDEXED[type]} is enough.` : rule
+  return type in UNINDEXED ? `${list} ${few}, ${UNINDEXED[type]} looks in all of them.` : list
 }
 
 const operationsOn = (...types: (string | undefined)[]): object[] =>

@@ -3,7 +3,6 @@ import { wordsOf } from '../../../clinical/names.ts'
 import type { DaySpan, NameQuery, NameTerm } from '../../../custodian-api/messages/name-query.ts'
 import { isCommonWord } from '../../../custodian-api/patients/patient-identity.ts'
 import { toHex } from '../../../primitives/bytes.ts'
-import { badRequest } from '../../core/refusal.ts'
 import { tooCostly } from '../read/permits.ts'
 import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
@@ -59,14 +58,13 @@ function nameQueryOf({ filters }: Query): NameQuery {
       if (spans.every((span) => span !== undefined)) query.born.push(spans)
     }
   }
-  if (query.names.length + query.born.length > 0) return query
-  const faults = filters
-    .filter(({ parameter }) => parameter.name !== '_lastUpdated')
-    .map(({ parameter: { name }, modifier }) => (modifier ? `${name}:${modifier}` : name))
-  const cause = faults.length > 0 ? `. It does not take: ${faults.join(', ')}` : ''
-  throw badRequest(
-    `a search for Patient needs _id, identifier, name, family, given or birthdate. A list of all patients filters only by _lastUpdated${cause}`,
-  )
+  return query
+}
+
+/** Whether the search has a name or birth date that the custodian's index can look up. */
+export function isNameSearch(query: Query): boolean {
+  const { names, born } = nameQueryOf(query)
+  return names.length + born.length > 0
 }
 
 /** `keep` applies all parameters. Without `paging`, the page has every match. */

@@ -9,10 +9,12 @@ import type { Served } from '../read/served.ts'
 import { candidatesIn } from './candidates.ts'
 import { keepMatches, rowTest } from './filter.ts'
 import { recordsWith } from './indexes.ts'
+import { scanAll } from './list-condition.ts'
+import { codesIn } from './list-question.ts'
 import { tokensOf, type Token } from './matching.ts'
 import type { TypeParameters } from './parameters.ts'
-import { placesOf } from './places.ts'
-import type { Query } from './query.ts'
+import { nowhereToLook, placesOf } from './places.ts'
+import type { Filter, Query } from './query.ts'
 import { tokensIn } from './values.ts'
 
 export interface FindOptions {
@@ -20,7 +22,12 @@ export interface FindOptions {
   readonly isLocal?: boolean
   /** Asks for no proposal, because many more searches in these charts will follow. */
   readonly listsCharts?: boolean
+  /** Looks for an identifier in all of the institution's charts, if the search names none. */
+  readonly mayScan?: boolean
 }
+
+const namesIdentifier = (filter: Filter): boolean =>
+  filter.parameter.name === 'identifier' && !filter.modifier && codesIn(filter) !== undefined
 
 /**
  * Each conditional write asks for another identifier, which no descriptor states. So the read
@@ -60,9 +67,13 @@ export async function findMatches(
   reading: RequestReading,
   query: Query,
   known: TypeParameters,
-  { isLocal = false, listsCharts = false }: FindOptions = {},
+  { isLocal = false, listsCharts = false, mayScan = false }: FindOptions = {},
 ): Promise<readonly Served[]> {
-  const { charts = [], served = [], codes } = await placesOf(reading, query, known, isLocal)
+  const { charts = [], served = [], codes, isList } = await placesOf(reading, query, known, isLocal)
+  if (isList) {
+    if (!mayScan || !query.filters.some(namesIdentifier)) throw nowhereToLook(known)
+    return scanAll(reading, query, known)
+  }
   const candidates = served.concat(codes ? await recordsWith(reading, query.type, codes) : [])
   const lists = [await keepMatches(reading, candidates, query, known)]
   const test = await rowTest(reading, query, known)

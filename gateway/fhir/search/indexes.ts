@@ -136,8 +136,6 @@ export async function* hitPages(
   place: { readonly limit: number; readonly after?: string | undefined },
   reads?: PageReads,
 ): AsyncGenerator<{ readonly hits: readonly SearchHit[]; readonly next: string | null }> {
-  if (codes.some(({ code }) => code === undefined))
-    throw badRequest('a search across patients needs a code, not only a system')
   const { client, purpose, details } = askerOf(reading.caller)
   const code = codes.map((each) =>
     `${each.system ? `${each.system}|` : ''}${each.code}`.replaceAll('*', '\\*'),

@@ -6,37 +6,38 @@
  * 3. The node drops those that the caller may not open now.
  * 4. The ordinary audited read opens as many as the page lacks, and the usual filters judge them.
  *
- * The size of a page, its total and its cursor depend only on what it serves. So a full page always
- * has a next one, which may be empty: to look ahead would read a patient who is not on the page.
+ * The size of a page, its total and its cursor depend only on records that the caller may see. A page
+ * ends when it is full or its work is spent. It then always has a next one, which may be empty: to
+ * look ahead would read a patient who is not on the page.
  */
 import { TIMELINE_LIMITS } from '../../../custodian-api/messages/timeline.ts'
-import { forEachBounded } from '../../../primitives/bounded.ts'
 import { toHex } from '../../../primitives/bytes.ts'
-import { errorCode } from '../../../primitives/error.ts'
-import { groupBy } from '../../../primitives/group-by.ts'
-import { RECORD_LOST } from '../../../primitives/pack-fault.ts'
 import { badRequest } from '../../core/refusal.ts'
 import { COST_MS, SearchAllowance } from '../patients/allowance.ts'
 import { OPENED } from '../patients/namesakes.ts'
 import type { Chart } from '../read/chart.ts'
-import { wantedOf } from '../read/listing.ts'
-import { withMergeLinks } from '../read/merged.ts'
 import { tooCostly, unavailable } from '../read/permits.ts'
-import { CHARTS_AT_ONCE, PROVIDER_TYPES, type RequestReading } from '../read/reading.ts'
+import { PROVIDER_TYPES, type RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
-import { versionKey } from '../readable.ts'
 import type { PageRequest } from './bundle.ts'
-import { keepMatches } from './filter.ts'
+import { notSupported } from './conditions.ts'
 import type { Page } from './hits.ts'
 import { parametersOf } from './parameters.ts'
-import { oneOf, type Query } from './query.ts'
+import type { Query } from './query.ts'
+import { countMatches, positionAtOffset, TOO_MANY_TO_COUNT, whyUncounted } from './list-count.ts'
 import { isAtNotices, NO_NOTICES, pageOfNotices, type NoticePage } from './list-notices.ts'
+import { openListed, versionKeyOf } from './list-open.ts'
 import { startOfList, type Listed } from './list-permitted.ts'
-import { isPoll, listParametersOf, UPDATED } from './list-question.ts'
-import { fromCharts, fromTimeline, type List } from './list-sources.ts'
+import { isPoll, isScan, sortParametersOf } from './list-question.ts'
+import {
+  fromCharts,
+  fromTimeline,
+  hasUnlistedRecords,
+  UNLISTED,
+  type List,
+} from './list-sources.ts'
+import { ListWork, WORK_LIMITS } from './list-work.ts'
 
-/** A page is full with this much content. */
-const PAGE_BYTES = 64 * 1024 * 1024
 /** More charts that do not open are an outage, in which a page must not try every patient. */
 const UNSETTLED_MAX = 8
 
@@ -48,89 +49,49 @@ export interface ListPage extends Page {
   readonly deleted?: NoticePage['deleted']
 }
 
-const nameOf = ({ record, version }: Pick<Listed, 'record' | 'version'>): string =>
-  versionKey(record, version)
-
-/** A Patient as a read serves her, with what a merge adds. */
-async function asServed(reading: RequestReading, served: Served): Promise<Served> {
-  if (served.type !== 'Patient') return served
-  const charts = await reading.chartsOf(served.subject)
-  if (charts.length === 1) return served
-  if (reading.confined) return { ...served, id: charts[0]!.hex }
-  const merged = await reading.patient(served.subject)
-  return merged && nameOf(merged) === nameOf(served) ? merged : withMergeLinks(served, charts)
+interface Filled extends Page {
+  /** The patients whose records were tested for the page. */
+  readonly patientsRead: number
 }
 
-/** By `nameOf`. A chart's newest versions share a decision, and each older one takes its own. */
-async function openMatches(
-  { reading, query, known }: List,
-  due: readonly Listed[],
-): Promise<Map<string, Served>> {
-  const opened = new Map<string, Served>()
-  const older = due.filter(({ isNewest }) => !isNewest)
-  const byChart = groupBy(
-    due.filter(({ isNewest }) => isNewest),
-    ({ subject }) => reading.chart(subject),
-  )
-  await forEachBounded([...byChart], CHARTS_AT_ONCE, async ([chart, own]) => {
-    const byId = new Map(own.map((each) => [toHex(each.record), each]))
-    for await (const batch of chart.open([...byId.keys()].map(wantedOf))) {
-      for (const served of batch) {
-        const wanted = byId.get(toHex(served.record))!
-        // The record may have been corrected since the node was asked.
-        if (served.version !== wanted.version) older.push(wanted)
-        else opened.set(nameOf(served), await asServed(reading, served))
-      }
-    }
-  })
-  await forEachBounded(older, CHARTS_AT_ONCE, async ({ subject, record, version }) => {
-    const chart = reading.chart(subject)
-    const served = await chart.version(record, version).catch((error: unknown) => {
-      if (errorCode(error) !== RECORD_LOST) throw error
-      chart.missing.set(versionKey(record, version), RECORD_LOST)
-    })
-    if (served) opened.set(nameOf(served), await asServed(reading, served))
-  })
-  const matches = await keepMatches(reading, [...opened.values()], query, known)
-  return new Map(matches.map((each) => [nameOf(each), each]))
-}
-
-async function fill(list: List, source: AsyncIterator<Listed[], void>): Promise<Page> {
+/** Opens versions in the list's order, until the page is full, its work is spent or the list ends. */
+async function fill(list: List, source: AsyncIterator<Listed[], void>): Promise<Filled> {
   const { reading, query } = list
   const { count } = query
   const unindexed = new Set<string>()
   const unsettled = new Set<string>()
   const page: Served[] = []
   let waiting: Listed[] = []
-  let bytes = 0
+  const scans = isScan(query)
+  const work = new ListWork(scans ? WORK_LIMITS.scan : WORK_LIMITS.indexed)
+  const endAt = (next: Page['next']): Filled => {
+    if (page.length === 0) reading.requireSettled()
+    return { page, next, patientsRead: work.charts }
+  }
   for (;;) {
-    while (waiting.length < count - page.length) {
+    // A scan's batches grow with its misses, or a rare match would cost a decision for each record.
+    const misses = scans ? work.records - page.length : 0
+    const wanted = count - page.length + misses
+    while (waiting.length < wanted) {
       const { done, value } = await source.next()
       if (done) break
       waiting = waiting.concat(value)
     }
-    if (waiting.length + page.length === 0) reading.requireSettled()
-    if (waiting.length === 0) return { page, next: undefined }
-    const due: Listed[] = []
-    for (
-      let room = PAGE_BYTES - bytes;
-      room > 0 && waiting[0] && page.length + due.length < count;
-    ) {
-      room -= waiting[0].bytes
-      due.push(waiting.shift()!)
-    }
+    if (waiting.length === 0) return endAt(undefined)
+    const due = waiting.splice(0, work.roomFor(waiting.slice(0, wanted)))
     for (const { subject, isUnopened } of due) if (isUnopened) unindexed.add(toHex(subject))
     if (unindexed.size > UNSETTLED_MAX) throw unavailable('the custodian has not indexed them yet')
-    const matches = await openMatches(list, due)
+    const { opened, matches } = await openListed(list, due)
     for (const { subject } of due)
       if (reading.chart(subject).isUnsettled) unsettled.add(toHex(subject))
     // A poller reads no warning, and would move past what did not open.
     if (isPoll(query) || unsettled.size > UNSETTLED_MAX) reading.requireSettled()
     for (const each of due) {
-      const served = matches.get(nameOf(each))
+      const served = opened.get(versionKeyOf(each))
       if (served === undefined) continue
-      bytes += served.size ?? 0
-      if (page.push(served) === count || bytes >= PAGE_BYTES) return { page, next: each.position }
+      work.add({ subject: each.subject, bytes: served.size ?? 0 })
+      if (matches.has(versionKeyOf(each))) page.push(served)
+      if (page.length === count || work.isSpent) return endAt(each.position)
     }
   }
 }
@@ -139,32 +100,60 @@ async function fill(list: List, source: AsyncIterator<Listed[], void>): Promise<
 async function fillAfterNotices(
   list: List,
   charts: readonly Chart[] | undefined,
-  subjects: Uint8Array[] | null,
-): Promise<Page & Pick<NoticePage, 'deleted'>> {
+): Promise<Filled & Pick<NoticePage, 'deleted'>> {
   const hasNotices = isAtNotices(list)
   const confinedTo = list.reading.confined && charts
   const { deleted, reopened, next } = hasNotices
     ? await pageOfNotices(list, confinedTo)
     : NO_NOTICES
-  if (next !== undefined) return { page: [...reopened], deleted, next }
+  const patientsRead = new Set(reopened.map(({ subject }) => toHex(subject))).size
+  if (next !== undefined) return { page: [...reopened], deleted, next, patientsRead }
   const count = list.query.count - deleted.length - reopened.length
   const rest = hasNotices ? { ...list, query: { ...list.query, count }, after: undefined } : list
-  const versions = await fill(
-    rest,
-    charts ? fromCharts(rest, charts) : fromTimeline(rest, subjects),
-  )
-  const listed = new Set(versions.page.map(nameOf))
-  const page = [...versions.page, ...reopened.filter((each) => !listed.has(nameOf(each)))]
-  return { page, deleted, next: versions.next }
+  const versions = await fill(rest, charts ? fromCharts(rest, charts) : fromTimeline(rest))
+  const listed = new Set(versions.page.map(versionKeyOf))
+  const page = [...versions.page, ...reopened.filter((each) => !listed.has(versionKeyOf(each)))]
+  return { page, deleted, next: versions.next, patientsRead: patientsRead + versions.patientsRead }
 }
 
-function checkShape({ type, count, offset, sort }: Query): void {
-  if (count === 0 || offset > 0)
-    throw tooCostly('a list without a patient cannot be counted or skipped; follow its next links')
+/** Refuses the counts, offsets and sorts that would open every chart. */
+function checkShape(reading: RequestReading, query: Query, isHistory: boolean): void {
+  const { type, count, offset, sort } = query
+  const cause = isHistory ? 'it is a history; follow its next links' : whyUncounted(reading, query)
+  if (cause !== undefined && (count === 0 || offset > 0))
+    throw tooCostly(`this list cannot be counted or skipped, because ${cause}`)
   if (sort.length > 1) throw badRequest('a list without a patient takes one _sort')
-  const sortable = [UPDATED, ...listParametersOf(type).filter((name) => name === 'date')]
-  for (const { parameter } of sort)
-    oneOf('_sort of a list without a patient', parameter.name, sortable)
+  const sortable = sortParametersOf(type)
+  if (sort.some(({ parameter }) => !sortable.includes(parameter.name)))
+    throw notSupported(
+      `_sort of a list without a patient must be one of: ${sortable.join(', ')}. ` +
+        'Any other order would open every chart',
+    )
+}
+
+/** Fills the page that the cursor or the offset names. */
+async function fillRequested(
+  list: List,
+  charts: readonly Chart[] | undefined,
+): Promise<Filled & Pick<NoticePage, 'deleted'>> {
+  const { count, offset } = list.query
+  if (count === 0) return { page: [], deleted: [], next: undefined, patientsRead: 0 }
+  const after = list.after ?? (offset > 0 ? await positionAtOffset(list) : undefined)
+  return fillAfterNotices({ ...list, after }, charts)
+}
+
+/** Counts all pages if the request asks for a total, or else warns why there is none. */
+async function requestedTotal(list: List, { params }: PageRequest): Promise<number | undefined> {
+  const { reading, query, isHistory } = list
+  const isAsked = query.count === 0 || params.has('_total')
+  if (isHistory || !isAsked || !query.hasTotal) return undefined
+  const cause = whyUncounted(reading, query)
+  const total = cause === undefined ? await countMatches(list) : undefined
+  if (total !== undefined) return total
+  const message = `this list has no total, because ${cause ?? TOO_MANY_TO_COUNT}`
+  if (query.count === 0) throw tooCostly(message)
+  reading.warn('too-costly', message)
+  return undefined
 }
 
 /** The matches are not linked yet. */
@@ -174,12 +163,12 @@ export async function listPage(
   asked: Query,
   isHistory = false,
 ): Promise<ListPage> {
-  checkShape(asked)
+  checkShape(reading, asked, isHistory)
   const { context, caller } = reading
   const { type } = asked
   const charts = PROVIDER_TYPES.includes(type) ? reading.institutionCharts : reading.confined
-  // An include can bring each match's Patient.
-  const namesPatients = type === 'Patient' || asked.includes.length > 0
+  // An include or a chain can read each match's Patient.
+  const namesPatients = type === 'Patient' || asked.includes.length + asked.joins.length > 0
   const allowance = namesPatients && !charts ? context.service(SearchAllowance) : undefined
   const countMax = request.params.has('_count') ? OPENED.max : OPENED.usual
   const query =
@@ -192,25 +181,27 @@ export async function listPage(
   if (!(isRecent && snapshot.height <= newest.height))
     throw badRequest('_cursor is too old; repeat the search')
   const after = request.after && position
-  const list = { reading, query, known: await parametersOf(type), isHistory, snapshot, after }
+  const known = await parametersOf(type)
+  const list = { reading, query, known, isHistory, snapshot, after, subjects }
   const { id } = caller.grant.profile
   // A full page is paid for in advance, so that parallel lists cannot outrun the limit.
   allowance?.admit(id)
-  allowance?.charge(id, query.count * COST_MS.patient)
-  const { page, deleted, next } = await fillAfterNotices(list, charts, subjects).finally(() =>
-    allowance?.charge(id, -query.count * COST_MS.patient),
+  const reservedMs = (isScan(query) ? WORK_LIMITS.scan.charts : query.count) * COST_MS.patient
+  allowance?.charge(id, reservedMs)
+  const { page, deleted, next, patientsRead } = await fillRequested(list, charts).finally(() =>
+    allowance?.charge(id, -reservedMs),
   )
-  const patients = new Set(page.map(({ subject }) => toHex(subject)))
-  allowance?.charge(id, patients.size * COST_MS.patient)
+  allowance?.charge(id, patientsRead * COST_MS.patient)
+  const isWhole = !after && !next && query.count > 0 && query.offset === 0
+  const total = isWhole ? page.length + deleted.length : await requestedTotal(list, request)
   // A caller who has been shut out must get a refusal, not an answer that looks complete.
   if (next === undefined) await caller.recheck()
-  if (!charts && !after && (await context.institution.door.index('status'))?.formatOne)
-    reading.warn('suppressed', 'records of release 0.1.0 are not listed until they are repacked')
+  if (!charts && !after && (await hasUnlistedRecords(reading))) reading.warn('suppressed', UNLISTED)
   return {
     page,
     deleted,
     next: next && [snapshot.height, snapshot.timeMs, ...next],
-    total: (after ?? next) ? undefined : page.length + deleted.length,
+    total,
     // A later block may have the same time, but never an earlier one.
     watermark: new Date(snapshot.timeMs - 1).toISOString(),
   }

@@ -21,6 +21,8 @@ export interface Listed extends Pick<ProposedVersion, 'subject' | 'record' | 've
   readonly position: SortKey
   readonly isNewest: boolean
   readonly isUnopened?: boolean
+  /** Null if the timeline is not sure of the version's type or fields. */
+  readonly outline?: string | null
 }
 
 export type Proposed = ProposedVersion & Pick<Listed, 'position'>

@@ -1,4 +1,4 @@
-/** Says which searches are lists, and turns their filters into terms of the custodian's timeline. */
+/** Says which filters of a list the custodian's timeline covers, and turns those into its terms. */
 import {
   LONG,
   referenceTerm,
@@ -25,57 +25,44 @@ import { CATALOGUE_TYPES } from '../unfiled.ts'
 export const UPDATED = '_lastUpdated'
 const ALWAYS: Range = { start: -Infinity, end: Infinity }
 
-/** The parameters that a list of this type takes. Empty if the type is not in patients' charts. */
-export function listParametersOf(type: string): string[] {
-  if ([...PROVIDER_TYPES, ...LEDGER_TYPES].includes(type) || CATALOGUE_TYPES.has(type)) return []
-  return [...Object.keys(WORKLISTS.get(type) ?? {}), UPDATED]
+/** Whether the resources of this type are records in patients' charts. */
+export const isListedType = (type: string): boolean =>
+  ![...PROVIDER_TYPES, ...LEDGER_TYPES].includes(type) && !CATALOGUE_TYPES.has(type)
+
+/** The parameters whose values the timeline holds. Of a reference, it holds only a checksum. */
+export function countedParametersOf(type: string): string[] {
+  const fields = Object.entries(WORKLISTS.get(type) ?? {})
+  const exact = fields.filter(([, { searchType }]) => searchType !== 'reference')
+  return [...exact.map(([name]) => name), UPDATED]
 }
+
+export const sortParametersOf = (type: string): string[] =>
+  WORKLISTS.get(type)?.['date'] ? [UPDATED, 'date'] : [UPDATED]
 
 export const isPoll = ({ filters, sort }: Pick<Query, 'filters' | 'sort'>): boolean =>
   [...filters, ...sort].some(({ parameter }) => parameter.name === UPDATED)
 
-/** Whether the timeline can tell the matches. Any other filter would open patients in vain. */
-function isIndexed(type: string, filter: Filter): boolean {
+/** Whether the timeline rules out nearly all records that fail the filter. */
+export function isIndexed(type: string, filter: Filter): boolean {
   const { parameter, modifier } = filter
-  if (!listParametersOf(type).includes(parameter.name)) return false
-  if (modifier === 'text') return WORKLISTS.get(type)?.[parameter.name]?.hasText === true
+  if (parameter.name === UPDATED) return true
+  const field = WORKLISTS.get(type)?.[parameter.name]
+  if (field === undefined) return false
+  if (modifier === 'text') return field.hasText === true
   if (modifier === 'identifier') return codesIn(filter) !== undefined
   return parameter.type !== 'reference' || comparesLinks(filter)
 }
 
-export function isList(query: Query): boolean {
-  const { type, patients, patientIdentifiers, joins, filters } = query
-  return (
-    listParametersOf(type).length > 0 &&
-    patients.length + patientIdentifiers.length + joins.length === 0 &&
-    filters.every((filter) => isIndexed(type, filter)) &&
-    (isPoll(query) || type === 'Patient' || WORKLISTS.has(type))
-  )
-}
+/** Whether a version's outline gives the same verdict as its body. */
+export const isDecidedByIndex = (type: string, filter: Filter): boolean =>
+  isIndexed(type, filter) && (filter.parameter.type !== 'reference' || filter.modifier === 'text')
 
-/** The sentences to append to the refusal of a search that does not say where to look. */
-export function whyNoList({ type, filters, joins }: Query): string {
-  const names = listParametersOf(type)
-  if (names.length === 0) return ''
-  const spelled = ({ parameter: { name }, modifier }: Filter): string => {
-    if (modifier === 'identifier' && names.includes(name))
-      return `${name}:identifier without a value`
-    return modifier ? `${name}:${modifier}` : name
-  }
-  const faults = [
-    ...filters.filter((filter) => !isIndexed(type, filter)).map(spelled),
-    ...joins.map(({ parameter, isReverse }) =>
-      isReverse ? '_has' : `a chain on ${parameter.name}`,
-    ),
-  ]
-  const advice =
-    faults.length > 0
-      ? `It does not take: ${faults.join(', ')}`
-      : `To list all, use ${type}?_sort=${UPDATED}`
-  return `. A list across patients filters only by: ${names.join(', ')}. ${advice}`
-}
+/** A scan is a list that must open records to find its matches. */
+export const isScan = ({ type, filters, joins }: Query): boolean =>
+  joins.length > 0 || !filters.every((filter) => isIndexed(type, filter))
 
-function codesIn({ parameter, values }: Filter): string[] | undefined {
+/** The codes that a token filter asks for. Undefined if one of its values is only a system. */
+export function codesIn({ parameter, values }: Filter): string[] | undefined {
   const codes = tokensIn(parameter.name, values).map(({ code }) => code)
   return codes.every((code) => code !== undefined) ? codes : undefined
 }
@@ -149,7 +136,7 @@ async function termsFor(
   return codesIn(filter)?.map((code) => valueTerm(field, code))
 }
 
-/** Every match has a term of each clause. */
+/** Turns indexed filters into clauses. Every match has a term of each clause. */
 export async function clausesOf(
   reading: RequestReading,
   { type, filters }: Query,

@@ -13,7 +13,7 @@ import type { TypeParameters } from './parameters.ts'
 import type { Query } from './query.ts'
 import { valuesTest } from './values.ts'
 import { permittedAmong, type Listed, type Proposed, type Snapshot } from './list-permitted.ts'
-import { clausesOf, startsOf, UPDATED } from './list-question.ts'
+import { clausesOf, isDecidedByIndex, isIndexed, startsOf, UPDATED } from './list-question.ts'
 
 /** A page is refused after this long. To end it early would show where withheld versions lie. */
 const SEARCH_MS_MAX = 120_000
@@ -29,7 +29,20 @@ export interface List {
   readonly isHistory: boolean
   readonly snapshot: Snapshot
   readonly after: SortKey | undefined
+  /** At least the patients whom the caller may read, or null if they are many. */
+  readonly subjects: Uint8Array[] | null
 }
+
+export const UNLISTED = 'records of release 0.1.0 are not listed until they are repacked'
+
+/** Whether the institution has records that the timeline does not cover. */
+export async function hasUnlistedRecords({ context }: RequestReading): Promise<boolean> {
+  return Boolean((await context.institution.door.index('status'))?.formatOne)
+}
+
+/** A position in the timeline ends with a key of 24 bytes, and one in a chart with a longer id. */
+export const isListPosition = (position: SortKey): boolean =>
+  /^[\da-f]{48}$/.test(String(position.at(-1)))
 
 /** The versions whose outlines pass the filters. Their position is by date if the list sorts so. */
 async function* proposals(
@@ -39,7 +52,7 @@ async function* proposals(
 ): AsyncGenerator<Proposed[]> {
   const byDate = query.sort.find(({ parameter }) => parameter.name !== UPDATED)?.parameter
   const tests = query.filters
-    .filter(({ parameter, modifier }) => parameter.type !== 'reference' || modifier === 'text')
+    .filter((filter) => isDecidedByIndex(query.type, filter))
     .map(({ parameter, modifier, values }) => ({
       parameter,
       test: valuesTest(parameter, modifier, values),
@@ -71,11 +84,8 @@ async function* proposals(
 }
 
 /** Among the institution's own patients, or those of them in `subjects`. All are permitted. */
-export async function* fromTimeline(
-  list: List,
-  subjects: Uint8Array[] | null,
-): AsyncGenerator<Listed[]> {
-  const { reading, query, isHistory, snapshot } = list
+export async function* fromTimeline(list: List): AsyncGenerator<Listed[]> {
+  const { reading, query, isHistory, snapshot, subjects } = list
   const { start, end } = startsOf(query.filters, UPDATED)
   const fromMs = Math.max(start, 0)
   const toMs = Math.min(end - 1, snapshot.timeMs)
@@ -83,10 +93,11 @@ export async function* fromTimeline(
   const [rule] = query.sort
   const isDescending = rule?.isDescending ?? false
   const deadline = performance.now() + SEARCH_MS_MAX
+  const filters = query.filters.filter((filter) => isIndexed(query.type, filter))
   const question: TimelineQuestion = {
     type: query.type,
     isHistory,
-    clauses: await clausesOf(reading, query),
+    clauses: await clausesOf(reading, { ...query, filters }),
     subjects,
     height: BigInt(snapshot.height),
     asOfMs: BigInt(snapshot.timeMs),

@@ -1,13 +1,14 @@
 /** Decides where a search must look. */
+import { RELATIVE_ROLES } from '../../../interop/fhir/subjects.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
 import { requireScope } from '../../auth/caller.ts'
-import { badRequest } from '../../core/refusal.ts'
+import { badRequest, type Refusal } from '../../core/refusal.ts'
 import { isFhirId } from '../ids.ts'
-import { whyNoList } from './list-question.ts'
+import { isListedType, isPoll, isScan } from './list-question.ts'
 import { locate } from '../locate.ts'
-import { findPatients, type NamePage, type NamePaging } from '../patients/search.ts'
+import { findPatients, isNameSearch, type NamePage, type NamePaging } from '../patients/search.ts'
 import { AUDIT_ROLE, auditEventsOf } from '../read/audit-events.ts'
 import type { Chart } from '../read/chart.ts'
 import { consentsNamed, consentsOf } from '../read/consents.ts'
@@ -22,7 +23,7 @@ import { patientsWith } from './indexes.ts'
 import type { Token } from './matching.ts'
 import { PATIENT_PARAMETERS, type TypeParameters } from './parameters.ts'
 import { preload } from './preload.ts'
-import { plainValues, SEARCH_LIMITS, type Query } from './query.ts'
+import { plainValues, SEARCH_LIMITS, type Filter, type Query } from './query.ts'
 import { chartsToScan } from './unindexed.ts'
 import { tokensIn } from './values.ts'
 
@@ -72,6 +73,8 @@ export interface Places {
   readonly served?: readonly Served[]
   /** For the encrypted index. */
   readonly codes?: readonly Token[]
+  /** The search does not say where to look, so its matches may be in any of the institution's charts. */
+  readonly isList?: true
 }
 
 async function ofAccounts(
@@ -145,6 +148,30 @@ async function citedBy(
   return reading.named(allowed)
 }
 
+/** A record may name another patient than its own in such a role, as a child's Coverage names its subscriber. */
+const mayCiteRelative = ({ parameter }: Filter): boolean =>
+  parameter.paths.some(([root]) => typeof root === 'string' && RELATIVE_ROLES.has(root))
+
+/** The patients of the first filter that names only patients, as `actor=Patient/ID` does. */
+function patientsCitedBy(reading: RequestReading, { filters }: Query): string[] | undefined {
+  const isPatient = (name: string): boolean =>
+    name.startsWith('Patient/') && isFhirId(name.slice('Patient/'.length))
+  return filters
+    .filter((filter) => comparesLinks(filter) && !mayCiteRelative(filter))
+    .map((filter) => wantedBy(reading, filter))
+    .find((names) => names.length > 0 && names.every(isPatient))
+}
+
+/** The refusal of a search that must say where to look, and does not. */
+export function nowhereToLook({ type, filters }: TypeParameters): Refusal {
+  const others = ['code', ...INTO_A_CHART].filter((name) => filters.has(name))
+  const ways =
+    type === 'Patient'
+      ? ['identifier', 'name', 'family', 'given', 'birthdate']
+      : ['patient', 'subject', 'patient.identifier', ...others]
+  return badRequest(`this search for ${type} must name one of: ${ways.join(', ')}, _id`)
+}
+
 export async function placesOf(
   reading: RequestReading,
   query: Query,
@@ -188,6 +215,7 @@ export async function placesOf(
       .map(({ values }) => tokensIn('identifier', values))
       .find((list) => list.every(({ code }) => code !== undefined))
     if (tokens === undefined) {
+      if (!isNameSearch(query)) return { isList: true }
       const keep = (some: readonly Served[]) => keepMatches(reading, some, query, known)
       const named = await findPatients(reading, query, keep, paging)
       return paging ? { named } : { served: named.page }
@@ -199,13 +227,17 @@ export async function placesOf(
   const terms = codes && tokensIn('code', codes)
   const isIndexed = terms?.every(({ code }) => code !== undefined)
   if (listed && (!isIndexed || (isLocal && listed.length > 0))) return { served }
-  if (terms) return { codes: terms, served: await keepMatches(reading, served, query, known) }
+  if (terms && isIndexed)
+    return { codes: terms, served: await keepMatches(reading, served, query, known) }
   const cited = await citedBy(reading, query, INTO_A_CHART)
   if (cited !== undefined) return { charts: [...(await chartsAround(reading, cited))] }
   const scanned = isLocal ? undefined : await chartsToScan(reading, query)
   if (scanned !== undefined) return { charts: scanned }
-  const others = ['code', ...INTO_A_CHART].filter((name) => known.filters.has(name))
-  const ways = ['patient', 'subject', 'patient.identifier', ...others, '_id']
-  const orList = isLocal ? '' : whyNoList(query)
-  throw badRequest(`a search for ${type} must name one of: ${ways.join(', ')}${orList}`)
+  // The timeline finds an indexed reference in every chart, and not only in the patient's own.
+  const patients = isScan(query) ? patientsCitedBy(reading, query) : undefined
+  if (patients !== undefined)
+    return placesOf(reading, { ...query, patients: [patients] }, known, isLocal)
+  // A document Bundle is built from its Composition, so a list would silently miss it.
+  if (!isListedType(type) || (type === 'Bundle' && !isPoll(query))) throw nowhereToLook(known)
+  return { isList: true }
 }

@@ -3,9 +3,10 @@ import { hash } from 'node:crypto'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
 import { requireScope } from '../../auth/caller.ts'
+import { badRequest } from '../../core/refusal.ts'
 import type { FhirJson } from '../json.ts'
 import { listPage, type ListPage } from './list-page.ts'
-import { isList } from './list-question.ts'
+import { isListPosition } from './list-sources.ts'
 import type { Chart } from '../read/chart.ts'
 import type { Listing, Row } from '../read/listing.ts'
 import { CHARTS_AT_ONCE, type RequestReading } from '../read/reading.ts'
@@ -27,6 +28,7 @@ import { placesOf, type Places } from './places.ts'
 import { preload } from './preload.ts'
 import { parseQuery, type Query, type SortRule } from './query.ts'
 import { subsetter } from './subset.ts'
+import { isUnindexed } from './unindexed.ts'
 import { boundsOf, folded, stringsOf } from './values.ts'
 
 /** Keeps a cursor short. */
@@ -224,8 +226,8 @@ async function indexPage(
   return { page, next, total: (after ?? next) ? undefined : page.length }
 }
 
-/** For a search that says where to look. */
-async function placedPage(search: Search, request: PageRequest): Promise<Found> {
+/** Finds the page in the places that the search names, or else in a list across patients. */
+async function findPage(search: Search, request: PageRequest): Promise<ListPage> {
   const { reading, query, known, needsTotal } = search
   const needsEveryHit = query.sort.length > 0 || needsTotal
   const paging = {
@@ -233,6 +235,14 @@ async function placedPage(search: Search, request: PageRequest): Promise<Found> 
     after: request.after,
   }
   const places = await placesOf(reading, query, known, false, needsEveryHit ? undefined : paging)
+  // The caller may have gained or lost charts since the last page, and the two orders differ.
+  if (
+    request.after &&
+    isUnindexed(query) &&
+    isListPosition(request.after) !== (places.isList ?? false)
+  )
+    throw badRequest('_cursor is too old; repeat the search')
+  if (places.isList) return listPage(reading, request, query)
   const first = request.after ? [] : (places.served ?? [])
   // A position of several parts is that of a sorted page, as release 0.2.0 gave for any search.
   return (
@@ -262,10 +272,7 @@ export async function searchset(
   const needsTotal =
     query.count === 0 || query.offset > 0 || request.params.get('_total') === 'accurate'
   const search = { reading, query, known, order, after: request.after, offset, needsTotal }
-  const { page, next, total, watermark }: ListPage =
-    !reading.confined && isList(query)
-      ? await listPage(reading, request, query)
-      : await placedPage(search, request)
+  const { page, next, total, watermark } = await findPage(search, request)
   await reading.link(page)
   const included = await includedBy(reading, page, query.includes, known)
   const { summary, elements, hasTotal } = query

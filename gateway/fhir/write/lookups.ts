@@ -197,7 +197,9 @@ export class Lookups {
     const search = async (): Promise<string | undefined> => {
       if (chart !== undefined && isNew(chart)) return undefined
       if (chart?.isInstitutionChart === false) parameters.append('patient', chart.account)
-      const options = { isLocal: true, listsCharts: this.#matches >= PROPOSED_MATCHES_MAX }
+      // A scan would miss an application's own records that it cannot read.
+      const mayScan = createsNothing && !this.#caller.grant.author
+      const options = { isLocal: true, mayScan, listsCharts: this.#matches >= PROPOSED_MATCHES_MAX }
       const known = await parametersOf(type)
       const parsed = parseQuery(type, parameters, known)
       const found = await findMatches(reading, parsed, known, options)

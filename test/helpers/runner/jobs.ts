@@ -34,7 +34,7 @@ const ALONE =
 const GROUPS = [
   // The first two groups have one member each. Their feed cases name the same patients.
   [
-    // Its searches without a patient open every chart of the hospital, and allow at most 100.
+    // Its searches without a patient open every chart of the hospital, and take several pages beyond 100.
     'us-core',
     'feed-corpus',
     'withheld-lists',

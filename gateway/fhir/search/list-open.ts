@@ -1,0 +1,70 @@
+/** Opens the versions of a list by the ordinary audited read, and applies the chart's matcher. */
+import { forEachBounded } from '../../../primitives/bounded.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import { errorCode } from '../../../primitives/error.ts'
+import { groupBy } from '../../../primitives/group-by.ts'
+import { RECORD_LOST } from '../../../primitives/pack-fault.ts'
+import { wantedOf } from '../read/listing.ts'
+import { withMergeLinks } from '../read/merged.ts'
+import { CHARTS_AT_ONCE, type RequestReading } from '../read/reading.ts'
+import type { Served } from '../read/served.ts'
+import { versionKey } from '../readable.ts'
+import { keepMatches } from './filter.ts'
+import type { Listed } from './list-permitted.ts'
+import type { List } from './list-sources.ts'
+
+/** Both maps are by `versionKeyOf`. */
+export interface OpenedVersions {
+  /** The versions that the caller may see. Those outside the token's scopes are absent. */
+  readonly opened: ReadonlyMap<string, Served>
+  readonly matches: ReadonlyMap<string, Served>
+}
+
+export const versionKeyOf = ({ record, version }: Pick<Listed, 'record' | 'version'>): string =>
+  versionKey(record, version)
+
+/** A Patient as a read serves her, with what a merge adds. */
+async function asServed(reading: RequestReading, served: Served): Promise<Served> {
+  if (served.type !== 'Patient') return served
+  const charts = await reading.chartsOf(served.subject)
+  if (charts.length === 1) return served
+  if (reading.confined) return { ...served, id: charts[0]!.hex }
+  const merged = await reading.patient(served.subject)
+  return merged && versionKeyOf(merged) === versionKeyOf(served)
+    ? merged
+    : withMergeLinks(served, charts)
+}
+
+/** Opens and filters the versions. A chart's newest versions share a decision, and each older one takes its own. */
+export async function openListed(
+  { reading, query, known }: List,
+  due: readonly Listed[],
+): Promise<OpenedVersions> {
+  const opened = new Map<string, Served>()
+  const older = due.filter(({ isNewest }) => !isNewest)
+  const byChart = groupBy(
+    due.filter(({ isNewest }) => isNewest),
+    ({ subject }) => reading.chart(subject),
+  )
+  await forEachBounded([...byChart], CHARTS_AT_ONCE, async ([chart, own]) => {
+    const byId = new Map(own.map((each) => [toHex(each.record), each]))
+    for await (const batch of chart.open([...byId.keys()].map(wantedOf))) {
+      for (const served of batch) {
+        const wanted = byId.get(toHex(served.record))!
+        // The record may have been corrected since the node was asked.
+        if (served.version !== wanted.version) older.push(wanted)
+        else opened.set(versionKeyOf(served), await asServed(reading, served))
+      }
+    }
+  })
+  await forEachBounded(older, CHARTS_AT_ONCE, async ({ subject, record, version }) => {
+    const chart = reading.chart(subject)
+    const served = await chart.version(record, version).catch((error: unknown) => {
+      if (errorCode(error) !== RECORD_LOST) throw error
+      chart.missing.set(versionKey(record, version), RECORD_LOST)
+    })
+    if (served) opened.set(versionKeyOf(served), await asServed(reading, served))
+  })
+  const matches = await keepMatches(reading, [...opened.values()], query, known)
+  return { opened, matches: new Map(matches.map((each) => [versionKeyOf(each), each])) }
+}
