@@ -10,6 +10,7 @@ import { playRound } from './round.ts'
 import { startScene } from './scene.ts'
 import { openStores } from './stores.ts'
 import { playLevelCases } from './levels.ts'
+import { testClosedLinks } from './links.ts'
 
 const CASES_PER_ROUND = 100
 const LONG = { timeout: 3_600_000 }
@@ -59,6 +60,8 @@ await t.test(`${plans.length} cases of seed ${seed}`, LONG, async (t) => {
   const { unopened } = await eventually(() => scene.searchStores([]), Boolean)
   t.same(unopened, [], 'stores.ts knows every file of the custodians and gateways')
 })
+
+await testClosedLinks(t, started)
 
 await t.test(`${histories.length} histories of seed ${seed}`, LONG, async (t) => {
   let closedMore = 0

@@ -11,6 +11,7 @@ import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { bySize } from '../helpers/size.ts'
 import { candidatesScene, range, RESTRICTED, SYSTEM } from './candidates-scene.ts'
 import { testLatest, testPlannedPages } from './large-chart-steps.ts'
+import { testLinks } from './link-steps.ts'
 import { testLists } from './list-steps.ts'
 import { testScans } from './scan-steps.ts'
 
@@ -79,6 +80,8 @@ await t.test('proposed records of which none opens do not pass for an empty char
     await t.rejects(gateway.search(`Observation?patient=${id}${filter}`), /could not be read/)
   t.equal(gateway.count('volume_next'), 0, 'the chart was not listed')
 })
+
+await testLinks(t, net, { startGateway, send, newPatient })
 
 /** As an importer stores it: under the id that its source gave it, or as a plain file. */
 async function storeRaw(subject, descriptor, text, confidentiality = 'N') {

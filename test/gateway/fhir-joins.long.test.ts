@@ -21,6 +21,7 @@ import { testDirectory } from '../helpers/directory.ts'
 import { registerReader } from '../helpers/reading-system.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { bySize } from '../helpers/size.ts'
+import { testLinksUnderConsent } from './link-consent-steps.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 1_800_000 }
@@ -308,6 +309,8 @@ await t.test('answers equal those from only the permitted records', LONG, async 
   await fc.assert(property, RUNS)
   t.same([...seen].sort(), ['200', '400', '_has', 'chain', 'include', 'pages'])
 })
+
+await testLinksUnderConsent(t, { newPatient, record, encounter, observation, shown })
 
 await t.test('a search by code finds both the catalogue and the charts', LONG, async (t) => {
   t.teardown(() => reader.remove())

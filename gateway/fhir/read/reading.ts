@@ -23,17 +23,19 @@ import { locate } from '../locate.ts'
 import type { ScopeFilter } from './chart-options.ts'
 import { Chart } from './chart.ts'
 import { linkFinder } from './ledger-links.ts'
+import { logicalReferencesIn, resolvedMembers } from './logical-references.ts'
+import type { LogicalReference } from './logical-references.ts'
 import { onePatient, patientAt } from './merged.ts'
 import { unavailable } from './permits.ts'
 import {
   attachmentsIn,
+  onlyTarget,
   referencesIn,
   subjectIn,
   typeOfReference,
-  type Reference,
 } from './references.ts'
 import { nameRecords } from './record-names.ts'
-import { Resolver, type Open } from './resolve.ts'
+import { Resolver, type Open, type Sought } from './resolve.ts'
 import { ScopeLinks } from './scope-links.ts'
 import type { Served } from './served.ts'
 import { markSource, sourceOf } from './sources.ts'
@@ -51,6 +53,9 @@ interface ReadingOptions {
   readonly filter?: ScopeFilter | undefined
 }
 
+/** A logical reference that is being looked up, and the resource that holds it. */
+type Lookup = LogicalReference & Sought & { readonly served: Served }
+
 export class RequestReading {
   readonly context: GatewayContext
   readonly caller: Caller
@@ -62,7 +67,9 @@ export class RequestReading {
   readonly #charts = new Map<string, Chart>()
   readonly #issues: OutcomeIssue[] = []
   /** The references of each linked resource, as `Type/id` on the ledger. */
-  readonly #links = new WeakMap<object, Map<Reference, string>>()
+  readonly #links = new WeakMap<object, Map<object, string>>()
+  /** The logical references of each linked resource that has any. */
+  readonly #logical = new WeakMap<Served, readonly LogicalReference[]>()
   readonly #aliasOf: ReturnType<Aliases['reader']>
   readonly #resolverOf = memoize(
     (chart: Chart) => new Resolver(chart, this.context.service(Aliases)),
@@ -93,7 +100,7 @@ export class RequestReading {
     this.context = context
     this.caller = caller
     this.scopeLinks = ScopeLinks.of({
-      allows: (type) => caller.scopes.allows(type, 'r') || caller.scopes.allows(type, 's'),
+      allows: (type) => this.#allows(type),
       limits: (type) => filter?.limits(type) === true,
       findLinks: linkFinder(context),
       chart: (subject) => this.chart(fromHex(subject)),
@@ -284,6 +291,26 @@ export class RequestReading {
     await forEachBounded(byChart, CHARTS_AT_ONCE, (each) => this.#linkChart(each))
   }
 
+  /**
+   * As `link`, and also resolves the logical references that are too costly for every read, if they
+   * are among the `elementsOf` a resource. One without a type may mean any of `targets`.
+   */
+  async follow(
+    list: readonly Served[],
+    targets: readonly string[],
+    elementsOf: (served: Served) => readonly unknown[],
+  ): Promise<void> {
+    await this.link(list)
+    const lookups = list
+      .filter((served) => this.#logical.has(served))
+      .flatMap((served) => {
+        const elements = new Set(elementsOf(served))
+        return this.#lookupsIn(served, targets).filter(({ holder }) => elements.has(holder))
+      })
+    const byChart = [...groupBy(lookups, ({ served }) => this.chart(served.subject))]
+    await forEachBounded(byChart, CHARTS_AT_ONCE, ([chart, own]) => this.#linkLogical(chart, own))
+  }
+
   /** Notes that the caller gets these linked records, so that it is told when they are gone. */
   handOut(list: readonly Served[]): void {
     for (const copy of copiesAmong(list)) this.copies.push(copy)
@@ -317,6 +344,10 @@ export class RequestReading {
     return cited.flat()
   }
 
+  #allows(type: string): boolean {
+    return this.caller.scopes.allows(type, 'r') || this.caller.scopes.allows(type, 's')
+  }
+
   #isClosed(subject: Uint8Array): boolean {
     if (this.caller.charts === undefined || this.#signers.has(toHex(subject))) return false
     return !this.isInstitutionChart(subject)
@@ -344,7 +375,6 @@ export class RequestReading {
 
   async #linkChart(list: readonly Served[]): Promise<void> {
     const chart = this.chart(list[0]!.subject)
-    const { chain } = this.caller.client
     const isInstitutionChart = this.isInstitutionChart(chart.subject)
     const patient = `Patient/${chart.hex}`
     const charts = await this.chartsOf(chart.subject)
@@ -378,15 +408,12 @@ export class RequestReading {
       const type = typeOfReference(holder.reference)
       return type === undefined || PROVIDER_TYPES.includes(type)
     })
-    if (!isInstitutionChart && outside.length > 0) {
-      const member = await enrollerOf(this.context, chart.subject)
-      const institutionChart = this.chart(genesisAccountId(chain.id, member))
-      await this.#resolverOf(institutionChart).resolve(outside, () => true)
-    }
+    if (!isInstitutionChart && outside.length > 0)
+      await this.#resolverOf(await this.#directoryOf(chart)).resolve(outside, () => true)
 
     const replaced = new Set(charts.slice(1).map(({ hex }) => `Patient/${hex}`))
     for (const [at, served] of list.entries()) {
-      const links = new Map<Reference, string>()
+      const links = new Map<object, string>()
       served.json['id'] = (await this.#aliasOf(served.type, served.id)) ?? served.id
       for (const holder of holders[at]!) {
         const isJoined = this.#joined.has(chart) && served.type !== 'Patient'
@@ -402,14 +429,70 @@ export class RequestReading {
         if (alias !== undefined) holder.reference = `${type}/${alias}${version}`
       }
       this.#links.set(served, links)
+      // What the gateway builds from the ledger has no size, and its identifiers name no records.
+      const logical = served.size === undefined ? [] : logicalReferencesIn(served.json)
+      if (logical.length > 0) this.#logical.set(served, logical)
     }
     if (isInstitutionChart) return
-    const { scopes } = this.caller
+    // Without a read session, each notification would list the chart anew.
+    if (this.#usesSession || chart.isListed) {
+      const typed = list.flatMap((served) => this.#lookupsIn(served, []))
+      const clinical = typed.filter(({ type }) => !PROVIDER_TYPES.includes(type!))
+      await this.#linkLogical(chart, clinical)
+    }
     await nameRecords(list, {
       charts: own,
       scopeLinks: this.scopeLinks,
-      allowsType: (type) => scopes.allows(type, 'r') || scopes.allows(type, 's'),
+      allowsType: (type) => this.#allows(type),
       findLinks: (served) => this.linksOf(served),
     })
+  }
+
+  /** The institution chart of the hospital that enrolled the patient. */
+  async #directoryOf({ subject }: Chart): Promise<Chart> {
+    const member = await enrollerOf(this.context, subject)
+    return this.chart(genesisAccountId(this.caller.client.chain.id, member))
+  }
+
+  /** A lookup opens bodies, so it needs a scope for their type. A Patient's links name other accounts. */
+  #lookupsIn(served: Served, targets: readonly string[]): Lookup[] {
+    return (this.#logical.get(served) ?? []).flatMap((each) => {
+      if ('reference' in each.holder) return []
+      const possible = each.type === undefined ? targets : [each.type]
+      const types = possible.filter((type) => type !== 'Patient' && this.#allows(type))
+      return types.length > 0 ? { ...each, served, types } : []
+    })
+  }
+
+  /** The nearest place that has the identifier decides: the chart, merged charts, or the directory. */
+  async #linkLogical(chart: Chart, lookups: readonly Lookup[]): Promise<void> {
+    if (lookups.length === 0) return
+    const merged = (await this.#mergedWith(chart)).filter((each) => each !== chart)
+    const notInChart = await this.#linkWithin([chart], lookups)
+    const outside = (await this.#linkWithin(merged, notInChart))
+      .map((each) => ({ ...each, types: each.types.filter((it) => PROVIDER_TYPES.includes(it)) }))
+      .filter(({ types }) => types.length > 0)
+    if (outside.length > 0 && !this.isInstitutionChart(chart.subject))
+      await this.#linkWithin([await this.#directoryOf(chart)], outside)
+  }
+
+  /** Returns the lookups for which these charts have no candidate. */
+  async #linkWithin(charts: readonly Chart[], lookups: readonly Lookup[]): Promise<Lookup[]> {
+    const found = await Promise.all(
+      charts.map((each) => this.#resolverOf(each).candidatesFor(lookups)),
+    )
+    const left: Lookup[] = []
+    for (const [at, lookup] of lookups.entries()) {
+      const { served, holder } = lookup
+      const candidates = found.flatMap((each) => each[at]!).filter(({ id }) => id !== served.id)
+      if (candidates.length === 0) left.push(lookup)
+      const target = onlyTarget(candidates)
+      if (target === undefined) continue
+      const { type, id } = target
+      const alias = await this.#aliasOf(type, id)
+      Object.assign(holder, resolvedMembers(holder, `${type}/${alias ?? id}`))
+      this.#links.get(served)!.set(holder, `${type}/${id}`)
+    }
+    return left
   }
 }

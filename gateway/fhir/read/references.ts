@@ -1,8 +1,8 @@
 /** Rewrites the references of imported resources to the ids that the gateway serves. */
-import { asObject, valuesAt } from '../../../interop/fhir/json.ts'
+import { asList, asObject, valuesAt } from '../../../interop/fhir/json.ts'
 import { citesOwnDocument } from '../../../interop/fhir/links.ts'
 import { areTwoServers, fullName, localName } from '../../../interop/fhir/references.ts'
-import { identifiersOf, parseSearch, searchName } from '../../../interop/fhir/search.ts'
+import { identifiersOf, parseSearch, type Identifier } from '../../../interop/fhir/search.ts'
 import type { FhirJson } from '../json.ts'
 
 export interface Reference {
@@ -16,8 +16,30 @@ export interface ReferenceTarget {
   readonly id: string
   readonly sourceId?: string | undefined
   readonly fullUrl?: string | undefined
-  /** The resource's `identifier`, if its body was read. */
+  /** The identifiers by which others may cite it, if its body was read. */
   readonly identifier?: unknown
+  /** It was entered in error, as is the spare record of a renumbered visit. */
+  readonly isVoid?: boolean
+}
+
+export interface TypedIdentifier extends Identifier {
+  /** A placer and a filler may count their orders in one system. */
+  readonly kind: 'PLAC' | 'FILL' | undefined
+}
+
+export const typedIdentifiersOf = (value: unknown): TypedIdentifier[] =>
+  asList(value).flatMap((each) => {
+    const kind = valuesAt(each, 'type.coding.code').find(
+      (code) => code === 'PLAC' || code === 'FILL',
+    )
+    return identifiersOf(each).map((identifier) => ({ ...identifier, kind }))
+  })
+
+/** Undefined if several records have the identifier. A void one is no rival of a valid one. */
+export function onlyTarget(found: readonly ReferenceTarget[]): ReferenceTarget | undefined {
+  const valid = found.filter(({ isVoid }) => !isVoid)
+  const rivals = valid.length > 0 ? valid : found
+  return rivals.every(({ id }) => id === rivals[0]!.id) ? rivals[0] : undefined
 }
 
 /** The elements that name the patient whom a resource is about. */
@@ -82,17 +104,21 @@ export function namesSought(reference: string, from = ''): string[] {
 /** Finds records by the names that their source gave them. A name of two records finds neither. */
 export class Names {
   readonly #targets = new Map<string, ReferenceTarget | null>()
+  /** By `Type|value`. */
+  readonly #identified = new Map<string, (TypedIdentifier & { target: ReferenceTarget })[]>()
   readonly #base: Names | undefined
 
-  /** It also has the names of `base`, which stays as it is. */
+  /** It also has the ids and URLs of `base`, which stays as it is. */
   constructor(targets: Iterable<ReferenceTarget>, base?: Names) {
     this.#base = base
     for (const target of targets) {
       const { type, sourceId, fullUrl, identifier } = target
-      const names = identifiersOf(identifier).flatMap((each) => [
-        searchName(type, each),
-        searchName(type, { ...each, system: '' }),
-      ])
+      for (const each of typedIdentifiersOf(identifier)) {
+        const key = `${type}|${each.value}`
+        if (!this.#identified.has(key)) this.#identified.set(key, [])
+        this.#identified.get(key)!.push({ ...each, target })
+      }
+      const names: string[] = []
       if (sourceId !== undefined) names.push(`${type}/${sourceId}`, `urn:uuid:${sourceId}`)
       if (fullUrl !== undefined) names.push(fullUrl)
       for (const name of names) {
@@ -107,12 +133,24 @@ export class Names {
     const search = parseSearch(reference)
     if (search !== undefined) {
       const { type, id, identifiers } = search
-      const name = identifiers[0] ? searchName(type, identifiers[0]) : `${type}/${id ?? ''}`
-      return this.#get(name) ?? undefined
+      if (identifiers[0] === undefined) return this.#get(`${type}/${id ?? ''}`) ?? undefined
+      // In a search, a value without a system matches every system.
+      const { system, value } = identifiers[0]
+      return onlyTarget(this.withIdentifier(type, { value, ...(system && { system }) }))
     }
     const full = fullNameOf(reference, from)
     const target = this.#get(full) ?? this.#get(localName(full))
     return target && !areTwoServers(full, target.fullUrl ?? '') ? target : undefined
+  }
+
+  withIdentifier(
+    type: string,
+    { value, system, kind }: Pick<Identifier, 'value'> & Partial<TypedIdentifier>,
+  ): ReferenceTarget[] {
+    return (this.#identified.get(`${type}|${value}`) ?? [])
+      .filter((each) => system === undefined || each.system === system)
+      .filter((each) => !kind || !each.kind || each.kind === kind)
+      .map(({ target }) => target)
   }
 
   #get(name: string): ReferenceTarget | null | undefined {

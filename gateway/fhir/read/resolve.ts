@@ -1,10 +1,12 @@
-/** Finds the records of one chart that references name as their source did. */
-import { nameChecksumOf } from '../../../custodian-api/messages/candidates.ts'
+/** Finds the records of one chart that references name as their source did: by id, URL or identifier. */
+import { checksumOf, nameChecksumOf } from '../../../custodian-api/messages/candidates.ts'
 import { parseSearch } from '../../../interop/fhir/search.ts'
+import { forEachBounded } from '../../../primitives/bounded.ts'
 import type { Aliases } from '../aliases.ts'
 import type { Chart } from './chart.ts'
-import { collect } from './permits.ts'
+import { collect, DECISIONS_AT_ONCE } from './permits.ts'
 import { Names, namesSought, type Reference, type ReferenceTarget } from './references.ts'
+import type { TypedIdentifier } from './references.ts'
 
 /** A reference, and the `fullUrl` and the writer's account of the resource that holds it. */
 export interface Open {
@@ -13,10 +15,25 @@ export interface Open {
   readonly writer: string | undefined
 }
 
+/** What a logical reference asks for. */
+export interface Sought {
+  readonly identifier: TypedIdentifier
+  readonly types: readonly string[]
+}
+
+/** The values of the identifiers by which conditional references cite records of the type. */
+const valuesCiting = (type: string, open: readonly Open[]): string[] =>
+  open.flatMap(({ holder }) => {
+    const search = parseSearch(holder.reference)
+    return search?.type === type ? (search.identifiers[0]?.value ?? []) : []
+  })
+
 export class Resolver {
   readonly #chart: Chart
   readonly #aliases: Aliases
   readonly #byWriter = new Map<string | undefined, Names>()
+  /** For each type, the last proposal of this request, and the values that it covers. */
+  readonly #proposed = new Map<string, { values: ReadonlySet<string>; names: Names }>()
 
   constructor(chart: Chart, aliases: Aliases) {
     this.#chart = chart
@@ -40,13 +57,32 @@ export class Resolver {
         if (!type) {
           const names = (await this.#proposedNames(open, writer)) ?? (await this.#namesBy(writer))
           known.set(key, new Names(chart.unnamed.values(), names))
-        } else if (mayHold(type)) known.set(key, await this.#identifiersOf(type))
+        } else if (mayHold(type))
+          known.set(key, await this.#identifiersOf(type, valuesCiting(type, open)))
       }
       const target = known.get(key)?.find(holder.reference, from)
       if (target === undefined) left.push(each)
       else holder.reference = `${target.type}/${target.id}`
     }
     return left
+  }
+
+  /** For each reference, all permitted records of the chart that it may mean. */
+  async candidatesFor(sought: readonly Sought[]): Promise<ReferenceTarget[][]> {
+    // An element may allow every type. One listing is then cheaper than a proposal for each.
+    const isBroad = sought.some(({ types }) => types.length > 1)
+    const present = isBroad ? (await this.#chart.listing()).types : undefined
+    const asked = [...new Set(sought.flatMap(({ types }) => types))]
+    const known = new Map<string, Names>()
+    const due = asked.filter((type) => present?.includes(type) ?? true)
+    await forEachBounded(due, DECISIONS_AT_ONCE, async (type) => {
+      const citing = sought.filter(({ types }) => types.includes(type))
+      const values = citing.map(({ identifier }) => identifier.value)
+      known.set(type, await this.#identifiersOf(type, values))
+    })
+    return sought.map(({ types, identifier }) =>
+      types.flatMap((type) => known.get(type)?.withIdentifier(type, identifier) ?? []),
+    )
   }
 
   /** Only the names that these references may mean. Undefined if the chart must be listed. */
@@ -65,12 +101,19 @@ export class Resolver {
     return listing && new Names(listing.rows.map((row) => chart.targetOf(row)))
   }
 
-  async #identifiersOf(type: string): Promise<Names> {
+  /** At least the records with these values. Of a large chart, it opens only those. */
+  async #identifiersOf(type: string, values: readonly string[]): Promise<Names> {
     const chart = this.#chart
-    const listing = chart.isProposed && type !== 'Patient' && (await chart.proposed({ type }))
+    const last = this.#proposed.get(type)
+    if (last && values.every((value) => last.values.has(value))) return last.names
+    const distinct = new Set(values)
+    const identifiers = [...distinct].map(checksumOf)
+    const listing = type !== 'Patient' && (await chart.proposed({ type, identifiers }))
     if (!listing) return chart.names(type)
     const served = await collect(chart.open(listing.ofTypes([type])))
-    return new Names(served.filter((each) => each.type === type).map(({ target }) => target))
+    const names = new Names(served.map(({ target }) => target))
+    this.#proposed.set(type, { values: distinct, names })
+    return names
   }
 
   /** A reference that was written before its target holds the writer's alias. */

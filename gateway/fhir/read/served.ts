@@ -3,7 +3,7 @@ import { documentOf } from '../../../client/charts/document.ts'
 import type { ChartResource } from '../../../client/charts/types.ts'
 import { markIfUnchecked } from '../../../clinical/order-marks.ts'
 import { applicationOf } from '../../../clinical/origin.ts'
-import { asObject, asText } from '../../../interop/fhir/json.ts'
+import { asList, asObject, asText, valuesAt } from '../../../interop/fhir/json.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { Refusal } from '../../core/refusal.ts'
 import { parseFhirJson, type FhirJson } from '../json.ts'
@@ -43,6 +43,17 @@ function resourceIn(bytes: Uint8Array): FhirJson | undefined {
   }
 }
 
+function citableIdentifiers(json: FhirJson): unknown {
+  // An application may give its record the identifier by which the hospital cites another.
+  if (applicationOf(json) !== undefined) return undefined
+  if (!('masterIdentifier' in json)) return json['identifier']
+  // An addendum may have the number of the document that it adds to.
+  const parents = valuesAt(json, 'relatesTo.target.identifier.value')
+  return [json['masterIdentifier'], ...asList(json['identifier'])].filter(
+    (each) => !parents.includes(asObject(each)?.['value']),
+  )
+}
+
 /** The references are still as stored. Content that is not FHIR becomes a DocumentReference. */
 export function servedOf(stored: Stored, timeMs: number | undefined): Served {
   const { subject, record, version, descriptor } = stored
@@ -62,9 +73,9 @@ export function servedOf(stored: Stored, timeMs: number | undefined): Served {
     ...rest,
   }
   const { fullUrl, date, writer, writerAccount } = descriptor
-  // An application may give its record the identifier by which the hospital cites another.
-  const identifier = applicationOf(found) === undefined ? rest['identifier'] : undefined
-  const target = { type, id, sourceId: asText(sourceId), fullUrl, identifier }
+  const identifier = citableIdentifiers(found)
+  const isVoid = found['status'] === 'entered-in-error'
+  const target = { type, id, sourceId: asText(sourceId), fullUrl, identifier, isVoid }
   const written = { size: bytes.length, timeMs, writer, writerAccount }
   return { type, id, subject, record, version, json, target, date, ...written }
 }

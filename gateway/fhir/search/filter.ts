@@ -34,7 +34,15 @@ export const wantedBy = (reading: RequestReading, { parameter, values }: Filter)
     return isFhirId(name) ? parameter.targets.map((target) => `${target}/${name}`) : name
   })
 
-/** Where a parameter leads from a linked resource, as `Type/id` on the ledger. */
+/** Links the resources, with every reference that the parameter covers. */
+export const linkAlong = (
+  reading: RequestReading,
+  list: readonly Served[],
+  parameter: SearchParameter,
+  { valuesOf }: TypeParameters,
+): Promise<void> => reading.follow(list, parameter.targets, ({ json }) => valuesOf(parameter, json))
+
+/** Where a parameter leads from a resource after `linkAlong`, as `Type/id` on the ledger. */
 export const targetsOf = (
   reading: RequestReading,
   served: Served,
@@ -119,6 +127,7 @@ type Keep<Condition> = (
 const keepReferring: Keep<Filter> = async (reading, list, filter, known) => {
   const { parameter, values } = filter
   const aliases = reading.context.service(Aliases)
+  await linkAlong(reading, list, parameter, known)
   const links = list.map((served) => targetsOf(reading, served, parameter, known))
   const types = new Set(links.flat().map(typeIn))
   const written = wantedBy(reading, filter)
@@ -183,7 +192,7 @@ const keepCited: Keep<Join> = async (reading, list, join, known) => {
       (row) => test(row) !== null,
     )) {
       const matches = await keepMatches(reading, batch, branch, known)
-      await reading.link(matches)
+      await linkAlong(reading, matches, join.parameter, known)
       for (const served of matches)
         for (const name of targetsOf(reading, served, join.parameter, known)) names.add(name)
     }
@@ -235,7 +244,7 @@ export const keepMatches: Keep<Conditions> = async (reading, candidates, conditi
   }
   for (const join of joins) {
     if (found.length === 0) break
-    if (!join.isReverse) await reading.link(found)
+    if (!join.isReverse) await linkAlong(reading, found, join.parameter, known)
     found = await (join.isReverse ? keepCited : keepChained)(reading, found, join, known)
   }
   return found

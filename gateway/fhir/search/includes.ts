@@ -5,7 +5,7 @@ import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { provenancesOf } from '../us-core/provenance.ts'
 import { LINKS_MAX, type Include } from './conditions.ts'
-import { chartsAround, nameOf, resourcesIn, targetsOf, typeIn } from './filter.ts'
+import { chartsAround, linkAlong, nameOf, resourcesIn, targetsOf, typeIn } from './filter.ts'
 import type { TypeParameters } from './parameters.ts'
 
 /** The types that includes may add under the token. Finding what cites a resource is a search. */
@@ -34,11 +34,19 @@ export async function includedBy(
         ),
       )
 
+  async function linkFor(list: readonly Served[], rules: readonly Include[]): Promise<void> {
+    await reading.link(list)
+    const byType = Map.groupBy(list, ({ type }) => type)
+    for (const { source, parameter } of rules)
+      await linkAlong(reading, byType.get(source) ?? [], parameter, known)
+  }
+
   async function* neighbours(
     list: readonly Served[],
     rules: readonly Include[],
   ): AsyncGenerator<Served[]> {
     const forward = rules.filter(({ isReverse }) => !isReverse)
+    await linkFor(list, forward)
     const cited = list.flatMap((served) => endsOf(served, forward))
     yield reading.named(
       cited.filter((name) => !seen.has(name) && caller.scopes.allows(typeIn(name), 'r')),
@@ -52,7 +60,7 @@ export async function includedBy(
     const types = includedTypes(caller, reverse)
     for (const chart of types.length > 0 ? await chartsAround(reading, list) : []) {
       for await (const batch of resourcesIn(reading, chart, types)) {
-        await reading.link(batch)
+        await linkFor(batch, reverse)
         yield batch.filter(cites)
       }
     }

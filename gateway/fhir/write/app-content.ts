@@ -15,7 +15,7 @@ import type { FhirJson } from '../json.ts'
 import { LITERAL } from './references.ts'
 import { noPatient } from './refusals.ts'
 import type { Siblings } from './siblings.ts'
-import type { Write } from './write.ts'
+import { isParty, type Write } from './write.ts'
 
 /** These make their target a part of the resource, or replace it. */
 const CLAIMING = /^(?:result|hasMember|replaces|priorPrescription)$/
@@ -28,8 +28,6 @@ export interface Cited {
   readonly id: string
   readonly mustBeOwn: boolean
 }
-
-const isParty = (type: string): boolean => PROVIDER_TYPES.has(type) || type === 'Device'
 
 /** The account, in hex. */
 export function patientOf(resource: JsonObject, siblings: Siblings): string {

@@ -7,6 +7,7 @@ import { hasTag } from '../../../primitives/calls/record-links.ts'
 import type { Caller } from '../../auth/caller.ts'
 import { Refusal } from '../../core/refusal.ts'
 import { unlinked } from '../interactions/instance.ts'
+import { dropResolved } from '../read/logical-references.ts'
 import { referencesIn } from '../read/references.ts'
 import { authorshipOf } from './commit.ts'
 import type { Lookups } from './lookups.ts'
@@ -39,6 +40,7 @@ export async function readReplaced(
   }
   const stored = referencesIn(served.json).map((holder) => ({ holder, text: holder.reference }))
   await reading.link([served])
+  dropResolved(served.json)
   const links = reading.linksOf(served)
   const restored = stored.flatMap(({ holder, text }) =>
     [text, links.get(holder)]

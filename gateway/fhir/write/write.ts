@@ -2,6 +2,7 @@
 import { asText, type JsonObject } from '../../../interop/fhir/json.ts'
 import { linksOf, type Link } from '../../../interop/fhir/links.ts'
 import { UUID_URN } from '../../../interop/fhir/names.ts'
+import { PROVIDER_TYPES } from '../../../interop/labels/elements.ts'
 import type { Labeller } from '../../../interop/labels/labeller.ts'
 import type { Issue } from '../../../interop/validation/validate.ts'
 import { RESOURCE_TYPES } from '../../../primitives/resource-types.ts'
@@ -9,6 +10,7 @@ import { requireScope, type Caller } from '../../auth/caller.ts'
 import { badRequest, notFound, Refusal } from '../../core/refusal.ts'
 import type { OutcomeIssue } from '../http.ts'
 import { isFhirId, isLedgerId } from '../ids.ts'
+import { dropResolved } from '../read/logical-references.ts'
 import { dropJoined } from '../read/merged.ts'
 import type { Served } from '../read/served.ts'
 import type { UnfiledPlace } from '../unfiled.ts'
@@ -93,6 +95,9 @@ const NOT_CREATED: Readonly<Record<string, string>> = {
 
 export const isWritable = (type: string): boolean => !Object.hasOwn(NOT_CREATED, type)
 
+/** An application may cite only these by identifier. */
+export const isParty = (type: string): boolean => PROVIDER_TYPES.has(type) || type === 'Device'
+
 export const mayWriteSomething = ({ scopes }: Caller): boolean =>
   RESOURCE_TYPES.some(
     (type) => isWritable(type) && (scopes.allows(type, 'c') || scopes.allows(type, 'u')),
@@ -110,6 +115,7 @@ export function writeOf(
   issues: readonly Issue[],
 ): Write {
   if (resource?.['resourceType'] === 'Patient') dropJoined(resource)
+  dropResolved(resource ?? {}, ({ type }) => Boolean(caller.grant.author) && !isParty(String(type)))
   const known = {
     resource: resource ?? {},
     type: asText(resource?.['resourceType']) ?? '',

@@ -1,0 +1,67 @@
+/** Logical references, which have only an `identifier`, in their stored and served forms (ADR 0176). */
+import { asList, asObject, asText, valuesAt, type JsonObject } from '../../../interop/fhir/json.ts'
+import { linksOf, type Link } from '../../../interop/fhir/links.ts'
+import { RESOURCE_TYPES } from '../../../primitives/resource-types.ts'
+import type { FhirJson } from '../json.ts'
+import { typedIdentifiersOf, type TypedIdentifier } from './references.ts'
+
+/** Marks a `reference` that the gateway has added. Its value shows whether a client has changed that. */
+const RESOLVED = 'urn:stele:resolved-reference'
+/** Other elements have an `identifier` too, but also members that no Reference has. */
+const MEMBER = /^(?:id|extension|identifier|_?type|_?display)$/
+
+export interface LogicalReference {
+  readonly holder: FhirJson
+  readonly identifier: TypedIdentifier
+  /** Undefined if neither the reference nor its element tells the type of the target. */
+  readonly type: string | undefined
+}
+
+function impliedType({ member, root }: Link, { resourceType }: JsonObject): string | undefined {
+  if (member === 'encounter' || member === 'context') return 'Encounter'
+  if (member === 'request' && resourceType === 'MedicationAdministration')
+    return 'MedicationRequest'
+  return member === 'target' && root === 'relatesTo' ? 'DocumentReference' : undefined
+}
+
+export function logicalReferencesIn(json: JsonObject): LogicalReference[] {
+  const links = linksOf(json).filter(({ target }) => !('reference' in target))
+  if (links.length === 0) return []
+  // The references in a Bundle point at its own entries.
+  if ([json['resourceType'], ...valuesAt(json, 'contained.resourceType')].includes('Bundle'))
+    return []
+  return links.flatMap((link) => {
+    const { target: holder } = link
+    const [identifier] = typedIdentifiersOf(holder['identifier'])
+    if (!identifier || !Object.keys(holder).every((name) => MEMBER.test(name))) return []
+    if (!('type' in holder)) return { holder, identifier, type: impliedType(link, json) }
+    const type = asText(holder['type'])?.split('/').at(-1) ?? ''
+    return RESOURCE_TYPES.includes(type) ? { holder, identifier, type } : []
+  })
+}
+
+/** The members that a logical reference gains when it is served with its target. */
+export const resolvedMembers = (holder: JsonObject, reference: string): JsonObject => ({
+  extension: [...asList(holder['extension']), { url: RESOLVED, valueString: reference }],
+  reference,
+})
+
+/**
+ * Takes `resolvedMembers` out of a resource, in place. The patient's rules know an author by the
+ * stored form of a reference. One that a client has changed, or that `needsId`, loses only the mark.
+ */
+export function dropResolved(
+  json: JsonObject,
+  needsId: (holder: JsonObject) => boolean = () => false,
+): void {
+  for (const { target } of linksOf(json)) {
+    const holder: FhirJson = target
+    const extensions = asList(holder['extension'])
+    const mark = extensions.map(asObject).find((each) => each?.['url'] === RESOLVED)
+    if (mark === undefined) continue
+    const isAsServed = mark['valueString'] === holder['reference'] && 'identifier' in holder
+    if (isAsServed && !needsId(holder)) delete holder['reference']
+    if (extensions.length > 1) holder['extension'] = extensions.filter((each) => each !== mark)
+    else delete holder['extension']
+  }
+}
