@@ -7,7 +7,7 @@ import {
   logicalReferencesIn,
   resolvedMembers,
 } from '../../gateway/fhir/read/logical-references.ts'
-import { Names, onlyTarget } from '../../gateway/fhir/read/references.ts'
+import { firstRivals, Names, onlyTarget } from '../../gateway/fhir/read/references.ts'
 import { servedOf } from '../../gateway/fhir/read/served.ts'
 
 const identifier = { system: 'urn:example:numbers', value: '1' }
@@ -50,6 +50,17 @@ t.test('an identifier finds one record, or none', async (t) => {
   t.equal(find(identifier, { ...plain, status: 'entered-in-error' }, plain), 'r1')
   t.equal(find(identifier, { ...letter, relatesTo: [{ target: { identifier } }] }, letter), 'r1')
   t.equal(find(as('PLAC'), { identifier: [as('FILL')] }, { identifier: [as('PLAC')] }), 'r1')
+})
+
+t.test('the first rivals decide as all of them would, whichever record cites', async (t) => {
+  const targets = Array.from({ length: 10 }, (_, at) => ({ id: `r${at}`, isVoid: at > 4 }))
+  const target = fc.constantFrom(...targets)
+  const property = fc.property(fc.array(target), target, (found, citing) => {
+    const decide = (rivals) => onlyTarget(rivals.filter((each) => each !== citing))
+    equal(decide(firstRivals(found)), decide(found))
+  })
+  t.doesNotThrow(() => fc.assert(property, { seed: 176, numRuns: 1000 }))
+  t.equal(firstRivals(targets).length, 6)
 })
 
 t.test('a write undoes what serving has added', async (t) => {

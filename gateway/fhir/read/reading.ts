@@ -471,7 +471,8 @@ export class RequestReading {
     const notInChart = await this.#linkWithin([chart], lookups)
     const outside = (await this.#linkWithin(merged, notInChart))
       .map((each) => ({ ...each, types: each.types.filter((it) => PROVIDER_TYPES.includes(it)) }))
-      .filter(({ types }) => types.length > 0)
+      // Many senders fill the directory, and their bare numbers may collide.
+      .filter(({ types, identifier }) => types.length > 0 && identifier.system !== '')
     if (outside.length > 0 && !this.isInstitutionChart(chart.subject))
       await this.#linkWithin([await this.#directoryOf(chart)], outside)
   }
@@ -481,13 +482,15 @@ export class RequestReading {
     const found = await Promise.all(
       charts.map((each) => this.#resolverOf(each).candidatesFor(lookups)),
     )
+    // A record that did not open may be the target, so no void or more distant one stands in for it.
+    const isSettled = charts.every(({ isUnsettled }) => !isUnsettled)
     const left: Lookup[] = []
     for (const [at, lookup] of lookups.entries()) {
       const { served, holder } = lookup
       const candidates = found.flatMap((each) => each[at]!).filter(({ id }) => id !== served.id)
-      if (candidates.length === 0) left.push(lookup)
+      if (candidates.length === 0 && isSettled) left.push(lookup)
       const target = onlyTarget(candidates)
-      if (target === undefined) continue
+      if (target === undefined || (target.isVoid && !isSettled)) continue
       const { type, id } = target
       const alias = await this.#aliasOf(type, id)
       Object.assign(holder, resolvedMembers(holder, `${type}/${alias ?? id}`))

@@ -42,6 +42,18 @@ export function onlyTarget(found: readonly ReferenceTarget[]): ReferenceTarget |
   return rivals.every(({ id }) => id === rivals[0]!.id) ? rivals[0] : undefined
 }
 
+/** Two show that an identifier is ambiguous, and a third may be the citing record itself. */
+const RIVALS_MAX = 3
+
+/** Few enough to compare for each reference, even if thousands of records share a placeholder. */
+export function firstRivals(found: readonly ReferenceTarget[]): ReferenceTarget[] {
+  const distinct = [...new Set(found)]
+  return [
+    ...distinct.filter(({ isVoid }) => !isVoid).slice(0, RIVALS_MAX),
+    ...distinct.filter(({ isVoid }) => isVoid).slice(0, RIVALS_MAX),
+  ]
+}
+
 /** The elements that name the patient whom a resource is about. */
 const SUBJECT_ELEMENTS = ['subject', 'patient', 'beneficiary']
 

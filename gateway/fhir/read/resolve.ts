@@ -5,8 +5,8 @@ import { forEachBounded } from '../../../primitives/bounded.ts'
 import type { Aliases } from '../aliases.ts'
 import type { Chart } from './chart.ts'
 import { collect, DECISIONS_AT_ONCE } from './permits.ts'
-import { Names, namesSought, type Reference, type ReferenceTarget } from './references.ts'
-import type { TypedIdentifier } from './references.ts'
+import { firstRivals, Names, namesSought } from './references.ts'
+import type { Reference, ReferenceTarget, TypedIdentifier } from './references.ts'
 
 /** A reference, and the `fullUrl` and the writer's account of the resource that holds it. */
 export interface Open {
@@ -67,7 +67,7 @@ export class Resolver {
     return left
   }
 
-  /** For each reference, all permitted records of the chart that it may mean. */
+  /** For each reference, the first permitted records of the chart that it may mean. */
   async candidatesFor(sought: readonly Sought[]): Promise<ReferenceTarget[][]> {
     // An element may allow every type. One listing is then cheaper than a proposal for each.
     const isBroad = sought.some(({ types }) => types.length > 1)
@@ -80,9 +80,15 @@ export class Resolver {
       const values = citing.map(({ identifier }) => identifier.value)
       known.set(type, await this.#identifiersOf(type, values))
     })
-    return sought.map(({ types, identifier }) =>
-      types.flatMap((type) => known.get(type)?.withIdentifier(type, identifier) ?? []),
-    )
+    const rivals = new Map<string, ReferenceTarget[]>()
+    return sought.map(({ types, identifier }) => {
+      const key = JSON.stringify([types, identifier])
+      if (!rivals.has(key)) {
+        const all = types.flatMap((type) => known.get(type)?.withIdentifier(type, identifier) ?? [])
+        rivals.set(key, firstRivals(all))
+      }
+      return rivals.get(key)!
+    })
   }
 
   /** Only the names that these references may mean. Undefined if the chart must be listed. */
