@@ -1,11 +1,27 @@
 /** The tags by which a resource shows that a patient or an approved application wrote it. */
-import { textAt, textsAt, valuesAt } from './json.ts'
+import { textAt, valuesAt } from './json.ts'
 
 export const FROM_PATIENT = {
   system: 'http://terminology.hl7.org/CodeSystem/v3-ObservationValue',
   code: 'PATRPT',
   display: 'patient reported',
 } as const
+
+/** US Core's tag of the same meaning. */
+const PATIENT_SUPPLIED = {
+  system: 'http://hl7.org/fhir/us/core/CodeSystem/us-core-tags',
+  code: 'patient-supplied',
+} as const
+
+/** Either marks a patient's data. What she writes herself gets both. */
+export const PATIENT_TAGS = [FROM_PATIENT, PATIENT_SUPPLIED] as const
+
+/** What a patient's application may write. */
+export const PATIENT_TYPES: readonly string[] = [
+  'DocumentReference',
+  'Observation',
+  'QuestionnaireResponse',
+]
 
 /** The code is the application's client id. No caller of the FHIR API can set this tag. */
 export const APPLICATION_SYSTEM = 'urn:stele:application'
@@ -24,9 +40,17 @@ export const applicationOf = (json: unknown): string | undefined => tagIn(json, 
 export const firstApplicationOf = (json: unknown): string | undefined =>
   applicationOf(json) ?? tagIn(json, RELAYED_SYSTEM)
 
-export const isPatientReported = (json: unknown): boolean =>
-  textsAt(json, 'meta.tag.code').includes(FROM_PATIENT.code)
+export const isPatientTag = (tag: unknown): boolean =>
+  PATIENT_TAGS.some(({ code }) => code === textAt(tag, 'code'))
 
-/** No member of staff has seen it, so it must not count as a finding of the hospital. */
+export const isPatientReported = (json: unknown): boolean =>
+  valuesAt(json, 'meta.tag').some(isPatientTag)
+
+/**
+ * Her application wrote it, or a clinician's forwarded it, so it is no finding of the hospital.
+ * An allergy or a medicine that a clinician records on her word still counts.
+ */
 export const isFromPatientsApplication = (json: unknown): boolean =>
-  isPatientReported(json) && firstApplicationOf(json) !== undefined
+  isPatientReported(json) &&
+  firstApplicationOf(json) !== undefined &&
+  PATIENT_TYPES.includes(textAt(json, 'resourceType'))

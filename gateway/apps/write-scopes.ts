@@ -1,12 +1,7 @@
 /** The most that a patient or a clinician can let an application write. */
+import { PATIENT_TYPES } from '../../clinical/origin.ts'
 import { ApplicationScopes, READ_ONLY_SCOPE, resourceScopes } from '../auth/scopes.ts'
 import type { GatewayConfig } from '../config/config.ts'
-
-const PATIENT_TYPES: readonly string[] = [
-  'DocumentReference',
-  'Observation',
-  'QuestionnaireResponse',
-]
 
 /** Each is about one patient. Visits, files and drugs are left out, because other records depend on them. */
 const CLINICIAN_TYPES: readonly string[] = [

@@ -19,6 +19,10 @@ export const CATALOGUE_TYPES: ReadonlySet<string> = new Set([
   'OperationDefinition',
   'SearchParameter',
 ])
+/** Of the Devices it has only the equipment. The others are records of their patients. */
+export const mayBeInCatalogue = (type: string): boolean =>
+  CATALOGUE_TYPES.has(type) || type === 'Device'
+
 /** The weight of the catalogue, and of one caller's uploads. */
 export const UNFILED_LIMITS = { weight: 128 * 2 ** 20, uploadMs: 24 * 3_600_000 } as const
 const ENTRY_WEIGHT = 4096
@@ -56,9 +60,10 @@ const keyOf = ({ type, id }: UnfiledPlace): string => `${type}/${id}`
 const inMemory = (entry: UnfiledEntry): UnfiledEntry =>
   entry.owner === undefined ? entry : { ...entry, text: '' }
 
-/** An application of one patient searches the medicines of that chart. */
+/** An application of one patient searches the medicines and devices of that chart. */
 const isListedFor = ({ charts }: Caller, type: string): boolean =>
-  CATALOGUE_TYPES.has(type) && (charts === undefined || !/^(?:Medication|Substance)$/.test(type))
+  mayBeInCatalogue(type) &&
+  (charts === undefined || !/^(?:Device|Medication|Substance)$/.test(type))
 
 export class Unfiled {
   readonly #context: GatewayContext
@@ -81,7 +86,7 @@ export class Unfiled {
 
   /** It also finds what was deleted from the catalogue. */
   async find(caller: Caller, type: string, name: string): Promise<UnfiledEntry | undefined> {
-    const mayExist = type === 'Binary' ? !caller.grant.connection : CATALOGUE_TYPES.has(type)
+    const mayExist = type === 'Binary' ? !caller.grant.connection : mayBeInCatalogue(type)
     if (!mayExist || !isFhirId(name)) return undefined
     const all = await this.#all()
     const entry = all.get(`${type}/${this.idFor(caller, type, name)}`) ?? all.get(`${type}/${name}`)

@@ -69,9 +69,8 @@ export function planPart(
     const isElsewhere =
       role === 'foreign' || (role === 'shared' && PROVIDER_TYPES.has(note.resourceType))
     const screened = screen([raw], validator, isElsewhere ? () => {} : warn)
-    planner.add(
-      role === 'foreign' ? screened.map((each) => ({ ...each, isLeftOut: true })) : screened,
-    )
+    if (role === 'foreign') planner.addForeign(screened)
+    else planner.add(screened)
   }
   const decisions = planner.finish()
   if (decisions.refusal !== undefined) throw decisions.refusal

@@ -10,6 +10,7 @@ import type { Labeller } from '../labels/labeller.ts'
 import type { StayCopy } from '../labels/stay-copy.ts'
 import { describeResources, MentionList, type Described } from './describe.ts'
 import { Citers } from './citers.ts'
+import { isCopyable } from './copyable.ts'
 import { Column, combineHashes, HashIndex, hashText } from './hash-index.ts'
 import { asObject, asText } from './json.ts'
 import { resolvePatients, type PlannedPatient, type ResolvedPatients } from './patients.ts'
@@ -50,7 +51,7 @@ export interface PlannerOptions {
 
 /** Owners of a resource besides the patients, who count from 0. */
 export const OWNER = {
-  /** About nobody: a practitioner, a medication. */
+  /** About nobody: a practitioner, a medication, or a device or file of several patients. */
   nobody: -1,
   /** Clinical, but the files do not say whose it is. */
   unknown: -2,
@@ -60,6 +61,9 @@ export const OWNER = {
 
 /** In the column of mentions, for a resource that names no patient. */
 const NO_MENTION = { provider: -1, shared: -2, clinical: -3 } as const
+
+/** Bounds the search for the patients of a device that other devices cite. */
+const DEVICE_PARTS_MAX = 256
 
 /** What the planner has decided, by row. */
 export interface Decisions {
@@ -102,6 +106,8 @@ export class Planner {
   readonly #awaiting: number[] = []
   readonly #labelled: number[] = []
   readonly #leftOut = new Set<number>()
+  readonly #foreign: number[] = []
+  readonly #copyable = new Set<number>()
   /** The rows of each resource that has several versions, under its last row. */
   readonly #versions = new Map<number, number[]>()
   /** The hashed names of the stays that are closed as a whole in any of their rows. */
@@ -145,6 +151,13 @@ export class Planner {
     check('patientCountMax', this.#mentions.all.length)
   }
 
+  /** As `add`, for a line of another part. It only passes on its labels, unless patients share it. */
+  addForeign(resources: readonly RawResource[]): void {
+    const start = this.count
+    this.add(resources)
+    for (let row = start; row < this.count; row++) this.#foreign.push(row)
+  }
+
   finish(): Decisions {
     const { warn, isPart = false } = this.#options
     const resolved = resolvePatients(this.#mentions.all, warn, isPart)
@@ -155,6 +168,7 @@ export class Planner {
       return [...new Set(mentions.flatMap((mention) => resolved.patientOf[mention] ?? []))]
     }
     const owners = this.#findOwners(resolved, patientsOf)
+    for (const row of this.#foreign) if (owners[row] !== OWNER.nobody) this.#leftOut.add(row)
     const firstCopies = this.#findRepeats(owners)
     const lacksBinary = this.#spread(owners, firstCopies)
     return {
@@ -242,6 +256,7 @@ export class Planner {
     this.#firstMentions.push(mentions[0] ?? noMention(type))
     if (mentions.length > 1) this.#laterMentions.set(row, mentions.slice(1))
     if (raw.isLeftOut === true) this.#leftOut.add(row)
+    if (this.#options.isCohort !== true && isCopyable(raw.json)) this.#copyable.add(row)
     if (awaited.length > 0) this.#awaiting.push(row)
     if (isClosed(senderLevel)) this.#labelled.push(row)
     if (isClosed(senderLevel) && DIRECTORY_TYPES.has(type))
@@ -274,6 +289,10 @@ export class Planner {
       for (let row = start; row < end; row++) if (namesNobody(row)) owners[row] = patient
     }
     const isOpen = (row: number): boolean => owners[row] === OWNER.unknown && namesNobody(row)
+    for (const row of this.#copyable) {
+      if (isOpen(row) && this.#isCitedBySeveral(row, owners) && !this.#hasNamesake(row))
+        owners[row] = OWNER.nobody
+    }
     for (let row = 0; row < this.count; row++) {
       if (isOpen(row))
         owners[row] =
@@ -282,19 +301,44 @@ export class Planner {
     return owners
   }
 
+  /** Whether records of several patients cite a row, be it through other devices. */
+  #isCitedBySeveral(row: number, owners: Int32Array): boolean {
+    const patients = new Set<number>()
+    const reached = new Set([row])
+    // The iteration also visits what it adds.
+    for (const cited of reached) {
+      for (const citer of this.#citersInOtherValues(cited)) {
+        if (owners[citer]! >= 0) patients.add(owners[citer]!)
+        else if (this.#copyable.has(citer) && reached.size < DEVICE_PARTS_MAX) reached.add(citer)
+        if (patients.size > 1) return true
+      }
+    }
+    return false
+  }
+
+  /** Two different files with one id may each be one patient's, and must not reach the other. */
+  #hasNamesake(row: number): boolean {
+    for (const other of this.#byKey.values(hashText(this.#store.head(row).key))) {
+      if (this.#contents.get(other) !== this.#contents.get(row)) return true
+    }
+    return false
+  }
+
+  *#citersInOtherValues(row: number): Generator<number> {
+    for (const name of this.#store.head(row).citedAs) {
+      for (const citer of this.#graph.citersOf(name)) if (!citer.isLocal) yield citer.row
+    }
+  }
+
   /** A Binary belongs to the patient of its document, a Provenance to that of its targets. */
   #ownerOfNeighbours(row: number, owners: Int32Array): number {
-    const { citedAs, cites = [] } = this.#store.head(row)
+    const { cites = [] } = this.#store.head(row)
     const found = new Set<number>()
     const isSettled = (other: number): boolean => {
       if (owners[other]! >= 0) found.add(owners[other]!)
       return found.size > 1
     }
-    for (const name of citedAs) {
-      for (const citer of this.#graph.citersOf(name)) {
-        if (!citer.isLocal && isSettled(citer.row)) return OWNER.several
-      }
-    }
+    for (const citer of this.#citersInOtherValues(row)) if (isSettled(citer)) return OWNER.several
     for (const name of cites) {
       for (const cited of this.#byKey.values(hashText(name))) {
         if (isSettled(cited)) return OWNER.several

@@ -5,6 +5,7 @@ import fc from 'fast-check'
 import { getLinkedAccounts } from '../../client/actions/staff-links.ts'
 import { compileDirective } from '../../client/directives/choices.ts'
 import * as stele from '../../client/index.ts'
+import { isFromPatientsApplication } from '../../clinical/origin.ts'
 import { listSharing, saveFhirClient, stopSharing } from '../../main/sdk/portal.ts'
 import { registerApplication } from '../helpers/applications.ts'
 import { registerClient } from '../helpers/fhir-clients.ts'
@@ -94,7 +95,7 @@ export async function applicationWrites(t, net) {
     )
     const own = await create(hers, weight({ performer: [{ display: 'Dr Rao' }] }))
     const path = nameOf(own)
-    t.same([tagsOf(own), own.performer], [[app.id, 'PATRPT'], [subject]])
+    t.same([tagsOf(own), own.performer], [[app.id, 'PATRPT', 'patient-supplied'], [subject]])
     await ok(hers, 'PUT', path, { ...(await ok(hers, 'GET', path)), status: 'amended' })
     const patched = await ok(hers, 'PATCH', path, [...AMEND, { op: 'remove', path: '/meta/tag' }])
     t.match(patched.meta, { versionId: '3', tag: own.meta.tag }, 'it cannot strip the mark')
@@ -102,7 +103,12 @@ export async function applicationWrites(t, net) {
     t.equal(await statusOf(hospital, 'PUT', path, weight({ id: own.id })), 403, 'nor can others')
     const copy = await create(hospital, weight({ meta: own.meta }))
     t.equal(copy.meta.tag[0].system, 'urn:stele:application:relayed', 'or forge it')
-    t.equal(await tryCreate(nurses, weight({ meta: own.meta })), 403)
+    const forwarded = await create(nurses, weight({ meta: own.meta }))
+    t.match(
+      forwarded.meta.tag.at(-1),
+      { display: 'Tove Aalto' },
+      'a forwarded one names its writer',
+    )
     await ok(hospital, 'DELETE', path)
     t.equal(await statusOf(hers, 'PUT', path, weight({ id: own.id })), 410)
 
@@ -126,6 +132,35 @@ export async function applicationWrites(t, net) {
     t.equal(await statusOf(nurses, 'GET', nameOf(closed)), 404, 'and it lowers no level')
     t.equal(await tryCreate(hers, condition), 403)
     t.equal(await tryCreate(hers, weight({ note: [{ text: 'a '.repeat(140_000) }] })), 413)
+  })
+
+  await t.test("US Core's tag and Provenance are taken, and `d` alone deletes", LONG, async (t) => {
+    const meta = {
+      tag: [
+        { system: 'http://hl7.org/fhir/us/core/CodeSystem/us-core-tags', code: 'patient-supplied' },
+      ],
+    }
+    const forwarded = await create(nurses, weight({ meta }))
+    t.ok(isFromPatientsApplication(forwarded))
+    t.notOk(isFromPatientsApplication({ ...condition, meta: forwarded.meta }), 'a diagnosis counts')
+
+    const elsewhere = 'https://other.example/Organization/7'
+    const provenance = {
+      resourceType: 'Provenance',
+      id: 'origin',
+      target: [{ reference: '#' }],
+      recorded: '2024-05-01T08:00:00Z',
+      agent: [{ who: subject }, { who: { reference: elsewhere } }],
+    }
+    const own = await create(hers, weight({ meta, contained: [provenance] }))
+    t.same(tagsOf(own), [app.id, 'PATRPT', 'patient-supplied'])
+    t.same(own.contained[0].agent, [{ who: subject }, { who: { display: elsewhere } }])
+
+    const writer = await app.asClinician(nurse, 'patient/Observation.write', [eva.ids[0]])
+    t.equal(await statusOf(writer, 'PATCH', nameOf(forwarded), AMEND), 403, 'a patch reads')
+    t.equal(await statusOf(writer, 'DELETE', nameOf(own)), 404, 'as for an unknown record')
+    t.equal(await statusOf(writer, 'DELETE', nameOf(forwarded)), 200)
+    t.equal(await statusOf(hospital, 'GET', nameOf(forwarded)), 404)
   })
 
   await t.test("a clinician's application writes as her, and only here", LONG, async (t) => {

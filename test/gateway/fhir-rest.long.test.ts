@@ -14,6 +14,7 @@ import { ed25519KeyId } from '../../primitives/signature.ts'
 import { eventually } from '../helpers/dev.ts'
 import { skipDelay } from '../helpers/erasure.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { sharedWrites } from './shared-writes.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 300_000 }
@@ -293,6 +294,8 @@ await t.test('the catalogue', LONG, async (t) => {
   for (const each of [mild, telling, name, name]) await ok('DELETE', each)
   t.same([await statusAt(1, 'GET', name), await found(`Questionnaire?url=${form.url}`)], [410, []])
 })
+
+await t.test('preconditions and shared resources', LONG, (t) => sharedWrites(t, net))
 
 await t.test('a document can be read back', LONG, async (t) => {
   const [who, what] = [1, 2].map(() => ({ reference: `urn:uuid:${randomUUID()}` }))

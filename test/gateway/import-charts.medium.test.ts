@@ -4,9 +4,12 @@ import t from 'tap'
 import { chartsOf } from '../../gateway/fhir/import/charts.ts'
 import { judgeLines } from '../../gateway/fhir/import/judge-lines.ts'
 import { linesOf, readLines } from '../../gateway/fhir/import/lines.ts'
+import { resourceSelector } from '../../institution/identity/import-routing.ts'
+import { planPart, readPart, sortFiles } from '../../institution/load/plan-part.ts'
 import { SortedExport } from '../../institution/load/sorted-export.ts'
 import { isClosed, packLevel } from '../../interop/fhir/spread.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
+import { loadValidator } from '../../interop/validation/validate.ts'
 import { bySize } from '../helpers/size.ts'
 import { chartsOfCommand, tangledExport } from '../helpers/tangled-export.ts'
 
@@ -115,6 +118,72 @@ t.test('a chain of lines that name no patient finds its chart in either order', 
       [4],
     )
   }
+})
+
+async function chartsOfFirstLoad(t, body) {
+  const sorted = new SortedExport()
+  t.teardown(() => sorted.close())
+  const judges = { labeller: createLabeller(), validator: await loadValidator(), warn() {} }
+  await sortFiles(
+    [{ name: 'a.ndjson', open: () => ReadableStream.from([body]) }],
+    sorted,
+    judges.warn,
+  )
+  const { parts } = await sorted.finish()
+  const charts = []
+  for (let at = 0; at < parts; at++) {
+    const plan = planPart(readPart(sorted, await sorted.part(at)), judges)
+    const own = plan.patients.filter((each) => plan.countOf(each) > 0)
+    charts.push(...own.map((patient) => resourceSelector(plan, true)({ patient })))
+  }
+  return charts
+}
+
+t.test('every route copies what patients share, and nothing that may be of one', async (t) => {
+  const file = (id, text, more) => ({
+    resourceType: 'Binary',
+    id,
+    contentType: 'text/plain',
+    data: btoa(text),
+    ...more,
+  })
+  const ids = [...'abcdefghijk']
+  const body = ndjson([
+    { resourceType: 'Device', id: 'rack' },
+    { resourceType: 'Device', id: 'unit', parent: { reference: 'Device/rack' } },
+    file('leaflet', 'Drink water.'),
+    file('pinned', 'Walks well.', { securityContext: { reference: 'DocumentReference/a' } }),
+    file('reused', 'Eats well.', { meta: { versionId: '1' } }),
+    file('reused', 'Sleeps well.', { meta: { versionId: '2' } }),
+    ...ids.flatMap((id) => [
+      { resourceType: 'Patient', id },
+      measuredBy(id, 'Device/unit'),
+      {
+        resourceType: 'DocumentReference',
+        id,
+        status: 'current',
+        subject: { reference: `Patient/${id}` },
+        content: ['leaflet', 'pinned', 'reused'].map((each) => ({
+          attachment: { url: `Binary/${each}` },
+        })),
+      },
+    ]),
+  ])
+  const routes = {
+    import: (await divide(t, body)).charts.map((chart) =>
+      chart.map(({ name }) => ({ id: name.split('/')[1] })),
+    ),
+    command: [...(await chartsOfCommand(body, createLabeller())).values()],
+    'first load': await chartsOfFirstLoad(t, body),
+  }
+  const expected = ids.map((id) => `${id},${id},${id},leaflet,rack,unit`)
+  const listOf = (chart) =>
+    chart
+      .map(({ id }) => id)
+      .sort()
+      .join()
+  for (const [route, charts] of Object.entries(routes))
+    t.same(charts.map(listOf).sort(), expected, route)
 })
 
 t.test('a shared analyser does not close a record whose file may be stored', async (t) => {

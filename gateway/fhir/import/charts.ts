@@ -17,7 +17,12 @@ export interface PartCharts {
   readonly unclear: readonly JudgedLine[]
 }
 
-export function chartsOf(stage: IndexedPart['stage'], lines: readonly JudgedLine[]): PartCharts {
+/** The sort gives a device or a file to one part, even if several patients cite it. */
+const withFinalRole = (line: JudgedLine): JudgedLine =>
+  line.kind === 'clinical' && line.owner === OWNER.nobody ? { ...line, role: 'shared' } : line
+
+export function chartsOf(stage: IndexedPart['stage'], judged: readonly JudgedLine[]): PartCharts {
+  const lines = judged.map(withFinalRole)
   const own = lines.filter(({ role }) => role === 'own')
   // An open practitioner is stored once, in the institution chart. Each chart copies other shared
   // lines.

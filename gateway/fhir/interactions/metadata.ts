@@ -135,6 +135,8 @@ function searchRuleOf({ type, filters }: TypeParameters): string {
     return "A search without patient or _id is in this institution's directory."
   if (CATALOGUE_TYPES.has(type))
     return "A search without patient or _id is in this gateway's catalogue, and by code in all charts too."
+  if (type === 'Device')
+    return "A search without patient or _id is in this gateway's catalogue. With no match there, or with _lastUpdated, it is a list."
   if (type === 'AuditEvent')
     return 'A search must name the patient, and needs read-back or the role privacy-officer.'
   const others = ['code', ...INTO_A_CHART].filter((name) => filters.has(name))

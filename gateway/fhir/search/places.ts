@@ -77,6 +77,19 @@ export interface Places {
   readonly isList?: true
 }
 
+/** Undefined if the catalogue does not answer the search. Patients' own devices are in their charts. */
+async function catalogueFor(
+  reading: RequestReading,
+  query: Query,
+  known: TypeParameters,
+): Promise<Served[] | undefined> {
+  const listed = await reading.context.service(Unfiled).list(reading.caller, query.type)
+  if (listed === undefined || query.type !== 'Device') return listed
+  if (isPoll(query)) return undefined
+  const matches = await keepMatches(reading, listed, query, known)
+  return matches.length > 0 ? [...matches] : undefined
+}
+
 async function ofAccounts(
   reading: RequestReading,
   type: string,
@@ -180,7 +193,7 @@ export async function placesOf(
   paging?: NamePaging,
 ): Promise<Places> {
   const { type, filters } = query
-  const { context, caller, confined } = reading
+  const { caller, confined } = reading
   joinedBy(caller, query)
   const [ids, codes] = ['_id', 'code'].map((name) => plainValues(query, name))
   const accounts = await accountsOf(reading, query, isLocal)
@@ -194,7 +207,7 @@ export async function placesOf(
   }
   if (accounts !== undefined) return ofAccounts(reading, type, accounts)
   if (type === 'AuditEvent') throw badRequest('a search for AuditEvent must name the patient')
-  const listed = await context.service(Unfiled).list(caller, type)
+  const listed = await catalogueFor(reading, query, known)
   const served: Served[] = listed ?? []
   if (ids !== undefined)
     return {

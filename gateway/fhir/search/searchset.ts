@@ -29,6 +29,7 @@ import { preload } from './preload.ts'
 import { parseQuery, type Query, type SortRule } from './query.ts'
 import { subsetter } from './subset.ts'
 import { isUnindexed } from './unindexed.ts'
+import { withoutTwinRows } from './twins.ts'
 import { boundsOf, folded, stringsOf } from './values.ts'
 
 /** Keeps a cursor short. */
@@ -161,7 +162,8 @@ async function hitsIn(search: Search, chart: Chart, listing: Listing): Promise<C
     }
   }
   const matches = rows.filter((row) => keys.get(row))
-  const hits = matches.map((row) => ({ key: keys.get(row)!, chart, row }))
+  const listed = all ? await withoutTwinRows(query, chart, matches) : matches
+  const hits = listed.map((row) => ({ key: keys.get(row)!, chart, row }))
   return { hits, total: all ? hits.length : undefined }
 }
 

@@ -4,7 +4,6 @@
  */
 import { NAME_OF } from '../../../client/charts/record-names.ts'
 import { textAt } from '../../../clinical/json.ts'
-import { isPatientReported } from '../../../clinical/origin.ts'
 import { referenceNames } from '../../../interop/fhir/citations.ts'
 import { valuesAt, type JsonObject } from '../../../interop/fhir/json.ts'
 import { linksOf, type Link } from '../../../interop/fhir/links.ts'
@@ -49,11 +48,9 @@ export function checkContent(resource: JsonObject, isPatient: boolean): void {
   refusePlaceholders(resource)
   if (RESERVED.test(JSON.stringify(resource)))
     throw forbidden('an application cannot use a system or an extension under urn:stele:')
-  if (isPatientReported(resource))
-    throw forbidden("only a patient's own application can mark a record as hers")
   for (const each of valuesAt(resource, 'contained')) {
     const type = textAt(each, 'resourceType')
-    if (isParty(type)) continue
+    if (isParty(type) || type === 'Provenance') continue
     if (type === 'Patient' || type === 'Binary' || (isPatient && type !== 'Questionnaire'))
       throw forbidden(`this application cannot send a contained ${type}`)
     if (valuesAt(each, 'identifier').length > 0)
@@ -67,13 +64,33 @@ function isClaim({ member, target }: Link, resource: JsonObject): boolean {
   return CLAIMING.test(member) || valuesAt(resource, 'relatesTo').some(replaces)
 }
 
-/** Throws for a reference that no application may make. Drops an identifier beside a reference. */
+/** US Core forbids refusing a contained Provenance, whose references are often another server's. */
+function provenanceReferences(resource: JsonObject): Set<JsonObject> {
+  const links = valuesAt(resource, 'contained')
+    .filter((each) => textAt(each, 'resourceType') === 'Provenance')
+    .flatMap((each) => linksOf(each as JsonObject))
+  return new Set(links.filter(({ isUrl }) => !isUrl).map(({ target }) => target))
+}
+
+function reduceToDisplay(target: FhirJson): void {
+  target['display'] = textAt(target, 'display', 'reference', 'identifier.value') || 'unknown'
+  for (const name of ['reference', 'identifier', 'type']) delete target[name]
+}
+
+/**
+ * Throws for a reference that no application may make, or in a contained Provenance turns it into
+ * text. Drops an identifier beside a reference.
+ */
 export function citedBy({ resource, patches }: Write, siblings: Siblings): Cited[] {
   const patient = patientOf(resource, siblings)
+  const ofProvenance = provenanceReferences(resource)
   return linksOf(resource).flatMap((link): Cited[] => {
     const { target, isUrl, root } = link
-    const refuse = (rule: string): never => {
-      throw forbidden(`in ${root || 'its resource'}, an application ${rule}`)
+    const refuse = (rule: string): Cited[] => {
+      if (!ofProvenance.has(target))
+        throw forbidden(`in ${root || 'its resource'}, an application ${rule}`)
+      reduceToDisplay(target)
+      return []
     }
     const given = String(target['reference'] ?? '')
     if (isUrl) {

@@ -2,7 +2,12 @@
 import { hash } from 'node:crypto'
 import { textAt } from '../../../clinical/json.ts'
 import { unconfirmedWriter, WRITER_SYSTEM } from '../../../clinical/order-marks.ts'
-import { APPLICATION_SYSTEM, FROM_PATIENT, RELAYED_SYSTEM } from '../../../clinical/origin.ts'
+import {
+  APPLICATION_SYSTEM,
+  isPatientTag,
+  PATIENT_TAGS,
+  RELAYED_SYSTEM,
+} from '../../../clinical/origin.ts'
 import { addedBy } from '../../../institution/charts/resource-entry.ts'
 import type { ChartRecord } from '../../../institution/charts/stored-chart.ts'
 import { asObject, valuesAt, type JsonObject } from '../../../interop/fhir/json.ts'
@@ -72,7 +77,7 @@ export function unmark(resource: FhirJson, { isPatient }: Author): void {
   const { source: _source, ...meta } = asObject(resource['meta']) ?? {}
   const tag = valuesAt(meta, 'tag')
     .filter((each) => !textAt(each, 'system').startsWith('urn:stele:'))
-    .filter((each) => !isPatient || textAt(each, 'code') !== FROM_PATIENT.code)
+    .filter((each) => !isPatient || !isPatientTag(each))
   resource['meta'] = { ...meta, tag }
   if (!isPatient) return
   for (const name of ['performer', 'author', 'source', 'authenticator', 'custodian'])
@@ -87,7 +92,7 @@ export function mark(resource: FhirJson, { client, isPatient }: Author, patient:
     tag: [
       ...valuesAt(resource, 'meta.tag'),
       { system: APPLICATION_SYSTEM, code: client },
-      ...(isPatient ? [FROM_PATIENT] : []),
+      ...(isPatient ? PATIENT_TAGS : []),
     ],
   }
   if (!isPatient) return

@@ -106,12 +106,22 @@ async function stepsOf(
   const base = `${baseUrlOf(context)}/`
   const stepOf = (item: unknown, at: number): Step | Promise<Step> => {
     const { fullUrl, request, resource } = item as JsonObject
-    const { method, url, ifMatch, ifNoneExist } = request as Record<string, string | undefined>
+    const { method, url, ifMatch, ifNoneMatch, ifNoneExist } = request as Record<
+      string,
+      string | undefined
+    >
     const relative = url?.startsWith(base) ? url.slice(base.length) : (url ?? '')
     if (method === 'GET' || method === 'HEAD') return relative
     const given = plainEntries[at]!['resource']
     const issues: Issue[] = isBatch && given !== undefined ? validate(given) : []
-    const asked = { method: method!, url: relative, ifMatch, ifNoneExist, fullUrl: asText(fullUrl) }
+    const asked = {
+      method: method!,
+      url: relative,
+      ifMatch,
+      ifNoneMatch,
+      ifNoneExist,
+      fullUrl: asText(fullUrl),
+    }
     if (method === 'POST' || method === 'PUT')
       return writeOf(caller, asked, asObject(resource), issues)
     // A JSON Patch comes as the content of a Binary.

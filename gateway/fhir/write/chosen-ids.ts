@@ -13,6 +13,7 @@ import { seal } from '../../rollback/sealed.ts'
 import { Aliases, type Alias, type AliasMemo } from '../aliases.ts'
 import type { Lookups } from './lookups.ts'
 import type { WriteTarget } from './targets.ts'
+import { movedBy } from './write.ts'
 
 interface Chosen extends Required<Alias> {
   readonly target: WriteTarget
@@ -62,9 +63,9 @@ export class ChosenIds {
     const { type, id: alias, hidesOlder, unfiled } = target.homed.write
     const { id, place } = target
     // Each chart's copy from the catalogue is served under the id by which it was cited.
-    if (alias === undefined || alias === id || (!unfiled && target !== all[0])) return undefined
+    const isOneWay = unfiled !== undefined && movedBy(target.homed.write) === undefined
+    if (alias === undefined || alias === id || (!isOneWay && target !== all[0])) return undefined
     const lookups = this.#lookups
-    const isOneWay = unfiled !== undefined && type !== 'Binary'
     const chosen = { type, alias, id, isOneWay, target, isNew: true }
     if (isOneWay) return latestVersion(place) === 0 ? chosen : undefined
     if (hidesOlder === true || (await lookups.isFree(chosen))) return chosen

@@ -19,6 +19,7 @@ import { ownRecord } from './app-records.ts'
 import { parseBody } from './body.ts'
 import { patched } from './json-patch.ts'
 import { Lookups } from './lookups.ts'
+import { parseNoneMatch, requireNoneMatch } from './preconditions.ts'
 import { notWritable, staleVersion } from './refusals.ts'
 import type { Deleted } from './withdrawals.ts'
 import { conditionOf, readUrl, refusing, versionIn, writeOf } from './write.ts'
@@ -46,14 +47,13 @@ export async function changeOf(
 async function findExisting(
   caller: Caller,
   reading: RequestReading,
-  { method, url, ifMatch }: WriteRequest,
+  { method, url, ifMatch, ifNoneMatch }: WriteRequest,
 ): Promise<Served | Deleted | undefined> {
   const { context } = reading
   const isDelete = method === 'DELETE'
   const { type, inUrl, query } = readUrl(url)
   requireScope(caller, type, isDelete ? 'd' : 'u')
-  // The refusal would tell an application that another's record exists.
-  if (!isDelete || caller.grant.connection !== undefined) requireScope(reading.caller, type, 'r')
+  if (!isDelete) requireScope(reading.caller, type, 'r')
   if (isDelete && type === 'Patient')
     throw notWritable('a Patient cannot be withdrawn; merge a duplicate, or erase the chart')
   const lookups = new Lookups(context, caller)
@@ -64,8 +64,10 @@ async function findExisting(
   if (id === undefined) return undefined
   if (type === 'Provenance' && parseProvenanceId(id))
     throw notWritable('this Provenance is derived from its target, and cannot be changed')
+  // An application that cannot read must not learn from the refusal that another's record exists.
+  const mayLook = caller.grant.connection === undefined || reading.caller.scopes.allows(type, 'r')
   const served =
-    (await unlinked(reading, type, id, 0)) ??
+    (mayLook ? await unlinked(reading, type, id, 0) : undefined) ??
     (isDelete ? await ownRecord(caller, lookups, type, id) : undefined)
   if (served === undefined) {
     const refusal = await absent(reading, type, id)
@@ -77,6 +79,7 @@ async function findExisting(
   if (!isInstitutionChart && (await lookups.patient(account)) === undefined)
     throw forbidden('only the institution that keeps a record can change it')
   if (ifMatch !== undefined && versionIn(ifMatch) !== served.version) throw staleVersion()
+  requireNoneMatch(parseNoneMatch(ifNoneMatch), served.version)
   return served
 }
 

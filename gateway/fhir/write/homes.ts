@@ -1,4 +1,5 @@
 /** Decides which chart each write goes to: a patient's, or the institution chart. */
+import { isCopyable } from '../../../interop/fhir/copyable.ts'
 import { asObject, asText, valuesAt, type JsonObject } from '../../../interop/fhir/json.ts'
 import type { Link } from '../../../interop/fhir/links.ts'
 import { UUID_URN } from '../../../interop/fhir/names.ts'
@@ -40,6 +41,8 @@ export interface HomeParts {
 
 export const isShared = (type: string): boolean =>
   SHARED_TYPES.has(type) || PROVIDER_TYPES.has(type)
+
+const mayHaveCopies = ({ type, resource }: Write): boolean => isShared(type) || isCopyable(resource)
 
 /** The references that say whom a resource is about. */
 const subjectsOf = (resource: JsonObject): JsonObject[] =>
@@ -164,6 +167,12 @@ function namesAnother({ resource }: Write, patient: Write): boolean {
   })
 }
 
+/** Its type, with the reason why it needs a patient if others of that type do not. */
+function kindOf({ type, isPersonal }: Write): string {
+  if (isPersonal) return `${type}, which may be an implant or a patient's own,`
+  return PROVIDER_TYPES.has(type) ? `labelled ${type}` : type
+}
+
 /** Places the resources that name no patient, by those that they are linked with. */
 async function adopt(
   all: readonly Homed[],
@@ -204,9 +213,9 @@ async function adopt(
   )
   for (const each of homeless) {
     const { type, id, unfiled } = each.write
-    if (unfiled !== undefined && type !== 'Binary') continue
     // An import brings a shared line only to a chart that cites it, be it by an identifier or a URL.
-    if (each.write.inExport && isShared(type) && patients.size === 1) add(each, patients)
+    if (each.write.inExport && mayHaveCopies(each.write) && patients.size === 1) add(each, patients)
+    if (unfiled !== undefined && type !== 'Binary') continue
     if (each.homes.size === 0 && id !== undefined) add(each, [await lookups.chartOf(type, id)])
     // A Provenance belongs with its targets.
     if (each.homes.size === 0 && !isShared(type)) {
@@ -227,16 +236,15 @@ async function adopt(
     // No chart takes this role. The institution chart does, unless it inherits a label after all.
     if (homes.size === 0 && PROVIDER_TYPES.has(write.type) && isUnlabelled(write))
       homes.add(institutionChart)
-    if (homes.size > 1 && !isShared(write.type))
+    if (homes.size > 1 && !mayHaveCopies(write))
       write.refusal = noPatient('the resource is linked with more than one patient')
     if (owners.some((owner) => homes.has([...owner.homes][0]!) && namesAnother(write, owner.write)))
       write.refusal = noPatient('its subject names another person than the patient')
     // An upload that only the institution chart or the catalogue cites would expire under them.
     const wouldExpire = write.type === 'Binary' && targets.has(each)
     if (homes.size > 0 || (isLoose && !wouldExpire && mayStandAlone?.(write))) continue
-    const kind = PROVIDER_TYPES.has(write.type) ? `labelled ${write.type}` : write.type
     write.refusal = noPatient(
-      `this ${kind} refers to no patient; give its subject as Patient/ID, contain it, ` +
+      `this ${kindOf(write)} refers to no patient; give its subject as Patient/ID, contain it, ` +
         'or send it in one transaction with a resource that refers to it',
     )
   }

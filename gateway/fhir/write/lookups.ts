@@ -22,9 +22,11 @@ import { subjectOfPrefix, subjectOfRecord } from '../chart-facts.ts'
 import { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { allAccountsOf } from '../readable.ts'
+import { keepMatches } from '../search/filter.ts'
 import { findMatches } from '../search/find.ts'
 import { parametersOf } from '../search/parameters.ts'
 import { parseQuery } from '../search/query.ts'
+import { withoutTwins } from '../search/twins.ts'
 import { ownMatches } from './app-records.ts'
 import { OpenChart } from './chart.ts'
 import { checkIdentity } from './mismatches.ts'
@@ -154,6 +156,12 @@ export class Lookups {
     })
   }
 
+  /** Whether an id or alias leads into a chart that is neither `account` nor merged with it. */
+  async isOfAnotherPatient(type: string, name: string, account: string): Promise<boolean> {
+    const holder = await this.chartOf(type, name)
+    return holder !== undefined && !(await this.accounts(holder)).includes(account)
+  }
+
   /** Throws `PATIENT_MISMATCH` if the identifier in a reference contradicts the account. */
   async checkIdentifier(account: string, identifier: unknown): Promise<void> {
     const identifiers = identifiersOf(identifier)
@@ -178,10 +186,13 @@ export class Lookups {
     query: string,
     {
       chart,
+      among,
       isRepeated = false,
       createsNothing = false,
     }: {
       readonly chart?: OpenChart
+      /** The only candidates. */
+      readonly among?: readonly Served[]
       readonly isRepeated?: boolean
       readonly createsNothing?: boolean
     } = {},
@@ -202,7 +213,9 @@ export class Lookups {
       const options = { isLocal: true, mayScan, listsCharts: this.#matches >= PROPOSED_MATCHES_MAX }
       const known = await parametersOf(type)
       const parsed = parseQuery(type, parameters, known)
-      const found = await findMatches(reading, parsed, known, options)
+      const found = among
+        ? await keepMatches(reading, among, parsed, known)
+        : await findMatches(reading, parsed, known, options)
       // A record that did not open must not count as absent.
       reading.requireSettled()
       if (chart?.isInstitutionChart === false) this.#matches += found.length
@@ -213,7 +226,9 @@ export class Lookups {
           ? await this.accounts(chart.account)
           : [chart.account])
       const all = found.filter(({ subject }) => accounts?.includes(toHex(subject)) ?? true)
-      const own = all.filter((each) => this.#mayMatch(each))
+      // A patch or a deletion would reach only one of a provider's records.
+      const distinct = createsNothing ? all : withoutTwins(parsed, all)
+      const own = distinct.filter((each) => this.#mayMatch(each))
       const takesAny = parameters.has('_id') || (createsNothing && !this.#caller.grant.author)
       const readable = (own.length === 0 && takesAny ? all : own).map(({ id }) => id)
       const tagged = new Set(await ownMatches(this.#caller, this, parsed, chart))

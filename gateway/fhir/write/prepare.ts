@@ -17,7 +17,7 @@ import { toHex } from '../../../primitives/bytes.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
 import type { Author } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
-import { badRequest, forbidden, type Refusal } from '../../core/refusal.ts'
+import { forbidden, type Refusal } from '../../core/refusal.ts'
 import { identifierTagsOf, orderTagsOf, ownerTagsOf } from './app-marks.ts'
 import { OpenCharts, type OpenChart } from './chart.ts'
 import type { ChosenIds } from './chosen-ids.ts'
@@ -28,9 +28,9 @@ import { labelDrafts, type WriteDraft } from './labels.ts'
 import type { Lookups } from './lookups.ts'
 import type { PatientTarget } from './patients.ts'
 import { resolveReferences } from './references.ts'
-import { noPatient, notCollected, recordClosed, recordErased } from './refusals.ts'
+import { noPatient, notCollected, recordClosed, recordErased, writtenTwice } from './refusals.ts'
 import { rewrite } from './rewrite.ts'
-import type { Siblings } from './siblings.ts'
+import { conditionNameOf, identifierNames, type Siblings } from './siblings.ts'
 import { conditionTagsOf, findTarget, lastingNames, type WriteTarget } from './targets.ts'
 import { refusing, type Write } from './write.ts'
 import { keepLevels } from './left-out.ts'
@@ -174,6 +174,7 @@ export class Preparation {
           mayFollow: (each) =>
             entries.has(each.entry) &&
             writeOf(each).ifMatch === undefined &&
+            writeOf(each).ifNoneMatch === undefined &&
             (writeOf(each).isUpdate || each.joins !== undefined),
           onReplaced: ({ entry }) =>
             this.#keep(targets[entry]!, 'a concurrent write has replaced it'),
@@ -288,19 +289,25 @@ export class Preparation {
     for (const target of this.#allTargets()) {
       const { chart, place, homed } = target
       const { write } = homed
+      const condition = conditionNameOf(write)
+      const inChart = (name: string): string => `${chart.account} ${name}`
       const names = [
         toHex(place.record),
         ...(chart.isInstitutionChart ? lastingNames(write, chart) : []),
+        ...(condition === undefined ? [] : [inChart(condition)]),
       ]
       const earlier = names.flatMap((name) => first.get(name) ?? [])[0]
       const isNew = latestVersion(place) === 0
       if (earlier === undefined || (!isNew && earlier.id !== target.id)) {
-        for (const name of names) first.set(name, target)
+        // A later condition may ask for another identifier of this resource.
+        const offered = condition === undefined ? [] : identifierNames(write).map(inChart)
+        for (const name of [...names, ...offered]) first.set(name, target)
       } else if (chart.isInstitutionChart || (!write.isUpdate && write.condition !== undefined)) {
-        this.targets.set(write, [{ ...earlier, homed, keeps: true }])
+        const own = this.targets.get(write)!
+        this.targets.set(write, own.with(own.indexOf(target), { ...earlier, homed, keeps: true }))
         if (contentOf(write) !== contentOf(earlier.homed.write))
           this.warn(write, `an earlier entry is the same ${write.type}, and was stored instead`)
-      } else write.refusal = badRequest('an earlier entry of the request writes the same resource')
+      } else write.refusal = writtenTwice()
     }
   }
 

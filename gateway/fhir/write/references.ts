@@ -51,6 +51,7 @@ export async function resolveReferences(
     const reference = parts.siblings.relative(given)
     if (isUrl) {
       const stored = reference.startsWith('Binary/') && (await literal(reference, from, parts))
+      if (stored === undefined) await refuseAnothersFile(reference, from, parts)
       if (stored) binaries.set(given, stored)
       else if (stored === undefined) parts.warn(write, `the file ${reference} was not found`)
     } else if (/^[A-Z][A-Za-z]+\?/.test(reference)) {
@@ -74,6 +75,19 @@ export async function resolveReferences(
     if (file?.packed.at(-1)?.state === 'live') judgedFiles.add(name)
   }
   return { references, url, judgedFiles }
+}
+
+/** The link would be dead, and a mistyped id must not copy one patient's file to another. */
+async function refuseAnothersFile(
+  reference: string,
+  { homed, chart, place }: WriteTarget,
+  { lookups }: ReferenceParts,
+): Promise<void> {
+  const id = LITERAL.exec(reference)?.[2]
+  if (id === undefined || homed.write.inExport || place.packed.length > 0) return
+  if (!(await lookups.isOfAnotherPatient('Binary', id, chart.account))) return
+  const message = "its file is in another patient's chart; upload it again for this patient"
+  throw new Refusal(422, 'GATEWAY_REFERENCE_FAILED', message)
 }
 
 /** A prescription that names its drug only by an erased Medication would say nothing. */

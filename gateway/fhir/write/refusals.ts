@@ -1,6 +1,6 @@
 /** The refusals that several steps of a write give, and those made from the importer's errors. */
 import { SteleError } from '../../../primitives/error.ts'
-import { Refusal } from '../../core/refusal.ts'
+import { badRequest, Refusal } from '../../core/refusal.ts'
 
 export const noPatient = (message: string): Refusal =>
   new Refusal(422, 'GATEWAY_NO_PATIENT', message)
@@ -27,6 +27,9 @@ export const preconditionFailed = (message: string): Refusal =>
   new Refusal(412, 'GATEWAY_PRECONDITION_FAILED', message)
 
 export const severalMatches = (): Refusal => preconditionFailed('the condition has several matches')
+
+export const writtenTwice = (): Refusal =>
+  badRequest('an earlier entry of the request writes the same resource')
 
 export const notCollected = (): Refusal =>
   new Refusal(403, 'COLLECTION_REFUSED', 'the patient has forbidden the collection of this data')

@@ -22,6 +22,15 @@ export function identifierNameOf(search: string): string | undefined {
 export const isOwnIdentifier = (write: Write): boolean =>
   identifierNames(write).includes(identifierNameOf(`${write.type}?${write.condition}`) ?? '')
 
+/** One spelling of a write's condition. It leaves out the patient, whom the chart stands for. */
+export function conditionNameOf({ type, condition }: Write): string | undefined {
+  if (condition === undefined) return undefined
+  const parameters = [...new URLSearchParams(condition)]
+    .filter(([name]) => name !== 'patient' && name !== 'subject')
+    .map(([name, value]) => `${name}=${value}`)
+  return `${type}?${parameters.sort().join('&')}`
+}
+
 export class Siblings {
   readonly #base: string
   readonly #byName = new Map<string, Write>()

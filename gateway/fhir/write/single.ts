@@ -20,6 +20,7 @@ const askedBy = ({ method, url, headers }: FastifyRequest): WriteRequest => ({
   method,
   url: url.replace(/^.*?\/fhir\//, ''),
   ifMatch: headers['if-match'],
+  ifNoneMatch: headers['if-none-match'],
   ifNoneExist: headers['if-none-exist']?.toString(),
 })
 

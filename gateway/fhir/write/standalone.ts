@@ -7,14 +7,15 @@ import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { baseUrlOf } from '../http.ts'
 import { isLedgerId } from '../ids.ts'
-import { CATALOGUE_TYPES, Unfiled, type UnfiledEntry } from '../unfiled.ts'
+import { mayBeInCatalogue, Unfiled, type UnfiledEntry } from '../unfiled.ts'
 import type { Homed } from './homes.ts'
 import type { Lookups } from './lookups.ts'
+import { requireNoneMatch } from './preconditions.ts'
 import { inRequest, LITERAL, type ReferenceParts } from './references.ts'
 import { staleVersion } from './refusals.ts'
 import type { Written } from './results.ts'
 import { rewrite } from './rewrite.ts'
-import { Siblings } from './siblings.ts'
+import { conditionNameOf, Siblings } from './siblings.ts'
 import { linksIn, uuidOf, type Write } from './write.ts'
 
 /** Adds a copy of each upload or catalogue entry that is cited, as if the request had held it. */
@@ -71,12 +72,23 @@ export async function placeAlone(
 ): Promise<void> {
   const unfiled = context.service(Unfiled)
   const { type, id: alias, condition, ifMatch } = write
-  const isSearched = condition !== undefined && (await unfiled.list(caller, type))?.length
-  const match = isSearched ? await lookups.match(type, condition) : undefined
+  const among = condition === undefined ? undefined : await unfiled.list(caller, type)
+  const match = among?.length ? await lookups.match(type, condition!, { among }) : undefined
   const name = match ?? alias ?? uuidOf(write) ?? randomUUID()
   const id = unfiled.idFor(caller, type, name)
   write.unfiled = (await unfiled.find(caller, type, name)) ?? { type, id, alias, version: 0 }
   if (ifMatch !== undefined && ifMatch !== write.unfiled.version) throw staleVersion()
+  if (write.unfiled.text !== undefined) requireNoneMatch(write.ifNoneMatch, write.unfiled.version)
+}
+
+/** For each write that repeats a condition, the first write with that condition. */
+export function findRepeats(writes: readonly Write[]): Map<Write, Write> {
+  const repeats = new Map<Write, Write>()
+  for (const [condition, [first, ...later]] of Map.groupBy(writes, conditionNameOf)) {
+    if (condition === undefined) continue
+    for (const write of later) repeats.set(write, first!)
+  }
+  return repeats
 }
 
 /** The next version of a placed write, unless the stored one stays, and what the caller is told. */
@@ -97,7 +109,7 @@ export async function draftAlone(
     const sibling = inRequest(given, parts)
     if (sibling !== undefined) replaced.set(target, { reference: sibling })
     if (sibling !== undefined || name === undefined || isLedgerId(name)) continue
-    const id = CATALOGUE_TYPES.has(to)
+    const id = mayBeInCatalogue(to)
       ? (await unfiled.find(caller, to, name))?.id
       : await parts.lookups.alias(to, name)
     references[String(target['reference'])] = `${to}/${id ?? unfiled.idFor(caller, to, name)}`

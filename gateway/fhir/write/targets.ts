@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto'
 import { everTagged } from '../../../institution/charts/log-index.ts'
 import { taggerOf } from '../../../institution/charts/resource-entry.ts'
 import { latestVersion, type ChartRecord } from '../../../institution/charts/stored-chart.ts'
+import { isCopyable } from '../../../interop/fhir/copyable.ts'
 import { asText } from '../../../interop/fhir/json.ts'
 import { UUID_URN } from '../../../interop/fhir/names.ts'
 import { bytesToText, fromHex, toHex } from '../../../primitives/bytes.ts'
@@ -14,9 +15,10 @@ import { isLedgerId } from '../ids.ts'
 import type { OpenChart } from './chart.ts'
 import { isShared, type Homed } from './homes.ts'
 import type { Lookups } from './lookups.ts'
+import { requireNoneMatch } from './preconditions.ts'
 import { noPatient, staleVersion } from './refusals.ts'
 import { identifierNames, isOwnIdentifier } from './siblings.ts'
-import { uuidOf, type Write } from './write.ts'
+import { movedBy, uuidOf, type Write } from './write.ts'
 
 /** A write in one chart. */
 export interface WriteTarget {
@@ -65,12 +67,15 @@ export async function findTarget(
   const own = asText(write.resource['id']) ?? ''
   if (isUpdate && isLedgerId(own) && own !== id && !parts.takesAnyId)
     throw badRequest('the id of the resource is not that of the record to update')
-  if (ifMatch !== undefined && ifMatch !== version) throw staleVersion()
+  const moved = movedBy(write)
+  const current = moved?.version ?? version
+  if (ifMatch !== undefined && ifMatch !== current) throw staleVersion()
   const keeps = isPatient
     ? parts.keepsPatient(write)
     : !isUpdate &&
       (condition !== undefined || (chart.isInstitutionChart && !parts.lookups.mayUpdate(type)))
   const isStored = version > 0 && state === 'live' && !chart.stored.isLost(place.packed.at(-1))
+  if (isStored || moved?.text !== undefined) requireNoneMatch(write.ifNoneMatch, current)
   return { homed, chart, place, id, keeps: keeps && isStored }
 }
 
@@ -96,6 +101,7 @@ async function askedFor(
       ? takesAnyId && (await lookups.chartOf(type, id)) === undefined
       : isIdInChart(chart.scope.subject, fromHex(record)) ||
         (isShared(type) && !chart.isInstitutionChart) ||
+        isCopyable(write.resource) ||
         (await lookups.isOrphaned(type, id))
   if (!mayBeNew) throw notThisPatients(type)
   return undefined

@@ -30,11 +30,12 @@ import type { GatewayContext } from '../../core/context.ts'
 import { baseUrlOf } from '../http.ts'
 import { Aliases } from '../aliases.ts'
 import { isLedgerId } from '../ids.ts'
-import { CATALOGUE_TYPES, Unfiled } from '../unfiled.ts'
+import { mayBeInCatalogue, Unfiled } from '../unfiled.ts'
 import { rulesFor, type WriteRules } from './app-rules.ts'
 import { OpenCharts } from './chart.ts'
 import { ChosenIds } from './chosen-ids.ts'
 import { authorshipOf } from './commit.ts'
+import { isSharedDevice, personalDevices } from './devices.ts'
 import { findHomes, replaceAccounts, type Homed } from './homes.ts'
 import { labellerOf } from '../../core/labeller.ts'
 import { withLocks } from '../../core/locks.ts'
@@ -50,13 +51,13 @@ import {
   type PatientTarget,
 } from './patients.ts'
 import { Preparation, type PrepareParts } from './prepare.ts'
-import { noPatient } from './refusals.ts'
+import { noPatient, writtenTwice } from './refusals.ts'
 import { requireStored, resultsOf, type Written } from './results.ts'
 import { Siblings } from './siblings.ts'
-import { deferUpload, draftAlone, placeAlone, withCopies } from './standalone.ts'
+import { deferUpload, draftAlone, findRepeats, placeAlone, withCopies } from './standalone.ts'
 import { ChartTurns, type CheckedRequest } from './turns.ts'
 import { checkWithdrawal, withdraw } from './withdrawals.ts'
-import { linksIn, refusing, type Write } from './write.ts'
+import { linksIn, movedBy, refusing, type Write } from './write.ts'
 
 export interface TransactOptions {
   /** One refusal stops all writes. Otherwise the others are stored. */
@@ -142,6 +143,7 @@ class Run {
     this.#options = options
     this.#lookups = new Lookups(context, caller)
     this.#siblings = new Siblings(writes, baseUrlOf(context))
+    for (const device of personalDevices(writes, this.#siblings)) device.isPersonal = true
     const isRelay = options.isImport === true || options.patient !== undefined
     this.rules = rulesFor({
       context,
@@ -216,12 +218,13 @@ class Run {
     for (const { write, homes } of placed) write.homes = homes
     if (open.length === 1) await deferUpload(context, placed, mayStandAlone)
     const homed = placed.filter(({ homes }) => homes.size > 0)
-    const alone = placed
-      .filter(({ write, homes, patients: named }) => {
-        const isListed = write.unfiled !== undefined && write.type !== 'Binary' && named.size === 0
-        return !write.isCopy && (homes.size === 0 || (isListed && mayStandAlone(write)))
-      })
-      .map(({ write }) => write)
+    const alone: Write[] = []
+    for (const each of placed.filter(({ write }) => !write.isCopy)) {
+      const { write, homes, patients: named } = each
+      const isListed = write.unfiled !== undefined && write.type !== 'Binary' && named.size === 0
+      const isForCatalogue = isListed || (await isSharedDevice(each, lookups))
+      if (homes.size === 0 || (isForCatalogue && mayStandAlone(write))) alone.push(write)
+    }
     const only = this.#options.patient && patients.get(this.#options.patient)!.account
     for (const { write, homes } of only === undefined ? [] : homed) {
       const hers = provisional.has(only!) ? [only] : await lookups.accounts(only!)
@@ -306,30 +309,40 @@ class Run {
     const unfiled = context.service(Unfiled)
     const deleted = deletedBy(open)
     const preparation = new Preparation(homed, this.#prepareParts(patients), charts)
-    for (const write of alone)
+    const repeats = findRepeats(alone)
+    const distinct = alone.filter((write) => !repeats.has(write))
+    for (const write of distinct)
       await refusing([write], () => placeAlone(context, caller, lookups, write))
+    for (const [write, first] of repeats) {
+      if (write.isUpdate) write.refusal = writtenTwice()
+      else write.unfiled = first.unfiled
+    }
     if (!(await preparation.draft())) return undefined
     await this.rules.checkTargets(preparation)
     if (!isClean(homed.map(({ write }) => write)) || !(await preparation.check())) return undefined
     if (deleted.length > 0) await this.#checkDeletions(open, preparation)
     if (!isClean(open)) return undefined
     const linked = { siblings: this.#siblings, lookups, targets: preparation.targets }
-    const drafts = await Promise.all(alone.map((each) => draftAlone(context, caller, each, linked)))
-    alone.forEach((write, at) => standalone.set(write, drafts[at]!.written))
+    const drafts = await Promise.all(
+      distinct.map((each) => draftAlone(context, caller, each, linked)),
+    )
+    distinct.forEach((write, at) => standalone.set(write, drafts[at]!.written))
+    for (const [write, first] of repeats)
+      standalone.set(write, { ...standalone.get(first)!, status: 200, isChanged: false })
     const entries = drafts.flatMap(({ entry }) => entry ?? [])
     if (entries.length > 0) await refusing(alone, () => unfiled.requireRoom(entries))
     if (isClean(open)) await this.#rememberPatients(preparation, open, patients)
     if (isClean(open)) await this.rules.count?.(preparation)
     if (!isClean(open)) return undefined
 
-    const uploads = homed.flatMap(({ write }) => (write.unfiled?.owner ? write.unfiled : []))
-    if (entries.length + uploads.length + deleted.length === 0) return { preparation }
+    const moved = homed.flatMap(({ write }) => movedBy(write) ?? [])
+    if (entries.length + moved.length + deleted.length === 0) return { preparation }
     return {
       preparation,
       async afterCommit(versions) {
         requireStored(preparation, versions)
         for (const entry of entries) await unfiled.put(entry)
-        for (const upload of uploads) await unfiled.drop(upload)
+        for (const entry of moved) await unfiled.drop(entry)
         await withdraw(context, caller, deleted)
       },
     }
@@ -365,11 +378,12 @@ class Run {
       )
       if (isCopy) return true
       if (!isBundleOpen || ofRefused.has(write) || isLedgerId(id ?? '')) return false
+      if (write.isPersonal || (type === 'Device' && write.inExport?.floor)) return false
       // A record may cite a chosen id already, and would never fetch the upload.
       if (type === 'Binary') return !this.#options.isImport && (!id || unfiled !== undefined)
       const { confidentiality } = labellerOf(this.#context).judgeLabels(resource)
       const hasPatient = valuesAt(resource, 'contained.resourceType').includes('Patient')
-      return CATALOGUE_TYPES.has(type) && !'RV'.includes(confidentiality) && !hasPatient
+      return mayBeInCatalogue(type) && !'RV'.includes(confidentiality) && !hasPatient
     }
   }
 

@@ -14,6 +14,7 @@ import { dropResolved } from '../read/logical-references.ts'
 import { dropJoined } from '../read/merged.ts'
 import type { Served } from '../read/served.ts'
 import type { UnfiledPlace } from '../unfiled.ts'
+import { parseNoneMatch, type NoneMatch } from './preconditions.ts'
 import { asRefusal, notWritable } from './refusals.ts'
 import type { Deleted } from './withdrawals.ts'
 
@@ -39,6 +40,7 @@ export interface Write {
   /** The search parameters of a conditional create or update. */
   readonly condition?: string | undefined
   readonly ifMatch?: number | undefined
+  readonly ifNoneMatch?: NoneMatch | undefined
   readonly fullUrl?: string | undefined
   /** Stands in for the UUID of a `fullUrl`. */
   uuid?: string | undefined
@@ -61,6 +63,8 @@ export interface Write {
   readonly deletes?: { readonly served: Deleted | undefined }
   /** Its place in the catalogue or among the uploads. */
   unfiled?: UnfiledPlace | undefined
+  /** Of a Device that is, or may be, a patient's own. The catalogue must not have it. */
+  isPersonal?: boolean
   /** The caller did not send it, but cited it. */
   readonly isCopy?: boolean
   /** Set once it is known that this write will not be stored. */
@@ -78,6 +82,7 @@ export interface WriteRequest {
   readonly method: string
   readonly url: string
   readonly ifMatch?: string | undefined
+  readonly ifNoneMatch?: string | undefined
   readonly ifNoneExist?: string | undefined
   readonly fullUrl?: string | undefined
 }
@@ -97,6 +102,10 @@ export const isWritable = (type: string): boolean => !Object.hasOwn(NOT_CREATED,
 
 /** An application may cite only these by identifier. */
 export const isParty = (type: string): boolean => PROVIDER_TYPES.has(type) || type === 'Device'
+
+/** The upload or catalogue entry that is dropped once a chart has this write. */
+export const movedBy = ({ type, unfiled, isPersonal }: Write): UnfiledPlace | undefined =>
+  type === 'Binary' || isPersonal ? unfiled : undefined
 
 export const mayWriteSomething = ({ scopes }: Caller): boolean =>
   RESOURCE_TYPES.some(
@@ -147,9 +156,9 @@ export const linksIn = ({ resource, patches }: Write): Link[] =>
 
 function readTarget(
   caller: Caller,
-  { method, url, ifMatch, ifNoneExist }: WriteRequest,
+  { method, url, ifMatch, ifNoneMatch, ifNoneExist }: WriteRequest,
   resource: JsonObject | undefined,
-): Pick<Write, 'id' | 'condition' | 'ifMatch'> {
+): Pick<Write, 'id' | 'condition' | 'ifMatch' | 'ifNoneMatch'> {
   const { type, inUrl, query } = readUrl(url)
   requireScope(caller, type, method === 'PUT' ? 'u' : 'c')
   if (resource?.['resourceType'] !== type)
@@ -171,7 +180,12 @@ function readTarget(
   const own = asText(resource['id'])
   if (own !== id && (own === undefined || !isLedgerId(own) || isLedgerId(id!)))
     throw badRequest('the id of the resource must be the id in the URL')
-  return { id, condition, ifMatch: ifMatch === undefined ? undefined : versionIn(ifMatch) }
+  return {
+    id,
+    condition,
+    ifMatch: ifMatch === undefined ? undefined : versionIn(ifMatch),
+    ifNoneMatch: parseNoneMatch(ifNoneMatch),
+  }
 }
 
 export function conditionOf(query = ''): string | undefined {

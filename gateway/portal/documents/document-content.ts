@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer'
 import { Type } from 'typebox'
 import { DOCUMENT_KINDS, DOCUMENT_LIMITS as LIMITS } from '../../../client/portal/writing-terms.ts'
 import type { NewDocument } from '../../../client/portal/writing-terms.ts'
-import { FROM_PATIENT } from '../../../clinical/origin.ts'
+import { PATIENT_TAGS } from '../../../clinical/origin.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import { checked } from '../../core/api.ts'
 import { badRequest, Refusal, tooLarge } from '../../core/refusal.ts'
@@ -108,7 +108,7 @@ export function documentReference(
   return {
     resourceType: 'DocumentReference',
     id,
-    ...(kind === 'own' && { meta: { tag: [FROM_PATIENT] } }),
+    ...(kind === 'own' && { meta: { tag: [...PATIENT_TAGS] } }),
     status: 'current',
     // Lists show the text of the type as the record's name.
     type: { ...TYPES[kind], text: title },
