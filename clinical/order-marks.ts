@@ -29,6 +29,10 @@ export const ORDERER_ELEMENTS: ReadonlyMap<unknown, readonly string[]> = new Map
 const findTag = (json: unknown, system: string): unknown =>
   valuesAt(json, 'meta.tag').find((tag) => textAt(tag, 'system') === system)
 
+/** Whether a clinician's application wrote it, even if another writer has passed it on. */
+export const isWrittenByClinician = (json: unknown): boolean =>
+  valuesAt(json, 'meta.tag').some((tag) => textAt(tag, 'system').startsWith(WRITER_SYSTEM))
+
 export const withTag = (json: Json, tag: Json): Json => ({
   ...json,
   meta: { ...objectOf(json['meta']), tag: [...valuesAt(json, 'meta.tag'), tag] },

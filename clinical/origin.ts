@@ -41,7 +41,9 @@ export const firstApplicationOf = (json: unknown): string | undefined =>
   applicationOf(json) ?? tagIn(json, RELAYED_SYSTEM)
 
 export const isPatientTag = (tag: unknown): boolean =>
-  PATIENT_TAGS.some(({ code }) => code === textAt(tag, 'code'))
+  PATIENT_TAGS.some(
+    ({ system, code }) => system === textAt(tag, 'system') && code === textAt(tag, 'code'),
+  )
 
 export const isPatientReported = (json: unknown): boolean =>
   valuesAt(json, 'meta.tag').some(isPatientTag)

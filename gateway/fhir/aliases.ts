@@ -123,6 +123,18 @@ export class Aliases {
     return (await this.#shared(caller, name)) !== undefined && !(await this.#own(caller, name))
   }
 
+  /** Whether the alias exists in a space that the caller shares with nobody. */
+  async isChosenBy(caller: Asker, type: string, alias: string): Promise<boolean> {
+    const space = this.spaceOf(caller)
+    if (space === STAFF_SPACE || caller.grant.connection !== undefined) return false
+    const clients = this.#context.service(Clients).all()
+    const [owner, other] = clients.filter(({ id, idSpace }) => (idSpace ?? id) === space)
+    if (owner === undefined || other !== undefined) return false
+    // A space that was given a name may hold the aliases of a client that has been removed.
+    if (space !== owner.id && space !== privateSpaceOf(owner.id)) return false
+    return (await this.#own(caller, `${type}/${alias}`)) !== undefined
+  }
+
   /** Returns a function that gives the caller's alias of an id, and reads each chart's list once. */
   reader(caller: Asker): (type: string, id: string) => Promise<string | undefined> {
     const lists = new Map<string, Promise<AliasList>>()

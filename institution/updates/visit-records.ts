@@ -1,5 +1,6 @@
 /** Finds all that belongs to one visit among a patient's current records. */
 import { textAt } from '../../clinical/json.ts'
+import { isWrittenByClinician } from '../../clinical/order-marks.ts'
 import { applicationOf, isFromPatientsApplication } from '../../clinical/origin.ts'
 import { valuesAt } from '../../interop/fhir/json.ts'
 import { linksOf } from '../../interop/fhir/links.ts'
@@ -70,8 +71,10 @@ export class VisitRecords {
     )
     this.names = [visit, ...visits.flatMap(({ resource }) => visitsNamedIn(resource))]
 
-    // What a patient has reported is about her, whichever visit it cites.
-    const movable = all.filter(({ resource }) => !isFromPatientsApplication(resource))
+    // What a patient wrote herself is about her, whichever visit it cites. A clinician can mistake the chart.
+    const movable = all.filter(
+      ({ resource }) => isWrittenByClinician(resource) || !isFromPatientsApplication(resource),
+    )
     const originals = movable.filter(({ resource }) => listedIn(resource) !== undefined)
     const records = movable.filter(
       ({ resource }) => listedIn(resource) === undefined && typeOf(resource) !== 'Patient',

@@ -731,6 +731,32 @@ await t.test('several systems write to one gateway', long(), async (t) => {
     },
   )
 
+  await t.test('a refusal shows a withheld file to nobody who may have guessed it', async (t) => {
+    const [first, second] = await Promise.all([newPatient(), newPatient()])
+    const letter = ({ me }, id) => ({
+      resourceType: 'DocumentReference',
+      status: 'current',
+      subject: { reference: me },
+      content: [{ attachment: { url: `Binary/${id}` } }],
+    })
+    const resource = {
+      resourceType: 'Binary',
+      id: 'scan',
+      contentType: 'text/plain',
+      data: btoa('Well.'),
+    }
+    const file = { resource, request: { method: 'PUT', url: 'Binary/scan' } }
+    for (const system of ['a', 'b'])
+      t.same(
+        statuses(await as[system]('POST', '', bundle([file, post(letter(first, 'scan'))]))),
+        [201, 201],
+      )
+    const cite = async (system, id) =>
+      (await as[system]('POST', 'DocumentReference', letter(second, id))).status
+    t.same([await cite('b2', 'scan'), await cite('b2', 'unknown')], [201, 201])
+    t.equal(await cite('a', 'scan'), 422, 'only its uploader can have chosen this id')
+  })
+
   await t.test('older aliases keep resolving for older clients', async (t) => {
     t.match((await send('GET', 'Patient/7')).json, { id: '7', identifier: earlier.made.identifier })
     t.equal((await as.old('POST', 'Observation', observation('Patient/7'))).status, 201)

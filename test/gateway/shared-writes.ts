@@ -132,7 +132,7 @@ export async function sharedWrites(t, net) {
         )
         t.equal(await statusOf('GET', url, undefined, asStranger), 404)
       }
-      t.ok(await isInCatalogue(analyser))
+      t.notOk(await isInCatalogue(analyser))
     })
   }
 
@@ -163,20 +163,40 @@ export async function sharedWrites(t, net) {
     t.notOk(await isInCatalogue(meter), 'only one patient cites it')
     t.equal(await statusOf('PUT', nameOf(meter), { ...meter, patient: to(ida) }), 422)
 
-    const hers = { status: 'completed', subject: to(noa) }
-    const claims = [
-      (own) => ok('PATCH', nameOf(own), [{ op: 'add', path: '/patient', value: to(noa) }], PATCH),
-      (own) => put(make('DeviceUseStatement', { ...hers, device: to(own) })),
-      (own) => put(make('Procedure', { ...hers, focalDevice: [{ manipulated: to(own) }] })),
-    ]
-    for (const claim of claims) {
-      const own = await put(device())
-      t.ok(await isInCatalogue(own))
-      await claim(own)
-      t.notOk(await isInCatalogue(own))
-      t.equal((await inChart(noa, own)).length, 1)
-      t.equal(await statusOf('GET', nameOf(own)), 200)
+    for (const { id } of [meter, unused]) {
+      const namesake = device({ id, serialNumber: '4711' })
+      await putAll([namesake, result(ida, namesake)])
+      t.notOk(await isInCatalogue(namesake), 'a reused id shares nothing')
+      t.equal((await inChart(ida, namesake)).length, 1)
     }
+    t.equal((await inChart(noa, meter)).length, 1)
+  })
+
+  await t.test('only its own update takes a device out of the catalogue', LONG, async (t) => {
+    const pump = await put(device())
+    const hers = { status: 'completed', subject: to(noa) }
+    await put(make('Procedure', { ...hers, focalDevice: [{ manipulated: to(pump) }] }))
+    await put(make('DeviceUseStatement', { ...hers, device: to(pump) }))
+    await putAll([pump, make('DeviceUseStatement', { ...hers, device: to(pump) })])
+    t.ok(await isInCatalogue(pump))
+    await put(result(ida, pump))
+    t.equal((await inChart(ida, pump)).length, 1)
+
+    await ok('PATCH', nameOf(pump), [{ op: 'add', path: '/patient', value: to(noa) }], PATCH)
+    t.notOk(await isInCatalogue(pump))
+    t.equal((await inChart(noa, pump)).length, 1)
+    t.same((await ok('GET', nameOf(pump))).patient, to(noa))
+  })
+
+  await t.test('a search of the catalogue says how to find the other devices', LONG, async (t) => {
+    const manufacturer = randomUUID()
+    const spare = await put(device({ manufacturer }))
+    const worn = await put(device({ manufacturer, patient: to(noa) }))
+    const query = `Device?manufacturer=${manufacturer}`
+    const answer = await found(query)
+    t.ok(answer.some(({ id }) => id === spare.id))
+    t.match(answer.find(({ issue }) => issue).issue, [{ diagnostics: /_sort=_lastUpdated/ }])
+    t.ok((await found(`${query}&_sort=_lastUpdated`)).some(({ id }) => id === worn.id))
   })
 
   await t.test('an Organization is listed once, whichever route came first', LONG, async (t) => {
@@ -186,13 +206,25 @@ export async function sharedWrites(t, net) {
     const sister = { ...ward, id: randomUUID(), name: 'Ash Pharmacy' }
     const create = (each) => ok('POST', 'Organization', { ...each, name: `${each.name} Clinic` })
     const first = await create(early)
-    const path = join(t.testdir({ 'a.ndjson': ndjson([early, late, ward, sister]) }), 'a.ndjson')
+    const taxed = make('Organization', { name: 'Fir', ...numbered() })
+    const [north, south] = [randomUUID(), randomUUID()].map((value) => ({
+      ...taxed,
+      identifier: [...taxed.identifier, { system: 'urn:test:npi', value }],
+    }))
+    await create(north)
+    const path = join(
+      t.testdir({ 'a.ndjson': ndjson([early, late, ward, sister, south]) }),
+      'a.ndjson',
+    )
     await withImportPlan([path], { labeller: createLabeller() }, (plan) =>
       importFhir(net.institution(1), plan, { source: IMPORTER }),
     )
     for (const each of [first, await create(late)])
       t.match(await ok('GET', byNumber(each)), { total: 1, entry: [{ resource: { id: each.id } }] })
     t.equal((await found(byNumber(ward))).length, 2, 'departments may share a number')
+    t.equal((await found(byNumber(taxed))).length, 2, 'another identifier tells them apart')
+    const byValue = `Organization?identifier=${early.identifier[0].value}`
+    t.equal(await statusOf('PUT', byValue, { ...early, id: undefined }), 412, 'the names differ')
   })
   await stranger.remove()
 }

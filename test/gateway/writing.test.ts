@@ -1,9 +1,11 @@
 // What an uploaded document may hold, a patient's limits, and the life of a report, without a network.
 import { EventEmitter } from 'node:events'
 import t from 'tap'
+import { isPatientReported, PATIENT_TAGS } from '../../clinical/origin.ts'
 import { DOCUMENT_LIMITS, REPORT_LIMITS } from '../../client/portal/writing-terms.ts'
 import { summarize } from '../../clinical/summary/summarize.ts'
 import { findFact } from '../../add-ons/record-proofs/custodian/find-fact.ts'
+import { attributeToWriter } from '../../gateway/fhir/write/orders.ts'
 import { VisitRecords } from '../../institution/updates/visit-records.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
 import { forbidden } from '../../gateway/core/refusal.ts'
@@ -258,8 +260,9 @@ t.test("no reference by identifier leads to an application's record", async (t) 
 
 t.test("a moved visit takes no patient's record, and none through an application's", async (t) => {
   const number = { system: 'urn:visits', value: '1' }
-  const ofVisit = (id, isPatient) => {
+  const ofVisit = (id, isPatient, tag = []) => {
     const resource = {
+      meta: { tag },
       resourceType: 'Observation',
       id,
       encounter: { reference: 'Encounter/visit' },
@@ -273,10 +276,18 @@ t.test("a moved visit takes no patient's record, and none through an application
     { resourceType: 'Observation', id: 'lab' },
     ofVisit('hers', true),
     ofVisit('nurses', false),
+    await attributeToWriter(ofVisit('forwarded', false, PATIENT_TAGS), { name: 'Tove Aalto' }),
   ].map((resource, at) => ({ resource, record: Uint8Array.of(at) }))
   const { members } = new VisitRecords(all, number)
   t.same(
     [...members].map(({ resource }) => resource.id),
-    ['visit', 'nurses'],
+    ['visit', 'nurses', 'forwarded'],
   )
+})
+
+t.test("a patient's tag counts only in its own system", async (t) => {
+  for (const tag of PATIENT_TAGS) {
+    t.ok(isPatientReported({ meta: { tag: [tag] } }))
+    t.notOk(isPatientReported({ meta: { tag: [{ ...tag, system: 'urn:lab:specimens' }] } }))
+  }
 })

@@ -77,6 +77,9 @@ export interface Places {
   readonly isList?: true
 }
 
+const ONLY_EQUIPMENT =
+  "only the catalogue was searched; for the Devices in patients' charts, add patient or _sort=_lastUpdated"
+
 /** Undefined if the catalogue does not answer the search. Patients' own devices are in their charts. */
 async function catalogueFor(
   reading: RequestReading,
@@ -239,6 +242,7 @@ export async function placesOf(
   if (confined) return { charts: confined, served }
   const terms = codes && tokensIn('code', codes)
   const isIndexed = terms?.every(({ code }) => code !== undefined)
+  if (listed && type === 'Device') reading.warn('suppressed', ONLY_EQUIPMENT)
   if (listed && (!isIndexed || (isLocal && listed.length > 0))) return { served }
   if (terms && isIndexed)
     return { codes: terms, served: await keepMatches(reading, served, query, known) }

@@ -19,6 +19,7 @@ interface Provider {
   readonly id: string
   readonly isOrganization: boolean
   readonly identifiers: readonly string[]
+  readonly valuesBySystem: ReadonlyMap<string, ReadonlySet<string>>
   readonly name: string
   readonly writer: string | undefined
   /** A FHIR write stored it, so later ones will update it. */
@@ -28,12 +29,15 @@ interface Provider {
 
 function providerOf({ type, id, json, target, writer, timeMs = 0 }: Served): Provider {
   const paths = type === 'Practitioner' ? ['name.family', 'name.given', 'name.text'] : ['name']
+  const identifiers = identifiersOf(json['identifier']).filter(({ system }) => system !== '')
+  const valuesBySystem = new Map<string, Set<string>>()
+  for (const { system, value } of identifiers)
+    valuesBySystem.set(system, (valuesBySystem.get(system) ?? new Set<string>()).add(value))
   return {
     id,
     isOrganization: type === 'Organization',
-    identifiers: identifiersOf(json['identifier'])
-      .filter(({ system }) => system !== '')
-      .map((each) => searchName(type, each)),
+    identifiers: identifiers.map((each) => searchName(type, each)),
+    valuesBySystem,
     name: folded(paths.flatMap((path) => textsAt(json, path)).join(' ')),
     writer,
     isWritten: target.sourceId === id,
@@ -58,17 +62,39 @@ function ambiguousIdentifiers(providers: readonly Provider[]): Set<string> {
 const byPrecedence = (a: Provider, b: Provider): number =>
   Number(b.isWritten) - Number(a.isWritten) || b.timeMs - a.timeMs || a.id.localeCompare(b.id)
 
+const isSubset = (some: ReadonlySet<string>, all: ReadonlySet<string>): boolean =>
+  [...some].every((each) => all.has(each))
+
+/** Whether in some system each has a value that the other lacks, as with two NPIs under one tax id. */
+function areInConflict(a: Provider, b: Provider): boolean {
+  for (const [system, own] of a.valuesBySystem) {
+    const others = b.valuesBySystem.get(system)
+    if (others && !isSubset(own, others) && !isSubset(others, own)) return true
+  }
+  return false
+}
+
 /** The ids of those for which another one stands. */
-function findTwins(providers: readonly Provider[]): Set<string> {
+function findTwins(providers: readonly Provider[], { needsEqualNames = false } = {}): Set<string> {
   const ambiguous = ambiguousIdentifiers(providers)
-  const listed = new Set<string>()
+  // A group is a listed provider, followed by its twins.
+  const groups = new Map<string, Provider[][]>()
   const twins = new Set<string>()
-  for (const { id, identifiers, name, isOrganization } of providers.toSorted(byPrecedence)) {
+  for (const provider of providers.toSorted(byPrecedence)) {
+    const { id, identifiers, name, isOrganization } = provider
     const keys = identifiers.map((each) =>
-      isOrganization && !ambiguous.has(each) ? each : `${each} ${name}`,
+      isOrganization && !needsEqualNames && !ambiguous.has(each) ? each : `${each} ${name}`,
     )
-    if (keys.some((key) => listed.has(key))) twins.add(id)
-    else for (const key of keys) listed.add(key)
+    const group = keys
+      .flatMap((key) => groups.get(key) ?? [])
+      .find((members) => !members.some((each) => areInConflict(each, provider)))
+    if (group === undefined) {
+      const own = [provider]
+      for (const key of keys) groups.set(key, [...(groups.get(key) ?? []), own])
+    } else {
+      group.push(provider)
+      twins.add(id)
+    }
   }
   return twins
 }
@@ -79,13 +105,14 @@ const mayHaveTwins = ({ type, filters }: Query, matches: number): boolean =>
   matches <= COMPARED_MAX &&
   !filters.some(({ parameter }) => parameter.name === '_id')
 
+/** For the condition of a write. The names must agree, because a wrong match would be stored. */
 export function withoutTwins(query: Query, matches: readonly Served[]): readonly Served[] {
   if (!mayHaveTwins(query, matches.length)) return matches
-  const twins = findTwins(matches.map(providerOf))
+  const twins = findTwins(matches.map(providerOf), { needsEqualNames: true })
   return matches.filter(({ id }) => !twins.has(id))
 }
 
-/** The same for all matches in one chart. It opens each body once in a read session. */
+/** For all matches of a search in one chart. It opens each body once in a read session. */
 export async function withoutTwinRows(
   query: Query,
   chart: Chart,

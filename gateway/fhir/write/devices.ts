@@ -5,8 +5,6 @@ import { isCopyable } from '../../../interop/fhir/copyable.ts'
 import { valuesAt, type JsonObject } from '../../../interop/fhir/json.ts'
 import { localName } from '../../../interop/fhir/references.ts'
 import { identifiersOf, searchName } from '../../../interop/fhir/search.ts'
-import type { Homed } from './homes.ts'
-import type { Lookups } from './lookups.ts'
 import type { Siblings } from './siblings.ts'
 import type { Write } from './write.ts'
 
@@ -33,22 +31,14 @@ function namesClaimedBy({ type, resource }: Write): string[] {
   ])
 }
 
-/** The Devices of a request that are, or may be, a patient's own. */
+/**
+ * The Devices that a request sends and that are, or may be, a patient's own. No record can claim a
+ * catalogue entry. Only an update of the entry can, which has its scope and holds its alias's lock.
+ */
 export function personalDevices(writes: readonly Write[], siblings: Siblings): Write[] {
   const claimed = new Set(writes.flatMap(namesClaimedBy).map((name) => siblings.find(name)))
+  const isClaimed = (each: Write): boolean => claimed.has(each) && each.unfiled?.text === undefined
   return writes
-    .filter(({ type }) => type === 'Device')
-    .filter(
-      (each) => claimed.has(each) || !isCopyable(each.resource) || mayBeImplant(each.resource),
-    )
-}
-
-/** Whether it is a Device that a second patient cites, in this request or after an earlier one. */
-export async function isSharedDevice({ write, homes }: Homed, lookups: Lookups): Promise<boolean> {
-  // A version in a precondition is that of a chart's record.
-  if (write.type !== 'Device' || write.ifMatch !== undefined) return false
-  if (homes.size > 1) return true
-  const [home] = homes
-  if (home === undefined || write.id === undefined) return false
-  return lookups.isOfAnotherPatient('Device', write.id, home)
+    .filter(({ type, isCopy }) => type === 'Device' && !isCopy)
+    .filter((each) => isClaimed(each) || !isCopyable(each.resource) || mayBeImplant(each.resource))
 }

@@ -162,6 +162,14 @@ export class Lookups {
     return holder !== undefined && !(await this.accounts(holder)).includes(account)
   }
 
+  /** Whether a refusal may show that a record exists: the caller stored it, or may read it. */
+  async mayKnowOf(type: string, name: string): Promise<boolean> {
+    if (await this.#context.service(Aliases).isChosenBy(this.#caller, type, name)) return true
+    const reading = await this.reading('r')
+    if (!reading.caller.scopes.allows(type, 'r')) return false
+    return (await reading.named([`${type}/${name}`])).length > 0
+  }
+
   /** Throws `PATIENT_MISMATCH` if the identifier in a reference contradicts the account. */
   async checkIdentifier(account: string, identifier: unknown): Promise<void> {
     const identifiers = identifiersOf(identifier)

@@ -86,6 +86,7 @@ async function refuseAnothersFile(
   const id = LITERAL.exec(reference)?.[2]
   if (id === undefined || homed.write.inExport || place.packed.length > 0) return
   if (!(await lookups.isOfAnotherPatient('Binary', id, chart.account))) return
+  if (!(await lookups.mayKnowOf('Binary', id))) return
   const message = "its file is in another patient's chart; upload it again for this patient"
   throw new Refusal(422, 'GATEWAY_REFERENCE_FAILED', message)
 }

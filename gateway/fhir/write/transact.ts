@@ -35,7 +35,7 @@ import { rulesFor, type WriteRules } from './app-rules.ts'
 import { OpenCharts } from './chart.ts'
 import { ChosenIds } from './chosen-ids.ts'
 import { authorshipOf } from './commit.ts'
-import { isSharedDevice, personalDevices } from './devices.ts'
+import { personalDevices } from './devices.ts'
 import { findHomes, replaceAccounts, type Homed } from './homes.ts'
 import { labellerOf } from '../../core/labeller.ts'
 import { withLocks } from '../../core/locks.ts'
@@ -120,6 +120,10 @@ const chartsOf = (homed: readonly Homed[]): Set<string> =>
 
 const deletedBy = (writes: readonly Write[]) =>
   writes.flatMap(({ deletes }) => deletes?.served ?? [])
+
+/** For a write that a chart takes. A Device sent with a patient's records may be hers, whatever its id. */
+const updatesCatalogue = ({ type, unfiled, patches }: Write): boolean =>
+  unfiled !== undefined && type !== 'Binary' && (type !== 'Device' || patches !== undefined)
 
 class Run {
   readonly rules: WriteRules
@@ -219,11 +223,9 @@ class Run {
     if (open.length === 1) await deferUpload(context, placed, mayStandAlone)
     const homed = placed.filter(({ homes }) => homes.size > 0)
     const alone: Write[] = []
-    for (const each of placed.filter(({ write }) => !write.isCopy)) {
-      const { write, homes, patients: named } = each
-      const isListed = write.unfiled !== undefined && write.type !== 'Binary' && named.size === 0
-      const isForCatalogue = isListed || (await isSharedDevice(each, lookups))
-      if (homes.size === 0 || (isForCatalogue && mayStandAlone(write))) alone.push(write)
+    for (const { write, homes, patients: named } of placed.filter((each) => !each.write.isCopy)) {
+      const isListed = updatesCatalogue(write) && named.size === 0
+      if (homes.size === 0 || (isListed && mayStandAlone(write))) alone.push(write)
     }
     const only = this.#options.patient && patients.get(this.#options.patient)!.account
     for (const { write, homes } of only === undefined ? [] : homed) {
