@@ -25,6 +25,12 @@ export interface Section {
 
 export const SECTIONS: readonly Section[] = [
   {
+    heading: 'Between distant hospitals',
+    flags: '--only wide-area --runs 1',
+    columns: ['Stele'],
+    shown: [/round trip of 40 ms$/, /round trip of 160 ms$/],
+  },
+  {
     heading: 'The FHIR API',
     flags: '--only fhir --runs 1 --jobs read,across,write,large',
     columns: ['Stele', 'HAPI FHIR'],
