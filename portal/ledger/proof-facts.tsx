@@ -13,6 +13,14 @@ interface Decision {
   readonly purpose: Purpose
   readonly requester: Uint8Array
   readonly subject: Uint8Array
+  readonly action: keyof typeof text.actions
+  /** All zeros in a request for a chart. */
+  readonly record: Uint8Array
+}
+
+/** The same of the event `access.opened`. */
+interface Opened {
+  readonly packs: readonly { readonly slots: readonly unknown[] }[]
 }
 
 export function LedgerProofFacts({ transaction, state }: LedgerProof): JSX.Element {
@@ -31,15 +39,20 @@ function TransactionCard({ id, code, events, block }: VerifiedTransaction): JSX.
   const decisions = events
     .filter(({ contract, name }) => contract === 'access' && name === 'decision')
     .map(({ data }) => data as Decision)
+  const permits = events
+    .filter(({ contract, name }) => contract === 'access' && name === 'opened')
+    .map(({ data }) => data as Opened)
+  const opened = permits.flatMap(({ packs }) => packs.flatMap(({ slots }) => slots))
   return (
     <Card
       title={isFailed ? text.recordedFailure : text.recorded}
       tone={isFailed ? 'warning' : 'good'}
     >
       {decisions.length === 0 && <p>{describeResult(code)}</p>}
-      {decisions.map(({ decision, purpose }, at) => (
-        <p key={at}>{text.decisions[decision](PURPOSE_WORDS[purpose])}</p>
+      {decisions.map((decision, at) => (
+        <DecisionFacts key={at} {...decision} />
       ))}
+      {permits.length > 0 && <Facts items={[[text.opened, String(opened.length)]]} />}
       <BlockWithDetails block={block}>
         <Facts items={[[text.id, <code>{id}</code>]]} />
         {events.length > 0 && <Facts items={[[text.events, [...eventNames].join(', ')]]} />}
@@ -54,6 +67,17 @@ function TransactionCard({ id, code, events, block }: VerifiedTransaction): JSX.
         ))}
       </BlockWithDetails>
     </Card>
+  )
+}
+
+function DecisionFacts({ decision, purpose, action, record }: Decision): JSX.Element {
+  const namesRecord = record.some((byte) => byte !== 0)
+  return (
+    <>
+      <p>{text.decisions[decision](PURPOSE_WORDS[purpose])}</p>
+      <Facts items={[[text.action, text.actions[action]]]} />
+      {namesRecord && <Facts items={[[text.record, <code>{toHex(record)}</code>]]} />}
+    </>
   )
 }
 

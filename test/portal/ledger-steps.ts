@@ -29,6 +29,8 @@ async function proofSteps(t, page, { client, saved, id, summary }) {
   }
   const allowed = 'Access to records was allowed for treatment.'
   await load(saved, allowed)
+  await see(page, 'Requested action')
+  await see(page, 'Records in this permit')
   await checkScreen(t, page, 'ledger-proof')
   await press(page, 'Back')
 
