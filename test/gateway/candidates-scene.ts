@@ -100,6 +100,7 @@ export async function candidatesScene(t, net) {
     const caller = () => callerOf(context, { profile, scope: 'system/*.cruds' })
     return {
       caller,
+      context,
       calls,
       probe,
       count: (...names) => calls.filter((each) => names.includes(each)).length,

@@ -3,7 +3,14 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { revokeConsent } from '../../client/actions/all.ts'
-import { WORK_LIMITS } from '../../gateway/fhir/search/list-work.ts'
+import { Scopes } from '../../gateway/auth/scopes.ts'
+import { findMatches } from '../../gateway/fhir/search/find.ts'
+import { ConditionScans } from '../../gateway/fhir/search/list-condition.ts'
+import { PAGE_PACE, WORK_LIMITS } from '../../gateway/fhir/search/list-work.ts'
+import { parametersOf } from '../../gateway/fhir/search/parameters.ts'
+import { parseQuery, SEARCH_LIMITS } from '../../gateway/fhir/search/query.ts'
+import { Lookups } from '../../gateway/fhir/write/lookups.ts'
+import { RECORD_LOST } from '../../primitives/pack-fault.ts'
 import { range, RESTRICTED } from './candidates-scene.ts'
 import { idsOf, nextOf, resourcesOf } from './list-steps.ts'
 
@@ -143,6 +150,87 @@ export async function testScans(t, { net, startGateway, newPatient, send, storeR
       [`Coverage?subscriber=Patient/${ann.id}`]: [cover.id],
     }))
       t.same(idsOf(...(await pagesOf(path))), expected, path.slice(0, 40))
+  })
+
+  await t.test('the permitted records that a join opens count towards the bound', async (t) => {
+    const firstPage = (path, records) =>
+      withLimits(PAGE_PACE, { joinedCharts: 1 }, () =>
+        withLimits(WORK_LIMITS.scan, { records }, () => get(path)),
+      )
+    // Ann has four permitted reports and two withheld ones. She was updated last.
+    const having = `Patient?_has:DiagnosticReport:patient:status=final&${recent}&_sort=-_lastUpdated`
+    const first = await firstPage(having, 5)
+    t.same([idsOf(first), idsOf(await get(nextOf(first)))], [[ann.id], [bea.id]])
+    t.same(idsOf(await firstPage(having, 6)), [ann.id, bea.id])
+    t.same(idsOf(await firstPage(`${reports}&patient.gender=other`, 2)), [ids[0]])
+  })
+
+  await t.test("records outside the token's scopes have a cap of their own", async (t) => {
+    const none = (by) => by(`${reports}&_count=1`, 'system/DiagnosticReport.rs?category=none')
+    const cold = startGateway()
+    const page = await none(cold.get)
+    t.strictSame([idsOf(page), nextOf(page)], [[], undefined])
+    t.ok(cold.count('tx_send') < ids.length, 'they share decisions')
+    await t.rejects(
+      withLimits(WORK_LIMITS.outOfScope, { records: 2 }, () => none(get)),
+      /outside the token's scopes/,
+    )
+    await t.rejects(
+      withLimits(PAGE_PACE, { msMax: -1 }, () => get('Practitioner/_history')),
+      /took too long/,
+    )
+  })
+
+  await t.test('a search that leaves out other institutions says so', async (t) => {
+    const search = async () => JSON.stringify(await get(`Encounter?identifier=none&${recent}`))
+    t.match(await withLimits(SEARCH_LIMITS, { placesMax: 1 }, search), /only this institution/)
+    t.notMatch(await search(), /only this institution/)
+  })
+
+  await t.test('later pages do not count again', async (t) => {
+    const proposalsOf = async (path) => {
+      const cold = startGateway()
+      await cold.get(nextOf(await get(path)))
+      return cold.count('proposeVersions')
+    }
+    t.equal(
+      await proposalsOf(`${reports}&_count=1&_total=accurate`),
+      await proposalsOf(`${reports}&_count=1`),
+    )
+  })
+
+  await t.test('conditions miss no chart, and share the bound of their request', async (t) => {
+    const letter = await create({
+      resourceType: 'Communication',
+      status: 'completed',
+      identifier: [{ value: 'letter' }],
+      subject: to(bea),
+      recipient: [to(ann)],
+    })
+    const toAnn = `recipient=Patient/${ann.id}`
+    t.equal(await match('Communication', `identifier=letter&${toAnn}`), letter.id)
+    await t.rejects(match('Communication', toAnn), /must name one of/)
+
+    const { context, caller } = startGateway()
+    const by = await caller()
+    const scans = new ConditionScans()
+    const find = (type, value, who = by) =>
+      new Lookups(context, who, scans).match(type, `identifier=${value}`, { createsNothing: true })
+    const narrow = { ...by, scopes: new Scopes('system/DocumentReference.cruds') }
+    await t.rejects(find('DocumentReference', 'none', narrow), /the token's scopes/)
+    await withLimits(WORK_LIMITS.condition, { records: 8 }, async () => {
+      for (const n of range(3)) t.equal(await find('DiagnosticReport', `r${n}`), ids[n])
+      await t.rejects(find('Communication', 'letter'), /too many records/)
+    })
+
+    const reading = await new Lookups(context, by).reading('s')
+    reading.chart(ann.subject).missing.set('another record', RECORD_LOST)
+    const known = await parametersOf('Communication')
+    const query = parseQuery('Communication', new URLSearchParams('identifier=letter'), known)
+    await t.rejects(
+      findMatches(reading, query, known, { isLocal: true, scans: new ConditionScans() }),
+      { code: 'GATEWAY_RECORD_LOST' },
+    )
   })
 
   await t.test('totals and offsets', async (t) => {

@@ -122,6 +122,8 @@ type Keep<Condition> = (
   list: readonly Served[],
   condition: Condition,
   known: TypeParameters,
+  /** Is told of the permitted records that joins open, at any depth. */
+  onJoined?: (batch: readonly Served[]) => void,
 ) => Promise<readonly Served[]>
 
 const keepReferring: Keep<Filter> = async (reading, list, filter, known) => {
@@ -147,14 +149,16 @@ const keepReferring: Keep<Filter> = async (reading, list, filter, known) => {
   )
 }
 
-const keepChained: Keep<Join> = async (reading, list, join, known) => {
+const keepChained: Keep<Join> = async (reading, list, join, known, onJoined) => {
   const branches = branchesOf(reading.caller, join)
   const types = new Set(branches.map(({ type }) => type))
   const links = list.map((served) => targetsOf(reading, served, join.parameter, known))
   const ends = await reading.named(links.flat().filter((name) => types.has(typeIn(name))))
+  onJoined?.(ends)
   const names = new Set<string>()
   for (const branch of branches)
-    for (const each of await keepMatches(reading, ends, branch, known)) names.add(nameOf(each))
+    for (const each of await keepMatches(reading, ends, branch, known, onJoined))
+      names.add(nameOf(each))
 
   // A chain may end in a contained resource, such as the Medication of a request.
   const isMet = (inner: unknown): boolean => {
@@ -180,7 +184,7 @@ const keepChained: Keep<Join> = async (reading, list, join, known) => {
 /** A `Chart` lasts for one request, whose batches of candidates share these answers. */
 const citedIn = new WeakMap<Chart, Map<Join, Set<string>>>()
 
-const keepCited: Keep<Join> = async (reading, list, join, known) => {
+const keepCited: Keep<Join> = async (reading, list, join, known, onJoined) => {
   const branch = branchesOf(reading.caller, join)[0]!
   const test = await rowTest(reading, branch, known)
   const scan = async (chart: Chart): Promise<Set<string>> => {
@@ -191,7 +195,8 @@ const keepCited: Keep<Join> = async (reading, list, join, known) => {
       [branch.type],
       (row) => test(row) !== null,
     )) {
-      const matches = await keepMatches(reading, batch, branch, known)
+      onJoined?.(batch)
+      const matches = await keepMatches(reading, batch, branch, known, onJoined)
       await linkAlong(reading, matches, join.parameter, known)
       for (const served of matches)
         for (const name of targetsOf(reading, served, join.parameter, known)) names.add(name)
@@ -231,7 +236,13 @@ export async function rowTest(
 }
 
 /** Applies every parameter but those that name the patient. */
-export const keepMatches: Keep<Conditions> = async (reading, candidates, conditions, known) => {
+export const keepMatches: Keep<Conditions> = async (
+  reading,
+  candidates,
+  conditions,
+  known,
+  onJoined,
+) => {
   const { type, filters, joins } = conditions
   let found: readonly Served[] = candidates.filter((each) => each.type === type)
   const needsLinks = ({ parameter }: Filter): number => Number(parameter.type === 'reference')
@@ -245,7 +256,7 @@ export const keepMatches: Keep<Conditions> = async (reading, candidates, conditi
   for (const join of joins) {
     if (found.length === 0) break
     if (!join.isReverse) await linkAlong(reading, found, join.parameter, known)
-    found = await (join.isReverse ? keepCited : keepChained)(reading, found, join, known)
+    found = await (join.isReverse ? keepCited : keepChained)(reading, found, join, known, onJoined)
   }
   return found
 }

@@ -9,7 +9,7 @@ import type { Served } from '../read/served.ts'
 import { candidatesIn } from './candidates.ts'
 import { keepMatches, rowTest } from './filter.ts'
 import { recordsWith } from './indexes.ts'
-import { scanAll } from './list-condition.ts'
+import type { ConditionScans } from './list-condition.ts'
 import { codesIn } from './list-question.ts'
 import { tokensOf, type Token } from './matching.ts'
 import type { TypeParameters } from './parameters.ts'
@@ -23,7 +23,7 @@ export interface FindOptions {
   /** Asks for no proposal, because many more searches in these charts will follow. */
   readonly listsCharts?: boolean
   /** Looks for an identifier in all of the institution's charts, if the search names none. */
-  readonly mayScan?: boolean
+  readonly scans?: ConditionScans | undefined
 }
 
 const namesIdentifier = (filter: Filter): boolean =>
@@ -67,12 +67,13 @@ export async function findMatches(
   reading: RequestReading,
   query: Query,
   known: TypeParameters,
-  { isLocal = false, listsCharts = false, mayScan = false }: FindOptions = {},
+  { isLocal = false, listsCharts = false, scans }: FindOptions = {},
 ): Promise<readonly Served[]> {
   const { charts = [], served = [], codes, isList } = await placesOf(reading, query, known, isLocal)
   if (isList) {
-    if (!mayScan || !query.filters.some(namesIdentifier)) throw nowhereToLook(known)
-    return scanAll(reading, query, known)
+    const identifier = query.filters.find(namesIdentifier)
+    if (!scans || !identifier) throw nowhereToLook(known)
+    return scans.find(reading, query, known, identifier)
   }
   const candidates = served.concat(codes ? await recordsWith(reading, query.type, codes) : [])
   const lists = [await keepMatches(reading, candidates, query, known)]

@@ -3,50 +3,91 @@ import { TIMELINE_LIMITS } from '../../../custodian-api/messages/timeline.ts'
 import { tooCostly } from '../read/permits.ts'
 import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
-import { openListed } from './list-open.ts'
-import { startOfList, type Listed } from './list-permitted.ts'
+import { openListed, versionKeyOf } from './list-open.ts'
+import { scopesMayWithhold, startOfList, type Listed } from './list-permitted.ts'
+import { codesIn, isIndexed } from './list-question.ts'
 import { fromTimeline, hasUnlistedRecords, UNLISTED, type List } from './list-sources.ts'
 import { ListWork, WORK_LIMITS } from './list-work.ts'
+import { tokensOf } from './matching.ts'
 import type { TypeParameters } from './parameters.ts'
-import type { Query } from './query.ts'
+import type { Filter, Query } from './query.ts'
 
 const OPENED_AT_ONCE = 2_048
 const ADVICE = 'add patient to the condition'
 
-/** Tests every permitted record of the type. If they are too many, it refuses before it opens any. */
-export async function scanAll(
-  reading: RequestReading,
-  asked: Query,
-  known: TypeParameters,
-): Promise<Served[]> {
-  if (await hasUnlistedRecords(reading)) throw tooCostly(`${UNLISTED}; ${ADVICE}`)
-  const { newest: snapshot, subjects } = await startOfList(reading)
-  const query = { ...asked, count: TIMELINE_LIMITS.versions }
-  const list: List = {
-    reading,
-    query,
-    known,
-    isHistory: false,
-    snapshot,
-    subjects,
-    after: undefined,
+interface Scanned extends Listed {
+  /** The values of the record's identifiers. */
+  readonly codes: readonly string[]
+}
+
+/** The scans of one request. Its conditions share one bound, and one pass over the same records. */
+export class ConditionScans {
+  readonly #work = new ListWork(WORK_LIMITS.condition)
+  readonly #scans = new Map<string, Promise<Scanned[]>>()
+
+  /** Tests every permitted record of the type. `identifier` is a filter of the query that gives values. */
+  async find(
+    reading: RequestReading,
+    query: Query,
+    known: TypeParameters,
+    identifier: Filter,
+  ): Promise<Served[]> {
+    const { type } = query
+    // The bound would count records that the caller may not know of.
+    if (scopesMayWithhold(reading, type))
+      throw tooCostly(`each record must be opened to test the token's scopes; ${ADVICE}`)
+    const filters = query.filters.filter((filter) => isIndexed(type, filter))
+    const name = JSON.stringify([type, filters])
+    if (!this.#scans.has(name)) {
+      const indexed = { ...query, filters, joins: [], count: TIMELINE_LIMITS.versions }
+      this.#scans.set(name, this.#scan({ reading, query: indexed, known }, identifier))
+    }
+    const wanted = new Set(codesIn(identifier))
+    const scanned = await this.#scans.get(name)!
+    const fitting = scanned.filter(({ codes }) => codes.some((code) => wanted.has(code)))
+    // Every write opens one record. A value that many share must not reopen them all for free.
+    if (fitting.length > 1) this.#charge(fitting)
+    const { matches } = await openListed({ reading, query, known }, fitting)
+    reading.requireComplete()
+    // A caller who has been shut out must get a refusal, not an answer that looks complete.
+    await reading.caller.recheck()
+    return [...matches.values()]
   }
-  const work = new ListWork(WORK_LIMITS.condition)
-  const candidates: Listed[] = []
-  for await (const batch of fromTimeline(list)) {
-    for (const each of batch) work.add(each)
-    if (work.isSpent) throw tooCostly(`there are too many records to test them all; ${ADVICE}`)
-    candidates.push(...batch)
+
+  /** If the records are too many, it refuses before it opens any. */
+  async #scan(
+    search: Pick<List, 'reading' | 'query' | 'known'>,
+    { parameter }: Filter,
+  ): Promise<Scanned[]> {
+    const { reading, known } = search
+    if (await hasUnlistedRecords(reading)) throw tooCostly(`${UNLISTED}; ${ADVICE}`)
+    const { newest: snapshot, subjects } = await startOfList(reading)
+    const list: List = { ...search, isHistory: false, snapshot, subjects, after: undefined }
+    const candidates: Listed[] = []
+    for await (const batch of fromTimeline(list)) {
+      this.#charge(batch)
+      candidates.push(...batch)
+    }
+    // The records of one chart share a decision if they are opened together.
+    candidates.sort((a, b) => Buffer.compare(a.subject, b.subject))
+    const scanned: Scanned[] = []
+    while (candidates.length > 0) {
+      const due = candidates.splice(0, OPENED_AT_ONCE)
+      const { matches } = await openListed(list, due)
+      reading.requireComplete()
+      for (const each of due) {
+        const served = matches.get(versionKeyOf(each))
+        if (served === undefined) continue
+        const tokens = known.valuesOf(parameter, served.json).flatMap(tokensOf)
+        scanned.push({ ...each, codes: tokens.flatMap(({ code }) => code ?? []) })
+      }
+    }
+    return scanned
   }
-  // The records of one chart share a decision if they are opened together.
-  candidates.sort((a, b) => Buffer.compare(a.subject, b.subject))
-  const found: Served[] = []
-  while (candidates.length > 0) {
-    const { matches } = await openListed(list, candidates.splice(0, OPENED_AT_ONCE))
-    reading.requireSettled()
-    found.push(...matches.values())
+
+  #charge(versions: readonly Listed[]): void {
+    for (const each of versions) this.#work.add(each)
+    if (this.#work.isSpent)
+      throw tooCostly(`there are too many records to test them all; ${ADVICE}`)
   }
-  // A caller who has been shut out must get a refusal, not an answer that looks complete.
-  await reading.caller.recheck()
-  return found
 }

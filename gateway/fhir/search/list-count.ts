@@ -2,9 +2,8 @@
 import { TIMELINE_LIMITS } from '../../../custodian-api/messages/timeline.ts'
 import { tooCostly } from '../read/permits.ts'
 import type { RequestReading } from '../read/reading.ts'
-import { mayHaveLinks } from '../read/scope-links.ts'
 import { openListed, versionKeyOf } from './list-open.ts'
-import type { Listed } from './list-permitted.ts'
+import { scopesMayWithhold, type Listed } from './list-permitted.ts'
 import { isDecidedByIndex } from './list-question.ts'
 import { fromTimeline, type List } from './list-sources.ts'
 import { ListWork, WORK_LIMITS } from './list-work.ts'
@@ -29,8 +28,7 @@ export function whyUncounted(
       isReverse ? '_has' : `a chain on ${parameter.name}`,
     ),
   ]
-  if (reading.filter?.limits(type) || (reading.scopeLinks && mayHaveLinks(type)))
-    undecided.push("the token's scopes")
+  if (scopesMayWithhold(reading, type)) undecided.push("the token's scopes")
   if (undecided.length === 0) return undefined
   const names = [...new Set(undecided)].join(', ')
   return `each record must be opened to test ${names}; name a patient, or follow the next links`

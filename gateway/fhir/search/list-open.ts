@@ -37,7 +37,7 @@ async function asServed(reading: RequestReading, served: Served): Promise<Served
 
 /** Opens and filters the versions. A chart's newest versions share a decision, and each older one takes its own. */
 export async function openListed(
-  { reading, query, known }: List,
+  { reading, query, known }: Pick<List, 'reading' | 'query' | 'known'>,
   due: readonly Listed[],
 ): Promise<OpenedVersions> {
   const opened = new Map<string, Served>()

@@ -16,19 +16,19 @@ import { badRequest } from '../../core/refusal.ts'
 import { COST_MS, SearchAllowance } from '../patients/allowance.ts'
 import { OPENED } from '../patients/namesakes.ts'
 import type { Chart } from '../read/chart.ts'
-import { tooCostly, unavailable } from '../read/permits.ts'
+import { tooCostly } from '../read/permits.ts'
 import { PROVIDER_TYPES, type RequestReading } from '../read/reading.ts'
-import type { Served } from '../read/served.ts'
 import type { PageRequest } from './bundle.ts'
 import { notSupported } from './conditions.ts'
 import type { Page } from './hits.ts'
 import { parametersOf } from './parameters.ts'
 import type { Query } from './query.ts'
 import { countMatches, positionAtOffset, TOO_MANY_TO_COUNT, whyUncounted } from './list-count.ts'
+import { fill, type Filled } from './list-fill.ts'
 import { isAtNotices, NO_NOTICES, pageOfNotices, type NoticePage } from './list-notices.ts'
-import { openListed, versionKeyOf } from './list-open.ts'
-import { startOfList, type Listed } from './list-permitted.ts'
-import { isPoll, isScan, sortParametersOf } from './list-question.ts'
+import { versionKeyOf } from './list-open.ts'
+import { startOfList } from './list-permitted.ts'
+import { isScan, sortParametersOf } from './list-question.ts'
 import {
   fromCharts,
   fromTimeline,
@@ -36,10 +36,10 @@ import {
   UNLISTED,
   type List,
 } from './list-sources.ts'
-import { ListWork, WORK_LIMITS } from './list-work.ts'
+import { WORK_LIMITS } from './list-work.ts'
 
-/** More charts that do not open are an outage, in which a page must not try every patient. */
-const UNSETTLED_MAX = 8
+/** A cursor starts with this word and a number if the first page had a total. */
+const TOTAL = 'total'
 
 export interface ListPage extends Page {
   readonly total: number | undefined
@@ -47,53 +47,6 @@ export interface ListPage extends Page {
   readonly watermark?: string
   /** In a history: the records that the caller was served, and that are gone. */
   readonly deleted?: NoticePage['deleted']
-}
-
-interface Filled extends Page {
-  /** The patients whose records were tested for the page. */
-  readonly patientsRead: number
-}
-
-/** Opens versions in the list's order, until the page is full, its work is spent or the list ends. */
-async function fill(list: List, source: AsyncIterator<Listed[], void>): Promise<Filled> {
-  const { reading, query } = list
-  const { count } = query
-  const unindexed = new Set<string>()
-  const unsettled = new Set<string>()
-  const page: Served[] = []
-  let waiting: Listed[] = []
-  const scans = isScan(query)
-  const work = new ListWork(scans ? WORK_LIMITS.scan : WORK_LIMITS.indexed)
-  const endAt = (next: Page['next']): Filled => {
-    if (page.length === 0) reading.requireSettled()
-    return { page, next, patientsRead: work.charts }
-  }
-  for (;;) {
-    // A scan's batches grow with its misses, or a rare match would cost a decision for each record.
-    const misses = scans ? work.records - page.length : 0
-    const wanted = count - page.length + misses
-    while (waiting.length < wanted) {
-      const { done, value } = await source.next()
-      if (done) break
-      waiting = waiting.concat(value)
-    }
-    if (waiting.length === 0) return endAt(undefined)
-    const due = waiting.splice(0, work.roomFor(waiting.slice(0, wanted)))
-    for (const { subject, isUnopened } of due) if (isUnopened) unindexed.add(toHex(subject))
-    if (unindexed.size > UNSETTLED_MAX) throw unavailable('the custodian has not indexed them yet')
-    const { opened, matches } = await openListed(list, due)
-    for (const { subject } of due)
-      if (reading.chart(subject).isUnsettled) unsettled.add(toHex(subject))
-    // A poller reads no warning, and would move past what did not open.
-    if (isPoll(query) || unsettled.size > UNSETTLED_MAX) reading.requireSettled()
-    for (const each of due) {
-      const served = opened.get(versionKeyOf(each))
-      if (served === undefined) continue
-      work.add({ subject: each.subject, bytes: served.size ?? 0 })
-      if (matches.has(versionKeyOf(each))) page.push(served)
-      if (page.length === count || work.isSpent) return endAt(each.position)
-    }
-  }
 }
 
 /** A history gives all its notices first, and then fills its pages with versions. */
@@ -142,12 +95,17 @@ async function fillRequested(
   return fillAfterNotices({ ...list, after }, charts)
 }
 
-/** Counts all pages if the request asks for a total, or else warns why there is none. */
-async function requestedTotal(list: List, { params }: PageRequest): Promise<number | undefined> {
+/** Gives the total if the request asks for it, or warns why there is none. Later pages repeat `carried`. */
+async function requestedTotal(
+  list: List,
+  { params }: PageRequest,
+  carried: number | undefined,
+): Promise<number | undefined> {
   const { reading, query, isHistory } = list
   const isAsked = query.count === 0 || params.has('_total')
   if (isHistory || !isAsked || !query.hasTotal) return undefined
   const cause = whyUncounted(reading, query)
+  if (cause === undefined && list.after && query.count > 0) return carried
   const total = cause === undefined ? await countMatches(list) : undefined
   if (total !== undefined) return total
   const message = `this list has no total, because ${cause ?? TOO_MANY_TO_COUNT}`
@@ -175,7 +133,10 @@ export async function listPage(
     allowance && type === 'Patient' ? { ...asked, count: Math.min(asked.count, countMax) } : asked
 
   const { newest, subjects } = await startOfList(reading)
-  const [height = newest.height, timeMs = newest.timeMs, ...position] = request.after ?? []
+  const cursor = request.after ?? []
+  const carried = cursor[0] === TOTAL ? Number(cursor[1]) : undefined
+  const [height = newest.height, timeMs = newest.timeMs, ...position] =
+    carried === undefined ? cursor : cursor.slice(2)
   const snapshot = { height: Number(height), timeMs: Number(timeMs) }
   const isRecent = isHistory || newest.timeMs - snapshot.timeMs <= TIMELINE_LIMITS.pastMs
   if (!(isRecent && snapshot.height <= newest.height))
@@ -193,14 +154,21 @@ export async function listPage(
   )
   allowance?.charge(id, patientsRead * COST_MS.patient)
   const isWhole = !after && !next && query.count > 0 && query.offset === 0
-  const total = isWhole ? page.length + deleted.length : await requestedTotal(list, request)
+  const total = isWhole
+    ? page.length + deleted.length
+    : await requestedTotal(list, request, carried)
   // A caller who has been shut out must get a refusal, not an answer that looks complete.
   if (next === undefined) await caller.recheck()
   if (!charts && !after && (await hasUnlistedRecords(reading))) reading.warn('suppressed', UNLISTED)
   return {
     page,
     deleted,
-    next: next && [snapshot.height, snapshot.timeMs, ...next],
+    next: next && [
+      ...(total === undefined ? [] : [TOTAL, total]),
+      snapshot.height,
+      snapshot.timeMs,
+      ...next,
+    ],
     total,
     // A later block may have the same time, but never an earlier one.
     watermark: new Date(snapshot.timeMs - 1).toISOString(),

@@ -4,6 +4,7 @@ import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { Refusal } from '../../core/refusal.ts'
 import type { RequestReading } from '../read/reading.ts'
+import { mayHaveLinks } from '../read/scope-links.ts'
 import { readableCharts, versionKey } from '../readable.ts'
 import type { SortKey } from './paging.ts'
 
@@ -26,6 +27,10 @@ export interface Listed extends Pick<ProposedVersion, 'subject' | 'record' | 've
 }
 
 export type Proposed = ProposedVersion & Pick<Listed, 'position'>
+
+/** Whether the token's scopes could withhold a record of this type that the node finds permitted. */
+export const scopesMayWithhold = ({ filter, scopeLinks }: RequestReading, type: string): boolean =>
+  filter?.limits(type) === true || (scopeLinks !== undefined && mayHaveLinks(type))
 
 function refuseOldNode(error: unknown): never {
   if (errorCode(error) !== 'RPC_PARAMS_INVALID') throw error

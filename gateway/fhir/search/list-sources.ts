@@ -5,7 +5,7 @@ import { Refusal } from '../../core/refusal.ts'
 import { versionTimes } from '../chart-facts.ts'
 import type { FhirJson } from '../json.ts'
 import type { Chart } from '../read/chart.ts'
-import { tooCostly, unavailable } from '../read/permits.ts'
+import { unavailable } from '../read/permits.ts'
 import { RequestReading } from '../read/reading.ts'
 import { rangeOf } from './matching.ts'
 import { pageOf, type SortKey } from './paging.ts'
@@ -14,9 +14,8 @@ import type { Query } from './query.ts'
 import { valuesTest } from './values.ts'
 import { permittedAmong, type Listed, type Proposed, type Snapshot } from './list-permitted.ts'
 import { clausesOf, isDecidedByIndex, isIndexed, startsOf, UPDATED } from './list-question.ts'
+import { startDeadline } from './list-work.ts'
 
-/** A page is refused after this long. To end it early would show where withheld versions lie. */
-const SEARCH_MS_MAX = 120_000
 /** One pass over a worklist's matches sorts so many of them by date. */
 const SORTED_MAX = 8_192
 /** A listing does not tell the size of a version. */
@@ -48,7 +47,7 @@ export const isListPosition = (position: SortKey): boolean =>
 async function* proposals(
   { reading, query, known }: List,
   first: TimelineQuestion,
-  deadline: number,
+  checkDeadline: () => void,
 ): AsyncGenerator<Proposed[]> {
   const byDate = query.sort.find(({ parameter }) => parameter.name !== UPDATED)?.parameter
   const tests = query.filters
@@ -58,8 +57,7 @@ async function* proposals(
       test: valuesTest(parameter, modifier, values),
     }))
   for (let question = first; ;) {
-    if (performance.now() > deadline)
-      throw tooCostly('the list took too long; narrow it by date or _lastUpdated')
+    checkDeadline()
     const page = await reading.context.institution.door.proposeVersions(question)
     if (page === undefined) {
       const message = 'the custodian is still indexing for lists and polling, or needs an upgrade'
@@ -92,7 +90,7 @@ export async function* fromTimeline(list: List): AsyncGenerator<Listed[]> {
   if (fromMs > toMs) return
   const [rule] = query.sort
   const isDescending = rule?.isDescending ?? false
-  const deadline = performance.now() + SEARCH_MS_MAX
+  const checkDeadline = startDeadline()
   const filters = query.filters.filter((filter) => isIndexed(query.type, filter))
   const question: TimelineQuestion = {
     type: query.type,
@@ -109,7 +107,7 @@ export async function* fromTimeline(list: List): AsyncGenerator<Listed[]> {
   }
   if (rule === undefined || rule.parameter.name === UPDATED) {
     const after = list.after ? fromHex(String(list.after.at(-1))) : null
-    for await (const batch of proposals(list, { ...question, after }, deadline))
+    for await (const batch of proposals(list, { ...question, after }, checkDeadline))
       yield await permittedAmong(reading, batch)
     return
   }
@@ -117,7 +115,7 @@ export async function* fromTimeline(list: List): AsyncGenerator<Listed[]> {
   let { after } = list
   do {
     let first: Proposed[] = []
-    for await (const batch of proposals(list, question, deadline))
+    for await (const batch of proposals(list, question, checkDeadline))
       first = pageOf(first.concat(batch), order, SORTED_MAX, after).page
     after = first[SORTED_MAX - 1]?.position
     while (first.length > 0)

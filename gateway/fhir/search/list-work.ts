@@ -1,5 +1,6 @@
 /** Bounds the records that one request opens without naming their patients (ADR 0177). */
 import { toHex } from '../../../primitives/bytes.ts'
+import { tooCostly } from '../read/permits.ts'
 import type { Listed } from './list-permitted.ts'
 
 export interface WorkLimits {
@@ -15,13 +16,31 @@ export const WORK_LIMITS = {
   /** A page whose filters are all indexed opens little but its matches, so `_count` bounds it. */
   indexed: { records: Infinity, charts: Infinity, bytes: 64 * MIB },
   scan: { records: 5_000, charts: 100, bytes: 64 * MIB },
-  /** A write's condition has no next page. */
+  /** What a page opens and may not show. This refuses the page, and never ends it. */
+  outOfScope: { records: 50_000, charts: 2_000, bytes: Infinity },
+  /** For all conditions of a write request, which has no next page. */
   condition: { records: 20_000, charts: 500, bytes: 128 * MIB },
 } as const satisfies Record<string, WorkLimits>
 
-type Item = Pick<Listed, 'subject' | 'bytes'>
+export const PAGE_PACE = {
+  /** A page is refused after this long. To end it early would show where withheld versions lie. */
+  msMax: 120_000,
+  /** The cost of a join is known only afterwards, so it enters this many new charts at a time. */
+  joinedCharts: 4,
+} as const
 
-/** Add only permitted records. Otherwise the end of a page would show where withheld ones lie. */
+/** Returns a check that throws once the page's time is up. */
+export function startDeadline(): () => void {
+  const deadline = performance.now() + PAGE_PACE.msMax
+  return () => {
+    if (performance.now() > deadline)
+      throw tooCostly('the list took too long; narrow it by date or _lastUpdated')
+  }
+}
+
+export type Item = Pick<Listed, 'subject' | 'bytes'>
+
+/** Work that ends a page must count only permitted records, or it would show where withheld ones lie. */
 export class ListWork {
   readonly #limits: WorkLimits
   #charts = new Set<string>()
@@ -51,14 +70,21 @@ export class ListWork {
     this.#bytes += bytes
   }
 
+  /** Returns a copy to which the items are added. */
+  with(items: readonly Item[]): ListWork {
+    const copy = new ListWork(this.#limits)
+    copy.#charts = new Set(this.#charts)
+    copy.#records = this.#records
+    copy.#bytes = this.#bytes
+    for (const item of items) copy.add(item)
+    return copy
+  }
+
   /** Counts how many of the first items could be added, up to the one that reaches a limit. */
-  roomFor(items: readonly Item[]): number {
-    const trial = new ListWork(this.#limits)
-    trial.#charts = new Set(this.#charts)
-    trial.#records = this.#records
-    trial.#bytes = this.#bytes
+  roomFor(items: readonly Item[], newChartsMax = Infinity): number {
+    const trial = this.with([])
     for (const item of items) {
-      if (trial.isSpent) break
+      if (trial.isSpent || trial.charts - this.charts >= newChartsMax) break
       trial.add(item)
     }
     return trial.#records - this.#records

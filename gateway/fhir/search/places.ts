@@ -24,7 +24,7 @@ import type { Token } from './matching.ts'
 import { PATIENT_PARAMETERS, type TypeParameters } from './parameters.ts'
 import { preload } from './preload.ts'
 import { plainValues, SEARCH_LIMITS, type Filter, type Query } from './query.ts'
-import { chartsToScan } from './unindexed.ts'
+import { chartsToScan, isUnindexed, ONLY_HERE } from './unindexed.ts'
 import { tokensIn } from './values.ts'
 
 function limited<T>(places: readonly T[]): readonly T[] {
@@ -251,10 +251,12 @@ export async function placesOf(
   const scanned = isLocal ? undefined : await chartsToScan(reading, query)
   if (scanned !== undefined) return { charts: scanned }
   // The timeline finds an indexed reference in every chart, and not only in the patient's own.
-  const patients = isScan(query) ? patientsCitedBy(reading, query) : undefined
+  // A write's condition must not miss a match in another chart, such as her child's.
+  const patients = !isLocal && isScan(query) ? patientsCitedBy(reading, query) : undefined
   if (patients !== undefined)
     return placesOf(reading, { ...query, patients: [patients] }, known, isLocal)
   // A document Bundle is built from its Composition, so a list would silently miss it.
   if (!isListedType(type) || (type === 'Bundle' && !isPoll(query))) throw nowhereToLook(known)
+  if (!isLocal && isUnindexed(query)) reading.warn('too-costly', ONLY_HERE)
   return { isList: true }
 }

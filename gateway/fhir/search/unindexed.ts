@@ -11,6 +11,10 @@ export const UNINDEXED: Readonly<Record<string, string>> = {
   RelatedPerson: 'name',
 }
 
+export const ONLY_HERE =
+  `only this institution was searched, because you may read over ${SEARCH_LIMITS.placesMax} charts; ` +
+  'name a patient to search other institutions'
+
 export const isUnindexed = ({ type, filters }: Query): boolean =>
   filters.some(({ parameter }) => parameter.name === UNINDEXED[type])
 

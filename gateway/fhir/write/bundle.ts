@@ -9,6 +9,7 @@ import type { GatewayContext } from '../../core/context.ts'
 import { badRequest, forbidden, Refusal, tooLarge } from '../../core/refusal.ts'
 import { authenticate, baseUrlOf, outcomeOfRefusal, sendFhir } from '../http.ts'
 import { answerGet } from '../interactions/interactions.ts'
+import { ConditionScans } from '../search/list-condition.ts'
 import { APPLICATION_LIMITS } from './app-limits.ts'
 import { parseBody } from './body.ts'
 import { isDocument, storeDocument } from './document.ts'
@@ -104,6 +105,7 @@ async function stepsOf(
   if (methods.filter((each) => each !== 'POST' && each !== 'PUT').length > READS_MAX)
     throw tooLarge(`a bundle has at most ${READS_MAX} GET entries, patches and deletions`)
   const base = `${baseUrlOf(context)}/`
+  const scans = new ConditionScans()
   const stepOf = (item: unknown, at: number): Step | Promise<Step> => {
     const { fullUrl, request, resource } = item as JsonObject
     const { method, url, ifMatch, ifNoneMatch, ifNoneExist } = request as Record<
@@ -126,7 +128,7 @@ async function stepsOf(
       return writeOf(caller, asked, asObject(resource), issues)
     // A JSON Patch comes as the content of a Binary.
     const patch = Buffer.from(asText(asObject(resource)?.['data']) ?? '', 'base64')
-    return changeOf(context, caller, asked, patch)
+    return changeOf(context, caller, asked, patch, scans)
   }
   const steps: Step[] = []
   const patchedMax = caller.grant.author ? APPLICATION_LIMITS.patchedBytes : PATCH_LIMITS.readBytes

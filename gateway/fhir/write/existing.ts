@@ -13,6 +13,7 @@ import { absent, unlinked } from '../interactions/instance.ts'
 import type { RequestReading } from '../read/reading.ts'
 import { referencesIn } from '../read/references.ts'
 import type { Served } from '../read/served.ts'
+import type { ConditionScans } from '../search/list-condition.ts'
 import { parseProvenanceId } from '../us-core/provenance.ts'
 import { APPLICATION_LIMITS } from './app-limits.ts'
 import { ownRecord } from './app-records.ts'
@@ -31,11 +32,12 @@ export async function changeOf(
   caller: Caller,
   request: WriteRequest,
   patch?: Uint8Array,
+  scans?: ConditionScans,
 ): Promise<Write> {
   let write: Write = { resource: {}, type: '', isUpdate: false, fullUrl: request.fullUrl }
   await refusing([write], async () => {
     const reading = await new Lookups(context, caller).reading('r')
-    const served = await findExisting(caller, reading, request)
+    const served = await findExisting(caller, reading, request, scans)
     if (request.method === 'DELETE') write = { ...write, fullUrl: undefined, deletes: { served } }
     else if (served === undefined || !('target' in served)) throw notFound()
     else write = await patchOf(caller, reading, request, served, patch)
@@ -48,6 +50,7 @@ async function findExisting(
   caller: Caller,
   reading: RequestReading,
   { method, url, ifMatch, ifNoneMatch }: WriteRequest,
+  scans: ConditionScans | undefined,
 ): Promise<Served | Deleted | undefined> {
   const { context } = reading
   const isDelete = method === 'DELETE'
@@ -56,7 +59,7 @@ async function findExisting(
   if (!isDelete) requireScope(reading.caller, type, 'r')
   if (isDelete && type === 'Patient')
     throw notWritable('a Patient cannot be withdrawn; merge a duplicate, or erase the chart')
-  const lookups = new Lookups(context, caller)
+  const lookups = new Lookups(context, caller, scans)
   const condition = conditionOf(query)
   if (inUrl === undefined ? condition === undefined : !isFhirId(inUrl))
     throw badRequest('the URL needs an id or search parameters')

@@ -24,6 +24,7 @@ import type { Served } from '../read/served.ts'
 import { allAccountsOf } from '../readable.ts'
 import { keepMatches } from '../search/filter.ts'
 import { findMatches } from '../search/find.ts'
+import { ConditionScans } from '../search/list-condition.ts'
 import { parametersOf } from '../search/parameters.ts'
 import { parseQuery } from '../search/query.ts'
 import { withoutTwins } from '../search/twins.ts'
@@ -42,9 +43,11 @@ export class Lookups {
   readonly #context: GatewayContext
   readonly #caller: Caller
   readonly #answers = new Map<string, Promise<unknown>>()
+  readonly #scans: ConditionScans
   #matches = 0
 
-  constructor(context: GatewayContext, caller: Caller) {
+  constructor(context: GatewayContext, caller: Caller, scans = new ConditionScans()) {
+    this.#scans = scans
     this.#context = context
     this.#caller = caller
     this.logs = caller.logs ?? new EarlyLogs(context)
@@ -217,8 +220,8 @@ export class Lookups {
       if (chart !== undefined && isNew(chart)) return undefined
       if (chart?.isInstitutionChart === false) parameters.append('patient', chart.account)
       // A scan would miss an application's own records that it cannot read.
-      const mayScan = createsNothing && !this.#caller.grant.author
-      const options = { isLocal: true, mayScan, listsCharts: this.#matches >= PROPOSED_MATCHES_MAX }
+      const scans = createsNothing && !this.#caller.grant.author ? this.#scans : undefined
+      const options = { isLocal: true, scans, listsCharts: this.#matches >= PROPOSED_MATCHES_MAX }
       const known = await parametersOf(type)
       const parsed = parseQuery(type, parameters, known)
       const found = among

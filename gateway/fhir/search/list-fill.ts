@@ -1,0 +1,141 @@
+/** Opens and tests the versions of a list for one page, within the bounds of list-work.ts. */
+import { toHex } from '../../../primitives/bytes.ts'
+import { tooCostly, unavailable } from '../read/permits.ts'
+import type { Served } from '../read/served.ts'
+import { keepMatches } from './filter.ts'
+import type { Page } from './hits.ts'
+import { openListed, versionKeyOf } from './list-open.ts'
+import type { Listed } from './list-permitted.ts'
+import { isPoll, isScan } from './list-question.ts'
+import type { List } from './list-sources.ts'
+import { ListWork, PAGE_PACE, startDeadline, WORK_LIMITS, type Item } from './list-work.ts'
+
+/** More charts that do not open are an outage, in which a page must not try every patient. */
+const UNSETTLED_MAX = 8
+
+export interface Filled extends Page {
+  /** The patients whose records were tested for the page. */
+  readonly patientsRead: number
+}
+
+interface Visible extends Item, Pick<Listed, 'position'> {
+  /** Undefined if the record fails a filter. Its joins are not tested yet. */
+  readonly candidate: Served | undefined
+}
+
+const itemOf = ({ subject, size = 0 }: Served): Item => ({ subject, bytes: size })
+
+/** Gives the versions that the caller may see, in groups that depend on no other version. */
+class VisibleVersions {
+  readonly #list: List
+  readonly #source: AsyncIterator<Listed[], void>
+  readonly #checkDeadline = startDeadline()
+  readonly #outOfScope = new ListWork(WORK_LIMITS.outOfScope)
+  readonly #unindexed = new Set<string>()
+  readonly #unsettled = new Set<string>()
+  readonly #ready: Visible[] = []
+  #waiting: Listed[] = []
+
+  constructor(list: List, source: AsyncIterator<Listed[], void>) {
+    this.#list = list
+    this.#source = source
+  }
+
+  /** Takes up to `wanted` versions for which `work` has room. There are none at the list's end. */
+  async take(wanted: number, work: ListWork): Promise<Visible[]> {
+    this.#checkDeadline()
+    while (this.#ready.length < wanted) {
+      const ahead = work.with(this.#ready)
+      if (ahead.isSpent) break
+      const next = await this.#peek(wanted - this.#ready.length + this.#outOfScope.records)
+      if (next.length === 0) break
+      if (this.#outOfScope.isSpent)
+        throw tooCostly(
+          "too many records are outside the token's scopes; name a patient, or narrow the list by _lastUpdated",
+        )
+      this.#checkDeadline()
+      await this.#open(this.#waiting.splice(0, ahead.roomFor(next)))
+    }
+    const newCharts = this.#list.query.joins.length > 0 ? PAGE_PACE.joinedCharts : Infinity
+    return this.#ready.splice(0, work.roomFor(this.#ready.slice(0, wanted), newCharts))
+  }
+
+  async #peek(count: number): Promise<Listed[]> {
+    while (this.#waiting.length < count) {
+      const { done, value } = await this.#source.next()
+      if (done) break
+      this.#waiting = this.#waiting.concat(value)
+    }
+    return this.#waiting.slice(0, count)
+  }
+
+  async #open(due: readonly Listed[]): Promise<void> {
+    const { reading, query } = this.#list
+    for (const { subject, isUnopened } of due) if (isUnopened) this.#unindexed.add(toHex(subject))
+    if (this.#unindexed.size > UNSETTLED_MAX)
+      throw unavailable('the custodian has not indexed them yet')
+    const unjoined = { ...this.#list, query: { ...query, joins: [] } }
+    const { opened, matches } = await openListed(unjoined, due)
+    for (const each of due) {
+      const key = versionKeyOf(each)
+      const served = opened.get(key)
+      const { hex, isUnsettled } = reading.chart(each.subject)
+      if (isUnsettled) this.#unsettled.add(hex)
+      if (served)
+        this.#ready.push({
+          ...itemOf(served),
+          position: each.position,
+          candidate: matches.get(key),
+        })
+      else if (!isUnsettled) this.#outOfScope.add(each)
+    }
+    // A poller reads no warning, and would move past what did not open.
+    if (isPoll(query) || this.#unsettled.size > UNSETTLED_MAX) reading.requireSettled()
+  }
+}
+
+/** Applies chains and `_has`. `joined` has the permitted records at their other ends. */
+async function testJoins(
+  { reading, query, known }: List,
+  group: readonly Visible[],
+): Promise<{ readonly matches: ReadonlySet<Served>; readonly joined: readonly Item[] }> {
+  const batches: Item[][] = []
+  const candidates = group.flatMap(({ candidate }) => candidate ?? [])
+  const matches = await keepMatches(
+    reading,
+    candidates,
+    { ...query, filters: [] },
+    known,
+    (batch) => batches.push(batch.map(itemOf)),
+  )
+  if (isPoll(query)) reading.requireSettled()
+  return { matches: new Set(matches), joined: batches.flat() }
+}
+
+/** Tests versions in the list's order, until the page is full, its work is spent or the list ends. */
+export async function fill(list: List, source: AsyncIterator<Listed[], void>): Promise<Filled> {
+  const { reading, query } = list
+  const versions = new VisibleVersions(list, source)
+  const scans = isScan(query)
+  const work = new ListWork(scans ? WORK_LIMITS.scan : WORK_LIMITS.indexed)
+  const page: Served[] = []
+  const endAt = (next: Page['next']): Filled => {
+    if (page.length === 0) reading.requireSettled()
+    return { page, next, patientsRead: work.charts }
+  }
+  // A scan's batches grow with its misses, or a rare match would cost a decision for each record.
+  let misses = 0
+  for (;;) {
+    const group = await versions.take(query.count - page.length + misses, work)
+    if (group.length === 0) return endAt(undefined)
+    const { matches, joined } = await testJoins(list, group)
+    for (const each of group) {
+      work.add(each)
+      if (each.candidate && matches.has(each.candidate)) page.push(each.candidate)
+      else if (scans) misses += 1
+      if (page.length === query.count) return endAt(each.position)
+    }
+    for (const each of joined) work.add(each)
+    if (work.isSpent) return endAt(group.at(-1)!.position)
+  }
+}
