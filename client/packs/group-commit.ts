@@ -47,7 +47,9 @@ const LIMITS = {
   waitingMax: 32,
 } as const
 /** A round costs as much as several packs in it, so under load fewer rounds finish more writes. */
-const GATHER_MS = 60
+const GATHER_MS = 150
+/** A round that is overtaken gathers nobody, so this must outlast a commit on a busy network. */
+const REGISTER_PATIENCE_MS = 1_000
 /** The JSON around one share. */
 const SHARE_OVERHEAD_BYTES = 32
 /** After this, a node that did not know the methods is asked again. */
@@ -104,7 +106,7 @@ export class GroupCommit {
     return callers.map(() => holders)
   })
   readonly #registering = new Rounds<Registration, Seat | undefined>(
-    { ...LIMITS, itemsMax: ROUND_ITEMS_MAX, gatherMs: GATHER_MS },
+    { ...LIMITS, itemsMax: ROUND_ITEMS_MAX, gatherMs: GATHER_MS, patienceMs: REGISTER_PATIENCE_MS },
     (all, signal) => this.#registerAll(all, signal),
   )
   readonly #staging = new Rounds<Offer, Staged | undefined>(
