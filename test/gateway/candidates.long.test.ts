@@ -81,8 +81,6 @@ await t.test('proposed records of which none opens do not pass for an empty char
   t.equal(gateway.count('volume_next'), 0, 'the chart was not listed')
 })
 
-await testLinks(t, net, { startGateway, send, newPatient })
-
 /** As an importer stores it: under the id that its source gave it, or as a plain file. */
 async function storeRaw(subject, descriptor, text, confidentiality = 'N') {
   const record = idInChart(subject, hospital.client.random.bytes(16))
@@ -186,3 +184,6 @@ await t.test('lists, worklists and polls', LONG, (t) =>
 await t.test('scans, counts and conditions without a patient', LONG, (t) =>
   testScans(t, { net, startGateway, newPatient, send, storeRaw }),
 )
+
+// Its admissions would appear in the worklists above.
+await testLinks(t, net, { startGateway, send, newPatient })
