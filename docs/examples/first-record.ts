@@ -6,7 +6,8 @@ const rao = await connectPerson('rao') // He works at Lakeside Clinic.
 
 // City Hospital enrols Mia, whose keys are in her wallet, and stores her blood group.
 const mrn = { system: 'urn:example:mrn', value: crypto.randomUUID() }
-const patient = { resourceType: 'Patient', identifier: [mrn], name: [{ text: 'Mia Tanaka' }] }
+const name = { family: 'Tanaka', given: ['Mia'] }
+const patient = { resourceType: 'Patient', identifier: [mrn], name: [name] }
 const test = { resourceType: 'Observation', status: 'final', code: { text: 'Blood group' } }
 const wallet = createWallet({ chain: hospital.client.chain.id })
 const mia = await enrolPatient(hospital, wallet, patient)

@@ -60,7 +60,7 @@ export async function useSdk(t, { contexts, fhir, token }) {
     const mia = { resourceType, identifier, name }
     const accounts = await accountsOf(mia)
     t.equal(accounts.length, 1, 'her identifier finds her')
-    t.strictSame(await find('Patient', 'name=mia'), accounts, 'and so does her name')
+    t.strictSame(await find('Patient', 'family=tanaka&name=mia'), accounts, 'and so does her name')
     t.equal((await find('Observation', `patient=${accounts[0]}`)).length, 1)
     t.equal((await post(mia)).id, accounts[0], 'a POST of her opens no second account')
     t.strictSame(await accountsOf(mia), accounts)
