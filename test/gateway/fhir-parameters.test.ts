@@ -24,6 +24,7 @@ const reading = {
   issues: [],
   requireInReach() {},
   link: async () => {},
+  follow: async () => {},
   linksOf: () => new Map(),
 }
 
