@@ -200,15 +200,18 @@ export async function testScans(t, { net, startGateway, newPatient, send, storeR
   })
 
   await t.test('conditions miss no chart, and share the bound of their request', async (t) => {
-    const letter = await create({
-      resourceType: 'Communication',
+    // The gateway refuses a record about two patients, but the SDK can store one.
+    const head = { resourceType: 'Communication', id: 'letter' }
+    const text = JSON.stringify({
+      ...head,
       status: 'completed',
       identifier: [{ value: 'letter' }],
       subject: to(bea),
       recipient: [to(ann)],
     })
+    const letter = await storeRaw(bea.subject, head, text)
     const toAnn = `recipient=Patient/${ann.id}`
-    t.equal(await match('Communication', `identifier=letter&${toAnn}`), letter.id)
+    t.equal(await match('Communication', `identifier=letter&${toAnn}`), letter)
     await t.rejects(match('Communication', toAnn), /must name one of/)
 
     const { context, caller } = startGateway()
