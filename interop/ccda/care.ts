@@ -13,12 +13,14 @@ import { UNKNOWN } from './missing-data.ts'
 import { valueOf } from './observations.ts'
 import type { Fields } from './output.ts'
 import { addPerformers, addPractitioner } from './parties.ts'
+import { isCarePlaceholder } from './placeholders.ts'
 import {
   isEvent,
   isNegated,
   isNullified,
   notesOf,
   resource,
+  statementsIn,
   statusIn,
   statusOf,
   type Scope,
@@ -56,7 +58,7 @@ function codeOf(scope: Scope, element: Element): Concept | undefined {
 
 export function procedure(scope: Scope, element: Element): Fields | undefined {
   const code = codeOf(scope, element)
-  if (code === undefined) return undefined
+  if (code === undefined || isCarePlaceholder(code)) return undefined
   const isSkipped = isNegated(element) && !isNullified(scope, element)
   return resource(scope, 'Procedure', {
     identifier: identifiers(element),
@@ -97,6 +99,8 @@ export function encounter(scope: Scope, element: Element): Fields | undefined {
   const type = codeOf(scope, element)
   const period = periodOf(scope, first(element, 'effectiveTime'))
   if (isEmpty([type, period, identifiers(element)])) return undefined
+  const isBare = isEmpty(period) && statementsIn(element).length === 0
+  if (isBare && isCarePlaceholder(type)) return undefined
   const kind = type?.coding?.find(
     ({ system, code }) => system === `${HL7}v3-ActCode` && ENCOUNTER_CLASS.test(code),
   )
@@ -138,12 +142,14 @@ export function goal(scope: Scope, element: Element): Fields | undefined {
     .filter(([name, each]) => !/DateTime|Period/.test(name) && !isEmpty(each))
     .map(([name, each]) => ({ measure, [name.replace('value', 'detail')]: each }))[0]
   const described = text ?? value['valueString']
+  const description = described
+    ? { ...measure, text: described }
+    : (measure ?? value['valueCodeableConcept'] ?? UNKNOWN)
+  if (detail === undefined && isCarePlaceholder(description as Concept)) return undefined
   return resource(scope, 'Goal', {
     identifier: identifiers(element),
     lifecycleStatus: statusIn(scope, element, GOAL_STATUSES) ?? 'active',
-    description: described
-      ? { ...measure, text: described }
-      : (measure ?? value['valueCodeableConcept'] ?? UNKNOWN),
+    description,
     subject: scope.patient,
     startDate: start?.slice(0, 10),
     target: [{ ...(measure && detail), dueDate: end?.slice(0, 10) }],

@@ -109,16 +109,6 @@ export function nameOf({ text, coding }: Concept): string | undefined {
   return text ?? coding?.find(({ display }) => display)?.display ?? coding?.[0]?.code
 }
 
-const PLACEHOLDER = new RegExp(
-  '^(?:no (?:known )?(?:hospital discharge medications|medications administered)|' +
-    String.raw`no (?:medication|problem)s? (?:data|information)\b.*|` +
-    String.raw`(?:medication|problem)s?(?: administ\w+)? (?:excluded/)?not (?:available|documented))\.?$`,
-  'i',
-)
-
-/** A section must have an entry, so systems write one such as "No problem data is applicable". */
-export const isPlaceholder = ({ text = '' }: Concept): boolean => PLACEHOLDER.test(text)
-
 export function hasCode(value: Concept | undefined, ...codes: string[]): boolean {
   return value?.coding?.some(({ code }) => codes.includes(code)) ?? false
 }

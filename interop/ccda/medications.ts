@@ -6,7 +6,6 @@ import {
   conceptOrText,
   concepts,
   identifiers,
-  isPlaceholder,
   nameOf,
   quantity,
   takeValues,
@@ -15,6 +14,7 @@ import {
 import { UNKNOWN } from './missing-data.ts'
 import { decimal, type Fields } from './output.ts'
 import { addPerformers, addPractitioner, nameReference } from './parties.ts'
+import { isCarePlaceholder, isPlaceholder } from './placeholders.ts'
 import {
   hasTemplate,
   isEvent,
@@ -287,6 +287,8 @@ export function intentOf({ attributes: { moodCode } }: Element): string {
 export function immunization(outer: Scope, activity: Element): Fields | undefined {
   if (!isEvent(activity)) return medication(outer, activity)
   const scope = withOwnRow(outer, activity)
+  const vaccine = productOf(scope, activity)
+  if (isCarePlaceholder(vaccine)) return undefined
   const product = first(activity, 'consumable/manufacturedProduct')
   const isSkipped =
     isNegated(activity) ||
@@ -305,7 +307,7 @@ export function immunization(outer: Scope, activity: Element): Fields | undefine
     identifier: identifiers(activity),
     status: statusIn(scope, activity, {}) ?? (isSkipped ? 'not-done' : 'completed'),
     statusReason: refusals[0],
-    vaccineCode: productOf(scope, activity) ?? UNKNOWN,
+    vaccineCode: vaccine ?? UNKNOWN,
     patient: scope.patient,
     ...(date === undefined ? { occurrenceString: 'unknown' } : { occurrenceDateTime: date }),
     recorded: authoredAt(scope, activity),

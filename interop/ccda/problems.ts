@@ -7,7 +7,6 @@ import {
   hasCode,
   hl7Concept,
   identifiers,
-  isPlaceholder,
   nameOf,
   qualified,
   takeAge,
@@ -16,6 +15,7 @@ import {
 } from './datatypes.ts'
 import { UNKNOWN } from './missing-data.ts'
 import type { Fields } from './output.ts'
+import { isPlaceholder } from './placeholders.ts'
 import {
   hasTemplate,
   isNegated,

@@ -85,3 +85,33 @@ t.test('a reaction does not name the allergen', async (t) => {
   }
   t.same(['a', 'b'].map(textOf), ['Advil', 'Ibuprofen'])
 })
+
+t.test('an entry that says its section is empty records no care', async (t) => {
+  const named = (text, code = 'nullFlavor="NI"') =>
+    `<code ${code}><originalText>${text}</originalText></code>`
+  const entries = {
+    Procedure: (name) => `<procedure>${name}<statusCode code="completed"/></procedure>`,
+    Encounter: (name) => `<encounter>${name}</encounter>`,
+    Goal: (name) => `<observation moodCode="GOL">${name}</observation>`,
+    Immunization: (name) => `<substanceAdministration>${template(52)}<consumable>
+      <manufacturedProduct><manufacturedMaterial>${name}</manufacturedMaterial></manufacturedProduct>
+      </consumable></substanceAdministration>`,
+  }
+  const convertEntry = (type, name) => convert(ccda(section('47519-4', [entries[type](name)])))
+  const countOf = (type, name) => convertEntry(type, name).of(type).length
+  for (const [type, placeholder, real] of [
+    ['Procedure', 'No information on procedures.', 'No-scalpel vasectomy'],
+    ['Procedure', 'No known procedures', 'No information available'],
+    ['Encounter', 'No encounters on file', 'No show'],
+    ['Goal', 'No goals recorded', 'No falls'],
+    ['Immunization', 'No vaccination data is available', 'No vaccine name on the card'],
+  ]) {
+    t.equal(countOf(type, named(placeholder)), 0, placeholder)
+    t.equal(convertEntry(type, named(placeholder)).unmapped.length, 1, 'it is reported')
+    t.equal(countOf(type, named(placeholder, `code="1" ${SNOMED}`)), 1, 'a coded entry stays')
+    t.equal(countOf(type, named(real)), 1, real)
+  }
+  const diagnosis = `<entryRelationship>${problem('10509002')}</entryRelationship>`
+  for (const fact of ['<effectiveTime value="2019"/>', diagnosis])
+    t.equal(countOf('Encounter', named('No encounter data') + fact), 1, 'a visit with a fact stays')
+})
