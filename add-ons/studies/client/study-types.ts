@@ -1,5 +1,5 @@
 /** What the gateway says about studies. */
-import type { FittedModel, StudyModel } from './model-types.ts'
+import type { EarlierResult, FittedModel, ReleaseCheck, StudyModel } from './model-types.ts'
 
 export type StudyEvent =
   | 'diagnosis'
@@ -257,6 +257,10 @@ export interface StudyRisk {
     readonly events?: number
     readonly parameters: number
   }
+  /** For a model or a table: the site's earlier results that share patients, most shared first. */
+  readonly earlier?: readonly EarlierResult[]
+  /** The site's verdict on the table, or on the main model and then each sensitivity analysis. */
+  readonly checks?: readonly ReleaseCheck[]
   /** The average risk if that column were left out, the most telling column first. */
   readonly drivers: readonly { readonly column: string; readonly averageWithout: number }[]
   readonly warnings: readonly string[]

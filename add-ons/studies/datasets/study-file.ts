@@ -6,7 +6,7 @@ import type { Study, StudyCodeSet, StudyColumn } from '../client/study-types.ts'
 import { parseYaml } from '../../../host/yaml.ts'
 import { QUERY_LIMITS } from '../../../primitives/calls/aggregate-query.ts'
 import { SteleError } from '../../../primitives/error.ts'
-import { checkModel } from './models/check-model.ts'
+import { checkModel, modelSchema } from './models/check-model.ts'
 import { checkCriteria, demand, invalid, isDay, isDistinct, isPlain } from './check-criteria.ts'
 import { isQuasiIdentifier, NO_CATEGORY, OTHER, placesOf, valueCount } from './columns.ts'
 import { criteriaOf } from './criteria.ts'
@@ -183,9 +183,7 @@ const schema = closed({
       budget: Type.Number({ minimum: 0.01, maximum: 4_000 }),
     }),
   ),
-  model: Type.Optional(
-    closed({ kind: Type.Enum(['linear', 'logistic', 'cox']), outcome: line(40) }),
-  ),
+  model: Type.Optional(modelSchema),
   waitDays: Type.Number({ exclusiveMinimum: 0, maximum: 28, default: 14 }),
   reward: Type.Optional(closed({ coins: Type.Integer({ minimum: 1, maximum: 1e12 }) })),
 })

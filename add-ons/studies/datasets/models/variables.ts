@@ -19,6 +19,8 @@ export interface Variable {
 const AGE_RANGE = 130
 /** The level of an outcome that counts as the event. */
 export const EVENT = 'yes'
+/** The column of the sites' intercepts. No column of a study can have this name. */
+export const SITE = '(site)'
 
 export const isFew = (count: number, k: number): boolean => count > 0 && count < k
 export const isComplete = (row: Row): boolean => !row.includes(NO_MEASUREMENT)
