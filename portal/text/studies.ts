@@ -38,7 +38,8 @@ export const text = {
     fileTooLarge: 'The file is too large for a study file.',
     fileEncoding: 'The file is not UTF-8 text. Save it as UTF-8.',
     fileIsAtlas:
-      'This is an ATLAS definition. Run "stele study import FILE --vocabulary DIR --out study.json", and choose study.json.',
+      'This is an ATLAS definition. Run "stele study import FILE --vocabulary DIR --out study.json", and choose study.json. ' +
+      'To add it to a study, replace --out with --into, and add --outcome NAME or --covariate NAME.',
     loaded: (name: string): string => `The study ${name} is loaded.`,
     imported: 'From the study file',
     importedHint:

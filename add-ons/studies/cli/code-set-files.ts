@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { readCodeSetFile, type CodeSetFile } from '../client/code-set.ts'
-import { refuse } from '../client/concept-set.ts'
+import { refuse, type ConceptItem } from '../client/concept-set.ts'
 import { mapCodeSetFiles, type LoadCodeSet } from '../datasets/study-file.ts'
 import { readVocabulary, type Vocabulary } from '../datasets/vocabulary/athena.ts'
 import { expandConceptSet } from '../datasets/vocabulary/expand.ts'
@@ -25,15 +25,18 @@ function readBeside(studyPath: string, file: string, system: string | undefined)
   return readCodeSetFile(readText(path), system)
 }
 
+export const conceptItemsOf = (studyPath: string): ConceptItem[] =>
+  mapCodeSetFiles(readText(studyPath), (file, system) =>
+    readBeside(studyPath, file, system),
+  ).flatMap((set) => (set.isExpression ? set.items : []))
+
 /** Reads Athena's files for all concept sets of the study together. */
 export async function vocabularyFor(
   studyPath: string,
   { vocabulary }: VocabularyOption,
 ): Promise<Vocabulary | undefined> {
   if (vocabulary === undefined) return undefined
-  const items = mapCodeSetFiles(readText(studyPath), (file, system) =>
-    readBeside(studyPath, file, system),
-  ).flatMap((set) => (set.isExpression ? set.items : []))
+  const items = conceptItemsOf(studyPath)
   if (items.length > 0) return readVocabulary(vocabulary, items, say)
   say('warning: the vocabulary is not used, because no file of the study is a concept set')
   return undefined

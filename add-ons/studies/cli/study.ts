@@ -6,6 +6,7 @@ import { portalOptions } from '../../../cli/support/open-portal.ts'
 const HELP = `
 Examples:
   stele study import atlas.json --out blood-sugar.yaml    from a published definition
+  stele study import stroke.json --into blood-sugar.yaml --outcome stroke
   stele study check blood-sugar.yaml                      needs no network
   stele study count blood-sugar.yaml --as lindqvist       the cohort's size, with noise
   stele study request blood-sugar.yaml --as lindqvist
@@ -23,6 +24,7 @@ A study is named by its name, or by the first eight characters of its id. A file
 sets up a weekly count. \`stele up --volunteers 10\` has patients to try it on. See docs/researchers/studies.md.`
 
 const VOCABULARY = ['--vocabulary <dir>', "Athena's files, to expand concept sets"] as const
+const DAY = integer(-50_000, 50_000)
 
 const researchers = () => import('./researchers.ts')
 const stewards = () => import('./stewards.ts')
@@ -43,12 +45,28 @@ export function register(program: Command): void {
 
   study
     .command('import <definition>')
-    .description('turn an ATLAS cohort definition into a study file')
+    .description('turn an ATLAS cohort definition into a study file, or into a column of one')
     .option(...VOCABULARY)
     .option('--sites <members>', 'member numbers, such as 1,2,3 (default: 1)', (list) =>
       list.split(',').map(integer(1, 1_000_000)),
     )
     .option('--out <file>', 'file to write, as JSON if it ends in .json (default: print YAML)')
+    .addOption(
+      new Option('--into <study>', 'add a column to this study file').conflicts(['sites', 'out']),
+    )
+    .option('--outcome <column>', 'name of a column for a new episode after the index event')
+    .addOption(
+      new Option(
+        '--covariate <column>',
+        'name of a column for an episode up to the index event',
+      ).conflicts(['outcome', 'kind', 'step']),
+    )
+    .addOption(
+      new Option('--kind <kind>', 'of the outcome (default: days)').choices(['days', 'presence']),
+    )
+    .option('--from <day>', 'first day of the window (default: 1; for a covariate, any)', DAY)
+    .option('--to <day>', 'last day of the window (default: 365; for a covariate, 0)', DAY)
+    .option('--step <days>', 'to which the days are rounded (default: 1)', integer(1, 50_000))
     .option('--json', 'print JSON')
     .action(async (file, options) => (await import('./import.ts')).importStudy(file, options))
   study

@@ -10,6 +10,8 @@ export interface Concept {
   readonly code: string
   /** It decides the OMOP table of the concept's records. */
   readonly domain?: string
+  /** `S` for a standard concept, `C` for a class and `N` for any other. Empty if it is not known. */
+  readonly standard?: string
 }
 
 export interface ConceptItem extends Concept {
@@ -55,6 +57,7 @@ export function conceptItems(expression: unknown): ConceptItem[] {
       vocabulary,
       code,
       domain: field('DOMAIN_ID', 'domainId'),
+      standard: field('STANDARD_CONCEPT', 'standardConcept'),
       isExcluded: readMark(item['isExcluded'], place),
       includeDescendants: readMark(item['includeDescendants'], place),
       includeMapped: readMark(item['includeMapped'], place),

@@ -32,6 +32,8 @@ export interface StudyEvents {
   readonly window?: StudyWindow
   /** The event begins in the period, is under way at some time in it, or holds today. */
   readonly when?: 'starts' | 'overlaps' | 'current'
+  /** Only in a `presence` or `days` column, in place of the kind of event and its codes. */
+  readonly entries?: StudyEntries
 }
 
 /** Bounds on a result's number. `min` and `max` are included, and `above` and `below` are not. */
@@ -79,7 +81,7 @@ export interface StudyCriterion extends StudyEvents {
   /** The age at the reference event. `by: year` subtracts the year of birth from the event's. */
   readonly age?: { readonly min?: number; readonly max?: number; readonly by?: 'year' }
   readonly sex?: 'female' | 'male'
-  /** The records reach at least this many days before and after the reference event. */
+  /** The first visit and the last record lie at least this many days from the reference event. */
   readonly observed?: { readonly before?: number; readonly after?: number }
   /** The reference event begins within these days. */
   readonly day?: { readonly since?: string; readonly until?: string }
@@ -92,6 +94,26 @@ export interface StudyIndex extends StudyCriterion {
    * `lacks` at it. The other two choose among the events at which these hold.
    */
   readonly pick?: 'first' | 'last' | 'first-qualifying' | 'last-qualifying'
+}
+
+/** An entry ends `days` after the start or the end of its event. */
+export interface StudyExit {
+  readonly anchor?: 'start' | 'end'
+  readonly days?: number
+  /** An entry at most this many days after an earlier one's exit continues that episode. */
+  readonly gap?: number
+}
+
+/** A cohort definition of a column's own. The column asks about a patient's entries into it. */
+export interface StudyEntries {
+  /** Selects events as an index does. Each is the reference event of `has` and `lacks`. */
+  readonly events: StudyCriterion
+  /** As for an index. The default, `every`, takes all events at which `has` and `lacks` hold. */
+  readonly pick?: NonNullable<StudyIndex['pick']> | 'every'
+  readonly has?: readonly StudyCriterion[]
+  readonly lacks?: readonly StudyCriterion[]
+  /** Without it, an entry never ends. */
+  readonly exit?: StudyExit
 }
 
 export interface StudyCodeSet {

@@ -15,6 +15,12 @@ export function every<T>(items: readonly T[], ask: (item: T) => Answer): Answer 
   return result
 }
 
+export const not = (answer: Answer): Answer => (answer === undefined ? undefined : !answer)
+
+/** Asks no further question once one is answered with yes. */
+export const some = <T>(items: readonly T[], ask: (item: T) => Answer): Answer =>
+  not(every(items, (item) => not(ask(item))))
+
 export const both = (a: Answer, b: Answer): Answer => (b === false ? false : a && b)
 
 /** Whether a day or a count, of which only the range is known, lies within the bounds. */

@@ -2,6 +2,8 @@
 import type { StudyCriterion } from '../client/study-types.ts'
 import { textAt } from '../../../clinical/json.ts'
 import { numberIn, unitKey, type Convert } from '../../../clinical/units/quantities.ts'
+import { some, type Answer } from './answers.ts'
+import { isUnderWay, newEntries, type Occurrence } from './column-entries.ts'
 import {
   daysText,
   measurementText,
@@ -10,13 +12,24 @@ import {
   type Measurement,
 } from './columns.ts'
 import type { VALUE_WARNINGS } from './criteria.ts'
-import { isExact, isWithin, mayBeWithin } from './days.ts'
+import { isExact, isWithin, mayBeWithin, type Span } from './days.ts'
 import type { Fact } from './facts.ts'
 import { outermost } from './matches.ts'
-import { isPartOf, meets, originOf, periodOf, type Timeline } from './timeline.ts'
+import { followsIndex, isPartOf, meets, originOf, periodOf, type Timeline } from './timeline.ts'
 
 /** Its text, or why a record could not be used. Then it is empty, unless `text` is set. */
 export type Cell = string | { readonly reason: keyof typeof VALUE_WARNINGS; readonly text?: string }
+
+function isPresent(timeline: Timeline, criterion: StudyCriterion): Answer {
+  const { matches, index } = timeline
+  const { entries, when } = criterion
+  if (entries === undefined) return meets(timeline, criterion)
+  const period = periodOf(criterion, index)
+  const isEver = period.first === -Infinity
+  if (when === 'overlaps' || isEver) return isUnderWay(entries, matches, period)
+  const isIgnored = (fact: Fact): boolean => followsIndex(criterion) && isPartOf(index!, fact)
+  return some(newEntries(entries, matches, { period, isIgnored }), ({ answer }) => answer)
+}
 
 /** The first name whose criterion is certainly met. */
 export function categoryCell(
@@ -24,7 +37,7 @@ export function categoryCell(
   otherwise: string,
   timeline: Timeline,
 ): Cell {
-  const answers = categories.map(({ criterion }) => meets(timeline, criterion))
+  const answers = categories.map(({ criterion }) => isPresent(timeline, criterion))
   const text = categories[answers.indexOf(true)]?.name ?? otherwise
   const first = answers.findIndex((answer) => answer !== false)
   return first === -1 || answers[first] ? text : { reason: 'undated', text }
@@ -61,6 +74,17 @@ function valueCell(column: Measurement, { value, terms }: Fact, convert: Convert
   return Math.abs(converted - Number(text)) > column.step ? { reason: 'outside', text } : text
 }
 
+/** The events of which one may be the first in the period. */
+function firstEvents(column: Days, { matches, index }: Timeline, period: Span): Occurrence[] {
+  const isIgnored = (fact: Fact): boolean => isPartOf(index!, fact)
+  if (column.entries) return newEntries(column.entries, matches, { period, isIgnored })
+  const possible = matches
+    .eventsOf(column)
+    .filter((fact) => mayBeWithin(fact.start, period) && period.first <= period.last)
+    .filter((fact) => !fact.value?.isMissing && !isIgnored(fact))
+  return outermost(possible, 'first').map((fact) => ({ fact, answer: true }))
+}
+
 /** `known` are all the patient's facts up to today. */
 export function daysCell(column: Days, timeline: Timeline, known: readonly Fact[]): Cell {
   const { today } = timeline.matches
@@ -69,13 +93,14 @@ export function daysCell(column: Days, timeline: Timeline, known: readonly Fact[
   const death = known.find(({ event }) => event === 'death')?.start
   const asked = periodOf({ ...column, window: { from: 1, ...column.window } }, index)
   const period = { ...asked, last: Math.min(asked.last, today, death?.last ?? Infinity) }
-  const possible = timeline.matches
-    .eventsOf(column)
-    .filter((fact) => mayBeWithin(fact.start, period) && period.first <= period.last)
-    .filter((fact) => !fact.value?.isMissing && !isPartOf(index, fact))
-  const first = outermost(possible, 'first')
-  if (!first.every(({ start }) => isExact(start))) return { reason: 'undated' }
-  if (first[0] !== undefined) return daysText(column, first[0].start.first - origin, true)
+  const first = firstEvents(column, timeline, period)
+  if (first[0] !== undefined) {
+    const day = first[0].fact.start.first
+    const isKnown =
+      first.every(({ fact }) => isExact(fact.start)) &&
+      first.some(({ fact, answer }) => answer && fact.start.first === day)
+    return isKnown ? daysText(column, day - origin, true) : { reason: 'undated' }
+  }
   const isFollowed = column.censor === 'end-of-follow-up' && death === undefined
   const last = Math.min(
     period.last,

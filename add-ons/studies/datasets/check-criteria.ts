@@ -45,7 +45,8 @@ export function checkCriteria(study: Study): void {
   checkDays({ ageOn }, 'cohort')
   let uses = 0
   for (const placed of criteria) {
-    if (isGroup(placed.criterion)) checkGroup(placed)
+    if (placed.criterion.entries) checkEntries(study, placed)
+    else if (isGroup(placed.criterion)) checkGroup(placed)
     else if (isTrait(placed.criterion)) checkTrait(study, placed)
     else {
       checkEvents(study, placed)
@@ -111,6 +112,12 @@ function checkGroup(placed: Placed): void {
   checkCounts(placed)
   const members = criterion.any!.length
   demand((criterion.atLeast ?? 0) <= members, `${path}.atLeast`, `is above the ${members} members`)
+}
+
+function checkEntries(study: Study, placed: Placed): void {
+  checkAlone(placed, 'entries', ['since', 'until', 'window', 'when', 'step', 'censor'])
+  demand(placed.criterion.when !== 'current', `${placed.path}.when`, 'must be starts or overlaps')
+  checkTimes(study, placed)
 }
 
 function demandReference({ cohort }: Study, { path, isNested }: Placed, field: string): void {

@@ -1,5 +1,5 @@
 /** Lists the criteria and codes of a study, under the paths that messages and reports use. */
-import type { Study, StudyCriterion, StudyEvents } from '../client/study-types.ts'
+import type { Study, StudyCriterion, StudyEntries, StudyEvents } from '../client/study-types.ts'
 
 export const GROUPS = ['any', 'all', 'none'] as const
 /** The fields that make a criterion a fact about the patient, which selects no events. */
@@ -67,14 +67,21 @@ function withMembers(criterion: StudyCriterion, position: Position): Placed[] {
       role: 'criterion',
       isNested: true,
     }),
+    ...(criterion.entries ? ofEntries(criterion.entries, `${path}.entries`) : []),
   ]
 }
+
+const ofEntries = ({ events, has, lacks }: StudyEntries, path: string): Placed[] => [
+  ...withMembers(events, topLevel(`${path}.events`, 'index')),
+  ...listed(has, { ...topLevel(`${path}.has`), isNested: true }),
+  ...listed(lacks, { ...topLevel(`${path}.lacks`), isNested: true }),
+]
 
 const listed = (criteria: readonly StudyCriterion[] | undefined, list: Position): Placed[] =>
   (criteria ?? []).flatMap((each, at) => withMembers(each, { ...list, path: `${list.path}.${at}` }))
 
 function topLevel(path: string, role: Placed['role'] = 'criterion'): Position {
-  const isExclusion = path === 'cohort.lacks'
+  const isExclusion = path.endsWith('.lacks')
   return { path, role, isInclusion: !isExclusion, isExclusion }
 }
 
@@ -98,7 +105,9 @@ export function criteriaOf({ cohort, columns }: Study): Placed[] {
 
 /** The criteria that select events. */
 export const leavesOf = (study: Study): Placed[] =>
-  criteriaOf(study).filter(({ criterion }) => !isGroup(criterion) && !isTrait(criterion))
+  criteriaOf(study).filter(
+    ({ criterion }) => !isGroup(criterion) && !isTrait(criterion) && !criterion.entries,
+  )
 
 /** Its own codes and the members of its code set. */
 export const codesOf = ({ codeSets }: Study, { codes, codeSet }: StudyEvents): string[] => [
@@ -123,7 +132,9 @@ export const needsAge = ({ cohort, columns }: Study): boolean =>
 
 /** A window from the index event's end removes the patients whose index event has none. */
 export const needsIndexEnd = (study: Study): boolean =>
-  leavesOf(study).some(({ criterion, isNested }) => !isNested && criterion.window?.anchor === 'end')
+  criteriaOf(study).some(
+    ({ criterion, isNested }) => !isNested && criterion.window?.anchor === 'end',
+  )
 
 /** Whether an answer can depend on the number of visits at which a diagnosis was made. */
 export const countsDiagnoses = (study: Study): boolean =>

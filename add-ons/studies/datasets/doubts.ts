@@ -10,8 +10,9 @@ import { SYSTEM } from '../../../interop/fhir/codings.ts'
 import { codesOf, leavesOf, type Placed } from './criteria.ts'
 import { isBefore } from './days.ts'
 import type { Denial, Fact } from './facts.ts'
+import { nearReader } from './near-results.ts'
 import type { Engine, Outcome } from './outcome.ts'
-import { termOf } from './terms.ts'
+import { systemOf, termOf } from './terms.ts'
 
 /** Each run reads the chart once for every criterion. Beyond this many, a doubt stands untested. */
 const RERUNS_MAX = 32
@@ -23,9 +24,9 @@ interface Question {
   readonly terms: ReadonlySet<string>
   /** Whether the fact may be one that the criterion seeks, under a code that it cannot compare. */
   readonly mayHide: (fact: Fact) => boolean
+  /** Rewrites a result whose answer or unit nearly matches, and returns any other fact itself. */
+  readonly readNear: (fact: Fact) => Fact
 }
-
-const systemOf = (term: string): string => term.slice(0, term.indexOf('|'))
 
 /** The national versions of ICD-10 share their categories, such as E11. */
 const icd10Category = (term: string): string[] =>
@@ -62,11 +63,15 @@ function questionOf(study: Study, leaf: Placed, convert: Convert | undefined): Q
     const ownCategories = categories.size > 0 ? own.flatMap(icd10Category) : []
     return ownCategories.length === 0 || ownCategories.some((each) => categories.has(each))
   }
-  return { path, terms: new Set(terms), mayHide }
+  return { path, terms: new Set(terms), mayHide, readNear: nearReader(study, criterion, convert) }
 }
 
-function asMatch(fact: Fact, { terms: [term] }: Question): Fact {
-  return { ...fact, terms: [...fact.terms, term!], namedTerms: [...fact.namedTerms, term!] }
+function asMatch(fact: Fact, { terms: [term], readNear }: Question): Fact {
+  return readNear({
+    ...fact,
+    terms: [...fact.terms, term!],
+    namedTerms: [...fact.namedTerms, term!],
+  })
 }
 
 const isUnder = ({ path }: Pick<Question, 'path'>, step: string | undefined): boolean =>
@@ -79,6 +84,8 @@ export function withDoubts(study: Study, engine: Engine, convert: Convert | unde
     const { facts, denials } = chart
     const outcome = engine(chart, ...rest)
     const denied = facts.filter((fact) => fact.isCurrent && denials.some((it) => denies(it, fact)))
+
+    const near = questions.filter(({ readNear }) => facts.some((fact) => readNear(fact) !== fact))
 
     let reruns = 0
     function changesResult(path: string, otherFacts: readonly Fact[]): boolean {
@@ -109,10 +116,23 @@ export function withDoubts(study: Study, engine: Engine, convert: Convert | unde
       return changesResult(path, widened) ? [{ path, reason: 'uncoded' }] : []
     }
 
+    /** A definition may need several results, of which none changes the outcome by itself. */
+    function nearDoubts(asked: readonly Question[]): Doubt[] {
+      const reread = (by: readonly Question[]): Fact[] =>
+        by.reduce((read, { readNear }) => read.map(readNear), [...facts])
+      const alone = asked.filter((each) => changesResult(each.path, reread([each])))
+      const together = alone.length === 0 && near.length > 1 ? reread(near) : undefined
+      const doubted = together ? asked.filter(({ path }) => changesResult(path, together)) : alone
+      return doubted.map(({ path }) => ({ path, reason: 'near-match' }))
+    }
+
     // Only the step that removed a patient, or another index event, can bring the patient back.
     const mayMatter = (each: Question): boolean =>
       outcome.row !== undefined || isUnder(each, outcome.removedBy) || isUnder(each, 'cohort.index')
-    const doubts = questions.filter(mayMatter).flatMap(doubtsOf)
+    const doubts = [
+      ...questions.filter(mayMatter).flatMap(doubtsOf),
+      ...nearDoubts(near.filter(mayMatter)),
+    ]
     return doubts.length > 0
       ? { ...outcome, doubts: [...(outcome.doubts ?? []), ...doubts] }
       : outcome

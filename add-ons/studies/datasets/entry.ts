@@ -1,6 +1,6 @@
 /** Decides whether a patient enters a cohort, and at which index event. */
 import type { Study, StudyCriterion } from '../client/study-types.ts'
-import { both, every, type Answer } from './answers.ts'
+import { both, every, not, some, type Answer } from './answers.ts'
 import { needsIndexEnd, stepsOf } from './criteria.ts'
 import { daysBetween, dayText, isBefore, isExact, mayBeWithin, type Span } from './days.ts'
 import type { Fact } from './facts.ts'
@@ -27,8 +27,11 @@ export function cohortAge({ cohort }: Study, { matches, index }: Timeline): numb
   return ageOf(matches.patient, cohort.ageOn ?? dayText(index?.start.first ?? matches.today))
 }
 
-/** The events that may be the index, each with the selections of which it must meet one. */
-function candidatesOf(matches: Matches, index: StudyCriterion): Map<Fact, StudyCriterion[]> {
+/** The events that may be the index, with the test of their other properties. */
+export function indexCandidates(
+  matches: Matches,
+  index: StudyCriterion,
+): { facts: Fact[]; isSelected: (fact: Fact) => Answer } {
   const candidates = new Map<Fact, StudyCriterion[]>()
   for (const selection of index.any ?? [index]) {
     const period = daysBetween(selection)
@@ -36,7 +39,11 @@ function candidatesOf(matches: Matches, index: StudyCriterion): Map<Fact, StudyC
       if (mayBeWithin(fact.start, period) && !fact.value?.isMissing)
         candidates.set(fact, [...(candidates.get(fact) ?? []), selection])
   }
-  return candidates
+  const isSelected = (fact: Fact): Answer => {
+    const answer = some(candidates.get(fact)!, (each) => hasProperties(matches, each, fact))
+    return answer !== false && both(answer, hasProperties(matches, index, fact))
+  }
+  return { facts: [...candidates.keys()], isSelected }
 }
 
 /** Of several records of one stay, the longest is the stay. */
@@ -49,7 +56,7 @@ function longest(tied: readonly Fact[]): Fact | undefined {
  * The first or last event that passes the test. Null if there is none, and undefined if an event
  * without an exact day, or with an open answer, may be the one.
  */
-function choose(
+export function choose(
   facts: readonly Fact[],
   side: 'first' | 'last',
   test: (fact: Fact) => Answer,
@@ -101,8 +108,7 @@ export function createEntry(study: Study): (matches: Matches, week: Span | undef
       return years !== undefined && years >= ageMin && years <= ageMax
     }
     if (list === 'has') return meets(timeline, cohort.has[Number(at)]!)
-    const answer = meets({ ...timeline, week: undefined }, cohort.lacks[Number(at)]!)
-    return answer === undefined ? undefined : !answer
+    return not(meets({ ...timeline, week: undefined }, cohort.lacks[Number(at)]!))
   }
 
   return (matches, week) => {
@@ -110,15 +116,12 @@ export function createEntry(study: Study): (matches: Matches, week: Span | undef
       testSteps({ matches, index, week }).failed ?? { kind: 'entered', index }
     if (cohort.index === undefined) return enterAt()
 
-    const candidates = candidatesOf(matches, cohort.index)
+    const candidates = indexCandidates(matches, cohort.index)
     // If no event qualifies, the patient is removed by the furthest step that any event reached.
     let furthest = removal(INDEX)
     let open: Removal | undefined
     const isIndex = (fact: Fact): Answer => {
-      const answers = candidates.get(fact)!.map((each) => hasProperties(matches, each, fact))
-      if (answers.every((each) => each === false)) return false
-      const shared = hasProperties(matches, cohort.index!, fact)
-      const isSelected = both(answers.includes(true) || undefined, shared)
+      const isSelected = candidates.isSelected(fact)
       if (!isQualifying || isSelected === false) return isSelected
       if (!isExact(fact.start)) return undefined
       const { answer, failed } = testSteps({ matches, index: fact, isRepeated: true })
@@ -126,11 +129,7 @@ export function createEntry(study: Study): (matches: Matches, week: Span | undef
       if (answer === undefined) open ??= failed
       return both(isSelected, answer)
     }
-    const index = choose(
-      [...candidates.keys()],
-      pick.startsWith('last') ? 'last' : 'first',
-      isIndex,
-    )
+    const index = choose(candidates.facts, pick.startsWith('last') ? 'last' : 'first', isIndex)
     if (index === null) return furthest
     if (index === undefined) return open ?? removal(INDEX, true)
     return isQualifying ? { kind: 'entered', index } : enterAt(index)

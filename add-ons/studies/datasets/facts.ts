@@ -10,7 +10,7 @@ import { deathOf } from '../../../clinical/death.ts'
 import { holds, rankOf } from '../../../clinical/summary/results.ts'
 import { quantityOf } from '../../../clinical/units/quantities.ts'
 import { withContained } from '../../../clinical/summary/summarize.ts'
-import { conceptWords } from '../../../clinical/values.ts'
+import { conceptOrCode, conceptWords } from '../../../clinical/values.ts'
 import { readCoding, SYSTEM, type Coding } from '../../../interop/fhir/codings.ts'
 import { drugOf } from '../../../clinical/terminology/drugs.ts'
 import {
@@ -86,6 +86,8 @@ export interface Fact extends EventDays {
     readonly isMissing: boolean
     /** The terms of its coded value. */
     readonly answers: readonly string[]
+    /** Its value in words, or a code without a system. Empty if it has neither. */
+    readonly words: string
   }
 }
 
@@ -265,6 +267,11 @@ function eventsOf(
   return json['resourceType'] === 'Observation' ? resultsOf(fact, reading) : [fact]
 }
 
+const answerWords = (part: Json): string =>
+  typeof part['valueBoolean'] === 'boolean'
+    ? String(part['valueBoolean'])
+    : textAt(part, 'valueString') || conceptOrCode(part['valueCodeableConcept'])
+
 /** An observation and each of its components. */
 function resultsOf(fact: Fact, reading: RecordFacts): Fact[] {
   const json = reading.json!
@@ -291,6 +298,7 @@ function resultsOf(fact: Fact, reading: RecordFacts): Fact[] {
           rank: rankOf(reading),
           isMissing: hasValue && isMissing,
           answers,
+          words: isOwn ? answerWords(part) : '',
         },
       }),
     }

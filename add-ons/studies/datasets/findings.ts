@@ -3,7 +3,7 @@ import type { Study } from '../client/study-types.ts'
 import type { Uniform } from '../../../privacy/dp/uniform.ts'
 import { codeWarnings } from './code-checks.ts'
 import { withNoise } from './count.ts'
-import { leavesOf, listedCodes, stepsOf, VALUE_WARNINGS } from './criteria.ts'
+import { criteriaOf, leavesOf, listedCodes, stepsOf, VALUE_WARNINGS } from './criteria.ts'
 import { DOUBTS } from './outcome.ts'
 import { marginOf } from './series.ts'
 import {
@@ -116,8 +116,8 @@ export function dataWarnings(study: Study, flags: readonly string[]): string[] {
     return column === undefined ? path : `the column ${column.name}`
   }
   const doubtful = Object.entries(DOUBTS).flatMap(([reason, words]) => {
-    const leaves = leavesOf(study).filter(({ path }) => present.has(doubtFlag(path, reason)))
-    const places = new Set(leaves.map(({ path }) => placeOf(path)))
+    const doubted = criteriaOf(study).filter(({ path }) => present.has(doubtFlag(path, reason)))
+    const places = new Set(doubted.map(({ path }) => placeOf(path)))
     return [...places].map((place) => `For ${place}, ${words}.`)
   })
   const unmatched = leavesOf(study)
@@ -167,7 +167,11 @@ export function smallCohortText(
       leaves.length > 0 && leaves.every(({ path }) => !flags.includes(metFlag(path)))
     const cause = isUnmatched ? 'few or none have a record for' : 'too few are left after'
     const hint = flags.includes(undecidedFlag(step)) ? ', for which records lack exact days' : ''
-    return `${text}; ${cause} ${step} (${stepText(study, step)})${hint}`
+    const isUnvisited = flags.some((flag) =>
+      `${flag}.`.startsWith(doubtFlag(`${step}.`, 'unvisited')),
+    )
+    const visits = isUnvisited ? '; some patients have no dated visit' : ''
+    return `${text}; ${cause} ${step} (${stepText(study, step)})${hint}${visits}`
   }
   return text
 }

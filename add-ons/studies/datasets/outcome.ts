@@ -5,6 +5,10 @@ import type { PatientFacts } from './facts.ts'
 export const DOUBTS = {
   uncoded:
     'some records were passed over that could change the result, because they have no code of its code systems',
+  'near-match':
+    'some results were passed over that could change the rows, because their answer or unit may be a listed one in another form',
+  unvisited:
+    'the answer is open for some patients, who have no dated visit with which their observation could begin',
   contradicted:
     'a record counts although a later one refutes it, or says that the medicine is not taken',
   incomparable:

@@ -4,7 +4,7 @@ import { loadUnits } from '../../../clinical/units/load.ts'
 import { asObject, asText, valuesAt, type JsonObject } from '../../../interop/fhir/json.ts'
 import { categoryCell, daysCell, measurementCell, type Cell } from './cells.ts'
 import { ageBand, NO_CATEGORY, NO_MEASUREMENT, OTHER } from './columns.ts'
-import { codesOf, leavesOf } from './criteria.ts'
+import { codesOf, criteriaOf, leavesOf, type Placed } from './criteria.ts'
 import { dayNumber, daysBetween, dayText, spanOf, type Span } from './days.ts'
 import { withDoubts } from './doubts.ts'
 import { cohortAge, createEntry } from './entry.ts'
@@ -38,6 +38,10 @@ const selectorsOf = (study: Study): Selector[] =>
 export async function loadEngine(study: Study): Promise<Engine> {
   const { columns } = study
   const selectors = selectorsOf(study)
+  const criteria = [
+    ...leavesOf(study),
+    ...criteriaOf(study).filter(({ criterion }) => criterion.observed),
+  ]
   const selectorOf = new Map(selectors.map((each) => [each.events, each]))
   const convert = selectors.some(({ isValue }) => isValue) ? await loadUnits() : undefined
   const countsVisits = study.codeRules !== undefined
@@ -64,7 +68,7 @@ export async function loadEngine(study: Study): Promise<Engine> {
 
     const entry = enter(matches, week)
     if (entry.kind === 'left-out') {
-      const open = explainOpen(selectors, matches, entry.isUndecided ? [entry.step] : [])
+      const open = explainOpen(criteria, matches, entry.isUndecided ? [entry.step] : [])
       const isUndecided = entry.isUndecided && open.doubts === undefined
       return { removedBy: entry.step, isUndecided, ...findings, ...open, warnings: [] }
     }
@@ -100,7 +104,7 @@ export async function loadEngine(study: Study): Promise<Engine> {
       row: cells.map((cell) => (typeof cell === 'string' ? cell : (cell.text ?? NO_MEASUREMENT))),
       ...(index && { indexDay: dayText(index.start.first) }),
       ...findings,
-      ...explainOpen(selectors, matches, unsure),
+      ...explainOpen(criteria, matches, unsure),
       warnings: cells.flatMap((cell, at) =>
         typeof cell === 'string'
           ? []
@@ -117,13 +121,17 @@ export async function loadEngine(study: Study): Promise<Engine> {
 
 /** Finds causes other than a vague date for the open answers at these steps or columns. */
 function explainOpen(
-  selectors: readonly Selector[],
-  { budget, convert, eventsOf }: Matches,
+  criteria: readonly Placed[],
+  { budget, convert, eventsOf, observation }: Matches,
   places: readonly string[],
 ): Pick<Outcome, 'doubts'> {
-  const doubts = selectors
+  const doubts = criteria
     .filter(({ path }) => places.some((place) => `${path}.`.startsWith(`${place}.`)))
-    .flatMap(({ path, events }): NonNullable<Outcome['doubts']> => {
+    .flatMap(({ path, criterion: events }): NonNullable<Outcome['doubts']> => {
+      if (events.observed) {
+        const isUnvisited = events.observed.before !== undefined && !observation().start
+        return isUnvisited ? [{ path, reason: 'unvisited' }] : []
+      }
       if (budget.left < 0) return [{ path, reason: 'unfinished' }]
       const isOpen = (fact: Fact): boolean => hasValue(fact, events.value!, convert!) === undefined
       return events.value && eventsOf(events).some(isOpen) ? [{ path, reason: 'incomparable' }] : []

@@ -102,10 +102,16 @@ function criterionFields(depth: number): TProperties {
 const criterion = criterionFields(DEPTH_MAX)
 const criteria = Type.Array(closed(criterion), { maxItems: MEMBERS_MAX, default: [] })
 const selection = { ...events, ...properties, where: criterion['where']! }
-const index = section({
-  ...selection,
-  any: list(closed(selection), MEMBERS_MAX),
-  pick: Type.Optional(Type.Enum(['first', 'last', 'first-qualifying', 'last-qualifying'])),
+const selections = { ...selection, any: list(closed(selection), MEMBERS_MAX) }
+const PICKS = ['first', 'last', 'first-qualifying', 'last-qualifying']
+const index = section({ ...selections, pick: Type.Optional(Type.Enum(PICKS)) })
+const rules = list(closed(criterion), MEMBERS_MAX)
+const entries = section({
+  pick: Type.Optional(Type.Enum([...PICKS, 'every'])),
+  events: section(selections),
+  has: rules,
+  lacks: rules,
+  exit: section({ anchor: side, days: length, gap: length }),
 })
 
 const SELECTING = [...Object.keys(events), 'window']
@@ -115,11 +121,11 @@ const FIELDS: Readonly<Record<StudyColumn['kind'], { needs?: string[]; takes?: s
   age: {},
   sex: {},
   region: { needs: ['values'] },
-  presence: { takes: Object.keys(criterion) },
+  presence: { takes: [...Object.keys(criterion), 'entries'] },
   variant: { needs: ['variant'] },
   category: { needs: ['categories'] },
   measurement: { needs: ['unit', 'min', 'max', 'step'], takes: [...SELECTING, 'pick'] },
-  days: { needs: ['window', 'step'], takes: [...SELECTING, 'censor'] },
+  days: { needs: ['window', 'step'], takes: [...SELECTING, 'censor', 'entries'] },
 }
 
 const column = closed({
@@ -135,6 +141,7 @@ const column = closed({
   pick,
   censor: Type.Optional(Type.Enum(['last-contact', 'end-of-follow-up'])),
   ...criterion,
+  entries,
 })
 
 const codeSet = closed({
@@ -203,7 +210,7 @@ export type LoadCodeSet = (file: string, system: string | undefined) => Omit<Stu
  */
 export function parseStudy(text: string, load?: LoadCodeSet): Study {
   const limit = STUDY_FILE_CHARACTERS_MAX
-  demand(text.length <= limit, 'the file', `may have at most ${limit} characters`)
+  demandLength(text)
   const written = parseAroundCodes(text, readFields)
   const codeSets = written.codeSets?.map((each, at) => resolved(each, `codeSets.${at}`, load))
   const study = {
@@ -267,7 +274,13 @@ function namingFile<T>(path: string, file: string, read: () => T): T {
   }
 }
 
-function readFields(text: string): Written {
+export function demandLength(text: string): void {
+  const limit = STUDY_FILE_CHARACTERS_MAX
+  demand(text.length <= limit, 'the file', `may have at most ${limit} characters`)
+}
+
+/** Checks the form of each field, but not whether the fields fit together. */
+export function readFields(text: string): Written {
   try {
     return parseYaml<Written>(schema, checker, text.replace(/^\uFEFF/, ''), 'the study file')
   } catch (error) {
@@ -291,6 +304,8 @@ function checkColumn(written: Written['columns'][number], path: string, stepsMax
     demand(allowed.includes(field), `${path}.${field}`, `has no meaning for ${kind}`)
 
   const each = written as unknown as StudyColumn
+  if ('entries' in each)
+    demand(each.entries?.events !== undefined, `${path}.entries.events`, 'is needed')
   if (each.kind === 'region') checkLabels(each.values, OTHER, `${path}.values`)
   if (each.kind === 'variant') {
     const rule = 'must have the form ASSEMBLY:CHROM:POS:REF:ALT, such as GRCh38:17:43071077:T:C'

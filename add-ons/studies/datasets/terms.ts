@@ -5,6 +5,8 @@ import type { Coding } from '../../../interop/fhir/codings.ts'
 
 export { termOf }
 
+export const systemOf = (term: string): string => term.slice(0, term.indexOf('|'))
+
 /**
  * For each coding its own term, followed by the terms above it. `codeMatcher` relies on that order.
  * A criterion always has a system, so a coding without one is left out.

@@ -8,6 +8,9 @@ import type { Fact } from './facts.ts'
 /** A conversion's rounding error must not move a result across a bound that it equals. */
 const DIGITS = 12
 
+export const isWrittenIn = (quantity: unknown, unit: string): boolean =>
+  unit === textAt(quantity, 'unit') || unitKey({ unit }) === unitKey(quantity)
+
 /** The answer is open if the unit cannot be converted, or if a limit such as "<7" spans a bound. */
 export function hasValue({ value, terms }: Fact, bounds: StudyValue, convert: Convert): Answer {
   const { min = -Infinity, max = Infinity, above = -Infinity, below = Infinity } = bounds
@@ -15,8 +18,7 @@ export function hasValue({ value, terms }: Fact, bounds: StudyValue, convert: Co
   const quantity = value?.quantity
   const written = numberIn(quantity)
   if (!Number.isFinite(written)) return false
-  const isOwnUnit = (each: string): boolean =>
-    each === textAt(quantity, 'unit') || unitKey({ unit: each }) === unitKey(quantity)
+  const isOwnUnit = (each: string): boolean => isWrittenIn(quantity, each)
   if (writtenIn && !writtenIn.some(isOwnUnit)) return false
   const converted =
     unit === undefined || isOwnUnit(unit)

@@ -42,6 +42,10 @@ export function isPartOf(index: Fact, fact: Fact): boolean {
   return !isBefore(index.start, fact.start) || isBefore(fact.start, index.end ?? index.start)
 }
 
+/** A window that begins at the end of the index event, or later, counts no part of that event. */
+export const followsIndex = ({ window }: StudyEvents): boolean =>
+  window?.anchor === 'end' && (window.from ?? -1) >= 0
+
 /** Without a kind of event or an index event, a criterion goes by the date of the record. */
 export const startOf = (fact: Fact, events: StudyEvents, { index }: Timeline): Span =>
   events.event === undefined && index === undefined ? fact.recorded : fact.start
@@ -56,7 +60,7 @@ function isInPeriod(fact: Fact, start: Span, period: Span, overlaps: boolean): A
 }
 
 /** The last day for `timing`. As in ATLAS, an event without one ends on the day after its start. */
-function lastDayOf({ event, start, end, isCurrent }: Fact, today: number): Span {
+export function lastDayOf({ event, start, end, isCurrent }: Fact, today: number): Span {
   const nextDay = { first: start.first + 1, last: start.last + 1 }
   if (event === 'diagnosis' || event === 'allergy') return end ?? nextDay
   if (event !== 'medicine' && event !== 'visit') return nextDay
@@ -99,10 +103,10 @@ function selector(
   period: Span,
 ): (fact: Fact) => Answer {
   const { matches, index, week } = timeline
-  const { window, timing = [], sameVisit } = criterion
+  const { timing = [], sameVisit } = criterion
   const when = timingOf(criterion)
   const takesStopped = week !== undefined || countsStopped(criterion)
-  const isAfterIndex = window?.anchor === 'end' && (window.from ?? -1) >= 0
+  const isAfterIndex = followsIndex(criterion)
   return (fact) => {
     if (fact.value?.isMissing || (fact.isStopped && !takesStopped)) return false
     if (week !== undefined && !isWithin(fact.recorded, week)) return false

@@ -6,21 +6,32 @@ import { both, liesIn, type Answer } from './answers.ts'
 import { daysBetween, dayText, type Span } from './days.ts'
 import type { Fact } from './facts.ts'
 
-/** The observation period runs from the first dated event to the last event, discharge or death. */
+/**
+ * The observation period runs from the first visit to the last event, discharge or death. An earlier
+ * event is only history that the patient reported, such as a childhood vaccination.
+ */
 export interface Observation {
-  readonly start: Span
+  /** Undefined if the chart has no dated visit. */
+  readonly start: Span | undefined
   readonly end: Span
 }
 
-export function observationOf(facts: readonly Fact[]): Observation {
-  const dates = facts
+const datesOf = (facts: readonly Fact[]): Span[] =>
+  facts
     .flatMap(({ event, start, end }) => (event === 'visit' && end ? [start, end] : [start]))
     .filter(({ first }) => Number.isFinite(first))
-  const outer = (choose: (a: number, b: number) => number, none: number): Span => ({
-    first: dates.reduce((day, { first }) => choose(day, first), none),
-    last: dates.reduce((day, { last }) => choose(day, last), none),
-  })
-  return { start: outer(Math.min, Infinity), end: outer(Math.max, -Infinity) }
+
+const outer = (dates: readonly Span[], choose: typeof Math.min): Span => ({
+  first: dates.reduce((day, { first }) => choose(day, first), choose()),
+  last: dates.reduce((day, { last }) => choose(day, last), choose()),
+})
+
+export function observationOf(facts: readonly Fact[]): Observation {
+  const visits = datesOf(facts.filter(({ event }) => event === 'visit'))
+  return {
+    start: visits.length > 0 ? outer(visits, Math.min) : undefined,
+    end: outer(datesOf(facts), Math.max),
+  }
 }
 
 /** Whole years, at death for those who have died. A missing month or day counts as the middle. */
@@ -46,9 +57,10 @@ export function hasTrait(
   if (day) return liesIn({ first: reference, last: reference }, daysBetween(day))
   if (observed) {
     const { start, end } = chart.observation()
-    const { before = 0, after = 0 } = observed
+    const { before, after = 0 } = observed
     return both(
-      liesIn(start, { first: -Infinity, last: reference - before }),
+      before === undefined ||
+        (start && liesIn(start, { first: -Infinity, last: reference - before })),
       liesIn(end, { first: reference + after, last: Infinity }),
     )
   }

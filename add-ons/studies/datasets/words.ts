@@ -1,6 +1,6 @@
 /** A study's criteria and columns in English. They state the defaults, since stewards approve them. */
 import type { Study, StudyColumn, StudyCriterion } from '../client/study-types.ts'
-import type { StudyEvents, StudyValue, StudyWindow } from '../client/study-types.ts'
+import type { StudyEntries, StudyEvents, StudyValue, StudyWindow } from '../client/study-types.ts'
 import { countsStopped, isTrait, timingOf } from './criteria.ts'
 
 /** What windows count from. Inside a `where` it is the enclosing event. */
@@ -53,7 +53,8 @@ function traitText({ age, sex, observed, day }: StudyCriterion, reference: Refer
   if (day) return `${reference} ${daysText(day)}`
   if (observed) {
     const sides = Object.entries(observed).map(([side, days]) => `${days} days ${side}`)
-    return `records reaching at least ${sides.join(' and ')} ${reference}`
+    const start = observed.before === undefined ? '' : ', counted from the first visit'
+    return `records reaching at least ${sides.join(' and ')} ${reference}${start}`
   }
   return joined([
     `an age of ${boundsText({ 'at least': age!.min, 'at most': age!.max })}`,
@@ -95,6 +96,28 @@ function selectionText(selection: StudyCriterion): string {
   return joined([several ?? eventsText(selection), whereText(selection)])
 }
 
+function exitText({ exit }: StudyEntries): string {
+  if (exit === undefined) return 'an episode never ends'
+  const { days = 0, anchor = 'start', gap = 0 } = exit
+  return `an episode lasts until ${days} days after the ${anchor} of that event, and an entry up to ${gap} days later continues it`
+}
+
+function entriesText(entries: StudyEntries): string {
+  const { pick = 'every', events, has = [], lacks = [] } = entries
+  const [side, qualifying] = pick.split('-')
+  const rules = [
+    ...has.map((each) => `with ${ruleText(each, 'that event')}`),
+    ...lacks.map((each) => `without ${ruleText(each, 'that event')}`),
+  ]
+  const every = events.any ? 'each' : 'every'
+  const entry = joined([
+    side === 'every' ? every : `the ${side}`,
+    selectionText(events),
+    rules.length > 0 && `${qualifying ? 'among those' : 'if it is one'} [${rules.join('; and ')}]`,
+  ])
+  return `an entry into an episode is ${entry}; ${exitText(entries)}`
+}
+
 const ageDayText = ({ ageOn, index }: Study['cohort']): string | undefined =>
   ageOn ? `on ${ageOn}` : index && 'at the index event'
 
@@ -106,8 +129,11 @@ export function columnText(column: StudyColumn, { cohort, model }: Study): strin
       return 'sex'
     case 'region':
       return `region: ${column.values.join(', ')}`
-    case 'presence':
-      return `whether there is a record of ${criterionText(column)}`
+    case 'presence': {
+      if (!column.entries) return `whether there is a record of ${criterionText(column)}`
+      const verb = column.when === 'overlaps' ? 'is under way' : 'begins'
+      return `whether an episode ${verb} ${eventsText(column) || 'at any time'}; ${entriesText(column.entries)}`
+    }
     case 'variant':
       return `whether the genome has ${column.variant}`
     case 'category':
@@ -117,7 +143,10 @@ export function columnText(column: StudyColumn, { cohort, model }: Study): strin
     case 'days': {
       const events = eventsText({ ...column, window: { from: 1, ...column.window } })
       const contact = column.censor === 'end-of-follow-up' ? '' : ' or the last contact'
-      return `days to the first ${events}, in steps of ${column.step}, censored at death${contact}`
+      const rest = `${events}, in steps of ${column.step}, censored at death${contact}`
+      return column.entries
+        ? `days to the first new episode ${rest}; ${entriesText(column.entries)}`
+        : `days to the first ${rest}`
     }
   }
 }

@@ -132,13 +132,13 @@ export function studyTextOf(draft: StudyDraft): string {
   const codes = conditions.flatMap((name) => CONDITIONS[name])
   const epsilon = Number(draft.epsilon.replace(',', '.'))
   const budget = Number((epsilon * Number(draft.weeks)).toFixed(6))
-  return JSON.stringify({
+  const study = {
     ...imported,
     name: imported?.title === title ? imported.name : nameOf(title),
     title,
     description,
     sites,
-    ...(codeSets.length > 0 && { codeSets: [...codeSets, ...(imported?.codeSets ?? [])] }),
+    codeSets: codeSets.length > 0 ? codeSets : undefined,
     cohort: {
       ...imported?.cohort,
       ageMin: ageMin === '' ? undefined : Number(ageMin),
@@ -158,7 +158,11 @@ export function studyTextOf(draft: StudyDraft): string {
     model: outcomesOf(draft).find(({ outcome }) => kind === 'model' && outcome === draft.outcome),
     ...(kind === 'series' &&
       !imported && { purpose: 'PUBHLTH', series: { start, epsilon, budget } }),
-  })
+  }
+  // An imported column that is left out takes its code sets with it.
+  const rules = JSON.stringify([study.cohort, study.columns])
+  const used = imported?.codeSets?.filter(({ name }) => rules.includes(`"codeSet":"${name}"`)) ?? []
+  return JSON.stringify({ ...study, ...(used.length > 0 && { codeSets: [...codeSets, ...used] }) })
 }
 
 const PLACE =

@@ -55,10 +55,11 @@ function valueText(value: StudyValue): string {
 
 function eventsText(criterion: StudyCriterion, reference: Reference = 'index'): string {
   const { event, codes, codeSet, window, value, answers, timing = [] } = criterion
+  const anyKind = criterion.entries ? words.episode : words.anyEvent
   const names = new Set(codes.map((code) => wordFor(code) ?? plainCode(code)))
   const what = listed([...names, codeSet && words.inSet(codeSet)], words.or)
   return listed([
-    listed([event ? words.events[event] : words.anyEvent, what && `(${what})`], ' '),
+    listed([event ? words.events[event] : anyKind, what && `(${what})`], ' '),
     criterion.firstEver && words.firstEver,
     value && valueText(value),
     answers && words.answer(answers.map(plainCode).join(words.or)),
@@ -82,7 +83,10 @@ function traitText(
   const sides = (['before', 'after'] as const).map(
     (side) => observed[side] !== undefined && words[side](observed[side], anchor),
   )
-  return words.observed(listed(sides, words.and))
+  return listed([
+    words.observed(listed(sides, words.and)),
+    observed.before !== undefined && words.fromVisit,
+  ])
 }
 
 const whereLines = ({ where }: StudyCriterion): Line[] =>
@@ -110,7 +114,7 @@ function criterionLine(criterion: StudyCriterion, reference: Reference = 'index'
     count !== 'records' && atMost !== undefined && words.atMost(atMost),
     count === 'records' && bounds && words.records(bounds),
   ])
-  return { text, members: whereLines(criterion) }
+  return { text, members: [...whereLines(criterion), ...entryLines(criterion)] }
 }
 
 function ageText({ cohort }: Study, age: string): string {
@@ -122,6 +126,23 @@ const selectionLine = (selection: StudyCriterion): Line => ({
   text: selection.any ? words.groups.any : eventsText(selection),
   members: selection.any?.map(selectionLine) ?? whereLines(selection),
 })
+
+function entryLines({ entries }: StudyCriterion): Line[] {
+  if (entries === undefined) return []
+  const { pick = 'every', events, has = [], lacks, exit } = entries
+  const which =
+    pick === 'every' ? words.each : words.picks[pick.startsWith('last') ? 'last' : 'first']
+  const rules = lacks ? [...has, { codes: [], none: lacks }] : has
+  const members = rules.map((each) => criterionLine(each, 'enclosing'))
+  const lead = pick.endsWith('qualifying') ? words.chosenAmong : words.thenNeeds
+  const end = words.after(exit?.days ?? 0, words.anchors.enclosing[exit?.anchor ?? 'start'])
+  return [
+    within((what) => words.begins(words.picked(which, what)), selectionLine(events)),
+    ...(events.any ? whereLines(events) : []),
+    ...(members.length > 0 ? [{ text: lead, members }] : []),
+    { text: exit ? words.lasts(end, exit.gap ?? 0) : words.neverEnds },
+  ]
+}
 
 export function indexLines({ cohort: { index } }: Study): Line[] {
   if (index === undefined) return []
@@ -185,7 +206,10 @@ function columnLine(column: StudyColumn, study: Study): Line {
     case 'days': {
       const events = eventsText({ ...column, window: { from: 1, ...column.window } })
       const text = listed([words.daysTo(events), words.step(words.days(column.step))])
-      return { text: `${text}. ${words.censors[column.censor ?? 'last-contact']}` }
+      return {
+        text: `${text}. ${words.censors[column.censor ?? 'last-contact']}`,
+        members: entryLines(column),
+      }
     }
   }
 }

@@ -8,7 +8,8 @@ CREATE TABLE maps_to (source INT, target INT, PRIMARY KEY (target, source));
 CREATE TABLE item (codeset INT, concept INT, excluded INT, descendants INT, mapped INT);
 CREATE TABLE codeset (id INT, concept INT, PRIMARY KEY (id, concept));
 CREATE TABLE person (id INTEGER PRIMARY KEY, year_of_birth INT, gender INT);
-CREATE TABLE observation_period (person INTEGER PRIMARY KEY, start_day INT, end_day INT);
+CREATE TABLE observation_period (person INTEGER PRIMARY KEY, start_day INT, end_day INT,
+  first_visit INT);
 CREATE TABLE event (id INTEGER PRIMARY KEY, person INT, domain TEXT, concept INT, source INT,
   start_day INT, end_day INT, number REAL, unit INT, answer INT, visit INT);
 CREATE INDEX by_person ON event (person, domain);`
@@ -146,6 +147,8 @@ export function cohortSql(definition, { without = undefined, ties = 'ASC' } = {}
   const primary = [
     `(${entries.join(' OR ')})`,
     `op.start_day + ${PriorDays} <= e.start_day AND e.start_day + ${PostDays} <= op.end_day`,
+    // A study finds the history before the first visit, but does not count it as time observed.
+    PriorDays > 0 && `op.first_visit + ${PriorDays} <= e.start_day`,
   ]
   // Circe applies the second limit only if there are additional criteria.
   const qualified = AdditionalCriteria

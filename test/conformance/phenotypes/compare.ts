@@ -49,12 +49,15 @@ function storeVocabulary(db, { ConceptSets }, { ancestors, relationships }) {
 
 function storePatient(db, id, { year, gender, events }) {
   const days = events.map(({ start }) => start)
+  const visits = events.filter(({ domain }) => domain === 'Visit').map(({ start }) => start)
   const rows = events.map(({ domain, code, start, end, number, unit, answer }) => {
     const concept = code.standard ?? code.id
     return [null, id, domain, concept, code.id, start, end, number, unit?.id, answer?.id, null]
   })
   insert(db, 'person', [[id, year, gender]])
-  insert(db, 'observation_period', [[id, Math.min(...days), Math.max(...days)]])
+  insert(db, 'observation_period', [
+    [id, Math.min(...days), Math.max(...days), Math.min(...visits)],
+  ])
   insert(db, 'event', rows)
 }
 

@@ -40,14 +40,16 @@ t.test("the guide's commands write the study that the guide shows", async (t) =>
   const block = (language) => guide.split(`\`\`\`${language}\n`)[1].split('```')[0]
   const cwd = t.testdir()
   symlinkSync(join(ROOT, 'examples'), join(cwd, 'examples'))
-  const [written, checked] = block('sh')
-    .trim()
-    .split('\n')
+  const [written, checked, outcome, covariate] = guide
+    .match(/^stele .*/gm)
     .map((line) =>
       spawnSync(join(ROOT, 'node/stele'), line.split(' ').slice(1), { cwd, encoding: 'utf8' }),
     )
   t.match(written, { status: 0, stderr: /note: .*does not use CollapseSettings/ })
   t.match(checked, { status: 0, stdout: /at least 6.5 as written in %/ })
+  t.match(outcome, { status: 0, stdout: /first new episode from day 1 up to day 1800/ })
+  t.match(covariate, { status: 0, stdout: /an episode is under way up to day 0/ })
+  t.equal(parseStudy(readFileSync(join(cwd, 'diabetes.yaml'), 'utf8')).columns.length, 4)
   t.match(readFileSync(join(cwd, 'diabetes.yaml'), 'utf8'), block('yaml'))
 })
 

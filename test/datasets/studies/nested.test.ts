@@ -162,12 +162,13 @@ t.test('the runs that test doubts do not grow with the number of criteria', asyn
 
 const START = dayNumber('2000-01-01')
 
-/** An event lies on `day`, and its record leaves `blur` days open on either side. */
+/** An event and its visit lie on `day`, and its record leaves `blur` days open on either side. */
 async function run(cohort, events) {
   const facts = events.map(({ code, day, blur = 0 }) => {
     const start = { first: START + day - blur, last: START + day + blur }
     return { event: 'diagnosis', terms: [code], namedTerms: [code], start, recorded: start }
   })
+  facts.push(...facts.map((fact) => ({ ...fact, event: 'visit' })))
   const engine = await loadEngine(studyOf(SEX, cohort))
   return engine({ patient: { birthDate: '1970' }, facts, denials: [] }, { until: '2026-01-01' })
 }

@@ -5,8 +5,10 @@
  * the inclusion rules. After each stage it may keep only the first or last event. Only the earliest
  * such limit has an effect, so the filters before it choose the index event, and the rest test it.
  */
+import type { StudyExit } from '../../client/study-types.ts'
 import { allOf, anyOf, groupRules, selections, withWhere } from './criteria.ts'
 import type { Context, Rule } from './criteria.ts'
+import { readExit, skipExit } from './exit.ts'
 import { plainLine, type Fields } from './fields.ts'
 
 export interface NamedRule {
@@ -18,6 +20,7 @@ export interface Cohort {
   readonly index: Rule
   readonly has: NamedRule[]
   readonly lacks: NamedRule[]
+  readonly exit?: StudyExit | undefined
 }
 
 type Limit = 'first' | 'last' | 'all'
@@ -34,35 +37,21 @@ function primaryEvents(primary: Fields, context: Context): { events: Rule; limit
   }))
   const limit = limitOf(primary, 'PrimaryCriteriaLimit')
   if (!observed?.before && !observed?.after) return { events, limit }
-  context.note("ObservationWindow counts from a patient's first and last event at the site.")
-  return { events: withWhere(events, [{ observed }]), limit }
-}
-
-/** A study has no exit from its cohort. The settings that could also change an entry are refused. */
-function readExit(definition: Fields, context: Context): void {
-  const unused = ['EndStrategy', 'CensoringCriteria', 'CollapseSettings'].filter(
-    (key) => definition.take(key) !== undefined,
+  context.note(
+    "ObservationWindow counts from a patient's first visit and last event at the site. Other criteria also find earlier history.",
   )
-  if (unused.length > 0)
-    context.note(`A study has no cohort exit and no eras, so it does not use ${unused.join(', ')}.`)
-  definition.object('EndStrategy', (strategy) => {
-    strategy.skip('CustomEra')
-    strategy.object('DateOffset', (offset) => {
-      offset.skip('DateField')
-      // ATLAS drops an entry whose exit lies before it.
-      offset.integer('Offset', 0)
-    })
-  })
-  definition.object('CensorWindow', (window) => {
-    for (const key of ['StartDate', 'EndDate'])
-      if (window.text(key)) window.refuse(`CensorWindow's ${key} cannot be translated`)
-  })
+  return { events: withWhere(events, [{ observed }]), limit }
 }
 
 const named = (name: string, rules: Rule[]): NamedRule[] =>
   rules.length === 0 ? [] : [{ name: plainLine(name), rule: allOf(rules) }]
 
-export function cohortOf(definition: Fields, context: Context): Cohort {
+export const cohortOf = (definition: Fields, context: Context): Cohort => ({
+  ...entryOf(definition, context),
+  exit: context.isColumn ? readExit(definition, context) : skipExit(definition, context),
+})
+
+function entryOf(definition: Fields, context: Context): Cohort {
   const readGroup = (group: Fields): Rule[] => groupRules(group, context)
   definition.require('PrimaryCriteria')
   const { events = {}, limit: primaryLimit = 'first' } =
@@ -75,13 +64,13 @@ export function cohortOf(definition: Fields, context: Context): Cohort {
   })
   const qualifiedLimit = limitOf(definition, 'QualifiedLimit')
   const finalLimit = limitOf(definition, 'ExpressionLimit')
-  readExit(definition, context)
 
   const everyRule = [...named('Additional criteria', additional ?? []), ...inclusions.flat()]
   if (primaryLimit !== 'all') return assemble(primaryLimit, events, everyRule)
   // ATLAS applies this limit only if there are additional criteria.
   if (additional && qualifiedLimit !== 'all')
     return assemble(qualifiedLimit, withWhere(events, additional), inclusions.flat())
+  if (finalLimit === 'all' && context.isColumn) return assemble('every', events, everyRule)
   if (finalLimit === 'all')
     context.note(
       'ExpressionLimit lets a patient enter several times. A study takes the first entry.',

@@ -11,6 +11,8 @@ export type Rule = Readonly<Record<string, unknown>> & { readonly where?: Rule[]
 export type SetUse = Omit<ConceptSet, 'items'>
 
 export interface Context {
+  /** The definition becomes a column, which keeps repeated entries and their exits. */
+  readonly isColumn: boolean
   /** The study's code set for a concept set. Refuses a set that is missing or has no usable code. */
   codeSet(at: Fields, id: number, use: SetUse): { name: string; codes: string[] } | undefined
   /** The codes of a field that lists concepts, or undefined if the field is not set. */
@@ -87,7 +89,7 @@ function codeSetOf(
   // An Observation is looked for in every kind of record, so only its codes can keep the procedures
   // and diagnoses of a mixed set from counting.
   const domain = prefix === 'Observation' ? prefix : undefined
-  return context.codeSet(fields, id, { isSource: source !== undefined, domain })
+  return context.codeSet(fields, id, { isSource: source !== undefined, domain, table: prefix })
 }
 
 function domainEvents(fields: Fields, domain: string, context: Context): Rule[] {

@@ -17,6 +17,12 @@ import { Fields, plainLine, type Refusal } from './fields.ts'
 /** Gives one expansion for each set, in the same order. */
 export type Expand = (sets: ConceptSet[]) => Promise<Expansion[]>
 
+interface Target {
+  readonly isColumn: boolean
+  /** The names of the code sets that the study has already. */
+  readonly takenNames: readonly string[]
+}
+
 export interface Translation {
   /** Empty if the definition has no name. */
   readonly title: string
@@ -59,7 +65,7 @@ function unwrap(text: string): { json: JsonObject; title: string } {
   throw refused([{ place: 'the file', reason }])
 }
 
-function setName(title: string, taken: readonly StudyCodeSet[]): string {
+function setName(title: string, taken: readonly string[]): string {
   const words = title
     .normalize('NFKD')
     .replaceAll(/\p{M}/gu, '')
@@ -67,7 +73,9 @@ function setName(title: string, taken: readonly StudyCodeSet[]): string {
     .replaceAll(/[^a-z\d]+/g, '-')
     .replace(/^[^a-z]+/, '')
   const base = words.slice(0, 35).replace(/-$/, '') || 'set'
-  return taken.some(({ name }) => name === base) ? `${base}_${taken.length}` : base
+  let name = base
+  for (let number = taken.length; taken.includes(name); number++) name = `${base}_${number}`
+  return name
 }
 
 /** One reading of a definition. Both passes ask for the same concept sets in the same order. */
@@ -75,12 +83,16 @@ class Pass implements Context {
   readonly wanted: ConceptSet[] = []
   readonly notes = new Set<string>()
   readonly codeSets: StudyCodeSet[] = []
+  readonly isColumn: boolean
+  readonly #takenNames: readonly string[]
   readonly #expansions: readonly Expansion[]
   readonly #declared = new Map<number | undefined, { title: string; expression: unknown }>()
   readonly #listed = new Map<string, ReturnType<Context['codeSet']>>()
   readonly #used = new Map<string, ReturnType<Context['codeSet']>>()
 
-  constructor(expansions: readonly Expansion[]) {
+  constructor({ isColumn, takenNames }: Target, expansions: readonly Expansion[]) {
+    this.isColumn = isColumn
+    this.#takenNames = takenNames
     this.#expansions = expansions
   }
 
@@ -100,7 +112,7 @@ class Pass implements Context {
   }
 
   codeSet(at: Fields, id: number, use: SetUse): ReturnType<Context['codeSet']> {
-    const key = `${id} ${use.isSource} ${use.domain}`
+    const key = `${id} ${use.isSource} ${use.table}`
     if (this.#used.has(key)) return this.#used.get(key)
     const declared = this.#declared.get(id)
     if (declared === undefined) return at.refuse(`the concept set ${id} is missing`)
@@ -108,7 +120,10 @@ class Pass implements Context {
     // Two uses of one concept set often have the same codes, which the study then lists once.
     const listing = JSON.stringify([id, members])
     const set = this.#listed.get(listing) ?? {
-      name: setName(declared.title, this.codeSets),
+      name: setName(declared.title, [
+        ...this.#takenNames,
+        ...this.codeSets.map(({ name }) => name),
+      ]),
       ...members,
     }
     this.#used.set(key, set)
@@ -162,11 +177,15 @@ class Pass implements Context {
 }
 
 /** Throws `STUDY_INVALID`, whose `details.refusals` has every reason with its place. */
-export async function translate(text: string, expand: Expand): Promise<Translation> {
+export async function translate(
+  text: string,
+  expand: Expand,
+  target: Target = { isColumn: false, takenNames: [] },
+): Promise<Translation> {
   const { json, title } = unwrap(text)
-  const survey = new Pass([])
+  const survey = new Pass(target, [])
   survey.read(json)
-  const pass = new Pass(await expand(survey.wanted))
+  const pass = new Pass(target, await expand(survey.wanted))
   const cohort = pass.read(json)
   // A rule that everyone meets is not written, and a study may not have an unused code set.
   const written = JSON.stringify(cohort)

@@ -44,6 +44,16 @@ function findTable(folder: string, table: string): string | undefined {
 
 const copied = (text: string): string => Buffer.from(text).toString()
 
+const conceptOf = (id: number, [, vocabulary, code, domain, mark]: readonly string[]): Concept => ({
+  id,
+  vocabulary: copied(vocabulary!),
+  code: copied(code!),
+  domain: copied(domain!),
+  ...(mark !== undefined && {
+    standard: ['S', 'C'].find((each) => each === mark.trim().toUpperCase()) ?? 'N',
+  }),
+})
+
 class AthenaFolder {
   readonly warnings = new Set<string>()
   readonly #path: string
@@ -67,12 +77,13 @@ class AthenaFolder {
 
   /** Athena delivers CPT's concepts in a file of their own, which lacks only their names. */
   async #scanConcepts(
-    take: (id: number, vocabulary: string, code: string, domain: string) => void,
+    take: (id: number, vocabulary: string, code: string, cells: readonly string[]) => void,
   ): Promise<void> {
     for (const table of ['CONCEPT', 'CONCEPT_CPT4'])
       await this.#scan(table, {
         columns: ['concept_id', 'vocabulary_id', 'concept_code', 'domain_id'],
-        onRow: (cells) => take(Number(cells[0]), cells[1]!, cells[2]!, cells[3]!),
+        optional: ['standard_concept'],
+        onRow: (cells) => take(Number(cells[0]), cells[1]!, cells[2]!, cells),
       })
   }
 
@@ -122,16 +133,11 @@ class AthenaFolder {
 
   async concepts(wanted: ReadonlySet<number>): Promise<Map<number, Concept>> {
     const found = new Map<number, Concept>()
-    await this.#scanConcepts((id, vocabulary, code, domain) => {
+    await this.#scanConcepts((id, vocabulary, code, cells) => {
       if (!wanted.has(id)) return
       if (vocabulary === '' || code === '' || /^\d[.,]\d+E\+\d+$/i.test(code))
         refuse(`the code of concept ${id} is missing or rounded; use the files as Athena sent them`)
-      found.set(id, {
-        id,
-        vocabulary: copied(vocabulary),
-        code: copied(code),
-        domain: copied(domain),
-      })
+      found.set(id, conceptOf(id, cells))
     })
     return found
   }
@@ -141,17 +147,12 @@ class AthenaFolder {
     const found = new Map<string, number[]>()
     if (parents.length === 0) return found
     const keys = new Set(parents.map((parent) => conceptKeys(parent)[0]))
-    await this.#scanConcepts((id, vocabulary, code, domain) => {
+    await this.#scanConcepts((id, vocabulary, code, cells) => {
       if (!/^(?:ICD|ATC|NDC)/.test(vocabulary)) return
       for (const key of conceptKeys({ vocabulary, code }).slice(1)) {
         if (!keys.has(key)) continue
         this.#keep(found, copied(key), id)
-        concepts.set(id, {
-          id,
-          vocabulary: copied(vocabulary),
-          code: copied(code),
-          domain: copied(domain),
-        })
+        concepts.set(id, conceptOf(id, cells))
       }
     })
     return found

@@ -7,6 +7,7 @@
 import { exceptionsTo, lineageOf, termOf } from '../../client/code-spelling.ts'
 import type { Concept, ConceptItem } from '../../client/concept-set.ts'
 import { conceptId, readVocabulary, type Vocabulary } from './athena.ts'
+import { atlasDifferences } from './differences.ts'
 import { gapWarnings, lackingFiles } from './gaps.ts'
 import { conceptKeys, hasPrefixes, recordCodes } from './record-codes.ts'
 
@@ -19,6 +20,8 @@ export interface ConceptSet {
   readonly isSource?: boolean
   /** If the set has concepts of this domain, those of other domains are left out. */
   readonly domain?: string | undefined
+  /** The domain in whose table ATLAS looks. With it, the warnings name where the study differs. */
+  readonly table?: string
 }
 
 export interface Expansion {
@@ -62,11 +65,11 @@ function family(item: ConceptItem, files: Vocabulary): Concept[] {
   return [item, ...descendants, ...groups, ...codesBelow(item, files)]
 }
 
-/** The concepts whose records belong to the set, and those that it excludes. */
+/** `members` are the set's `concepts` and their source codes, as far as their records count. */
 function resolve(
   { items, isSource, domain }: ConceptSet,
   files: Vocabulary,
-): { members: Concept[]; excluded: Concept[] } {
+): { concepts: Concept[]; members: Concept[]; excluded: Concept[] } {
   const including = items.filter((item) => !item.isExcluded)
   const excluding = items.filter((item) => item.isExcluded)
   const covered = (item: ConceptItem): Concept[] => {
@@ -79,7 +82,7 @@ function resolve(
   const isKept = (concept: Concept): boolean =>
     !barred.has(keyOf(concept)) && !conceptKeys(concept).some((key) => barredTrees.has(key))
   const kept = including.flatMap(covered).filter(isKept)
-  if (isSource) return { members: kept, excluded }
+  if (isSource) return { concepts: kept, members: kept, excluded }
 
   // A descendant may itself be a source code of an excluded concept, as an ATC code is of its
   // ingredient. It then stays only if the set names it, or if it also maps to a member.
@@ -94,7 +97,7 @@ function resolve(
     ? withSources(own.filter((each) => (each.domain || domain) === domain))
     : []
   const isUsable = narrowed.some((each) => recordCodes(each).length > 0)
-  return { members: isUsable ? narrowed : withSources(own), excluded }
+  return { concepts: own, members: isUsable ? narrowed : withSources(own), excluded }
 }
 
 function withoutImplied(codes: readonly string[], except: readonly string[]): string[] {
@@ -116,17 +119,21 @@ export function expandConceptSet(set: ConceptSet, vocabulary?: Vocabulary): Expa
     ...item,
     ...files.concepts.get(conceptId(item, files.ids) ?? -1),
   }))
-  const { members, excluded } = resolve({ ...set, items }, files)
+  const { concepts, members, excluded } = resolve({ ...set, items }, files)
   const codes = sortedCodes(members)
   const children = members
     .filter((each) => hasPrefixes(each.vocabulary))
     .flatMap((each) => codesBelow(each, files))
   const except = exceptionsTo(codes, sortedCodes([...excluded, ...children]))
   const lacking = lackingFiles(items, vocabulary)
+  const mapped = files.sources && ((some: readonly Concept[]) => sourcesOf(some, files))
+  const differences = set.table
+    ? atlasDifferences({ ...set, domain: set.table, items, concepts, members }, mapped)
+    : []
   return {
     codes: codes.length > SPELLED_OUT_MAX ? withoutImplied(codes, except) : codes,
     ...(except.length > 0 && { except }),
-    warnings: gapWarnings(items, members, vocabulary),
+    warnings: [...gapWarnings(items, members, vocabulary), ...differences],
     ...(lacking !== undefined && { lacking }),
   }
 }

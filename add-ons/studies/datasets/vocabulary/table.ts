@@ -20,6 +20,8 @@ const PROGRESS_ROWS = 5_000_000
 export interface Scan {
   /** The headings of the cells that `onRow` gets. Each cell of a `concept_id` must be a number. */
   readonly columns: readonly string[]
+  /** These follow the other cells. One that the file lacks is left out. */
+  readonly optional?: readonly string[]
   /** The array is reused, and a cell keeps its whole chunk alive, so copy the text that you keep. */
   readonly onRow: (cells: readonly string[]) => void
 }
@@ -32,13 +34,14 @@ export interface Reporter {
 /** Gives a function that takes each later line, and returns false if a quote is still open. */
 function rowReader(
   header: string,
-  { columns, onRow }: Scan,
+  { columns: needed, optional = [], onRow }: Scan,
   fail: (cause: string) => never,
 ): (line: string) => boolean {
   const delimiter = /[\t,;|]/.exec(header)?.[0] ?? '\t'
   const hasQuotes = delimiter !== '\t' || header.includes('"')
   const headings = csvRows(header.trim().toLowerCase(), delimiter)[0] ?? []
-  for (const column of columns) if (!headings.includes(column)) fail(`has no heading ${column}`)
+  for (const column of needed) if (!headings.includes(column)) fail(`has no heading ${column}`)
+  const columns = [...needed, ...optional.filter((column) => headings.includes(column))]
   const slots = headings.map((heading) => columns.indexOf(heading))
   const ids = columns.flatMap((column, at) => (column.includes('concept_id') ? [at] : []))
   const cells = columns.map(() => '')
