@@ -33,7 +33,10 @@ export async function readMappingFile(path: string): Promise<Mapping> {
   visit(document, {
     // YAML reads the codes 042 and 250.00 as the numbers 42 and 250, which would match nothing.
     Pair: (_, { key, value }) => {
-      if (isScalar(key) && key.value === 'is' && isScalar(value) && typeof value.value === 'number') value.value = value.source
+      if (!isScalar(key) || !['is', 'path', 'unit', 'values', 'omit'].includes(String(key.value))) return
+      for (const item of isSeq(value) ? value.items : [value]) {
+        if (isScalar(item) && typeof item.value === 'number') item.value = item.source
+      }
     },
   })
   try {

@@ -1,10 +1,11 @@
 import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { formatCsvRecord } from '../../primitives/csv-writer.ts'
+import type { ColumnReview } from '../../interop/deidentify/column-filter.ts'
 import { createDeidentifier } from '../../interop/deidentify/deidentifier.ts'
 import type { DeidentifierOptions } from '../../interop/deidentify/deidentifier.ts'
 import type { Mapping } from '../../interop/deidentify/mapping.ts'
-import { hasPersonColumn, PERSON_COLUMN } from '../../interop/deidentify/person-column.ts'
+import { createPseudonyms, findRowOwner, pseudonymColumn } from '../../interop/deidentify/row-owner.ts'
 import type { DeidentifyReport } from '../../interop/deidentify/report.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import type { ReadOptions, TableReading } from '../../interop/table/options.ts'
@@ -26,18 +27,25 @@ export interface DeidentifyInput extends DeidentifierOptions {
 }
 
 /** Writes the mapped rows to `out` and returns what was removed. Throws `FHIR_*`, `CSV_*`, `DEIDENTIFY_*`, naming the file. */
-export async function deidentifyFiles({ sources, mapping, reading = {}, onReading, onProgress, onWarning, labeller = createLabeller(), ...options }: DeidentifyInput, out: NewFile): Promise<DeidentifyReport> {
+export async function deidentifyFiles({ sources, mapping, reading = {}, onReading, onProgress, onWarning, labeller = createLabeller(), ...options }: DeidentifyInput, out: NewFile): Promise<DeidentifyReport & { readonly review: ColumnReview[] }> {
   const deidentifier = createDeidentifier(mapping, { ...options, labeller })
   // The header waits for the first rows, so that input which is refused leaves standard output empty.
-  let header = formatCsvRecord([...mapping.columns.map(({ name }) => name), ...(hasPersonColumn(mapping) ? [PERSON_COLUMN] : [])])
+  let hasHeader = false
+  const pseudonymOf = createPseudonyms()
   const write = async (rows: readonly string[][]): Promise<void> => {
-    if (header !== '') await out.write(header)
-    header = ''
-    for (const row of rows) await out.write(formatCsvRecord(deidentifier.finishRow(row)))
+    const personColumn = pseudonymColumn(mapping, deidentifier.report())
+    if (!hasHeader) await out.write(formatCsvRecord(mapping.columns.map(({ name }) => name).concat(personColumn ?? [])))
+    hasHeader = true
+    for (const row of rows) {
+      const cells = deidentifier.finishRow(row)
+      const owner = mapping.rows === 'Row' ? cells.pop() : undefined
+      if (owner !== undefined && personColumn !== undefined) cells.push(pseudonymOf(owner))
+      await out.write(formatCsvRecord(cells))
+    }
   }
   if (mapping.rows !== 'Row') {
     const fileCount = await withHeldRows((hold) => deidentifyFhir({ sources, labeller, onProgress, onWarning }, deidentifier, hold), write)
-    return { ...deidentifier.report(), sources: fileCount }
+    return { ...deidentifier.report(), sources: fileCount, review: deidentifier.reviews() }
   }
   const files = await listFiles(sources, ['.csv', '.tsv', '.xlsx'])
   await withHeldRows(async (hold) => {
@@ -46,13 +54,13 @@ export async function deidentifyFiles({ sources, mapping, reading = {}, onReadin
       await hold(await readRows(file, at + 1))
     }
   }, write)
-  return deidentifier.report()
+  return { ...deidentifier.report(), review: deidentifier.reviews() }
 
   async function readRows(file: string, table: number): Promise<string[][]> {
     const rows: string[][] = []
     const onRow = (record: Record<string, string>, line: number): void => {
       const row = deidentifier.addRow(record, line, table)
-      if (row.length > 0) rows.push(row)
+      if (row.length > 0) rows.push([...row, findRowOwner(record, line, table)])
     }
     const read = await readFlatTable(file, mapping, reading, onRow, (done, total) => onProgress?.('reading', done, total))
     onReading?.(file, read)

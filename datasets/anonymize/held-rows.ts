@@ -17,7 +17,8 @@ export async function withHeldRows<T>(
   try {
     const result = await produce(async (rows) => {
       for (const row of rows) {
-        if (newest.push(row) < BATCH_ROWS) continue
+        newest.push(row)
+        if (newest.length < BATCH_ROWS) continue
         const bytes = utf8Bytes(JSON.stringify(newest))
         batches.push({ position: store.append(bytes), length: bytes.length })
         newest = []

@@ -7,5 +7,5 @@ columns:
   - { name: ageAtOnset, path: onsetDateTime, take: age, role: quasi-identifier }
   - { name: zip3, from: Patient, path: address.postalCode, take: zip3, role: quasi-identifier }
   - { name: onset, path: onsetDateTime, take: year, role: insensitive }
-  - { name: condition, path: code.coding.display, role: sensitive }
+  - { name: condition, path: code.coding.code, role: sensitive }
   - { name: status, path: clinicalStatus.coding.code, role: insensitive }

@@ -1,5 +1,6 @@
+import { isCodeIn } from './clinical-codes.ts'
+import type { ColumnFilter } from './column-filter.ts'
 import { shiftDate, shiftDays } from './date-shift.ts'
-import type { FreeTextColumn } from './free-text-column.ts'
 import type { IdentifierKind } from './identifier-kinds.ts'
 import type { ColumnMapping, Mapping } from './mapping.ts'
 import { isCodeMember } from './member-names.ts'
@@ -14,6 +15,7 @@ import type { Needles } from './screen.ts'
 export interface Person {
   /** Stable within a project; input of the date shift, never written. */
   readonly key: string
+  readonly owner?: string
   readonly birth?: Day
   readonly death?: Day
   /** The highest age that the row tells; -Infinity when it tells none. */
@@ -28,14 +30,14 @@ export interface CellContext {
   readonly asOf: Day
   readonly projectKey?: Uint8Array
   readonly report: ReportDraft
-  readonly freeText: readonly FreeTextColumn[]
+  readonly filters: readonly (ColumnFilter | undefined)[]
 }
 
 /**
  * One value under the rules of its column; undefined when it may not leave or cannot be read, which the report counts. `isBirth`: the value is the
  * person's birth date, so an age is reckoned to `asOf` or death; of another date the person's age on that day is meant. A number is an age already.
  */
-export function cellOf(value: unknown, column: ColumnMapping, at: number, person: Person, isBirth: boolean, context: CellContext, code?: string): string | undefined {
+export function cellOf(value: unknown, column: ColumnMapping, at: number, person: Person, isBirth: boolean, context: CellContext): string | undefined {
   const { generalised } = context.report
   const unreadable = (): undefined => void context.report.columns[at]!.unreadable++
   if (typeof value === 'object' || value === undefined) return unreadable()
@@ -61,7 +63,7 @@ export function cellOf(value: unknown, column: ColumnMapping, at: number, person
       return datedCell(day, take, person, isBirth, context) ?? unreadable()
     }
     case 'number': return /^-?\d+(?:\.\d+)?(?:[eE][+-]?\d{1,2})?$/.test(text) ? rounded(text, column.decimals) : unreadable()
-    default: return screened(text, column, at, person, context, code)
+    default: return screened(text, column, at, person, context)
   }
 }
 
@@ -107,16 +109,15 @@ function earlier(a: Day | undefined, b: Day): Day {
   return a !== undefined && dayNumber(a) < dayNumber(b) ? a : b
 }
 
-function screened(text: string, { path }: ColumnMapping, at: number, { key, needles }: Person, { report, freeText }: CellContext, code?: string): string | undefined {
+function screened(text: string, { path, freeText }: ColumnMapping, at: number, { needles }: Person, { report, filters }: CellContext): string | undefined {
   // What stands beside a code is a word of a vocabulary, and a vocabulary's White is not Mr. White.
-  const coded = isBesideCode(path)
-  const kind = screenValue(text, coded ? new Set() : needles, coded || isCodeMember(path.at(-1)?.name ?? ''))
-  if (kind === undefined) return freeText[at]!.admit(text, { person: key, code })
-  freeText[at]!.observe(text, { person: key, code })
-  return stopped(kind, at, report)
+  const coded = isBesideCode(path) || filters[at]!.lists(text)
+  const mayBeLongCode = freeText === 'remove' && text.length > 8 && isCodeIn('snomed', text)
+  const kind = screenValue(text, coded ? new Set() : needles, coded || mayBeLongCode || isCodeMember(path.at(-1)?.name ?? ''))
+  return kind === undefined ? text : stopped(kind, at, report)
 }
 
-function stopped(kind: IdentifierKind, at: number, report: ReportDraft): undefined {
+export function stopped(kind: IdentifierKind, at: number, report: ReportDraft): undefined {
   report.screened[kind]++
   report.columns[at]!.screened++
 }

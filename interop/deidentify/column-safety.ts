@@ -1,5 +1,6 @@
 import { SteleError } from '../../primitives/error.ts'
 import type { IdentifierKind } from './identifier-kinds.ts'
+import { endsInLabel, isAmbiguousHeading } from './ambiguous-names.ts'
 import type { ColumnMapping, DateMode } from './mapping.ts'
 import { isAgeMember, isBirthMember, isPersonReference, isPostalMember, isWideMember, kindOfMember } from './member-names.ts'
 import { isBesideCode, termOf, termsOf } from './path.ts'
@@ -11,7 +12,7 @@ const DATE_MEMBER = /date|^(?:issued|recorded|created|start|end|authoredOn|whenH
  * Refuses a column that would let one of the eighteen identifiers through, judged by the names on its path and by what its conditions select; the
  * values are screened again when they are read. What only counts or says yes or no carries nothing out. Throws `DEIDENTIFY_UNSAFE` naming column, kind and rule.
  */
-export function checkColumnSafety({ name, path, where, take }: ColumnMapping, dates: DateMode): void {
+export function checkColumnSafety({ name, from, path, where, take }: ColumnMapping, dates: DateMode): void {
   const refuse = (kind: IdentifierKind, rule: string): SteleError => new SteleError({ code: 'DEIDENTIFY_UNSAFE', message: 'a column of the mapping would carry an identifier out', details: { column: name, kind, rule } })
   if (take === 'date' && dates !== 'shift') throw refuse('date', 'Safe Harbor lets only the year of a date out: take year or age, or set dates: shift with a project key')
   if (take === 'count' || take === 'present') return
@@ -21,6 +22,7 @@ export function checkColumnSafety({ name, path, where, take }: ColumnMapping, da
     if (!isPostalMember(last)) throw refuse('geography', 'zip3 reads a postal code')
     return
   }
+  if (from === 'Row' && where === undefined && isAmbiguousHeading(last)) return
   if (isPostalMember(last)) throw refuse('geography', 'of a postal code only take: zip3 may leave')
   if (take !== 'age' && terms.some(isAgeMember)) throw refuse('date', 'of an age only take: age may leave: whole years, all over 89 as 90+')
   if (take !== 'age' && take !== 'year' && take !== 'date' && (DATE_MEMBER.test(last) || terms.some(isBirthMember))) throw refuse('date', 'of a date only take: age or year may leave, or date with dates: shift')
@@ -31,6 +33,7 @@ export function checkColumnSafety({ name, path, where, take }: ColumnMapping, da
   const dated = (take === 'age' || take === 'year' || take === 'date') && (DATE_MEMBER.test(last) || isBirthMember(last) || isAgeMember(last))
   for (const term of terms) {
     const kind = dated || (/address$/i.test(term) && term !== last) ? undefined : kindOfMember(term)
+    if (kind === 'text' && term === last && endsInLabel(path)) continue
     if (kind !== undefined && !(isWideMember(last) && kind === 'geography')) throw refuse(kind, 'this member is removed in every mode; name codes, numbers, dates or postal codes instead. A column that holds something else needs another name')
   }
   // A display belongs to a coding; beside a reference it is somebody's name.

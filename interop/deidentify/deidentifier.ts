@@ -7,12 +7,13 @@ import type { JsonObject } from '../fhir/json.ts'
 import { createLabeller } from '../labels/labeller.ts'
 import type { Labeller } from '../labels/labeller.ts'
 import type { Confidentiality } from '../labels/verdict.ts'
-import { cellOf } from './cell.ts'
+import { cellOf, stopped } from './cell.ts'
 import type { CellContext, Person } from './cell.ts'
-import { codeBeside } from './code-beside.ts'
+import { isFhirCode } from './clinical-codes.ts'
+import { ColumnFilter, isHighAge } from './column-filter.ts'
+import type { ColumnReview } from './column-filter.ts'
 import { createExportLevel } from './export-level.ts'
 import type { ExportLevel } from './export-level.ts'
-import { FreeTextColumn } from './free-text-column.ts'
 import { identifierKind } from './identifier-kinds.ts'
 import { countIdentifiers } from './inventory.ts'
 import type { ColumnMapping, Mapping } from './mapping.ts'
@@ -22,6 +23,7 @@ import { hasPersonColumn, personWord } from './person-column.ts'
 import { hasComparatorColumn, isBound, readingsAlong } from './quantity.ts'
 import { emptyReport } from './report.ts'
 import type { DeidentifyReport } from './report.ts'
+import { findResourceOwner, findRowOwner } from './row-owner.ts'
 import { personNumber, personOfRow } from './row-person.ts'
 import { dayOf, highestAge } from './safe-harbor.ts'
 import type { Day } from './safe-harbor.ts'
@@ -49,6 +51,7 @@ export interface Deidentifier {
   addRow(record: Readonly<Record<string, string>>, line: number, table?: number): string[]
   /** A row as it may be written. Call it once for each row, after the last was added. */
   finishRow(row: readonly string[]): string[]
+  reviews(): ColumnReview[]
   report(): DeidentifyReport
 }
 
@@ -57,8 +60,8 @@ export interface DeidentifierOptions {
   readonly asOf: Day
   /** 32 secret bytes of the project; needed for `dates: shift` alone. */
   readonly projectKey?: Uint8Array
-  /** A person who appears again is refused, or passed over. */
-  readonly duplicates?: 'refuse' | 'first'
+  /** A person who appears again is refused, or passed over. By default, a flat table keeps all her rows. */
+  readonly duplicates?: 'refuse' | 'first' | undefined
   /** Resources, persons and flat rows above this level are left out. */
   readonly ceiling?: Confidentiality | undefined
   /** Judges the mapping's columns and the cells of flat tables. */
@@ -73,19 +76,19 @@ interface Item {
 interface ColumnContext extends CellContext { readonly level: ExportLevel; readonly units: readonly Set<string>[] }
 
 /** Throws `DEIDENTIFY_MAPPING` when dates shall be shifted and there is no key, and `DEIDENTIFY_ABOVE_CEILING`. */
-export function createDeidentifier(mapping: Mapping, { asOf, projectKey, duplicates = 'refuse', ceiling, labeller = createLabeller() }: DeidentifierOptions): Deidentifier {
+export function createDeidentifier(mapping: Mapping, { asOf, projectKey, duplicates, ceiling, labeller = createLabeller() }: DeidentifierOptions): Deidentifier {
   if (mapping.dates === 'shift' && projectKey?.length !== 32) throw new SteleError({ code: 'DEIDENTIFY_MAPPING', message: 'shifted dates need a project key', details: { member: 'dates', rule: '32 bytes that stay secret' } })
   const report = emptyReport(mapping.columns.map(({ name }) => name), ceiling)
   const level = createExportLevel(mapping, labeller, report)
   const pastAges = mapping.columns.flatMap(({ take, path }, at) => (take === 'age' && !termsOf(path).some(isBirthMember) ? [at] : []))
-  const freeText = mapping.columns.map((column, at) => new FreeTextColumn(column, at, report))
-  const context: ColumnContext = { level, freeText, units: mapping.columns.map(() => new Set()), mapping, tellsPastAges: pastAges.length > 0, asOf: mapping.asOf ?? asOf, report, ...(mapping.dates === 'shift' && projectKey !== undefined && { projectKey }) }
+  const filters = mapping.columns.map((each, at) => (['text', 'number'].includes(each.take) ? new ColumnFilter(each, at, report) : undefined))
+  const context: ColumnContext = { level, filters, units: mapping.columns.map(() => new Set()), mapping, tellsPastAges: pastAges.length > 0, asOf: mapping.asOf ?? asOf, report, ...(mapping.dates === 'shift' && projectKey !== undefined && { projectKey }) }
   const seen = new Set<string>()
 
   /** True when the person is new. */
   const admit = ({ known, left }: Marks, details: Record<string, unknown>): boolean => {
     const again = known.some((mark) => seen.has(mark))
-    if (again && duplicates === 'refuse') throw new SteleError({ code: 'DEIDENTIFY_DUPLICATE', message: 'a person appears twice', details: { ...details, rule: 'one person, one appearance; --duplicates first keeps the first' } })
+    if (again && duplicates !== 'first') throw new SteleError({ code: 'DEIDENTIFY_DUPLICATE', message: 'a person appears twice', details: { ...details, rule: 'one person, one appearance; --duplicates first keeps the first' } })
     // Of who is passed over too: a third appearance may share another number with the second than the first did.
     for (const mark of left) seen.add(mark)
     if (again) report.passedOver++
@@ -151,7 +154,7 @@ export function createDeidentifier(mapping: Mapping, { asOf, projectKey, duplica
         if (own.resourceType === 'Patient' || passedOver.has(own.subject ?? '')) return []
         report.orphans++
       }
-      const row = rowOf(own, group?.patient, group?.others ?? [], group?.person ?? { key: own.reference, needles: new Set() })
+      const row = rowOf(own, group?.patient, group?.others ?? [], group?.person ?? { key: own.reference, owner: findResourceOwner(own.resource), needles: new Set() })
       return [hasPersonColumn(mapping) ? [...row, group?.word ?? ''] : row]
     })
   }
@@ -171,10 +174,13 @@ export function createDeidentifier(mapping: Mapping, { asOf, projectKey, duplica
     const key = personNumber(record)
     const place = `table ${table} line ${line}`
     const marks = [key === undefined ? place : `id ${key}`]
-    if (!admit({ known: marks, left: marks }, { line })) return []
-    return rowOf({ resourceType: 'Row', resource: record, date: undefined, subject: undefined, reference: '', confidentiality }, undefined, [], personOfRow(record, key ?? place))
+    const owner = findRowOwner(record, line, table)
+    if (duplicates === undefined) report.persons = seen.add(owner).size
+    else if (!admit({ known: marks, left: marks }, { line })) return []
+    return rowOf({ resourceType: 'Row', resource: record, date: undefined, subject: undefined, reference: '', confidentiality }, undefined, [], { ...personOfRow(record, key ?? place), owner })
   }
-  return { addBundle, addResources, addRow, finishRow: (row) => row.map((cell, at) => freeText[at]?.finish(cell) ?? cell), report: () => report }
+  const reviews = (): ColumnReview[] => filters.flatMap((filter) => filter?.review(context.asOf.year) ?? [])
+  return { addBundle, addResources, addRow, reviews, finishRow: (row) => row.map((cell, at) => filters[at]?.finish(cell) ?? cell), report: () => report }
 }
 
 function toItem(origin: SourceResource): Item {
@@ -238,8 +244,11 @@ function columnCell(column: ColumnMapping, at: number, items: readonly Item[], p
       counts.comparators++
       return ''
     }
-    const cell = cellOf(isBounded ? `${comparator}${String(value)}` : value, column, at, born, isBirth, context, codeBeside(item.resource, column, value))
+    if (take !== 'age' && isHighAge(value, unit)) return stopped('date', at, context.report) ?? ''
+    const cell = cellOf(isBounded ? `${comparator}${String(value)}` : value, column, at, born, isBirth, context)
     if (cell === undefined || cell === '') return cell ?? []
+    const isKnownCode = column.from !== 'Row' && isFhirCode(item.resource, path, value)
+    context.filters[at]?.observe(cell, { person: person.owner ?? person.key, isKnownCode, unit })
     context.level.note(item.confidentiality)
     if (unit !== undefined) counts.units = context.units[at]!.add(unit).size
     return cell

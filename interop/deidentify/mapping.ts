@@ -8,6 +8,8 @@ import type { PathStep } from './path.ts'
 import { dayOf, RESTRICTED_ZIP3 } from './safe-harbor.ts'
 import type { Day } from './safe-harbor.ts'
 import { checkColumnSafety } from './column-safety.ts'
+import { DECLARATION_KEYS, readDeclaration } from './declaration.ts'
+import type { Declaration } from './declaration.ts'
 import { hasPersonColumn, PERSON_COLUMN } from './person-column.ts'
 
 /** How dates leave: the year alone (Safe Harbor), or dates, and years with them, moved by a secret number of days per person and project (an expert's method). */
@@ -26,7 +28,7 @@ export const ROLES = ['quasi-identifier', 'sensitive', 'insensitive'] as const
 export type ColumnRole = (typeof ROLES)[number]
 
 /** One column of the table. */
-export interface ColumnMapping {
+export interface ColumnMapping extends Declaration {
   readonly name: string
   /** Resource type that it is read from; resources of other types than `rows` belong to a row through their patient. */
   readonly from: string
@@ -50,6 +52,7 @@ export interface Mapping {
   readonly asOf?: Day
   readonly restrictedZip3: ReadonlySet<string>
   readonly columns: readonly ColumnMapping[]
+  readonly source: JsonObject
 }
 
 const COLUMNS_MAX = 256
@@ -84,23 +87,26 @@ export function readMapping(source: unknown): Mapping {
   for (const column of read) checkColumnSafety(column, dates)
   const asOf = root['asOf'] === undefined ? undefined : dayOf(typeof root['asOf'] === 'object' ? '' : String(root['asOf']))
   if (root['asOf'] !== undefined && asOf === undefined) throw refuse('asOf is not a date', { member: 'asOf', rule: 'a day such as 2026-01-31' })
-  return { rows, dates, restrictedZip3: new Set(zipsOf(root['restrictedZip3'])), columns: read, ...(asOf !== undefined && { asOf }) }
+  return { source: root, rows, dates, restrictedZip3: new Set(zipsOf(root['restrictedZip3'])), columns: read, ...(asOf !== undefined && { asOf }) }
 }
 
 function readColumn(source: unknown, at: number, rows: string): ColumnMapping {
   const object = objectOf(source, `columns[${at}]`)
   const name = object['name']
   if (typeof name !== 'string' || !NAME.test(name)) throw refuse('a column has no usable name', { member: `columns[${at}].name`, rule: 'a letter, then letters, digits, _ or -; at most 64' })
-  onlyMembers(object, ['name', 'from', 'path', 'where', 'take', 'pick', 'role', 'decimals', 'freeText'], `columns[${at}]`, name)
+  onlyMembers(object, ['name', 'from', 'path', 'where', 'take', 'pick', 'role', 'decimals', 'freeText', ...DECLARATION_KEYS], `columns[${at}]`, name)
   const take = choiceOf(object['take'] ?? 'text', TAKES, `columns[${at}].take`, name)
   const path = object['path'] ?? ''
-  if (typeof path !== 'string' || (path === '' && take !== 'count' && take !== 'present')) throw refuse('a column has no path', { member: `columns[${at}].path`, column: name, rule: 'a path to the value, or take: count or present' })
+  const needsPath = take !== 'count' && take !== 'present'
+  const isEmptyHeading = rows === 'Row' && needsPath && object['path'] === ''
+  if (typeof path !== 'string' || (path === '' && needsPath && !isEmptyHeading)) throw refuse('a column has no path', { member: `columns[${at}].path`, column: name, rule: 'a path to the value, or take: count or present' })
   const decimals = object['decimals'] ?? DECIMALS_DEFAULT
   if (typeof decimals !== 'number' || !Number.isInteger(decimals) || decimals < 0 || decimals > DECIMALS_MAX) throw refuse('the decimals of a column cannot be read', { member: `columns[${at}].decimals`, column: name, rule: `an integer from 0 to ${DECIMALS_MAX}` })
   const from = typeOf(object['from'] ?? rows, `columns[${at}].from`, name)
   if ((from === 'Row') !== (rows === 'Row')) throw refuse('a column is read from another kind of source than the rows', { member: `columns[${at}].from`, column: name, rule: 'a flat table has only Row, and FHIR input only resource types' })
   return {
-    name, decimals, from, path: readPath(path, from, `columns[${at}].path`, name), take,
+    ...readDeclaration(object, `columns[${at}]`),
+    name, decimals, from, path: isEmptyHeading ? [{ name: '' }] : readPath(path, from, `columns[${at}].path`, name), take,
     pick: choiceOf(object['pick'] ?? 'first', PICKS, `columns[${at}].pick`, name), role: choiceOf(object['role'], ROLES, `columns[${at}].role`, name),
     freeText: choiceOf(object['freeText'] ?? 'remove', ['remove', 'keep'], `columns[${at}].freeText`, name),
     ...(object['where'] !== undefined && { where: readWhere(object['where'], from, `columns[${at}].where`, name) }),
@@ -109,8 +115,9 @@ function readColumn(source: unknown, at: number, rows: string): ColumnMapping {
 
 /** A FHIRPath habit such as `Patient.gender` would never match. */
 function readPath(text: string, from: string, member: string, column: string): PathStep[] {
+  if (from === 'Row') return text === '' ? [] : [{ name: text }]
   const steps = parsePath(text, column)
-  if (from === 'Row' || !RESOURCE_TYPES.includes(steps[0]?.name ?? '')) return steps
+  if (!RESOURCE_TYPES.includes(steps[0]?.name ?? '')) return steps
   throw refuse('a path starts with a resource type', { member, column, path: text, rule: 'give the type in from, and only element names in the path, such as valueQuantity.value' })
 }
 

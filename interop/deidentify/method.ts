@@ -1,14 +1,15 @@
-/** Says which method of 45 CFR §164.514(b) a table can claim, and what became of its free text. */
+/** Says which method of 45 CFR §164.514(b) a table can claim, and what became of its rare values. */
 import type { Mapping } from './mapping.ts'
 import type { DeidentifyReport } from './report.ts'
+import { SHARED_PEOPLE_MIN } from './value-tally.ts'
 
 export type Method = 'safe-harbor' | 'needs-review' | 'needs-expert-determination'
 
-/** A column that may keep free text rules out Safe Harbor, even if none was recognised in it. */
+/** A column that may keep free text rules out Safe Harbor, even if it holds no rare value. */
 const keepsFreeText = ({ columns }: Mapping): boolean =>
   columns.some(({ take, freeText }) => take === 'text' && freeText === 'keep')
 
-/** The columns whose output holds values that may be free text. */
+/** The columns whose output holds values that the mapping does not declare. */
 export const unreviewedColumns = ({ columns }: DeidentifyReport): string[] =>
   columns.filter(({ doubtful }) => doubtful > 0).map(({ name }) => name)
 
@@ -24,8 +25,8 @@ export function methodLine(mapping: Mapping, report: DeidentifyReport): string {
     return `method: dates moved per person; this is not Safe Harbor but ${expert}`
   if (methodOf(mapping, report) === 'needs-review')
     return (
-      'method: none yet; these columns may still hold free text, so read them or export codes ' +
-      `in their place: ${unreviewedColumns(report).join(', ')}`
+      'method: none yet (needs-review); the mapping does not declare what these columns hold: ' +
+      unreviewedColumns(report).join(', ')
     )
   return (
     'method: Safe Harbor, 45 CFR §164.514(b)(2); whether the remaining columns single anybody ' +
@@ -33,17 +34,17 @@ export function methodLine(mapping: Mapping, report: DeidentifyReport): string {
   )
 }
 
-export function freeTextLines({ columns }: DeidentifyReport, mapping: Mapping): string[] {
-  const lines = columns.flatMap(({ name, freeText }, at) => {
-    if (freeText === 0) return []
-    const values = freeText === 1 ? '1 value was' : `${freeText} values were`
-    return mapping.columns[at]!.freeText === 'keep'
-      ? `! ${name}: ${values} kept as free text, which may name people and places`
-      : `! ${name}: ${values} removed as free text; export a code in their place`
+const valuesWere = (count: number): string => (count === 1 ? '1 value was' : `${count} values were`)
+
+export function rareValueLines({ columns }: DeidentifyReport, mapping: Mapping): string[] {
+  return columns.flatMap(({ name, freeText, outOfRange }, at) => {
+    const outcome =
+      mapping.columns[at]!.freeText === 'keep'
+        ? 'kept as free text, which may name people and places'
+        : `removed as rare (fewer than ${SHARED_PEOPLE_MIN} people); list harmless ones under values, or export a code`
+    const lines: string[] = []
+    if (freeText > 0) lines.push(`! ${name}: ${valuesWere(freeText)} ${outcome}`)
+    if (outOfRange > 0) lines.push(`! ${name}: ${valuesWere(outOfRange)} removed as out of range`)
+    return lines
   })
-  const worded = columns
-    .filter(({ phrases, doubtful }) => phrases + doubtful > 0)
-    .map(({ name }) => name)
-  if (worded.length === 0) return lines
-  return [...lines, `read before release, since a name can pass for a label: ${worded.join(', ')}`]
 }

@@ -6,7 +6,7 @@ export const PERSON_COLUMN = 'person'
 
 /**
  * Whether a person may have several rows, as with a row for each condition. Identifiers are gone, so without a column for it nobody could see that k rows are one person's.
- * Patients appear once, and of a flat table every row is somebody.
+ * Patients appear once; for a flat table, see `pseudonymColumn`.
  */
 export function hasPersonColumn({ rows }: Pick<Mapping, 'rows'>): boolean {
   return rows !== 'Patient' && rows !== 'Row'

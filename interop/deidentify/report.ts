@@ -27,8 +27,8 @@ export interface DeidentifyReport {
   readonly generalised: { ages: number; agesPooled: number; years: number; yearsPooled: number; datesShifted: number; zip3: number; zip3Restricted: number }
   /** Cells emptied because their value looked like an identifier, named the person or told an age over 89, by kind. */
   readonly screened: KindCounts
-  /** Per column, in order. `comparators`: bounds such as >14 that were left empty. `matched`: resources that passed its filter. `units`: distinct units among its numbers. `freeText`: values taken for free text. `phrases`: written cells of several words. `doubtful`: written cells that may be free text. */
-  readonly columns: { readonly name: string; missing: number; screened: number; unreadable: number; comparators: number; matched: number; units: number; freeText: number; phrases: number; doubtful: number }[]
+  /** Per column, in order. `comparators`: bounds such as >14 that were left empty. `matched`: resources that passed its filter. `units`: distinct units among its numbers. `freeText`: rare texts. `phrases`: written cells of several words. `doubtful`: written cells that need review. */
+  readonly columns: { readonly name: string; missing: number; screened: number; unreadable: number; comparators: number; matched: number; units: number; freeText: number; phrases: number; doubtful: number; outOfRange: number }[]
 }
 
 export type ReportDraft = { -readonly [name in keyof DeidentifyReport]: DeidentifyReport[name] }
@@ -38,6 +38,6 @@ export function emptyReport(columns: readonly string[], ceiling: Confidentiality
     withoutPatient: 0, skipped: { enteredInError: 0, refuted: 0, superseded: 0, deleted: 0, notDone: 0 }, confidentiality: { highest: 'N', ceiling: ceiling ?? null, withheldPersons: 0, withheldResources: 0 },
     sources: 0, resources: 0, persons: 0, passedOver: 0, rows: 0, orphans: 0, found: emptyCounts(), screened: emptyCounts(),
     generalised: { ages: 0, agesPooled: 0, years: 0, yearsPooled: 0, datesShifted: 0, zip3: 0, zip3Restricted: 0 },
-    columns: columns.map((name) => ({ name, missing: 0, screened: 0, unreadable: 0, comparators: 0, matched: 0, units: 0, freeText: 0, phrases: 0, doubtful: 0 })),
+    columns: columns.map((name) => ({ name, missing: 0, screened: 0, unreadable: 0, comparators: 0, matched: 0, units: 0, freeText: 0, phrases: 0, doubtful: 0, outOfRange: 0 })),
   }
 }

@@ -4,7 +4,7 @@
  *
  * A label is a noun phrase of known words. A value is free text if it has the grammar of a note, if it
  * seems to name a person or a place, or if too little of it is understood to rule that out.
- * docs/reference/research/deidentification.md gives the measured errors.
+ * This is a heuristic, so it only raises a warning of `stele anonymize` and `stele dataset`.
  */
 import {
   COLLOQUIAL,
@@ -62,7 +62,7 @@ const NOTE_PATTERNS: readonly RegExp[] = [
   /[她我了在由陪送昨今]|先生|女士|医生|醫生|女儿|儿子|邻居|丈夫|妻子|来院|家住|さん|[をはでへ]|が(?!ん)|した|ます/u,
 ]
 
-export interface Word {
+interface Word {
   readonly key: string
   readonly isLower: boolean
   /** An initial capital, then lower case. */
@@ -71,7 +71,7 @@ export interface Word {
   readonly isUnknown: boolean
 }
 
-export function readWords(text: string): Word[] {
+function readWords(text: string): Word[] {
   const hasLower = /\p{Ll}/u.test(text)
   return wordsIn(text.replaceAll(/['’]s\b|\b[od]['’]/gi, '')).map((word) => {
     const key = wordKey(word)
@@ -171,7 +171,3 @@ export function isFreeText(cell: string): boolean {
   const values = plain.split(/[|;]/).map((value) => value.replaceAll(/\s+/g, ' ').trim())
   return values.some(isNote) || hasJoinedName(values)
 }
-
-/** Whether no word of the value can be a name. This is stricter than not being free text. */
-export const hasOnlyKnownWords = (value: string): boolean =>
-  readWords(value).every(({ key, isUnknown }) => !isUnknown && !WORD_NAMES.has(key))

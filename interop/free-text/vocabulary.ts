@@ -71,16 +71,6 @@ const MORE_WORDS = `
   las por tipo aguda agudo dolor enfermedad especificada avec sans aigu aiguë maladie douleur
 `
 
-/** Everyday words that the names of diagnoses and categories are often made of. */
-const LABEL_WORDS = wordSet(`
-  acute allergy arm artery back bladder body bone brain breast cancer chest colon current daily damage
-  disease disorder drug ear eye facility failure fever finger foot forearm former hand head headache
-  heart history injury joint kidney leg liver low lower lung major married miscarriage neck never
-  day recurrent mild moderate left right
-  normal nursing other overdose pain pregnancy primary prostate renal severe shoulder skin smoked
-  spine stage stress throat tobacco tooth tract tumor type ulcer unspecified upper valve vein viral wound
-`)
-
 function* placesAndLanguages(): Generator<string> {
   const letters = [...'abcdefghijklmnopqrstuvwxyz']
   for (const type of ['region', 'language'] as const) {
@@ -90,21 +80,9 @@ function* placesAndLanguages(): Generator<string> {
   }
 }
 
-let terms: ReadonlySet<string> | undefined
-const termWords = (): ReadonlySet<string> =>
-  (terms ??= wordSet(
-    [MORE_WORDS, DRUG_TABLE, TEST_TABLE, SALTS, PLAIN_WORDS, ...placesAndLanguages()].join(' '),
-  ))
-
-/** Whether the word belongs to medicine or to a demographic category, and not only to everyday speech. */
-export const isTermWord = (key: string): boolean =>
-  MEDICAL_FORM.test(key) ||
-  LABEL_WORDS.has(key) ||
-  termWords().has(key) ||
-  termWords().has(key.replace(/s$/, ''))
-
 function readVocabulary(): ReadonlySet<string> {
-  const words = new Set(termWords())
+  const terms = [MORE_WORDS, DRUG_TABLE, TEST_TABLE, SALTS, PLAIN_WORDS, ...placesAndLanguages()]
+  const words = new Set(wordSet(terms.join(' ')))
   for (const file of ['valuesets.json', 'v3-codesystems.json']) {
     const json = readFileSync(join(getDataDir(), 'fhir/r4', file), 'latin1')
     for (const [line] of json.matchAll(/"(?:display|definition)" ?: ?"[^"]*"/g))

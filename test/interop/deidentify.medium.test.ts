@@ -31,7 +31,7 @@ t.test('a mapping that would carry one of the eighteen out is refused before any
   const unsafe: [string, object, string][] = [
     ['name.family', {}, 'name'], ['telecom.value', {}, 'phone'], ['identifier.value', {}, 'other'], ['address.city', {}, 'geography'], ['address.line', {}, 'geography'], ['address.postalCode', {}, 'geography'],
     ['birthDate', {}, 'date'], ['birthDate', { take: 'date' }, 'date'], ['text.div', {}, 'text'], ['id', {}, 'other'], ['photo.url', {}, 'photo'], ['meta.lastUpdated', {}, 'none'],
-    ['subject.reference', { from: 'Condition' }, 'other'], ['subject.display', { from: 'Condition' }, 'name'], ['note.text', { from: 'Condition' }, 'text'], ['code.text', { from: 'Condition' }, 'text'], ['onsetDateTime', { from: 'Condition' }, 'date'], ['valueString', { from: 'Observation' }, 'text'],
+    ['subject.reference', { from: 'Condition' }, 'other'], ['subject.display', { from: 'Condition' }, 'name'], ['note.text', { from: 'Condition' }, 'text'], ['address.text', {}, 'text'], ['name.text', {}, 'name'], ['onsetDateTime', { from: 'Condition' }, 'date'], ['note.authorString', { from: 'Observation' }, 'text'],
     ['gender', { take: 'zip3' }, 'geography'], ['extension[url=http://x/patient-mothersMaidenName].valueString', {}, 'name'],
     ['address.extension[url=http://x/geolocation].extension[url=latitude].valueDecimal', { take: 'number' }, 'geography'], ['valueQuantity.value', { from: 'Observation', where: { path: 'code.text', is: 'Longitude' }, take: 'number' }, 'geography'],
     ['extension[url=http://x/patient-birthTime].valueInteger', { take: 'number' }, 'date'], ['accessionIdentifier.value', { from: 'Specimen' }, 'other'], ['masterIdentifier.value', { from: 'DocumentReference' }, 'other'], ['series.uid', { from: 'ImagingStudy' }, 'other'], ['PATIENT', {}, 'other'],
@@ -181,8 +181,8 @@ t.test('values that look like an identifier or name the person are stopped, what
   for (const value of ['5551753568', '+44 20 7946 0958', '+44 (0)20 7946 0958']) t.equal(screenValue(value, new Set()), 'phone', value)
   t.equal(screenValue('999341238', new Set()), 'ssn')
   for (const value of ['29.99600277008462', '+2.25/-0.75/180', '10-8-12', '1990-2000', 'ENSG00000139618', '0093-0148-01', 'type 2 since 2019', 'Augmentin 2000 mg']) t.equal(screenValue(value, new Set()), undefined, value)
-  const codes = createDeidentifier(mappingOf([{ name: 'code', path: 'conditionCodes', role: 'sensitive' }, { name: 'other', path: 'finding', role: 'sensitive' }], { rows: 'Row' }), { asOf: AS_OF })
-  t.strictSame(codes.addRow({ conditionCodes: '840539006', finding: '840539006' }, 2), ['840539006', ''], 'a code may be as long as an SSN')
+  const codes = createDeidentifier(mappingOf([{ name: 'code', path: 'conditionCodes', system: 'snomed', role: 'sensitive' }, { name: 'other', path: 'finding', role: 'sensitive' }], { rows: 'Row' }), { asOf: AS_OF })
+  t.strictSame(codes.finishRow(codes.addRow({ conditionCodes: '840539006', finding: '840539006' }, 2)), ['840539006', ''], 'a code may be as long as an SSN')
   const flat = createDeidentifier(mappingOf([{ name: 'job', path: 'job', role: 'quasi-identifier' }], { rows: 'Row' }), { asOf: AS_OF })
   t.strictSame([flat.addRow({ id: '1', lastname: 'Voss', job: 'nurse' }, 2), flat.addRow({ id: '2', lastname: 'Baker', job: 'Baker' }, 3)], [['nurse'], ['']])
   t.match(flat.report(), { screened: { name: 1 }, found: { name: 2, other: 2 } })
@@ -195,7 +195,7 @@ t.test('a name is found however it is written, be it short or in a script withou
   for (const [name, value] of [['Maria de la Cruz', 'dolor de la cabeza'], ['Bo Ng', 'angina'], ['J.', 'Hepatitis J'], ['शर्मा', 'शर्म'], ['이', '이상 없음']] as const) t.notOk(found([name], value), `${name}: ${value}`)
   t.equal(screenValue('CT of the head', needlesOf(['Voss'], ['12 Elm Ct'])), undefined, 'short words of an address say nothing')
   const flat = createDeidentifier(mappingOf([{ name: 'finding', path: 'finding', role: 'sensitive' }], { rows: 'Row' }), { asOf: AS_OF })
-  t.strictSame(flat.addRow({ prefix: 'Mrs.', last_name: 'Voss', finding: 'Mrs. Klein rang' }, 2), [''])
+  t.strictSame(flat.finishRow(flat.addRow({ prefix: 'Mrs.', last_name: 'Voss', finding: 'Mrs. Klein rang' }, 2)), [''])
   t.hasStrict(flat.report().screened, { name: 0, text: 1 }, 'a title is not her name, but the note is free text')
   const beside = (name: string): string => flat.addRow({ [name]: 'White', finding: 'White' }, flat.report().rows + 2)[0]!
   for (const name of 'name NAME_LAST surname lastname PAT_NAME patientName2 PATIENTFIRSTNAME member_first_name mothersMaidenName next_of_kin contact_name name_of_father'.split(' ')) t.equal(beside(name), '', name)

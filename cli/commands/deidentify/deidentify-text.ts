@@ -1,8 +1,8 @@
 import { IDENTIFIER_KINDS } from '../../../interop/deidentify/identifier-kinds.ts'
 import type { IdentifierKind } from '../../../interop/deidentify/identifier-kinds.ts'
 import type { Mapping } from '../../../interop/deidentify/mapping.ts'
-import { freeTextLines, methodLine } from '../../../interop/deidentify/method.ts'
-import { hasPersonColumn, PERSON_COLUMN } from '../../../interop/deidentify/person-column.ts'
+import { methodLine, rareValueLines } from '../../../interop/deidentify/method.ts'
+import { pseudonymColumn } from '../../../interop/deidentify/row-owner.ts'
 import type { DeidentifyReport, SkipReason } from '../../../interop/deidentify/report.ts'
 import { RESTRICTED_ZIP3 } from '../../../interop/deidentify/safe-harbor.ts'
 import { table } from '../../support/output.ts'
@@ -11,6 +11,8 @@ import { table } from '../../support/output.ts'
 export function formatDeidentifyReport(report: DeidentifyReport, mapping: Mapping): string {
   const { dates, rows } = mapping
   const { generalised: coarse } = report
+  const personColumn = pseudonymColumn(mapping, report)
+  const oneRowEach = rows === 'Row' ? 'pass --duplicates first' : `set rows: Patient, and from: ${rows} in the columns`
   const kinds = Object.entries(IDENTIFIER_KINDS).map(([kind, text]) => [text, String(report.found[kind as IdentifierKind]), report.screened[kind as IdentifierKind] === 0 ? '' : String(report.screened[kind as IdentifierKind])])
   const columns = report.columns.filter(({ missing }) => missing > 0).map(({ name, missing, screened, unreadable }) => `  ${name}: ${missing} of ${report.rows} cells empty${screened > 0 ? `, ${screened} values stopped by the screen` : ''}${unreadable > 0 ? `, ${unreadable} values of another form` : ''}`)
   return [
@@ -19,11 +21,11 @@ export function formatDeidentifyReport(report: DeidentifyReport, mapping: Mappin
     ...(report.orphans > 0 ? [`! ${report.orphans} rows whose Patient resource is not in the sources`] : []),
     ...(report.withoutPatient > 0 ? [`! ${report.withoutPatient} resources are in no row, because their Patient resource is not in the sources`] : []),
     ...skippedLines(report), ...columnWarnings(report, mapping), ...levelLines(report, mapping),
-    ...(hasPersonColumn(mapping) ? [`! a person may have several rows, and k of them would hide nobody: \`stele anonymize --person ${PERSON_COLUMN}\` refuses that; for one row a person set rows: Patient, and from: ${rows} in the columns`] : []),
+    ...(personColumn !== undefined ? [`! a person may have several rows, and k of them would hide nobody: \`stele anonymize --person ${personColumn}\` refuses that; for one row a person ${oneRowEach}`] : []),
     '', table([['REMOVED', 'VALUES', 'STOPPED'], ...kinds]), '',
     `left in coarser form: ${coarse.ages} ages (${coarse.agesPooled} as 90+), ${coarse.years} years (${coarse.yearsPooled} pooled), ${coarse.zip3} ZIP areas (${coarse.zip3Restricted} as 000)${dates === 'shift' ? `, ${coarse.datesShifted} dates moved` : ''}`,
     ...columns,
-    ...freeTextLines(report, mapping), methodLine(mapping, report),
+    ...rareValueLines(report, mapping), methodLine(mapping, report),
   ].join('\n')
 }
 

@@ -4,7 +4,8 @@ import { InvalidArgumentError, Option } from 'commander'
 import type { Command } from 'commander'
 import type { Mapping } from '../../../interop/deidentify/mapping.ts'
 import { methodOf, unreviewedColumns } from '../../../interop/deidentify/method.ts'
-import { hasPersonColumn, PERSON_COLUMN } from '../../../interop/deidentify/person-column.ts'
+import { quote } from '../../../interop/deidentify/proposed-mapping.ts'
+import { pseudonymColumn } from '../../../interop/deidentify/row-owner.ts'
 import { dayOf } from '../../../interop/deidentify/safe-harbor.ts'
 import type { Day } from '../../../interop/deidentify/safe-harbor.ts'
 import type { ReadOptions, TableReading } from '../../../interop/table/options.ts'
@@ -23,7 +24,7 @@ interface Options extends ReadOptions {
   readonly definition?: string
   readonly asOf?: Day
   readonly shiftKeyFile?: string
-  readonly duplicates: 'refuse' | 'first'
+  readonly duplicates?: 'refuse' | 'first'
   readonly confidentialityMax?: Confidentiality
   readonly labelList?: readonly string[]
   readonly json?: boolean
@@ -45,7 +46,7 @@ export function register(program: Command): void {
     .option('--definition <file>', 'write the column roles to this file, as a starting definition for `stele anonymize`')
     .option('--as-of <day>', 'date on which ages are calculated (default: the mapping\'s asOf, or today)', day)
     .option('--shift-key-file <file>', 'file with the date-shifting key (32 bytes in hex), for a mapping with `dates: shift`; keep it secret and use one key per project')
-    .addOption(new Option('--duplicates <policy>', 'what to do with a person who appears twice').choices(['refuse', 'first']).default('refuse'))
+    .addOption(new Option('--duplicates <policy>', 'what to do with a person who appears twice (default: refuse in FHIR files, and keep all rows of a table)').choices(['refuse', 'first']))
     .addOption(new Option('--confidentiality-max <level>', 'leave out resources, patients and table rows above this HL7 level (default: no ceiling)').choices(CONFIDENTIALITIES.slice(CONFIDENTIALITIES.indexOf('N'))))
     .addOption(labelListOption())
     .option('--json', 'print the report as one line of JSON'))
@@ -58,7 +59,9 @@ Examples:
   stele anonymize table.csv --definition table.yaml --k 5 --out release.csv
 
 A mapping that would output one of the 18 Safe Harbor identifiers is rejected before any data is
-read. Free text is recognised by its content and removed. Existing files are never overwritten.`)
+read. Rare texts are removed. Safe Harbor covers clinical codes, and the values and ranges that the
+mapping declares. For other columns, the command writes a proposed mapping beside the table: read
+it, and run again with it. Existing files are never overwritten.`)
     .action(run)
 }
 
@@ -76,7 +79,7 @@ async function run(sources: readonly string[], options: Options): Promise<void> 
   try {
     const tables: ({ readonly file: string } & TableReading)[] = []
     const warnings: string[] = []
-    const removed = await deidentifyFiles({
+    const { review, ...removed } = await deidentifyFiles({
       sources, mapping: options.asOf === undefined ? mapping : { ...mapping, asOf: options.asOf }, asOf, duplicates: options.duplicates, onProgress: progress.show,
       labeller, ceiling: options.confidentialityMax, onWarning: (warning) => warnings.push(warning),
       ...(projectKey && { projectKey }), reading: options, onReading: (file, reading) => tables.push({ file: basename(file), ...reading }),
@@ -85,10 +88,14 @@ async function run(sources: readonly string[], options: Options): Promise<void> 
     progress.clear()
     await out.finish()
     await writeWhole(options.report, `${JSON.stringify(report, null, 2)}\n`)
-    await writeWhole(options.definition, definitionOf(mapping))
-    const text = [...tables.map((table) => `${table.file}: ${formatReading(table)}\n`), formatDeidentifyReport(report, mapping), ...warnings.map((warning) => textTable([[`warning: ${warning}`]]))].join('\n')
-    if (options.json === true && options.out === '-') say(JSON.stringify({ ...report, warnings }))
-    else if (options.json === true) printJson({ ...report, warnings })
+    await writeWhole(options.definition, definitionOf(mapping, pseudonymColumn(mapping, report)))
+    const { requestReview } = await import('./review.ts')
+    const request = await requestReview(mapping, review, options.out)
+    warnings.push(...request.warnings)
+    const result = { ...report, review, proposedMapping: request.proposedMapping, warnings }
+    const text = [...tables.map((table) => `${table.file}: ${formatReading(table)}\n`), formatDeidentifyReport(report, mapping), ...request.lines, ...warnings.map((warning) => textTable([[`warning: ${warning}`]]))].join('\n')
+    if (options.json === true && options.out === '-') say(quote(result))
+    else if (options.json === true) printJson(result)
     else if (options.out === '-') say(text)
     else print(text)
   } finally {
@@ -111,8 +118,8 @@ async function readKey(path: string): Promise<Uint8Array> {
 }
 
 /** The roles that the mapping declares, in the form `stele anonymize --definition` reads; with what names the person, so that nobody's rows fill a class. */
-function definitionOf(mapping: Mapping): string {
+function definitionOf(mapping: Mapping, personColumn: string | undefined): string {
   const lines = mapping.columns.map(({ name, role }) => `  - { name: ${name}, role: ${role} }`)
-  const named = !hasPersonColumn(mapping) ? [] : [`  - { name: ${PERSON_COLUMN}, role: identifier, type: categorical, person: true }`]
+  const named = personColumn === undefined ? [] : [`  - { name: ${personColumn}, role: identifier, type: categorical, person: true }`]
   return ['# Made by stele deidentify. Add k, diversity and hierarchies, or give them as options.', 'version: 1', 'attributes:', ...lines, ...named, ''].join('\n')
 }

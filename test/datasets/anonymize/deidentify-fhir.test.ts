@@ -418,7 +418,7 @@ t.test('a flat table has a level, a ceiling and bounds too', async (t) => {
   const options = {
     rows: 'Row',
     columns: [
-      { name: 'dx', path: 'dx' },
+      { name: 'dx', path: 'dx', system: 'icd-10' },
       { name: 'crp', path: 'crp', take: 'number' },
     ],
   }

@@ -1,0 +1,168 @@
+/**
+ * Decides which values of a text or number column are written.
+ *
+ * - A value that the mapping declares, and a known clinical code, is written under Safe Harbor.
+ * - Another value that enough people share is written, and the column needs review. So is a number
+ *   or a code in a column whose range or system is still to be declared.
+ * - Every other value is removed.
+ *
+ * Sharing is known only after the last row, so `observe` must see every value before `finish` runs.
+ */
+import { foldText } from '../table/text.ts'
+import { isCodeIn } from './clinical-codes.ts'
+import { ANY_UNIT, type Declaration, type Range } from './declaration.ts'
+import type { ColumnMapping } from './mapping.ts'
+import { proposeDeclaration } from './proposal.ts'
+import { findConcern, type Concern } from './proposal-concerns.ts'
+import type { ReportDraft } from './report.ts'
+import { OLDEST_AGE } from './safe-harbor.ts'
+import { isShared, parseNumber, ValueTally } from './value-tally.ts'
+
+const YEARS = /^(?:a|y|yrs?|years?)$/i
+const SEVERAL_WORDS = /\s\p{L}|\p{Lo}{2}|\p{L}[;_-]\p{L}/u
+
+/** What a steward must read about a column before Safe Harbor can cover it. */
+export interface ColumnReview {
+  readonly name: string
+  /** What to add to the mapping. It holds no rare value and no exact extreme. */
+  readonly proposed: Declaration
+  readonly concern: Concern | undefined
+}
+
+interface Origin {
+  readonly person: string
+  readonly isKnownCode: boolean
+  readonly unit: string | undefined
+}
+
+type Verdict = 'declared' | 'unreviewed' | 'omitted' | 'outOfRange' | 'rare'
+
+function isInRange(range: Range | undefined, text: string): boolean {
+  if (range === undefined) return false
+  const number = parseNumber(text)
+  return number !== undefined && number >= range.min && number <= range.max
+}
+
+/** Whether a FHIR Quantity gives over 89 years, which no declared range can allow. */
+export const isHighAge = (value: unknown, unit: string | undefined): boolean =>
+  YEARS.test(unit ?? '') && Number(value) >= OLDEST_AGE
+
+export class ColumnFilter {
+  readonly #column: ColumnMapping
+  readonly #report: ReportDraft
+  readonly #counts: ReportDraft['columns'][number]
+  readonly #listed: ReadonlySet<string>
+  readonly #omitted: ReadonlySet<string>
+  readonly #knownCodes = new Set<string>()
+  readonly #tally = new ValueTally()
+  readonly #units = new ValueTally()
+  /** The declared range. It no longer holds once a number comes in another unit. */
+  #range: Range | undefined
+  #proposed: Declaration | undefined
+
+  constructor(column: ColumnMapping, at: number, report: ReportDraft) {
+    this.#column = column
+    this.#report = report
+    this.#counts = report.columns[at]!
+    this.#listed = new Set(column.values?.map(foldText))
+    this.#omitted = new Set(column.omit?.map(foldText))
+    this.#range = column.range
+  }
+
+  /** Whether the mapping allows the text by its list of values or by its code system. */
+  lists(text: string): boolean {
+    return this.#listed.has(foldText(text)) || isCodeIn(this.#column.system, text)
+  }
+
+  observe(cell: string, { person, isKnownCode, unit }: Origin): void {
+    for (const text of this.#split(cell)) {
+      if (isKnownCode) this.#knownCodes.add(text)
+      else this.#tally.add(text, person)
+    }
+    if (unit === undefined) return
+    this.#units.add(unit, person)
+    if (this.#column.unit !== ANY_UNIT && this.#column.unit !== unit) this.#range = undefined
+  }
+
+  /** Returns the cell as it may be written, and counts in the report what became of it. */
+  finish(cell: string): string {
+    if (cell === '') return cell
+    const kept: string[] = []
+    let needsReview = false
+    for (const text of this.#split(cell)) {
+      const verdict = this.#judge(text)
+      const isKeptOnRequest = verdict === 'rare' && this.#column.freeText === 'keep'
+      if (verdict === 'rare') this.#counts.freeText++
+      if (verdict === 'unreviewed') needsReview = true
+      if (verdict === 'declared' || verdict === 'unreviewed' || isKeptOnRequest) kept.push(text)
+      else this.#countRemoval(verdict)
+    }
+    const written = kept.join('|')
+    if (needsReview) this.#counts.doubtful++
+    if (written === '') this.#counts.missing++
+    if (SEVERAL_WORDS.test(written)) this.#counts.phrases++
+    return written
+  }
+
+  /** Returns undefined if Safe Harbor covers every cell that `finish` has returned. */
+  review(thisYear: number): ColumnReview | undefined {
+    if (this.#counts.doubtful === 0) return undefined
+    const proposed = this.#proposal()
+    const concern = findConcern({
+      column: this.#column,
+      proposed,
+      values: this.#tally.values().filter(({ text }) => !this.#omitted.has(foldText(text))),
+      isGrouped: this.#tally.isGrouped,
+      isOneRowEach: this.#report.rows === this.#report.persons,
+      thisYear,
+    })
+    // The values of a column that may hold identifiers are neither printed nor proposed.
+    const isWithheld = concern !== undefined && concern.action !== 'check'
+    return { name: this.#column.name, proposed: isWithheld ? {} : proposed, concern }
+  }
+
+  #split(cell: string): string[] {
+    return this.#column.pick === 'all' ? cell.split('|').filter((text) => text !== '') : [cell]
+  }
+
+  #isDeclared(text: string): boolean {
+    return this.#knownCodes.has(text) || isInRange(this.#range, text) || this.lists(text)
+  }
+
+  #judge(text: string): Verdict {
+    if (this.#omitted.has(foldText(text))) return 'omitted'
+    if (this.#isDeclared(text)) return 'declared'
+    const { range, system } = this.#proposal()
+    if (this.#tally.isShared(text) || isInRange(range, text) || isCodeIn(system, text))
+      return 'unreviewed'
+    if (this.#column.take === 'number') return 'outOfRange'
+    return this.#range !== undefined && parseNumber(text) !== undefined ? 'outOfRange' : 'rare'
+  }
+
+  #proposal(): Declaration {
+    if (this.#proposed !== undefined) return this.#proposed
+    const undeclared = this.#tally
+      .values()
+      .filter(({ text }) => !this.#isDeclared(text) && !this.#omitted.has(foldText(text)))
+    const [unit, otherUnit] = this.#units.values()
+    const hasOneUnit = unit !== undefined && otherUnit === undefined && isShared(unit)
+    this.#proposed = proposeDeclaration({
+      column: this.#column,
+      undeclared,
+      hasRange: this.#range !== undefined,
+      screened: this.#counts.screened,
+      sourceUnit: hasOneUnit ? unit.text : undefined,
+    })
+    return this.#proposed
+  }
+
+  #countRemoval(verdict: Verdict): void {
+    this.#counts.screened++
+    if (verdict === 'outOfRange') {
+      this.#counts.outOfRange++
+      return
+    }
+    this.#report.found.text++
+    this.#report.screened.text++
+  }
+}

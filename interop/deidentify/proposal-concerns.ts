@@ -1,0 +1,176 @@
+/**
+ * Finds reasons not to propose a column's values or range.
+ *
+ * These checks protect a steward who runs the proposed mapping without reading it. They can only
+ * withhold a proposal: no claim of Safe Harbor follows from the fact that they found nothing.
+ */
+import { wordsOfName } from '../table/text.ts'
+import { areCalendarParts, areDates, isClearDate } from './date-columns.ts'
+import { ANY_UNIT, type Declaration } from './declaration.ts'
+import type { ColumnMapping } from './mapping.ts'
+import { OLDEST_AGE } from './safe-harbor.ts'
+import { countOccurrences, isShared, type TalliedValue } from './value-tally.ts'
+
+export interface Concern {
+  /**
+   * What the proposed mapping does with the column:
+   *
+   * - `leave-out` turns it into a comment.
+   * - `leave-undeclared` keeps its categories, so it needs review again.
+   * - `take-age` and `take-year` convert it, which pools the oldest people.
+   * - `check` declares it, with a warning.
+   */
+  readonly action: 'leave-out' | 'leave-undeclared' | 'take-age' | 'take-year' | 'check'
+  readonly reason: string
+}
+
+interface Evidence {
+  readonly column: ColumnMapping
+  readonly proposed: Declaration
+  readonly values: readonly TalliedValue[]
+  /** Whether all rows of each value came one after the other. */
+  readonly isGrouped: boolean
+  /** Whether every row counted as another person. */
+  readonly isOneRowEach: boolean
+  readonly thisYear: number
+}
+
+/** A column of long numbers is not left out if this many rows share one, which may be a code. */
+const CATEGORY_ROWS_MIN = 20
+const HUMAN_AGE_MAX = 122
+/** Identifiers that many people share, so that no count can tell them from a category. */
+const SHARED_IDENTIFIER =
+  /\b(?:initials|employer|workplace|village|municipality|parish|precinct|neighbou?rhood|census ?(?:tract|block))\b|^tract$/
+/** The headings of ages that `checkColumnSafety` does not refuse. */
+const AGE_HEADING =
+  /\b(?:pat|patient|pt|dx|diag|entry|exit|death)?age(?!n)|\b(?:alter|edad|idade|leeftijd|years|yrs|old)\b|âge|età/
+const FLAG = /^(?:[01yn]|yes|no|true|false)$/i
+const HIGH_AGE_IN_WORDS = /\b(?:9[1-9]|1[01]\d)[ -]?(?:y|yo|yrs?|years?)\b/i
+
+const headingWords = ({ path }: ColumnMapping): string => wordsOfName(path.at(-1)?.name ?? '')
+const numbersIn = (values: readonly TalliedValue[]): number[] =>
+  values.flatMap(({ number }) => number ?? [])
+const isWhole = (number: number): boolean => Number.isInteger(number) && number >= 0
+
+export function findConcern(evidence: Evidence): Concern | undefined {
+  const { column, proposed, values } = evidence
+  if (values.every(({ text }) => FLAG.test(text))) return undefined
+  if (SHARED_IDENTIFIER.test(headingWords(column)))
+    return { action: 'leave-out', reason: 'its heading suggests initials, a place or an employer' }
+  if (proposed.system !== undefined) return undefined
+  return (
+    findDates(evidence) ??
+    findHighAges(evidence) ??
+    findPersonNumbers(evidence) ??
+    findLongNumbers(evidence) ??
+    findNames(evidence) ??
+    findPossibleAges(evidence)
+  )
+}
+
+function findDates({ column, proposed, values }: Evidence): Concern | undefined {
+  const texts = values.map(({ text }) => text)
+  if (areDates(texts) || areCalendarParts(headingWords(column), numbersIn(values)))
+    return { action: 'leave-out', reason: 'its values look like dates or parts of dates' }
+  if (proposed.values?.some((text) => isClearDate(text) || HIGH_AGE_IN_WORDS.test(text)))
+    return { action: 'leave-undeclared', reason: 'some values look like dates or ages over 89' }
+  return undefined
+}
+
+function findHighAges({ column, values, thisYear }: Evidence): Concern | undefined {
+  const numbers = numbersIn(values)
+  const areYears = numbers.every((year) => isWhole(year) && year >= 1850 && year <= thisYear)
+  // A conversion would stop at a cell that is no number.
+  const isConvertible = numbers.length === values.length
+  if (areYears && numbers.some((year) => year <= thisYear - OLDEST_AGE)) {
+    const action = isConvertible ? 'take-year' : 'leave-undeclared'
+    return { action, reason: 'its values look like years that can show an age over 89' }
+  }
+  if (AGE_HEADING.test(headingWords(column)) && mayBeHighAges(numbers)) {
+    const action = isConvertible ? 'take-age' : 'leave-undeclared'
+    return { action, reason: 'its values look like ages, some of them over 89' }
+  }
+  return undefined
+}
+
+/** One number may lie outside a human life, as a code for "unknown" does. */
+function mayBeHighAges(numbers: readonly number[]): boolean {
+  const ages = numbers.filter((number) => number >= 0 && number <= HUMAN_AGE_MAX)
+  return ages.length >= numbers.length - 1 && ages.some((age) => age >= OLDEST_AGE)
+}
+
+function findPersonNumbers(evidence: Evidence): Concern | undefined {
+  const { column, proposed, values, isGrouped, isOneRowEach } = evidence
+  if (proposed.range !== undefined && !hasKnownUnit(evidence) && areOnePerPerson(values))
+    return { action: 'leave-out', reason: 'nearly every person has a different whole number' }
+  const areRepeatedLabels = (isGrouped && areSerialLabels(values)) || isEvenSequence(values)
+  if (column.from === 'Row' && isOneRowEach && areRepeatedLabels) {
+    const reason = 'it seems to number people who have several rows; if so, call it patient_id'
+    return { action: 'leave-out', reason }
+  }
+  return undefined
+}
+
+/** Whether the source says that the numbers are measured, as the heading `Weight (kg)` does. */
+const hasKnownUnit = ({ proposed }: Evidence): boolean =>
+  proposed.unit !== undefined && proposed.unit !== ANY_UNIT
+
+function areOnePerPerson(values: readonly TalliedValue[]): boolean {
+  const numbers = values.filter(({ number }) => number !== undefined)
+  const personal = numbers.filter(({ number, people }) => people.length === 1 && isWhole(number!))
+  return personal.length >= 5 && countOccurrences(personal) >= countOccurrences(numbers) * 0.9
+}
+
+/** Whether many rare whole numbers follow each other without a gap. Measurements thin out. */
+function isEvenSequence(values: readonly TalliedValue[]): boolean {
+  const numbers = numbersIn(values).sort((a, b) => a - b)
+  if (numbers.length < 100 || values.some(isShared)) return false
+  return numbers.every((number, at) => number === numbers[0]! + at)
+}
+
+/** Whether the values count from 1, or are labels such as `P017`. */
+function areSerialLabels(values: readonly TalliedValue[]): boolean {
+  if (values.length < 10) return false
+  const isCount = values.every(({ number = -1 }) => isWhole(number - 1) && number <= values.length)
+  return isCount || values.every(({ text }) => /^(?:\p{L}{1,4}[-_]?|0)\d+$/u.test(text))
+}
+
+/** Postal codes and a spreadsheet's days have five digits, and record numbers more. Few are round. */
+function findLongNumbers(evidence: Evidence): Concern | undefined {
+  const { column, proposed, values } = evidence
+  const isCoding = column.from !== 'Row' && column.path.at(-1)?.name === 'code'
+  if (isCoding || hasKnownUnit(evidence)) return undefined
+  const long = values.flatMap(({ text }) => /^\p{L}{0,4}-?(\d{5,})$/u.exec(text)?.[1] ?? [])
+  const fiveDigits = long.filter(({ length }) => length === 5)
+  const longer = long.filter(({ length }) => length > 5)
+  const alike = fiveDigits.length > longer.length ? fiveDigits : longer
+  const round = alike.filter((digits) => digits.endsWith('00'))
+  if (alike.length < values.length * 0.8 || round.length * 2 > alike.length) return undefined
+  const hasCategories =
+    proposed.range === undefined ||
+    values.some((value) => isShared(value) && value.occurrences >= CATEGORY_ROWS_MIN)
+  return {
+    action: hasCategories ? 'leave-undeclared' : 'leave-out',
+    reason: 'its long numbers may be record numbers, postal codes or dates',
+  }
+}
+
+/** In a column of names, most people have a rare value, and a common name passes for a category. */
+function findNames({ column, proposed, values, isOneRowEach }: Evidence): Concern | undefined {
+  if (proposed.range !== undefined || !isOneRowEach || column.pick === 'all') return undefined
+  const rare = values.filter((value) => !isShared(value))
+  if (rare.length >= 50 && countOccurrences(rare) * 2 > countOccurrences(values)) {
+    const reason = 'most people have a rare value, as in a column of names or places'
+    return { action: 'leave-undeclared', reason }
+  }
+  // There are more pairs of initials than there are states or countries.
+  if (values.filter(({ text }) => /^(?:\p{Lu}\.? ?){2,3}$/u.test(text)).length > 250)
+    return { action: 'leave-undeclared', reason: 'its values look like initials' }
+  return undefined
+}
+
+/** Nothing tells an age from a pulse or a weight, so this concern only asks. */
+function findPossibleAges({ column, values }: Evidence): Concern | undefined {
+  if (column.from !== 'Row' || !mayBeHighAges(numbersIn(values))) return undefined
+  return { action: 'check', reason: 'if these numbers are ages, they need take: age' }
+}

@@ -1,0 +1,91 @@
+/** Proposes the values, range or code system that would bring a column under Safe Harbor. */
+import { isUnit } from '../table/units.ts'
+import { isCodeIn, suggestSystem } from './clinical-codes.ts'
+import { ANY_UNIT, type Declaration, type Range } from './declaration.ts'
+import type { ColumnMapping } from './mapping.ts'
+import { isCodeMember } from './member-names.ts'
+import { countOccurrences, isShared, type TalliedValue } from './value-tally.ts'
+
+/** A whole number this large, and this many times the usual ones, may be a misplaced identifier. */
+const STRAY_NUMBER = { min: 100_000, factor: 1_000 } as const
+/** In a text column, nine digits are an identifier or a code, and not a measurement. */
+const TEXT_NUMBER_MAX = 1e8
+
+interface ObservedColumn {
+  readonly column: ColumnMapping
+  /** The distinct values that the mapping does not cover yet. */
+  readonly undeclared: readonly TalliedValue[]
+  readonly hasRange: boolean
+  /** How many values were already removed for the shape of an identifier. */
+  readonly screened: number
+  /** The unit of all its FHIR quantities, if they have the same one. */
+  readonly sourceUnit: string | undefined
+}
+
+export function proposeDeclaration(observed: ObservedColumn): Declaration {
+  const { column, undeclared, hasRange, screened, sourceUnit } = observed
+  const isDescribed = column.system !== undefined || (column.values ?? []).length > 0
+  const isUnitWrong = column.range !== undefined && !hasRange
+  if (hasRange || (isDescribed && !isUnitWrong)) return listShared(undeclared)
+
+  const heading = column.path.at(-1)?.name ?? ''
+  if (column.take === 'text') {
+    // If most values were identifiers, the others only happen to look like numbers or codes.
+    const isMostlyScreened = screened > countOccurrences(undeclared)
+    if (isMostlyScreened) return listShared(undeclared)
+    const texts = undeclared.map(({ text }) => text)
+    const system = suggestSystem(heading, texts)
+    if (system !== undefined)
+      return { system, ...listShared(undeclared.filter(({ text }) => !isCodeIn(system, text))) }
+    const areCategories = undeclared.every(isShared) || isCodeMember(heading)
+    if (areCategories || !isMostlyNumbers(undeclared)) return listShared(undeclared)
+  }
+  return {
+    unit: sourceUnit ?? findUnit(heading) ?? ANY_UNIT,
+    range: proposeRange(undeclared),
+    ...listShared(undeclared.filter(({ number }) => number === undefined)),
+  }
+}
+
+/** Finds the unit of a heading such as `Glucose (mg/dL)`. The brackets of `Chart (old)` hold none. */
+function findUnit(heading: string): string | undefined {
+  const bracketed = /[([]([^()[\]]+)[)\]]$/.exec(heading)?.[1] ?? ''
+  return isUnit(bracketed) ? bracketed : undefined
+}
+
+/** Lists the shared values in sorted order, which tells nothing about the first rows. */
+function listShared(values: readonly TalliedValue[]): Declaration {
+  const texts = values.filter(isShared).map(({ text }) => text)
+  return texts.length === 0 ? {} : { values: texts.sort() }
+}
+
+/** Whether numbers fill most cells, or are the many results beside a word such as "negative". */
+function isMostlyNumbers(values: readonly TalliedValue[]): boolean {
+  const numbers = values.filter(({ number }) => number !== undefined && number < TEXT_NUMBER_MAX)
+  if (countOccurrences(numbers) * 2 > countOccurrences(values)) return true
+  return numbers.length >= 10 && numbers.length >= values.length * 0.8
+}
+
+/** Returns a range from or around zero. Each end is a round number or a value that people share. */
+function proposeRange(values: readonly TalliedValue[]): Range {
+  const sizes = values.flatMap(({ number }) => (number === undefined ? [] : Math.abs(number)))
+  const usualSize = sizes.sort((a, b) => a - b)[Math.floor((sizes.length - 1) * 0.9)] ?? 0
+  const strayMin = Math.max(STRAY_NUMBER.min, usualSize * STRAY_NUMBER.factor)
+  let min = 0
+  let max = 0
+  for (const value of values) {
+    const { number = 0 } = value
+    const isStray = !isShared(value) && Number.isInteger(number) && number >= strayMin
+    if (number === 0 || isStray) continue
+    const end = isShared(value) ? number : Math.sign(number) * nextRoundNumber(Math.abs(number))
+    min = Math.min(min, end)
+    max = Math.max(max, end)
+  }
+  return { min, max }
+}
+
+/** Returns the first of 1, 2, 5, 10, 20, 50 and so on that is greater than `size`. */
+function nextRoundNumber(size: number): number {
+  const exponent = Math.max(0, Math.floor(Math.log10(size)))
+  return [1, 2, 5, 10, 20].map((step) => Number(`${step}e${exponent}`)).find((end) => end > size)!
+}

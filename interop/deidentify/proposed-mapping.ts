@@ -1,0 +1,85 @@
+/** Formats a mapping with the proposed declarations as YAML, for a steward to read and run. */
+import type { JsonObject } from '../fhir/json.ts'
+import type { ColumnReview } from './column-filter.ts'
+import { DECLARATION_KEYS } from './declaration.ts'
+import type { Mapping } from './mapping.ts'
+import type { Concern } from './proposal-concerns.ts'
+
+const INTRODUCTION = `# Proposed by stele deidentify. By running this mapping, you declare that its values and ranges
+# hold no name, employer, place smaller than a state, date, age over 89 or number of a person.
+# Read each column that is marked REVIEW or DECIDE. Delete a column that holds identifiers.
+# To remove a single value, move it from "values" to a list "omit".`
+
+const ADVICE: Readonly<Record<Concern['action'], string>> = {
+  'leave-out': 'The mapping leaves it out. To keep it, declare its values, or its unit and range.',
+  'leave-undeclared': 'Delete the column, or declare its values, system, or unit and range.',
+  'take-age': 'The mapping takes it as an age.',
+  'take-year': 'The mapping takes it as a year.',
+  check: 'The mapping takes them as measurements.',
+}
+
+export const describeConcern = ({ reason, action }: Concern): string =>
+  `${reason}. ${ADVICE[action]}`
+
+/** Writes a value as JSON, which YAML reads back unchanged, and on which no terminal acts. */
+export function quote(value: unknown): string {
+  const escape = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`
+  return JSON.stringify(value).replaceAll(/[\p{C}\p{Zl}\p{Zp}]/gu, (character) =>
+    character.split('').map(escape).join(''),
+  )
+}
+
+export function formatProposedMapping(
+  { source }: Mapping,
+  reviews: readonly ColumnReview[],
+): string {
+  const { columns, ...settings } = source
+  const columnLines = (columns as JsonObject[]).flatMap((column) => {
+    const review = reviews.find(({ name }) => name === column['name'])
+    return review === undefined ? formatListItem(column) : formatReviewed(column, review)
+  })
+  return [INTRODUCTION, ...formatKeys(settings), 'columns:', ...columnLines.map(indent), ''].join(
+    '\n',
+  )
+}
+
+function formatReviewed(column: JsonObject, review: ColumnReview): string[] {
+  const { concern } = review
+  const mark = concern === undefined ? '# REVIEW' : `# DECIDE: ${describeConcern(concern)}`
+  const lines = formatListItem(applyReview(column, review))
+  if (concern?.action === 'leave-out') return [mark, ...lines.map((line) => `# ${line}`)]
+  return [mark, ...lines]
+}
+
+function applyReview(column: JsonObject, { proposed, concern }: ColumnReview): JsonObject {
+  if (concern?.action === 'take-age') return withConversion(column, 'age')
+  if (concern?.action === 'take-year') return withConversion(column, 'year')
+  const { values, range } = proposed
+  const listed = (column['values'] ?? []) as string[]
+  return {
+    ...column,
+    ...proposed,
+    ...(range !== undefined && { range: [range.min, range.max] }),
+    ...(values !== undefined && { values: [...listed, ...values] }),
+  }
+}
+
+/** A converted column can have no declaration. */
+function withConversion(column: JsonObject, take: 'age' | 'year'): JsonObject {
+  const isDeclaration = (key: string): boolean => DECLARATION_KEYS.some((each) => each === key)
+  const others = Object.entries(column).filter(([key]) => !isDeclaration(key))
+  return { ...Object.fromEntries(others), take }
+}
+
+const indent = (line: string): string => `  ${line}`
+
+const formatListItem = (object: JsonObject): string[] =>
+  formatKeys(object).map((line, at) => (at === 0 ? `- ${line}` : indent(line)))
+
+function formatKeys(object: JsonObject): string[] {
+  return Object.entries(object).flatMap(([key, value]) => {
+    if (key === 'values' && Array.isArray(value) && value.length > 0)
+      return ['values:', ...value.map((item) => `  - ${quote(item)}`)]
+    return `${key}: ${quote(value)}`
+  })
+}

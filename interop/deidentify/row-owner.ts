@@ -1,0 +1,51 @@
+/** Tells which rows belong to one person, so that she counts once and gets one pseudonym. */
+import { valuesAt, type JsonObject } from '../fhir/json.ts'
+import type { Mapping } from './mapping.ts'
+import { hasPersonColumn, PERSON_COLUMN, personWord } from './person-column.ts'
+import type { DeidentifyReport } from './report.ts'
+import { personNumber } from './row-person.ts'
+
+const STUDY_NUMBER =
+  /^(?:pid|record[ ._-]?id|(?:u?subj|subject|participant|person|chart)[ ._-]?(?:id|no|nr|number)?)$/i
+
+/** Identifies the person of a flat row. A row without a number is a person of its own. */
+export function findRowOwner(
+  record: Readonly<Record<string, string>>,
+  line: number,
+  table: number,
+): string {
+  // Without a digit, a `subject` is more likely a topic than a person.
+  const isStudyNumber = ([heading, cell]: [string, string]): boolean =>
+    STUDY_NUMBER.test(heading) && /\d/.test(cell)
+  const number = personNumber(record) ?? Object.entries(record).find(isStudyNumber)?.[1]
+  return number === undefined ? `table ${table} line ${line}` : `id ${number}`
+}
+
+/** Identifies the person of a resource whose Patient is absent. All who are unnamed count as one. */
+export function findResourceOwner(resource: JsonObject): string {
+  const [name = ''] = ['subject', 'patient'].flatMap((element) => [
+    ...valuesAt(resource, `${element}.reference`),
+    ...valuesAt(resource, `${element}.identifier.value`),
+  ])
+  return `absent ${String(name)}`
+}
+
+/** Names the output's column of pseudonyms. A flat table has one only if a person has several rows. */
+export function pseudonymColumn(mapping: Mapping, report: DeidentifyReport): string | undefined {
+  const hasRepeats = mapping.rows === 'Row' && report.rows > report.persons
+  if (!hasRepeats && !hasPersonColumn(mapping)) return undefined
+  const taken = new Set(mapping.columns.map(({ name }) => name))
+  let name = PERSON_COLUMN
+  for (let suffix = 2; taken.has(name); suffix++) name = `${PERSON_COLUMN}${suffix}`
+  return name
+}
+
+/** Returns a function that gives each owner a random pseudonym, and the same one on every call. */
+export function createPseudonyms(): (owner: string) => string {
+  const pseudonyms = new Map<string, string>()
+  return (owner) => {
+    const pseudonym = pseudonyms.get(owner) ?? personWord()
+    pseudonyms.set(owner, pseudonym)
+    return pseudonym
+  }
+}

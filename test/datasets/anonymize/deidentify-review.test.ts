@@ -1,0 +1,291 @@
+// Safe Harbor covers only what a mapping declares, and the proposed mapping is safe to run.
+import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { Command } from 'commander'
+import fc from 'fast-check'
+import t from 'tap'
+import { parse } from 'yaml'
+import { register } from '../../../cli/commands/deidentify/deidentify.ts'
+import { saveProposal } from '../../../datasets/anonymize/proposal-file.ts'
+import { readMapping } from '../../../interop/deidentify/mapping.ts'
+import { quote } from '../../../interop/deidentify/proposed-mapping.ts'
+import { formatCsvRecord } from '../../../primitives/csv-writer.ts'
+
+const CASES = join(import.meta.dirname, '../../cases/deidentify')
+const root = t.testdir()
+const newPath = (name) => join(mkdtempSync(join(root, 'run-')), name)
+const read = (path) => readFileSync(path, 'utf8')
+const times = (length, make) => Array.from({ length }, (_, at) => make(at))
+const rowsIn = (csv) =>
+  csv
+    .trim()
+    .split(/\r?\n/)
+    .map((line) => line.split(','))
+
+function save(name, content) {
+  const path = newPath(name)
+  writeFileSync(path, content)
+  return path
+}
+
+async function run(source, mapping, ...options) {
+  const out = newPath('table.csv')
+  const files = ['--out', out, '--report', `${out}.json`, '--definition', `${out}.yaml`]
+  const program = new Command()
+  register(program)
+  const stdout = t.capture(process.stdout, 'write', () => true)
+  try {
+    const args = ['deidentify', source, '--mapping', mapping, '--as-of', '2026-06-01']
+    await program.parseAsync([...args, ...files, ...options], { from: 'user' })
+  } finally {
+    stdout.restore()
+  }
+  const [header, ...rows] = rowsIn(read(out))
+  const proposal = out.replace(/csv$/, 'proposed.yaml')
+  return {
+    ...JSON.parse(read(`${out}.json`)),
+    header,
+    rows,
+    kept: rows.map((row) => row[header.indexOf('x')]).filter(Boolean),
+    printed: stdout()
+      .map(({ args }) => args[0])
+      .join(''),
+    definition: read(`${out}.yaml`),
+    proposal: existsSync(proposal) ? proposal : undefined,
+  }
+}
+
+/** Runs a mapping, and then the proposed one as it was written. */
+async function runTwice(source, mapping) {
+  const first = await run(source, mapping)
+  return { first, second: await run(source, first.proposal ?? mapping) }
+}
+
+const caseFiles = (name) => [join(CASES, `${name}.csv`), join(CASES, `${name}.yaml`)]
+
+function saveMapping(rows, ...columns) {
+  const full = columns.map((column) => ({ name: 'x', role: 'sensitive', ...column }))
+  return save('mapping.json', JSON.stringify({ version: 1, rows, columns: full }))
+}
+
+function runColumn(cells, column = {}, { idHeading = 'batch', idAt = () => 'b' } = {}) {
+  const { path = 'v' } = column
+  const rows = [[path, 'sex', idHeading], ...cells.map((cell, at) => [`${cell}`, 'F', idAt(at)])]
+  const csv = `\ufeff${rows.map((row) => formatCsvRecord(row)).join('')}`
+  const sex = { name: 'sex', path: 'sex', values: ['F'] }
+  return runTwice(save('a.csv', csv), saveMapping('Row', sex, { path, ...column }))
+}
+
+function runObservations(parts, column) {
+  const lines = parts.flatMap(({ who, ...part }, at) => {
+    const subject = { reference: `Patient/${who ?? at}` }
+    const observation = { resourceType: 'Observation', id: `o${at}`, subject, ...part }
+    return [{ resourceType: 'Patient', id: `${at}` }, observation].map((each) =>
+      JSON.stringify(each),
+    )
+  })
+  return runTwice(save('a.ndjson', lines.join('\n')), saveMapping('Observation', column))
+}
+
+t.test('identifiers are not Safe Harbor, and the proposed mapping releases none', async (t) => {
+  for (const name of [
+    'initials',
+    'chart-number',
+    'day-without-year',
+    'place',
+    'village',
+    'employer',
+  ]) {
+    const { first, second } = await runTwice(...caseFiles(`leak-${name}`))
+    t.ok(first.kept.length === 0 || first.unreviewed.includes('x'), name)
+    t.strictSame([first.method, second.method, second.kept], ['needs-review', 'safe-harbor', []])
+  }
+})
+
+t.test(
+  'categories and measurements stay whole, and are Safe Harbor on the second run',
+  async (t) => {
+    for (const name of [
+      'keep-organisms',
+      'keep-outcomes',
+      'keep-smoking',
+      'rows-dotted-heading',
+      'rows-heading-with-unit',
+    ]) {
+      const files = caseFiles(name)
+      const cells = rowsIn(read(files[0]))
+        .slice(1)
+        .map((row) => row[1])
+      const { first, second } = await runTwice(...files)
+      t.strictSame([first.kept, second.kept], [cells, cells], name)
+      t.strictSame([second.method, second.proposal], ['safe-harbor', undefined])
+      if (name.startsWith('keep')) t.ok(cells.every((cell) => first.printed.includes(cell)))
+    }
+  },
+)
+
+t.test('a person keeps all her rows, under one pseudonym', async (t) => {
+  const files = caseFiles('rows-several-per-person')
+  const { second } = await runTwice(...files)
+  t.match(second, { persons: 10, method: 'safe-harbor', definition: /name: person,.*person: true/ })
+  const pseudonyms = second.rows.map((row) => row[second.header.indexOf('person')])
+  t.ok(pseudonyms.every((each) => /^[\da-f]{16}$/.test(each)))
+  t.strictSame(
+    pseudonyms.map((each) => pseudonyms.indexOf(each)),
+    times(30, (at) => at - (at % 3)),
+  )
+  const refusal = await run(...files, '--duplicates', 'refuse').catch((error) => error)
+  t.equal(refusal.code, 'DEIDENTIFY_DUPLICATE')
+})
+
+t.test('a value is shared by people, not by rows', async (t) => {
+  for (const idHeading of ['patient_id', 'Subject', 'USUBJID']) {
+    const among = (people) =>
+      runColumn(
+        times(90, () => 'Orla'),
+        {},
+        { idHeading, idAt: (at) => `${at % people}` },
+      )
+    t.equal((await among(9)).first.kept.length, 0, idHeading)
+    t.equal((await among(10)).second.kept.length, 90)
+  }
+  const orphans = times(20, () => ({ who: 'absent', valueString: 'Orla' }))
+  t.strictSame((await runObservations(orphans, { path: 'valueString' })).first.kept, [])
+})
+
+t.test('the proposal declares no numbers of persons and no dates', async (t) => {
+  const number = { take: 'number' }
+  const columns = {
+    'unnamed row numbers': [times(50, (at) => at + 1), { ...number, path: '' }],
+    'chart numbers as text': [times(50, (at) => 311 + at * 97)],
+    'repeated chart numbers': [times(60, (at) => 4_471_902 + (at % 20) * 37), number],
+    'numbers of people in two waves': [times(240, (at) => 501 + (at % 120)), number],
+    'a heading with brackets': [times(50, (at) => at * 3), { path: 'File (new)' }],
+    'numbered groups of rows': [times(240, (at) => `P${Math.floor(at / 12)}`)],
+    'days without a year': [times(60, (at) => `12/${17 + (at % 3)}`)],
+    'names of months': [times(60, (at) => ['March', 'Apr'][at % 2])],
+    'numbers of months': [times(240, (at) => 1 + (at % 12)), { ...number, path: 'adm_month' }],
+    'compact dates': [times(60, (at) => 20_190_401 + (at % 3)), number],
+    'days of a spreadsheet': [times(60, (at) => 44_901 + (at % 25)), number],
+  }
+  for (const [name, [cells, column]] of Object.entries(columns)) {
+    const { first, second } = await runColumn(cells, column)
+    t.match(first, { method: 'needs-review', printed: /x: DECIDE/ }, name)
+    t.strictSame([second.method, second.header], ['safe-harbor', ['sex']], name)
+  }
+  const long = await runColumn(times(300, (at) => 999_990_000 + at * 101))
+  t.strictSame(long.second.kept, [], 'a few long numbers look like SNOMED CT codes')
+  const surnames = await runColumn(times(100, (at) => (at < 20 ? 'Smith' : `Name ${at}`)))
+  t.equal(surnames.second.method, 'needs-review')
+})
+
+t.test('the proposal pools high ages, and the years that show them', async (t) => {
+  const ages = await runColumn([40, 40, 97], { path: 'Âge', take: 'number' })
+  t.strictSame(ages.second.kept, ['40', '40', '90+'])
+  t.strictSame((await runColumn([1980, 1921], { take: 'number' })).second.kept, ['1980', '<=1936'])
+  t.match((await runColumn([40, 40, 97])).first.printed, /DECIDE: if these numbers are ages/)
+})
+
+t.test('ordinary columns lose nothing on the way to Safe Harbor', async (t) => {
+  const repeated = (...values) => times(20, () => values).flat()
+  const columns = [
+    [repeated(0, 1, 'NA', '', '?'), { take: 'number', path: 'period' }, 40],
+    [['<5', '7,5', '1e-3', '-2.5', '≥ 60', '12%'], { path: 'Größe [µg/l]: #1' }, 6],
+    [
+      repeated('no', '~', '010', '1.0', 'a: b', '#1', '*x', '[', 'true', '\u001b[2J\u009b'),
+      {},
+      200,
+    ],
+    [repeated('0-4', '5-9', '10-14', '15-19', '1/2'), {}, 100],
+    [repeated(840539006, 38341003, 195967001), {}, 60],
+    [[...repeated(0), ...times(30, (at) => 7 + at * 31)], { take: 'number' }, 50],
+    [['E11.9', 'I10', 'J45.20|I10'], {}, 3],
+  ]
+  for (const [cells, column, count] of columns) {
+    const { first, second } = await runColumn(cells, column)
+    t.strictSame(
+      [first.method, second.method, second.kept.length],
+      ['needs-review', 'safe-harbor', count],
+    )
+    t.notMatch(first.printed + read(first.proposal), /[^\P{C}\n]/u)
+  }
+})
+
+t.test('a proposal shows no rare value and no exact extreme', async (t) => {
+  const measurement = fc.integer({ min: -9e6, max: 9e6 }).map((whole) => `${whole}.25`)
+  for (const cells of fc.sample(fc.uniqueArray(measurement, { minLength: 3 }), {
+    seed: 1,
+    numRuns: 6,
+  })) {
+    const { first, second } = await runColumn([...cells, 'Quillfeather'])
+    t.notMatch(first.printed + read(first.proposal), /\.25|Quillfeather/)
+    t.strictSame([second.method, second.kept], ['safe-harbor', cells])
+  }
+  const stray = await runColumn([70.5, 81, 64, 4_471_902], { take: 'number' })
+  t.strictSame(stray.second.kept, ['70.5', '81', '64'])
+  t.match(stray.second.printed, /1 value was removed as out of range/)
+})
+
+t.test('YAML reads any quoted text back', async (t) => {
+  const unit = fc.oneof(fc.nat(0xff), fc.nat(0x10ffff)).map((code) => String.fromCodePoint(code))
+  const isReadBack = (text) => parse(`- ${quote(text)}`)[0] === text
+  t.doesNotThrow(() => fc.assert(fc.property(fc.string({ unit }), isReadBack), { seed: 1 }))
+})
+
+t.test('a steward can allow a rare value and omit a shared one', async (t) => {
+  const cells = ['Gout', ...times(20, () => 'Dr Rao')]
+  const { first } = await runColumn(cells, { values: ['gout'], omit: ['Dr Rao'] })
+  t.strictSame([first.method, first.kept], ['safe-harbor', ['Gout']])
+  const faults = [
+    { range: [0, 1] },
+    { unit: 'kg', range: [2, 1] },
+    { values: 'a' },
+    { system: 'mrn' },
+    { take: 'age', omit: [] },
+  ]
+  for (const fault of faults) {
+    const columns = [{ name: 'x', path: 'x', role: 'sensitive', ...fault }]
+    t.throws(() => readMapping({ version: 1, columns }), { code: 'DEIDENTIFY_MAPPING' })
+  }
+})
+
+t.test('in FHIR, only a well-formed code of a known system may be rare', async (t) => {
+  const parts = [
+    { system: 'http://loinc.org', code: '2345-7', display: 'Glucose, per Orla' },
+    { system: 'http://loinc.org', code: 'H7247621' },
+    { system: 'https://ward.example', code: '4471902' },
+  ].map((coding) => ({ code: { coding: [coding] } }))
+  const { first } = await runObservations(parts, { path: 'code.coding.code' })
+  t.strictSame([first.method, first.kept], ['safe-harbor', ['2345-7']])
+  t.strictSame((await runObservations(parts, { path: 'code.coding.display' })).first.kept, [])
+})
+
+t.test("a medicine's text is judged like any other", async (t) => {
+  const lines = times(11, (at) =>
+    JSON.stringify({
+      resourceType: 'MedicationStatement',
+      id: `m${at}`,
+      subject: { reference: `Patient/${at}` },
+      medicationCodeableConcept: { text: at < 10 ? 'Aspirin' : 'pills from Orla' },
+    }),
+  )
+  const mapping = saveMapping('MedicationStatement', { path: 'medicationCodeableConcept.text' })
+  const { second } = await runTwice(save('a.ndjson', lines.join('\n')), mapping)
+  t.strictSame([second.method, second.kept], ['safe-harbor', times(10, () => 'Aspirin')])
+})
+
+t.test('a range holds only in its unit, and never for over 89 years', async (t) => {
+  const column = { path: 'valueQuantity.value', take: 'number', unit: 'kg', range: [0, 200] }
+  const inUnit = async (code) =>
+    (await runObservations([{ valueQuantity: { value: 95, code } }], column)).first
+  t.equal((await inUnit('kg')).method, 'safe-harbor')
+  t.equal((await inUnit('[lb_av]')).method, 'needs-review')
+  t.strictSame((await inUnit('a')).kept, [])
+})
+
+t.test('a proposal overwrites nothing, and a failure to save it is a warning', async (t) => {
+  const hers = save('a.proposed.yaml', 'edited')
+  const { path } = await saveProposal(hers.replace('proposed.yaml', 'csv'), 'new')
+  t.strictSame([read(hers), read(path)], ['edited', 'new'])
+  t.match(await saveProposal(join(root, 'absent/a.csv'), 'new'), { warning: /ENOENT/ })
+})
