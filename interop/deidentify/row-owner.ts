@@ -1,12 +1,26 @@
 /** Tells which rows belong to one person, so that she counts once and gets one pseudonym. */
 import { valuesAt, type JsonObject } from '../fhir/json.ts'
 import type { Mapping } from './mapping.ts'
+import { isPersonNumber, isPersonReference } from './member-names.ts'
 import { hasPersonColumn, PERSON_COLUMN, personWord } from './person-column.ts'
 import type { DeidentifyReport } from './report.ts'
-import { personNumber } from './row-person.ts'
 
 const STUDY_NUMBER =
-  /^(?:pid|record[ ._-]?id|(?:u?subj|subject|participant|person|chart)[ ._-]?(?:id|no|nr|number)?)$/i
+  /^(?:pid|(?:u?subj|subject|participant|person|chart)[ ._-]?(?:id|no|nr|number)?)$/i
+const ROW_NUMBER = /^_?(?:id|identifier|record[ ._-]?id|uuid|guid)$/i
+const REFERENCE = /^reference$/i
+const NO_NUMBER = /^(?:yes|no|true|false)?$/i
+
+/** The columns that can name a row's person, the surest first. An `id` may number only the row. */
+const OWNER_COLUMNS: readonly ((heading: string, cell: string) => boolean)[] = [
+  isPersonReference,
+  (heading) => isPersonNumber(heading) && !ROW_NUMBER.test(heading) && !REFERENCE.test(heading),
+  // Without a digit, a `subject` is more likely a topic than a person.
+  (heading, cell) => STUDY_NUMBER.test(heading) && /\d/.test(cell),
+  (heading) => ROW_NUMBER.test(heading),
+  // A laboratory's `reference` is a normal range.
+  (heading, cell) => REFERENCE.test(heading) && /Patient\/|^urn:|^[a-z]*\d{4,}$/i.test(cell),
+]
 
 /** Identifies the person of a flat row. A row without a number is a person of its own. */
 export function findRowOwner(
@@ -14,10 +28,9 @@ export function findRowOwner(
   line: number,
   table: number,
 ): string {
-  // Without a digit, a `subject` is more likely a topic than a person.
-  const isStudyNumber = ([heading, cell]: [string, string]): boolean =>
-    STUDY_NUMBER.test(heading) && /\d/.test(cell)
-  const number = personNumber(record) ?? Object.entries(record).find(isStudyNumber)?.[1]
+  const cells = Object.entries(record).filter(([, cell]) => !NO_NUMBER.test(cell))
+  const found = OWNER_COLUMNS.map((fits) => cells.find(([heading, cell]) => fits(heading, cell)))
+  const number = found.find((entry) => entry !== undefined)?.[1]
   return number === undefined ? `table ${table} line ${line}` : `id ${number}`
 }
 

@@ -9,6 +9,7 @@ import { register } from '../../../cli/commands/deidentify/deidentify.ts'
 import { saveProposal } from '../../../datasets/anonymize/proposal-file.ts'
 import { readMapping } from '../../../interop/deidentify/mapping.ts'
 import { quote } from '../../../interop/deidentify/proposed-mapping.ts'
+import { findRowOwner } from '../../../interop/deidentify/row-owner.ts'
 import { formatCsvRecord } from '../../../primitives/csv-writer.ts'
 
 const CASES = join(import.meta.dirname, '../../cases/deidentify')
@@ -151,6 +152,23 @@ t.test('a value is shared by people, not by rows', async (t) => {
   }
   const orphans = times(20, () => ({ who: 'absent', valueString: 'Orla' }))
   t.strictSame((await runObservations(orphans, { path: 'valueString' })).first.kept, [])
+})
+
+t.test("a person's number counts before a row's, and a flag or a range names nobody", async (t) => {
+  const countPeople = (recordAt) =>
+    new Set(times(4, (at) => findRowOwner(recordAt(at), at, 1))).size
+  t.equal(
+    countPeople((at) => ({ id: `${at}`, mrn: '7' })),
+    1,
+  )
+  t.equal(
+    countPeople((at) => ({ record_id: `${at}`, subject: 'S1' })),
+    1,
+  )
+  t.equal(
+    countPeople(() => ({ patient: 'yes', reference: '3.5-5', subject: 'maths' })),
+    4,
+  )
 })
 
 t.test('the proposal declares no numbers of persons and no dates', async (t) => {
