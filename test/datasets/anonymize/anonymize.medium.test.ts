@@ -260,7 +260,7 @@ t.test('Adult, as published: 1,795 classes at k = 10 by strict Mondrian, the los
 
 t.test('a table with several rows a person, as the example of conditions gives, is refused with the definition written beside it', async (t) => {
   const reference = 'urn:uuid:00000000-0000-4000-8000-000000000001'
-  const conditions = ['HIV infection', 'Syphilis', 'Hepatitis C'].map((display) => ({ resource: { resourceType: 'Condition', subject: { reference }, onsetDateTime: '2020-05-01', clinicalStatus: { coding: [{ code: 'active' }] }, code: { coding: [{ display }] } } }))
+  const conditions = ['86406008', '76272004', '50711007'].map((code) => ({ resource: { resourceType: 'Condition', subject: { reference }, onsetDateTime: '2020-05-01', clinicalStatus: { coding: [{ system: 'http://terminology.hl7.org/CodeSystem/condition-clinical', code: 'active' }] }, code: { coding: [{ system: 'http://snomed.info/sct', code }] } } }))
   const patient = { fullUrl: reference, resource: { resourceType: 'Patient', gender: 'male', birthDate: '1950-02-02', address: [{ postalCode: '02139' }] } }
   const directory = t.testdir({ 'bundle.json': JSON.stringify({ resourceType: 'Bundle', type: 'collection', entry: [patient, ...conditions] }) })
   const [bundle, table, definition] = ['bundle.json', 'table.csv', 'table.yaml'].map((name) => join(directory, name)) as [string, string, string]
