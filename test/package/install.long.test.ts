@@ -130,6 +130,7 @@ t.test('installed from a tarball', async (t) => {
     'examples/study/blood-sugar.yaml',
     'examples/study/code-sets/metformin.csv',
     'examples/study/code-sets/type-2-diabetes.json',
+    'examples/study/infarction.yaml',
     'examples/study/metformin.yaml',
     'examples/study/readmission.yaml',
     'examples/study/respiratory.yaml',

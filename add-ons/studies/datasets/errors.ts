@@ -20,7 +20,7 @@ export const STUDY_ERRORS = {
   STUDY_MODEL_SMALL:
     'A model has too few patients or events, or a coefficient would describe fewer than k patients. Remove the column that the message names, or widen the cohort.',
   STUDY_MODEL_OVERLAP:
-    "A model's patients, or one of its columns, differ from an earlier model's by 1 to k − 1. Use the same patients and values, or a cohort that differs by at least k.",
+    "Together with a site's earlier results, this model or table could isolate fewer than k patients. Ask for it as a sensitivity analysis, or use the same patients and values, or a cohort that differs by at least k.",
   STUDY_MODEL_UNSTABLE:
     'A model has no finite or no unique estimate, or did not converge. Remove the column that the message names.',
   STUDY_REWARD_REFUSED:

@@ -1,18 +1,14 @@
-/** A site receives a study, and its steward looks at the risk and decides. */
+/** A site receives a study, and its steward decides on it. */
 import { EventEmitter, once } from 'node:events'
 import { getDirectories } from '../../../client/actions/get-directories.ts'
 import { provenStanding } from '../../../client/portal/standing.ts'
-import type { OfferedStudy, StudyRisk } from '../client/study-types.ts'
-import { modelRisk } from '../datasets/models/risk.ts'
+import type { OfferedStudy } from '../client/study-types.ts'
 import { studyId, type Offer } from '../datasets/definition.ts'
 import { studyError } from '../datasets/errors.ts'
-import { dataWarnings } from '../datasets/findings.ts'
-import { riskOf } from '../datasets/risk.ts'
 import { timeoutSignal } from '../../../primitives/timeout-signal.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
 import type { GatewayContext } from '../../../gateway/core/context.ts'
 import { forbidden, Refusal } from '../../../gateway/core/refusal.ts'
-import { buildCohort, periodNow } from './cohort.ts'
 import { parseSentStudy } from './sent-study.ts'
 import { STEP_WAIT_MS, type Results } from './steps.ts'
 import { offeredStudies, studyOf, valuesIn, type Offered } from './stores.ts'
@@ -135,13 +131,4 @@ export async function decide(
   const offered = await changeOffer(context, id, () => ({ decision }))
   context.service(Decisions).emit(id)
   return viewOf(offered)
-}
-
-export async function assessRisk(context: GatewayContext, offered: Offered): Promise<StudyRisk> {
-  const study = studyOf(offered)
-  const { consenting, cohort, tallies } = await buildCohort(context, offered, periodNow(study))
-  const rows = cohort.map(({ row }) => row)
-  const risk = study.model ? modelRisk(study, consenting, rows) : riskOf(study, consenting, rows)
-  if (tallies === undefined) return risk
-  return { ...risk, warnings: [...risk.warnings, ...dataWarnings(study, tallies.flags)] }
 }

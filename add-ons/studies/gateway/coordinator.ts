@@ -84,7 +84,10 @@ export class Coordinator {
         return { weeks: [...requested.weeks, await countNextWeek(run, requested)] }
       if (run.study.model !== undefined) {
         const model = await makeModel(run, requested)
-        const notes = warningNotes(model.warnings, 'manifest').join('')
+        const refusals = (model.sensitivity ?? [])
+          .filter((result) => 'refusal' in result)
+          .map(({ name }) => ` The sensitivity analysis ${name} was refused.`)
+        const notes = [...refusals, ...warningNotes(model.warnings, 'manifest')].join('')
         const message = `Model ${model.number} is ready, with ${model.patients} patients.${notes}`
         return { models: [...(requested.models ?? []), model], end: { state: 'done', message } }
       }

@@ -1,7 +1,7 @@
 /** Takes a model from the approvals to its result. After a restart it runs again from the top. */
 import { randomBytes, randomInt } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { FittedModel } from '../client/model-types.ts'
+import type { FittedModel, SensitivityResult } from '../client/model-types.ts'
 import { demandLevelFits } from '../datasets/level.ts'
 import { modelWarnings } from '../datasets/models/warnings.ts'
 import { SteleError } from '../../../primitives/error.ts'
@@ -11,6 +11,8 @@ import type { ModelEnd, ParamsOf } from './steps.ts'
 import type { Requested } from './stores.ts'
 
 const ATTEMPT_PAUSE_MS = 1_000
+
+type AnalysisParams = Pick<ParamsOf<'fit'>, 'study' | 'request' | 'sensitivity'>
 
 export async function makeModel(run: Run, requested: Requested): Promise<FittedModel> {
   const { id: study, offer, models = [] } = requested
@@ -24,13 +26,38 @@ export async function makeModel(run: Run, requested: Requested): Promise<FittedM
   const unread = demandLevelFits(run.study, labellerOf(run.context))
 
   run.activity = 'The sites are fitting the model.'
+  const main = await fitAnalysis(run, { study, request })
+  if (main.kind === 'refused') throw new SteleError({ code: main.code, message: main.message })
+  const sensitivity = await fitSensitivityAnalyses(run, { study, request })
+  return {
+    ...main.fit,
+    ...(sensitivity.length > 0 && { sensitivity }),
+    number: models.length + 1,
+    timeMs: Date.now(),
+    warnings: modelWarnings(run.study, given, unread, main.fit.hasIncomplete),
+  }
+}
+
+async function fitSensitivityAnalyses(
+  run: Run,
+  main: AnalysisParams,
+): Promise<SensitivityResult[]> {
+  const { sensitivity = [] } = run.study.model!
+  const results: SensitivityResult[] = []
+  for (const [at, { name }] of sensitivity.entries()) {
+    run.activity = `The sites are fitting sensitivity analysis ${at + 1} of ${sensitivity.length}.`
+    const end = await fitAnalysis(run, { ...main, sensitivity: at + 1 })
+    if (end.kind === 'fitted') results.push({ name, fit: end.fit })
+    else results.push({ name, refusal: { code: end.code, message: end.message } })
+  }
+  return results
+}
+
+/** Makes attempts until the analysis is fitted or refused. */
+async function fitAnalysis(run: Run, analysis: AnalysisParams): Promise<ModelEnd> {
   for (;;) {
-    const end = await relay(run, study, request)
-    if (end?.kind === 'refused') throw new SteleError({ code: end.code, message: end.message })
-    if (end !== undefined) {
-      const warnings = modelWarnings(run.study, given, unread, end.fit.hasIncomplete)
-      return { ...end.fit, number: models.length + 1, timeMs: Date.now(), warnings }
-    }
+    const end = await relay(run, analysis)
+    if (end !== undefined) return end
     // Two models that held each other off must not meet again in every attempt.
     await sleep(randomInt(ATTEMPT_PAUSE_MS, 3 * ATTEMPT_PAUSE_MS), undefined, {
       signal: run.signal,
@@ -39,12 +66,12 @@ export async function makeModel(run: Run, requested: Requested): Promise<FittedM
 }
 
 /** Carries each site's messages to all sites. Returns undefined if a site has lost its session. */
-async function relay(run: Run, study: string, request: string): Promise<ModelEnd | undefined> {
+async function relay(run: Run, analysis: AnalysisParams): Promise<ModelEnd | undefined> {
   const attempt = randomBytes(32).toString('hex')
   let messages: ParamsOf<'fit'>['messages'] = []
   for (let turn = 0; ; turn++) {
     run.demandTimeLeft()
-    const params: ParamsOf<'fit'> = { study, request, attempt, turn, messages }
+    const params: ParamsOf<'fit'> = { ...analysis, attempt, turn, messages }
     const answers = await run.askAll(run.study.sites, 'fit', params)
     // All sites derive the same result, so one is enough if another restarts in the last turn.
     const end =

@@ -104,16 +104,17 @@ async function buildSelection(
   const about = { request: fromHex(request), member: context.institution.member }
   const period = periodNow(study)
   const readMs = Date.now()
-  const { cohort, tallies } = await buildCohort(context, offered, period, {
+  const built = await buildCohort(context, offered, period, {
     request: about.request,
     floor: needed,
   })
+  const { cohort, tallies } = built
   if (cohort.length < needed)
     throw studyError(
       'STUDY_COHORT_SMALL',
       smallCohortText(study, tallies, { cohort: cohort.length, needed }),
     )
-  const used = study.model ? await usablePatients(context, study, cohort) : cohort
+  const { used, analyses } = await usablePatients(context, offered, built)
   const matches = await studyFiles(context, 'matches')
   if (tallies !== undefined && (await matches.get(offered.id)) === undefined) {
     const counts = noisyMatches(study, tallies.matches, secretUniform)
@@ -122,8 +123,7 @@ async function buildSelection(
   const { persons, kept, original } = sealPersons(used)
   const rows = pack(keptFile, { ...about, columns: columns.map(({ name }) => name), persons: kept })
   const patients = used.map(({ person }) => toHex(person.account))
-  const incomplete = cohort.length - used.length
-  const stored = { file: rows, untilMs: Number(until), patients, readMs, incomplete }
+  const stored = { file: rows, untilMs: Number(until), patients, readMs, analyses }
   await (await studyRows(context)).put(request, stored)
   const selection = {
     file: pack(selectionFile, { ...about, persons }),

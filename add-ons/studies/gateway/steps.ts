@@ -1,7 +1,8 @@
 /** The steps that the researcher's institution asks of the others. Each is safe to repeat. */
 import { Type, type Static } from 'typebox'
 import type { OfferedStudy } from '../client/study-types.ts'
-import type { Fit } from '../datasets/models/fit.ts'
+import type { ModelFit } from '../client/model-types.ts'
+import { SENSITIVITY_ANALYSES_MAX } from '../datasets/models/analyses.ts'
 import type { SiteCount } from '../datasets/count.ts'
 import type { SiteMatches } from '../datasets/findings.ts'
 import { CLOSED, hex32 } from '../../../gateway/core/schemas.ts'
@@ -17,6 +18,8 @@ const week = Type.Integer({ minimum: 1, maximum: 1_000_000 })
 const message = Type.Object({ body: Type.String(), signed: Type.String() }, CLOSED)
 const messages = Type.Array(message, { maxItems: 64 })
 const turn = Type.Integer({ minimum: 0, maximum: 100 })
+/** Counts the sensitivity analyses from 1. It is absent for the main model. */
+const sensitivity = Type.Optional(Type.Integer({ minimum: 1, maximum: SENSITIVITY_ANALYSES_MAX }))
 const comparing = { release: id, document: Type.String(), earlier: files, parts: files }
 
 export const STEPS = {
@@ -31,7 +34,7 @@ export const STEPS = {
   overlap: Type.Object({ study: id, release: id, document: Type.String() }, CLOSED),
   compare: Type.Object({ study: id, ...comparing }, CLOSED),
   attest: Type.Object(comparing, CLOSED),
-  fit: Type.Object({ study: id, request: id, attempt: id, turn, messages }, CLOSED),
+  fit: Type.Object({ study: id, request: id, sensitivity, attempt: id, turn, messages }, CLOSED),
   contribute: Type.Object({ study: id, week }, CLOSED),
   answer: Type.Object({ study: id, week, request: id }, CLOSED),
 }
@@ -40,7 +43,7 @@ export type Step = keyof typeof STEPS
 export type ParamsOf<S extends Step> = Static<(typeof STEPS)[S]>
 
 export type ModelEnd =
-  | { readonly kind: 'fitted'; readonly fit: Fit }
+  | { readonly kind: 'fitted'; readonly fit: ModelFit }
   | { readonly kind: 'refused'; readonly code: string; readonly message: string }
 
 /** Files are in base64. */

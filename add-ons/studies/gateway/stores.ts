@@ -1,6 +1,6 @@
 /** What the gateway keeps about studies. Everything is encrypted on disk. */
 import type { Role } from '../../../primitives/calls/attributes.ts'
-import type { FittedModel } from '../client/model-types.ts'
+import type { FittedModel, ModelRefusal } from '../client/model-types.ts'
 import type {
   OfferedStudy,
   Study,
@@ -10,6 +10,7 @@ import type {
 } from '../client/study-types.ts'
 import type { Offer } from '../datasets/definition.ts'
 import type { Findings, SiteMatches } from '../datasets/findings.ts'
+import type { SiteFlow } from '../datasets/models/flow.ts'
 import type { GatewayContext } from '../../../gateway/core/context.ts'
 import { NO_PATIENTS, withoutErased, type Lifetime } from '../../../gateway/core/lifetime.ts'
 import type { Store } from '../../../gateway/core/store.ts'
@@ -44,11 +45,24 @@ export interface OwnedText {
 
 /** A model for which sums over these accounts have left the site. */
 export interface ModelUse {
+  /** Its `analysisId`. */
   readonly request: string
+  /** The name of a sensitivity analysis. */
+  readonly analysis?: string | undefined
   readonly k: number
   /** Zero if the model was refused before any score left. */
   readonly variableCount: number
   readonly accounts: readonly string[]
+  /** The hash of its patients before any were withheld. */
+  readonly eligibleHash?: string | undefined
+}
+
+/** What a site has planned for one analysis of a request. */
+export interface SelectedAnalysis {
+  readonly accounts: readonly string[]
+  readonly eligibleHash: string
+  readonly flow: SiteFlow
+  readonly refusal: ModelRefusal | undefined
 }
 
 /** Bytes are in base64. */
@@ -74,7 +88,7 @@ interface Files {
   readonly parts: readonly { readonly position: number; readonly part: string }[]
   /** By study, oldest first. */
   readonly models: readonly ModelUse[]
-  /** By study and request: how a model ended, for a coordinator that asks again. */
+  /** By study and `analysisId`: how a model ended, for a coordinator that asks again. */
   readonly fits: ModelEnd
   /** By `optOutKey`: the accounts that opted out. */
   readonly optOuts: readonly string[]
@@ -113,7 +127,9 @@ export interface Rows {
   readonly patients?: readonly string[]
   /** When the charts were read. An earlier erasure does not concern the rows. */
   readonly readMs?: number
-  /** For a model: how many more patients are in the cohort, but lack a value. */
+  /** For a model, and then each of its sensitivity analyses. */
+  readonly analyses?: readonly SelectedAnalysis[] | undefined
+  /** Release 0.4 stored this instead: how many more patients are in the cohort, but lack a value. */
   readonly incomplete?: number
 }
 
@@ -150,7 +166,7 @@ export const studyRows = (context: GatewayContext): Promise<Store<Rows>> =>
     },
   })
 
-/** By request. Any erasure in a patient's chart deletes her values. */
+/** By `analysisId`. Any erasure in a patient's chart deletes her values. */
 export const modelValues = (context: GatewayContext): Promise<Store<ModelValues>> =>
   context.store('studies-values', {
     bytesMax: FILE_BYTES_MAX,

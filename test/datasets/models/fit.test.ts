@@ -1,7 +1,10 @@
 // Models across sites: their numbers, and what they refuse.
 import fc from 'fast-check'
 import t from 'tap'
-import { patientDifference } from '../../../add-ons/studies/datasets/models/differences.ts'
+import {
+  difference,
+  matchAccounts,
+} from '../../../add-ons/studies/datasets/models/guard/released.ts'
 import { modelFiles } from '../../../add-ons/studies/datasets/models/model-files.ts'
 import { maximize, ROUNDS_MAX } from '../../../add-ons/studies/datasets/models/newton.ts'
 import { incompleteText, modelRisk } from '../../../add-ons/studies/datasets/models/risk.ts'
@@ -12,6 +15,7 @@ import { bySize } from '../../helpers/size.ts'
 import {
   flag,
   isClose,
+  isRoundedFit,
   KINDS,
   measurement,
   numbersOf,
@@ -19,7 +23,7 @@ import {
   patientsOf,
   studyOf,
 } from './patients.ts'
-import { fitAtSites } from './sites.ts'
+import { exactFit, fitAtSites } from './sites.ts'
 import EXPECTED from './statsmodels.json' with { type: 'json' }
 
 t.setTimeout(300_000)
@@ -30,8 +34,9 @@ const withCells = (cellsOf) => MANY.map((each, at) => ({ ...each, more: cellsOf(
 
 t.test('each kind equals statsmodels, even with bounds that are far too wide', async (t) => {
   for (const kind of KINDS) {
-    const fit = await fitAtSites(studyOf(kind, { bounds: { min: 0, max: 1e9, step: 1 } }), PATIENTS)
-    t.ok(isClose(numbersOf(fit), EXPECTED[kind]), kind)
+    const study = studyOf(kind, { bounds: { min: 0, max: 1e9, step: 1 } })
+    t.ok(isClose(numbersOf(await exactFit(study, PATIENTS)), EXPECTED[kind]), kind)
+    t.ok(isRoundedFit(await fitAtSites(study, PATIENTS), EXPECTED[kind]), 'and is released rounded')
   }
 })
 
@@ -45,8 +50,8 @@ t.test("a slope depends neither on the patients' sites nor on a number's origin"
       site: sites[each.site % sites.length],
       hba1c: each.hba1c + shift,
     }))
-    const before = await fitAtSites(studyOf(kind), patients)
-    const after = await fitAtSites(studyOf(kind, { sites, bounds: { max: 2e6 } }), moved)
+    const before = await exactFit(studyOf(kind), patients)
+    const after = await exactFit(studyOf(kind, { sites, bounds: { max: 2e6 } }), moved)
     return isClose(numbersOf(after).slice(1), numbersOf(before).slice(1))
   })
   await t.resolves(fc.assert(holds, { seed: 1, numRuns: bySize({ usual: 3, full: 30 }) }))
@@ -166,13 +171,13 @@ t.test('totals that never converge get a fixed number of rounds', async (t) => {
 })
 
 t.test(
-  'a result shows no count of incomplete rows, and no small one of an unknown sex',
+  'a result shows no exact count of incomplete rows, and no small one of an unknown sex',
   async (t) => {
     const woman = PATIENTS.findIndex(({ male }) => !male)
     const patients = PATIENTS.with(woman, { ...PATIENTS[woman], sex: 'other' })
     const fit = await fitAtSites(studyOf('linear'), patients, { incomplete: 1 })
     t.equal(fit.hasIncomplete, false)
-    t.ok(isClose(numbersOf(fit), EXPECTED.linear))
+    t.ok(isClose(numbersOf(await exactFit(studyOf('linear'), patients)), EXPECTED.linear))
     const others = MANY.map((each, at) => (at % 36 === 0 ? { ...each, sex: 'other' } : each))
     const fitWith = (incomplete) => fitAtSites(studyOf('linear'), others, { incomplete })
     const { terms, ...rest } = await fitWith(2)
@@ -208,6 +213,11 @@ t.test('a model that is refused for an outlier can be fitted with narrower bound
 })
 
 t.test('patients are compared as sets, under any of their merged accounts', async (t) => {
+  const patientDifference = (groups, before) => {
+    const present = new Map(groups.flatMap((group) => group.map((account) => [account, group[0]])))
+    const earlier = matchAccounts(before, present)
+    return difference(new Set(present.values()), new Set(earlier.values())).length
+  }
   const set = fc.uniqueArray(fc.nat(20).map(String))
   const holds = fc.property(set, set, (now, before) => {
     const groups = now.map((account) => [`merged ${account}`, account])

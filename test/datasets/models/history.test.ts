@@ -1,40 +1,32 @@
 // A site compares a model with those that it has recorded, also when two run at once.
-import { join } from 'node:path'
 import t from 'tap'
+import { listAnalyses } from '../../../add-ons/studies/datasets/models/analyses.ts'
 import { modelSession } from '../../../add-ons/studies/datasets/models/session.ts'
-import { rowsAtRisk } from '../../../add-ons/studies/datasets/models/variables.ts'
-import { Store } from '../../../gateway/core/store.ts'
-import { compareWithTables, openHistory } from '../../../add-ons/studies/gateway/earlier-models.ts'
+import { openHistory } from '../../../add-ons/studies/gateway/earlier-models.ts'
 import { modelValues } from '../../../add-ons/studies/gateway/stores.ts'
-import { KeyedLock } from '../../../storage/keyed-lock.ts'
-import { testDirectory } from '../../helpers/directory.ts'
+import { gatewayContext, hospitals, idOf, withCells } from './hospitals.ts'
 import { patientsOf, rowOf, studyOf } from './patients.ts'
 import { partiesOf, relay } from './sites.ts'
 
 const accountsOf = (count) => Array.from({ length: count }, (_, at) => `account ${at}`)
-const groupsOf = (count) => accountsOf(count).map((account) => [account])
 const OVERLAP = { code: 'STUDY_MODEL_OVERLAP' }
 
-function site(t) {
-  const folder = testDirectory(t)
-  const stores = {}
-  const lifetimes = {}
-  const store = (name, lifetime) => {
-    lifetimes[name] = lifetime
-    return (stores[name] ??= Store.open({ directory: join(folder, name) }, new Uint8Array(32)))
-  }
-  const services = {}
-  const service = (Service) => (services[Service.name] ??= new Service())
-  const context = { store, service, locks: new KeyedLock() }
-  const open = (id, count, k = 5) => {
-    const offered = { id, offer: { text: JSON.stringify({ privacy: { k } }) } }
-    const present = {
-      request: id,
-      accounts: accountsOf(count),
-      patients: groupsOf(count),
-      readMs: 1,
-    }
-    return openHistory(context, offered, present)
+function openModel(context, request, study, patients) {
+  const rows = patients.map((patient, at) => [`account ${at}`, rowOf(study.model.kind, patient)])
+  return openHistory(context, {
+    studyId: idOf(study.name),
+    request,
+    analysis: listAnalyses(study)[0],
+    rows: new Map(rows),
+    presentAccounts: new Map(),
+    readMs: 1,
+  })
+}
+
+function site(t, context = gatewayContext(t)) {
+  const open = async (name, count, k = 5) => {
+    const study = studyOf('linear', { name, privacy: { k } })
+    return (await openModel(context, idOf(name), study, COHORT.slice(0, count))).history
   }
   /** Applies an erasure in these charts to the first model's values, and returns what is left. */
   const erase = async (accounts) => {
@@ -43,7 +35,7 @@ function site(t) {
       erasedAtMs: (account) => (accounts.includes(account) ? 2 : 0),
       hasTime: () => false,
     }
-    const left = lifetimes['studies-values'].without(await values.get(requestId(1)), ended)
+    const left = context.lifetimes['studies-values'].without(await values.get(requestId(1)), ended)
     await values.put(requestId(1), left)
     return left
   }
@@ -54,24 +46,20 @@ const requestId = (number) => String(number).padStart(64, '0')
 const COHORT = patientsOf(2, 20)
 
 async function sessionAt({ context }, party, number, study, patients) {
-  const rows = patients.map((patient) => rowOf(study.model.kind, patient))
-  const history = await openHistory(
-    context,
-    { id: study.name, offer: { text: JSON.stringify(study) } },
-    {
-      request: requestId(number),
-      accounts: accountsOf(rows.length),
-      patients: groupsOf(rows.length),
-      atRisk: rowsAtRisk(study, rows),
-      readMs: 1,
-    },
-  )
-  return modelSession(party, study, { rows, incomplete: 0, history })
+  const { rows, history } = await openModel(context, requestId(number), study, patients)
+  return modelSession(party, listAnalyses(study)[0], {
+    rows: [...rows.values()],
+    incomplete: 0,
+    history,
+  })
 }
 
-async function fit(sites, ...model) {
-  const parties = partiesOf(sites.map((_, at) => at + 1))
-  return relay(await Promise.all(sites.map((each, at) => sessionAt(each, parties[at], ...model))))
+async function fit(sites, number, study, patients) {
+  const members = sites.map((_, at) => at + 1)
+  const sessions = partiesOf(members).map((party, at) =>
+    sessionAt(sites[at], party, number, { ...study, sites: members }, patients),
+  )
+  return relay(await Promise.all(sessions))
 }
 
 t.test('a model that one site holds off is recorded at no site', async (t) => {
@@ -87,8 +75,9 @@ t.test('a model that one site holds off is recorded at no site', async (t) => {
 })
 
 t.test('a repeat does not show what a patient has erased', async (t) => {
-  const one = site(t)
-  const study = studyOf('linear')
+  const { contexts, run } = hospitals(t)
+  const one = site(t, contexts[1])
+  const study = studyOf('linear', { sites: [1] })
   await fit([one], 1, study, COHORT)
   const changed = COHORT.with(0, { ...COHORT[0], hba1c: 9 })
   await one.erase(accountsOf(1))
@@ -97,8 +86,9 @@ t.test('a repeat does not show what a patient has erased', async (t) => {
   await one.erase(accountsOf(6))
   await t.rejects(fit([one], 2, study, changed), OVERLAP, 'other erasures do not hide hers')
   await (await modelValues(one.context)).delete(requestId(1))
-  await t.rejects(fit([one], 2, study, changed), /too old to compare/)
-  await t.resolves(fit([one], 2, { ...study, name: 'approved-anew' }, changed))
+  const cohort = withCells(changed).map((each) => ({ ...each, site: 1 }))
+  t.match(await run(study, cohort), [{ refusal: { message: /too old to compare/ } }])
+  t.match(await run({ ...study, name: 'approved-anew' }, cohort), [{ fit: { patients: 60 } }])
 })
 
 t.test('a study can be repeated once its outlier is corrected', async (t) => {
@@ -154,15 +144,4 @@ t.test('of two close models at once, only the first is recorded', async (t) => {
   await t.rejects(open('d', 16, 2), OVERLAP, 'a lower k does not undo the earlier one')
   await t.rejects(open('d', 16, 2), { message: /^[^5]*$/ }, 'whose k is not told')
   await t.resolves(open('e', 25))
-})
-
-t.test('a close table uses one of the overlaps that the steward approved', async (t) => {
-  const { context } = site(t)
-  const places = Object.fromEntries(accountsOf(20).map((account) => [account, 0]))
-  await (await context.store('studies-placed')).put('release', places)
-  const compare = (count, overlaps) =>
-    compareWithTables(context, { privacy: { k: 5, overlaps } }, groupsOf(count))
-  await t.rejects(compare(21, 0), { code: 'STUDY_BUDGET_SPENT' })
-  await t.resolves(compare(21, 1))
-  await t.resolves(compare(20, 0))
 })

@@ -7,13 +7,22 @@ import {
   volunteerClient,
   volunteersOf,
 } from '../../../add-ons/studies/cli/volunteers.ts'
+import { parseStudy } from '../../../add-ons/studies/datasets/study-file.ts'
 import { listConsents, revokeConsent } from '../../../client/actions/consent.ts'
 import * as api from '../../../main/sdk/portal.ts'
 import { requestedStudies } from '../../../add-ons/studies/gateway/stores.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
 import { eventually } from '../../helpers/dev.ts'
 import { bySize } from '../../helpers/size.ts'
-import { bundleOf, isClose, KINDS, numbersOf, PATIENTS, PER_SITE, studyOf } from './patients.ts'
+import {
+  bundleOf,
+  isRounded,
+  isRoundedFit,
+  KINDS,
+  PATIENTS,
+  PER_SITE,
+  studyOf,
+} from './patients.ts'
 import EXPECTED from './statsmodels.json' with { type: 'json' }
 
 const LONG = { timeout: 600_000 }
@@ -49,21 +58,36 @@ export async function modelSteps(
       const { state, message, models } = results[index]
       t.equal(state, 'done', message)
       t.hasStrict(models[0], { patients: PATIENTS.length, hasIncomplete: false })
-      t.ok(isClose(numbersOf(models[0]), EXPECTED[kind]), kind)
+      t.ok(isRoundedFit(models[0], EXPECTED[kind]), kind)
     }
     const { files } = JSON.parse(await study('fetch', 'cox', '--json'))
     const rows = parse(readFileSync(scene.stele.at(files[0])), { columns: true, cast: true })
-    t.ok(
-      isClose(
-        rows.map(({ ratio }) => ratio),
-        EXPECTED.cox.map(([estimate]) => Math.exp(estimate)),
-      ),
+    t.strictSame(
+      rows.map(({ ratio }) => ratio),
+      results[2].models[0].terms.map(({ ratio }) => ratio.estimate),
     )
     t.hasStrict(rows[1], {
       term: 'sex=male',
       level_patients: PATIENTS.filter(({ male }) => male).length,
       events: PATIENTS.filter(({ event }) => event).length,
     })
+  })
+
+  await t.test('one approval at each site gives a whole analysis', LONG, async (t) => {
+    const file = readFileSync(join(ROOT, 'examples/study/infarction.yaml'), 'utf8')
+    const guide = readFileSync(join(ROOT, 'docs/researchers/models.md'), 'utf8')
+    t.ok(guide.includes(file.slice(file.indexOf('model:'))))
+    const { message, models } = await run(parseStudy(file))
+    t.match(message, /Model 1 is ready.*analysis from-80 was refused/)
+    const [{ table, flow, sensitivity }] = models
+    const [age, [estimate, error, low, high], hba1c] = EXPECTED.cox
+    t.ok(isRoundedFit(models[0], [age, [-estimate, error, -high, -low], hba1c]), 'against men')
+    const meanAge = PATIENTS.reduce((sum, each) => sum + each.age, 0) / PATIENTS.length
+    t.ok(isRounded(table.columns[0].mean, meanAge, table.columns[0].roundedTo))
+    t.hasStrict(flow, { cohort: 50, incomplete: 0, withheld: 0 })
+    const [withoutSugar, bySite] = sensitivity.map(({ fit }) => fit)
+    t.equal(withoutSugar.patients, PATIENTS.length, "each site's one further patient is withheld")
+    t.hasStrict(bySite.terms.at(-1), { name: '(site)=3', reference: '1', patients: PER_SITE })
   })
 
   await t.test("a model's request gives no table and no accounts", LONG, async (t) => {
@@ -113,6 +137,14 @@ export async function modelSteps(
       const { id } = await request(studyOf('linear', { name: 'one-less', sites: [1, 2] }))
       await decide(id, 1)
       await api.setStudyOptOut(await clientOf(0), at(1), { study: id, optOut: true })
+      const { risk } = JSON.parse(
+        await scene.stele.run('study', 'review', id, '--json', '--as', 'weber'),
+      )
+      t.equal(risk.checks[0].refusal.code, 'STUDY_MODEL_OVERLAP', 'as its steward can see before')
+      t.hasStrict(
+        risk.earlier.find(({ name }) => name === 'cox'),
+        { kind: 'model', patients: PER_SITE, shared: PER_SITE - 1 },
+      )
       await decide(id, 2)
       t.match(await ended(id), {
         code: 'STUDY_MODEL_OVERLAP',
@@ -131,6 +163,7 @@ export async function modelSteps(
       )
     t.strictSame((await usesOf(await clientOf(0))).sort(), [
       'cox',
+      'infarction',
       'linear',
       'logistic',
       'sugar-model',

@@ -134,3 +134,28 @@ export function isClose(found, expected) {
   const isNear = (value, at) => Math.abs(value - wanted[at]) <= 1e-5 * Math.abs(wanted[at])
   return found.flat().length === wanted.length && found.flat().every(isNear)
 }
+
+/** Whether a number is the exact one, rounded to a multiple of `step`. */
+export function isRounded(found, exact, step) {
+  const isMultiple = Math.abs(found / step - Math.round(found / step)) < 1e-6
+  return isMultiple && Math.abs(found - exact) <= 0.5001 * step
+}
+
+/** Whether a released fit is a table of exact numbers, rounded as the guide says. */
+export function isRoundedFit({ terms }, expected) {
+  const powerOfTenBelow = (value) => 10 ** Math.floor(Math.log10(value))
+  const matches = (term, at) => {
+    const [estimate, error, low, high] = expected[at]
+    const exact = Object.entries({ estimate, low, high })
+    const ratioStep = (value) => powerOfTenBelow((Math.exp(value) * Math.min(error, 0.3)) / 3)
+    const hasRatio = ([name, value]) =>
+      isRounded(term.ratio[name], Math.exp(value), ratioStep(value))
+    return (
+      isClose([term.roundedTo], [powerOfTenBelow(error / 3)]) &&
+      isRounded(term.standardError, error, powerOfTenBelow(error / 10)) &&
+      exact.every(([name, value]) => isRounded(term[name], value, term.roundedTo)) &&
+      (term.ratio === undefined || exact.every(hasRatio))
+    )
+  }
+  return terms.length === expected.length && terms.every(matches)
+}

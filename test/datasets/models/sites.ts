@@ -1,4 +1,8 @@
 // Runs the sessions of several sites in one process, and carries their messages.
+import { listAnalyses } from '../../../add-ons/studies/datasets/models/analyses.ts'
+import { Channel } from '../../../add-ons/studies/datasets/models/channel.ts'
+import { countPatients } from '../../../add-ons/studies/datasets/models/counts.ts'
+import { fitModel } from '../../../add-ons/studies/datasets/models/fit.ts'
 import { modelSession } from '../../../add-ons/studies/datasets/models/session.ts'
 import { systemRandom } from '../../../host/system.ts'
 import { createSigner } from '../../../primitives/signature.ts'
@@ -42,7 +46,18 @@ export async function fitAtSites(study, patients, { recorded = new Map(), incomp
     }
     const forgetValues = async () => recorded.set(party.member, earlier)
     const history = { earlier, reserve: async () => true, release() {}, record, forgetValues }
-    return modelSession(party, study, { rows, incomplete, history })
+    return modelSession(party, listAnalyses(study)[0], { rows, incomplete, history })
   })
   return (await relay(sessions))[0]
+}
+
+/** The fit as the sites know it, before they round it. */
+export async function exactFit(study, patients) {
+  function* session(party) {
+    const own = patients.filter(({ site }) => site === party.member)
+    const rows = own.map((patient) => rowOf(study.model.kind, patient))
+    const channel = yield* Channel.open(party)
+    return yield* fitModel(channel, study, yield* countPatients(channel, study, rows, 0))
+  }
+  return (await relay(partiesOf(study.sites).map(session)))[0]
 }

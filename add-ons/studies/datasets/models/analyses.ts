@@ -12,6 +12,8 @@ export interface Analysis {
   readonly where: readonly SubgroupRule[]
   /** The names of the columns that its table of patients describes. */
   readonly described: readonly string[]
+  /** The names of the columns that it needs, also for its subgroup, and that a patient can lack. */
+  readonly mayBeMissing: readonly string[]
 }
 
 /** Lists the analyses of a study that has a model, with every default filled in. */
@@ -21,7 +23,13 @@ export function listAnalyses(study: Study): Analysis[] {
   const covariates = model.covariates ?? columnNames(study).filter((name) => !outcomes.has(name))
   const main = withOneModel(study, model, covariates)
   return [
-    { name: undefined, study: main, where: [], described: columnNames(main) },
+    {
+      name: undefined,
+      study: main,
+      where: [],
+      described: columnNames(main),
+      mayBeMissing: keepOptional(study, columnNames(main)),
+    },
     ...sensitivity.map((variation) => varyMainModel(study, main, variation)),
   ]
 }
@@ -36,9 +44,21 @@ function varyMainModel(
   const inherited = main.model!.covariates!.filter(
     (column) => column !== changes.outcome && !constant.includes(column),
   )
-  const varied = withOneModel(study, { ...main.model!, ...changes }, changes.covariates ?? inherited)
+  const varied = withOneModel(
+    study,
+    { ...main.model!, ...changes },
+    changes.covariates ?? inherited,
+  )
   const described = columnNames(varied).filter((column) => !columnNames(main).includes(column))
-  return { name, study: varied, where, described }
+  const needed = [...columnNames(varied), ...where.map(({ column }) => column)]
+  return { name, study: varied, where, described, mayBeMissing: keepOptional(study, needed) }
+}
+
+/** Keeps the columns that can be empty. */
+function keepOptional({ columns }: Study, names: readonly string[]): string[] {
+  return columns
+    .filter(({ name, kind }) => names.includes(name) && (kind === 'measurement' || kind === 'days'))
+    .map(({ name }) => name)
 }
 
 function withOneModel(study: Study, model: StudyModel, covariates: readonly string[]): Study {

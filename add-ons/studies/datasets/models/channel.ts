@@ -87,6 +87,11 @@ export class Channel {
     this.#transcript = hash('joint-session', party.request)
   }
 
+  /** This site's number. */
+  get member(): number {
+    return this.#party.member
+  }
+
   static *open(party: Party): Exchange<Channel> {
     const channel = new Channel(party)
     const { secretKey, publicKey } = createSealKeyPair(party.random)

@@ -3,19 +3,21 @@
  * comes before the sums of the fit. The refusals reach the researcher, so they give no count.
  */
 import type { Study } from '../../client/study-types.ts'
-import { OTHER } from '../columns.ts'
 import { studyError } from '../errors.ts'
 import { consentHint } from '../unread.ts'
 import type { Channel, Exchange } from './channel.ts'
 import { dot, entry } from './matrix.ts'
 import { demandDistinctNumbers, levelsOfNumbers } from './numbers.ts'
 import {
+  countOtherSex,
   covariatesOf,
   EVENT,
+  foldRareSex,
   isFew,
   isLevel,
   outcomeOf,
   parameterCount,
+  siteVariables,
   variablesOf,
 } from './variables.ts'
 import type { Row, Variable } from './variables.ts'
@@ -30,7 +32,7 @@ export interface Counted extends Variable {
 
 export interface Counts {
   readonly patients: number
-  /** No history compares the patients who lack a value, so their number must not be released. */
+  /** No history compares the patients who lack a value, so their exact number is not released. */
   readonly hasIncomplete: boolean
   /** Without the covariates' levels that no patient has. */
   readonly variables: readonly Counted[]
@@ -46,21 +48,16 @@ export function* countPatients(
   ownIncomplete: number,
 ): Exchange<Counts> {
   const { k } = study.privacy
-  const isOtherSex = (cell: string, at: number): boolean =>
-    study.columns[at]!.kind === 'sex' && cell === OTHER
-  const ownOthers = rows.filter((row) => row.some(isOtherSex)).length
   const numbers = variablesOf(study, rows).filter((each) => !isLevel(each))
   const [patients = 0, incomplete = 0, others = 0] = yield* channel.sum([
     rows.length,
     Math.min(k, ownIncomplete),
-    Math.min(k, ownOthers),
+    Math.min(k, countOtherSex(study, rows)),
   ])
-  // No criterion can remove a few patients of other or unknown sex, so they join the reference.
-  const folded =
-    others >= k
-      ? rows
-      : rows.map((row) => row.map((cell, at) => (isOtherSex(cell, at) ? 'female' : cell)))
-  const all = variablesOf(study, folded)
+  const all = [
+    ...variablesOf(study, foldRareSex(study, rows, others)),
+    ...siteVariables(study, channel.member, rows),
+  ]
   const flags = yield* levelsOfNumbers(channel, study, numbers, patients)
   const levels = [...all.filter(isLevel), ...flags]
   const crossed = yield* channel.sum(

@@ -1,20 +1,14 @@
-/** Compares a model with earlier ones, because the difference of two could describe a few patients. */
+/** Compares a model's columns with those of each earlier model of the same patients, at all its sites. */
 import { fromHex, toHex } from '../../../../primitives/bytes.ts'
 import { array, fixedBytes, struct, u32 } from '../../../../primitives/codec.ts'
+import type { SteleError } from '../../../../primitives/error.ts'
+import type { Study } from '../../client/study-types.ts'
 import { studyError } from '../errors.ts'
 import type { Channel, Exchange } from './channel.ts'
+import { countShared, difference, type PatientSet, type ReleasedModel } from './guard/released.ts'
 import type { Vector } from './matrix.ts'
-import type { Variable } from './variables.ts'
-
-/** For each of a model's patients at this site, all the accounts that are merged with hers. */
-export type Patients = readonly (readonly string[])[]
-
-/** The rows that only one of the two has. Two earlier rows of a patient leave one row over. */
-export function patientDifference(patients: Patients, earlier: readonly string[]): number {
-  const accounts = new Set(earlier)
-  const shared = patients.filter((group) => group.some((account) => accounts.has(account))).length
-  return patients.length + accounts.size - 2 * shared
-}
+import { foldRareSex, patientsAtRisk, variablesOf } from './variables.ts'
+import type { RowsByPatient, Variable } from './variables.ts'
 
 /** What a site knows of an earlier model. */
 export interface EarlierModel {
@@ -29,6 +23,46 @@ export interface EarlierModel {
   readonly rows: readonly (Vector | undefined)[] | undefined
   /** For two Cox models: whether each present patient is in a risk set of neither. */
   readonly idle?: readonly boolean[] | undefined
+}
+
+/** Lines up the values of a site's earlier models with the present rows. */
+export async function alignEarlierModels(
+  study: Study,
+  rows: RowsByPatient,
+  models: readonly ReleasedModel[],
+): Promise<EarlierModel[]> {
+  const patients = new Set(rows.keys())
+  const atRisk = patientsAtRisk(study, rows)
+  const aligned: EarlierModel[] = []
+  for (const model of models) {
+    const k = Math.max(model.k, study.privacy.k)
+    aligned.push({ request: model.request, k, ...(await alignValues(patients, atRisk, model)) })
+  }
+  return aligned
+}
+
+/** Two models have comparable columns if they have the same patients, or the same patients at risk. */
+async function alignValues(
+  patients: PatientSet,
+  atRisk: PatientSet | undefined,
+  model: ReleasedModel,
+): Promise<Omit<EarlierModel, 'request' | 'k'>> {
+  const { variableCount } = model
+  const unrelated = { variableCount, rows: undefined }
+  const isSame = difference(patients, model.patients).length === 0
+  const hasAllAtRisk = atRisk !== undefined && countShared(atRisk, model.patients) === atRisk.size
+  if (!isSame && !hasAllAtRisk) return unrelated
+  const values = await model.readValues()
+  if (values === undefined) return isSame ? { variableCount: 0, rows: undefined } : unrelated
+
+  const rows = [...patients].map((patient) => values.rows.get(patient))
+  const wasAtRisk = values.atRisk
+  if (atRisk === undefined || wasAtRisk === undefined)
+    return isSame ? { variableCount, rows } : unrelated
+  const isSameAtRisk = atRisk.size > 0 && difference(atRisk, wasAtRisk).length === 0
+  if (!isSame && !isSameAtRisk) return unrelated
+  const idle = [...patients].map((patient) => !atRisk.has(patient) && !wasAtRisk.has(patient))
+  return { variableCount, rows, idle }
 }
 
 /** A present variable beside a variable of an earlier model, both by position. */
@@ -77,6 +111,25 @@ function closePairs(variables: readonly Variable[], model: EarlierModel): Pair[]
   return pairs
 }
 
+const closeColumn = (column: string): SteleError =>
+  studyError(
+    'STUDY_MODEL_OVERLAP',
+    `${column} may differ from a column of an earlier model for fewer than k patients`,
+  )
+
+/** The refusal that `demandDistinctColumns` gives if no other site adds to this site's differences. */
+export async function findCloseColumn(
+  study: Study,
+  rows: RowsByPatient,
+  models: readonly ReleasedModel[],
+): Promise<SteleError | undefined> {
+  const variables = variablesOf(study, foldRareSex(study, [...rows.values()]))
+  const occurring = variables.filter(({ values }) => values.some((value) => value !== 0))
+  const earlier = await alignEarlierModels(study, rows, models)
+  const [pair] = earlier.flatMap((model) => closePairs(occurring, model))
+  return pair && closeColumn(occurring[pair.present]!.column)
+}
+
 /**
  * Refuses a column that differs from a column of an earlier model of the same patients for 1 to
  * k − 1 of them. Two rare flags often differ that little at one site, so each site names its close
@@ -109,11 +162,7 @@ export function* demandDistinctColumns(
   if (asked.length === 0) return
   const totals = yield* channel.sum(asked.map((pair) => pair?.differing ?? 0))
   const found = asked.find((pair, at) => pair !== undefined && totals[at]! < pair.k)
-  if (found !== undefined)
-    throw studyError(
-      'STUDY_MODEL_OVERLAP',
-      `${found.column} may differ from a column of an earlier model for fewer than k patients`,
-    )
+  if (found !== undefined) throw closeColumn(found.column)
   // A site that lacks the earlier model cannot judge. It must not reserve a model that others refuse.
   yield* channel.sum([])
 }

@@ -1,5 +1,5 @@
 /** Fits a model whose counts have passed, and states its coefficients in the columns' own units. */
-import type { FittedModel, ModelTerm } from '../../client/model-types.ts'
+import type { ModelFit, ModelTerm } from '../../client/model-types.ts'
 import type { Study } from '../../client/study-types.ts'
 import type { Channel, Exchange } from './channel.ts'
 import type { Counts } from './counts.ts'
@@ -8,9 +8,9 @@ import { dot, total, unitVector, type Vector } from './matrix.ts'
 import { maximize } from './newton.ts'
 import { covariatesOf, outcomeOf, type Variable } from './variables.ts'
 
-export type Fit = Omit<FittedModel, 'number' | 'timeMs'>
-
 const INTERCEPT = '(intercept)'
+/** Leaves room below the largest double for a ratio's rounding. */
+const RATIO_MAX = 1e300
 const NORMAL_QUANTILE = 1.959963984540054
 
 /** Student's 97.5 % quantile as a series in 1 / `degrees`. It has six digits from 18 degrees on. */
@@ -30,7 +30,7 @@ function studentQuantile(degrees: number): number {
  * Each variable is centred on its mean over all sites, which keeps the matrices well conditioned.
  * It is also divided by its public range, so that the sums fit their fixed-point numbers.
  */
-export function* fitModel(channel: Channel, study: Study, counts: Counts): Exchange<Fit> {
+export function* fitModel(channel: Channel, study: Study, counts: Counts): Exchange<ModelFit> {
   const { patients, hasIncomplete, variables } = counts
   const { kind } = study.model!
   const covariates = covariatesOf(study, variables)
@@ -79,7 +79,8 @@ export function* fitModel(channel: Channel, study: Study, counts: Counts): Excha
   })
   const atZero = [1, ...covariates.map(({ range }, at) => -means[at]! / range)]
   return {
-    ...study.model!,
+    kind,
+    outcome: outcome.column,
     patients,
     ...(outcome.patients !== undefined && { events: outcome.patients }),
     hasIncomplete,
@@ -95,5 +96,5 @@ function withRatio(term: ModelTerm): ModelTerm {
     low: Math.exp(term.low),
     high: Math.exp(term.high),
   }
-  return ratio.low > 0 && Number.isFinite(ratio.high) ? { ...term, ratio } : term
+  return ratio.low > 1 / RATIO_MAX && ratio.high < RATIO_MAX ? { ...term, ratio } : term
 }

@@ -3,6 +3,7 @@ import type { Study, StudyRisk } from '../../client/study-types.ts'
 import { NO_MEASUREMENT } from '../columns.ts'
 import { floorOf } from '../findings.ts'
 import { consentHint } from '../unread.ts'
+import { columnNames, listAnalyses } from './analyses.ts'
 import { total } from './matrix.ts'
 import { isComplete, outcomeOf, parameterCount, variablesOf, type Row } from './variables.ts'
 
@@ -25,13 +26,19 @@ export function incompleteText(study: Study, rows: readonly Row[]): string {
   return `fewer than ${needed} patients of the cohort have a value in every column${hint}${consentHint(study)}`
 }
 
-export function modelRisk(study: Study, consenting: number, rows: readonly Row[]): StudyRisk {
+/** The figures are those of the main model. */
+export function modelRisk(whole: Study, consenting: number, cohort: readonly Row[]): StudyRisk {
+  const models = listAnalyses(whole).map((analysis) => analysis.study)
+  const study = models[0]!
+  const isInMainModel = columnNames(whole).map((name) => columnNames(study).includes(name))
+  const rows = cohort.map((row) => row.filter((_, at) => isInMainModel[at]))
   const { k, overlaps, confidentiality } = study.privacy
   const complete = rows.filter(isComplete)
   const outcome = outcomeOf(study, variablesOf(study, complete))
   const warnings = [
-    complete.length < modelFloor(study) && `The study would fail: ${incompleteText(study, rows)}.`,
-    'The coefficients and counts are exact. This is not differential privacy.',
+    'The results are rounded, but have no noise. This is not differential privacy.',
+    models.some(({ model }) => model!.siteIntercepts === true) &&
+      "The result shows how your patients' outcome compares with each other site's. Those sites learn your sums and counts, also small ones.",
     study.sites.length === 2 &&
       'With two sites, the other site learns your sums and counts, also small ones.',
     k < K_LOW && `A coefficient may describe as few as ${k} patients.`,

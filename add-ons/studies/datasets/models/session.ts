@@ -1,10 +1,14 @@
 /** One site's part in a model, from its first message to the result. The order is the safeguard. */
-import type { Study } from '../../client/study-types.ts'
+import type { ModelFit } from '../../client/model-types.ts'
 import { errorCode, SteleError } from '../../../../primitives/error.ts'
+import type { Analysis } from './analyses.ts'
 import { Channel, type Message, type Party } from './channel.ts'
 import { countPatients } from './counts.ts'
 import { demandDistinctColumns, type EarlierModel } from './differences.ts'
-import { fitModel, type Fit } from './fit.ts'
+import { fitModel } from './fit.ts'
+import { sumFlows, type SiteFlow } from './flow.ts'
+import { describePatients } from './patient-table.ts'
+import { roundTerm } from './rounding.ts'
 import type { Row, Variable } from './variables.ts'
 
 /** The models that have used a site's patients. */
@@ -23,10 +27,11 @@ export interface SiteData {
   readonly rows: readonly Row[]
   /** The patients of the cohort who lack a value, and are not among `rows`. */
   readonly incomplete: number
+  readonly flow: SiteFlow | undefined
   readonly history: History
 }
 
-export type Session = AsyncGenerator<Message, Fit, readonly Message[]>
+export type Session = AsyncGenerator<Message, ModelFit, readonly Message[]>
 
 /** Ends the attempt, and makes the coordinator begin another. */
 export const notCompared = (): SteleError =>
@@ -38,9 +43,10 @@ export const notCompared = (): SteleError =>
 
 export async function* modelSession(
   party: Party,
-  study: Study,
-  { rows, incomplete, history }: SiteData,
+  analysis: Analysis,
+  { rows, incomplete, flow: ownFlow, history }: SiteData,
 ): Session {
+  const { study } = analysis
   const channel = yield* Channel.open(party)
   const counts = yield* countPatients(channel, study, rows, incomplete)
   yield* demandDistinctColumns(channel, counts.variables, history.earlier)
@@ -55,7 +61,11 @@ export async function* modelSession(
     history.release()
   }
   try {
-    return yield* fitModel(channel, study, counts)
+    const fit = yield* fitModel(channel, study, counts)
+    // These sums come last, so a site of release 0.4, which knows neither, still gets to its result.
+    const table = yield* describePatients(channel, analysis, counts)
+    const flow = yield* sumFlows(channel, analysis, ownFlow, counts.patients)
+    return { ...fit, terms: fit.terms.map(roundTerm), table, ...(flow && { flow }) }
   } catch (error) {
     // An outlier is refused before any score leaves. Narrower bounds change only that one value.
     if (errorCode(error) === 'STUDY_MODEL_SMALL') await history.forgetValues()

@@ -1,0 +1,133 @@
+/**
+ * Finds single patients whom the columns of several models would expose together.
+ *
+ * A model releases, in effect, each column's sum and the outcome's sum weighted by each covariate. If
+ * two models differ by five patients of whom one is a man, their sums over men differ by his value.
+ * In general, each variable of each model is a vector over the site's patients, and a patient is
+ * exposed if a combination of these vectors is zero for everyone else. Her leverage is then 1.
+ */
+import { total, type Vector } from '../matrix.ts'
+import { countShared, findConnected, type PatientSet, type Released } from './released.ts'
+import type { ReleasedModel } from './released.ts'
+import { extendBasis, leverages, type BasisVector } from './span.ts'
+
+/** It is below 1 because a column that is rounded to another step cancels nearly, but not quite. */
+const LEVERAGE_MAX = 0.99
+/** Bounds the patients times the square of the variables, which is a few seconds' work. */
+const WORK_MAX = 4e9
+/** A patient covers for an exposed one if she weighs at least this much beside her. */
+const COVER_WEIGHT_MIN = 0.3
+
+/** The variables of one model, by patient. */
+export type ValuesByPatient = ReadonlyMap<string, Vector>
+type Result = Pick<ReleasedModel, 'patients' | 'variableCount' | 'readValues'>
+
+/** The span of the earlier results' variables. */
+export interface EarlierSpan {
+  /** Each patient's entry in the vectors. */
+  readonly positions: ReadonlyMap<string, number>
+  readonly basis: readonly Float64Array[]
+  readonly leverages: Float64Array
+}
+
+export interface Exposure {
+  readonly patient: string
+  /** Whether leaving that patient out of the new model would mix her value into the exposed one. */
+  isCoveredBy(other: string): boolean
+}
+
+/** Builds the span of the earlier results that could be combined with a model of these patients. */
+export async function buildEarlierSpan(
+  { models, tables }: Released,
+  present: PatientSet,
+): Promise<EarlierSpan> {
+  const wholeTables = tables.map(({ patients }): Result => {
+    return { patients, variableCount: 0, readValues: () => Promise.resolve(undefined) }
+  })
+  const results = chooseMostSimilar(findConnected([...models, ...wholeTables], present), present)
+  const everyone = new Set(
+    [present, ...results.map(({ patients }) => patients)].flatMap((set) => [...set]),
+  )
+  const values: ValuesByPatient[] = []
+  for (const result of results) {
+    const withoutValues = new Map([...result.patients].map((patient) => [patient, []]))
+    const rows = (await result.readValues())?.rows ?? withoutValues
+    // Erased values are unknown, so their patient is not trusted to hide anyone.
+    for (const patient of result.patients) if (!rows.has(patient)) everyone.delete(patient)
+    values.push(rows)
+  }
+  const positions = new Map([...everyone].map((patient, position) => [patient, position]))
+  const basis: Float64Array[] = []
+  for (const rows of values)
+    basis.push(...units(await extendBasis(basis, toVectors(rows, positions))))
+  return { positions, basis, leverages: leverages(basis, positions.size) }
+}
+
+/** Takes as many results as `WORK_MAX` allows, beginning with those of the most similar patients. */
+function chooseMostSimilar(results: readonly Result[], present: PatientSet): Result[] {
+  const ranked = results
+    .map((result) => {
+      const shared = countShared(result.patients, present)
+      return { result, similarity: shared / (result.patients.size + present.size - shared) }
+    })
+    .toSorted((a, b) => b.similarity - a.similarity)
+  const chosen: Result[] = []
+  const everyone = new Set(present)
+  let vectors = 0
+  for (const { result } of ranked) {
+    for (const patient of result.patients) everyone.add(patient)
+    vectors += 1 + result.variableCount
+    if (everyone.size * vectors ** 2 > WORK_MAX) break
+    chosen.push(result)
+  }
+  return chosen
+}
+
+/**
+ * Lists the patients whom a new model exposes together with the earlier results. It passes over a
+ * patient whom either exposes alone, such as the site's only smoker: the fit checks on the totals of
+ * all sites that others hide her.
+ */
+export async function findExposedPatients(
+  earlier: EarlierSpan,
+  present: ValuesByPatient,
+): Promise<Exposure[]> {
+  const { positions, basis } = earlier
+  if (basis.length === 0) return []
+  const own = units(await extendBasis([], toVectors(present, positions)))
+  const added = await extendBasis(basis, own)
+  const ownLeverages = leverages(own, positions.size)
+  const addedLeverages = leverages(units(added), positions.size)
+
+  const exposures: Exposure[] = []
+  for (const [patient, at] of positions) {
+    const alone = Math.max(earlier.leverages[at]!, ownLeverages[at]!)
+    const together = earlier.leverages[at]! + addedLeverages[at]!
+    if (alone > LEVERAGE_MAX || together <= LEVERAGE_MAX) continue
+    const isCoveredBy = (other: string): boolean => {
+      const position = positions.get(other)
+      if (position === undefined) return false
+      const weight = total(added.map(({ unit, addedPart }) => unit[at]! * addedPart[position]!))
+      return Math.abs(weight) >= COVER_WEIGHT_MIN
+    }
+    exposures.push({ patient, isCoveredBy })
+  }
+  return exposures
+}
+
+const units = (basis: readonly BasisVector[]): Float64Array[] => basis.map(({ unit }) => unit)
+
+/** The vector of a model's patients, and one for each variable. All are zero for other patients. */
+function toVectors(rows: ValuesByPatient, positions: EarlierSpan['positions']): Float64Array[] {
+  // Counting from the first patient's values spans the same space, and keeps large numbers precise.
+  const [origin = []] = rows.values()
+  const members = new Float64Array(positions.size)
+  const variables = origin.map(() => new Float64Array(positions.size))
+  for (const [patient, row] of rows) {
+    const position = positions.get(patient)
+    if (position === undefined) continue
+    members[position] = 1
+    for (const [at, vector] of variables.entries()) vector[position] = row[at]! - origin[at]!
+  }
+  return [members, ...variables]
+}

@@ -1,0 +1,145 @@
+/**
+ * Decides which of its eligible patients a site lets into one analysis, so that no combination with
+ * its earlier results isolates anyone. The steward's review, the selection and the fit all call this.
+ *
+ * A main model of nearly the same patients as earlier models is refused. Every other conflict is
+ * resolved by withholding a few patients from the new analysis (ADR 0181).
+ */
+import { utf8Bytes } from '../../../../../primitives/bytes.ts'
+import { sha256Hex } from '../../../../../primitives/hash.ts'
+import type { Study } from '../../../client/study-types.ts'
+import type { Analysis } from '../analyses.ts'
+import { findCloseColumn } from '../differences.ts'
+import { modelFloor } from '../risk.ts'
+import { foldRareSex, isLevel, patientsAtRisk, valuesByPatient, variablesOf } from '../variables.ts'
+import type { RowsByPatient, Variable } from '../variables.ts'
+import { findModelConflict, findTableConflict, isolating } from './close-results.ts'
+import type { Conflict, NewResult } from './close-results.ts'
+import { buildEarlierSpan, findExposedPatients } from './exposed-patients.ts'
+import type { Exposure, ValuesByPatient } from './exposed-patients.ts'
+import { difference, type Released } from './released.ts'
+
+/** A site counts as small if it has fewer patients than this for each variable. */
+const SMALL_SITE_PATIENTS = 5
+
+export const hashPatients = (rows: RowsByPatient): string =>
+  sha256Hex(utf8Bytes([...rows.keys()].toSorted().join()))
+
+/** Returns the rows that may be analysed. Throws `STUDY_MODEL_OVERLAP`. */
+export async function guardAnalysis(
+  analysis: Analysis,
+  eligible: RowsByPatient,
+  released: Released,
+): Promise<RowsByPatient> {
+  const rows = withholdAsBefore(eligible, released)
+  if (analysis.name === undefined) await refuseCloseModel(analysis.study, rows, released)
+  const safe = await withholdUntilSafe(analysis, rows, released)
+  if (safe !== undefined) return safe
+  if (isRepeatAtSmallSite(analysis.study, rows, released)) return rows
+  throw isolating()
+}
+
+/** A model with the same eligible patients as an earlier one begins with the patients that it used. */
+function withholdAsBefore(eligible: RowsByPatient, { models }: Released): RowsByPatient {
+  const hash = hashPatients(eligible)
+  const [largest] = models
+    .filter(({ eligibleHash }) => eligibleHash === hash)
+    .toSorted((a, b) => b.patients.size - a.patients.size)
+  if (largest === undefined) return eligible
+  return new Map([...eligible].filter(([patient]) => largest.patients.has(patient)))
+}
+
+async function refuseCloseModel(
+  study: Study,
+  rows: RowsByPatient,
+  { models }: Released,
+): Promise<void> {
+  const conflict = await findModelConflict(asNewResult(study, rows), models)
+  if (conflict !== undefined) throw conflict.refusal
+  // Several sites add up their differences of columns during the fit.
+  if (study.sites.length > 1) return
+  const closeColumn = await findCloseColumn(study, rows, models)
+  if (closeColumn !== undefined) throw closeColumn
+}
+
+/** Withholds patients until nobody is isolated. Returns undefined if that would take too many. */
+async function withholdUntilSafe(
+  analysis: Analysis,
+  eligible: RowsByPatient,
+  released: Released,
+): Promise<RowsByPatient | undefined> {
+  const { study } = analysis
+  const withheldMax = 3 * (study.privacy.k + variablesOf(study, []).length)
+  const sizeMin = Math.max(modelFloor(study), eligible.size - withheldMax)
+  const earlierSpan = await buildEarlierSpan(released, new Set(eligible.keys()))
+  const order = shufflePatients(eligible)
+  const rows = new Map(eligible)
+  while (rows.size >= sizeMin) {
+    const candidates = order.filter((patient) => rows.has(patient))
+    const present = asNewResult(study, rows)
+    const conflict =
+      (await findModelConflict(present, released.models)) ?? findTableConflict(present, released)
+    if (conflict !== undefined) {
+      for (const patient of resolveConflict(conflict, candidates)) rows.delete(patient)
+      continue
+    }
+    const [exposure] = await findExposedPatients(earlierSpan, summedValues(analysis, rows))
+    if (exposure === undefined) return rows
+    rows.delete(resolveExposure(exposure, candidates))
+  }
+  return undefined
+}
+
+/** Chooses whom to withhold: the isolated patients if the analysis has them, else enough to hide them. */
+function resolveConflict({ patients, k }: Conflict, candidates: readonly string[]): string[] {
+  const isolated = new Set(patients)
+  const included = candidates.filter((patient) => isolated.has(patient))
+  return included.length > 0 ? included : candidates.slice(0, k - patients.length)
+}
+
+function resolveExposure(exposure: Exposure, candidates: readonly string[]): string {
+  if (candidates.includes(exposure.patient)) return exposure.patient
+  return candidates.find((other) => exposure.isCoveredBy(other)) ?? candidates[0]!
+}
+
+/** Orders the patients independently of their values, and alike for a review and its fit. */
+function shufflePatients(rows: RowsByPatient): string[] {
+  const seed = hashPatients(rows)
+  return [...rows.keys()]
+    .map((patient) => ({ patient, rank: sha256Hex(utf8Bytes(seed + patient)) }))
+    .toSorted((a, b) => (a.rank < b.rank ? -1 : 1))
+    .map(({ patient }) => patient)
+}
+
+const asNewResult = (study: Study, rows: RowsByPatient): NewResult => ({
+  k: study.privacy.k,
+  patients: new Set(rows.keys()),
+  atRisk: patientsAtRisk(study, rows),
+})
+
+/**
+ * The variables whose sums an analysis releases. Its events are left out, because withholding
+ * patients by their outcome would bias the estimates.
+ */
+function summedValues({ study, described }: Analysis, rows: RowsByPatient): ValuesByPatient {
+  const { kind, outcome } = study.model!
+  const isSummed = (variable: Variable): boolean => {
+    if (variable.column !== outcome || kind === 'linear') return true
+    // The days of a Cox model are summed only for the follow-up time in its table of patients.
+    return !isLevel(variable) && described.includes(outcome)
+  }
+  const cells = [...rows.values()]
+  const variables = variablesOf(study, study.sites.length === 1 ? foldRareSex(study, cells) : cells)
+  return valuesByPatient(rows, variables.filter(isSummed))
+}
+
+/**
+ * Whether a small site contributes the same patients as before to a model of several sites. A few
+ * models give such a site more columns than patients, so only the totals of all sites can be judged.
+ */
+function isRepeatAtSmallSite(study: Study, rows: RowsByPatient, { models }: Released): boolean {
+  const isSmall = rows.size < SMALL_SITE_PATIENTS * variablesOf(study, []).length
+  const patients = new Set(rows.keys())
+  const isRepeat = models.some((model) => difference(patients, model.patients).length === 0)
+  return study.sites.length > 1 && isSmall && isRepeat
+}

@@ -1,0 +1,180 @@
+// A researcher requests overlapping studies, and solves their results for one patient's HbA1c.
+import fc from 'fast-check'
+import t from 'tap'
+import { findIsolatedGroup } from '../../../add-ons/studies/datasets/models/guard/isolated-group.ts'
+import { bySize } from '../../helpers/size.ts'
+import { hospitals, idOf, withCells } from './hospitals.ts'
+import { isRounded, measurement, patientsOf, studyOf } from './patients.ts'
+
+t.setTimeout(600_000)
+
+const columns = [{ name: 'sex', kind: 'sex' }, measurement('hba1c')]
+const bySex = (sites, more) => studyOf('linear', { sites, columns, ...more })
+const isNonZero = (value) => Math.abs(value) > 1e-9
+
+/** Gauss–Jordan elimination on the first `unknowns` entries. It returns the independent rows. */
+function reduce(rows, unknowns) {
+  const without = (row, { pivot, values }) =>
+    row.map((value, at) => value - row[pivot] * values[at])
+  let basis = []
+  for (const row of rows) {
+    const rest = basis.reduce(without, row)
+    const pivot = rest.slice(0, unknowns).findIndex(isNonZero)
+    if (pivot < 0) continue
+    const added = { pivot, values: rest.map((value) => value / rest[pivot]) }
+    basis = [...basis.map((each) => ({ ...each, values: without(each.values, added) })), added]
+  }
+  return basis
+}
+
+/** The sums of HbA1c over women, over men and over all, each with the bound of its rounding error. */
+function releasedSums({ fit, used }) {
+  if (fit === undefined) return []
+  const [intercept, male] = fit.terms
+  const described = fit.table.columns.filter(({ column }) => column === 'hba1c')
+  const bySexes = Object.groupBy(used, ({ sex }) => sex)
+  const sum = (group, mean, step) => ({
+    group,
+    total: mean * group.length,
+    error: (step * group.length) / 2,
+  })
+  return [
+    sum(bySexes.female, intercept.estimate, intercept.roundedTo),
+    sum(bySexes.male, intercept.estimate + male.estimate, intercept.roundedTo + male.roundedTo),
+    ...described.map(({ mean, roundedTo }) => sum(used, mean, roundedTo)),
+  ]
+}
+
+/** Solves for single patients. The researcher knows everyone's sex, and even who was withheld. */
+function solve(patients, results) {
+  const sums = results.flatMap(releasedSums)
+  const equations = sums.map((sum) => [
+    ...patients.map((patient) => Number(sum.group.includes(patient))),
+    ...sums.map((other) => Number(other === sum)),
+  ])
+  return reduce(equations, patients.length)
+    .filter(({ values }) => values.slice(0, patients.length).filter(isNonZero).length === 1)
+    .map(({ pivot, values }) => {
+      const weights = values.slice(patients.length)
+      const value = weights.reduce((all, weight, at) => all + weight * sums[at].total, 0)
+      const error = weights.reduce((all, weight, at) => all + Math.abs(weight) * sums[at].error, 0)
+      return { patient: patients[pivot], value, error }
+    })
+}
+
+/** Each attack has cohorts of which any two differ by at least k patients. */
+const ATTACKS = {
+  'two parts and their union': (target, [a, b]) => [[a], [b], [a, b, target]],
+  'four overlapping cohorts': (target, [a, b, c, d]) => [
+    [a, b],
+    [c, d],
+    [a, c],
+    [b, d, target],
+  ],
+  'a half of three sums': (target, [a, b, c]) => [
+    [a, b],
+    [b, c],
+    [a, c],
+    [a, target],
+  ],
+  'the only man among those who differ': (target, [a, b]) => [
+    [a],
+    [a, target, b.filter(({ male }) => !male)],
+  ],
+  'a ring of ten': (target, blocks) =>
+    blocks.map((block, at) => [block, blocks.at(at - 1), at === 0 ? target : []]),
+}
+
+const shuffled = (items, seed) =>
+  items
+    .map((item, at) => ({ item, rank: idOf(`${seed} ${at}`) }))
+    .toSorted((a, b) => a.rank.localeCompare(b.rank))
+    .map(({ item }) => item)
+
+for (const [index, [name, cohortsFor]] of Object.entries(ATTACKS).entries()) {
+  t.test(`no patient is solved from ${name}`, async (t) => {
+    for (let seed = index; seed < index + bySize({ usual: 1, full: 20 }); seed++) {
+      const sites = seed % 2 === 0 ? [1] : [1, 2, 3]
+      const made = patientsOf(seed, 121).map((each, at) => ({
+        ...each,
+        site: sites[at % sites.length],
+        male: at % 2,
+      }))
+      const patients = withCells(made)
+      const blocks = Array.from({ length: 10 }, (_, at) => patients.slice(36 * at, 36 * (at + 1)))
+      const target = patients[361]
+      const guarded = hospitals(t)
+      const withGuard = []
+      const withoutGuard = []
+      for (const parts of shuffled(cohortsFor([target], blocks), seed)) {
+        withGuard.push(...(await guarded.run(bySex(sites), parts.flat())))
+        // Hospitals that remember no result have nothing to guard against.
+        withoutGuard.push(...(await hospitals(t).run(bySex(sites), parts.flat())))
+      }
+      t.strictSame(solve(patients, withGuard), [], `seed ${seed}`)
+      t.ok(
+        withGuard.slice(0, -1).every(({ fit }) => fit),
+        'the harmless studies are released',
+      )
+      const [{ patient, value, error }] = solve(patients, withoutGuard)
+      t.equal(patient, target, 'without the guard, the same solver finds him')
+      t.ok(Math.abs(value - target.hba1c) <= error, 'and his value, up to the rounding')
+      const { estimate, standardError, roundedTo } = withGuard[0].fit.terms[1]
+      t.ok(roundedTo > standardError / 32 && isRounded(estimate, estimate, roundedTo))
+    }
+  })
+}
+
+t.test('three models of ages 18 to 49, 51 to 89 and 18 to 89 keep the patient of 50', async (t) => {
+  const ageAt = (at) => (at === 0 ? 50 : [30, 70][at % 2])
+  const patients = withCells(
+    patientsOf(7, 27).map((each, at) => ({ ...each, site: 1, age: ageAt(at) })),
+  )
+  const { run, review } = hospitals(t)
+  await run(
+    bySex([1]),
+    patients.filter(({ age }) => age < 50),
+  )
+  await run(
+    bySex([1]),
+    patients.filter(({ age }) => age > 50),
+  )
+  const refused = [{ refusal: { code: 'STUDY_MODEL_OVERLAP', message: /sums and differences/ } }]
+  t.match(await review(bySex([1]), patients), refused)
+  t.match(await run(bySex([1]), patients), refused)
+  t.match(
+    await run(bySex([1], { privacy: { k: 2 } }), patients.slice(3)),
+    refused,
+    'with a lower k',
+  )
+
+  const sensitivity = [
+    { name: 'young', where: [{ column: 'age', max: 49 }] },
+    { name: 'old', where: [{ column: 'age', min: 51 }] },
+  ]
+  const model = { kind: 'linear', outcome: 'hba1c', covariates: ['sex'], sensitivity }
+  const results = await hospitals(t).run(studyOf('linear', { sites: [1], model }), patients)
+  t.equal(results.filter(({ fit }) => fit).length, 3, 'one study gives all three')
+  t.strictSame(solve(patients, results), [])
+})
+
+t.test('the search for an isolated group agrees with trying every group', async (t) => {
+  const everyone = [...'abcdefgh']
+  const groups = Array.from({ length: 256 }, (_, bits) =>
+    everyone.filter((_, at) => bits & (1 << at)),
+  )
+  const someSet = fc.nat(255).map((bits) => new Set(groups[bits]))
+  const cases = [someSet, fc.array(someSet, { maxLength: 6 }), fc.integer({ min: 2, max: 4 })]
+  const holds = fc.property(...cases, (present, earlier, k) => {
+    const cancelsAllBut = (group) => {
+      const others = everyone.filter((patient) => !group.includes(patient))
+      const toRow = (set) => others.map((patient) => Number(set.has(patient)))
+      const rank = (sets) => reduce(sets.map(toRow), others.length).length
+      return rank([...earlier, present]) === rank(earlier)
+    }
+    const isolates = (group) => group.length < k && cancelsAllBut(group) && !cancelsAllBut([])
+    const found = findIsolatedGroup(present, earlier, k)
+    return found.kind === 'none' ? !groups.some(isolates) : isolates(found.patients)
+  })
+  t.doesNotThrow(() => fc.assert(holds, { seed: 1, numRuns: bySize({ usual: 300, full: 10_000 }) }))
+})
