@@ -4,7 +4,7 @@ import { alignEarlierModels } from '../datasets/models/differences.ts'
 import { guardAnalysis } from '../datasets/models/guard/guard-analysis.ts'
 import { findConnected, type Released } from '../datasets/models/guard/released.ts'
 import { notCompared, type History } from '../datasets/models/session.ts'
-import { patientsAtRisk, valuesByPatient } from '../datasets/models/variables.ts'
+import { toReleasedValues } from '../datasets/models/guard/summands.ts'
 import type { RowsByPatient, Variable } from '../datasets/models/variables.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import type { GatewayContext } from '../../../gateway/core/context.ts'
@@ -105,10 +105,11 @@ async function record(
   const uses = (await models.get(studyId)) ?? []
   if (uses.some((use) => use.request === request)) return
   const accounts = [...rows.keys()]
-  const atRisk = patientsAtRisk(analysis.study, rows)
+  const { rows: numbers, roles, atRisk } = toReleasedValues(analysis, rows, variables)
   const values = await modelValues(context)
   await values.put(request, {
-    rows: Object.fromEntries(valuesByPatient(rows, variables)),
+    rows: Object.fromEntries(numbers),
+    roles,
     idle: atRisk && accounts.filter((account) => !atRisk.has(account)),
     readMs,
     untilMs: Date.now() + VALUES_KEPT_MS,
@@ -117,6 +118,7 @@ async function record(
     request,
     analysis: analysis.name,
     k: analysis.study.privacy.k,
+    sites: analysis.study.sites,
     variableCount: variables.length,
     accounts,
     eligibleHash,

@@ -55,10 +55,11 @@ async function readValues(
   const rows = new Map(
     Object.entries(stored.rows).map(([account, row]) => [matched.get(account)!, row]),
   )
-  if (stored.idle === undefined) return { rows, atRisk: undefined }
+  const { roles = [] } = stored
+  if (stored.idle === undefined) return { rows, roles, atRisk: undefined }
   const atRisk = new Set(matched.values())
   for (const account of stored.idle) atRisk.delete(matched.get(account)!)
-  return { rows, atRisk }
+  return { rows, roles, atRisk }
 }
 
 function toReleasedTable(

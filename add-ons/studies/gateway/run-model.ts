@@ -3,6 +3,7 @@ import { randomBytes, randomInt } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { FittedModel, SensitivityResult } from '../client/model-types.ts'
 import { demandLevelFits } from '../datasets/level.ts'
+import { roundTerm } from '../datasets/models/rounding.ts'
 import { modelWarnings } from '../datasets/models/warnings.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { labellerOf } from '../../../gateway/core/labeller.ts'
@@ -11,6 +12,8 @@ import type { ModelEnd, ParamsOf } from './steps.ts'
 import type { Requested } from './stores.ts'
 
 const ATTEMPT_PAUSE_MS = 1_000
+/** How a site answers after a withdrawal, and after an erasure has deleted its rows. */
+const PATIENT_LEFT = ['DATASET_CONSENT_ENDED', 'STUDY_TERMS_DIFFER']
 
 type AnalysisParams = Pick<ParamsOf<'fit'>, 'study' | 'request' | 'sensitivity'>
 
@@ -31,6 +34,8 @@ export async function makeModel(run: Run, requested: Requested): Promise<FittedM
   const sensitivity = await fitSensitivityAnalyses(run, { study, request })
   return {
     ...main.fit,
+    // A site of release 0.4 does not round its result.
+    terms: main.fit.terms.map((term) => (term.roundedTo === undefined ? roundTerm(term) : term)),
     ...(sensitivity.length > 0 && { sensitivity }),
     number: models.length + 1,
     timeMs: Date.now(),
@@ -46,11 +51,24 @@ async function fitSensitivityAnalyses(
   const results: SensitivityResult[] = []
   for (const [at, { name }] of sensitivity.entries()) {
     run.activity = `The sites are fitting sensitivity analysis ${at + 1} of ${sensitivity.length}.`
-    const end = await fitAnalysis(run, { ...main, sensitivity: at + 1 })
+    const end = await fitAnalysis(run, { ...main, sensitivity: at + 1 }).catch(refuseIfPatientLeft)
     if (end.kind === 'fitted') results.push({ name, fit: end.fit })
     else results.push({ name, refusal: { code: end.code, message: end.message } })
   }
   return results
+}
+
+/**
+ * A withdrawal or an erasure ends the remaining analyses. The finished ones are kept, because they
+ * have left the sites already, and a repeat without that one patient would be refused.
+ */
+function refuseIfPatientLeft(error: unknown): ModelEnd {
+  if (!(error instanceof SteleError) || !PATIENT_LEFT.includes(error.code)) throw error
+  return {
+    kind: 'refused',
+    code: error.code,
+    message: 'the selected patients can no longer be used',
+  }
 }
 
 /** Makes attempts until the analysis is fitted or refused. */

@@ -11,6 +11,7 @@ import type {
 import type { Offer } from '../datasets/definition.ts'
 import type { Findings, SiteMatches } from '../datasets/findings.ts'
 import type { SiteFlow } from '../datasets/models/flow.ts'
+import type { VariableRole } from '../datasets/models/guard/released.ts'
 import type { GatewayContext } from '../../../gateway/core/context.ts'
 import { NO_PATIENTS, withoutErased, type Lifetime } from '../../../gateway/core/lifetime.ts'
 import type { Store } from '../../../gateway/core/store.ts'
@@ -50,6 +51,7 @@ export interface ModelUse {
   /** The name of a sensitivity analysis. */
   readonly analysis?: string | undefined
   readonly k: number
+  readonly sites?: readonly number[]
   /** Zero if the model was refused before any score left. */
   readonly variableCount: number
   readonly accounts: readonly string[]
@@ -136,6 +138,7 @@ export interface Rows {
 /** A model's variables for each account, with which the columns of later models are compared. */
 interface ModelValues {
   readonly rows: Readonly<Record<string, readonly number[]>>
+  readonly roles?: readonly VariableRole[]
   /** For a Cox model: the accounts that are in no risk set. This is a clinical fact, like the rows. */
   readonly idle?: readonly string[] | undefined
   readonly readMs: number

@@ -2,9 +2,10 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { findIsolatedGroup } from '../../../add-ons/studies/datasets/models/guard/isolated-group.ts'
+import { modelValues } from '../../../add-ons/studies/gateway/stores.ts'
 import { bySize } from '../../helpers/size.ts'
 import { hospitals, idOf, withCells } from './hospitals.ts'
-import { isRounded, measurement, patientsOf, studyOf } from './patients.ts'
+import { flag, isRounded, measurement, patientsOf, studyOf } from './patients.ts'
 
 t.setTimeout(600_000)
 
@@ -156,6 +157,91 @@ t.test('three models of ages 18 to 49, 51 to 89 and 18 to 89 keep the patient of
   const results = await hospitals(t).run(studyOf('linear', { sites: [1], model }), patients)
   t.equal(results.filter(({ fit }) => fit).length, 3, 'one study gives all three')
   t.strictSame(solve(patients, results), [])
+})
+
+const yes = (holds) => (holds ? 'yes' : 'no')
+/** Patients of one site. The first is a man, and the next eleven are women. */
+const WARD = withCells(
+  patientsOf(8, 40).map((each, at) => ({
+    ...each,
+    site: 1,
+    male: Number(at === 0 || (at > 11 && at % 2 === 1)),
+  })),
+)
+
+t.test(
+  'neither an erasure nor being the only event of a difference ends the protection',
+  async (t) => {
+    const patients = WARD.map((each, at) => (at < 12 ? { ...each, ill: yes(at === 0) } : each))
+    const logistic = bySex([1], {
+      columns: [{ name: 'age', kind: 'age' }, flag('ill')],
+      model: { kind: 'logistic', outcome: 'ill' },
+    })
+    for (const hasErased of [false, true]) {
+      const { run, contexts } = hospitals(t)
+      const both = async (study) => [
+        ...(await run(study, patients)),
+        ...(await run(study, patients.slice(12))),
+      ]
+      await both(logistic)
+      if (hasErased) {
+        const store = await modelValues(contexts[1])
+        const values = await store.get(idOf(1))
+        delete values.rows[patients[0].account]
+        await store.put(idOf(1), values)
+      }
+      // After an erasure the same patients are refused, so the later models have others.
+      const later = patients.slice(0, -20)
+      const results = [
+        ...(await run(bySex([1]), later)),
+        ...(await run(bySex([1]), later.slice(12))),
+      ]
+      t.ok(results.every(({ fit }) => fit))
+      t.strictSame(solve(patients, results), [])
+    }
+  },
+)
+
+t.test(
+  'outcomes that differ for one man, or add up but for him, are fitted without him',
+  async (t) => {
+    const [man] = WARD
+    const { run } = hospitals(t)
+    await run(bySex([1]), WARD)
+    const [clamped] = await run(
+      bySex([1]),
+      WARD.map((each, at) => (at < 12 ? { ...each, hba1c: 5 } : each)),
+    )
+    t.ok(clamped.fit && !clamped.used.some(({ account }) => account === man.account))
+
+    const study = bySex([1], {
+      columns: [columns[0], flag('ill')],
+      model: { kind: 'logistic', outcome: 'ill' },
+    })
+    const other = hospitals(t)
+    const fitWith = (isIll) =>
+      other.run(
+        study,
+        WARD.map((each, at) => ({ ...each, ill: yes(isIll(at)) })),
+      )
+    await fitWith((at) => at % 3 === 1)
+    await fitWith((at) => at % 3 === 2)
+    const [union] = await fitWith((at) => at % 3 !== 0 || at === 0)
+    t.ok(union.fit && !union.used.some(({ account }) => account === man.account))
+  },
+)
+
+t.test("a site's only man is left out only together with men of other sites", async (t) => {
+  const patients = WARD.map((each, at) => ({
+    ...each,
+    site: at === 0 || (at < 60 && !each.male) ? 1 : 2,
+  }))
+  const { run, review } = hospitals(t)
+  await run(bySex([1, 2]), patients)
+  const overlap = { code: 'STUDY_MODEL_OVERLAP' }
+  t.match(await review(bySex([1, 2]), patients.slice(12)), [{ possibleRefusal: overlap }])
+  t.match(await run(bySex([1, 2]), patients.slice(12)), [{ refusal: overlap }])
+  t.match(await run(bySex([1, 2]), patients.slice(12, -12)), [{ fit: { patients: 96 } }])
 })
 
 t.test('the search for an isolated group agrees with trying every group', async (t) => {

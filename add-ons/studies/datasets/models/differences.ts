@@ -1,10 +1,15 @@
-/** Compares a model's columns with those of each earlier model of the same patients, at all its sites. */
+/** Compares a model's columns with those of each earlier model, at all its sites together. */
 import { fromHex, toHex } from '../../../../primitives/bytes.ts'
 import { array, fixedBytes, struct, u32 } from '../../../../primitives/codec.ts'
 import type { SteleError } from '../../../../primitives/error.ts'
 import type { Study } from '../../client/study-types.ts'
 import { studyError } from '../errors.ts'
 import type { Channel, Exchange } from './channel.ts'
+import {
+  countLoneDifference,
+  readPartialOverlap,
+  type PartialOverlap,
+} from './guard/lone-difference.ts'
 import { countShared, difference, type PatientSet, type ReleasedModel } from './guard/released.ts'
 import type { Vector } from './matrix.ts'
 import { foldRareSex, patientsAtRisk, variablesOf } from './variables.ts'
@@ -23,6 +28,8 @@ export interface EarlierModel {
   readonly rows: readonly (Vector | undefined)[] | undefined
   /** For two Cox models: whether each present patient is in a risk set of neither. */
   readonly idle?: readonly boolean[] | undefined
+  /** Takes the place of `rows` if it had only some of the present patients, or more. */
+  readonly overlap?: PartialOverlap | undefined
 }
 
 /** Lines up the values of a site's earlier models with the present rows. */
@@ -36,7 +43,9 @@ export async function alignEarlierModels(
   const aligned: EarlierModel[] = []
   for (const model of models) {
     const k = Math.max(model.k, study.privacy.k)
-    aligned.push({ request: model.request, k, ...(await alignValues(patients, atRisk, model)) })
+    const values = await alignValues(patients, atRisk, model)
+    const overlap = values.rows ? undefined : await readPartialOverlap(study, patients, model)
+    aligned.push({ request: model.request, k, ...values, overlap })
   }
   return aligned
 }
@@ -83,10 +92,13 @@ const pairList = array(struct({ request: fixedBytes(32), present: u32, earlier: 
  */
 function compareColumn(
   values: Vector,
-  { k, rows, idle }: EarlierModel,
+  { k, rows, idle, overlap }: EarlierModel,
   earlier: number,
 ): { differing: number; isEqual: boolean } {
-  if (rows === undefined) return { differing: k, isEqual: false }
+  if (rows === undefined) {
+    const lone = overlap && countLoneDifference(values, overlap, earlier)
+    return { differing: lone ?? k, isEqual: lone === 0 }
+  }
   let differing = 0
   let isEqual = true
   for (let at = 0; at < values.length && differing < k; at++) {
@@ -99,7 +111,7 @@ function compareColumn(
 }
 
 function closePairs(variables: readonly Variable[], model: EarlierModel): Pair[] {
-  if (model.rows === undefined) return []
+  if (model.rows === undefined && model.overlap === undefined) return []
   const request = fromHex(model.request)
   const pairs: Pair[] = []
   for (const [present, { values }] of variables.entries()) {
@@ -124,10 +136,16 @@ export async function findCloseColumn(
   models: readonly ReleasedModel[],
 ): Promise<SteleError | undefined> {
   const variables = variablesOf(study, foldRareSex(study, [...rows.values()]))
-  const occurring = variables.filter(({ values }) => values.some((value) => value !== 0))
-  const earlier = await alignEarlierModels(study, rows, models)
-  const [pair] = earlier.flatMap((model) => closePairs(occurring, model))
-  return pair && closeColumn(occurring[pair.present]!.column)
+  for (const model of await alignEarlierModels(study, rows, models)) {
+    for (const { present, earlier } of closePairs(variables, model)) {
+      const { column, values } = variables[present]!
+      // A category that nobody has here is close to every rare one, which matters only if that one left.
+      const isLeftOut = model.overlap?.dropped.some((row) => row[earlier] !== 0) === true
+      if (values.some((value) => value !== 0)) return closeColumn(column)
+      if (isLeftOut) return closeColumn('a rare category')
+    }
+  }
+  return undefined
 }
 
 /**

@@ -9,10 +9,10 @@ import { listAnalyses, type Analysis } from './analyses.ts'
 import { keepAnalysedColumns, selectEligible, type SiteCohort, type SiteFlow } from './flow.ts'
 import { guardAnalysis, hashPatients } from './guard/guard-analysis.ts'
 import { difference, type Released, type ReleasedModel } from './guard/released.ts'
+import { toReleasedValues } from './guard/summands.ts'
 import { total } from './matrix.ts'
 import { incompleteText, modelFloor } from './risk.ts'
-import { foldRareSex, isFew, outcomeOf, patientsAtRisk, valuesByPatient } from './variables.ts'
-import { variablesOf, type RowsByPatient } from './variables.ts'
+import { foldRareSex, isFew, outcomeOf, variablesOf, type RowsByPatient } from './variables.ts'
 
 export interface SiteStudy {
   readonly studyId: string
@@ -130,15 +130,17 @@ async function demandComparableRepeat(
 function asReleased(
   studyId: string,
   position: number,
-  { analysis: { name, study }, eligible, rows }: PlannedAnalysis,
+  { analysis, eligible, rows }: PlannedAnalysis,
 ): ReleasedModel {
+  const { name, study } = analysis
   const variables = variablesOf(study, foldRareSex(study, [...rows.values()]))
-  const values = { rows: valuesByPatient(rows, variables), atRisk: patientsAtRisk(study, rows) }
+  const values = toReleasedValues(analysis, rows, variables)
   return {
     request: analysisId(studyId, position),
     studyId,
     analysis: name,
     k: study.privacy.k,
+    sites: study.sites,
     patients: new Set(rows.keys()),
     eligibleHash: hashPatients(eligible),
     variableCount: variables.length,

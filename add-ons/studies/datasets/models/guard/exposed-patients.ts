@@ -8,8 +8,9 @@
  */
 import { total, type Vector } from '../matrix.ts'
 import { countShared, findConnected, type PatientSet, type Released } from './released.ts'
-import type { ReleasedModel } from './released.ts'
+import type { ReleasedModel, ReleasedValues } from './released.ts'
 import { extendBasis, leverages, type BasisVector } from './span.ts'
+import type { Summands } from './summands.ts'
 
 /** It is below 1 because a column that is rounded to another step cancels nearly, but not quite. */
 const LEVERAGE_MAX = 0.99
@@ -19,11 +20,12 @@ const WORK_MAX = 4e9
 const COVER_WEIGHT_MIN = 0.3
 
 /** The variables of one model, by patient. */
-export type ValuesByPatient = ReadonlyMap<string, Vector>
+type ValuesByPatient = ReadonlyMap<string, Vector>
 type Result = Pick<ReleasedModel, 'patients' | 'variableCount' | 'readValues'>
 
 /** The span of the earlier results' variables. */
 export interface EarlierSpan {
+  readonly summands: Summands
   /** Each patient's entry in the vectors. */
   readonly positions: ReadonlyMap<string, number>
   readonly basis: readonly Float64Array[]
@@ -36,32 +38,54 @@ export interface Exposure {
   isCoveredBy(other: string): boolean
 }
 
-/** Builds the span of the earlier results that could be combined with a model of these patients. */
-export async function buildEarlierSpan(
+/**
+ * Builds the span of the earlier results that could be combined with a model of these patients.
+ *
+ * Erased values are unknown, so they take two spans. The first has all models, without the patients
+ * who erased theirs. The second protects these patients, and has only the values of intact models.
+ */
+export async function buildEarlierSpans(
   { models, tables }: Released,
   present: PatientSet,
-): Promise<EarlierSpan> {
+  summands: Summands,
+): Promise<EarlierSpan[]> {
   const wholeTables = tables.map(({ patients }): Result => {
     return { patients, variableCount: 0, readValues: () => Promise.resolve(undefined) }
   })
   const results = chooseMostSimilar(findConnected([...models, ...wholeTables], present), present)
-  const everyone = new Set(
-    [present, ...results.map(({ patients }) => patients)].flatMap((set) => [...set]),
-  )
-  const values: ValuesByPatient[] = []
+  const everyone = new Set([...present, ...results.flatMap(({ patients }) => [...patients])])
+  const withKnownValues = new Set(everyone)
+  const known: ValuesByPatient[] = []
+  const intact: ValuesByPatient[] = []
   for (const result of results) {
     const withoutValues = new Map([...result.patients].map((patient) => [patient, []]))
-    const rows = (await result.readValues())?.rows ?? withoutValues
-    // Erased values are unknown, so their patient is not trusted to hide anyone.
-    for (const patient of result.patients) if (!rows.has(patient)) everyone.delete(patient)
-    values.push(rows)
+    const values = await result.readValues()
+    const rows = values === undefined ? withoutValues : listSummands(values, summands)
+    for (const patient of result.patients) if (!rows.has(patient)) withKnownValues.delete(patient)
+    known.push(rows)
+    intact.push(rows.size === result.patients.size ? rows : withoutValues)
   }
-  const positions = new Map([...everyone].map((patient, position) => [patient, position]))
-  const basis: Float64Array[] = []
-  for (const rows of values)
-    basis.push(...units(await extendBasis(basis, toVectors(rows, positions))))
-  return { positions, basis, leverages: leverages(basis, positions.size) }
+  const span = await buildSpan(withKnownValues, known, summands)
+  if (withKnownValues.size === everyone.size) return [span]
+  return [span, await buildSpan(everyone, intact, summands)]
 }
+
+async function buildSpan(
+  patients: PatientSet,
+  results: readonly ValuesByPatient[],
+  summands: Summands,
+): Promise<EarlierSpan> {
+  const positions = new Map([...patients].map((patient, position) => [patient, position]))
+  const basis: Float64Array[] = []
+  for (const rows of results) {
+    const added = await extendBasis(basis, toVectors(rows, positions))
+    basis.push(...units(added))
+  }
+  return { summands, positions, basis, leverages: leverages(basis, positions.size) }
+}
+
+const listSummands = ({ rows, roles }: ReleasedValues, summands: Summands): ValuesByPatient =>
+  new Map([...rows].map(([patient, row]) => [patient, summands(row, roles)]))
 
 /** Takes as many results as `WORK_MAX` allows, beginning with those of the most similar patients. */
 function chooseMostSimilar(results: readonly Result[], present: PatientSet): Result[] {
@@ -84,22 +108,32 @@ function chooseMostSimilar(results: readonly Result[], present: PatientSet): Res
 }
 
 /**
- * Lists the patients whom a new model exposes together with the earlier results. It passes over a
+ * Finds a patient whom a new model exposes together with the earlier results. It passes over a
  * patient whom either exposes alone, such as the site's only smoker: the fit checks on the totals of
  * all sites that others hide her.
  */
-export async function findExposedPatients(
+export async function findExposedPatient(
+  spans: readonly EarlierSpan[],
+  present: ReleasedValues,
+): Promise<Exposure | undefined> {
+  for (const span of spans) {
+    const exposure = await findExposedInSpan(span, listSummands(present, span.summands))
+    if (exposure !== undefined) return exposure
+  }
+  return undefined
+}
+
+async function findExposedInSpan(
   earlier: EarlierSpan,
   present: ValuesByPatient,
-): Promise<Exposure[]> {
+): Promise<Exposure | undefined> {
   const { positions, basis } = earlier
-  if (basis.length === 0) return []
+  if (basis.length === 0) return undefined
   const own = units(await extendBasis([], toVectors(present, positions)))
   const added = await extendBasis(basis, own)
   const ownLeverages = leverages(own, positions.size)
   const addedLeverages = leverages(units(added), positions.size)
 
-  const exposures: Exposure[] = []
   for (const [patient, at] of positions) {
     const alone = Math.max(earlier.leverages[at]!, ownLeverages[at]!)
     const together = earlier.leverages[at]! + addedLeverages[at]!
@@ -110,9 +144,9 @@ export async function findExposedPatients(
       const weight = total(added.map(({ unit, addedPart }) => unit[at]! * addedPart[position]!))
       return Math.abs(weight) >= COVER_WEIGHT_MIN
     }
-    exposures.push({ patient, isCoveredBy })
+    return { patient, isCoveredBy }
   }
-  return exposures
+  return undefined
 }
 
 const units = (basis: readonly BasisVector[]): Float64Array[] => basis.map(({ unit }) => unit)

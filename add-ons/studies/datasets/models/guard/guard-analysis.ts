@@ -11,13 +11,13 @@ import type { Study } from '../../../client/study-types.ts'
 import type { Analysis } from '../analyses.ts'
 import { findCloseColumn } from '../differences.ts'
 import { modelFloor } from '../risk.ts'
-import { foldRareSex, isLevel, patientsAtRisk, valuesByPatient, variablesOf } from '../variables.ts'
-import type { RowsByPatient, Variable } from '../variables.ts'
+import { foldRareSex, patientsAtRisk, variablesOf } from '../variables.ts'
+import type { RowsByPatient } from '../variables.ts'
 import { findModelConflict, findTableConflict, isolating } from './close-results.ts'
 import type { Conflict, NewResult } from './close-results.ts'
-import { buildEarlierSpan, findExposedPatients } from './exposed-patients.ts'
-import type { Exposure, ValuesByPatient } from './exposed-patients.ts'
-import { difference, type Released } from './released.ts'
+import { buildEarlierSpans, findExposedPatient, type Exposure } from './exposed-patients.ts'
+import { difference, type Released, type ReleasedValues } from './released.ts'
+import { allVariables, outcomeByCategory, summedColumns, toReleasedValues } from './summands.ts'
 
 /** A site counts as small if it has fewer patients than this for each variable. */
 const SMALL_SITE_PATIENTS = 5
@@ -71,7 +71,10 @@ async function withholdUntilSafe(
   const { study } = analysis
   const withheldMax = 3 * (study.privacy.k + variablesOf(study, []).length)
   const sizeMin = Math.max(modelFloor(study), eligible.size - withheldMax)
-  const earlierSpan = await buildEarlierSpan(released, new Set(eligible.keys()))
+  const patients = new Set(eligible.keys())
+  const spans = await buildEarlierSpans(released, patients, summedColumns)
+  if (study.model!.kind === 'linear')
+    spans.push(...(await buildEarlierSpans(released, patients, outcomeByCategory)))
   const order = shufflePatients(eligible)
   const rows = new Map(eligible)
   while (rows.size >= sizeMin) {
@@ -83,7 +86,9 @@ async function withholdUntilSafe(
       for (const patient of resolveConflict(conflict, candidates)) rows.delete(patient)
       continue
     }
-    const [exposure] = await findExposedPatients(earlierSpan, summedValues(analysis, rows))
+    const exposure =
+      (await findExposedPatient(spans, valuesToRelease(analysis, rows))) ??
+      (await findExposedByEvents(analysis, rows, released))
     if (exposure === undefined) return rows
     rows.delete(resolveExposure(exposure, candidates))
   }
@@ -117,20 +122,41 @@ const asNewResult = (study: Study, rows: RowsByPatient): NewResult => ({
   atRisk: patientsAtRisk(study, rows),
 })
 
-/**
- * The variables whose sums an analysis releases. Its events are left out, because withholding
- * patients by their outcome would bias the estimates.
- */
-function summedValues({ study, described }: Analysis, rows: RowsByPatient): ValuesByPatient {
-  const { kind, outcome } = study.model!
-  const isSummed = (variable: Variable): boolean => {
-    if (variable.column !== outcome || kind === 'linear') return true
-    // The days of a Cox model are summed only for the follow-up time in its table of patients.
-    return !isLevel(variable) && described.includes(outcome)
-  }
+function valuesToRelease(analysis: Analysis, rows: RowsByPatient): ReleasedValues {
+  const { study } = analysis
   const cells = [...rows.values()]
+  // One of several sites cannot know whether a rare sex will be folded, and assumes the finer columns.
   const variables = variablesOf(study, study.sites.length === 1 ? foldRareSex(study, cells) : cells)
-  return valuesByPatient(rows, variables.filter(isSummed))
+  return toReleasedValues(analysis, rows, variables)
+}
+
+/**
+ * Finds a patient whom the events of three or more models of the same patients expose. Two outcomes
+ * often differ by one patient at a site, so the fit judges such a pair on the totals of all sites.
+ */
+async function findExposedByEvents(
+  analysis: Analysis,
+  rows: RowsByPatient,
+  released: Released,
+): Promise<Exposure | undefined> {
+  const patients = new Set(rows.keys())
+  const models = released.models.filter(
+    (model) => difference(patients, model.patients).length === 0,
+  )
+  if (analysis.study.model!.kind === 'linear' || models.length < 2) return undefined
+  const values = valuesToRelease(analysis, rows)
+  const findWith = async (some: Released['models']): Promise<Exposure | undefined> =>
+    findExposedPatient(
+      await buildEarlierSpans({ models: some, tables: [] }, patients, allVariables),
+      values,
+    )
+  const exposure = await findWith(models)
+  if (exposure === undefined) return undefined
+  for (const model of models) {
+    const inPair = await findWith([model])
+    if (inPair?.patient === exposure.patient) return undefined
+  }
+  return exposure
 }
 
 /**

@@ -3,10 +3,15 @@ import type { Vector } from '../matrix.ts'
 
 export type PatientSet = ReadonlySet<string>
 
+/** A `level` is a covariate's category. An `event` is the outcome of a logistic or Cox model. */
+export type VariableRole = 'number' | 'level' | 'linear outcome' | 'event'
+
 /** The clinical values behind an earlier model. */
 export interface ReleasedValues {
   /** Each patient's variables. A patient who has erased a record since then is absent. */
   readonly rows: ReadonlyMap<string, Vector>
+  /** One for each variable. Release 0.4 stored none, so its variables all count as numbers. */
+  readonly roles: readonly VariableRole[]
   /** For a Cox model: the patients who were in a risk set. */
   readonly atRisk: PatientSet | undefined
 }
@@ -18,6 +23,8 @@ export interface ReleasedModel {
   /** The name of a sensitivity analysis. */
   readonly analysis?: string | undefined
   readonly k: number
+  /** Release 0.4 did not store them. */
+  readonly sites?: readonly number[] | undefined
   readonly patients: PatientSet
   /** The hash of its patients before any were withheld. */
   readonly eligibleHash?: string | undefined
