@@ -8,7 +8,7 @@ import { valueTerm, WORKLISTS } from '../../custodian-api/messages/timeline.ts'
 import { TimelineStore } from '../../custodian/timeline/timeline-store.ts'
 import { Timeline } from '../../custodian/timeline/timeline.ts'
 import { ANY, versionFactsOf } from '../../custodian/timeline/version-facts.ts'
-import { clausesOf } from '../../gateway/fhir/search/list-question.ts'
+import { toTimelineClauses } from '../../gateway/fhir/search/list-question.ts'
 import { dateTest, DATE_PREFIXES } from '../../gateway/fhir/search/matching.ts'
 import { toHex, u32Bytes, utf8Bytes } from '../../primitives/bytes.ts'
 import { foldChart, recordIdOf, visibleHeights } from '../../primitives/calls/chart-log.ts'
@@ -313,7 +313,7 @@ t.test('a date that passes the filters has a term of their clause', async (t) =>
       const period = [{ start }, { end }][shape] ?? { start, end }
       const { terms } = versionFactsOf(contentOf({ resourceType: 'Encounter', period }))
       const filters = lists.map((values) => ({ parameter: { name: 'date' }, values }))
-      const clauses = await clausesOf(undefined, { type: 'Encounter', filters })
+      const clauses = await toTimelineClauses(undefined, { type: 'Encounter', filters })
       const passes = lists.every((values) => values.some((each) => dateTest(each)(period)))
       assert.ok(!passes || clauses.every((clause) => terms.some((term) => clause.includes(term))))
     },

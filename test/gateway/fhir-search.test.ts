@@ -9,7 +9,7 @@ import { servedOf, withOnePatient } from '../../gateway/fhir/read/served.ts'
 import { dateTest, matchesToken, parseToken, splitAt } from '../../gateway/fhir/search/matching.ts'
 import { decides, outlineOf } from '../../gateway/fhir/search/described.ts'
 import { findMatches } from '../../gateway/fhir/search/find.ts'
-import { openCursor, pageOf, sealCursor } from '../../gateway/fhir/search/paging.ts'
+import { openCursor, selectPage, sealCursor } from '../../gateway/fhir/search/paging.ts'
 import { parametersOf } from '../../gateway/fhir/search/parameters.ts'
 import { parseQuery } from '../../gateway/fhir/search/query.ts'
 import { orderOf } from '../../gateway/fhir/search/searchset.ts'
@@ -138,7 +138,7 @@ t.test('sorting puts missing values last, and breaks ties by id', async (t) => {
     served(n, { resourceType: 'Observation', effectiveDateTime }),
   )
   const sorted = (text) =>
-    pageOf(list.toReversed(), orderOf(query(text).sort, observation.valuesOf), 9).page.map(
+    selectPage(list.toReversed(), orderOf(query(text).sort, observation.valuesOf), 9).page.map(
       ({ record }) => record[0],
     )
   t.same(sorted('_sort=date'), [3, 4, 0, 2, 1])
@@ -156,10 +156,10 @@ t.test('pages hold each result once, also when earlier results go away', async (
     (list, count, down) => {
       const order = { keyOf: (item) => item, descending: [down] }
       let items = list.map((value, id) => [value, id])
-      const whole = pageOf(items, order, Infinity).page
+      const whole = selectPage(items, order, Infinity).page
       const seen = []
       for (let after; ;) {
-        const { page, next } = pageOf(items, order, count, after)
+        const { page, next } = selectPage(items, order, count, after)
         seen.push(...page)
         if (next === undefined) return JSON.stringify(seen) === JSON.stringify(whole)
         items = items.filter((each) => each !== page[0])

@@ -7,8 +7,8 @@ import { choicesFor, nameTerms } from '../../custodian/patients/name-terms.ts'
 import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { PatientStore } from '../../custodian/patients/patient-store.ts'
 import { SearchAllowance } from '../../gateway/fhir/patients/allowance.ts'
-import { gradeOf, scoreOf } from '../../gateway/fhir/patients/grade.ts'
-import { findPatients, spanOf, termOf } from '../../gateway/fhir/patients/search.ts'
+import { gradeOf, scoreMatch } from '../../gateway/fhir/patients/grade.ts'
+import { findPatients, toDaySpan, toNameTerm } from '../../gateway/fhir/patients/search.ts'
 import { dateTest } from '../../gateway/fhir/search/matching.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
@@ -16,7 +16,7 @@ import { testDirectory } from '../helpers/directory.ts'
 
 const RUNS = { seed: 75, numRuns: 200 }
 const idOf = (n) => n.toString(16).padStart(64, '0')
-const byName = (text, isInside) => ({ names: [[termOf(text, isInside)]], born: [] })
+const byName = (text, isInside) => ({ names: [[toNameTerm(text, isInside)]], born: [] })
 
 /** Whichever list a search starts from. */
 function isFound(details, query) {
@@ -30,7 +30,7 @@ t.test('the index finds every start and every part of a name', async (t) => {
   const name = fc.string({ unit: fc.constantFrom(..."aeouMüßØé7王김' -"), minLength: 1 })
   const property = fc.asyncProperty(name, fc.nat(4), fc.nat(9), async (family, from, length) => {
     const query = byName(family.slice(from, from + length + 1), from > 0)
-    query.names[0].push(termOf('Zyxwv'))
+    query.names[0].push(toNameTerm('Zyxwv'))
     return isFound({ names: [`Ida ${family}`] }, query)
   })
   await t.resolves(fc.assert(property, { ...RUNS, numRuns: 2000 }))
@@ -41,7 +41,7 @@ t.test('the index finds every birth date that a search matches', async (t) => {
   const find = (value) =>
     new Set(
       dates.filter((date) =>
-        isFound({ birthDates: [date] }, { names: [], born: [[spanOf(value)]] }),
+        isFound({ birthDates: [date] }, { names: [], born: [[toDaySpan(value)]] }),
       ),
     )
   const missed = []
@@ -64,7 +64,7 @@ t.test('the index follows corrections and erasure, and is rebuilt from the files
   const claim = (name, date, mode) =>
     store.claim(ida, toIdentity({ names: [name], birthDates: [date], identifiers }), mode)
   const count = async (name, date) =>
-    (await store.everyone.findByName({ ...byName(name), born: [[spanOf(date)]] })).length
+    (await store.everyone.findByName({ ...byName(name), born: [[toDaySpan(date)]] })).length
   await claim('Ida Reyes', '1980-03-04', 'add')
   t.same([await count('rey', '1980'), await count('berg', '1980')], [1, 0])
   await claim('Ida Berg', '1981-03-04', 'correct')
@@ -176,6 +176,6 @@ t.test(
       ['possible', { ...stored, identifier: [{ ...identifier[0], value: 'A-2' }] }],
       ['possible', { identifier, birthDate: '1999-09-09' }],
     ])
-      t.equal(gradeOf(scoreOf(wanted, stored)), grade, JSON.stringify(wanted))
+      t.equal(gradeOf(scoreMatch(wanted, stored)), grade, JSON.stringify(wanted))
   },
 )

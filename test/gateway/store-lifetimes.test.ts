@@ -9,7 +9,7 @@ import { PortalApi } from '../../gateway/core/api.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
 import { Sweeper } from '../../gateway/core/sweeper.ts'
 import { serveFhir } from '../../gateway/fhir-routes.ts'
-import { partsOf } from '../../gateway/fhir/export/spool.ts'
+import { openPartStore } from '../../gateway/fhir/export/spool.ts'
 import { ImportJobs } from '../../gateway/fhir/import/jobs.ts'
 import { PARTS } from '../../gateway/portal-routes.ts'
 import { listEnd } from '../../node/charts/erasure-state.ts'
@@ -273,7 +273,7 @@ t.test('copies of what is erased go after late writes, restarts and restores', S
       const version = `${toHex(record)}/1`
       if (kind === 'write') {
         lines = [...lines, { subject, version, text }]
-        await (await partsOf(gateway.context)).put('part', lines)
+        await (await openPartStore(gateway.context)).put('part', lines)
       } else if (kind === 'patient' && !erased.has(subject)) {
         erase(patients[who])
         erased.add(subject)
@@ -290,7 +290,7 @@ t.test('copies of what is erased go after late writes, restarts and restores', S
         lines = backedUp
       }
       if (kind.startsWith('rest')) gateway = start()
-      const parts = await partsOf(gateway.context)
+      const parts = await openPartStore(gateway.context)
       await gateway.sweeper.erase()
       lines = lines.filter((line) => !erased.has(line.subject) && !erased.has(line.version))
       t.strictSame((await parts.get('part')) ?? [], lines, `${kind}, with the seed ${SEED}`)
@@ -310,7 +310,7 @@ t.test('a routine erasure opens no value, and a restart proves nothing again', S
   })
   const old = ['0 0', '4 249'].map(lineOf)
   const first = start()
-  await (await partsOf(first.context)).put('part', old)
+  await (await openPartStore(first.context)).put('part', old)
   await first.sweeper.erase()
   counts.reads = 0
   erase(world.patient, copy)
@@ -327,7 +327,7 @@ t.test('a routine erasure opens no value, and a restart proves nothing again', S
   }
   counts.proofs = 0
   const { context, sweeper } = start()
-  const parts = await partsOf(context)
+  const parts = await openPartStore(context)
   await parts.put('part', [...old, lineOf('0 0')])
   await sweeper.erase()
   t.same(await parts.get('part'), [lineOf('0 0')], 'a version from after the erasure stays')

@@ -1,9 +1,12 @@
-/** Bulk Data wants a patient's Binary as a DocumentReference. */
+/** Wraps a patient's Binary in a DocumentReference, as Bulk Data requires of an export. */
 import { toHex } from '../../../primitives/bytes.ts'
 import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 
-/** Any other type stays as it is. The id is the record's, since an alias may also be a document's. */
+/**
+ * Returns a Binary as a DocumentReference, and any other resource unchanged. The document gets the
+ * record's id, because the Binary's alias may also be that of a real document.
+ */
 export async function binaryAsDocument(reading: RequestReading, served: Served): Promise<Served> {
   if (served.type !== 'Binary') return served
   const { id, meta, contentType, data } = served.json

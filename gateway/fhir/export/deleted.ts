@@ -1,4 +1,7 @@
-/** Bulk Data's `deleted`: what an export with `_since` says about records that the caller was served. */
+/**
+ * Builds the `deleted` file of a Bulk Data export with `_since`. It lists the records that the
+ * caller was served earlier and must now drop.
+ */
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { listNotices, noticeUrl, type Notice } from '../copies/notices.ts'
@@ -9,7 +12,10 @@ import type { Line } from './spool.ts'
 /** The name of the file. No resource type is in lower case. */
 export const DELETED = 'deleted'
 
-/** `subjects` are the accounts that the export reads. A record that is gone can match no `_typeFilter`. */
+/**
+ * Lists the notices of removed and restored records that the export covers. `subjects` are the
+ * accounts that it reads. `_typeFilter` is ignored, since a removed record has no content to test.
+ */
 export async function noticesForExport(
   context: GatewayContext,
   caller: Caller,

@@ -1,4 +1,4 @@
-/** An export as a job: its limits, what it stores, and how another gateway runs it again. */
+/** Runs each export as a stored background job, which a standby gateway can restart. */
 import { randomUUID } from 'node:crypto'
 import { timeoutSignal } from '../../../primitives/timeout-signal.ts'
 import type { Purpose } from '../../../primitives/calls/purposes.ts'
@@ -13,23 +13,26 @@ import { Refusal } from '../../core/refusal.ts'
 import { baseUrlOf } from '../http.ts'
 import { parseExportRequest, type ExportRequest } from './request.ts'
 import { runExport } from './run.ts'
-import { partsOf, deleteParts, SpoolWriter, type Spooled } from './spool.ts'
+import { openPartStore, deleteParts, SpoolWriter, type Spooled } from './spool.ts'
 
 const LIMITS = [
   { of: 'running', owner: 2, gateway: 8 },
   { of: 'kept', owner: 16, gateway: 64 },
 ] as const
 const RUN_MS_MAX = 12 * HOUR_MS
-/** From the kick-off. A download is not ended by its token's expiry, so this must end it. */
+/**
+ * How long after the kick-off downloads may keep an export alive. A running download outlasts its
+ * token, so it needs this limit.
+ */
 const DOWNLOAD_MS_MAX = 48 * HOUR_MS
 const INTERRUPTED = 'the gateway stopped during the export; start a new one'
 
-interface Asked {
+interface KickOffParameters {
   readonly params: string
   readonly isLenient: boolean
 }
 
-/** Its owner is the id of the caller's profile. */
+/** The stored state of an export. Its `owner` is the id of the caller's profile. */
 export interface ExportJob extends Job, Spooled {
   readonly purpose: Purpose
   url: string
@@ -37,8 +40,11 @@ export interface ExportJob extends Job, Spooled {
   named?: readonly string[]
   readonly transactionTime: string
   percent: number
-  /** With a database: what the next gateway needs. Release 0.3.0 counts its restarts in `count`. */
-  restart?: Asked & { readonly grant: Grant; readonly count: number }
+  /**
+   * The request, kept so that a gateway that takes over the database can run it again. Release
+   * 0.3.0 counts its restarts in `count`.
+   */
+  restart?: KickOffParameters & { readonly grant: Grant; readonly count: number }
 }
 
 function overLimit({ of, owner, gateway }: (typeof LIMITS)[number]): Refusal {
@@ -69,7 +75,9 @@ export class ExportJobs {
         }),
       fromRow: (row) => ({ restarts: row.restart?.count ?? 0, ...row }),
       resume: (job) => this.#resume(job),
-      discard: async (job, isAll) => isAll && deleteParts(context, job),
+      discard: async (job, isAll) => {
+        if (isAll) await deleteParts(context, job)
+      },
     })
   }
 
@@ -80,10 +88,10 @@ export class ExportJobs {
         if (clients.wasRemoved({ id: owner })) await this.table.remove(id)
     })
     await this.table.load()
-    this.#context.keepSwept(partsOf(this.#context))
+    this.#context.keepSwept(openPartStore(this.#context))
   }
 
-  async start(caller: Caller, url: string, asked: Asked): Promise<ExportJob> {
+  async start(caller: Caller, url: string, asked: KickOffParameters): Promise<ExportJob> {
     const request = await this.#parse(caller, asked)
     const { institution, signal, term } = this.#context
     // Versions carry their block's time. Whatever this export misses is in a later block.
@@ -107,12 +115,15 @@ export class ExportJobs {
     if (Date.now() < Date.parse(job.transactionTime) + DOWNLOAD_MS_MAX) await this.table.extend(job)
   }
 
-  #parse(caller: Caller, { params, isLenient }: Asked) {
+  #parse(caller: Caller, { params, isLenient }: KickOffParameters) {
     const options = { isLenient, baseUrl: baseUrlOf(this.#context) }
     return parseExportRequest(caller, new URLSearchParams(params), options)
   }
 
-  /** The export starts afresh, under its client's present registration. */
+  /**
+   * Returns the work that runs an interrupted export again from the start, under its client's
+   * present registration. Returns undefined if the request or the grant is gone.
+   */
   #resume(job: ExportJob): Work | undefined {
     const context = this.#context
     const { restart } = job
@@ -142,7 +153,10 @@ export class ExportJobs {
     })
   }
 
-  /** The export goes on for the other patients, but another gateway cannot run it again. */
+  /**
+   * Drops the stored parameters, which name an erased patient. The export goes on for the other
+   * patients, but another gateway cannot run it again.
+   */
   #forgetRequest(id: string): Promise<void> {
     return this.table.edit(id, (job) => {
       job.url = job.url.split('?', 1)[0]!

@@ -1,4 +1,4 @@
-/** Asks again, at a download, whether the lines of one part are permitted. */
+/** Checks at download time that the caller may still read the lines of an export. */
 import { errorCode } from '../../../primitives/error.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
@@ -8,36 +8,38 @@ import { permittedVersions, readableCharts, versionKey } from '../readable.ts'
 /** The most that one `custody_readable` call names. */
 const CALL_MAX = { charts: 64, records: 512 } as const
 
-interface Asked {
+interface LineSource {
   readonly subject?: string
   readonly version?: string
 }
 
+const recordInKey = (key: string): string => key.split('/', 1)[0]!
+
 /**
- * For each patient, a set with those of her lines' versions that the caller may read now. A line
+ * Returns, for each patient, the `versionKey` of each line that the caller may read now. A line
  * without a version needs any permitted record, so the whole chart is listed for it.
  */
 export async function stillPermitted(
   context: GatewayContext,
   caller: Caller,
-  lines: readonly Asked[],
+  lines: readonly LineSource[],
 ): Promise<Map<string, Set<string>>> {
-  const subjectsOf = (some: readonly Asked[]): Set<string> =>
+  const subjectsOf = (some: readonly LineSource[]): Set<string> =>
     new Set(some.flatMap(({ subject }) => subject ?? []))
   const permitted = new Map([...subjectsOf(lines)].map((each) => [each, new Set<string>()]))
-  let whole = subjectsOf(lines.filter(({ version }) => version === undefined))
-  const named = lines.filter(({ subject }) => subject !== undefined && !whole.has(subject))
+  let listedWhole = subjectsOf(lines.filter(({ version }) => version === undefined))
+  const named = lines.filter(({ subject }) => subject !== undefined && !listedWhole.has(subject))
   try {
-    for (const charts of inCalls(named as Required<Asked>[]))
+    for (const charts of splitIntoCalls(named as Required<LineSource>[]))
       for (const { subject, records } of await readableCharts(context, caller, { charts }))
         for (const { record, version } of records)
           permitted.get(subject)!.add(versionKey(record, version))
   } catch (error) {
     // A node of release 0.3.0 does not know `charts`.
     if (errorCode(error) !== 'RPC_PARAMS_INVALID') throw error
-    whole = subjectsOf(lines)
+    listedWhole = subjectsOf(lines)
   }
-  for (const subject of whole)
+  for (const subject of listedWhole)
     permitted.set(subject, await permittedVersions(context, caller, subject))
   return permitted
 }
@@ -52,27 +54,26 @@ export async function findOpenRecords(
     records.map(({ subject, record }) => [record, { subject, version: record }]),
   )
   const permitted = await stillPermitted(context, caller, [...distinct.values()])
-  return new Set(
-    [...permitted.values()].flatMap((keys) => [...keys].map((key) => key.split('/', 1)[0]!)),
-  )
+  return new Set([...permitted.values()].flatMap((keys) => [...keys].map(recordInKey)))
 }
 
-function* inCalls(
-  lines: readonly Required<Asked>[],
+function* splitIntoCalls(
+  lines: readonly Required<LineSource>[],
 ): Generator<{ subject: string; records: string[] }[]> {
   for (let at = 0; at < lines.length; at += CALL_MAX.records) {
     const bySubject = Map.groupBy(lines.slice(at, at + CALL_MAX.records), (line) => line.subject)
     const charts = [...bySubject].map(([subject, own]) => ({
       subject,
-      records: own.map(({ version }) => version.split('/', 1)[0]!),
+      records: own.map(({ version }) => recordInKey(version)),
     }))
     while (charts.length > 0) yield charts.splice(0, CALL_MAX.charts)
   }
 }
 
 /**
- * Those of the permitted versions that links close to the token of the download. It may have fewer
- * scopes than the token of the kick-off, and a file may have lost its only citer within them.
+ * Finds the permitted versions that this token may not read because of their links to other records
+ * (see read/scope-links.ts). The download's token may have fewer scopes than the kick-off's, and a
+ * file may have lost the only record within them that cites it.
  */
 export async function outsideScopes(
   context: GatewayContext,

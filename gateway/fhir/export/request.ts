@@ -17,7 +17,7 @@ const FILTERS_MAX = 100
 
 export interface ExportRequest {
   readonly types: readonly string[] | undefined
-  /** A resource must match one of those for its type, if there are any. */
+  /** The `_typeFilter` queries. If a type has any, its resources must match one of them. */
   readonly filters: readonly Query[]
   readonly sinceMs: number | undefined
   /** Ids or aliases. */
@@ -42,17 +42,16 @@ export function postedParameters(bytes: Uint8Array | undefined): [string, string
   })
 }
 
-/** Throws a `Refusal`. */
+/** Parses the kick-off parameters, and checks them against the token's scopes. */
 export async function parseExportRequest(
   caller: Caller,
   params: URLSearchParams,
   { isLenient, baseUrl }: { readonly isLenient: boolean; readonly baseUrl: string },
 ): Promise<ExportRequest> {
   const ignored = new Set<string>()
-  const unsupported = (message: string): never[] => {
+  const refuseOrIgnore = (message: string): void => {
     if (!isLenient) throw badRequest(`${message}; Prefer: handling=lenient would ignore it`)
     if (ignored.size < FILTERS_MAX) ignored.add(message)
-    return []
   }
   const quoted = (text: string): string => JSON.stringify(text.slice(0, 80))
   const listOf = (name: string, separator: RegExp = /,/): string[] | undefined =>
@@ -61,7 +60,7 @@ export async function parseExportRequest(
       : undefined
 
   for (const name of params.keys())
-    if (!SUPPORTED.includes(name)) unsupported(`the parameter ${quoted(name)} is not supported`)
+    if (!SUPPORTED.includes(name)) refuseOrIgnore(`the parameter ${quoted(name)} is not supported`)
   if (!params.getAll('_outputFormat').every((format) => NDJSON.test(format)))
     throw badRequest('_outputFormat must be application/fhir+ndjson')
 
@@ -70,9 +69,10 @@ export async function parseExportRequest(
   if (since !== undefined && (sinceMs === undefined || moreSince.length > 0))
     throw badRequest('_since must be one instant, such as 2024-03-09T08:00:00Z')
 
-  const types = listOf('_type')?.flatMap((type) =>
-    isChartType(type) ? [type] : unsupported(`the _type ${quoted(type)} is not exported`),
-  )
+  const askedTypes = listOf('_type')
+  for (const type of askedTypes ?? [])
+    if (!isChartType(type)) refuseOrIgnore(`the _type ${quoted(type)} is not exported`)
+  const types = askedTypes?.filter(isChartType)
   for (const type of types ?? []) requireScope(caller, type, 'r')
   if (!SERVED_TYPES.some((type) => caller.scopes.allows(type, 'r')))
     throw forbidden('the token has no scope to read')
@@ -85,6 +85,14 @@ export async function parseExportRequest(
 
   // Other commas separate the values of one search parameter.
   const texts = listOf('_typeFilter', /,(?=[A-Z][A-Za-z]+\?)/) ?? []
+  const filters = await parseTypeFilters(texts, refuseOrIgnore)
+  return { types, filters, sinceMs, patients, ignored: [...ignored] }
+}
+
+async function parseTypeFilters(
+  texts: readonly string[],
+  refuseOrIgnore: (message: string) => void,
+): Promise<Query[]> {
   if (texts.length > FILTERS_MAX)
     throw badRequest(`there may be at most ${FILTERS_MAX} _typeFilter`)
   const filters: Query[] = []
@@ -97,11 +105,10 @@ export async function parseExportRequest(
       filters.push(query)
     } catch (error) {
       if (!(error instanceof Refusal)) throw error
-      unsupported(error.message)
+      refuseOrIgnore(error.message)
       // Filters are alternatives, so keeping the others would drop what this one asks for.
       unfiltered.add(text.split('?', 1)[0]!)
     }
   }
-  const kept = filters.filter(({ type }) => !unfiltered.has(type))
-  return { types, filters: kept, sinceMs, patients, ignored: [...ignored] }
+  return filters.filter(({ type }) => !unfiltered.has(type))
 }

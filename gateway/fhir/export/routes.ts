@@ -14,6 +14,23 @@ import { download } from './spool.ts'
 
 type JobRoute = { Params: { id: string; file?: string } }
 
+/** Builds the manifest of a finished export. It has no counts, which a revocation would make wrong. */
+function buildManifest(job: ExportJob, jobUrl: string): object {
+  const files = [...new Set(job.parts)]
+    .sort()
+    .map((type) => ({ type, url: `${jobUrl}/${type}.ndjson` }))
+  return {
+    transactionTime: job.transactionTime,
+    request: job.url,
+    requiresAccessToken: true,
+    output: files.filter(({ type }) => type !== OUTCOMES && type !== DELETED),
+    deleted: files
+      .filter(({ type }) => type === DELETED)
+      .map(({ url }) => ({ type: 'Bundle', url })),
+    error: files.filter(({ type }) => type === OUTCOMES),
+  }
+}
+
 export async function serveExport(app: FastifyInstance, context: GatewayContext): Promise<void> {
   const jobs = context.service(ExportJobs)
   await jobs.load()
@@ -35,7 +52,8 @@ export async function serveExport(app: FastifyInstance, context: GatewayContext)
     const params = new URLSearchParams([...url.searchParams, ...posted])
     const isLenient = /\bhandling\s*=\s*"?lenient\b/i.test(prefer)
     const asked = { params: params.toString(), isLenient }
-    // The export's time is later than the admission, so its reads must be too.
+    // The export's `transactionTime` is later than the check of this request's token, so its reads
+    // must not reuse the ledger height of that check.
     const job = await jobs.start({ ...caller, freshness: () => ({}) }, url.href, asked)
     return reply.code(202).header('content-location', urlOf(job)).send()
   }
@@ -51,20 +69,8 @@ export async function serveExport(app: FastifyInstance, context: GatewayContext)
       const headers = { 'x-progress': `${job.percent}% complete`, 'retry-after': '1' }
       return reply.code(202).headers(headers).send()
     }
-    // No counts: a revocation before the download would make them wrong.
-    const files = [...new Set(job.parts)]
-      .sort()
-      .map((type) => ({ type, url: `${urlOf(job)}/${type}.ndjson` }))
-    return reply.header('expires', new Date(job.expiresMs).toUTCString()).send({
-      transactionTime: job.transactionTime,
-      request: job.url,
-      requiresAccessToken: true,
-      output: files.filter(({ type }) => type !== OUTCOMES && type !== DELETED),
-      deleted: files
-        .filter(({ type }) => type === DELETED)
-        .map(({ url }) => ({ type: 'Bundle', url })),
-      error: files.filter(({ type }) => type === OUTCOMES),
-    })
+    const manifest = buildManifest(job, urlOf(job))
+    return reply.header('expires', new Date(job.expiresMs).toUTCString()).send(manifest)
   })
 
   app.get<JobRoute>('/fhir/_export/:id/:file', options, async (request, reply) => {

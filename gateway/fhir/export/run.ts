@@ -1,4 +1,4 @@
-/** Reads the charts of one export into its spool. */
+/** Runs one export: reads each permitted chart, and writes its resources to the spool. */
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { retry } from '../../../primitives/retry.ts'
@@ -18,7 +18,7 @@ import { allAccountsOf, readableCharts, versionKey } from '../readable.ts'
 import { binaryAsDocument } from './binary.ts'
 import { DELETED, deletionLine, noticesForExport } from './deleted.ts'
 import type { ExportRequest } from './request.ts'
-import type { SpoolWriter } from './spool.ts'
+import type { Line, SpoolWriter } from './spool.ts'
 
 export const OUTCOMES = 'OperationOutcome'
 const CHARTS_AT_ONCE = 4
@@ -34,28 +34,41 @@ export interface Run {
   readonly onProgress: (percent: number) => void
 }
 
+interface ChartToExport {
+  readonly subject: string
+  /** The ids of the records that an undo has restored since `_since`. */
+  readonly reopened: ReadonlySet<string>
+}
+
+function retryOutages<T>(
+  context: GatewayContext,
+  signal: AbortSignal,
+  task: () => Promise<T>,
+): Promise<T> {
+  signal.throwIfAborted()
+  const throwAsRefusal = (error: unknown): never => {
+    signal.throwIfAborted()
+    throw refusalOf(error, context.logger)
+  }
+  return retry(() => task().catch(throwAsRefusal), {
+    attempts: RETRY_PAUSES_MS.length + 1,
+    pauseMs: (attempt) => RETRY_PAUSES_MS[attempt - 1]!,
+    signal,
+  })
+}
+
 export async function runExport(context: GatewayContext, run: Run): Promise<void> {
   const { request, spool, signal } = run
-  const note = (issue: OutcomeIssue, subject?: string): Promise<void> =>
+  const addIssue = (issue: OutcomeIssue, subject?: string): Promise<void> =>
     spool.add(OUTCOMES, { text: JSON.stringify(outcomeOf([issue])), ...(subject && { subject }) })
-  const patiently = <T>(task: () => Promise<T>): Promise<T> => {
-    signal.throwIfAborted()
-    const refused = (error: unknown): never => {
-      signal.throwIfAborted()
-      throw refusalOf(error, context.logger)
-    }
-    return retry(() => task().catch(refused), {
-      attempts: RETRY_PAUSES_MS.length + 1,
-      pauseMs: (attempt) => RETRY_PAUSES_MS[attempt - 1]!,
-      signal,
-    })
-  }
 
   for (const diagnostics of request.ignored)
-    await note({ severity: 'warning', code: 'not-supported', diagnostics })
-  const subjects = await patiently(() => subjectsOf(context, run))
+    await addIssue({ severity: 'warning', code: 'not-supported', diagnostics })
+  const subjects = await retryOutages(context, signal, () => listAccounts(context, run))
   if (request.patients !== undefined) run.onNamed(subjects)
-  const notices = await patiently(() => noticesForExport(context, run.caller, request, subjects))
+  const notices = await retryOutages(context, signal, () =>
+    noticesForExport(context, run.caller, request, subjects),
+  )
   for (const notice of notices) if (notice.isGone) await spool.add(DELETED, deletionLine(notice))
   const undone = Map.groupBy(
     notices.filter(({ isGone }) => !isGone),
@@ -63,48 +76,55 @@ export async function runExport(context: GatewayContext, run: Run): Promise<void
   )
   let done = 0
   await forEachBounded(subjects, CHARTS_AT_ONCE, async (subject) => {
-    // A chart is read again from its start after an outage.
-    const written = new Set<string>()
     const reopened = new Set(undone.get(subject)?.map(({ record }) => record))
-    let attempts = 0
-    const gaps = await patiently(async () => {
-      const found: string[] = []
-      const mayRetry = attempts++ < RETRY_PAUSES_MS.length
-      for await (const batch of readPatient(context, run, { subject, reopened }, found, mayRetry)) {
-        signal.throwIfAborted()
-        for (const served of batch) {
-          const { type, id, json, record, version, timeMs, subject: home } = served
-          const key = versionKey(record, version)
-          if (written.has(key)) continue
-          const tie = toHex(home) === subject ? { version: key } : { shared: id }
-          // Only a packed version has a time, and only such a version has links.
-          const links = mayHaveLinks(type) && timeMs !== undefined && { mayHaveLinks: true }
-          const names = filledNamesOf(json)
-          const [copy] = copiesAmong([served])
-          await spool.add(type, {
-            text: JSON.stringify(json),
-            subject,
-            copy,
-            names,
-            ...tie,
-            ...links,
-          })
-          written.add(key)
-        }
-      }
-      return found
-    })
+    const gaps = await exportChart(context, run, { subject, reopened })
     for (const gap of gaps) {
       const diagnostics = `Patient/${subject}: ${gap}`
-      await note({ severity: 'error', code: 'incomplete', diagnostics }, subject)
+      await addIssue({ severity: 'error', code: 'incomplete', diagnostics }, subject)
     }
-    run.onProgress(Math.floor((100 * ++done) / subjects.length))
+    done += 1
+    run.onProgress(Math.floor((100 * done) / subjects.length))
   })
   await spool.finish()
 }
 
-/** A named patient who is withheld or does not exist is left out without a remark. */
-async function subjectsOf(context: GatewayContext, { caller, request }: Run): Promise<string[]> {
+/** Writes one chart to the spool, and returns a message for each part that could not be read. */
+function exportChart(context: GatewayContext, run: Run, chart: ChartToExport): Promise<string[]> {
+  // A chart is read again from its start after an outage.
+  const written = new Set<string>()
+  let attempts = 0
+  return retryOutages(context, run.signal, async () => {
+    attempts += 1
+    const mayRetry = attempts <= RETRY_PAUSES_MS.length
+    for await (const part of readPatient(context, run, chart, mayRetry)) {
+      if ('gaps' in part) return part.gaps
+      run.signal.throwIfAborted()
+      for (const served of part.resources) {
+        const key = versionKey(served.record, served.version)
+        if (written.has(key)) continue
+        await run.spool.add(served.type, toLine(served, key, chart.subject))
+        written.add(key)
+      }
+    }
+    return []
+  })
+}
+
+function toLine(served: Served, key: string, subject: string): Line {
+  const { type, id, json, timeMs } = served
+  const origin = toHex(served.subject) === subject ? { version: key } : { shared: id }
+  const names = filledNamesOf(json)
+  const [copy] = copiesAmong([served])
+  const line = { text: JSON.stringify(json), subject, copy, names, ...origin }
+  // Only a packed version has a time, and only such a version has links.
+  return mayHaveLinks(type) && timeMs !== undefined ? { ...line, mayHaveLinks: true } : line
+}
+
+/**
+ * Lists the accounts to export. A named patient who is withheld or does not exist is left out
+ * without a remark.
+ */
+async function listAccounts(context: GatewayContext, { caller, request }: Run): Promise<string[]> {
   if (request.patients !== undefined) {
     const subjects = new Set<string>()
     for (const id of request.patients) {
@@ -116,47 +136,46 @@ async function subjectsOf(context: GatewayContext, { caller, request }: Run): Pr
   return (await readableCharts(context, caller, {})).map(({ subject }) => subject)
 }
 
-/** Yields a chart in batches, and adds to `gaps` what could not be read. */
+/** Yields a chart's resources in batches, and last the messages on what could not be read. */
 async function* readPatient(
   context: GatewayContext,
   { caller, request: { types, sinceMs: since, filters } }: Run,
-  { subject, reopened }: { readonly subject: string; readonly reopened: ReadonlySet<string> },
-  gaps: string[],
+  { subject, reopened }: ChartToExport,
   mayRetry: boolean,
-): AsyncGenerator<Served[]> {
+): AsyncGenerator<{ readonly resources: Served[] } | { readonly gaps: string[] }> {
   await caller.recheck()
   // Asked now, so that a consent that has ended meanwhile leaves no denial in the trail.
   const readable = await readableCharts(context, caller, { subject })
   if (readable.length === 0) return
   const reading = new RequestReading(context, caller)
-  const wraps =
+  const wrapsBinaries =
     caller.scopes.allows('DocumentReference', 'r') && (types?.includes('DocumentReference') ?? true)
   // An undo makes no new version, so `since` alone would leave out the records that it has opened.
   const hasUndo = reopened.size > 0
-  const isDue = (each: Served): boolean =>
+  const isChanged = (each: Served): boolean =>
     !hasUndo || updatedMs(each) >= since! || reopened.has(toHex(each.record))
   try {
     const options = {
-      types: types && wraps ? [...types, 'Binary'] : types,
+      types: types && wrapsBinaries ? [...types, 'Binary'] : types,
       since: hasUndo ? undefined : since,
     }
     for await (const opened of streamEverything(reading, fromHex(subject), options)) {
-      const read = opened.filter(isDue)
-      const batch = wraps
+      const read = opened.filter(isChanged)
+      const batch = wrapsBinaries
         ? await Promise.all(read.map((each) => binaryAsDocument(reading, each)))
         : read
       const matches = await Promise.all(filters.map((query) => matching(reading, query, batch)))
       const kept = new Set(matches.flat())
-      yield batch.filter(
-        (each) => kept.has(each) || !filters.some(({ type }) => type === each.type),
-      )
+      const passesFilters = (each: Served): boolean =>
+        kept.has(each) || !filters.some(({ type }) => type === each.type)
+      yield { resources: batch.filter(passesFilters) }
     }
     if (mayRetry) reading.requireInReach()
-    gaps.push(...reading.issues.map(({ diagnostics }) => diagnostics))
+    yield { gaps: reading.issues.map(({ diagnostics }) => diagnostics) }
   } catch (error) {
     // One chart that cannot be read must not cost the others.
     const refusal = refusalOf(error, context.logger)
     if (refusal.retryable) throw refusal
-    gaps.push(refusal.message)
+    yield { gaps: [refusal.message] }
   }
 }

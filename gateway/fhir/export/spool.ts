@@ -1,4 +1,7 @@
-/** The encrypted parts in which an export waits, and their download under today's permissions. */
+/**
+ * Stores an export's NDJSON lines in encrypted parts, and streams them out again. A download checks
+ * each line against the permissions that hold at that time.
+ */
 import { statfs } from 'node:fs/promises'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
@@ -33,7 +36,7 @@ export interface Line {
   readonly deletedType?: string
 }
 
-/** `parts` has the type of each part, by its number. */
+/** An export's id, and the resource type of each of its parts, by part number. */
 export interface Spooled {
   readonly id: string
   readonly parts: string[]
@@ -50,14 +53,18 @@ function isErased({ text, subject, version }: Line, ended: Ended): boolean {
 }
 
 function withoutErasedNames({ names, ...line }: Line, ended: Ended): Line {
-  const namesErased = names?.records.some(
+  if (!names) return line
+  const namesErased = names.records.some(
     ({ subject, record }) => ended.erasedAtMs(subject, record) > 0,
   )
-  return namesErased ? { ...line, text: names!.masked } : { ...line, ...(names && { names }) }
+  return namesErased ? { ...line, text: names.masked } : { ...line, names }
 }
 
-/** A part that has lost all its lines stays, because a missing one means that the export has ended. */
-export const partsOf = (context: GatewayContext): Promise<Store<Line[]>> =>
+/**
+ * Opens the store of parts. A part that has lost all its lines stays, because a missing one means
+ * that the export has ended.
+ */
+export const openPartStore = (context: GatewayContext): Promise<Store<Line[]>> =>
   context.store('export-parts', {
     bytesMax: PART_BYTES_MAX,
     patientsOf: (lines) =>
@@ -118,18 +125,53 @@ export class SpoolWriter {
     const closed = types.map((type) => {
       const { lines } = this.#open.get(type)!
       this.#open.delete(type)
-      return { lines, number: this.#job.parts.push(type) - 1 }
+      const number = this.#job.parts.length
+      this.#job.parts.push(type)
+      return { lines, number }
     })
-    return (this.#writing = this.#writing.then(async () => {
+    this.#writing = this.#writing.then(async () => {
       await requireRoom(this.#context, this.#characters)
       await this.#save()
-      const store = await partsOf(this.#context)
+      const store = await openPartStore(this.#context)
       for (const { lines, number } of closed) await store.put(`${this.#job.id} ${number}`, lines)
-    }))
+    })
+    return this.#writing
   }
 }
 
-/** Leaves out each resource that has since been closed to the caller, erased or replaced. */
+/** Keeps the lines that the caller may read now, and masks the names of records that it may not. */
+async function keepPermitted(
+  context: GatewayContext,
+  caller: Caller,
+  lines: readonly Line[],
+): Promise<Line[]> {
+  const permittedBySubject = await stillPermitted(context, caller, lines)
+  const namedRecords = lines.flatMap(({ names }) => names?.records ?? [])
+  const readable = await findOpenRecords(context, caller, namedRecords)
+  const mustMask = ({ records, types }: FilledNames): boolean =>
+    records.some(({ record }) => !readable.has(record)) ||
+    types.some((type) => !caller.scopes.allows(type, 'r'))
+  const kept: Line[] = []
+  for (const [subject, chartLines] of Map.groupBy(lines, (line) => line.subject)) {
+    const permitted = subject === undefined ? undefined : permittedBySubject.get(subject)!
+    if (permitted?.size === 0) continue
+    const linked = chartLines.flatMap(({ mayHaveLinks, version = '' }) =>
+      mayHaveLinks && permitted?.has(version) ? version : [],
+    )
+    if (linked.length > 0)
+      for (const key of await outsideScopes(context, caller, subject!, linked))
+        permitted!.delete(key)
+    for (const line of chartLines) {
+      const { version, names, deletedType } = line
+      if (deletedType !== undefined && !caller.scopes.allows(deletedType, 'r')) continue
+      if (version !== undefined && permitted?.has(version) !== true) continue
+      kept.push(names && mustMask(names) ? { ...line, text: names.masked } : line)
+    }
+  }
+  return kept
+}
+
+/** Streams the file of one type, without the resources that were withheld, erased or replaced since. */
 export async function* download(
   context: GatewayContext,
   caller: Caller,
@@ -137,7 +179,7 @@ export async function* download(
   type: string,
   beforePart: () => Promise<void>,
 ): AsyncGenerator<string> {
-  const store = await partsOf(context)
+  const store = await openPartStore(context)
   const sent = new Set<string>()
   for (const [number, each] of [...job.parts.entries()]) {
     if (each !== type) continue
@@ -145,34 +187,13 @@ export async function* download(
     await beforePart()
     const lines = await store.get(`${job.id} ${number}`)
     if (lines === undefined) throw new Refusal(404, 'GATEWAY_NOT_FOUND', 'the export has ended')
-    const permittedOf = await stillPermitted(context, caller, lines)
-    const open = await findOpenRecords(
-      context,
-      caller,
-      lines.flatMap(({ names }) => names?.records ?? []),
-    )
     let text = ''
     const copies: Copy[] = []
-    for (const [subject, own] of Map.groupBy(lines, (line) => line.subject)) {
-      const permitted = subject === undefined ? undefined : permittedOf.get(subject)!
-      if (permitted?.size === 0) continue
-      const linked = own.flatMap(({ mayHaveLinks, version = '' }) =>
-        mayHaveLinks && permitted?.has(version) ? version : [],
-      )
-      if (linked.length > 0)
-        for (const key of await outsideScopes(context, caller, subject!, linked))
-          permitted!.delete(key)
-      for (const { text: json, version, shared, copy, names, deletedType } of own) {
-        if (deletedType !== undefined && !caller.scopes.allows(deletedType, 'r')) continue
-        if (version !== undefined && permitted?.has(version) !== true) continue
-        if (shared !== undefined && sent.has(shared)) continue
-        if (shared !== undefined) sent.add(shared)
-        if (copy !== undefined) copies.push(copy)
-        const namesClosed =
-          names?.records.some(({ record }) => !open.has(record)) ||
-          names?.types.some((named) => !caller.scopes.allows(named, 'r'))
-        text += `${namesClosed ? names!.masked : json}\n`
-      }
+    for (const { text: json, shared, copy } of await keepPermitted(context, caller, lines)) {
+      if (shared !== undefined && sent.has(shared)) continue
+      if (shared !== undefined) sent.add(shared)
+      if (copy !== undefined) copies.push(copy)
+      text += `${json}\n`
     }
     await context.service(ServedCopies).note(caller, copies)
     if (text !== '') yield text
@@ -180,6 +201,6 @@ export async function* download(
 }
 
 export async function deleteParts(context: GatewayContext, { id, parts }: Spooled): Promise<void> {
-  const store = await partsOf(context)
+  const store = await openPartStore(context)
   for (const number of parts.keys()) await store.delete(`${id} ${number}`)
 }

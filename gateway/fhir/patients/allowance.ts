@@ -3,13 +3,18 @@ import { LRUCache } from 'lru-cache'
 import { entriesUpTo } from '../../../primitives/cache-limit.ts'
 import { Refusal } from '../../core/refusal.ts'
 
-/** Each costs a time, and a caller may be a minute ahead: 300 searches at once, then 5 a second. */
+/**
+ * The limit is a leaky bucket that is measured in time. Each search and each patient found adds its
+ * cost, and a caller may owe one minute. That allows 300 searches at once, then 5 a second.
+ */
 export const COST_MS = { search: 200, patient: 20 } as const
 const AHEAD_MS_MAX = 60_000
 
 export class SearchAllowance {
+  /** For each caller, the time at which its bucket will be empty. */
   readonly #paidAtMs = new LRUCache<string, number>(entriesUpTo(100_000))
 
+  /** Charges one search, or throws a 429 if the caller is over the limit. */
   admit(caller: string, nowMs = performance.now()): void {
     const retryAfterMs = (this.#paidAtMs.get(caller) ?? 0) + COST_MS.search - nowMs - AHEAD_MS_MAX
     if (retryAfterMs > 0) {

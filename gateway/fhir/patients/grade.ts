@@ -1,10 +1,10 @@
-/** How likely a stored Patient is the person whom a caller describes. */
+/** Scores, for `Patient/$match`, how well a stored Patient fits the person described. */
 import { wordsOf } from '../../../clinical/names.ts'
 import { asList, asText, valuesAt } from '../../../interop/fhir/json.ts'
 import { comparePersons, contradictions, personOf } from '../../../interop/fhir/person.ts'
 import type { FhirJson } from '../json.ts'
 
-/** Ranks, not probabilities. */
+/** The score for each kind of evidence. The numbers rank matches, and are not probabilities. */
 export const SCORES = {
   identifier: 1,
   withContact: 0.95,
@@ -20,22 +20,22 @@ export function gradeOf(score: number): 'certain' | 'probable' | 'possible' {
   return score >= SCORES.bareIdentifier ? 'probable' : 'possible'
 }
 
-const plain = (text: unknown): string => wordsOf(asText(text) ?? '').join('')
+const normalize = (text: unknown): string => wordsOf(asText(text) ?? '').join('')
 
-/** Phone numbers, e-mail addresses and street lines. */
-const contactsOf = (patient: FhirJson): string[] =>
+/** Lists a Patient's phone numbers, e-mail addresses and street lines, without placeholders. */
+const listContacts = (patient: FhirJson): string[] =>
   asList(patient['address'])
     .map((address) => valuesAt(address, 'line').join(' '))
     .concat(valuesAt(patient, 'telecom.value').map(String))
-    .map(plain)
+    .map(normalize)
     .filter((each) => /[1-9]/.test(each) || each.length > 'unknown'.length)
 
-export function scoreOf(wanted: FhirJson, stored: FhirJson): number {
-  const a = personOf(wanted)
-  const b = personOf(stored)
-  const isContradicted = contradictions(comparePersons(a, b)).length > 0
-  const shared = a.identifiers.filter(({ system, value }) =>
-    b.identifiers.some((own) => own.value === value && ['', own.system].includes(system)),
+export function scoreMatch(wanted: FhirJson, stored: FhirJson): number {
+  const sought = personOf(wanted)
+  const candidate = personOf(stored)
+  const isContradicted = contradictions(comparePersons(sought, candidate)).length > 0
+  const shared = sought.identifiers.filter(({ system, value }) =>
+    candidate.identifiers.some((own) => own.value === value && ['', own.system].includes(system)),
   )
   if (shared.length > 0) {
     if (isContradicted) return SCORES.contradictedIdentifier
@@ -47,18 +47,21 @@ export function scoreOf(wanted: FhirJson, stored: FhirJson): number {
   if (isContradicted || ['gender', 'multipleBirthInteger'].some(differs)) return SCORES.contradicted
 
   const sharesName = (partOf: (given: string) => string | undefined): boolean =>
-    a.names.some(
+    sought.names.some(
       ({ given, family }) =>
-        plain(given).length > 1 &&
-        plain(family) !== '' &&
-        b.names.some(
-          (own) => plain(own.family) === plain(family) && partOf(own.given) === partOf(given),
+        normalize(given).length > 1 &&
+        normalize(family) !== '' &&
+        candidate.names.some(
+          (own) =>
+            normalize(own.family) === normalize(family) && partOf(own.given) === partOf(given),
         ),
     )
-  const sharesDay = a.birthDates.some((date) => date.length === 10 && b.birthDates.includes(date))
+  const sharesDay = sought.birthDates.some(
+    (date) => date.length === 10 && candidate.birthDates.includes(date),
+  )
   if (!sharesDay || !sharesName((given) => wordsOf(given)[0])) return SCORES.partly
   // Twins share an address, and may differ only in a middle name.
-  const contacts = new Set(contactsOf(stored))
-  const isCertain = sharesName(plain) && contactsOf(wanted).some((each) => contacts.has(each))
+  const contacts = new Set(listContacts(stored))
+  const isCertain = sharesName(normalize) && listContacts(wanted).some((each) => contacts.has(each))
   return isCertain ? SCORES.withContact : SCORES.nameAndBirthDate
 }

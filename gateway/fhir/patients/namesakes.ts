@@ -1,6 +1,7 @@
 /**
- * Opens the Patients that the custodian's index proposes. The index knows withheld patients and former
- * names, so nothing but a permitted Patient that itself fits the query may affect an answer.
+ * Finds Patients by name and birth date: the custodian's index proposes accounts, and their Patient
+ * records are then read. The index knows withheld patients and former names, so only a permitted
+ * Patient that itself fits the query may affect an answer.
  */
 import {
   fitsQuery,
@@ -16,12 +17,12 @@ import type { Served } from '../read/served.ts'
 import { readableCharts } from '../readable.ts'
 import { COST_MS, SearchAllowance } from './allowance.ts'
 
-/** Patients in one request. Each gets an entry in the audit trail. */
+/** How many Patients one request opens. Each gets an entry in her audit trail. */
 export const OPENED = { usual: 20, max: 100 } as const
 const CHECKED_AT_ONCE = 512
 const TERMS_MAX = 32
 
-/** Those that the caller may read. Asking leaves no entry in anybody's trail. */
+/** Keeps the accounts that the caller may read. The check leaves no audit entry. */
 export async function readableAmong(
   { context, caller }: RequestReading,
   accounts: readonly Uint8Array[],
@@ -37,7 +38,7 @@ export async function readableAmong(
   return charts.map(({ subject }) => fromHex(subject))
 }
 
-/** All that a caller who is confined to one patient can find. Undefined for any other caller. */
+/** Reads the only Patient that a single-patient token can find. Undefined for other callers. */
 export async function ownPatient(reading: RequestReading): Promise<Served[] | undefined> {
   const names = reading.confined?.slice(0, 1).map(({ hex }) => `Patient/${hex}`)
   return names && reading.named(names)
@@ -49,7 +50,10 @@ function fits({ json }: Served, query: NameQuery): boolean {
   return fitsQuery(searchable(texts, birthDates), query)
 }
 
-/** The Patient that shows this account's record. A merged one gives way to a survivor that fits. */
+/**
+ * Reads this account's Patient if it fits the query. For a merged account it returns nothing if the
+ * survivor's own Patient fits, so that the person is listed once.
+ */
 async function namesakeAt(
   reading: RequestReading,
   account: Uint8Array,
@@ -64,7 +68,10 @@ async function namesakeAt(
   return []
 }
 
-/** Returns a function that opens the next `count`, or the rest, in the order of their `subject`. */
+/**
+ * Starts a search after the account `after`. Each call of the returned function opens up to `count`
+ * further matches, in the order of their accounts.
+ */
 export async function namesakes(
   reading: RequestReading,
   query: NameQuery,

@@ -29,7 +29,8 @@ export interface NamePage {
   readonly total: number | undefined
 }
 
-export function termOf(name: string, isInside = false): NameTerm {
+/** Turns a name into a term for the index. With `isInside`, it may match within a word. */
+export function toNameTerm(name: string, isInside = false): NameTerm {
   const all = wordsOf(name)
   // The index has no titles, and spells Mueller without its first e.
   const words = all.every(isCommonWord) ? all : all.filter((word) => !isCommonWord(word))
@@ -37,7 +38,7 @@ export function termOf(name: string, isInside = false): NameTerm {
 }
 
 /** The days that a date with its prefix can match. Undefined if it rules out too few. */
-export function spanOf(value: string): DaySpan | undefined {
+export function toDaySpan(value: string): DaySpan | undefined {
   const [, prefix = 'eq', date] = /^(eq|g[et]|l[et]|sa|eb)?(\d{4}(?:-\d\d){0,2})/.exec(value) ?? []
   if (date === undefined) return undefined
   return {
@@ -46,15 +47,15 @@ export function spanOf(value: string): DaySpan | undefined {
   }
 }
 
-function nameQueryOf({ filters }: Query): NameQuery {
+function toNameQuery({ filters }: Query): NameQuery {
   const query: NameQuery = { names: [], born: [] }
   for (const { parameter, modifier, values } of filters) {
     if (modifier && modifier !== 'exact' && modifier !== 'contains') continue
     if (NAME_PARAMETERS.includes(parameter.name)) {
-      const terms = values.map((value) => termOf(value, modifier === 'contains'))
+      const terms = values.map((value) => toNameTerm(value, modifier === 'contains'))
       if (terms.every(({ words }) => words.length > 0)) query.names.push(terms)
     } else if (parameter.name === 'birthdate') {
-      const spans = values.map(spanOf)
+      const spans = values.map(toDaySpan)
       if (spans.every((span) => span !== undefined)) query.born.push(spans)
     }
   }
@@ -63,24 +64,27 @@ function nameQueryOf({ filters }: Query): NameQuery {
 
 /** Whether the search has a name or birth date that the custodian's index can look up. */
 export function isNameSearch(query: Query): boolean {
-  const { names, born } = nameQueryOf(query)
+  const { names, born } = toNameQuery(query)
   return names.length + born.length > 0
 }
 
-/** `keep` applies all parameters. Without `paging`, the page has every match. */
+/**
+ * Finds one page of Patients, or every match if there is no `paging`. The index knows only names
+ * and birth dates, so `keep` must apply all of the search's parameters.
+ */
 export async function findPatients(
   reading: RequestReading,
   query: Query,
   keep: (candidates: readonly Served[]) => Promise<readonly Served[]>,
   paging?: NamePaging,
 ): Promise<NamePage> {
-  const open = await namesakes(reading, nameQueryOf(query), paging?.after?.at(-1)?.toString())
+  const openNext = await namesakes(reading, toNameQuery(query), paging?.after?.at(-1)?.toString())
   const count = paging === undefined ? OPENED.max : (paging.count ?? OPENED.usual)
   const opened: Served[] = []
   const matches: Served[] = []
   // One patient beyond either limit shows that there is a next page.
   while (matches.length <= count && opened.length <= OPENED.max) {
-    const some = await open(1 + Math.min(count - matches.length, OPENED.max - opened.length))
+    const some = await openNext(1 + Math.min(count - matches.length, OPENED.max - opened.length))
     if (some.length === 0)
       return { page: matches, next: undefined, total: paging?.after ? undefined : matches.length }
     opened.push(...some)
@@ -88,6 +92,7 @@ export async function findPatients(
   }
   if (paging === undefined)
     throw tooCostly(`more than ${OPENED.max} patients have this name or birth date; give both`)
+  // The last patient opened was the look-ahead, so the next page starts with her.
   const page = matches.filter((each) => each !== opened.at(-1))
   return { page, next: [toHex(opened.at(-2)!.subject)], total: undefined }
 }

@@ -16,14 +16,18 @@ import { fromLedger, type Served } from './served.ts'
 export const AUDIT_EVENTS_MAX = 10_000
 export const AUDIT_ROLE = 'privacy-officer'
 
-/** Nodes show a trail only to auditor accounts. Enrolment is safe to repeat, and then sends nothing. */
-function auditorOf(context: GatewayContext): Promise<Client> {
+/**
+ * Returns a client for the gateway's auditor account, which it enrols if necessary. Nodes show a
+ * trail only to auditor accounts. Enrolment is safe to repeat, and then sends nothing.
+ */
+function connectAsAuditor(context: GatewayContext): Promise<Client> {
   return context.locks.run('auditor', async () => {
     const keys = keysFromSeeds(context.secret('auditor sign'), context.secret('auditor seal'))
     const signKey = ed25519KeyId(keys.signer.publicKey)
     const card = { signKey, sealKey: keys.sealKeys.publicKey, tagKey: new Uint8Array(32) }
     const { account } = await enrol(context.institution, 'auditor', card)
-    // Enrolment lists a new auditor, and readers' own words must not be sealed to a server's key.
+    // Enrolment adds the account to the auditors for whom readers encrypt their stated reasons. A
+    // server's key must not open those, so the account is taken off that list.
     const { client, member } = context.institution
     const listed = await getAuditors(client, member)
     const others = listed.filter((each) => !equalBytes(each, account))
@@ -32,8 +36,8 @@ function auditorOf(context: GatewayContext): Promise<Client> {
   })
 }
 
-/** Of this institution's patients, newest first. */
-export async function auditEventsOf(
+/** Reads the audit trail of one of this institution's patients, newest first. */
+export async function readAuditEvents(
   reading: RequestReading,
   subject: Uint8Array,
 ): Promise<Served[]> {
@@ -52,7 +56,7 @@ export async function auditEventsOf(
     const timeMs = Date.parse(event['recorded'] as string)
     events.push(fromLedger(json, { subject, id: fromHex(event.id), version: 1, timeMs }))
   }
-  const entries = exportAudit(await auditorOf(context), {
+  const entries = exportAudit(await connectAsAuditor(context), {
     subject,
     signal: context.signal,
     onWarning: ({ kind, completeFromMs }) => {
@@ -60,7 +64,8 @@ export async function auditEventsOf(
       reading.warn('incomplete', `a node's list of the trail: ${kind}${before}`)
     },
     onGap: () => reading.warn('incomplete', 'a lookup failed, so some events say less'),
-    // A refusal may keep the other account from a caller with read-back.
+    // Only the privacy officer sees merges: the patient may have withheld the other account from a
+    // client that merely has `readBack`.
     onMerge: role === AUDIT_ROLE ? add : undefined,
   })
   const collect = async (): Promise<void> => {

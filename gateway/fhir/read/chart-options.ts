@@ -2,20 +2,24 @@
 import type { ScopeLinks } from './scope-links.ts'
 import type { Served } from './served.ts'
 
-/** What a token's granular scopes leave of a chart. The rest is treated as withheld. */
+/** Applies a token's granular SMART scopes. A record that fails is treated as withheld. */
 export interface ScopeFilter {
+  /** Identifies the scopes, so that tokens with different ones share no cache. */
   readonly name: string
+  /** Whether the scopes allow only some resources of this type. */
   limits(type: string): boolean
   admits(served: Pick<Served, 'type' | 'json'>): Promise<boolean>
 }
 
 export interface ChartOptions {
+  /** Whether to use the cache in read-sessions.ts. */
   readonly usesSession: boolean
-  /** It is empty, and the ledger is not asked. */
+  /** The token does not cover this chart, so it reads as empty without asking the ledger. */
   readonly isClosed: boolean
   readonly filter: ScopeFilter | undefined
   readonly links: ScopeLinks | undefined
+  /** Tags each opened resource with its hospital, if the response joins several charts. */
   readonly mark: (served: Served) => Promise<void>
-  /** Throws, unless the answer will state the gap. */
+  /** Handles a failed read. It rethrows the error, unless the response will report the gap. */
   readonly onFailure: (error: unknown) => undefined
 }

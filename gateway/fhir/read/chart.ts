@@ -14,7 +14,7 @@
  * 1. `#check` asks the institution's own node whether the read session still holds. Without that
  *    answer there is no read session, and the ledger decides everything.
  * 2. Before it asks for a permit, a method notes `session.seen` as `asOf`.
- * 3. `#keep` caches the result under that `asOf`, and only if the node now watches those records. A
+ * 3. `#cache` caches the result under that `asOf`, and only if the node now watches those records. A
  *    slow permit thus cannot overwrite a change that another request has learned of.
  *
  * A `Chart` remembers the node's answer, so it must not be used for a later request.
@@ -59,7 +59,7 @@ export class Chart implements UnlinkedChart {
   readonly missing = new Map<string, string>()
   /** The opened records whose descriptors lack the id that their source gave them. */
   readonly unnamed = new Map<string, ReferenceTarget>()
-  /** It has permitted records, and none of them opens for now. */
+  /** The chart has permitted records, but none of them can be read for now. */
   isOutOfReach = false
   /** A proposal has taken the place of the listing. */
   isProposed = false
@@ -97,6 +97,7 @@ export class Chart implements UnlinkedChart {
     return this.#listing !== undefined
   }
 
+  /** Whether a permitted read failed in a way that a retry may cure. */
   get isUnsettled(): boolean {
     return this.#hasFailed || [...this.missing.values()].some((code) => code !== RECORD_LOST)
   }
@@ -108,17 +109,18 @@ export class Chart implements UnlinkedChart {
   }
 
   /**
-   * Empty if the chart is withheld or does not exist. If the ledger must be asked, about `bodies`
-   * records are opened whole by the same decisions.
+   * Lists the records that the caller may see: none, if the chart is withheld or does not exist. If
+   * the ledger must be asked, the same decisions also open about `bodies` records whole.
    */
   listing(bodies = 0): Promise<Listing> {
-    return (this.#listing ??= this.#listUnlinked(bodies).then(
+    this.#listing ??= this.#listUnlinked(bodies).then(
       ({ permitted, inScope }) =>
         this.#options.links?.narrow(this.hex, permitted, inScope) ?? inScope,
-    ))
+    )
+    return this.#listing
   }
 
-  /** The part of `listing` that may fit. Undefined if that is no gain, or cannot be had. */
+  /** Lists only the records that may fit (see proposals.ts). Undefined means: use `listing`. */
   async proposed(question: Question): Promise<Listing | undefined> {
     return (await this.proposal((parts) => proposeAll(parts, question)))?.listing
   }
@@ -129,9 +131,10 @@ export class Chart implements UnlinkedChart {
     const { isDivided, session, older, revision } = await this.#checkToList()
     if (!isDivided || !session || session.listed || older?.length !== 0) return undefined
     const describe = (ids: readonly string[]) =>
-      this.#named(session, ids.map(wantedOf), 'descriptor')
+      this.#fetch(session, ids.map(wantedOf), 'descriptor')
     const found = await this.#unlessDown(propose({ ...this.#parts, session, revision, describe }))
-    if (!found) return found === null ? undefined : { listing: new Listing([]) }
+    if (found === null) return undefined
+    if (found === undefined) return { listing: new Listing([]) }
     this.isProposed = true
     this.#weigh(session)
     const { rows } = found.listing
@@ -140,16 +143,16 @@ export class Chart implements UnlinkedChart {
     return { ...found, listing: new Listing(rows.filter(({ id }) => !withheld.has(id))) }
   }
 
-  /** It uses a listing if there is one, and otherwise asks only for what the read session lacks. */
+  /** Returns the rows of those records that the ledger and the granular scopes permit. */
   async rowsInScope(ids: readonly string[]): Promise<Row[]> {
     const session = await this.#session()
     if (this.#unlinked ?? session?.listed) {
       const { inScope } = await this.#listUnlinked(0)
       return ids.flatMap((id) => inScope.byId.get(id) ?? [])
     }
-    const known = ids.flatMap((id) => this.#known(session, id)?.row ?? [])
-    const wanted = ids.filter((id) => !this.#known(session, id)).map(wantedOf)
-    const pages = (await this.#unlessDown(this.#named(undefined, wanted, 'descriptor'))) ?? []
+    const known = ids.flatMap((id) => this.#cached(session, id)?.row ?? [])
+    const wanted = ids.filter((id) => !this.#cached(session, id)).map(wantedOf)
+    const pages = (await this.#unlessDown(this.#fetch(undefined, wanted, 'descriptor'))) ?? []
     const fetched = pages.flatMap(({ items }) => items.map(({ row }) => row))
     return [...(await this.#inScope(new Listing(known.concat(fetched)))).rows]
   }
@@ -162,7 +165,7 @@ export class Chart implements UnlinkedChart {
   /** The rows of the permitted ones among these records. */
   async rowsOf(ids: readonly string[]): Promise<Row[]> {
     const wanted = ids.map(wantedOf)
-    const pages = await this.#named(undefined, wanted, 'descriptor')
+    const pages = await this.#fetch(undefined, wanted, 'descriptor')
     if (pages === undefined) return []
     const packed = new Listing(pages.flatMap(({ items }) => items.map(({ row }) => row)))
     const isDone = ids.every((id) => packed.byId.has(id) || !this.#mayBeOlder(id))
@@ -170,7 +173,7 @@ export class Chart implements UnlinkedChart {
     return ids.flatMap((id) => byId.get(id) ?? [])
   }
 
-  /** Lasts for the read session, so that later pages need not open the same bodies. */
+  /** Returns a cache of results by row. It lasts for the read session, so later pages reuse it. */
   async memo<T>(name: string, isFresh = false): Promise<WeakMap<Row, T>> {
     const memos = (await this.#session())?.memos
     const memo = (isFresh ? undefined : memos?.get(name)) ?? new WeakMap()
@@ -183,7 +186,7 @@ export class Chart implements UnlinkedChart {
     return { type, id: type === 'Patient' ? this.hex : id, sourceId, fullUrl }
   }
 
-  /** What references can point at. With a type, by the identifiers in its bodies. */
+  /** Indexes the records that references can point at. A `type` adds its bodies' identifiers. */
   async names(type = ''): Promise<Names> {
     const listing = await this.listing()
     const known = listing.names.get(type)
@@ -216,7 +219,7 @@ export class Chart implements UnlinkedChart {
     return collect(this.open(wanted))
   }
 
-  /** Version 0 is the newest. */
+  /** Reads one version of a record, if it is permitted. Version 0 means the newest. */
   async version(record: Uint8Array, version: number): Promise<Served | undefined> {
     const found = await this.#version(record, version)
     if (found === undefined) return undefined
@@ -225,7 +228,7 @@ export class Chart implements UnlinkedChart {
     return item && this.#serve(item)
   }
 
-  /** The newest versions of the permitted ones, in batches of bounded size and in no order. */
+  /** Reads the newest versions of the permitted records, in bounded batches and in no order. */
   open(wanted: readonly Wanted[]): AsyncGenerator<Served[]> {
     return this.#batches(wanted, async (part) => this.#withinLinks(await this.#bodies(part)))
   }
@@ -240,11 +243,11 @@ export class Chart implements UnlinkedChart {
 
   async #version(record: Uint8Array, version: number): Promise<Opened | undefined> {
     const session = await this.#session()
-    const known = this.#known(session, toHex(record))
+    const known = this.#cached(session, toHex(record))
     if (known && [0, known.row.version].includes(version)) return known
     const asOf = session?.seen ?? 0
     const found = await this.#permits?.single(session?.id, record, version)
-    if (found && version === 0) this.#keep(session, asOf, [found])
+    if (found && version === 0) this.#cache(session, asOf, [found])
     return found?.items[0]
   }
 
@@ -276,13 +279,14 @@ export class Chart implements UnlinkedChart {
   }
 
   #listUnlinked(bodies: number): Promise<Record<'permitted' | 'inScope', Listing>> {
-    return (this.#unlinked ??= this.#list('listed', bodies).then(async (permitted) => ({
+    this.#unlinked ??= this.#list('listed', bodies).then(async (permitted) => ({
       permitted,
       inScope: await this.#inScope(permitted),
-    })))
+    }))
+    return this.#unlinked
   }
 
-  /** Only bodies show what a granular scope asks about. A read session remembers the verdicts. */
+  /** Applies the granular scopes. That needs the bodies, so the verdicts are cached. */
   async #inScope(all: Listing): Promise<Listing> {
     const { filter } = this.#options
     const limited = new Set(filter && all.ofTypes(all.types.filter((type) => filter.limits(type))))
@@ -308,16 +312,20 @@ export class Chart implements UnlinkedChart {
     return { context: this.#context, caller: this.#caller, subject: this.subject }
   }
 
-  /** Nothing reaches the cache but through the node's answer to this request. */
+  /** Returns the read session, once the node has confirmed it for this request. */
   async #session(): Promise<ReadSession | undefined> {
-    return this.#sessions && (await (this.#checked ??= this.#check(false))).session
+    if (this.#sessions === undefined) return undefined
+    this.#checked ??= this.#check(false)
+    return (await this.#checked).session
   }
 
   #checkToList(): Promise<Checked> {
-    return (this.#checked = this.#checkedWithOlder ??= this.#check(true))
+    this.#checkedWithOlder ??= this.#check(true)
+    this.#checked = this.#checkedWithOlder
+    return this.#checked
   }
 
-  /** Spares listing all of a large chart. Empty if that is no gain, or finds nothing. */
+  /** Finds the Patient rows without listing all of a large chart. Empty if that is no gain. */
   async #patientsUnlisted(): Promise<Row[]> {
     const { isDivided, session } = await this.#checkToList()
     if (!isDivided || this.isListed || session?.listed) return []
@@ -331,23 +339,21 @@ export class Chart implements UnlinkedChart {
     if (packed === undefined) return new Listing([])
     const { listing, permit } = packed
     for (const [id, code] of listing.gaps) this.missing.set(id, code)
-    const older = (
+    const inFormatOne =
       told?.map((each) => ({ ...each, record: fromHex(each.record) })) ??
       (await this.#permits!.listOlder(permit!))
-    ).filter(({ record }) => !listing.byId.has(toHex(record)) && !listing.gaps.has(toHex(record)))
+    const isPacked = (id: string): boolean => listing.byId.has(id) || listing.gaps.has(id)
+    const older = inFormatOne.filter(({ record }) => !isPacked(toHex(record)))
     if (extent === 'listed' && listing.rows.length + older.length === 0)
       this.isOutOfReach = [...listing.gaps.values()].some((code) => code !== RECORD_LOST)
     if (older.length === 0) return listing
-    const items = await this.#permits!.older(
-      older,
-      bodies > 0 ? 'body' : 'descriptor',
-      this.missing,
-    )
+    const { items, missing } = await this.#permits!.older(older, bodies > 0 ? 'body' : 'descriptor')
+    for (const [id, code] of missing) this.missing.set(id, code)
     for (const item of items) if (item.content) this.#held.set(item.row.id, item)
     return new Listing([...listing.rows, ...items.map(({ row }) => row)])
   }
 
-  /** Undefined for a denial. */
+  /** Lists the packed records, or refreshes the cached listing. Returns undefined for a denial. */
   async #listPacked(
     session: ReadSession | undefined,
     extent: Extent,
@@ -362,17 +368,16 @@ export class Chart implements UnlinkedChart {
     const changed = listed && new Set([...session!.changedAfter(listed.asOf), ...awaited])
     const partAfter = (entries: number, bytes: number): EntryPart =>
       entries < bodies && bytes < HELD_BYTES_MAX / 4 ? 'body' : 'descriptor'
-    const wanted = changed && [...changed].map(wantedOf)
-    const pages = await (wanted
-      ? this.#named(session, wanted, partAfter(0, 0))
-      : this.#permits?.packed(
-          session?.id,
-          partAfter,
-          extent === 'summary' ? { classes: [extent] } : {},
-          extent === 'listed'
-            ? await askForPlan(this.#parts, await this.#checkToList())
-            : undefined,
-        ))
+    const listAll = async () => {
+      if (this.#permits === undefined) return undefined
+      if (extent === 'summary')
+        return this.#permits.packed(session?.id, partAfter, { classes: [extent] })
+      const plan = await askForPlan(this.#parts, await this.#checkToList())
+      return this.#permits.packed(session?.id, partAfter, {}, plan)
+    }
+    const pages = changed
+      ? await this.#fetch(session, [...changed].map(wantedOf), partAfter(0, 0))
+      : await listAll()
     if (pages === undefined) return undefined
     const unchanged = listed?.listing.rows.filter(({ id }) => !changed!.has(id)) ?? []
     const fetched = pages.flatMap(({ items }) => items.map(({ row }) => row))
@@ -383,12 +388,12 @@ export class Chart implements UnlinkedChart {
     )
     if (session && pages.every(({ keptUntilMs }) => keptUntilMs !== undefined))
       session[extent] = { listing, asOf }
-    this.#keep(session, asOf, pages)
+    this.#cache(session, asOf, pages)
     return { listing, permit: pages.at(-1)!.request }
   }
 
-  /** Sends the decisions together. Undefined if one is a denial. */
-  async #named(
+  /** Asks for these records in parallel decisions. Returns undefined if any is a denial. */
+  async #fetch(
     session: ReadSession | undefined,
     wanted: readonly Wanted[],
     part: EntryPart,
@@ -406,14 +411,14 @@ export class Chart implements UnlinkedChart {
     if (this.#options.isClosed) return []
     const session = await this.#session()
     const asOf = session?.seen ?? 0
-    const found = new Map(wanted.map(({ id }) => [id, this.#known(session, id)]))
+    const found = new Map(wanted.map(({ id }) => [id, this.#cached(session, id)]))
     const take = (pages: readonly Permitted[]): void => {
-      this.#keep(session, asOf, pages)
+      this.#cache(session, asOf, pages)
       for (const item of pages.flatMap(({ items }) => items))
         if (found.has(item.row.id)) found.set(item.row.id, item)
     }
     const packed = wanted.filter(({ id, format }) => format !== 1 && !found.get(id))
-    if (packed.length > 0) take((await this.#named(session, packed, 'body')) ?? [])
+    if (packed.length > 0) take((await this.#fetch(session, packed, 'body')) ?? [])
     const older = wanted.filter(
       ({ id }) => !found.get(id) && !this.missing.has(id) && this.#mayBeOlder(id),
     )
@@ -431,14 +436,14 @@ export class Chart implements UnlinkedChart {
     return !id.endsWith(this.hex.slice(0, 32))
   }
 
-  #known(session: ReadSession | undefined, id: string): Opened | undefined {
+  #cached(session: ReadSession | undefined, id: string): Opened | undefined {
     const body = session?.body(id)
     return body
       ? { row: body.row, size: body.bytes.length, content: body.bytes }
       : this.#held.get(id)
   }
 
-  #keep(session: ReadSession | undefined, asOf: number, pages: readonly Permitted[]): void {
+  #cache(session: ReadSession | undefined, asOf: number, pages: readonly Permitted[]): void {
     for (const { items, keptUntilMs } of pages) {
       this.hasPermit = true
       for (const item of items) if (item.content) this.#held.set(item.row.id, item)
@@ -460,8 +465,10 @@ export class Chart implements UnlinkedChart {
     const served = servedOf({ subject: this.subject, record, version, descriptor, bytes }, timeMs)
     const { mark, filter } = this.#options
     await mark(served)
-    if (filter && !(await filter.admits(served)))
-      return void this.#outOfScope.add(`${id}/${version}`)
+    if (filter && !(await filter.admits(served))) {
+      this.#outOfScope.add(`${id}/${version}`)
+      return undefined
+    }
     if (served.target.sourceId !== descriptor.id) this.unnamed.set(id, served.target)
     return served
   }

@@ -11,13 +11,19 @@ import { mayOversee } from './oversight.ts'
 import type { RequestReading } from './reading.ts'
 import { fromLedger, type Served } from './served.ts'
 
-/** The node refuses another institution's patient as it refuses an account that does not exist. */
+/**
+ * Turns "not found" into an empty list. The node refuses another institution's patient as it
+ * refuses an account that does not exist.
+ */
 export function unlessUnknown(error: unknown): [] {
   if (errorCode(error) === 'RPC_NOT_FOUND') return []
   throw error
 }
 
-/** Exceptions would tell the grantee what is withheld, and other grantees whom the patient sees. */
+/**
+ * Whether the consent is a single permit that names only the caller or its institution. Exceptions
+ * would reveal what is withheld, and other grantees would reveal whom the patient sees.
+ */
 function isOnlyFor(
   { terms: { rules } }: StoredConsent,
   account: Uint8Array,
@@ -31,8 +37,14 @@ function isOnlyFor(
   return rules.length === 1 && effect === 'permit' && actors.length > 0 && actors.every(isCaller)
 }
 
-/** Of this institution's patients. Without read-back, only the plain permits for the caller. */
-export async function consentsOf(reading: RequestReading, patient: Uint8Array): Promise<Served[]> {
+/**
+ * Reads the consents of one of this institution's patients. A client without `readBack` sees only
+ * the plain permits for itself.
+ */
+export async function readConsents(
+  reading: RequestReading,
+  patient: Uint8Array,
+): Promise<Served[]> {
   const { context, caller } = reading
   const { client, door: custodian, member } = context.institution
   if (!(await mayOversee(reading, patient, 'Consent'))) return []
@@ -60,7 +72,7 @@ export async function consentsNamed(
   const found: Served[] = []
   for (const id of new Set(ids.filter(isLedgerId))) {
     const patient = await patientOfConsent(reading.context, fromHex(id))
-    const all = patient === undefined ? [] : await consentsOf(reading, patient)
+    const all = patient === undefined ? [] : await readConsents(reading, patient)
     found.push(...all.filter((each) => each.id === id))
   }
   return found

@@ -13,23 +13,26 @@ import { allAccountsOf } from '../readable.ts'
 /** The most versions that one `visit_links` call names. */
 const VERSIONS_MAX = 512
 
-/** Answers in the order of `versions`, which are all in one chart. Null: it cannot be judged. */
+/** Finds the links of versions in one chart, in their order. Null means that they are unknown. */
 export type LinkFinder = (
   subject: string,
   versions: readonly VersionName[],
 ) => Promise<RpcVisitLinks['items']>
 
-/** For one request. It asks the own node, and without that node it reads the proven logs. */
+/**
+ * Creates the finder for one request. It asks the institution's own node. If that node does not
+ * answer, it works the links out from the charts' logs, which come with proofs.
+ */
 export function linkFinder(context: GatewayContext): LinkFinder {
-  const accountsOf = memoize((subject: string) => allAccountsOf(context, subject))
-  const foldOf = memoize(async (account: string) => {
+  const findMergedAccounts = memoize((subject: string) => allAccountsOf(context, subject))
+  const readLog = memoize(async (account: string) => {
     const { chart: fold } = await provenLog(context, fromHex(account))
     return { fold, chart: linkedFold(fold) }
   })
-  const proven: LinkFinder = async (subject, versions) => {
-    const { fold, chart } = await foldOf(subject)
-    const others = (await accountsOf(subject)).filter((account) => account !== subject)
-    const merged = await Promise.all(others.map(async (account) => (await foldOf(account)).chart))
+  const findInLogs: LinkFinder = async (subject, versions) => {
+    const { fold, chart } = await readLog(subject)
+    const others = (await findMergedAccounts(subject)).filter((account) => account !== subject)
+    const merged = await Promise.all(others.map(async (account) => (await readLog(account)).chart))
     return versions.map(({ record, version }) => {
       const entry = historyOf(fold, fromHex(record)).find((each) => each.version === version)
       return entry === undefined ? null : namedNeedsOf({ chart, entry }, () => merged)
@@ -39,12 +42,12 @@ export function linkFinder(context: GatewayContext): LinkFinder {
   return async (subject, all) => {
     const found: RpcVisitLinks['items'][number][] = []
     while (found.length < all.length) {
-      const some = all.slice(found.length, found.length + VERSIONS_MAX)
-      const versions = some.map(({ record, version }) => ({ record, version }))
-      const told = await context
+      const batch = all.slice(found.length, found.length + VERSIONS_MAX)
+      const versions = batch.map(({ record, version }) => ({ record, version }))
+      const answer = await context
         .service(OwnNode)
         .ask((node, options) => node.callSigned('visit_links', { subject, versions }, options))
-      found.push(...(told?.items.length ? told.items : await proven(subject, some)))
+      found.push(...(answer?.items.length ? answer.items : await findInLogs(subject, batch)))
     }
     return found
   }

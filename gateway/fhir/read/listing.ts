@@ -21,7 +21,10 @@ export interface Row {
   readonly weight: number
 }
 
-/** Undefined if only the body tells. A file is stored under any type, and has no id. */
+/**
+ * Returns the row's resource type, or undefined if only the body can tell. A plain file may be
+ * stored under any type, and is recognized by its lack of an id.
+ */
 export function certainTypeOf({ descriptor }: Row): string | undefined {
   const { resourceType, id, fullUrl, elements } = descriptor
   return (id ?? fullUrl ?? elements) === undefined ? undefined : resourceType
@@ -32,12 +35,14 @@ export class Listing {
   readonly rows: readonly Row[]
   /** The permitted records that have no row because their packs did not open, each with its code. */
   readonly gaps: ReadonlyMap<string, string>
-  /** By the type whose identifiers they hold. Those of the descriptors are under ''. */
+  /**
+   * Caches `Chart.names` by resource type. The key '' has the index made from descriptors alone.
+   */
   readonly names = new Map<string, Names>()
   weight: number
   readonly #byType: ReadonlyMap<string | undefined, readonly Row[]>
 
-  /** Of two rows of one record, the later counts. */
+  /** If two rows are of the same record, the later one is kept. */
   constructor(rows: readonly Row[], gaps: Listing['gaps'] = new Map()) {
     this.gaps = gaps
     this.byId = new Map(rows.filter(({ id }) => !gaps.has(id)).map((row) => [row.id, row]))
@@ -76,7 +81,8 @@ export function decisionsFor(wanted: readonly Wanted[]): Uint8Array[][] {
   let packs = new Set<string | undefined>()
   for (const { record, pack } of wanted) {
     const isFull = (lists.at(-1)?.length ?? Infinity) >= PAGE_LIMITS.entriesMax
-    if (isFull || packs.add(pack).size > PAGE_LIMITS.packsMax) {
+    packs.add(pack)
+    if (isFull || packs.size > PAGE_LIMITS.packsMax) {
       lists.push([])
       packs = new Set([pack])
     }

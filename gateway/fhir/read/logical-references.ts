@@ -1,4 +1,7 @@
-/** Logical references, which have only an `identifier`, in their stored and served forms (ADR 0176). */
+/**
+ * Finds logical references, which have only an `identifier`. The gateway adds a `reference` to them
+ * when it serves a resource, and removes it when a client writes that back (ADR 0176).
+ */
 import { asList, asObject, asText, valuesAt, type JsonObject } from '../../../interop/fhir/json.ts'
 import { linksOf, type Link } from '../../../interop/fhir/links.ts'
 import { RESOURCE_TYPES } from '../../../primitives/resource-types.ts'
@@ -7,10 +10,11 @@ import { typedIdentifiersOf, type TypedIdentifier } from './references.ts'
 
 /** Marks a `reference` that the gateway has added. Its value shows whether a client has changed that. */
 const RESOLVED = 'urn:stele:resolved-reference'
-/** Other elements have an `identifier` too, but also members that no Reference has. */
+/** The members of a logical Reference. They tell it from other elements with an `identifier`. */
 const MEMBER = /^(?:id|extension|identifier|_?type|_?display)$/
 
 export interface LogicalReference {
+  /** The Reference element itself. */
   readonly holder: FhirJson
   readonly identifier: TypedIdentifier
   /** Undefined if neither the reference nor its element tells the type of the target. */
@@ -47,8 +51,9 @@ export const resolvedMembers = (holder: JsonObject, reference: string): JsonObje
 })
 
 /**
- * Takes `resolvedMembers` out of a resource, in place. The patient's rules know an author by the
- * stored form of a reference. One that a client has changed, or that `needsId`, loses only the mark.
+ * Removes `resolvedMembers` from a resource, in place, because the patient's rules recognize an
+ * author by the stored form of a reference. The `reference` stays if the client has changed it, or
+ * if `needsId` says so.
  */
 export function dropResolved(
   json: JsonObject,

@@ -17,7 +17,10 @@ const linkTo = (type: string, { hex }: Chart): object => ({
   type,
 })
 
-/** Takes any resource that is not linked yet. `charts` are the patient's, the survivor first. */
+/**
+ * Adds the `replaces` or `replaced-by` links to a Patient, and returns other resources unchanged.
+ * Call it before `RequestReading.link`. `charts` are the patient's, the survivor first.
+ */
 export function withMergeLinks(served: Served, charts: readonly Chart[]): Served {
   if (served.type !== 'Patient' || charts.length === 1) return served
   const isSurvivor = served.id === charts[0]!.hex
@@ -25,7 +28,8 @@ export function withMergeLinks(served: Served, charts: readonly Chart[]): Served
     ? charts.slice(1).map((chart) => linkTo('replaces', chart))
     : [linkTo('replaced-by', charts[0]!)]
   const link = [...added, ...asList(served.json['link'])]
-  return { ...served, json: { ...served.json, ...(!isSurvivor && { active: false }), link } }
+  const json = isSurvivor ? { ...served.json, link } : { ...served.json, active: false, link }
+  return { ...served, json }
 }
 
 function identifierName(identifier: unknown): string {
@@ -35,7 +39,10 @@ function identifierName(identifier: unknown): string {
 
 const DEATH = ['deceasedDateTime', 'deceasedBoolean']
 
-/** Another account's, if the survivor says nothing. The mark repeats it, so that a change shows. */
+/**
+ * Copies `deceased[x]` from a merged account if the survivor has none. The marking extension
+ * repeats the value, so that `dropJoined` can tell whether a client has changed it.
+ */
 function joinedDeath(own: FhirJson, others: readonly Served[]): object {
   if (DEATH.some((name) => name in own)) return {}
   for (const name of DEATH) {
@@ -46,7 +53,7 @@ function joinedDeath(own: FhirJson, others: readonly Served[]): object {
   return {}
 }
 
-/** The Patient under the id of `chart`. The survivor's has the identifiers of each permitted one. */
+/** Reads the Patient of `chart`. The survivor also gets the merged Patients' identifiers. */
 export async function patientAt(
   chart: Chart,
   charts: readonly Chart[],

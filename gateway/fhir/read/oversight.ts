@@ -11,7 +11,10 @@ const REASONS = {
 /** No record has this id, so the permit opens nothing. */
 const NO_RECORD = new Uint8Array(32)
 
-/** Whether the caller may read them for its purpose. The patient sees the request either way. */
+/**
+ * Asks the ledger whether the caller may read the patient's consents or audit trail. The request
+ * shows in her trail, whether it is permitted or not.
+ */
 export async function mayOversee(
   reading: RequestReading,
   subject: Uint8Array,

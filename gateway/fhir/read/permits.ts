@@ -36,7 +36,10 @@ export const DECISIONS_AT_ONCE = 6
 export const ROW_WEIGHT = 1700
 
 const DENIED = 'CLIENT_ACCESS_DENIED'
-/** After a permit. Either the consent has just ended or the nodes lag; a new decision tells which. */
+/**
+ * The nodes refused the keys despite a permit. Either the consent has just ended or they lag, and a
+ * new decision tells which.
+ */
 const REFUSED = 'RELEASE_REFUSED'
 const OUTAGES = new Set(['CLIENT_KEY_NOT_RELEASED', REFUSED])
 
@@ -67,15 +70,19 @@ export const tooCostly = (diagnostics: string): Refusal =>
     issues: [{ severity: 'error', code: 'too-costly', diagnostics }],
   })
 
-/** A FHIR request states a purpose, but no reason in words. A confined caller asks only through its charts. */
-export function askerOf(caller: Caller): Caller & { readonly details: AuditDetails } {
+/**
+ * Prepares a caller for a request to the ledger, with an empty reason, since FHIR states only a
+ * purpose. It refuses a single-patient token, which may ask only through its `Chart` objects.
+ */
+export function asLedgerRequester(caller: Caller): Caller & { readonly details: AuditDetails } {
   if (caller.charts !== undefined) throw forbidden('the token is for one patient')
   return { ...caller, details: { reason: '', ...caller.details } }
 }
 
 /**
- * Undefined for a denial. After a refused release it repeats the whole reading once, and not one
- * page: the later pages are already decided, and a new decision may end at another entry.
+ * Runs a read, and returns undefined if it is denied. If the nodes refuse the keys, it repeats the
+ * whole read once. One page cannot be repeated alone: the later pages are already decided, and a
+ * new decision may end at another entry.
  */
 async function unlessDenied<T>(
   read: (isRepeat: boolean) => Promise<T>,
@@ -111,12 +118,14 @@ export interface Permitted {
 export class Permits {
   readonly #context: GatewayContext
   readonly #client: Caller['client']
-  readonly #asked: Pick<ReturnType<typeof askerOf>, 'purpose' | 'details'> & { subject: Uint8Array }
+  readonly #asked: Pick<ReturnType<typeof asLedgerRequester>, 'purpose' | 'details'> & {
+    subject: Uint8Array
+  }
   readonly #options: { readonly signal: AbortSignal }
   #proven: Promise<VersionTimes> | undefined
 
   constructor(context: GatewayContext, caller: Caller, subject: Uint8Array) {
-    const { client, purpose, details } = askerOf(caller)
+    const { client, purpose, details } = asLedgerRequester(caller)
     this.#context = context
     this.#client = client
     this.#asked = { subject, purpose, details }
@@ -124,9 +133,9 @@ export class Permits {
   }
 
   /**
-   * The packed records, or those selected. Undefined for a denial. `partAfter` gets the number of
-   * entries and bytes so far. The next decision is asked for while earlier ones are opened. The
-   * pages of a `plan` are decided at once.
+   * Opens the packed records, or those selected, and returns undefined for a denial. `partAfter`
+   * chooses between bodies and descriptors, given the entries and bytes so far. The next decision
+   * is asked for while earlier ones are opened. The pages of a `plan` are decided at once.
    */
   packed(
     session: string | undefined,
@@ -164,7 +173,7 @@ export class Permits {
     })
   }
 
-  /** One version in either format; 0 is the newest. Undefined for a denial. */
+  /** Opens one version in either format, where 0 is the newest. Returns undefined for a denial. */
   single(
     session: string | undefined,
     record: Uint8Array,
@@ -183,17 +192,16 @@ export class Permits {
     })
   }
 
-  /** For a node that does not list them with its answer about the read session. */
+  /** Lists the chart's format 1 records, if the node's check of the read session has not. */
   async listOlder(permit: Uint8Array): Promise<OlderRecord[]> {
     return (await unlessDenied(() => listOlderRecords(this.#client, permit, this.#options))) ?? []
   }
 
-  /** Adds to `missing` what could not be read. */
+  /** Opens records in format 1. `missing` has the cause for each one that could not be read. */
   async older(
     records: readonly OlderRecord[],
     part: EntryPart,
-    missing: Map<string, string>,
-  ): Promise<Opened[]> {
+  ): Promise<{ readonly items: Opened[]; readonly missing: ReadonlyMap<string, string> }> {
     const asked = part === 'body' ? records : descriptorsOf(records)
     let total = 0
     const read = await readOlderRecords(this.#client, asked, {
@@ -201,10 +209,12 @@ export class Permits {
       options: this.#options,
       sourceOf: async (member) => ({ member, name: '' }),
       spend(bytes) {
-        if ((total += bytes) > RECORD_BYTES_MAX)
+        total += bytes
+        if (total > RECORD_BYTES_MAX)
           throw tooCostly("the chart's format 1 records are too large for one request; ask by type")
       },
     })
+    const missing = new Map<string, string>()
     for (const { record, code } of read.missing)
       if (code !== DENIED) missing.set(toHex(record), code)
     // One record has one id, so only its first section can be served.
@@ -213,10 +223,13 @@ export class Permits {
       if (first.has(toHex(record))) missing.set(toHex(record), 'a record with several sections')
       else first.set(toHex(record), inFormatOne(record, version, descriptor, bytes))
     }
-    return [...first.values()]
+    return { items: [...first.values()], missing }
   }
 
-  /** Holders release nothing before `depositing` ends, which may outlast the wait for their shares. */
+  /**
+   * Opens a page, and tries again after `depositing` if records are missing. Nodes release no key
+   * share before they have the audit details, which may take longer than the wait for shares.
+   */
   async #openPage(
     decided: ChartDecision,
     session: string | undefined,
@@ -278,16 +291,18 @@ export class Permits {
     const download = async (): Promise<Uint8Array> => {
       if (size > RECORD_BYTES_MAX)
         throw tooCostly(`this API serves records of at most ${RECORD_BYTES_MAX / 2 ** 20} MiB`)
-      return (file ??= entryContent(this.#client, entry, size, this.#options))
+      file ??= entryContent(this.#client, entry, size, this.#options)
+      return file
     }
     return { size, content: download }
   }
 
-  /** Without the own node, the times come from the chart's proven log. */
+  /** Reads the versions' times from the chart's proven log, for when the own node is down. */
   async #provenTimes(entries: readonly OpenedEntry[]): Promise<VersionTimes> {
     const known = await this.#proven
     if (known && entries.every(({ record, version }) => known(record, version))) return known
-    return (this.#proven = versionTimes(this.#context, this.#asked.subject))
+    this.#proven = versionTimes(this.#context, this.#asked.subject)
+    return this.#proven
   }
 }
 

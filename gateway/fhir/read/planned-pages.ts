@@ -18,20 +18,23 @@ import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { PAGE_LIMITS, type EntryPart } from '../../../primitives/calls/chart-requests.ts'
 import { askInSession, WITHOUT_QUORUM, type ChartParts, type Checked } from './session-check.ts'
 
-/** Sizes show only when pages open, so a reading can exceed its budget of bytes by so many pages. */
+/**
+ * The most pages of bodies to decide at once. Their sizes are unknown until they open, so a read
+ * can exceed its budget of bytes by this many pages.
+ */
 const BODY_PAGES_MAX = 8
 
 export interface PagePlan {
-  /** Not empty. */
+  /** The predicted start and size of each page. There is at least one. */
   readonly pages: readonly { readonly after: ChartCursor; readonly entries: number }[]
   /** Whether the caller's rights and records are still those of the plan, at or above a height. */
   holdsAt(height: number): Promise<boolean>
 }
 
-const nameOf = (cursor: ChartRequestInput['after']): string =>
+const cursorKey = (cursor: ChartRequestInput['after']): string =>
   cursor ? [cursor.volume && toHex(cursor.volume), toHex(cursor.pack), cursor.slot].join() : ''
 
-/** Undefined for a short chart, and if the own node makes no plan. */
+/** Asks the own node to predict the pages. Undefined for a short chart, or if it cannot. */
 export async function askForPlan(
   parts: ChartParts,
   { session, revision, isDivided }: Checked,
@@ -50,13 +53,16 @@ export async function askForPlan(
   }
 }
 
-/** For one reading. Pass `decide` to `readPages`, and await `deposited` however it ends. */
+/**
+ * Holds the early decisions of one read. Pass `decide` to `readPages`, and await `deposited`
+ * however the read ends. A deposit is the delivery of a decision's audit details to the nodes.
+ */
 export class PlannedDecisions {
   /** The first pages of the plan. The reading decides any others one by one. */
   readonly pages: readonly { readonly after: ChartCursor; readonly part: EntryPart }[]
   readonly #holdsAt: PagePlan['holdsAt']
   readonly #deposits = new Map<ChartDecision, Promise<void>>()
-  /** By the cursor at which each begins. */
+  /** The early decisions that are still valid, by the cursor at which each begins. */
   readonly #usable = new Map<string, ChartDecision>()
 
   constructor({ pages, holdsAt }: PagePlan, partAfter: (entries: number) => EntryPart) {
@@ -71,7 +77,7 @@ export class PlannedDecisions {
 
   readonly decide: typeof decideChart = async (client, input, options) => {
     if (!input.after) await this.#decideAll(client, input, options)
-    const name = nameOf(input.after ?? this.pages[0]!.after)
+    const name = cursorKey(input.after ?? this.pages[0]!.after)
     const decided = this.#usable.get(name)
     this.#usable.delete(name)
     // Its deposit is already under way.
@@ -81,12 +87,15 @@ export class PlannedDecisions {
     return decideChart(client, input, options)
   }
 
-  /** Undefined unless the decision was an early one, whose page opens while its details travel. */
+  /** Returns the running deposit of an early decision, and undefined for any other decision. */
   depositOf(decided: ChartDecision): Promise<void> | undefined {
     return this.#deposits.get(decided)
   }
 
-  /** The trail must tell who asked, also for a decision that opened nothing. */
+  /**
+   * Waits for every deposit, and then throws if one failed. The trail must tell who asked, also for
+   * a decision that opened nothing.
+   */
   async deposited(): Promise<void> {
     await Promise.allSettled(this.#deposits.values())
     await Promise.all(this.#deposits.values())
@@ -111,9 +120,9 @@ export class PlannedDecisions {
       // The ledger took the requests in any order, and a correction moves a record to the chart's
       // end. After a change, the last page must therefore be decided again, after all the others.
       const { next } = early
-      const endsAsPlanned = next !== null && nameOf(next) === nameOf(pages[at + 1]?.after)
+      const endsAsPlanned = next !== null && cursorKey(next) === cursorKey(pages[at + 1]?.after)
       if (at === 0 || isUnchanged || endsAsPlanned)
-        this.#usable.set(nameOf(pages[at]!.after), early)
+        this.#usable.set(cursorKey(pages[at]!.after), early)
     }
   }
 }

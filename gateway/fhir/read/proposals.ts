@@ -25,7 +25,7 @@ import type { Proposal, ReadSession } from './read-sessions.ts'
 import { askInSession, WITHOUT_QUORUM, type ChartParts } from './session-check.ts'
 
 export interface ProposalParts extends ChartParts {
-  /** Of the chart's log when the request began. Undefined with a node of an earlier release. */
+  /** The revision of the chart's log when the request began. Older nodes do not report it. */
   readonly revision: number | undefined
   readonly session: ReadSession
   /** Asks the ledger for the descriptors of these records. Undefined for a denial. */
@@ -35,13 +35,13 @@ export interface ProposalParts extends ChartParts {
 interface Draft {
   readonly rows: readonly Row[]
   /** The records whose descriptors the ledger must open. */
-  readonly due: readonly string[]
+  readonly toDescribe: readonly string[]
 }
 
-/** Gives null if there is no proposal. */
+/** A way to get a proposal. It returns null if the whole chart must be listed instead. */
 export type Propose = (parts: ProposalParts) => Promise<Proposal | null>
 
-/** At least the permitted records that fit the question. Null if there is no proposal. */
+/** Lists a superset of the permitted records that fit, or returns null if it cannot. */
 export function proposeAll(parts: ProposalParts, question: Question): Promise<Proposal | null> {
   const { session } = parts
   const name = JSON.stringify(question)
@@ -50,7 +50,7 @@ export function proposeAll(parts: ProposalParts, question: Question): Promise<Pr
     const known = session.proposals.get(name)
     if (known?.asOf === asOf) return known
     const draft = known
-      ? without(known.listing, session.changedAfter(known.asOf))
+      ? draftAfterChanges(known.listing, session.changedAfter(known.asOf))
       : await firstDraft(parts, question)
     const listing = draft && (await completeDraft(parts, withAudit(session, draft)))
     if (listing === undefined) return null
@@ -60,18 +60,21 @@ export function proposeAll(parts: ProposalParts, question: Question): Promise<Pr
   })
 }
 
-/** A search must show in the trail even if it finds nothing. A random id opens no record. */
+/**
+ * Makes sure that the draft needs a decision, because a search must show in the audit trail even if
+ * it finds nothing. A random id opens no record.
+ */
 export function withAudit(session: ReadSession, draft: Draft): Draft {
-  if (draft.due.length > 0 || session.hasPermit) return draft
-  return { ...draft, due: [draft.rows[0]?.id ?? toHex(randomBytes(32))] }
+  if (draft.toDescribe.length > 0 || session.hasPermit) return draft
+  return { ...draft, toDescribe: [draft.rows[0]?.id ?? toHex(randomBytes(32))] }
 }
 
-/** Adds the descriptors that are due. Undefined if one cannot be had, or cannot be watched. */
+/** Fetches the missing descriptors. Undefined if one is unavailable, or cannot be watched. */
 export async function completeDraft(
   { session, describe }: ProposalParts,
-  { rows, due }: Draft,
+  { rows, toDescribe }: Draft,
 ): Promise<Listing | undefined> {
-  const pages = await describe(due)
+  const pages = await describe(toDescribe)
   if (!pages?.every((page) => page.keptUntilMs !== undefined && !page.missing?.length))
     return undefined
   for (const { keptUntilMs } of pages) session.addPermit(keptUntilMs!)
@@ -80,9 +83,9 @@ export async function completeDraft(
   return new Listing(rows.concat(described))
 }
 
-const without = ({ rows }: Listing, changed: ReadonlySet<string>): Draft => ({
+const draftAfterChanges = ({ rows }: Listing, changed: ReadonlySet<string>): Draft => ({
   rows: rows.filter(({ id }) => !changed.has(id)),
-  due: [...changed],
+  toDescribe: [...changed],
 })
 
 async function firstDraft(parts: ProposalParts, question: Question): Promise<Draft | undefined> {
@@ -97,7 +100,10 @@ async function firstDraft(parts: ProposalParts, question: Question): Promise<Dra
   return versions && draftFrom(parts.session, question, candidates, versions)
 }
 
-/** `versions` has the node's verdict on each candidate. */
+/**
+ * Sorts the candidates into finished rows and records whose descriptors must be opened. `versions`
+ * has each candidate's newest version, or 0 if it is withheld.
+ */
 export function draftFrom(
   session: ReadSession,
   question: Question,
@@ -105,8 +111,8 @@ export function draftFrom(
   versions: readonly number[],
 ): Draft {
   const rows: Row[] = []
-  const due: string[] = []
-  const descriptorOf = memoize(({ date, ...stated }: Outline) => ({
+  const toDescribe: string[] = []
+  const toDescriptor = memoize(({ date, ...stated }: Outline) => ({
     resourceType: question.type!,
     ...stated,
     ...(date !== null && { date }),
@@ -115,10 +121,16 @@ export function draftFrom(
     const id = toHex(record)
     if (versions[at] === 0) return
     const described = session.described.get(id)
-    if (described && described.version === versions[at]) return void rows.push(described)
+    if (described && described.version === versions[at]) {
+      rows.push(described)
+      return
+    }
     // A total by code would tell a diagnosis, so the trail must list each record behind it.
-    if (question.codes || outline === null || versions[at] !== version) return void due.push(id)
-    const descriptor = descriptorOf(outline)
+    if (question.codes || outline === null || versions[at] !== version) {
+      toDescribe.push(id)
+      return
+    }
+    const descriptor = toDescriptor(outline)
     const weight = ROW_WEIGHT
     rows.push({
       record,
@@ -131,10 +143,13 @@ export function draftFrom(
       pack: String(position),
     })
   })
-  return { rows, due }
+  return { rows, toDescribe }
 }
 
-/** Null if it does not keep the chart, or fails. Reads do not depend on the custodian. */
+/**
+ * Asks the custodian about the chart. Returns null if it does not keep this chart, or fails, since
+ * reads must work without it.
+ */
 export async function askCustodian<T>(
   { context, subject }: ProposalParts,
   ask: (custodian: GatewayContext['institution']['door']) => Promise<T>,

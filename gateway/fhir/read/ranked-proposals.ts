@@ -38,7 +38,7 @@ export interface RankedQuestion {
   readonly opensRecord: boolean
 }
 
-/** Null if there is no proposal. */
+/** Lists the first matches by date. Returns null if the whole chart must be listed instead. */
 export async function proposeFirst(
   parts: ProposalParts,
   asked: RankedQuestion,
@@ -52,43 +52,50 @@ export async function proposeFirst(
     const known = session.proposals.get(name)
     if (known?.asOf === asOf) return known
     const found = await rankAndJudge(parts, asked)
-    if (found === undefined) return proposeAll(parts, asked.question)
-    if (found !== null) session.proposals.set(name, { ...found, asOf })
+    if (found === 'propose all') return proposeAll(parts, asked.question)
+    if (found === 'list the chart') return null
+    session.proposals.set(name, { ...found, asOf })
     return found
   })
 }
 
-/** Null if the chart must be listed. Undefined if a proposal of all candidates may still work. */
+/** Runs the three steps, and returns the proposal or the way to fall back. */
 async function rankAndJudge(
   parts: ProposalParts,
   asked: RankedQuestion,
-): Promise<Proposal | null | undefined> {
+): Promise<Proposal | 'propose all' | 'list the chart'> {
   const tags = asked.needsCount ? await tagsOfRights(parts) : null
-  if (tags === undefined) return undefined
+  if (tags === undefined) return 'propose all'
   const { type = null, codes = null, identifiers = null, names = null } = asked.question
   const question = { subject: parts.subject, type, codes, identifiers, names }
   let count = 2 * asked.ranking.count
   for (let spoiled = 0; spoiled < SPOILED_MAX;) {
     const request = { ...question, ranking: { ...asked.ranking, tags, count } }
     const ranked = await askCustodian(parts, (custodian) => custodian.rankRecords(request))
-    if (!ranked) return ranked
-    if (ranked.candidates === null) return null
+    if (ranked === undefined) return 'propose all'
+    if (ranked === null || ranked.candidates === null) return 'list the chart'
     const permitted = await dropWithheld(parts, ranked)
     if (permitted === undefined) spoiled++
     else if (ranked.hasMore && permitted.first.length <= asked.ranking.count) count *= GROWTH
-    else return listFirst(parts, asked, permitted)
+    else return (await listFirst(parts, asked, permitted)) ?? 'list the chart'
   }
-  return undefined
+  return 'propose all'
 }
 
-/** Undefined if the node does not tell, or if they are too many for the custodian. */
+/**
+ * Asks which tags the caller's rights name (step 1). Undefined if the node does not tell, or if
+ * they are too many for the custodian.
+ */
 async function tagsOfRights(parts: ProposalParts): Promise<Uint8Array[] | undefined> {
   const state = await askInSession(parts, parts.session, { tags: true, ...WITHOUT_QUORUM })
   if (state?.tags === undefined || state.tags.length > CANDIDATE_LIMITS.values) return undefined
   return state.tags.map((tag) => fromHex(tag))
 }
 
-/** Undefined if the node gave no verdicts at the custodian's revision. */
+/**
+ * Keeps the permitted candidates and groups (step 3). Undefined if the node gave no verdicts at the
+ * custodian's revision.
+ */
 async function dropWithheld(
   parts: ProposalParts,
   { revision, candidates: value, first, groups }: RankedRecords,

@@ -30,7 +30,7 @@ const MEMOS_MAX = 4
 const PROPOSALS_MAX = 32
 const DESCRIBED_WEIGHT_MAX = 16 * 2 ** 20
 
-/** Bytes and not JSON, because serving a resource rewrites its references in place. */
+/** A cached record. It is kept as bytes, because serving rewrites the parsed JSON in place. */
 export interface Body {
   readonly row: Row
   readonly bytes: Uint8Array
@@ -49,10 +49,13 @@ export interface Proposal {
   readonly last?: readonly [timeMs: number, id: string] | undefined
 }
 
-/** `asOf` is the value of `seen` before the decision was asked for. Later changes outdate it. */
+/**
+ * The cache of one chart for one caller. Each result is stored with `asOf`, the value of `seen`
+ * before its decision was asked for. Later changes outdate it.
+ */
 export class ReadSession {
   readonly id: string
-  /** So that requests that arrive together list the chart once. */
+  /** Makes concurrent requests list the chart only once. */
   readonly lock = new KeyedLock()
   /** What the latest searches found out about each row. */
   readonly memos = new LRUCache<string, WeakMap<Row, unknown>>({ max: MEMOS_MAX })
@@ -97,12 +100,13 @@ export class ReadSession {
     this.untilMs = Math.min(this.untilMs, untilMs)
   }
 
-  /** Answers may arrive in any order. False if this one leaves a gap. */
+  /** Applies the node's changes, whose answers may come in any order. False if some were missed. */
   apply({ count, changed }: Pick<RpcVisitState, 'count' | 'changed'>): boolean {
     const first = count - changed.length
     if (first > this.seen) return false
     for (const id of changed.slice(this.seen - first)) {
-      this.#changedAt.set(id, ++this.seen)
+      this.seen += 1
+      this.#changedAt.set(id, this.seen)
       this.#drop(id)
     }
     return true
@@ -135,11 +139,13 @@ export class ReadSession {
 
   #drop(id: string): void {
     const body = this.#bodies.get(id)
-    if (this.#bodies.delete(id)) this.#bodyWeight -= weightOf(body!)
+    if (body === undefined) return
+    this.#bodies.delete(id)
+    this.#bodyWeight -= weightOf(body)
   }
 }
 
-/** Everything that a decision or its audit entry says about who asks. */
+/** Builds the cache key from all that a decision or its audit entry says about the caller. */
 export const readSessionName = (
   { client, grant, purpose, details }: Caller,
   subject: string,
@@ -167,23 +173,35 @@ export class ReadSessions {
     })
   }
 
-  /** What to tell the node. */
+  /** Returns the read session's id and progress, as `visit_check` takes them. */
   position(name: string): { readonly visit: string; readonly seen: number } | undefined {
     const session = this.#sessions.peek(name)?.session
     return session && { visit: session.id, seen: session.seen }
   }
 
-  /** `state` is undefined if the node did not answer. */
+  /**
+   * Continues the read session if the node confirms it, or else starts a new one. `state` is
+   * undefined if the node did not answer.
+   */
   resume(name: string, state: Omit<RpcVisitState, 'older'> | undefined): ReadSession | undefined {
-    if (!state?.visit) return void this.#sessions.delete(name)
+    if (!state?.visit) {
+      this.#sessions.delete(name)
+      return undefined
+    }
     const known = this.#sessions.peek(name)?.session
-    const holds = known?.id === state.visit && Date.now() < known.untilMs && known.apply(state)
-    const session = holds ? known : new ReadSession(state.visit, state.count)
+    if (known?.id === state.visit && Date.now() < known.untilMs) {
+      const isUpToDate = known.apply(state)
+      if (isUpToDate) {
+        this.#put(name, known)
+        return known
+      }
+    }
+    const session = new ReadSession(state.visit, state.count)
     this.#put(name, session)
     return session
   }
 
-  /** Call it after a read session has grown. One that was dropped meanwhile keeps no bodies. */
+  /** Updates the size of a read session that has grown. An evicted one loses its bodies. */
   weigh(name: string, session: ReadSession): void {
     if (this.#sessions.peek(name)?.session === session) this.#put(name, session)
     else session.shrinkTo(0)

@@ -1,4 +1,7 @@
-/** Gives each reference the name of its record, if the caller may open that record (ADR 0145). */
+/**
+ * Fills in the `display` of each reference with the name of its target, or masks it if the caller
+ * may not open that record. Stored resources hold placeholders instead of names (ADR 0145).
+ */
 import { fillNarrative, MASKED, NAME_OF } from '../../../client/charts/record-names.ts'
 import { nameInDescriptor } from '../../../client/charts/record-names.ts'
 import type { Descriptor } from '../../../client/packs/descriptor.ts'
@@ -49,6 +52,7 @@ export interface FilledNames {
 
 const filled = new WeakMap<FhirJson, () => FilledNames>()
 
+/** Returns what `nameRecords` filled into this resource, if anything. */
 export const filledNamesOf = (json: FhirJson): FilledNames | undefined => filled.get(json)?.()
 
 const UNKNOWN_ID = toHex(UNKNOWN_RECORD)
@@ -57,7 +61,7 @@ const isIn = (chart: Chart, id: string): boolean => id.endsWith(chart.hex.slice(
 const chartOf = (charts: readonly Chart[], id: string): Chart =>
   charts.find((chart) => isIn(chart, id)) ?? charts[0]!
 
-/** Changes the resources in place, as linking does. */
+/** Fills or masks the names in the resources' references and narratives, in place. */
 export async function nameRecords(list: readonly Served[], sources: NameSources): Promise<void> {
   const due = list
     .map((served) => ({ served, slots: findSlots(served, sources) }))
@@ -68,7 +72,7 @@ export async function nameRecords(list: readonly Served[], sources: NameSources)
     const isUntitled = ({ holder, id }: Slot): boolean =>
       !('display' in holder) && permitted.has(id) && permitted.get(id)!.title === undefined
     const earlier = slots.some(isUntitled) ? await earlierDisplays(served, sources.charts[0]!) : []
-    const mask = maskerOf(served.json)
+    const mask = createMasker(served.json)
     fill(served.json, slots, ({ holder, id, at }) => {
       const descriptor = permitted.get(id)
       if (descriptor === undefined) return undefined
@@ -102,7 +106,10 @@ function findSlots(served: Served, { charts, findLinks }: NameSources): Slot[] {
   })
 }
 
-/** A record outside the token's scopes is named by its type alone. */
+/**
+ * Reads the descriptors of the permitted records. A record outside the token's scopes is named by
+ * its type alone.
+ */
 async function describePermitted(
   ids: ReadonlySet<string>,
   { charts, scopeLinks, allowsType }: NameSources,
@@ -122,7 +129,10 @@ async function describePermitted(
   return permitted
 }
 
-/** The only name of an untitled record is in the version from which the custodian made this one. */
+/**
+ * Reads the display that each reference had in the previous version, before the custodian replaced
+ * it with a placeholder. That is the only name of a record without a title.
+ */
 async function earlierDisplays({ record, version }: Served, chart: Chart): Promise<string[]> {
   if (version === 1) return []
   const readLinks = async (number: number) => {
@@ -137,13 +147,19 @@ async function earlierDisplays({ record, version }: Served, chart: Chart): Promi
   return present.map((holder) => displays.get(targetOf(holder)) ?? '')
 }
 
-/** Call it before `fill`, while the narratives have their placeholders. */
-function maskerOf(json: FhirJson): (slots: readonly Slot[]) => string {
-  const stored = (findNarratives(json) as FhirJson[]).map((each) => [each, { ...each }] as const)
+/**
+ * Returns a function that serializes the resource with some names masked. Call it before `fill`,
+ * while the narratives have their placeholders.
+ */
+function createMasker(json: FhirJson): (slots: readonly Slot[]) => string {
+  const stored = (findNarratives(json) as FhirJson[]).map((narrative) => ({
+    narrative,
+    before: { ...narrative },
+  }))
   return (slots) => {
     const hide = narrativeEditor(json, slots.map(asWithheld))
     const masked = new Map<unknown, FhirJson>()
-    for (const [narrative, before] of stored)
+    for (const { narrative, before } of stored)
       masked.set(narrative, {
         ...before,
         div: fillNarrative(hide(String(before['div'])), () => undefined),
@@ -169,7 +185,7 @@ function fill(
   const withheld = named
     .filter(({ holder, name }) => name === undefined && 'display' in holder)
     .map(asWithheld)
-  const hideWithheld = withheld.length > 0 ? narrativeEditor(json, withheld) : String
+  const hideWithheld = withheld.length > 0 ? narrativeEditor(json, withheld) : (div: string) => div
   const names = new Map(named.map(({ storedId, name }) => [storedId, name]))
   names.delete(UNKNOWN_ID)
   for (const narrative of findNarratives(json) as FhirJson[])

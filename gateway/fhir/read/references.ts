@@ -1,4 +1,4 @@
-/** Rewrites the references of imported resources to the ids that the gateway serves. */
+/** Finds the references in a resource, and indexes records by the names that references use. */
 import { asList, asObject, valuesAt } from '../../../interop/fhir/json.ts'
 import { citesOwnDocument } from '../../../interop/fhir/links.ts'
 import { areTwoServers, fullName, localName } from '../../../interop/fhir/references.ts'
@@ -23,7 +23,7 @@ export interface ReferenceTarget {
 }
 
 export interface TypedIdentifier extends Identifier {
-  /** A placer and a filler may count their orders in one system. */
+  /** Tells a placer's order number from a filler's, since both may use one system. */
   readonly kind: 'PLAC' | 'FILL' | undefined
 }
 
@@ -35,7 +35,10 @@ export const typedIdentifiersOf = (value: unknown): TypedIdentifier[] =>
     return identifiersOf(each).map((identifier) => ({ ...identifier, kind }))
   })
 
-/** Undefined if several records have the identifier. A void one is no rival of a valid one. */
+/**
+ * Picks the one record that an identifier means, or none if it is ambiguous. Records that were
+ * entered in error count only if there is no other.
+ */
 export function onlyTarget(found: readonly ReferenceTarget[]): ReferenceTarget | undefined {
   const valid = found.filter(({ isVoid }) => !isVoid)
   const rivals = valid.length > 0 ? valid : found
@@ -45,7 +48,7 @@ export function onlyTarget(found: readonly ReferenceTarget[]): ReferenceTarget |
 /** Two show that an identifier is ambiguous, and a third may be the citing record itself. */
 const RIVALS_MAX = 3
 
-/** Few enough to compare for each reference, even if thousands of records share a placeholder. */
+/** Keeps just enough candidates for `onlyTarget`, since thousands may share one identifier. */
 export function firstRivals(found: readonly ReferenceTarget[]): ReferenceTarget[] {
   const distinct = [...new Set(found)]
   return [
@@ -115,12 +118,13 @@ export function namesSought(reference: string, from = ''): string[] {
 
 /** Finds records by the names that their source gave them. A name of two records finds neither. */
 export class Names {
+  /** The record of each name, or null if the name is ambiguous. */
   readonly #targets = new Map<string, ReferenceTarget | null>()
   /** By `Type|value`. */
   readonly #identified = new Map<string, (TypedIdentifier & { target: ReferenceTarget })[]>()
   readonly #base: Names | undefined
 
-  /** It also has the ids and URLs of `base`, which stays as it is. */
+  /** Indexes `targets`. A lookup by id or URL falls back on `base`. */
   constructor(targets: Iterable<ReferenceTarget>, base?: Names) {
     this.#base = base
     for (const target of targets) {
@@ -140,7 +144,10 @@ export class Names {
     }
   }
 
-  /** `from` is the `fullUrl` of the resource that holds the reference. */
+  /**
+   * Finds the target of a reference. `from` is the `fullUrl` of the resource that holds the
+   * reference.
+   */
   find(reference: string, from = ''): ReferenceTarget | undefined {
     const search = parseSearch(reference)
     if (search !== undefined) {

@@ -9,7 +9,7 @@ import { firstRivals, Names, namesSought } from './references.ts'
 import type { Reference, ReferenceTarget, TypedIdentifier } from './references.ts'
 
 /** A reference, and the `fullUrl` and the writer's account of the resource that holds it. */
-export interface Open {
+export interface Unresolved {
   readonly holder: Reference
   readonly from: string | undefined
   readonly writer: string | undefined
@@ -22,8 +22,8 @@ export interface Sought {
 }
 
 /** The values of the identifiers by which conditional references cite records of the type. */
-const valuesCiting = (type: string, open: readonly Open[]): string[] =>
-  open.flatMap(({ holder }) => {
+const valuesCiting = (type: string, unresolved: readonly Unresolved[]): string[] =>
+  unresolved.flatMap(({ holder }) => {
     const search = parseSearch(holder.reference)
     return search?.type === type ? (search.identifiers[0]?.value ?? []) : []
   })
@@ -41,30 +41,37 @@ export class Resolver {
   }
 
   /**
-   * Returns the references that name no permitted record of the chart. They stay as written. One by
-   * identifier needs the bodies of its type, so it is looked up only where `mayHold` says.
+   * Rewrites references to the ledger ids of their targets, and returns those that name no
+   * permitted record of this chart. A reference by identifier needs the bodies of its type, so it
+   * is looked up only if `mayHold` accepts the type.
    */
-  async resolve(open: readonly Open[], mayHold: (type: string) => boolean): Promise<Open[]> {
+  async resolve(
+    unresolved: readonly Unresolved[],
+    mayHold: (type: string) => boolean,
+  ): Promise<Unresolved[]> {
     const chart = this.#chart
-    const left: Open[] = []
+    const remaining: Unresolved[] = []
     const known = new Map<string, Names>()
-    for (const each of open) {
+    for (const each of unresolved) {
       const { holder, from, writer } = each
       const search = parseSearch(holder.reference)
       const type = search?.identifiers[0] && search.type
       const key = type ?? `by ${writer}`
+      // A reference by identifier needs an index of its type, and any other one of its writer's ids.
       if (!known.has(key)) {
         if (!type) {
-          const names = (await this.#proposedNames(open, writer)) ?? (await this.#namesBy(writer))
+          const names =
+            (await this.#proposedNames(unresolved, writer)) ??
+            (await this.#indexWithAliases(writer))
           known.set(key, new Names(chart.unnamed.values(), names))
         } else if (mayHold(type))
-          known.set(key, await this.#identifiersOf(type, valuesCiting(type, open)))
+          known.set(key, await this.#indexByIdentifier(type, valuesCiting(type, unresolved)))
       }
       const target = known.get(key)?.find(holder.reference, from)
-      if (target === undefined) left.push(each)
+      if (target === undefined) remaining.push(each)
       else holder.reference = `${target.type}/${target.id}`
     }
-    return left
+    return remaining
   }
 
   /** For each reference, the first permitted records of the chart that it may mean. */
@@ -78,7 +85,7 @@ export class Resolver {
     await forEachBounded(due, DECISIONS_AT_ONCE, async (type) => {
       const citing = sought.filter(({ types }) => types.includes(type))
       const values = citing.map(({ identifier }) => identifier.value)
-      known.set(type, await this.#identifiersOf(type, values))
+      known.set(type, await this.#indexByIdentifier(type, values))
     })
     const rivals = new Map<string, ReferenceTarget[]>()
     return sought.map(({ types, identifier }) => {
@@ -91,14 +98,16 @@ export class Resolver {
     })
   }
 
-  /** Only the names that these references may mean. Undefined if the chart must be listed. */
+  /**
+   * Indexes only the records that these references may mean. Undefined if the chart must be listed.
+   */
   async #proposedNames(
-    open: readonly Open[],
+    unresolved: readonly Unresolved[],
     writer: string | undefined,
   ): Promise<Names | undefined> {
     const chart = this.#chart
     if (!chart.isProposed) return undefined
-    const sought = open.flatMap(({ holder, from }) => namesSought(holder.reference, from))
+    const sought = unresolved.flatMap(({ holder, from }) => namesSought(holder.reference, from))
     const names = new Set(sought.map(nameChecksumOf))
     // The custodian does not know the gateway's aliases.
     for (const [, aliases] of await this.#aliases.ofChart(chart.hex, writer))
@@ -107,14 +116,16 @@ export class Resolver {
     return listing && new Names(listing.rows.map((row) => chart.targetOf(row)))
   }
 
-  /** At least the records with these values. Of a large chart, it opens only those. */
-  async #identifiersOf(type: string, values: readonly string[]): Promise<Names> {
+  /**
+   * Indexes at least the records with these identifier values. In a large chart it opens no others.
+   */
+  async #indexByIdentifier(type: string, values: readonly string[]): Promise<Names> {
     const chart = this.#chart
     const last = this.#proposed.get(type)
     if (last && values.every((value) => last.values.has(value))) return last.names
     const distinct = new Set(values)
     const identifiers = [...distinct].map(checksumOf)
-    const listing = type !== 'Patient' && (await chart.proposed({ type, identifiers }))
+    const listing = type === 'Patient' ? undefined : await chart.proposed({ type, identifiers })
     if (!listing) return chart.names(type)
     const served = await collect(chart.open(listing.ofTypes([type])))
     const names = new Names(served.map(({ target }) => target))
@@ -122,8 +133,11 @@ export class Resolver {
     return names
   }
 
-  /** A reference that was written before its target holds the writer's alias. */
-  async #namesBy(writer: string | undefined): Promise<Names> {
+  /**
+   * Indexes the whole chart, with the ids that this writer chose. A reference that was written
+   * before its target holds the writer's alias.
+   */
+  async #indexWithAliases(writer: string | undefined): Promise<Names> {
     const chart = this.#chart
     if (this.#byWriter.has(writer)) return this.#byWriter.get(writer)!
     const listing = await chart.listing()

@@ -22,9 +22,9 @@ const CITERS_GROWTH = 32
 export const mayHaveLinks = (type: string): boolean =>
   ORIGINAL_TYPES.has(type) || CITED_TYPES.has(type)
 
-/** One chart as the ledger and the granular scopes leave it, before any link counts for scopes. */
+/** A chart as filtered by the ledger and the granular scopes, but not yet by links. */
 export interface UnlinkedChart {
-  /** The rows of those among the records whose newest versions are left. */
+  /** Returns the rows of those records whose newest versions pass both filters. */
   rowsInScope(ids: readonly string[]): Promise<Row[]>
   isVersionInScope(id: string, version: number): Promise<boolean>
   /** Whether something that is permitted did not open, and may open at the next try. */
@@ -52,12 +52,12 @@ const typeOf = ({ descriptor }: Row): string => descriptor.resourceType ?? 'Docu
 const bySubject = (versions: readonly VersionName[]): Map<string, VersionName[]> =>
   Map.groupBy(new Map(versions.map((each) => [keyOf(each), each])).values(), (each) => each.subject)
 
-/** It belongs to one request. */
+/** Decides, for one request, which records their links put outside the token's scopes. */
 export class ScopeLinks {
   readonly #parts: ScopeParts
   /** The types whose links may lead out of the scopes. */
   readonly #types = [...ORIGINAL_TYPES, ...CITED_TYPES]
-  /** By `versionKey`. */
+  /** Whether each version may be served, by `versionKey`. */
   readonly #verdicts = new Map<string, boolean>()
   /**
    * The charts that have links into a merged account, whose changes their read sessions do not
@@ -71,13 +71,13 @@ export class ScopeLinks {
     if (parts.limits('Observation')) this.#types.push('Observation')
   }
 
-  /** Undefined for a token that may read everything. The ledger's decision is all that it needs. */
+  /** Creates the checker, unless the token may read everything and so needs none. */
   static of(parts: ScopeParts): ScopeLinks | undefined {
     const isWhole = RESOURCE_TYPES.every((type) => parts.allows(type) && !parts.limits(type))
     return isWhole ? undefined : new ScopeLinks(parts)
   }
 
-  /** The `versionKey` of each of these permitted, packed versions that its links close. */
+  /** Returns the `versionKey` of each of these packed versions that its links put out of scope. */
   async withheld(versions: readonly VersionName[]): Promise<Set<string>> {
     const due = versions.filter((each) => !this.#verdicts.has(keyOf(each)))
     const open = await this.#openByLinks(due, 0)
@@ -92,7 +92,10 @@ export class ScopeLinks {
     return new Set(versions.filter((each) => closed.has(keyOf(each))).map(({ record }) => record))
   }
 
-  /** `inScope` without what links close. It is what granular scopes have left of `permitted`. */
+  /**
+   * Drops from `inScope` the rows that their links withhold. `permitted` is the same listing before
+   * the granular scopes were applied, and is the key under which the result is cached.
+   */
   async narrow(subject: string, permitted: Listing, inScope: Listing): Promise<Listing> {
     const types = String(RESOURCE_TYPES.filter((type) => this.#parts.allows(type)))
     const versions = this.#linkable(subject, inScope.ofTypes(this.#types))
@@ -111,7 +114,10 @@ export class ScopeLinks {
     return new Listing(inScope.rows.filter(({ id }) => !closed.has(id)))
   }
 
-  /** Format 1 has no links. A type that the token may not read is refused where it is asked for. */
+  /**
+   * Picks the rows whose links must be checked. Format 1 has no links. A type that the token may
+   * not read is refused where it is asked for.
+   */
   #linkable(subject: string, rows: readonly Row[]): VersionName[] {
     return rows
       .filter((row) => row.format !== 1 && this.#types.includes(typeOf(row)))
@@ -131,14 +137,25 @@ export class ScopeLinks {
       if (linked.some((each) => each.subject !== subject)) this.#crossing.add(subject)
 
       const readable = await this.#readable(records, 'made', depth)
-      let waiting = all.filter(({ made }) => made.every((each) => readable.has(keyOf(each))))
-      for (let from = 0, to = 1; waiting.length > 0; from = to, to *= CITERS_GROWTH) {
-        const tried = waiting.flatMap(({ citers }) => citers?.slice(from, to) ?? [])
-        const citing = await this.#readable(tried, 'citer', depth)
-        for (const { key, citers } of waiting)
-          if (citers?.some((each) => citing.has(keyOf(each))) ?? true) open.add(key)
-        waiting = waiting.filter(({ key, citers }) => !open.has(key) && citers!.length > to)
-      }
+      const candidates = all.filter(({ made }) => made.every((each) => readable.has(keyOf(each))))
+      for (const key of await this.#withReadableCiter(candidates, depth)) open.add(key)
+    }
+    return open
+  }
+
+  /** Returns the keys of the candidates that need no citer, or have one that the token may read. */
+  async #withReadableCiter(
+    candidates: readonly { readonly key: string; readonly citers: readonly VersionName[] | null }[],
+    depth: number,
+  ): Promise<Set<string>> {
+    const open = new Set<string>()
+    let waiting = candidates
+    for (let from = 0, to = 1; waiting.length > 0; from = to, to *= CITERS_GROWTH) {
+      const tried = waiting.flatMap(({ citers }) => citers?.slice(from, to) ?? [])
+      const citing = await this.#readable(tried, 'citer', depth)
+      for (const { key, citers } of waiting)
+        if (citers?.some((each) => citing.has(keyOf(each))) ?? true) open.add(key)
+      waiting = waiting.filter(({ key, citers }) => !open.has(key) && citers!.length > to)
     }
     return open
   }

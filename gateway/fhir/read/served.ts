@@ -17,13 +17,13 @@ export interface Served {
   readonly record: Uint8Array
   readonly version: number
   readonly json: FhirJson
-  /** What the source called it. */
+  /** The names by which references may point at this record. */
   readonly target: ReferenceTarget
   /** The clinical date, as its descriptor has it. */
   readonly date: string | undefined
   /** The block time of this version. Unknown in format 1. */
   readonly timeMs?: number | undefined
-  /** Of its stored content, in bytes. */
+  /** The size of the stored content, in bytes. A resource that the gateway builds has none. */
   readonly size?: number
   readonly writer?: string | undefined
   readonly writerAccount?: string | undefined
@@ -54,7 +54,10 @@ function citableIdentifiers(json: FhirJson): unknown {
   )
 }
 
-/** The references are still as stored. Content that is not FHIR becomes a DocumentReference. */
+/**
+ * Parses a stored version, and sets its `id` and `meta`. The references are still as stored.
+ * Content that is not FHIR becomes a DocumentReference.
+ */
 export function servedOf(stored: Stored, timeMs: number | undefined): Served {
   const { subject, record, version, descriptor } = stored
   const bytes = stored.bytes!
@@ -83,10 +86,10 @@ export function servedOf(stored: Stored, timeMs: number | undefined): Served {
 export const lastUpdatedOf = ({ json }: Pick<Served, 'json'>): string | undefined =>
   asText(asObject(json['meta'])?.['lastUpdated'])
 
-/** 0 if it is not known. */
+/** Returns `meta.lastUpdated` in milliseconds, or 0 if it is unknown. */
 export const updatedMs = (served: Served): number => Date.parse(lastUpdatedOf(served) ?? '') || 0
 
-/** A chart may hold several Patient records. Only the newest stands for the account. */
+/** Drops all Patient records but the newest, which stands for the account. */
 export function withOnePatient(list: readonly Served[]): Served[] {
   const [newest] = list
     .filter(({ type }) => type === 'Patient')
@@ -94,7 +97,7 @@ export function withOnePatient(list: readonly Served[]): Served[] {
   return list.filter((each) => each.type !== 'Patient' || each === newest)
 }
 
-/** For a resource that the gateway builds from the ledger, and that is no record. */
+/** Wraps a resource that the gateway builds from ledger state, such as a Consent or AuditEvent. */
 export function fromLedger(
   built: FhirJson,
   { subject, id: record, version, timeMs }: LedgerItem,

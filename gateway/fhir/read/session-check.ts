@@ -19,19 +19,21 @@ export type SessionQuestion = Omit<
 >
 
 /**
- * For a further question of a request whose first check was linearizable. The node's state only
- * advances, and a node that has restarted knows the read session no more.
+ * Lets the node answer from its local state. That is safe after a request's first, linearizable
+ * check: the state only advances, and a node that has restarted no longer knows the read session.
  */
 export const WITHOUT_QUORUM = { minHeight: 0 } as const
 
-/** What a request's first check has told. */
+/** The result of a request's first check of a chart. */
 export interface Checked {
+  /** Whether the chart is so large that it is divided into volumes. */
   readonly isDivided: boolean
   readonly session: ReadSession | undefined
+  /** The records in format 1, if the node listed them. */
   readonly older: RpcVisitState['older'] | undefined
-  /** Of the chart's log. A node of an earlier release does not tell it. */
+  /** The revision of the chart's log. A node of an earlier release does not report it. */
   readonly revision?: number | undefined
-  /** Undefined if the own node did not answer. */
+  /** The patient's merged accounts. Undefined if the own node did not answer. */
   readonly accounts: readonly string[] | undefined
 }
 
@@ -48,7 +50,7 @@ export const checkedFrom = (
   accounts: state && (state.merged ?? [subject]),
 })
 
-/** Undefined if the node is down, or too old for the question. */
+/** Sends `visit_check`. Undefined if the node is down, or too old for the question. */
 export function askOwnNode(
   { context, caller: { client, purpose }, subject }: ChartParts,
   question: SessionQuestion,

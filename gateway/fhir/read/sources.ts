@@ -7,13 +7,16 @@ import type { GatewayContext } from '../../core/context.ts'
 import type { FhirJson } from '../json.ts'
 import { enrollerOf } from '../chart-facts.ts'
 
-/** One entry for each member. */
+/** Caches the name of each member institution. */
 class Sources {
   readonly byMember = new Map<number, ChartSource>()
 }
 
-/** Of an account that exists. */
-export async function sourceOf(context: GatewayContext, account: Uint8Array): Promise<ChartSource> {
+/** Finds the institution that enrolled an account. The account must exist. */
+export async function findSourceHospital(
+  context: GatewayContext,
+  account: Uint8Array,
+): Promise<ChartSource> {
   const { byMember } = context.service(Sources)
   const { institution, signal } = context
   const member = await enrollerOf(context, account)
@@ -22,7 +25,10 @@ export async function sourceOf(context: GatewayContext, account: Uint8Array): Pr
   return byMember.get(member)!
 }
 
-/** A writer's own `meta.source` stays. Its tags of this system do not, so it cannot forge one. */
+/**
+ * Tags a resource with its hospital, in place. The writer's own `meta.source` stays, but its tags
+ * of this system are dropped, so that it cannot forge one.
+ */
 export function markSource(json: FhirJson, { member, name }: ChartSource): void {
   const meta = asObject(json['meta'])
   const system = CHART_URLS.member

@@ -1,4 +1,4 @@
-/** Builds the Bundles of searches, with their links and what they lack. */
+/** Builds the Bundle of a search or history, with its paging links and warnings. */
 import { createHash } from 'node:crypto'
 import { badRequest } from '../../core/refusal.ts'
 import { baseUrlOf, outcomeOf } from '../http.ts'
@@ -38,7 +38,7 @@ export class PageRequest {
     if (count !== undefined) this.params.set('_count', count)
   }
 
-  /** The links then show that the parameter was not applied. */
+  /** Drops a parameter, so that the Bundle's links show that it was not applied. */
   ignore(name: string, value: string): void {
     for (const params of [this.params, this.#self]) params.delete(name, value)
   }
@@ -47,7 +47,7 @@ export class PageRequest {
     return this.#reading.context.secret('cursors')
   }
 
-  /** `entries` come from `entryOf`. */
+  /** Builds the page from the results of `entryOf`, and adds an entry for any warnings. */
   bundle(
     type: string,
     entries: readonly object[],
@@ -67,12 +67,13 @@ export class PageRequest {
     }
     if (entries.length === 0) this.#reading.requireInReach(total)
     const { issues } = this.#reading
-    const outcome = issues.length > 0 && outcomeOf(issues)
-    // Each entry of a history must have a request and a response, and may have no `search`.
-    const inHistory = { request: { method: 'GET', url }, response: { status: '200 OK', outcome } }
-    const entry = outcome
-      ? [...entries, type === 'history' ? inHistory : outcomeEntry(outcome)]
-      : entries
+    const entry = [...entries]
+    if (issues.length > 0) {
+      const outcome = outcomeOf(issues)
+      // Each entry of a history must have a request and a response, and may have no `search`.
+      const inHistory = { request: { method: 'GET', url }, response: { status: '200 OK', outcome } }
+      entry.push(type === 'history' ? inHistory : outcomeEntry(outcome))
+    }
     return {
       resourceType: 'Bundle',
       ...(lastUpdated && { meta: { lastUpdated } }),
@@ -84,7 +85,10 @@ export class PageRequest {
   }
 }
 
-/** Its URL depends only on its text, so that equal answers have equal bytes. */
+/**
+ * Wraps an OperationOutcome as an entry. Its URL depends only on its text, so that equal answers
+ * have equal bytes.
+ */
 function outcomeEntry(resource: object): object {
   const hex = createHash('sha256').update(JSON.stringify(resource)).digest('hex')
   const fullUrl = hex.replace(/^(.{8})(.{4}).(.{3}).(.{3})(.{12}).*$/, 'urn:uuid:$1-$2-4$3-8$4-$5')
@@ -94,7 +98,7 @@ function outcomeEntry(resource: object): object {
 export const urlOf = ({ context }: RequestReading, { type, json }: Served): string =>
   `${baseUrlOf(context)}/${type}/${json['id'] as string}`
 
-/** Puts a linked record into the answer. */
+/** Builds the entry for a linked resource, and notes that the caller now has a copy of it. */
 export function entryOf(
   reading: RequestReading,
   served: Served,

@@ -1,4 +1,7 @@
-/** Finds the rows of a chart that a search must look at, from a proposal where one is enough. */
+/**
+ * Finds the rows of a chart that a search must test. For a large chart it asks the custodian to
+ * propose candidates (see read/proposals.ts), and otherwise it lists the chart.
+ */
 import {
   checksumOf,
   IDENTIFIER_ELEMENTS,
@@ -13,7 +16,7 @@ import type { SearchParameter } from './parameters.ts'
 import type { Query } from './query.ts'
 import { tokensIn } from './values.ts'
 
-/** The values of which a match must have one in these elements. Undefined for any other filter. */
+/** Returns the codes of a plain token filter on these elements, and undefined for other filters. */
 function valuesIn(elements: readonly unknown[], filter: Filter): string[] | undefined {
   const { parameter, modifier, values } = filter
   const isCovered = parameter.paths.every((path) => path.length === 1 && elements.includes(path[0]))
@@ -22,12 +25,15 @@ function valuesIn(elements: readonly unknown[], filter: Filter): string[] | unde
   return codes.every((code) => code !== undefined) ? codes : undefined
 }
 
-/** An outline lacks the time of its version, and the codes that were not asked for. */
+/**
+ * Whether a parameter needs more than the custodian's outline of a record, which lacks the time of
+ * the version and the codes that were not asked for.
+ */
 const needsDescriptor = ({ name, paths }: SearchParameter): boolean =>
   name === '_lastUpdated' || (paths.length === 1 && paths[0]![0] === 'code')
 
-/** Undefined if the search needs more than outlines of one type. */
-export function questionOf(query: Query): Question | undefined {
+/** Turns a search into a question for the custodian, if outlines of one type can answer it. */
+export function toCustodianQuestion(query: Query): Question | undefined {
   const { type, filters, sort, joins, includes } = query
   const byCode = filters.find((each) => valuesIn(['code'], each))
   const others = [...filters.filter((each) => each !== byCode), ...sort]
@@ -43,13 +49,13 @@ export function questionOf(query: Query): Question | undefined {
   }
 }
 
-/** It has at least the permitted records that match. */
+/** Lists a superset of the permitted records that match. */
 export async function candidatesIn(
   { scopeLinks }: RequestReading,
   chart: Chart,
   query: Query,
 ): Promise<Listing> {
-  const question = questionOf(query)
+  const question = toCustodianQuestion(query)
   // To follow the links of every document, one listing is cheaper than their descriptors by name.
   const followsLinks = scopeLinks && mayHaveLinks(query.type) && !question?.identifiers
   const proposed = question && !followsLinks ? await chart.proposed(question) : undefined

@@ -7,10 +7,13 @@ import { valuesTest } from './values.ts'
 
 /** The references that one chain, `_has` or `:iterate` follows. */
 export const LINKS_MAX = 3
-/** A link without a type tries every type that it may lead to. */
+/** The most types that a search's chains may try. An untyped link tries every possible target. */
 const BRANCHES_MAX = 1000
 
-/** Every type also has `missing`, and a reference has the types of its targets. */
+/**
+ * The modifiers of each type of parameter. Every type also has `missing`, and a reference has the
+ * types of its targets.
+ */
 export const MODIFIERS: Readonly<Partial<Record<SearchParameter['type'], readonly string[]>>> = {
   token: ['not', 'text'],
   string: ['exact', 'contains'],
@@ -21,9 +24,8 @@ export const MODIFIERS: Readonly<Partial<Record<SearchParameter['type'], readonl
 /** One occurrence of a parameter. Any of its values may match. */
 export interface Filter {
   readonly parameter: SearchParameter
-  /** With one, the values do not say where the matches are. */
   readonly modifier?: string | undefined
-  /** With their escapes. */
+  /** The values as sent, with their backslash escapes. */
   readonly values: readonly string[]
 }
 
@@ -49,7 +51,9 @@ export interface Include {
   readonly iterates: boolean
 }
 
-/** With `isIgnorable`, `Prefer: handling=lenient` drops the parameter instead. */
+/**
+ * Refuses a parameter. With `isIgnorable`, `Prefer: handling=lenient` drops the parameter instead.
+ */
 export const notSupported = (diagnostics: string, isIgnorable = true): Refusal =>
   new Refusal(400, 'GATEWAY_BAD_REQUEST', diagnostics, {
     isIgnorable,
@@ -59,14 +63,14 @@ export const notSupported = (diagnostics: string, isIgnorable = true): Refusal =
 export const comparesLinks = ({ parameter, modifier }: Filter): boolean =>
   parameter.type === 'reference' && modifier === undefined
 
-/** Finding these would take a search of every chart. */
+/** Whether finding the `source` resources that cite a `target` would search every chart. */
 const isAcrossCharts = (source: string, target: string): boolean =>
   PROVIDER_TYPES.includes(target) && ![...PROVIDER_TYPES, 'Provenance'].includes(source)
 
 const acrossCharts = (source: string): Refusal =>
   notSupported(`_has and _revinclude stay within one chart; search for ${source} by patient`, false)
 
-function filterOf(
+function parseFilter(
   parameter: SearchParameter,
   modifier: string | undefined,
   values: readonly string[],
@@ -80,16 +84,28 @@ function filterOf(
       false,
     )
   const filter = { parameter, modifier, values }
+  // Building the test refuses a malformed value now, before anything is read.
   if (!comparesLinks(filter)) valuesTest(parameter, modifier, values)
   return filter
 }
 
-/** Undefined if the type has no such parameter. One search shares `spent`. */
+/** Counts the branches of all chains in one search, and refuses too many. */
+export class BranchBudget {
+  #spent = 0
+
+  spend(branches: number): void {
+    this.#spent += branches
+    if (this.#spent > BRANCHES_MAX)
+      throw tooCostly('the chains lead to too many types; name them, as in subject:Patient.name')
+  }
+}
+
+/** Parses a filter, a chain or a `_has`. Returns undefined if the type has no such parameter. */
 export function parseCondition(
   known: TypeParameters,
   name: string,
   values: readonly string[],
-  spent: { branches: number },
+  budget: BranchBudget,
 ): Conditions | undefined {
   const { type } = known
   if (name.split(/\.|_has:/).length - 1 > LINKS_MAX)
@@ -100,12 +116,12 @@ export function parseCondition(
     rest: string,
     isReverse: boolean,
   ) => {
-    if ((spent.branches += types.length) > BRANCHES_MAX)
-      throw tooCostly('the chains lead to too many types; name them, as in subject:Patient.name')
+    budget.spend(types.length)
     const branches = types.flatMap(
-      (each) => parseCondition(known.of(each), rest, values, spent) ?? [],
+      (each) => parseCondition(known.of(each), rest, values, budget) ?? [],
     )
-    return branches[0] && { type, filters: [], joins: [{ parameter, isReverse, branches }] }
+    if (branches.length === 0) return undefined
+    return { type, filters: [], joins: [{ parameter, isReverse, branches }] }
   }
   const [, source, back, condition] = /^_has:(\w+):([\w-]+):(.+)$/.exec(name) ?? []
   if (source !== undefined) {
@@ -114,6 +130,7 @@ export function parseCondition(
     if (isAcrossCharts(source, type)) throw acrossCharts(source)
     return join(parameter, [source], condition!, true)
   }
+  // The name is `parameter`, then perhaps `:modifier` or `:Type`, and then the rest of a chain.
   const [, key = '', modifier, rest] = /^([\w-]+)(?::([^.]*))?(?:\.(.+))?$/.exec(name) ?? []
   const reference = known.references.get(key)
   if (rest !== undefined) {
@@ -121,14 +138,14 @@ export function parseCondition(
     return reference && join(reference, types!, rest, false)
   }
   const parameter = known.filters.get(key) ?? reference
-  return parameter && { type, filters: [filterOf(parameter, modifier, values)], joins: [] }
+  return parameter && { type, filters: [parseFilter(parameter, modifier, values)], joins: [] }
 }
 
 /** The values of `_revinclude` for a type. */
 export const reverseIncludesOf = ({ type, referrers }: TypeParameters): string[] =>
   referrers.filter((each) => !isAcrossCharts(each.split(':', 1)[0]!, type))
 
-/** `name` is `_include` or `_revinclude`, with or without `:iterate`. */
+/** Parses one value of `_include` or `_revinclude`, with or without `:iterate`. */
 export function parseInclude(known: TypeParameters, name: string, value: string): Include[] {
   const isReverse = name.startsWith('_rev')
   const iterates = name.endsWith(':iterate')

@@ -9,7 +9,7 @@ import { parseQuery, RESULT_PARAMETERS, type Query } from './query.ts'
 export const isChartType = (type: string): boolean =>
   SERVED_TYPES.includes(type) && !LEDGER_TYPES.includes(type)
 
-/** `name` is what the caller called the text. Throws a `Refusal`. */
+/** Parses a search that may only filter. `name` is the field that held it, for error messages. */
 export async function parseCriteria(name: string, text: string): Promise<Query> {
   const [type = '', ...query] = text.replace(/^\//, '').split('?')
   if (!isChartType(type))
@@ -26,7 +26,7 @@ export async function parseCriteria(name: string, text: string): Promise<Query> 
   return parsed
 }
 
-/** It does not look at the parameters that name the patient. */
+/** Keeps the candidates that match. It ignores the parameters that name the patient. */
 export async function matching(
   reading: RequestReading,
   query: Query,

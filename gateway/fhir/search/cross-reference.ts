@@ -23,17 +23,20 @@ const unknownDomain = (status: number, diagnostics: string): Refusal =>
     issues: [{ severity: 'error', code: 'code-invalid', diagnostics }],
   })
 
-const numbersOf = (patients: readonly Served[]) =>
+const listIdentifiers = (patients: readonly Served[]) =>
   patients.flatMap(({ json }) => identifiersOf(json['identifier']))
 
-/** A system that few patients have would give them away, so the caller must be able to see it. */
-async function isDomain(
+/**
+ * Whether an identifier system is known, as far as this caller may learn. A system that few
+ * patients have would give them away, so the caller must be able to read one of them.
+ */
+async function isKnownDomain(
   reading: RequestReading,
   system: string,
   found: Served[],
 ): Promise<boolean> {
   const shows = (patients: Served[]): boolean =>
-    numbersOf(patients).some((each) => each.system === system)
+    listIdentifiers(patients).some((each) => each.system === system)
   if (system === baseUrlOf(reading.context) || shows(found)) return true
   const own = await ownPatient(reading)
   if (own !== undefined) return shows(own)
@@ -65,25 +68,38 @@ export async function crossReference(
     : patientsWith(reading, [{ system, code }], false))
   if (found.length === 0) reading.requireComplete()
   else reading.requireSettled()
-  if (!(await isDomain(reading, system, found)))
+  if (!(await isKnownDomain(reading, system, found)))
     throw unknownDomain(400, 'sourceIdentifier Assigning Authority not found')
   for (const target of targets)
-    if (!(await isDomain(reading, target, found)))
+    if (!(await isKnownDomain(reading, target, found)))
       throw unknownDomain(403, 'targetSystem not found')
   if (found.length === 0) throw notFound('sourceIdentifier Patient Identifier not found')
 
   await reading.link(found)
+  return toParameters(reading, found, { system, code }, targets)
+}
+
+/** Lists the patients' other identifiers and their URLs, within the target systems if any are given. */
+function toParameters(
+  reading: RequestReading,
+  found: readonly Served[],
+  { system, code }: { readonly system: string; readonly code: string },
+  targets: readonly string[],
+): FhirJson {
+  const base = baseUrlOf(reading.context)
   const isWanted = (domain: string): boolean => targets.length === 0 || targets.includes(domain)
-  const others = new Map(numbersOf(found).map((each) => [`${each.system}|${each.value}`, each]))
+  const others = new Map(
+    listIdentifiers(found).map((each) => [`${each.system}|${each.value}`, each]),
+  )
   others.delete(`${system}|${code}`)
-  const parameter = [
-    ...[...others.values()]
-      .filter((each) => each.system !== '' && isWanted(each.system))
-      .map((valueIdentifier) => ({ name: 'targetIdentifier', valueIdentifier })),
-    ...found
-      .filter(() => system !== base)
-      .filter((each) => isWanted(base) || numbersOf([each]).some((own) => isWanted(own.system)))
-      .map((each) => ({ name: 'targetId', valueReference: { reference: urlOf(reading, each) } })),
-  ]
+  const identifiers = [...others.values()]
+    .filter((each) => each.system !== '' && isWanted(each.system))
+    .map((valueIdentifier) => ({ name: 'targetIdentifier', valueIdentifier }))
+  // A caller who asked by the Patient's id does not get that id back.
+  const patients = system === base ? [] : found
+  const ids = patients
+    .filter((each) => isWanted(base) || listIdentifiers([each]).some((own) => isWanted(own.system)))
+    .map((each) => ({ name: 'targetId', valueReference: { reference: urlOf(reading, each) } }))
+  const parameter = [...identifiers, ...ids]
   return { resourceType: 'Parameters', ...(parameter.length > 0 && { parameter }) }
 }

@@ -3,10 +3,13 @@ import { certainTypeOf, type Row } from '../read/listing.ts'
 import type { Served } from '../read/served.ts'
 import type { SearchParameter, TypeParameters } from './parameters.ts'
 
-/** What filters and orders look at. */
+/** The parts of a resource that filtering and sorting need. */
 export type Comparable = Pick<Served, 'id' | 'date' | 'json'>
 
-/** The resource with only the elements that its row states in full. Undefined if its type is uncertain. */
+/**
+ * Builds an outline: a partial resource with only the elements that the descriptor states in full.
+ * Returns undefined if the record's type is uncertain.
+ */
 export function outlineOf(row: Row): Comparable | undefined {
   if (certainTypeOf(row) === undefined) return undefined
   const { codes, date, elements = [] } = row.descriptor
@@ -15,13 +18,14 @@ export function outlineOf(row: Row): Comparable | undefined {
   return { id: row.id, date, json: { ...Object.fromEntries(stated), id: undefined, meta } }
 }
 
-/** A parameter with several paths may have further values in the body. */
-export const decides = (
+/** Whether the outline has all values of a parameter, so that the body need not be opened. */
+export function decides(
   { json }: Comparable,
   parameter: SearchParameter,
   { valuesOf }: TypeParameters,
-): boolean =>
-  (parameter.type === 'date' ||
-    (parameter.type === 'token' && parameter.paths[0]![0] === 'code')) &&
-  parameter.paths.length === 1 &&
-  valuesOf(parameter, json).length > 0
+): boolean {
+  const { type, paths } = parameter
+  const isDateOrCode = type === 'date' || (type === 'token' && paths[0]![0] === 'code')
+  // A parameter with several paths may have further values in the body.
+  return isDateOrCode && paths.length === 1 && valuesOf(parameter, json).length > 0
+}

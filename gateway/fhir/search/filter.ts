@@ -54,21 +54,24 @@ export const targetsOf = (
   )
 
 /** The branches that the token may search. Throws if there is none. */
-function branchesOf(caller: Caller, { branches }: Join): Conditions[] {
+function permittedBranches(caller: Caller, { branches }: Join): Conditions[] {
   const allowed = branches.filter(({ type }) => caller.scopes.allows(type, 's'))
   if (allowed.length === 0) requireScope(caller, branches[0]!.type, 's')
   return allowed
 }
 
-/** At every depth. Call it before reading, so that a refusal does not depend on the records. */
-export const joinedBy = (
+/**
+ * Lists the branches of all chains and `_has` at every depth, and checks the token's scopes for
+ * them. Call it before reading, so that a refusal does not depend on the records.
+ */
+export const checkJoins = (
   caller: Caller,
   { joins }: Conditions,
 ): { branch: Conditions; isReverse: boolean }[] =>
   joins.flatMap((join) =>
-    branchesOf(caller, join).flatMap((branch) => [
+    permittedBranches(caller, join).flatMap((branch) => [
       { branch, isReverse: join.isReverse },
-      ...joinedBy(caller, branch),
+      ...checkJoins(caller, branch),
     ]),
   )
 
@@ -81,7 +84,10 @@ export async function chartsAround(
   return new Set((await Promise.all(own.map(({ subject }) => reading.chartsOf(subject)))).flat())
 }
 
-/** In batches, and not linked. A Patient comes as it is served, not as each of its records. */
+/**
+ * Reads a chart's resources of these types in batches, without linking them. It yields one Patient,
+ * however many Patient records the chart has.
+ */
 export async function* resourcesIn(
   reading: RequestReading,
   chart: Chart,
@@ -97,7 +103,7 @@ export async function* resourcesIn(
 const comparesIds = ({ parameter, modifier = 'not' }: Filter): boolean =>
   parameter.name === '_id' && modifier === 'not'
 
-async function testOf(
+async function compileFilter(
   reading: RequestReading,
   type: string,
   filter: Filter,
@@ -126,6 +132,7 @@ type Keep<Condition> = (
   onJoined?: (batch: readonly Served[]) => void,
 ) => Promise<readonly Served[]>
 
+/** Applies a reference parameter, whose values may be ids, aliases or canonical URLs. */
 const keepReferring: Keep<Filter> = async (reading, list, filter, known) => {
   const { parameter, values } = filter
   const aliases = reading.context.service(Aliases)
@@ -150,7 +157,7 @@ const keepReferring: Keep<Filter> = async (reading, list, filter, known) => {
 }
 
 const keepChained: Keep<Join> = async (reading, list, join, known, onJoined) => {
-  const branches = branchesOf(reading.caller, join)
+  const branches = permittedBranches(reading.caller, join)
   const types = new Set(branches.map(({ type }) => type))
   const links = list.map((served) => targetsOf(reading, served, join.parameter, known))
   const ends = await reading.named(links.flat().filter((name) => types.has(typeIn(name))))
@@ -181,20 +188,17 @@ const keepChained: Keep<Join> = async (reading, list, join, known, onJoined) => 
   )
 }
 
-/** A `Chart` lasts for one request, whose batches of candidates share these answers. */
+/** Caches the targets of each `_has` in a chart. A `Chart` lasts for one request. */
 const citedIn = new WeakMap<Chart, Map<Join, Set<string>>>()
 
+/** Applies a `_has`: keeps the resources that a matching resource cites. */
 const keepCited: Keep<Join> = async (reading, list, join, known, onJoined) => {
-  const branch = branchesOf(reading.caller, join)[0]!
+  const branch = permittedBranches(reading.caller, join)[0]!
   const test = await rowTest(reading, branch, known)
   const scan = async (chart: Chart): Promise<Set<string>> => {
     const names = new Set<string>()
-    for await (const batch of resourcesIn(
-      reading,
-      chart,
-      [branch.type],
-      (row) => test(row) !== null,
-    )) {
+    const mayMatch = (row: Row): boolean => test(row) !== null
+    for await (const batch of resourcesIn(reading, chart, [branch.type], mayMatch)) {
       onJoined?.(batch)
       const matches = await keepMatches(reading, batch, branch, known, onJoined)
       await linkAlong(reading, matches, join.parameter, known)
@@ -212,7 +216,10 @@ const keepCited: Keep<Join> = async (reading, list, join, known, onJoined) => {
   return list.filter((served) => cited.some((names) => names.has(nameOf(served))))
 }
 
-/** Gives the outline of a row that matches, null if it does not, and undefined if only its body tells. */
+/**
+ * Compiles the conditions into a test of descriptors, which opens no body. The test returns the
+ * outline of a row that matches, null if it does not, and undefined if only its body can tell.
+ */
 export async function rowTest(
   reading: RequestReading,
   { type, filters, joins }: Conditions,
@@ -221,7 +228,7 @@ export async function rowTest(
   // A descriptor has the codes, but not their texts.
   const usable = filters.filter((each) => !comparesLinks(each) && each.modifier !== 'text')
   const isWhole = usable.length === filters.length && joins.length === 0
-  const tests = await Promise.all(usable.map((each) => testOf(reading, type, each, known)))
+  const tests = await Promise.all(usable.map((each) => compileFilter(reading, type, each, known)))
   return (row) => {
     const outline = outlineOf(row)
     if (outline === undefined) return undefined
@@ -251,12 +258,13 @@ export const keepMatches: Keep<Conditions> = async (
     if (needsLinks(filter)) await reading.link(found)
     found = comparesLinks(filter)
       ? await keepReferring(reading, found, filter, known)
-      : found.filter(await testOf(reading, type, filter, known))
+      : found.filter(await compileFilter(reading, type, filter, known))
   }
   for (const join of joins) {
     if (found.length === 0) break
     if (!join.isReverse) await linkAlong(reading, found, join.parameter, known)
-    found = await (join.isReverse ? keepCited : keepChained)(reading, found, join, known, onJoined)
+    const keepJoined = join.isReverse ? keepCited : keepChained
+    found = await keepJoined(reading, found, join, known, onJoined)
   }
   return found
 }

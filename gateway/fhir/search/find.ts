@@ -30,9 +30,9 @@ const namesIdentifier = (filter: Filter): boolean =>
   filter.parameter.name === 'identifier' && !filter.modifier && codesIn(filter) !== undefined
 
 /**
- * Each conditional write asks for another identifier, which no descriptor states. So the read
- * session keeps checksums of the identifiers in each body, and a body is parsed again only if one
- * of them fits.
+ * Opens the rows that may match, in batches. Each conditional write asks for another identifier,
+ * which no descriptor states. So the read session keeps checksums of the identifiers in each body,
+ * and a body is parsed again only if one of them fits.
  */
 async function* openCandidates(
   chart: Chart,
@@ -62,7 +62,7 @@ async function* openCandidates(
   }
 }
 
-/** In no order, and linked only if a reference had to be compared. */
+/** Returns every match, in no order. They are linked only if a reference had to be compared. */
 export async function findMatches(
   reading: RequestReading,
   query: Query,

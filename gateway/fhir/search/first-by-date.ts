@@ -7,7 +7,7 @@ import type { Listing } from '../read/listing.ts'
 import { GROWTH, proposeFirst } from '../read/ranked-proposals.ts'
 import type { RequestReading } from '../read/reading.ts'
 import { mayHaveLinks } from '../read/scope-links.ts'
-import { questionOf } from './candidates.ts'
+import { toCustodianQuestion } from './candidates.ts'
 import type { Hit } from './hits.ts'
 import { compareKeys, type SortKey } from './paging.ts'
 import type { TypeParameters } from './parameters.ts'
@@ -16,11 +16,11 @@ import type { Query } from './query.ts'
 const DATE_CHOICES = ['', 'Date', 'DateTime', 'Instant']
 
 export interface ChartHits {
-  /** At least those of the page, and one more if there is a next page. */
+  /** The hits of the page at least, and one more if there is a next page. */
   readonly hits: Hit[]
-  /** Of all matches in the chart. Undefined if they were not counted. */
+  /** The number of all matches in the chart, if they were counted. */
   readonly total: number | undefined
-  /** As in `Proposal`. */
+  /** The total and the next link must not be served until the ledger has permitted a page. */
   readonly awaitsPermit?: boolean
 }
 
@@ -31,7 +31,7 @@ interface PagedSearch {
   readonly after: SortKey | undefined
 }
 
-/** Undefined unless the order is by one date, which an outline may state. */
+/** Translates `_sort` for the custodian. Returns undefined unless it is by one top-level date. */
 function dateOrder({
   query,
   known,
@@ -45,8 +45,11 @@ function dateOrder({
   return { isDescending, elements: DATE_CHOICES.map((choice) => element + choice).filter(isRead) }
 }
 
-/** Undefined for a cursor among the records without a date. */
-function placeAfter(after: SortKey | undefined): Ranking['after'] | undefined {
+/**
+ * Translates a cursor for the custodian: null for the first page, and undefined for a cursor that
+ * it cannot use, because it lies among the records without a date.
+ */
+function toRankingCursor(after: SortKey | undefined): Ranking['after'] | undefined {
   if (after === undefined) return null
   const [timeMs, id] = after
   if (typeof timeMs !== 'number' || typeof id !== 'string' || !isLedgerId(id)) return undefined
@@ -54,18 +57,18 @@ function placeAfter(after: SortKey | undefined): Ranking['after'] | undefined {
 }
 
 /**
- * Has `judge` look at more and more candidates, until the page is full. Undefined if the search must
- * look at them all. `isOnlyPlace` says that the whole page comes from this chart.
+ * Runs `findHits` on more and more candidates, until the page is full. Returns undefined if the search
+ * must test them all. `isOnlyPlace` says that the whole page comes from this chart.
  */
 export async function firstHitsByDate(
   search: PagedSearch,
   { chart, isOnlyPlace }: { readonly chart: Chart; readonly isOnlyPlace: boolean },
-  judge: (listing: Listing) => Promise<ChartHits>,
+  findHits: (listing: Listing) => Promise<ChartHits>,
 ): Promise<ChartHits | undefined> {
   const { reading, query, after } = search
-  const question = questionOf(query)
+  const question = toCustodianQuestion(query)
   const order = dateOrder(search)
-  const place = placeAfter(after)
+  const place = toRankingCursor(after)
   if (!question || question.identifiers || !order || place === undefined) return undefined
   // The custodian's counts know neither the filters nor the links to records outside the scopes.
   const isFiltered = query.filters.length > 0
@@ -79,9 +82,9 @@ export async function firstHitsByDate(
     const ranking = { ...order, after: place, count }
     const asked = { question, ranking, needsCount: query.hasTotal, opensRecord }
     const proposal = await chart.proposal((parts) => proposeFirst(parts, asked))
-    if (proposal === undefined) return judge(await chart.listing())
+    if (proposal === undefined) return findHits(await chart.listing())
     const { listing, last, unlisted = 0, awaitsPermit = false } = proposal
-    const { hits, total } = await judge(listing)
+    const { hits, total } = await findHits(listing)
     // A hit after `last` may have to give way to a record that was not listed.
     const isCertain = ({ key }: Hit): boolean => isAfter(key, after) && !isAfter(key, last)
     const counted = query.hasTotal && total !== undefined ? total + unlisted : undefined

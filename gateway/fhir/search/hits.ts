@@ -1,4 +1,4 @@
-/** Results that have their place in an order before their bodies are opened. */
+/** Opens one page of hits. A hit is a match with a sort key, whose body may not be open yet. */
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
@@ -6,7 +6,7 @@ import type { Chart } from '../read/chart.ts'
 import type { Row } from '../read/listing.ts'
 import { CHARTS_AT_ONCE } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
-import { pageOf, type SortKey } from './paging.ts'
+import { selectPage, type SortKey } from './paging.ts'
 
 /** A page with more content than this ends early. */
 const PAGE_BYTES_MAX = 128 * 1024 * 1024
@@ -24,7 +24,10 @@ export interface Page {
   readonly next: SortKey | undefined
 }
 
-/** Opens the rows that `memo` lacks, a batch at a time, and remembers only what `judge` says of each. */
+/**
+ * Opens the rows that `memo` lacks, a batch at a time, and remembers only what `judge` says of
+ * each.
+ */
 export async function judgeBodies<T>(
   chart: Chart,
   rows: readonly Row[],
@@ -39,14 +42,17 @@ export async function judgeBodies<T>(
   }
 }
 
-/** Not linked. It lacks the records that have closed since they were listed. */
+/**
+ * Opens the `count` hits after the cursor, or fewer if they are too large. The resources are not
+ * linked yet. Records that were withheld since the listing are left out.
+ */
 export async function openPage(
   hits: readonly Hit[],
   descending: readonly boolean[],
   count: number,
   after: SortKey | undefined,
 ): Promise<Page> {
-  const { page, next } = pageOf(hits, { keyOf: ({ key }) => key, descending }, count, after)
+  const { page, next } = selectPage(hits, { keyOf: ({ key }) => key, descending }, count, after)
   const opened = new Map<string, Served>()
   let bytes = 0
   const isTooLarge = (): boolean => bytes > PAGE_BYTES_MAX && opened.size > 1
@@ -64,7 +70,7 @@ export async function openPage(
       if (isTooLarge()) return
     }
   })
-  if (isTooLarge()) return openPage(hits, descending, opened.size >> 1, after)
+  if (isTooLarge()) return openPage(hits, descending, Math.floor(opened.size / 2), after)
   const served = page.flatMap((hit) => ('row' in hit ? (opened.get(hit.row.id) ?? []) : hit.served))
   return { page: served, next }
 }

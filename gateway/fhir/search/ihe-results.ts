@@ -1,4 +1,4 @@
-/** What PDQm and MHD want of a resource in a search's result. */
+/** Adapts search results to the IHE profiles PDQm (Patient) and MHD (DocumentReference). */
 import { asList, asObject, asText } from '../../../interop/fhir/json.ts'
 import { isSubmitted } from '../../../interop/fhir/subjects.ts'
 import { baseUrlOf } from '../http.ts'
@@ -7,7 +7,7 @@ import type { RequestReading } from '../read/reading.ts'
 import { parseToken } from './matching.ts'
 import type { Query } from './query.ts'
 
-/** ITI-78: `identifier=system|` also chooses the identifiers that are returned. */
+/** Keeps only the identifiers in the systems that `identifier=system|` names (ITI-78). */
 function inDomains(patient: FhirJson, { filters }: Query): FhirJson {
   // With `_id`, it is the plain filter that release 0.2.0 had.
   if (filters.some(({ parameter }) => parameter.name === '_id')) return patient
@@ -21,7 +21,7 @@ function inDomains(patient: FhirJson, { filters }: Query): FhirJson {
   return { ...patient, identifier: asList(patient['identifier']).filter(isWanted) }
 }
 
-export function asIheServes({ context }: RequestReading, query: Query, json: FhirJson): FhirJson {
+export function adaptToIhe({ context }: RequestReading, query: Query, json: FhirJson): FhirJson {
   if (query.type === 'Patient') return inDomains(json, query)
   if (query.type !== 'DocumentReference' || !isSubmitted(json)) return json
   // ITI-67: a consumer fetches the URL as it is. Other clients rely on relative URLs.

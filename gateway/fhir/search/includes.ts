@@ -3,7 +3,7 @@ import type { Caller } from '../../auth/caller.ts'
 import { collect } from '../read/permits.ts'
 import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
-import { provenancesOf } from '../us-core/provenance.ts'
+import { buildProvenances } from '../us-core/provenance.ts'
 import { LINKS_MAX, type Include } from './conditions.ts'
 import { chartsAround, linkAlong, nameOf, resourcesIn, targetsOf, typeIn } from './filter.ts'
 import type { TypeParameters } from './parameters.ts'
@@ -16,7 +16,7 @@ export function includedTypes({ scopes }: Caller, includes: readonly Include[]):
   return [...new Set(types)].filter((type) => scopes.allows(type, 'r'))
 }
 
-/** Linked, and in an order that does not depend on how they are stored. */
+/** Reads and links the page's includes. They are sorted by name, to hide how they are stored. */
 export async function includedBy(
   reading: RequestReading,
   page: readonly Served[],
@@ -25,7 +25,7 @@ export async function includedBy(
 ): Promise<Served[]> {
   const { caller } = reading
   const seen = new Set(page.map(nameOf))
-  const endsOf = (served: Served, rules: readonly Include[]): string[] =>
+  const citedNames = (served: Served, rules: readonly Include[]): string[] =>
     rules
       .filter(({ source }) => source === served.type)
       .flatMap(({ parameter, target = parameter.name === 'patient' ? 'Patient' : undefined }) =>
@@ -47,16 +47,16 @@ export async function includedBy(
   ): AsyncGenerator<Served[]> {
     const forward = rules.filter(({ isReverse }) => !isReverse)
     await linkFor(list, forward)
-    const cited = list.flatMap((served) => endsOf(served, forward))
+    const cited = list.flatMap((served) => citedNames(served, forward))
     yield reading.named(
       cited.filter((name) => !seen.has(name) && caller.scopes.allows(typeIn(name), 'r')),
     )
     const reverse = rules.filter(({ isReverse }) => isReverse)
     const names = new Set(list.map(nameOf))
     const cites = (served: Served): boolean =>
-      endsOf(served, reverse).some((name) => names.has(name))
+      citedNames(served, reverse).some((name) => names.has(name))
     if (reverse.some(({ source }) => source === 'Provenance'))
-      yield (await provenancesOf(reading, list)).filter(cites)
+      yield (await buildProvenances(reading, list)).filter(cites)
     const types = includedTypes(caller, reverse)
     for (const chart of types.length > 0 ? await chartsAround(reading, list) : []) {
       for await (const batch of resourcesIn(reading, chart, types)) {
@@ -67,17 +67,23 @@ export async function includedBy(
   }
 
   let included: Served[] = []
-  let last = page
+  let frontier = page
   let rules = includes
-  for (let round = 0; last.length > 0 && rules.length > 0; round++) {
-    const found = await collect(neighbours(last, rules))
-    last = found.filter((each) => !seen.has(nameOf(each)) && seen.add(nameOf(each)))
-    if (round === LINKS_MAX && last.length > 0) {
+  for (let round = 0; frontier.length > 0 && rules.length > 0; round++) {
+    const found = await collect(neighbours(frontier, rules))
+    const unseen: Served[] = []
+    for (const each of found) {
+      if (seen.has(nameOf(each))) continue
+      seen.add(nameOf(each))
+      unseen.push(each)
+    }
+    frontier = unseen
+    if (round === LINKS_MAX && frontier.length > 0) {
       reading.warn('too-costly', `:iterate stopped after ${LINKS_MAX} references`)
       break
     }
-    await reading.link(last)
-    included = included.concat(last)
+    await reading.link(frontier)
+    included = included.concat(frontier)
     rules = rules.filter(({ iterates }) => iterates)
   }
   return included.sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1))

@@ -7,7 +7,7 @@ import { forEachBounded } from '../../../primitives/bounded.ts'
 import { purposeCovers } from '../../../primitives/calls/purposes.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
 import { badRequest, forbidden, Refusal } from '../../core/refusal.ts'
-import { askerOf, tooCostly } from '../read/permits.ts'
+import { asLedgerRequester, tooCostly } from '../read/permits.ts'
 import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { matchesToken, type Token } from './matching.ts'
@@ -21,7 +21,10 @@ function noteFailures(reading: RequestReading, failed: Failures): void {
     reading.warn('incomplete', `results from ${name} are missing (${code})`)
 }
 
-/** These depend on the caller and the terms, never on a patient. */
+/**
+ * Turns the errors of a search into refusals. These depend on the caller and the terms, never on a
+ * patient.
+ */
 function refusalOfSearch(error: unknown): unknown {
   switch (errorCode(error)) {
     case 'CLIENT_SEARCH_FORBIDDEN':
@@ -40,7 +43,10 @@ function refusalOfSearch(error: unknown): unknown {
   }
 }
 
-/** The custodian knows all patients, so an account from here is only a place to ask the ledger. */
+/**
+ * Finds this institution's accounts with an identifier. The custodian knows withheld patients too,
+ * so the ledger must still decide on each.
+ */
 async function ownAccounts(
   { context }: RequestReading,
   { system, code }: Token,
@@ -50,12 +56,13 @@ async function ownAccounts(
   return (await custodian.searchPatients(code!)).map(({ account }) => account)
 }
 
+/** Finds other institutions' accounts with an identifier, if the purpose is treatment. */
 async function otherAccounts(
   reading: RequestReading,
   { system, code }: Token,
 ): Promise<Uint8Array[]> {
   const { context, caller } = reading
-  const { client, purpose, details } = askerOf(caller)
+  const { client, purpose, details } = asLedgerRequester(caller)
   const hospitals = client.chain.periods
     .at(-1)!
     .set.voters.map(({ member }) => member)
@@ -104,8 +111,11 @@ export async function patientsWith(
   )
 }
 
-/** A search does not depend on the custodian: without its tokens, the nodes evaluate the terms. */
-function ownTokensOf({ context }: RequestReading): NonNullable<SearchOptions['ownTokens']> {
+/**
+ * Returns a function that gets search tokens for this institution's index from its custodian. If
+ * that fails, the nodes evaluate the terms instead.
+ */
+function createTokenSource({ context }: RequestReading): NonNullable<SearchOptions['ownTokens']> {
   const { institution, logger } = context
   return async ({ member, dealing, segments }, asked) => {
     const terms = asked.flatMap(({ field, value }) =>
@@ -126,8 +136,8 @@ function ownTokensOf({ context }: RequestReading): NonNullable<SearchOptions['ow
 }
 
 /**
- * Through encrypted search. Only the patients of the pages that are taken are disclosed. The index
- * also matches ICD prefixes, so the caller filters again.
+ * Searches the encrypted index by code, page by page. Only the patients of the pages that are taken
+ * are disclosed. The index also matches ICD prefixes, so the caller filters again.
  */
 export async function* hitPages(
   reading: RequestReading,
@@ -136,7 +146,7 @@ export async function* hitPages(
   place: { readonly limit: number; readonly after?: string | undefined },
   reads?: PageReads,
 ): AsyncGenerator<{ readonly hits: readonly SearchHit[]; readonly next: string | null }> {
-  const { client, purpose, details } = askerOf(reading.caller)
+  const { client, purpose, details } = asLedgerRequester(reading.caller)
   const code = codes.map((each) =>
     `${each.system ? `${each.system}|` : ''}${each.code}`.replaceAll('*', '\\*'),
   )
@@ -146,7 +156,7 @@ export async function* hitPages(
   const asked = { where: [{ type }, { code }], purpose, details, descriptors: false, ...place }
   const options = {
     signal,
-    ownTokens: ownTokensOf(reading),
+    ownTokens: createTokenSource(reading),
     beforeDisclosure: reads?.start.bind(reads),
   }
   try {
@@ -168,7 +178,8 @@ export async function recordsWith(
   const { hitsMax } = SEARCH_LIMITS
   const hits: SearchHit[] = []
   for await (const page of hitPages(reading, type, codes, { limit: hitsMax })) {
-    if (hits.push(...page.hits) > hitsMax)
+    hits.push(...page.hits)
+    if (hits.length > hitsMax)
       throw tooCostly(`more than ${hitsMax} records have this code; search by patient`)
   }
   return new PageReads(reading).open(type, hits)

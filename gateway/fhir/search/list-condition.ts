@@ -1,4 +1,7 @@
-/** Finds the matches of a write's condition that names no patient. It never gives only some. */
+/**
+ * Finds the matches of a conditional write that names no patient, by scanning the institution's
+ * records. It finds them all or refuses, because the write would act on a partial result.
+ */
 import { TIMELINE_LIMITS } from '../../../custodian-api/messages/timeline.ts'
 import { tooCostly } from '../read/permits.ts'
 import type { RequestReading } from '../read/reading.ts'
@@ -54,7 +57,10 @@ export class ConditionScans {
     return [...matches.values()]
   }
 
-  /** If the records are too many, it refuses before it opens any. */
+  /**
+   * Opens each candidate and notes its identifiers. If the records are too many, it refuses before
+   * it opens any.
+   */
   async #scan(
     search: Pick<List, 'reading' | 'query' | 'known'>,
     { parameter }: Filter,

@@ -1,4 +1,7 @@
-/** Counts and skips the matches of a list whose filters the timeline decides (ADR 0177). */
+/**
+ * Gives the total and applies `_offset` for a search across patients. That works only if the
+ * custodian's index of versions, the timeline, can decide every filter (ADR 0177).
+ */
 import { TIMELINE_LIMITS } from '../../../custodian-api/messages/timeline.ts'
 import { tooCostly } from '../read/permits.ts'
 import type { RequestReading } from '../read/reading.ts'

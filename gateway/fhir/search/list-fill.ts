@@ -1,4 +1,7 @@
-/** Opens and tests the versions of a list for one page, within the bounds of list-work.ts. */
+/**
+ * Fills one page of a search across patients. It opens and tests candidate versions in order,
+ * within the limits of list-work.ts.
+ */
 import { toHex } from '../../../primitives/bytes.ts'
 import { tooCostly, unavailable } from '../read/permits.ts'
 import type { Served } from '../read/served.ts'
@@ -10,7 +13,7 @@ import { isPoll, isScan } from './list-question.ts'
 import type { List } from './list-sources.ts'
 import { ListWork, PAGE_PACE, startDeadline, WORK_LIMITS, type Item } from './list-work.ts'
 
-/** More charts that do not open are an outage, in which a page must not try every patient. */
+/** If more charts than this cannot be read, the page fails instead of trying every patient. */
 const UNSETTLED_MAX = 8
 
 export interface Filled extends Page {
@@ -25,7 +28,10 @@ interface Visible extends Item, Pick<Listed, 'position'> {
 
 const itemOf = ({ subject, size = 0 }: Served): Item => ({ subject, bytes: size })
 
-/** Gives the versions that the caller may see, in groups that depend on no other version. */
+/**
+ * Opens candidates, and hands out those that the caller may see. The size of a group never depends
+ * on withheld versions, so it reveals nothing about them.
+ */
 class VisibleVersions {
   readonly #list: List
   readonly #source: AsyncIterator<Listed[], void>
@@ -57,7 +63,8 @@ class VisibleVersions {
       await this.#open(this.#waiting.splice(0, ahead.roomFor(next)))
     }
     const newCharts = this.#list.query.joins.length > 0 ? PAGE_PACE.joinedCharts : Infinity
-    return this.#ready.splice(0, work.roomFor(this.#ready.slice(0, wanted), newCharts))
+    const count = work.roomFor(this.#ready.slice(0, wanted), newCharts)
+    return this.#ready.splice(0, count)
   }
 
   async #peek(count: number): Promise<Listed[]> {

@@ -1,10 +1,13 @@
-/** The first part of a type's history: the records that the caller must drop, or take back after an undo. */
+/**
+ * Builds the first pages of a type's `_history`. They hold notices about records that the caller
+ * was served: those that it must now drop, and those that an undo has restored.
+ */
 import { fromHex } from '../../../primitives/bytes.ts'
 import { findNotices, noticeUrl, type Notice } from '../copies/notices.ts'
 import type { Chart } from '../read/chart.ts'
 import type { Served } from '../read/served.ts'
 import { readableCharts } from '../readable.ts'
-import { startsOf, UPDATED } from './list-question.ts'
+import { allowedStartRange, UPDATED } from './list-question.ts'
 import type { List } from './list-sources.ts'
 import type { SortKey } from './paging.ts'
 
@@ -23,7 +26,10 @@ export const NO_NOTICES: NoticePage = { deleted: [], reopened: [] }
 export const isAtNotices = ({ isHistory, after }: List): boolean =>
   isHistory && (after === undefined || after[0] === NOTICES)
 
-/** Asks first, so that a consent that has ended leaves no denial in the patient's trail. */
+/**
+ * Reads a restored record. It checks the permission first, so that a consent that has ended leaves
+ * no denial in the patient's trail.
+ */
 async function openAgain({ reading }: List, { subject, record, type }: Notice): Promise<Served[]> {
   const { context, caller } = reading
   if (!reading.confined && !reading.isInstitutionChart(fromHex(subject))) {
@@ -37,13 +43,16 @@ async function openAgain({ reading }: List, { subject, record, type }: Notice): 
   return found
 }
 
-/** `charts` confines the notices, for a token that is for one patient. */
+/**
+ * Reads the next page of notices. `charts` confines the notices, for a token that is for one
+ * patient.
+ */
 export async function pageOfNotices(
   list: List,
   charts: readonly Chart[] | undefined,
 ): Promise<NoticePage> {
   const { reading, query, snapshot, after } = list
-  const sinceMs = startsOf(query.filters, UPDATED).start
+  const sinceMs = allowedStartRange(query.filters, UPDATED).start
   const [, lastChart = '', lastUrl = ''] = after?.map(String) ?? []
   const notices = findNotices(reading.context, reading.caller, {
     height: snapshot.height,

@@ -1,4 +1,4 @@
-/** Opens the versions of a list by the ordinary audited read, and applies the chart's matcher. */
+/** Opens the candidates of a search across patients by audited reads, and filters them. */
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { errorCode } from '../../../primitives/error.ts'
@@ -23,7 +23,7 @@ export interface OpenedVersions {
 export const versionKeyOf = ({ record, version }: Pick<Listed, 'record' | 'version'>): string =>
   versionKey(record, version)
 
-/** A Patient as a read serves her, with what a merge adds. */
+/** Adds to a Patient what her merges add in an ordinary read. Other resources are unchanged. */
 async function asServed(reading: RequestReading, served: Served): Promise<Served> {
   if (served.type !== 'Patient') return served
   const charts = await reading.chartsOf(served.subject)
@@ -35,7 +35,10 @@ async function asServed(reading: RequestReading, served: Served): Promise<Served
     : withMergeLinks(served, charts)
 }
 
-/** Opens and filters the versions. A chart's newest versions share a decision, and each older one takes its own. */
+/**
+ * Opens and filters the versions. A chart's newest versions share a decision, and each older one
+ * takes its own.
+ */
 export async function openListed(
   { reading, query, known }: Pick<List, 'reading' | 'query' | 'known'>,
   due: readonly Listed[],

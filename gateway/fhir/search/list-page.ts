@@ -27,7 +27,8 @@ import { countMatches, positionAtOffset, TOO_MANY_TO_COUNT, whyUncounted } from 
 import { fill, type Filled } from './list-fill.ts'
 import { isAtNotices, NO_NOTICES, pageOfNotices, type NoticePage } from './list-notices.ts'
 import { versionKeyOf } from './list-open.ts'
-import { startOfList } from './list-permitted.ts'
+import { startOfList, type Snapshot } from './list-permitted.ts'
+import type { SortKey } from './paging.ts'
 import { isScan, sortParametersOf } from './list-question.ts'
 import {
   fromCharts,
@@ -114,7 +115,37 @@ async function requestedTotal(
   return undefined
 }
 
-/** The matches are not linked yet. */
+interface ListCursor {
+  readonly snapshot: Snapshot
+  readonly after: SortKey | undefined
+  /** The total of the first page, which later pages repeat. */
+  readonly total: number | undefined
+}
+
+/** Reads the request's cursor. A first page has none, and starts at the newest block. */
+function decodeCursor(
+  cursor: SortKey | undefined,
+  newest: Snapshot,
+  isHistory: boolean,
+): ListCursor {
+  const parts = cursor ?? []
+  const total = parts[0] === TOTAL ? Number(parts[1]) : undefined
+  const [height = newest.height, timeMs = newest.timeMs, ...position] =
+    total === undefined ? parts : parts.slice(2)
+  const snapshot = { height: Number(height), timeMs: Number(timeMs) }
+  const isRecent = isHistory || newest.timeMs - snapshot.timeMs <= TIMELINE_LIMITS.pastMs
+  if (!(isRecent && snapshot.height <= newest.height))
+    throw badRequest('_cursor is too old; repeat the search')
+  return { snapshot, after: cursor && position, total }
+}
+
+function encodeCursor({ snapshot, after, total }: ListCursor): SortKey | undefined {
+  if (after === undefined) return undefined
+  const position = [snapshot.height, snapshot.timeMs, ...after]
+  return total === undefined ? position : [TOTAL, total, ...position]
+}
+
+/** Finds the requested page of a list. Its matches are not linked yet. */
 export async function listPage(
   reading: RequestReading,
   request: PageRequest,
@@ -133,15 +164,7 @@ export async function listPage(
     allowance && type === 'Patient' ? { ...asked, count: Math.min(asked.count, countMax) } : asked
 
   const { newest, subjects } = await startOfList(reading)
-  const cursor = request.after ?? []
-  const carried = cursor[0] === TOTAL ? Number(cursor[1]) : undefined
-  const [height = newest.height, timeMs = newest.timeMs, ...position] =
-    carried === undefined ? cursor : cursor.slice(2)
-  const snapshot = { height: Number(height), timeMs: Number(timeMs) }
-  const isRecent = isHistory || newest.timeMs - snapshot.timeMs <= TIMELINE_LIMITS.pastMs
-  if (!(isRecent && snapshot.height <= newest.height))
-    throw badRequest('_cursor is too old; repeat the search')
-  const after = request.after && position
+  const { snapshot, after, total: carried } = decodeCursor(request.after, newest, isHistory)
   const known = await parametersOf(type)
   const list = { reading, query, known, isHistory, snapshot, after, subjects }
   const { id } = caller.grant.profile
@@ -163,12 +186,7 @@ export async function listPage(
   return {
     page,
     deleted,
-    next: next && [
-      ...(total === undefined ? [] : [TOTAL, total]),
-      snapshot.height,
-      snapshot.timeMs,
-      ...next,
-    ],
+    next: encodeCursor({ snapshot, after: next, total }),
     total,
     // A later block may have the same time, but never an earlier one.
     watermark: new Date(snapshot.timeMs - 1).toISOString(),

@@ -1,4 +1,7 @@
-/** What a list asks the node. This opens nothing and makes no audit entry. */
+/**
+ * Asks the node which patients and versions the caller may read, for a search across patients.
+ * These questions open no record and make no audit entry.
+ */
 import type { ProposedVersion } from '../../../custodian-api/messages/timeline.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { errorCode } from '../../../primitives/error.ts'
@@ -41,7 +44,10 @@ function refuseOldNode(error: unknown): never {
   )
 }
 
-/** The newest block, and at least the patients whom the caller may read, unless they are many. */
+/**
+ * Fetches the newest block, and a superset of the patients whom the caller may read. `subjects` is
+ * null if they are too many to name.
+ */
 export async function startOfList({
   context,
   caller,
@@ -64,7 +70,10 @@ export async function startOfList({
   }
 }
 
-/** Those that the caller may open now, in their order. No decision then names a withheld one. */
+/**
+ * Keeps the versions that the caller may open now, in their order, so that no decision names a
+ * withheld one. A version gives way to a permitted one among its `newer`.
+ */
 export async function permittedAmong(
   { context, caller }: RequestReading,
   proposed: readonly Proposed[],

@@ -1,4 +1,7 @@
-/** Says which filters of a list the custodian's timeline covers, and turns those into its terms. */
+/**
+ * Translates the filters of a search across patients into terms of the timeline, which is the
+ * custodian's index of versions. It also tells which filters that index covers.
+ */
 import {
   LONG,
   referenceTerm,
@@ -67,8 +70,8 @@ export function codesIn({ parameter, values }: Filter): string[] | undefined {
   return codes.every((code) => code !== undefined) ? codes : undefined
 }
 
-/** Where a value that lasts up to `lengthMs` must start to pass the filters of a date parameter. */
-export function startsOf(filters: readonly Filter[], name: string, lengthMs = 0): Range {
+/** Computes when a value that lasts up to `lengthMs` must start to pass a date parameter. */
+export function allowedStartRange(filters: readonly Filter[], name: string, lengthMs = 0): Range {
   const rangeFor = (text: string): Range => {
     const [, prefix = 'eq', date] = /^([a-z]{2})?(.*)$/s.exec(text)!
     const { start, end } = parseWantedRange(date!)!
@@ -82,21 +85,25 @@ export function startsOf(filters: readonly Filter[], name: string, lengthMs = 0)
   const lists = filters
     .filter(({ parameter, modifier }) => parameter.name === name && !modifier)
     .map(({ values }) => values.map(rangeFor))
-  return {
-    start: Math.max(...lists.map((list) => Math.min(...list.map(({ start }) => start)))),
-    end: Math.min(...lists.map((list) => Math.max(...list.map(({ end }) => end)))),
-  }
+  // The values of one filter are alternatives, and every filter must hold.
+  const starts = lists.map((list) => Math.min(...list.map(({ start }) => start)))
+  const ends = lists.map((list) => Math.max(...list.map(({ end }) => end)))
+  return { start: Math.max(...starts), end: Math.min(...ends) }
 }
 
 function dateClauses(filters: readonly Filter[]): string[][] {
-  const { start, end } = startsOf(filters, 'date', SHORT_MS)
+  const { start, end } = allowedStartRange(filters, 'date', SHORT_MS)
   if (start === -Infinity && end === Infinity) return []
-  const mayBeLong = startsOf(filters, 'date', Infinity).start < start
+  const mayBeLong = allowedStartRange(filters, 'date', Infinity).start < start
   // The timeline has the day as it was written, in any time zone.
-  return [[...termsOfDays(start - DAY_MS, end + DAY_MS), ...(mayBeLong ? [LONG] : [])]]
+  const days = termsOfDays(start - DAY_MS, end + DAY_MS)
+  return mayBeLong ? [[...days, LONG]] : [days]
 }
 
-/** A stored reference may name its target as its source did, or by an alias or an identifier. */
+/**
+ * Lists every name of the filter's targets. A stored reference may name its target as its source
+ * did, or by an alias or an identifier.
+ */
 async function namesFor(reading: RequestReading, filter: Filter): Promise<string[]> {
   const { context, caller } = reading
   if (filter.values.length > SEARCH_LIMITS.placesMax)
@@ -122,7 +129,7 @@ async function namesFor(reading: RequestReading, filter: Filter): Promise<string
   return [...names, ...targets]
 }
 
-/** Undefined if the filter rules out no term. */
+/** Returns the terms of which a match must have one, or undefined if any term may match. */
 async function termsFor(
   reading: RequestReading,
   field: ListField,
@@ -137,7 +144,7 @@ async function termsFor(
 }
 
 /** Turns indexed filters into clauses. Every match has a term of each clause. */
-export async function clausesOf(
+export async function toTimelineClauses(
   reading: RequestReading,
   { type, filters }: Query,
 ): Promise<string[][]> {

@@ -8,19 +8,26 @@ import type { Chart } from '../read/chart.ts'
 import { unavailable } from '../read/permits.ts'
 import { RequestReading } from '../read/reading.ts'
 import { rangeOf } from './matching.ts'
-import { pageOf, type SortKey } from './paging.ts'
+import { selectPage, type SortKey } from './paging.ts'
 import type { TypeParameters } from './parameters.ts'
 import type { Query } from './query.ts'
 import { valuesTest } from './values.ts'
 import { permittedAmong, type Listed, type Proposed, type Snapshot } from './list-permitted.ts'
-import { clausesOf, isDecidedByIndex, isIndexed, startsOf, UPDATED } from './list-question.ts'
+import {
+  toTimelineClauses,
+  isDecidedByIndex,
+  isIndexed,
+  allowedStartRange,
+  UPDATED,
+} from './list-question.ts'
 import { startDeadline } from './list-work.ts'
 
 /** One pass over a worklist's matches sorts so many of them by date. */
 const SORTED_MAX = 8_192
-/** A listing does not tell the size of a version. */
+/** The size to charge for a version from a chart's listing, which has no sizes. */
 const ASSUMED_BYTES = 2 ** 22
 
+/** A search or history across patients, with the position of the requested page. */
 export interface List {
   readonly reading: RequestReading
   readonly query: Query
@@ -39,7 +46,10 @@ export async function hasUnlistedRecords({ context }: RequestReading): Promise<b
   return Boolean((await context.institution.door.index('status'))?.formatOne)
 }
 
-/** A position in the timeline ends with a key of 24 bytes, and one in a chart with a longer id. */
+/**
+ * Whether a cursor is that of a list. A position in the timeline ends with a key of 24 bytes, and
+ * one in a chart with a longer id.
+ */
 export const isListPosition = (position: SortKey): boolean =>
   /^[\da-f]{48}$/.test(String(position.at(-1)))
 
@@ -81,10 +91,10 @@ async function* proposals(
   }
 }
 
-/** Among the institution's own patients, or those of them in `subjects`. All are permitted. */
+/** Yields the permitted candidates from the custodian's index of this institution's patients. */
 export async function* fromTimeline(list: List): AsyncGenerator<Listed[]> {
   const { reading, query, isHistory, snapshot, subjects } = list
-  const { start, end } = startsOf(query.filters, UPDATED)
+  const { start, end } = allowedStartRange(query.filters, UPDATED)
   const fromMs = Math.max(start, 0)
   const toMs = Math.min(end - 1, snapshot.timeMs)
   if (fromMs > toMs) return
@@ -95,7 +105,7 @@ export async function* fromTimeline(list: List): AsyncGenerator<Listed[]> {
   const question: TimelineQuestion = {
     type: query.type,
     isHistory,
-    clauses: await clausesOf(reading, { ...query, filters }),
+    clauses: await toTimelineClauses(reading, { ...query, filters }),
     subjects,
     height: BigInt(snapshot.height),
     asOfMs: BigInt(snapshot.timeMs),
@@ -111,24 +121,26 @@ export async function* fromTimeline(list: List): AsyncGenerator<Listed[]> {
       yield await permittedAmong(reading, batch)
     return
   }
+  // The timeline is not in the order of clinical dates, so each pass picks the next versions by
+  // date.
   const order = { keyOf: ({ position }: Proposed) => position, descending: [isDescending] }
   let { after } = list
   do {
     let first: Proposed[] = []
     for await (const batch of proposals(list, question, checkDeadline))
-      first = pageOf(first.concat(batch), order, SORTED_MAX, after).page
+      first = selectPage(first.concat(batch), order, SORTED_MAX, after).page
     after = first[SORTED_MAX - 1]?.position
     while (first.length > 0)
       yield await permittedAmong(reading, first.splice(0, TIMELINE_LIMITS.versions))
   } while (after !== undefined)
 }
 
-/** The history of a few charts that are known beforehand, newest first. An older version may be closed. */
+/** Yields the history of a few known charts, newest first. An older version may be withheld. */
 export async function* fromCharts(
   { reading, query, snapshot, after }: List,
   charts: readonly Chart[],
 ): AsyncGenerator<Listed[]> {
-  const { start } = startsOf(query.filters, UPDATED)
+  const { start } = allowedStartRange(query.filters, UPDATED)
   const found: Listed[] = []
   // The request may have checked its read sessions before the snapshot's block.
   const caller = { ...reading.caller, freshness: () => ({ minHeight: snapshot.height }) }
@@ -163,7 +175,7 @@ export async function* fromCharts(
   }
   fresh.requireSettled()
   for (const { diagnostics } of fresh.issues) reading.warn('suppressed', diagnostics)
-  yield pageOf(
+  yield selectPage(
     found,
     { keyOf: ({ position }) => position, descending: [true, true] },
     found.length,

@@ -16,7 +16,10 @@ export const WORK_LIMITS = {
   /** A page whose filters are all indexed opens little but its matches, so `_count` bounds it. */
   indexed: { records: Infinity, charts: Infinity, bytes: 64 * MIB },
   scan: { records: 5_000, charts: 100, bytes: 64 * MIB },
-  /** What a page opens and may not show. This refuses the page, and never ends it. */
+  /**
+   * For records that are opened but out of scope. Reaching it fails the page, and never shortens
+   * it.
+   */
   outOfScope: { records: 50_000, charts: 2_000, bytes: Infinity },
   /** For all conditions of a write request, which has no next page. */
   condition: { records: 20_000, charts: 500, bytes: 128 * MIB },
@@ -40,7 +43,10 @@ export function startDeadline(): () => void {
 
 export type Item = Pick<Listed, 'subject' | 'bytes'>
 
-/** Work that ends a page must count only permitted records, or it would show where withheld ones lie. */
+/**
+ * Counts records, charts and bytes against a limit. A counter that can end a page must be given
+ * only permitted records, or the page's length would show where withheld ones lie.
+ */
 export class ListWork {
   readonly #limits: WorkLimits
   #charts = new Set<string>()

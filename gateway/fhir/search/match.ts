@@ -6,9 +6,9 @@ import { personOf, type Person } from '../../../interop/fhir/person.ts'
 import { requireScope } from '../../auth/caller.ts'
 import { badRequest } from '../../core/refusal.ts'
 import type { FhirJson } from '../json.ts'
-import { gradeOf, scoreOf, SCORES } from '../patients/grade.ts'
+import { gradeOf, scoreMatch, SCORES } from '../patients/grade.ts'
 import { namesakes, OPENED } from '../patients/namesakes.ts'
-import { spanOf, termOf } from '../patients/search.ts'
+import { toDaySpan, toNameTerm } from '../patients/search.ts'
 import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { entryOf, PageRequest } from './bundle.ts'
@@ -19,17 +19,20 @@ const GRADE = 'http://hl7.org/fhir/StructureDefinition/match-grade'
 const IDENTIFIERS_MAX = 16
 const NAMES_MAX = 4
 
-/** The birth date with either name, since one may be misspelled or new; and then the name alone. */
+/**
+ * Builds the queries to try in order: first the birth date with either name, since one may be
+ * misspelled or new, and then the name alone.
+ */
 function queriesFor({ names, birthDates }: Person): NameQuery[] {
-  const born = birthDates.flatMap((date) => spanOf(date) ?? [])
+  const born = birthDates.flatMap((date) => toDaySpan(date) ?? [])
   const full = names
     .map(({ text, given, family }) =>
-      termOf(family ? `${wordsOf(given)[0] ?? ''} ${family}` : text),
+      toNameTerm(family ? `${wordsOf(given)[0] ?? ''} ${family}` : text),
     )
     .filter(({ words }) => words.length > 0)
     .slice(0, NAMES_MAX)
   if (full.length === 0) return born.map((span) => ({ names: [], born: [[span]] }))
-  const parts = full.flatMap(({ words }) => words.map((word) => termOf(word)))
+  const parts = full.flatMap(({ words }) => words.map((word) => toNameTerm(word)))
   return [
     ...born.map((span) => ({ names: [span.from === span.to ? parts : full], born: [[span]] })),
     { names: [full], born: [] },
@@ -37,7 +40,7 @@ function queriesFor({ names, birthDates }: Person): NameQuery[] {
 }
 
 /** The matches of the first query that has any. */
-async function alike(
+async function findByDemographics(
   reading: RequestReading,
   queries: NameQuery[],
   limit: number,
@@ -52,7 +55,7 @@ async function alike(
   return []
 }
 
-/** `body` is a Parameters, or the Patient itself. */
+/** Answers `$match`. `body` is a Parameters, or the Patient itself. */
 export async function matchPatient(
   reading: RequestReading,
   params: URLSearchParams,
@@ -80,15 +83,19 @@ export async function matchPatient(
 
   const found = await patientsWith(reading, tokens, false)
   // A number that the other details contradict may be mistyped.
-  if (found.every(({ json }) => gradeOf(scoreOf(patient, json)) === 'possible')) {
-    const named = await alike(reading, queries, limit)
+  if (found.every(({ json }) => gradeOf(scoreMatch(patient, json)) === 'possible')) {
+    const named = await findByDemographics(reading, queries, limit)
     found.push(...named.filter(({ id }) => found.every((each) => each.id !== id)))
   }
-  const scored = found.map((served) => ({ served, score: scoreOf(patient, served.json) }))
+  const candidates = found.map((served) => ({ served, score: scoreMatch(patient, served.json) }))
   // Without an identifier, a match is certain only if it has no rival. A missing record may be one.
-  const close = scored.filter(({ score }) => score === SCORES.withContact)
-  if (close.length > 1 || found.length >= limit || reading.hasGaps)
-    for (const each of close) each.score = SCORES.nameAndBirthDate
+  const withContact = candidates.filter(({ score }) => score === SCORES.withContact)
+  const mayHaveRival = withContact.length > 1 || found.length >= limit || reading.hasGaps
+  const scored = candidates.map((each) =>
+    mayHaveRival && each.score === SCORES.withContact
+      ? { ...each, score: SCORES.nameAndBirthDate }
+      : each,
+  )
   const onlyCertain = params.get('onlyCertainMatches') === 'true'
   const best = scored
     .filter(({ score }) => !onlyCertain || gradeOf(score) === 'certain')

@@ -32,14 +32,15 @@ export const matchesToken = (wanted: Token, value: unknown): boolean =>
 
 const ZONE = /(?:Z|[ +-]\d\d:\d\d)$/
 
-/** Of a date, a Period, or the outer limits of a Timing. `asWritten` leaves the zones out. */
+/** Returns the time span of a date, a Period or a Timing. `asWritten` ignores time zones. */
 export function rangeOf(value: unknown, asWritten = false): Range | undefined {
   if (typeof value === 'string') return parseRange(asWritten ? value.replace(ZONE, '') : value)
   const { start, end, event, repeat } = asObject(value) ?? {}
   if (start !== undefined || end !== undefined) {
     const first = rangeOf(start, asWritten)
     const last = rangeOf(end, asWritten)
-    return (first ?? last) && { start: first?.start ?? -Infinity, end: last?.end ?? Infinity }
+    if (first === undefined && last === undefined) return undefined
+    return { start: first?.start ?? -Infinity, end: last?.end ?? Infinity }
   }
   return [...asList(event), ...asList(asObject(repeat)?.['boundsPeriod'])]
     .flatMap((each) => rangeOf(each, asWritten) ?? [])
@@ -68,13 +69,16 @@ export const DATE_PREFIXES: Readonly<Record<string, Comparison>> = {
   },
 }
 
-/** A client that does not escape the `+` of a time zone sends a space. */
+/**
+ * Parses a date from a query. A client that does not escape the `+` of a time zone sends a space.
+ */
 export const parseWantedRange = (text: string): Range | undefined =>
   parseRange(text.replace(' ', '+'))
 
 /**
- * Undefined unless the text is a date, with or without a prefix. Without a zone, it means the local
- * time of each value: an evening in California is on the day that its record states.
+ * Compiles a date with an optional prefix into a test, or returns undefined if it is malformed. A
+ * date without a zone means each value's local time: an evening in California is on the day that
+ * its record states.
  */
 export function dateTest(text: string): ((value: unknown) => boolean) | undefined {
   const [, prefix = 'eq', date] = /^([a-z]{2})?(.*)$/s.exec(text)!

@@ -1,7 +1,9 @@
 /**
- * Opens the hits of one search across patients. The institution can open the handles of its own
- * index, so it asks for those bodies together with their disclosure, and the decisions of a page can
- * share a block. Only what the ledger has disclosed is served (ADR 0123).
+ * Opens the hits of an encrypted search across patients (ADR 0123).
+ *
+ * The index returns handles, which hide their records until the ledger discloses them. An
+ * institution can decrypt the handles of its own index, so it asks for those bodies together with
+ * the disclosure, and the decisions can share a block. Only disclosed records are served.
  */
 import { setImmediate } from 'node:timers/promises'
 import type { SearchHandle, SearchHit } from '../../../client/actions/search.ts'
@@ -21,6 +23,7 @@ const PATIENTS_AT_ONCE = 48
 /** The prefix of the `search` contract's table `handleKeys`. */
 const HANDLE_KEYS = '0b03'
 
+/** A read that began before the disclosure. Its failure counts only if its chart is then disclosed. */
 interface Started {
   readonly ids: ReadonlySet<string>
   readonly outcome: Promise<[PromiseSettledResult<Served[]>]>
@@ -34,7 +37,10 @@ export class PageReads {
     this.#reading = reading
   }
 
-  /** Send the disclosures as soon as this resolves. Without the own node, it starts nothing. */
+  /**
+   * Starts to read the records behind this institution's handles. Send the disclosures as soon as
+   * this resolves. Without the own node, it starts nothing.
+   */
   async start(handles: readonly SearchHandle[]): Promise<void> {
     const { context } = this.#reading
     const { member } = context.institution
@@ -62,6 +68,7 @@ export class PageReads {
     }
   }
 
+  /** Returns the disclosed records, from the reads that `start` began or from new ones. */
   async open(type: string, hits: readonly SearchHit[]): Promise<Served[]> {
     const byChart = groupBy(hits, ({ subject }) => this.#reading.chart(subject))
     const charts = new Set([...byChart.keys(), ...this.#started.keys()])

@@ -2,7 +2,7 @@
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto'
 import { badRequest } from '../../core/refusal.ts'
 
-/** Null is a missing value, and comes last in both directions. The last part is unique. */
+/** The values by which a result sorts, ending with a unique one. Null always sorts last. */
 export type SortKey = readonly (string | number | null)[]
 
 export interface Position {
@@ -15,7 +15,7 @@ const CIPHER = 'aes-256-gcm'
 const NONCE_BYTES = 12
 const TAG_BYTES = 16
 
-/** `audience` names the caller and the path. The cursor opens for no other. */
+/** Encrypts a position. `audience` names the caller and the path. The cursor opens for no other. */
 export function sealCursor(key: Uint8Array, audience: string, position: Position): string {
   const nonce = randomBytes(NONCE_BYTES)
   const cipher = createCipheriv(CIPHER, key, nonce).setAAD(Buffer.from(audience))
@@ -44,7 +44,8 @@ export function compareKeys(a: SortKey, b: SortKey, descending: readonly boolean
     const y = b[at] ?? null
     if (x === y) continue
     if (x === null || y === null) return x === null ? 1 : -1
-    return x < y === (descending[at] === true) ? 1 : -1
+    const ascending = x < y ? -1 : 1
+    return descending[at] === true ? -ascending : ascending
   }
   return 0
 }
@@ -54,8 +55,8 @@ export interface Order<T> {
   readonly descending: readonly boolean[]
 }
 
-/** `next` is undefined on the last page. */
-export function pageOf<T>(
+/** Selects the first `count` items after a key, in order. `next` is undefined on the last page. */
+export function selectPage<T>(
   items: readonly T[],
   { keyOf, descending }: Order<T>,
   count: number,
@@ -69,7 +70,8 @@ export function pageOf<T>(
     const key = keyOf(item)
     if (after !== undefined && compareKeys(key, after, descending) <= 0) continue
     if (bound !== undefined && compareKeys(key, bound, descending) > 0) continue
-    if (rest.push({ item, key }) <= 2 * (count + 1)) continue
+    rest.push({ item, key })
+    if (rest.length <= 2 * (count + 1)) continue
     sort()
     rest.length = count + 1
     bound = rest[count]!.key

@@ -5,7 +5,7 @@ import { RESOURCE_TYPES } from '../../../primitives/resource-types.ts'
 
 export type { SearchParameter }
 
-/** They say in which chart to search. Every type but Patient has them. */
+/** The parameters that say which chart to search. Every type but Patient has them. */
 export const PATIENT_PARAMETERS = ['patient', 'subject']
 
 /** These come from the ledger, not from a chart. */
@@ -17,13 +17,13 @@ export const SERVED_TYPES: readonly string[] = RESOURCE_TYPES.filter(
 
 export interface TypeParameters {
   readonly type: string
-  /** All but `PATIENT_PARAMETERS`. */
+  /** The type's search parameters by name, except `PATIENT_PARAMETERS`. */
   readonly filters: ReadonlyMap<string, SearchParameter>
-  /** For `_include` and chains. */
+  /** The type's reference parameters by name, for `_include` and chains. */
   readonly references: ReadonlyMap<string, SearchParameter>
   /** The references of other types that may lead to this one, as `Type:parameter`. */
   readonly referrers: readonly string[]
-  /** Those of another type. An unknown type has only the parameters that all share. */
+  /** Looks up another type. An unknown type has only the parameters that all share. */
   readonly of: (type: string) => TypeParameters
   /** The values that a parameter covers in a resource. */
   readonly valuesOf: (parameter: SearchParameter, resource: unknown) => unknown[]
@@ -55,5 +55,9 @@ async function load(): Promise<(type: string) => TypeParameters> {
   return of
 }
 
-export const parametersOf = async (type: string): Promise<TypeParameters> =>
-  (await (loaded ??= load()))(type)
+/** Returns a type's search parameters. The definitions are loaded on first use. */
+export async function parametersOf(type: string): Promise<TypeParameters> {
+  loaded ??= load()
+  const lookUp = await loaded
+  return lookUp(type)
+}

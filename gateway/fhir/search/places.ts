@@ -1,4 +1,7 @@
-/** Decides where a search must look. */
+/**
+ * Plans a search. Each chart is encrypted and permitted on its own, so the parameters must first be
+ * turned into places to look: certain charts, the encrypted index, or a list across patients.
+ */
 import { RELATIVE_ROLES } from '../../../interop/fhir/subjects.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
@@ -9,16 +12,16 @@ import { isFhirId } from '../ids.ts'
 import { isListedType, isPoll, isScan } from './list-question.ts'
 import { locate } from '../locate.ts'
 import { findPatients, isNameSearch, type NamePage, type NamePaging } from '../patients/search.ts'
-import { AUDIT_ROLE, auditEventsOf } from '../read/audit-events.ts'
+import { AUDIT_ROLE, readAuditEvents } from '../read/audit-events.ts'
 import type { Chart } from '../read/chart.ts'
-import { consentsNamed, consentsOf } from '../read/consents.ts'
+import { consentsNamed, readConsents } from '../read/consents.ts'
 import { CHARTS_AT_ONCE, PROVIDER_TYPES, type RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { allAccountsOf } from '../readable.ts'
 import { Unfiled } from '../unfiled.ts'
-import { provenancesNamed, provenancesOf } from '../us-core/provenance.ts'
+import { provenancesNamed, buildProvenances } from '../us-core/provenance.ts'
 import { comparesLinks } from './conditions.ts'
-import { chartsAround, joinedBy, keepMatches, relative, typeIn, wantedBy } from './filter.ts'
+import { chartsAround, checkJoins, keepMatches, relative, typeIn, wantedBy } from './filter.ts'
 import { patientsWith } from './indexes.ts'
 import type { Token } from './matching.ts'
 import { PATIENT_PARAMETERS, type TypeParameters } from './parameters.ts'
@@ -27,19 +30,19 @@ import { plainValues, SEARCH_LIMITS, type Filter, type Query } from './query.ts'
 import { chartsToScan, isUnindexed, ONLY_HERE } from './unindexed.ts'
 import { tokensIn } from './values.ts'
 
-function limited<T>(places: readonly T[]): readonly T[] {
+function requireFew<T>(places: readonly T[]): readonly T[] {
   if (places.length > SEARCH_LIMITS.placesMax)
     throw badRequest(`a search names at most ${SEARCH_LIMITS.placesMax} patients or ids`)
   return places
 }
 
-/** The accounts in hex, merged ones included. Undefined if the search names no patient. */
-async function accountsOf(
+/** Finds the accounts of the patients named, merged ones included. Undefined if none is named. */
+async function findNamedAccounts(
   reading: RequestReading,
   { type, patients, patientIdentifiers }: Query,
   isLocal: boolean,
 ): Promise<string[] | undefined> {
-  limited([...patients, ...patientIdentifiers].flat())
+  requireFew([...patients, ...patientIdentifiers].flat())
   if (patientIdentifiers.length > 0) requireScope(reading.caller, 'Patient', 's')
   const accountOf = async (value: string): Promise<string> => {
     const id = relative(reading, value).replace(/^Patient\//, '')
@@ -71,7 +74,7 @@ export interface Places {
   readonly charts?: readonly Chart[]
   /** Candidates that are open already. */
   readonly served?: readonly Served[]
-  /** For the encrypted index. */
+  /** The codes to look up in the encrypted index. */
   readonly codes?: readonly Token[]
   /** The search does not say where to look, so its matches may be in any of the institution's charts. */
   readonly isList?: true
@@ -80,8 +83,11 @@ export interface Places {
 const ONLY_EQUIPMENT =
   "only the catalogue was searched; for the Devices in patients' charts, add patient or _sort=_lastUpdated"
 
-/** Undefined if the catalogue does not answer the search. Patients' own devices are in their charts. */
-async function catalogueFor(
+/**
+ * Reads the catalogue, which has the resources that belong to no chart. Undefined if the catalogue
+ * does not answer the search. Patients' own devices are in their charts.
+ */
+async function searchCatalogue(
   reading: RequestReading,
   query: Query,
   known: TypeParameters,
@@ -93,7 +99,7 @@ async function catalogueFor(
   return matches.length > 0 ? [...matches] : undefined
 }
 
-async function ofAccounts(
+async function placesInAccounts(
   reading: RequestReading,
   type: string,
   accounts: string[],
@@ -101,15 +107,15 @@ async function ofAccounts(
   const subjects = accounts.map(fromHex)
   const lists: Served[][] = []
   await forEachBounded(subjects, CHARTS_AT_ONCE, async (subject) => {
-    if (type === 'AuditEvent') lists.push(await auditEventsOf(reading, subject))
-    if (type === 'Consent') lists.push(await consentsOf(reading, subject))
+    if (type === 'AuditEvent') lists.push(await readAuditEvents(reading, subject))
+    if (type === 'Consent') lists.push(await readConsents(reading, subject))
   })
   // An imported Consent is a record like any other, and decides nothing.
   const charts = type === 'AuditEvent' ? [] : subjects.map((subject) => reading.chart(subject))
   return { charts, served: lists.flat() }
 }
 
-async function ofIds(
+async function readByIds(
   reading: RequestReading,
   query: Query,
   known: TypeParameters,
@@ -164,7 +170,9 @@ async function citedBy(
   return reading.named(allowed)
 }
 
-/** A record may name another patient than its own in such a role, as a child's Coverage names its subscriber. */
+/**
+ * Whether a filter may name a relative of the patient, as a child's Coverage names its subscriber.
+ */
 const mayCiteRelative = ({ parameter }: Filter): boolean =>
   parameter.paths.some(([root]) => typeof root === 'string' && RELATIVE_ROLES.has(root))
 
@@ -188,6 +196,29 @@ export function nowhereToLook({ type, filters }: TypeParameters): Refusal {
   return badRequest(`this search for ${type} must name one of: ${ways.join(', ')}, _id`)
 }
 
+/** Plans a search for Patient: by identifier, by name and birth date, or else as a list. */
+async function placesForPatients(
+  reading: RequestReading,
+  query: Query,
+  known: TypeParameters,
+  isLocal: boolean,
+  paging: NamePaging | undefined,
+): Promise<Places> {
+  const ownId = reading.confined?.slice(0, 1).map(({ hex }) => hex)
+  if (ownId) return { served: await readByIds(reading, query, known, ownId) }
+  const tokens = query.filters
+    .filter(({ parameter, modifier }) => parameter.name === 'identifier' && !modifier)
+    .map(({ values }) => tokensIn('identifier', values))
+    .find((list) => list.every(({ code }) => code !== undefined))
+  if (tokens !== undefined)
+    return { served: await patientsWith(reading, requireFew(tokens), isLocal) }
+  if (!isNameSearch(query)) return { isList: true }
+  const keep = (some: readonly Served[]) => keepMatches(reading, some, query, known)
+  const named = await findPatients(reading, query, keep, paging)
+  return paging ? { named } : { served: named.page }
+}
+
+/** Chooses the narrowest places that hold every match. `isLocal` is for a write's condition. */
 export async function placesOf(
   reading: RequestReading,
   query: Query,
@@ -195,49 +226,31 @@ export async function placesOf(
   isLocal: boolean,
   paging?: NamePaging,
 ): Promise<Places> {
-  const { type, filters } = query
+  const { type } = query
   const { caller, confined } = reading
-  joinedBy(caller, query)
-  const [ids, codes] = ['_id', 'code'].map((name) => plainValues(query, name))
-  const accounts = await accountsOf(reading, query, isLocal)
+  checkJoins(caller, query)
+  const ids = plainValues(query, '_id')
+  const codes = plainValues(query, 'code')
+  const accounts = await findNamedAccounts(reading, query, isLocal)
   const targets = type === 'Provenance' ? await citedBy(reading, query, ['target']) : undefined
   if (targets !== undefined) {
     const own = targets.filter(({ subject }) => accounts?.includes(toHex(subject)) ?? true)
     return {
       charts: [...(await chartsAround(reading, own))],
-      served: await provenancesOf(reading, own),
+      served: await buildProvenances(reading, own),
     }
   }
-  if (accounts !== undefined) return ofAccounts(reading, type, accounts)
+  if (accounts !== undefined) return placesInAccounts(reading, type, accounts)
   if (type === 'AuditEvent') throw badRequest('a search for AuditEvent must name the patient')
-  const listed = await catalogueFor(reading, query, known)
+  const listed = await searchCatalogue(reading, query, known)
   const served: Served[] = listed ?? []
   if (ids !== undefined)
     return {
-      served: served.concat(await ofIds(reading, query, known, limited(ids).filter(isFhirId))),
+      served: served.concat(
+        await readByIds(reading, query, known, requireFew(ids).filter(isFhirId)),
+      ),
     }
-  if (type === 'Patient') {
-    if (confined)
-      return {
-        served: await ofIds(
-          reading,
-          query,
-          known,
-          confined.slice(0, 1).map(({ hex }) => hex),
-        ),
-      }
-    const tokens = filters
-      .filter(({ parameter, modifier }) => parameter.name === 'identifier' && !modifier)
-      .map(({ values }) => tokensIn('identifier', values))
-      .find((list) => list.every(({ code }) => code !== undefined))
-    if (tokens === undefined) {
-      if (!isNameSearch(query)) return { isList: true }
-      const keep = (some: readonly Served[]) => keepMatches(reading, some, query, known)
-      const named = await findPatients(reading, query, keep, paging)
-      return paging ? { named } : { served: named.page }
-    }
-    return { served: await patientsWith(reading, limited(tokens), isLocal) }
-  }
+  if (type === 'Patient') return placesForPatients(reading, query, known, isLocal, paging)
   if (PROVIDER_TYPES.includes(type)) return { charts: reading.institutionCharts }
   if (confined) return { charts: confined, served }
   const terms = codes && tokensIn('code', codes)
@@ -246,6 +259,17 @@ export async function placesOf(
   if (listed && (!isIndexed || (isLocal && listed.length > 0))) return { served }
   if (terms && isIndexed)
     return { codes: terms, served: await keepMatches(reading, served, query, known) }
+  return placesByReference(reading, query, known, isLocal)
+}
+
+/** Plans a search without a patient, id or code: in the charts that it cites, or else as a list. */
+async function placesByReference(
+  reading: RequestReading,
+  query: Query,
+  known: TypeParameters,
+  isLocal: boolean,
+): Promise<Places> {
+  const { type } = query
   const cited = await citedBy(reading, query, INTO_A_CHART)
   if (cited !== undefined) return { charts: [...(await chartsAround(reading, cited))] }
   const scanned = isLocal ? undefined : await chartsToScan(reading, query)

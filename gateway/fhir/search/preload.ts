@@ -3,12 +3,15 @@ import { PAGE_LIMITS } from '../../../primitives/calls/chart-requests.ts'
 import type { Chart } from '../read/chart.ts'
 import type { Row } from '../read/listing.ts'
 import type { RequestReading } from '../read/reading.ts'
-import { joinedBy, rowTest } from './filter.ts'
+import { checkJoins, rowTest } from './filter.ts'
 import { includedTypes } from './includes.ts'
 import type { TypeParameters } from './parameters.ts'
 import type { Query } from './query.ts'
 
-/** A type with more records than still fit is left out, and opened as far as it is needed. */
+/**
+ * Fetches the candidates, and the records that chains and includes may need, in one ledger
+ * decision. A type with too many records to fit is left out, and is opened later as needed.
+ */
 export async function preload(
   reading: RequestReading,
   chart: Chart,
@@ -22,7 +25,7 @@ export async function preload(
   const listing = await chart.listing()
   const included = query.count === 0 ? [] : includedTypes(reading.caller, query.includes)
   const lists = included.map((type) => listing.ofTypes([type]))
-  for (const { branch, isReverse } of joinedBy(reading.caller, query)) {
+  for (const { branch, isReverse } of checkJoins(reading.caller, query)) {
     const rows = listing.ofTypes([branch.type])
     const test = isReverse ? await rowTest(reading, branch, known) : undefined
     lists.push(rows.filter((row) => test?.(row) !== null))

@@ -1,6 +1,6 @@
 /** Checks the parameters of a search before anything is read. */
 import { badRequest, Refusal } from '../../core/refusal.ts'
-import { notSupported, parseCondition, parseInclude } from './conditions.ts'
+import { BranchBudget, notSupported, parseCondition, parseInclude } from './conditions.ts'
 import type { Conditions, Filter, Include } from './conditions.ts'
 import { splitAt, unescaped, type Token } from './matching.ts'
 import { PATIENT_PARAMETERS, type SearchParameter, type TypeParameters } from './parameters.ts'
@@ -15,7 +15,7 @@ export const SEARCH_LIMITS = {
   charactersMax: 8000,
   /** Patients, ids or identifiers that say where to search. Each costs a decision. */
   placesMax: 100,
-  /** Of a sorted or counted search across patients, before the other parameters filter. */
+  /** The most index hits that a sorted or counted search across patients may open. */
   hitsMax: 5000,
 } as const
 
@@ -38,7 +38,7 @@ export interface SortRule {
 }
 
 export interface Query extends Conditions {
-  /** Every list must name the patient. */
+  /** The values of each `patient` or `subject` parameter. A match's patient is in every list. */
   readonly patients: (readonly string[])[]
   readonly patientIdentifiers: (readonly Token[])[]
   readonly sort: SortRule[]
@@ -57,7 +57,7 @@ export function checkFormat(params: URLSearchParams): void {
     throw new Refusal(406, 'GATEWAY_BAD_REQUEST', '_format must be json')
 }
 
-/** For interactions with a fixed list of parameters. */
+/** Refuses any parameter that is not among `names`. */
 export function allowOnly(params: URLSearchParams, names: readonly string[]): void {
   checkFormat(params)
   for (const name of params.keys())
@@ -85,7 +85,7 @@ export function oneOf<T extends string>(name: string, value: string, allowed: re
 export const plainValues = ({ filters }: Conditions, name: string): readonly string[] | undefined =>
   filters.find(({ parameter, modifier }) => parameter.name === name && !modifier)?.values
 
-function sortRuleOf(value: string, { filters }: TypeParameters): SortRule {
+function parseSortRule(value: string, { filters }: TypeParameters): SortRule {
   const sortable = [...filters.keys()].filter((name) => filters.get(name)!.type !== 'reference')
   const parameter = filters.get(oneOf('_sort', value.replace(/^-/, ''), sortable))!
   return { parameter, isDescending: value.startsWith('-') }
@@ -94,7 +94,10 @@ function sortRuleOf(value: string, { filters }: TypeParameters): SortRule {
 export const BY_PATIENT = /^(?:patient|subject)(?::Patient)?(?:\._id|([.:]identifier))?$/
 const INCLUDES_MAX = 1000
 
-/** `isLenient` is for `Prefer: handling=lenient`. A condition of a write is never lenient. */
+/**
+ * Parses a search. `isLenient` is for `Prefer: handling=lenient`. A condition of a write is never
+ * lenient.
+ */
 export function parseQuery(
   type: string,
   params: URLSearchParams,
@@ -107,12 +110,13 @@ export function parseQuery(
   const conditions = { type, patients: [], patientIdentifiers: [], filters: [], joins: [] }
   const paging = { count: SEARCH_LIMITS.countDefault, offset: 0, hasTotal: true }
   const query: Query = { ...conditions, ...paging, sort: [], includes: [], ignored: [] }
-  const spent = { branches: 0 }
+  const budget = new BranchBudget()
 
   function add(name: string, text: string): void {
     const values = splitAt(text, ',')
     const byPatient = type === 'Patient' ? null : BY_PATIENT.exec(name)
-    if (byPatient?.[1]) query.patientIdentifiers.push(tokensIn(name, values))
+    const isByIdentifier = byPatient?.[1] !== undefined
+    if (isByIdentifier) query.patientIdentifiers.push(tokensIn(name, values))
     else if (byPatient) query.patients.push(values.map(unescaped))
     else if (name === '_count') query.count = parseCount(text, SEARCH_LIMITS.countMax)
     else if (name === '_offset') query.offset = parseCount(text, Infinity, name)
@@ -121,13 +125,15 @@ export function parseQuery(
       query.summary = oneOf(name, text, ['true', 'text', 'data', 'count', 'false'])
     else if (name === '_total')
       query.hasTotal = oneOf(name, text, ['accurate', 'estimate', 'none']) !== 'none'
-    else if (name === '_sort') query.sort.push(...values.map((value) => sortRuleOf(value, known)))
+    else if (name === '_sort')
+      query.sort.push(...values.map((value) => parseSortRule(value, known)))
     else if (/^_(?:rev)?include(?::iterate)?$/.test(name)) {
       const added = [...new Set(values)].flatMap((value) => parseInclude(known, name, value))
-      if (query.includes.push(...added) > INCLUDES_MAX)
+      query.includes.push(...added)
+      if (query.includes.length > INCLUDES_MAX)
         throw badRequest(`a search includes by at most ${INCLUDES_MAX} parameters`)
     } else {
-      const found = parseCondition(known, name, values, spent)
+      const found = parseCondition(known, name, values, budget)
       const first = type === 'Patient' ? [] : PATIENT_PARAMETERS
       if (found === undefined)
         throw unsupported(name, [...first, ...known.filters.keys(), ...RESULT_PARAMETERS])

@@ -17,12 +17,12 @@ import { decides, outlineOf, type Comparable } from './described.ts'
 import { keepMatches, rowTest } from './filter.ts'
 import { firstHitsByDate, type ChartHits } from './first-by-date.ts'
 import { judgeBodies, openPage, type Hit, type Page } from './hits.ts'
-import { asIheServes } from './ihe-results.ts'
+import { adaptToIhe } from './ihe-results.ts'
 import { includedBy } from './includes.ts'
 import { hitPages, recordsWith } from './indexes.ts'
 import { rangeOf, tokensOf, type Token } from './matching.ts'
 import { PageReads } from './page-reads.ts'
-import { pageOf, type Order, type SortKey } from './paging.ts'
+import { selectPage, type Order, type SortKey } from './paging.ts'
 import { parametersOf, type TypeParameters } from './parameters.ts'
 import { placesOf, type Places } from './places.ts'
 import { preload } from './preload.ts'
@@ -32,14 +32,14 @@ import { isUnindexed } from './unindexed.ts'
 import { withoutTwinRows } from './twins.ts'
 import { boundsOf, folded, stringsOf } from './values.ts'
 
-/** Keeps a cursor short. */
+/** A text in a sort key is cut to this length, to keep the cursor short. */
 const KEY_CHARACTERS_MAX = 200
 /** One request looks at so many pages of the index for a match. */
 const INDEX_PAGES_MAX = 10
 /** So many bodies of a chart are opened for the sake of `total`, unless the caller asks for it. */
 const JUDGED_MAX = 2048
 
-/** Without rules, the newest clinical date comes first. */
+/** Turns the `_sort` rules into an order. Without rules, the newest clinical date comes first. */
 export function orderOf(
   rules: readonly SortRule[],
   valuesOf: TypeParameters['valuesOf'],
@@ -58,8 +58,10 @@ export function orderOf(
     const keysIn = (value: unknown): (string | number)[] => {
       if (parameter.type === 'date') return timesOf(value)
       if (parameter.type === 'string') return [folded(stringsOf(value).join(' '))].filter(Boolean)
-      if (parameter.type === 'quantity' || parameter.type === 'number')
-        return boundsOf(value)?.filter(Number.isFinite) ?? []
+      if (parameter.type === 'quantity' || parameter.type === 'number') {
+        const bounds = boundsOf(value)
+        return bounds ? [bounds.low, bounds.high].filter(Number.isFinite) : []
+      }
       return tokensOf(value).map(({ code }) => code!)
     }
     const keys = valuesOf(parameter, json)
@@ -87,7 +89,7 @@ interface Search {
 type Found = Page & { readonly total: number | undefined }
 
 /** The keys of the matches among resources that are open. */
-async function keysOf(
+async function matchAndKey(
   { reading, query, known, order }: Search,
   candidates: readonly Served[],
 ): Promise<Map<Served, SortKey>> {
@@ -97,13 +99,22 @@ async function keysOf(
   return new Map(matches.map((each) => [each, order.keyOf(each)]))
 }
 
-/**
- * Opens only the bodies whose descriptors do not decide, and those once in a read session. Of very
- * many, it opens only enough for the page, and then has no total.
- */
-async function hitsIn(search: Search, chart: Chart, listing: Listing): Promise<ChartHits> {
-  const { reading, query, known, order, after } = search
-  const rows = listing.ofTypes([query.type])
+/** The sort key of each row that matches, and null for one that does not. Untested rows are absent. */
+type RowKeys = WeakMap<Row, SortKey | null>
+
+/** Returns the sort key of an outline, or undefined if the order needs the body. */
+function keyFromOutline({ query, known, order }: Search, outline: Comparable): SortKey | undefined {
+  const isOrdered = query.sort.every(({ parameter }) => decides(outline, parameter, known))
+  return isOrdered ? order.keyOf(outline) : undefined
+}
+
+/** Returns the read session's cached results for this search, with all that descriptors decide. */
+async function testDescriptors(
+  search: Search,
+  chart: Chart,
+  rows: readonly Row[],
+): Promise<RowKeys> {
+  const { reading, query, known, after } = search
   const rules = [...query.filters, ...query.sort]
   const name = hash('sha256', JSON.stringify([query.type, rules]))
   // These depend on aliases and on other records, so their verdicts last for one search only.
@@ -116,11 +127,9 @@ async function hitsIn(search: Search, chart: Chart, listing: Listing): Promise<C
       ? new WeakMap<Row, SortKey | null>()
       : await chart.memo<SortKey | null>(name, isVolatile && after === undefined)
   const test = await rowTest(reading, query, known)
-  const isOrdered = (outline: Comparable): boolean =>
-    query.sort.every(({ parameter }) => decides(outline, parameter, known))
   const keyOf = (row: Row): SortKey | null | undefined => {
     const outline = test(row)
-    return outline && (isOrdered(outline) ? order.keyOf(outline) : undefined)
+    return outline && keyFromOutline(search, outline)
   }
   let last: { readonly row: Row; readonly key: ReturnType<typeof keyOf> } | undefined
   for (const row of rows) {
@@ -130,47 +139,68 @@ async function hitsIn(search: Search, chart: Chart, listing: Listing): Promise<C
       last = { row, key: keyOf(row) }
     if (last.key !== undefined) keys.set(row, last.key && last.key.with(-1, row.id))
   }
+  return keys
+}
+
+/**
+ * Finds the matches in a listing. It opens only the bodies whose descriptors do not decide, and those
+ * once in a read session. Of very many, it opens only enough for the page, and then has no total.
+ */
+async function hitsIn(search: Search, chart: Chart, listing: Listing): Promise<ChartHits> {
+  const { reading, query, known, order, after } = search
+  const rows = listing.ofTypes([query.type])
+  const keys = await testDescriptors(search, chart, rows)
   const judge = (some: readonly Row[]): Promise<void> =>
     judgeBodies(chart, some, keys, async (batch) => {
-      const found = await keysOf(search, batch)
+      const found = await matchAndKey(search, batch)
       return (served) => found.get(served) ?? null
     })
   const undecided = rows.filter((row) => !keys.has(row))
   if (undecided.length > 0) {
     const decided = rows.filter((row) => keys.get(row))
     const byKey = { ...order, keyOf: (row: Row) => keys.get(row)! }
-    const { page } = pageOf(decided, byKey, search.offset + query.count, after)
+    const { page } = selectPage(decided, byKey, search.offset + query.count, after)
     await preload(reading, chart, undecided.concat(page), query, known)
   }
-  const all = search.needsTotal || undecided.length <= JUDGED_MAX
-  if (all) await judge(rows)
-  else {
-    const placeOf = (row: Row): SortKey | undefined => {
-      const outline = outlineOf(row)
-      return outline && isOrdered(outline) ? order.keyOf(outline) : undefined
-    }
-    const open = rows.filter((row) => keys.get(row) !== null)
-    const places = new Map(open.map((row) => [row, keys.get(row) ?? placeOf(row)]))
-    await judge(open.filter((row) => !places.get(row)))
-    const placed = open.filter((row) => places.get(row))
-    const byPlace = { ...order, keyOf: (row: Row) => places.get(row)! }
-    // One match beyond the page shows that there is a next page.
-    for (let size = 2 * (query.count + 1); ; size *= 4) {
-      const { page, next } = pageOf(placed, byPlace, size, after)
-      await judge(page)
-      if (next === undefined || page.filter((row) => keys.get(row)).length > query.count) break
-    }
-  }
+  const testsAll = search.needsTotal || undecided.length <= JUDGED_MAX
+  if (testsAll) await judge(rows)
+  else await testUntilPageIsFull(search, rows, keys, judge)
   const matches = rows.filter((row) => keys.get(row))
-  const listed = all ? await withoutTwinRows(query, chart, matches) : matches
+  const listed = testsAll ? await withoutTwinRows(query, chart, matches) : matches
   const hits = listed.map((row) => ({ key: keys.get(row)!, chart, row }))
-  return { hits, total: all ? hits.length : undefined }
+  return { hits, total: testsAll ? hits.length : undefined }
 }
 
+/** Runs `testBodies`, which caches its results in `keys`, on more and more rows in the search's order. */
+async function testUntilPageIsFull(
+  search: Search,
+  rows: readonly Row[],
+  keys: RowKeys,
+  testBodies: (rows: readonly Row[]) => Promise<void>,
+): Promise<void> {
+  const { query, order, after } = search
+  const predictKey = (row: Row): SortKey | undefined => {
+    const outline = outlineOf(row)
+    return outline && keyFromOutline(search, outline)
+  }
+  const candidates = rows.filter((row) => keys.get(row) !== null)
+  const predicted = new Map(candidates.map((row) => [row, keys.get(row) ?? predictKey(row)]))
+  await testBodies(candidates.filter((row) => !predicted.get(row)))
+  const sortable = candidates.filter((row) => predicted.get(row))
+  const byPrediction = { ...order, keyOf: (row: Row) => predicted.get(row)! }
+  // One match beyond the page shows that there is a next page.
+  for (let size = 2 * (query.count + 1); ; size *= 4) {
+    const { page, next } = selectPage(sortable, byPrediction, size, after)
+    await testBodies(page)
+    if (next === undefined || page.filter((row) => keys.get(row)).length > query.count) break
+  }
+}
+
+/** Gathers the hits of all places, and opens the requested page of them. */
 async function sortedPage(search: Search, places: Places): Promise<Found> {
   const { reading, query, known, order, after } = search
   const indexed = places.codes ? await recordsWith(reading, query.type, places.codes) : []
-  const keys = await keysOf(search, indexed.concat(places.served ?? []))
+  const keys = await matchAndKey(search, indexed.concat(places.served ?? []))
   let hits: Hit[] = [...keys].map(([served, key]) => ({ key, served }))
   let total: number | undefined = hits.length
   const awaitingPermit: Chart[] = []
@@ -185,9 +215,9 @@ async function sortedPage(search: Search, places: Places): Promise<Found> {
     total = total === undefined || found.total === undefined ? undefined : total + found.total
   })
   const byKey = { ...order, keyOf: ({ key }: Hit) => key }
-  const start = search.offset > 0 ? pageOf(hits, byKey, search.offset).page.at(-1)?.key : after
+  const start = search.offset > 0 ? selectPage(hits, byKey, search.offset).page.at(-1)?.key : after
   if (query.includes.length > 0) {
-    const due = pageOf(hits, byKey, query.count, start).page.filter((hit) => 'row' in hit)
+    const due = selectPage(hits, byKey, query.count, start).page.filter((hit) => 'row' in hit)
     await forEachBounded([...groupBy(due, ({ chart }) => chart)], CHARTS_AT_ONCE, ([chart, own]) =>
       preload(
         reading,
@@ -206,7 +236,9 @@ async function sortedPage(search: Search, places: Places): Promise<Found> {
   return { page: await keepMatches(reading, page, query, known), next, total }
 }
 
-/** The pages follow the index. The position is the index's cursor. `first` fills part of the page. */
+/**
+ * Reads a page in the order of the encrypted index, by its cursor. The page starts with `first`.
+ */
 async function indexPage(
   search: Search,
   codes: readonly Token[],
@@ -222,9 +254,10 @@ async function indexPage(
     const opened = await reads.open(query.type, found.hits)
     matches = await keepMatches(reading, opened, query, known)
     next = found.next === null ? undefined : [found.next]
-    if (matches.length > 0 || ++taken === INDEX_PAGES_MAX) break
+    taken += 1
+    if (matches.length > 0 || taken === INDEX_PAGES_MAX) break
   }
-  const page = first.concat(pageOf(matches, order, matches.length).page)
+  const page = first.concat(selectPage(matches, order, matches.length).page)
   return { page, next, total: (after ?? next) ? undefined : page.length }
 }
 
@@ -245,17 +278,13 @@ async function findPage(search: Search, request: PageRequest): Promise<ListPage>
   )
     throw badRequest('_cursor is too old; repeat the search')
   if (places.isList) return listPage(reading, request, query)
+  if (places.named) return places.named
   const first = request.after ? [] : (places.served ?? [])
   // A position of several parts is that of a sorted page, as release 0.2.0 gave for any search.
-  return (
-    places.named ??
-    (places.codes &&
-    !needsEveryHit &&
-    first.length < query.count &&
-    (request.after?.length ?? 1) === 1
-      ? await indexPage(search, places.codes, first)
-      : await sortedPage(search, places))
-  )
+  const hasSortedCursor = request.after !== undefined && request.after.length !== 1
+  const followsIndex = !needsEveryHit && first.length < query.count && !hasSortedCursor
+  if (places.codes && followsIndex) return indexPage(search, places.codes, first)
+  return sortedPage(search, places)
 }
 
 export async function searchset(
@@ -282,7 +311,7 @@ export async function searchset(
   const ofIncluded = await subsetter(summary)
   const entries = [
     ...page.map((each) =>
-      entryOf(reading, each, MATCH, ofMatch(asIheServes(reading, query, each.json))),
+      entryOf(reading, each, MATCH, ofMatch(adaptToIhe(reading, query, each.json))),
     ),
     ...included.map((each) => entryOf(reading, each, INCLUDE, ofIncluded(each.json))),
   ]

@@ -11,7 +11,10 @@ const SUBSETTED = {
 
 let summarizer: Promise<Summarizer> | undefined
 
-/** A name in `elements` also selects its choices: `value` keeps `valueQuantity`. */
+/**
+ * Returns a function that cuts a resource down and tags it as SUBSETTED. A name in `elements` also
+ * selects its choices: `value` keeps `valueQuantity`.
+ */
 export async function subsetter(
   summary = 'false',
   elements?: readonly string[],
@@ -22,7 +25,8 @@ export async function subsetter(
   if (mode === 'data') cut = ({ text: _text, ...rest }) => rest
   else if (mode !== 'false') {
     const { loadSummarizer } = await import('../../../interop/validation/summary-elements.ts')
-    const summarize = await (summarizer ??= loadSummarizer())
+    summarizer ??= loadSummarizer()
+    const summarize = await summarizer
     cut = (json) => summarize(json, mode)
   }
   const isKept = (key: string): boolean =>

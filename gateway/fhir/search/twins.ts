@@ -1,6 +1,6 @@
 /**
- * Lists a provider once, although several routes have each stored a record of it. All those
- * records stay, because references know each by its sender's id (ADR 0178).
+ * Hides duplicate providers ("twins") from search results. Several senders may each have stored a
+ * record of one provider. All stay stored, since references use each sender's id (ADR 0178).
  */
 import { textsAt } from '../../../clinical/json.ts'
 import { identifiersOf, searchName } from '../../../interop/fhir/search.ts'
@@ -27,7 +27,7 @@ interface Provider {
   readonly timeMs: number
 }
 
-function providerOf({ type, id, json, target, writer, timeMs = 0 }: Served): Provider {
+function describeProvider({ type, id, json, target, writer, timeMs = 0 }: Served): Provider {
   const paths = type === 'Practitioner' ? ['name.family', 'name.given', 'name.text'] : ['name']
   const identifiers = identifiersOf(json['identifier']).filter(({ system }) => system !== '')
   const valuesBySystem = new Map<string, Set<string>>()
@@ -45,7 +45,7 @@ function providerOf({ type, id, json, target, writer, timeMs = 0 }: Served): Pro
   }
 }
 
-/** Those that one writer gave to different names, as to the departments of a hospital. */
+/** Finds the identifiers that one writer gave to several names, as to a hospital's departments. */
 function ambiguousIdentifiers(providers: readonly Provider[]): Set<string> {
   const names = new Map<string, string>()
   const ambiguous = new Set<string>()
@@ -74,7 +74,7 @@ function areInConflict(a: Provider, b: Provider): boolean {
   return false
 }
 
-/** The ids of those for which another one stands. */
+/** Returns the ids of the duplicates, which are all but the first provider of each group. */
 function findTwins(providers: readonly Provider[], { needsEqualNames = false } = {}): Set<string> {
   const ambiguous = ambiguousIdentifiers(providers)
   // A group is a listed provider, followed by its twins.
@@ -105,14 +105,20 @@ const mayHaveTwins = ({ type, filters }: Query, matches: number): boolean =>
   matches <= COMPARED_MAX &&
   !filters.some(({ parameter }) => parameter.name === '_id')
 
-/** For the condition of a write. The names must agree, because a wrong match would be stored. */
+/**
+ * Drops duplicates from the matches of a write's condition. The names must agree too, because a
+ * wrong match would be stored.
+ */
 export function withoutTwins(query: Query, matches: readonly Served[]): readonly Served[] {
   if (!mayHaveTwins(query, matches.length)) return matches
-  const twins = findTwins(matches.map(providerOf), { needsEqualNames: true })
+  const twins = findTwins(matches.map(describeProvider), { needsEqualNames: true })
   return matches.filter(({ id }) => !twins.has(id))
 }
 
-/** For all matches of a search in one chart. It opens each body once in a read session. */
+/**
+ * Drops duplicates from a search's matches in one chart. Each body is opened once in a read
+ * session.
+ */
 export async function withoutTwinRows(
   query: Query,
   chart: Chart,
@@ -120,7 +126,7 @@ export async function withoutTwinRows(
 ): Promise<readonly Row[]> {
   if (!mayHaveTwins(query, rows.length)) return rows
   const providers = await chart.memo<Provider>('providers')
-  await judgeBodies(chart, rows, providers, async () => providerOf)
+  await judgeBodies(chart, rows, providers, async () => describeProvider)
   const twins = findTwins(rows.flatMap((row) => providers.get(row) ?? []))
   return rows.filter(({ id }) => !twins.has(id))
 }

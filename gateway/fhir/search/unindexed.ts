@@ -18,7 +18,10 @@ export const ONLY_HERE =
 export const isUnindexed = ({ type, filters }: Query): boolean =>
   filters.some(({ parameter }) => parameter.name === UNINDEXED[type])
 
-/** Every chart that the caller may read, at any institution. Undefined if they are many, or for another search. */
+/**
+ * Lists every chart that the caller may read, at any institution, so that such a search can scan
+ * them. Returns undefined if there are too many, or if the search is not one of these.
+ */
 export async function chartsToScan(
   reading: RequestReading,
   query: Query,

@@ -18,7 +18,7 @@ export function tokensIn(name: string, values: readonly string[]): Token[] {
 /** Letters that Unicode does not decompose. */
 const PLAIN: Record<string, string> = { Ø: 'O', Ł: 'L', Đ: 'D', Æ: 'AE', Œ: 'OE', '’': "'" }
 
-/** Without case, accents and repeated spaces. */
+/** Normalizes a text for comparison, by removing case, accents and repeated spaces. */
 export const folded = (text: string): string =>
   text
     .normalize('NFKD')
@@ -33,7 +33,7 @@ const ADDRESS_PARTS = ['line', 'city', 'district', 'state', 'postalCode', 'count
 const textsAt = (value: unknown, paths: readonly string[]): string[] =>
   paths.flatMap((path) => valuesAt(value, path)).flatMap((each) => asText(each) ?? [])
 
-/** Of a string, a HumanName or an Address. */
+/** Lists the searchable texts of a string, a HumanName or an Address. */
 export const stringsOf = (value: unknown): string[] =>
   typeof value === 'string' ? [value] : textsAt(value, [...NAME_PARTS, ...ADDRESS_PARTS, 'text'])
 
@@ -67,22 +67,30 @@ function numberOf(value: unknown): number | undefined {
 }
 
 /** The least and the greatest value of a number, a Quantity or a Range. */
-export function boundsOf(element: unknown): readonly [number, number] | undefined {
+export function boundsOf(
+  element: unknown,
+): { readonly low: number; readonly high: number } | undefined {
   const { value = element, comparator, low, high } = asObject(element) ?? {}
   const number = numberOf(value)
   if (number === undefined) {
     const [least, most] = [low, high].map((each) => numberOf(asObject(each)?.['value']))
-    return (least ?? most) === undefined ? undefined : [least ?? -Infinity, most ?? Infinity]
+    if (least === undefined && most === undefined) return undefined
+    return { low: least ?? -Infinity, high: most ?? Infinity }
   }
   const [side, orEqual] = asText(comparator) ?? ''
-  const gap = orEqual ? 0 : Math.abs(number) * Number.EPSILON || Number.MIN_VALUE
-  if (side === '<') return [-Infinity, number - gap]
-  return side === '>' ? [number + gap, Infinity] : [number, number]
+  const smallestStep = Math.abs(number) * Number.EPSILON || Number.MIN_VALUE
+  const gap = orEqual ? 0 : smallestStep
+  if (side === '<') return { low: -Infinity, high: number - gap }
+  if (side === '>') return { low: number + gap, high: Infinity }
+  return { low: number, high: number }
 }
 
 const NUMBER = /^([a-z]{2})?(-?\d{1,40})(?:\.(\d{1,40}))?(?:[eE]([ +-]?\d{1,2}))?$/
 
-/** Equality is at the precision of the search: `5.4` is from 5.35 up to 5.45. */
+/**
+ * Compiles a number with an optional prefix. Equality is at the precision of the search: `5.4` is
+ * from 5.35 up to 5.45.
+ */
 function numberTest(text: string): Test | undefined {
   const [, prefix = 'eq', whole, fraction = '', power = '0'] = NUMBER.exec(text) ?? []
   if (whole === undefined) return undefined
@@ -107,7 +115,7 @@ function numberTest(text: string): Test | undefined {
   if (compare === undefined) return undefined
   return (value) => {
     const bounds = boundsOf(value)
-    return bounds !== undefined && compare(...bounds)
+    return bounds !== undefined && compare(bounds.low, bounds.high)
   }
 }
 
@@ -134,7 +142,9 @@ const ORDERED = {
   quantity: { parse: quantityTest, example: 'gt5.4, 5.4||mg or 5.4|system|mg' },
 }
 
-/** Throws a `Refusal` for a malformed value. Of a reference, it compares the identifier. */
+/**
+ * Compiles one search value, and refuses a malformed one. A reference is compared by identifier.
+ */
 function valueTest(
   { name, type }: SearchParameter,
   modifier: string | undefined,
@@ -157,7 +167,7 @@ function valueTest(
   throw badRequest(`${name} must be a ${type} such as ${example}. The prefixes are ${prefixes}`)
 }
 
-/** A URL without a version finds every version. */
+/** Compares canonical URLs. A URL without a version finds every version. */
 export const isCanonical = (wanted: string, value: unknown): boolean =>
   value === wanted || asText(value)?.split('|', 1)[0] === wanted
 
@@ -178,6 +188,8 @@ export function valuesTest(
     return (values) => texts.includes(values.some(isPresent) ? 'false' : 'true')
   }
   const tests = texts.map((text) => valueTest(parameter, modifier, text))
-  return (values) =>
-    values.some((value) => tests.some((test) => test(value))) !== (modifier === 'not')
+  return (values) => {
+    const hasMatch = values.some((value) => tests.some((test) => test(value)))
+    return modifier === 'not' ? !hasMatch : hasMatch
+  }
 }

@@ -7,7 +7,7 @@ import { array, decode, fixedBytes, struct, u32, u64 } from '../../../primitives
 import type { GatewayContext } from '../../core/context.ts'
 import { unavailable } from '../read/permits.ts'
 import type { Served } from '../read/served.ts'
-import { sourceOf } from '../read/sources.ts'
+import { findSourceHospital } from '../read/sources.ts'
 
 /** The table of format 1 versions (contracts/records/README.md). */
 const VERSIONS = Uint8Array.of(4, 2)
@@ -26,8 +26,11 @@ export interface Origin {
   readonly timeMs: number
 }
 
-/** In the order of `list`. A record in format 1 has no time, and may be another institution's. */
-export async function originsOf(
+/**
+ * Finds the origin of each record, in the order of `list`. A record in format 1 carries no time and
+ * may be another institution's, so its row is read from the ledger.
+ */
+export async function findOrigins(
   context: GatewayContext,
   list: readonly Served[],
 ): Promise<Origin[]> {
@@ -46,7 +49,7 @@ export async function originsOf(
     const row = value && decode(versionRow, value)
     const timeMs = Number(row?.timeMs ?? served.timeMs ?? 0)
     if (timeMs === 0) throw unavailable('a node is behind')
-    const source = await sourceOf(context, row?.registrar ?? served.subject)
+    const source = await findSourceHospital(context, row?.registrar ?? served.subject)
     origins.push({ source, timeMs })
   }
   return origins

@@ -1,13 +1,14 @@
 /** The profiles of US Core 6.1. A resource is served as it was written, so conformance is its writer's. */
 export const US_CORE = 'http://hl7.org/fhir/us/core'
 
-/** Each has one profile, named after it. */
-const PLAIN = `AllergyIntolerance CarePlan CareTeam Coverage DocumentReference Encounter Goal
+/** The types that have exactly one profile, which is named after the type. */
+const SINGLE_PROFILE_TYPES =
+  `AllergyIntolerance CarePlan CareTeam Coverage DocumentReference Encounter Goal
   Immunization Location Medication MedicationDispense MedicationRequest Organization Patient
   Practitioner PractitionerRole Procedure Provenance QuestionnaireResponse RelatedPerson
   ServiceRequest Specimen`.split(/\s+/)
 
-const OTHERS: Readonly<Record<string, string>> = {
+const PROFILES_BY_TYPE: Readonly<Record<string, string>> = {
   Condition: `us-core-condition-encounter-diagnosis us-core-condition-problems-health-concerns`,
   Device: `us-core-implantable-device`,
   DiagnosticReport: `us-core-diagnosticreport-lab us-core-diagnosticreport-note`,
@@ -22,6 +23,8 @@ const OTHERS: Readonly<Record<string, string>> = {
 }
 
 export function profilesOf(type: string): string[] {
-  const names = PLAIN.includes(type) ? `us-core-${type.toLowerCase()}` : OTHERS[type]
+  const names = SINGLE_PROFILE_TYPES.includes(type)
+    ? `us-core-${type.toLowerCase()}`
+    : PROFILES_BY_TYPE[type]
   return names?.split(/\s+/).map((name) => `${US_CORE}/StructureDefinition/${name}`) ?? []
 }

@@ -11,15 +11,18 @@ import { locate } from '../locate.ts'
 import { DECISIONS_AT_ONCE } from '../read/permits.ts'
 import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
-import { markSource, sourceOf } from '../read/sources.ts'
-import { originsOf, type Origin } from './origins.ts'
+import { markSource, findSourceHospital } from '../read/sources.ts'
+import { findOrigins, type Origin } from './origins.ts'
 import { US_CORE } from './profiles.ts'
 
 const HL7 = 'http://terminology.hl7.org/CodeSystem'
 const ROLES = `${HL7}/provenance-participant-type`
 const US_ROLES = `${US_CORE}/CodeSystem/us-core-provenance-participant-type`
 
-/** The record id in hex would leave no room for the version in FHIR's 64 characters. */
+/**
+ * Builds the id of a version's Provenance. It uses base 36, because the record id in hex would
+ * leave no room for the version in FHIR's 64 characters.
+ */
 export const provenanceId = ({ record, version }: Pick<Served, 'record' | 'version'>): string =>
   `v${version}-${BigInt(`0x${toHex(record)}`)
     .toString(36)
@@ -43,7 +46,11 @@ const organizationOf = ({ member, name }: ChartSource): object => ({
   name,
 })
 
-function bodyOf(served: Served, { source, timeMs }: Origin, transmitter: ChartSource): FhirJson {
+function buildResource(
+  served: Served,
+  { source, timeMs }: Origin,
+  transmitter: ChartSource,
+): FhirJson {
   const { type, id, version, writer, writerAccount: value } = served
   const cite = ({ member, name }: ChartSource) => ({
     reference: `#member-${member}`,
@@ -75,8 +82,11 @@ function bodyOf(served: Served, { source, timeMs }: Origin, transmitter: ChartSo
   }
 }
 
-/** Linked, and at no cost in decisions. What is built from the ledger is no record, and has none. */
-export async function provenancesOf(
+/**
+ * Builds and links the Provenance of each stored record in `list`. That needs no ledger decision. A
+ * resource that the gateway builds, such as a Consent, has no Provenance.
+ */
+export async function buildProvenances(
   reading: RequestReading,
   list: readonly Served[],
 ): Promise<Served[]> {
@@ -84,13 +94,13 @@ export async function provenancesOf(
   const may = (type: string) => caller.scopes.allows(type, 'r') || caller.scopes.allows(type, 's')
   const records = list.filter(({ type, size }) => size !== undefined && may(type))
   if (records.length === 0 || !may('Provenance')) return []
-  const origins = await originsOf(context, records)
-  const transmitter = await sourceOf(context, context.institution.client.signer().id)
+  const origins = await findOrigins(context, records)
+  const transmitter = await findSourceHospital(context, context.institution.client.signer().id)
   const made = records.map((served, at) => {
     const { subject, record } = served
-    const json = bodyOf(served, origins[at]!, transmitter)
+    const json = buildResource(served, origins[at]!, transmitter)
     if (reading.confined) markSource(json, origins[at]!.source)
-    // It is no record, so nothing that writes may take it for its target.
+    // A Provenance gets a zero record id, so that no write mistakes it for its target.
     const none = new Uint8Array(record.length)
     const target = { type: 'Provenance', id: toHex(record) }
     return {
@@ -105,12 +115,15 @@ export async function provenancesOf(
   })
   // Linking needs an id on the ledger, so the final one is set afterwards.
   await reading.link(made)
-  for (const [at, each] of made.entries()) each.id = each.json['id'] = provenanceId(records[at]!)
+  for (const [at, each] of made.entries()) {
+    each.id = provenanceId(records[at]!)
+    each.json['id'] = each.id
+  }
   const admitted = await Promise.all(made.map(async (each) => reading.filter?.admits(each) ?? true))
   return made.filter((_, at) => admitted[at])
 }
 
-/** Each costs what reading that version of its target costs. Other ids are left out. */
+/** Reads Provenances by opening the versions that their ids name. Other ids are left out. */
 export async function provenancesNamed(
   reading: RequestReading,
   ids: readonly string[],
@@ -122,5 +135,5 @@ export async function provenancesNamed(
     const target = await reading.chart(subject).version(record, version)
     if (target !== undefined) targets.push(target)
   })
-  return provenancesOf(reading, targets)
+  return buildProvenances(reading, targets)
 }

@@ -1,0 +1,256 @@
+/**
+ * Links the resources of one request: it rewrites their ids and references, in place, from the form
+ * in which their source wrote them to the form in which this gateway serves them.
+ */
+import { localName } from '../../../interop/fhir/references.ts'
+import { forEachBounded } from '../../../primitives/bounded.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import { genesisAccountId } from '../../../primitives/genesis.ts'
+import { groupBy } from '../../../primitives/group-by.ts'
+import { memoize } from '../../../primitives/memoize.ts'
+import type { Caller } from '../../auth/caller.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { Aliases } from '../aliases.ts'
+import { enrollerOf } from '../chart-facts.ts'
+import { prefixOf } from '../ids.ts'
+import type { Chart } from './chart.ts'
+import { logicalReferencesIn, resolvedMembers } from './logical-references.ts'
+import type { LogicalReference } from './logical-references.ts'
+import {
+  attachmentsIn,
+  onlyTarget,
+  referencesIn,
+  subjectIn,
+  typeOfReference,
+  type Reference,
+} from './references.ts'
+import { nameRecords } from './record-names.ts'
+import { Resolver, type Unresolved, type Sought } from './resolve.ts'
+import type { ScopeLinks } from './scope-links.ts'
+import type { Served } from './served.ts'
+
+export const PROVIDER_TYPES = ['Location', 'Organization', 'Practitioner', 'PractitionerRole']
+export const CHARTS_AT_ONCE = 16
+
+/** After a merge, a Patient's links and a Consent still name the account that they mean. */
+const ABOUT_ONE_ACCOUNT = ['Patient', 'Consent']
+const LEDGER_REFERENCE = /^([A-Z][A-Za-z]+)\/([0-9a-f]{64})(\/_history\/\d+)?$/
+
+/** A logical reference that is being looked up, and the resource that holds it. */
+type Lookup = LogicalReference & Sought & { readonly served: Served }
+
+/** The request's view of the charts, which `RequestReading` provides. */
+interface LinkSource {
+  readonly context: GatewayContext
+  readonly caller: Caller
+  readonly usesSession: boolean
+  readonly scopeLinks: ScopeLinks | undefined
+  chart(subject: Uint8Array): Chart
+  /** All charts that are served as this account's patient. The first has her id. */
+  chartsOf(subject: Uint8Array): Promise<readonly Chart[]>
+  mergedWith(chart: Chart): Promise<readonly Chart[]>
+  /** Whether the chart is one of those that the response serves as one Patient. */
+  isJoined(chart: Chart): boolean
+  isInstitutionChart(subject: Uint8Array): boolean
+  isProviderRecord(id: string): boolean
+  /** Whether the token may read or search the type. */
+  allows(type: string): boolean
+}
+
+export class ReferenceLinker {
+  readonly #source: LinkSource
+  /** The references of each linked resource, as `Type/id` on the ledger. */
+  readonly #links = new WeakMap<object, Map<object, string>>()
+  /** The logical references of each linked resource that has any. */
+  readonly #logical = new WeakMap<Served, readonly LogicalReference[]>()
+  readonly #aliasOf: ReturnType<Aliases['reader']>
+  readonly #resolverOf = memoize(
+    (chart: Chart) => new Resolver(chart, this.#source.context.service(Aliases)),
+  )
+
+  constructor(source: LinkSource) {
+    this.#source = source
+    const { context, caller } = source
+    // An application's token names the patient by her id on the ledger.
+    const hasAliases = caller.grant.connection === undefined
+    this.#aliasOf = hasAliases ? context.service(Aliases).reader(caller) : async () => undefined
+  }
+
+  /** Links the resources that are not linked yet. */
+  async link(list: readonly Served[]): Promise<void> {
+    const fresh = list.filter((each) => !this.#links.has(each))
+    const byChart = [...groupBy(fresh, ({ subject }) => toHex(subject)).values()]
+    await forEachBounded(byChart, CHARTS_AT_ONCE, (each) => this.#linkChart(each))
+  }
+
+  /** Links the resources, and resolves the logical references among the given elements too. */
+  async follow(
+    list: readonly Served[],
+    targets: readonly string[],
+    elementsOf: (served: Served) => readonly unknown[],
+  ): Promise<void> {
+    await this.link(list)
+    const lookups = list
+      .filter((served) => this.#logical.has(served))
+      .flatMap((served) => {
+        const elements = new Set(elementsOf(served))
+        return this.#lookupsIn(served, targets).filter(({ holder }) => elements.has(holder))
+      })
+    const byChart = [...groupBy(lookups, ({ served }) => this.#source.chart(served.subject))]
+    await forEachBounded(byChart, CHARTS_AT_ONCE, ([chart, own]) => this.#linkLogical(chart, own))
+  }
+
+  /** `Type/id` on the ledger, for each reference of a linked resource that leads there. */
+  linksOf(served: Pick<Served, 'json'>): ReadonlyMap<object, string> {
+    return this.#links.get(served) ?? new Map()
+  }
+
+  async #linkChart(list: readonly Served[]): Promise<void> {
+    const chart = this.#source.chart(list[0]!.subject)
+    const charts = await this.#source.chartsOf(chart.subject)
+    // Two hospitals can each have an `Encounter/1`, so a source's name holds only at its own.
+    const own = [...new Set([chart, ...(await this.#source.mergedWith(chart))])]
+    const holders = await this.#pointAtLedgerIds(list, chart, own)
+    await this.#applyMergesAndAliases(list, holders, chart, charts)
+    if (this.#source.isInstitutionChart(chart.subject)) return
+    // Without a read session, each notification would list the chart anew.
+    if (this.#source.usesSession || chart.isListed) {
+      const typed = list.flatMap((served) => this.#lookupsIn(served, []))
+      const clinical = typed.filter(({ type }) => !PROVIDER_TYPES.includes(type!))
+      await this.#linkLogical(chart, clinical)
+    }
+    await nameRecords(list, {
+      charts: own,
+      scopeLinks: this.#source.scopeLinks,
+      allowsType: (type) => this.#source.allows(type),
+      findLinks: (served) => this.linksOf(served),
+    })
+  }
+
+  /** Rewrites references to the ledger ids of records in `own`, and returns each resource's references. */
+  async #pointAtLedgerIds(
+    list: readonly Served[],
+    chart: Chart,
+    own: readonly Chart[],
+  ): Promise<Reference[][]> {
+    const isInstitutionChart = this.#source.isInstitutionChart(chart.subject)
+    const patient = `Patient/${chart.hex}`
+    const isOnLedger = (reference: string): boolean => {
+      const [, type, id] = LEDGER_REFERENCE.exec(reference) ?? []
+      if (id === undefined) return false
+      const prefix = prefixOf(type!, id)
+      const isOwn = own.some(({ hex }) => hex.startsWith(prefix))
+      return isOwn || this.#source.isProviderRecord(id)
+    }
+
+    let unresolved: Unresolved[] = []
+    const holders = list.map(({ json, target, writerAccount: writer }) => {
+      const subject = isInstitutionChart ? undefined : subjectIn(json)
+      const stored = subject?.['reference']
+      if (subject !== undefined) subject['reference'] = patient
+      const found = referencesIn(json, attachmentsIn(json, this.#source.isJoined(chart)))
+      for (const holder of found) {
+        if (holder.reference === stored) holder.reference = patient
+        else if (!isOnLedger(holder.reference))
+          unresolved.push({ holder, from: target.fullUrl, writer })
+      }
+      return found
+    })
+    // Release 0.1.0 stored practitioners under the patient. Looking for them is worth no listing.
+    const mayHold = (type: string): boolean =>
+      chart.isListed || chart.isProposed || PROVIDER_TYPES.includes(type) === isInstitutionChart
+    for (const each of own) unresolved = await this.#resolverOf(each).resolve(unresolved, mayHold)
+    const outside = unresolved.filter(({ holder }) => {
+      const type = typeOfReference(holder.reference)
+      return type === undefined || PROVIDER_TYPES.includes(type)
+    })
+    if (!isInstitutionChart && outside.length > 0)
+      await this.#resolverOf(await this.#findDirectory(chart)).resolve(outside, () => true)
+    return holders
+  }
+
+  /** Points references to merged Patients at the survivor, and swaps ledger ids for the caller's aliases. */
+  async #applyMergesAndAliases(
+    list: readonly Served[],
+    holders: readonly Reference[][],
+    chart: Chart,
+    charts: readonly Chart[],
+  ): Promise<void> {
+    const replaced = new Set(charts.slice(1).map(({ hex }) => `Patient/${hex}`))
+    for (const [at, served] of list.entries()) {
+      const links = new Map<object, string>()
+      served.json['id'] = (await this.#aliasOf(served.type, served.id)) ?? served.id
+      for (const holder of holders[at]!) {
+        const isJoined = this.#source.isJoined(chart) && served.type !== 'Patient'
+        const isReplaced = isJoined
+          ? replaced.has(localName(holder.reference))
+          : replaced.has(holder.reference) && !ABOUT_ONE_ACCOUNT.includes(served.type)
+        if (isReplaced) holder.reference = `Patient/${charts[0]!.hex}`
+        const [, type, id, version = ''] = LEDGER_REFERENCE.exec(holder.reference) ?? []
+        if (id === undefined) continue
+        const name = `${type}/${id}`
+        links.set(holder, name)
+        const alias = await this.#aliasOf(type!, id)
+        if (alias !== undefined) holder.reference = `${type}/${alias}${version}`
+      }
+      this.#links.set(served, links)
+      // What the gateway builds from the ledger has no size, and its identifiers name no records.
+      const logical = served.size === undefined ? [] : logicalReferencesIn(served.json)
+      if (logical.length > 0) this.#logical.set(served, logical)
+    }
+  }
+
+  /** The institution chart of the hospital that enrolled the patient. */
+  async #findDirectory({ subject }: Chart): Promise<Chart> {
+    const member = await enrollerOf(this.#source.context, subject)
+    return this.#source.chart(genesisAccountId(this.#source.caller.client.chain.id, member))
+  }
+
+  /**
+   * Lists a resource's logical references that can be looked up. A lookup opens bodies, so it needs a
+   * scope for their type. Patients are left out, because a Patient's links name other accounts.
+   */
+  #lookupsIn(served: Served, targets: readonly string[]): Lookup[] {
+    return (this.#logical.get(served) ?? []).flatMap((each) => {
+      if ('reference' in each.holder) return []
+      const possible = each.type === undefined ? targets : [each.type]
+      const types = possible.filter((type) => type !== 'Patient' && this.#source.allows(type))
+      return types.length > 0 ? { ...each, served, types } : []
+    })
+  }
+
+  /** Resolves logical references in the chart, or else in merged charts, or else in the directory. */
+  async #linkLogical(chart: Chart, lookups: readonly Lookup[]): Promise<void> {
+    if (lookups.length === 0) return
+    const merged = (await this.#source.mergedWith(chart)).filter((each) => each !== chart)
+    const notInChart = await this.#linkWithin([chart], lookups)
+    const outside = (await this.#linkWithin(merged, notInChart))
+      .map((each) => ({ ...each, types: each.types.filter((it) => PROVIDER_TYPES.includes(it)) }))
+      // Many senders fill the directory, and their bare numbers may collide.
+      .filter(({ types, identifier }) => types.length > 0 && identifier.system !== '')
+    if (outside.length > 0 && !this.#source.isInstitutionChart(chart.subject))
+      await this.#linkWithin([await this.#findDirectory(chart)], outside)
+  }
+
+  /** Resolves lookups within these charts, and returns those that have no candidate there. */
+  async #linkWithin(charts: readonly Chart[], lookups: readonly Lookup[]): Promise<Lookup[]> {
+    const found = await Promise.all(
+      charts.map((each) => this.#resolverOf(each).candidatesFor(lookups)),
+    )
+    // A record that did not open may be the target, so no void or more distant one stands in for it.
+    const isSettled = charts.every(({ isUnsettled }) => !isUnsettled)
+    const left: Lookup[] = []
+    for (const [at, lookup] of lookups.entries()) {
+      const { served, holder } = lookup
+      const candidates = found.flatMap((each) => each[at]!).filter(({ id }) => id !== served.id)
+      if (candidates.length === 0 && isSettled) left.push(lookup)
+      const target = onlyTarget(candidates)
+      if (target === undefined || (target.isVoid && !isSettled)) continue
+      const { type, id } = target
+      const alias = await this.#aliasOf(type, id)
+      Object.assign(holder, resolvedMembers(holder, `${type}/${alias ?? id}`))
+      this.#links.get(served)!.set(holder, `${type}/${id}`)
+    }
+    return left
+  }
+}
