@@ -21,7 +21,10 @@ const TYPES: Readonly<Record<string, string>> = {
   '.webmanifest': 'application/manifest+json',
 }
 
-/** Scripts and styles come from this origin alone. Only members' nodes and portals can be called. */
+/**
+ * Builds the portal's content security policy. Scripts and styles come from this origin alone. Only
+ * members' nodes and portals can be called.
+ */
 export function contentPolicy(institutions: readonly MemberAddress[]): string {
   const others = institutions.flatMap(({ node, portal }) => [
     node,
@@ -42,8 +45,8 @@ export function contentPolicy(institutions: readonly MemberAddress[]): string {
   ].join('; ')
 }
 
-/** A page by language. The Spanish of `index.html` is `index.html.es`. */
-function translationsOf(page: string): Map<string, Buffer> {
+/** Reads a page's translations by language. The Spanish of `index.html` is `index.html.es`. */
+function readTranslations(page: string): Map<string, Buffer> {
   const files = readdirSync(PORTAL_FOLDER).filter((name) => name.startsWith(`${page}.`))
   return new Map(
     files.map((name) => [extname(name).slice(1), readFileSync(join(PORTAL_FOLDER, name))]),
@@ -52,8 +55,42 @@ function translationsOf(page: string): Map<string, Buffer> {
 
 type Send = (request: FastifyRequest, reply: FastifyReply) => FastifyReply
 
+function securityHeaders(context: GatewayContext, name: string): Record<string, string> {
+  // A browser refuses a sandboxed page that has an opener policy.
+  if (name === 'viewer.html')
+    return { 'content-security-policy': viewerPolicy(context.config.portal!.url) }
+  return {
+    'content-security-policy': contentPolicy(institutionsOf(context)),
+    'cross-origin-opener-policy': 'same-origin',
+  }
+}
+
+/** Reads a file now, so that a later build does not mix two versions, and returns its handler. */
+function loadFile(context: GatewayContext, name: string, type: string): Send {
+  const plain = readFileSync(join(PORTAL_FOLDER, name))
+  const translations = name.endsWith('.html') ? readTranslations(name) : undefined
+  const isAsset = name.startsWith('assets/')
+  let compressed: Buffer | undefined
+  return (request, reply) => {
+    reply.type(type).headers(securityHeaders(context, name))
+    // To the sandboxed viewer, its own scripts are of another origin.
+    if (isAsset) reply.header('access-control-allow-origin', '*')
+    // The names of assets hold a hash of their content.
+    reply.header('cache-control', isAsset ? 'max-age=31536000, immutable' : 'no-cache')
+    reply.header('vary', 'accept-encoding')
+    if (translations !== undefined) {
+      const { language, cookie } = pageLanguage(request.headers, ['en', ...translations.keys()])
+      reply.header('vary', 'accept-encoding, accept-language, cookie')
+      if (cookie !== undefined) reply.header('set-cookie', cookie)
+      if (translations.has(language)) return reply.send(translations.get(language))
+    }
+    if (!/\bgzip\b/.test(String(request.headers['accept-encoding']))) return reply.send(plain)
+    compressed ??= gzipSync(plain)
+    return reply.header('content-encoding', 'gzip').send(compressed)
+  }
+}
+
 export function servePages(app: FastifyInstance, context: GatewayContext): void {
-  const { config } = context
   if (!existsSync(join(PORTAL_FOLDER, 'index.html')))
     throw invalidConfig('portal', 'needs the built portal; run `npm run build`')
   // There are hundreds of assets, and Fastify compiles a function for each route that it adds.
@@ -66,34 +103,7 @@ export function servePages(app: FastifyInstance, context: GatewayContext): void 
     const type = TYPES[extname(entry.name)]
     if (type === undefined) continue
     const name = relative(PORTAL_FOLDER, join(entry.parentPath, entry.name))
-    // Read now, so that a later build does not mix two versions.
-    const plain = readFileSync(join(PORTAL_FOLDER, name))
-    const translations = name.endsWith('.html') ? translationsOf(name) : undefined
-    let compressed: Buffer | undefined
-    const send: Send = (request, reply) => {
-      reply.type(type).headers({
-        // A browser refuses a sandboxed page that has an opener policy.
-        ...(name === 'viewer.html'
-          ? { 'content-security-policy': viewerPolicy(config.portal!.url) }
-          : {
-              'content-security-policy': contentPolicy(institutionsOf(context)),
-              'cross-origin-opener-policy': 'same-origin',
-            }),
-        // To the sandboxed viewer, its own scripts are of another origin.
-        ...(name.startsWith('assets/') && { 'access-control-allow-origin': '*' }),
-        // The names of assets hold a hash of their content.
-        'cache-control': name.startsWith('assets/') ? 'max-age=31536000, immutable' : 'no-cache',
-        vary: 'accept-encoding',
-      })
-      if (translations !== undefined) {
-        const { language, cookie } = pageLanguage(request.headers, ['en', ...translations.keys()])
-        reply.header('vary', 'accept-encoding, accept-language, cookie')
-        if (cookie !== undefined) reply.header('set-cookie', cookie)
-        if (translations.has(language)) return reply.send(translations.get(language))
-      }
-      if (!/\bgzip\b/.test(String(request.headers['accept-encoding']))) return reply.send(plain)
-      return reply.header('content-encoding', 'gzip').send((compressed ??= gzipSync(plain)))
-    }
+    const send = loadFile(context, name, type)
     if (name.startsWith('assets/')) assets.set(name, send)
     else app.get(name === 'index.html' ? '/' : `/${name}`, send)
   }

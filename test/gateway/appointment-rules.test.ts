@@ -19,8 +19,8 @@ t.test('both changes come before the birthday, and not much earlier', async (t) 
     fc.integer({ min: 1, max: 18 }),
     (patient, born, age) => {
       const day = born.toISOString().slice(0, 10)
-      const { fallMs, endMs } = limitsWith({ patient, birthDates: [day] }, age)
-      const fallDays = (birthdayMs(day, age) - fallMs) / DAY_MS
+      const { lowerAtMs, endMs } = limitsWith({ patient, birthDates: [day] }, age)
+      const fallDays = (birthdayMs(day, age) - lowerAtMs) / DAY_MS
       const endDays = (birthdayMs(day, 18) - endMs) / DAY_MS
       return fallDays >= 7 && fallDays < 372 && endDays >= 7 && endDays < 187
     },
@@ -33,11 +33,11 @@ t.test('both changes come before the birthday, and not much earlier', async (t) 
 t.test('children with one birthday get all months and hours, which need the key', async (t) => {
   const falls = Array.from(
     { length: 500 },
-    (_, at) => new Date(limitsWith({ patient: String(at) }).fallMs),
+    (_, at) => new Date(limitsWith({ patient: String(at) }).lowerAtMs),
   )
   t.equal(new Set(falls.map((each) => each.getUTCMonth())).size, 12)
   t.equal(new Set(falls.map((each) => each.getUTCHours())).size, 24)
-  t.not(ageLimits(new Uint8Array(32), 12, FACTS).fallMs, limitsWith({}).fallMs)
+  t.not(ageLimits(new Uint8Array(32), 12, FACTS).lowerAtMs, limitsWith({}).lowerAtMs)
   t.same(
     limitsWith({ invitedMs: 1e12 }),
     limitsWith({}),
@@ -48,9 +48,9 @@ t.test('children with one birthday get all months and hours, which need the key'
 
 t.test("a legal representative's level falls only for a child, and never ends", async (t) => {
   const relationship = 'legal'
-  t.same(limitsWith({ relationship }), { fallMs: limitsWith({}).fallMs, endMs: Infinity })
+  t.same(limitsWith({ relationship }), { lowerAtMs: limitsWith({}).lowerAtMs, endMs: Infinity })
   t.same(limitsWith({ relationship, invitedMs: Date.parse('2039') }), {
-    fallMs: Infinity,
+    lowerAtMs: Infinity,
     endMs: Infinity,
   })
 })

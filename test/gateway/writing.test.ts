@@ -14,7 +14,7 @@ import { ApplicationLimits, checkPatientsResource } from '../../gateway/fhir/wri
 import { mark } from '../../gateway/fhir/write/app-marks.ts'
 import { planDocument } from '../../gateway/portal/documents/document-chart.ts'
 import {
-  contentTypeOf,
+  detectContentType,
   documentReference,
   readDocument,
 } from '../../gateway/portal/documents/document-content.ts'
@@ -45,7 +45,7 @@ function setUp(t) {
 }
 
 t.test('the bytes tell the type of a file', async (t) => {
-  const typeOf = (text) => contentTypeOf(Buffer.from(text, 'latin1'))
+  const typeOf = (text) => detectContentType(Buffer.from(text, 'latin1'))
   for (const [start, type] of [
     ['\r\n%PDF-1.4\n\0', 'application/pdf'],
     ['\0\0\0\x18ftypheic', 'image/heic'],

@@ -1,4 +1,8 @@
-/** A stored request for approval, and what one kind of request adds to the life of all. */
+/**
+ * The types of a request that people must approve, such as an account recovery, and the hooks by
+ * which each kind of request adapts the common steps in approvals.ts. A petition is the request's
+ * counterpart on the ledger, which collects the approvals.
+ */
 import type { PetitionView } from '../../../client/actions/get-family.ts'
 import type { ApprovalRequest } from '../../../client/portal/approvals.ts'
 import type { GatewayContext } from '../../core/context.ts'
@@ -16,6 +20,7 @@ export interface StoredRequest extends NewRequest {
   readonly createdMs: number
   /** The first of this institution's staff who typed the short code. */
   readonly confirmedBy?: string
+  /** Set once a petition for this request has been seen on the ledger. */
   readonly hadPetition?: true
   readonly ended?: { readonly state: Ending; readonly atMs: number }
 }

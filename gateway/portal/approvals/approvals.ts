@@ -33,14 +33,20 @@ import type {
 } from './approval-kind.ts'
 import { measureProgress } from './progress.ts'
 
-/** A phone that stays closed for this long still learns the outcome. */
+/** How long a request is kept, so that a device that is rarely used still learns the outcome. */
 export const KEPT_MS = 365 * DAY_MS
-/** An approval counts again if, for example, its giver's role is renewed. */
+/**
+ * How long to wait before a failed completion is tried again. An approval counts again if, for
+ * example, its giver's role is renewed.
+ */
 const RETRY_MS = 3_600_000
 export const REQUESTS_AT_ONCE = 4
 
 const declinedMark = (id: string): string => `declined request ${id}`
-/** A new approval starts the delay again, and so gives another key. */
+/**
+ * Identifies an attempt to complete a petition. A new approval starts the delay again, and so gives
+ * another key.
+ */
 const attemptKey = ({ id, readyMs }: Pick<PetitionView, 'id' | 'readyMs'>): string =>
   `${toHex(id)} ${readyMs}`
 
@@ -71,12 +77,12 @@ export class Approvals {
     this.#context = context
   }
 
-  /** Call it before any request is followed. */
+  /** Registers the hooks of each kind of request. Call it before any other method. */
   useKinds(kinds: ApprovalKinds): void {
     this.#kinds = kinds
   }
 
-  /** Returns the id. Safe to repeat. */
+  /** Stores and announces a request, and returns its id. It is safe to repeat. */
   async add(request: NewRequest): Promise<string> {
     const { kind, patient, keys } = request
     const id = toHex(sha256(utf8Bytes([kind, patient, keys.signKey, keys.sealKey].join())))
@@ -107,15 +113,16 @@ export class Approvals {
 
   /** Brings the request up to date with the ledger, and says where it stands. */
   progress({ id }: StoredRequest): Promise<ApprovalProgress> {
-    return this.#change(id, (request) => this.#follow(request))
+    return this.#withLockedRequest(id, (request) => this.#syncWithLedger(request))
   }
 
   /** Records that the staff account `confirmedBy` has typed the right code. */
   async confirmCode(id: string, code: string, confirmedBy: string): Promise<StoredRequest> {
-    const confirmed = await this.#change(id, async (request) => {
+    const confirmed = await this.#withLockedRequest(id, async (request) => {
       if (parseFingerprint(code) !== fingerprintOf(keysFromHex(request.keys)))
         throw badRequest('this is not the code of the device that made the request')
-      if (!isOpenRequest(await this.#follow(request))) throw badRequest('the request has ended')
+      if (!isOpenRequest(await this.#syncWithLedger(request)))
+        throw badRequest('the request has ended')
       await this.#kindOf(request).requireImpartial?.(this.#context, request, confirmedBy)
       if (request.confirmedBy !== undefined) return request
       const next = { ...this.#requests.get(id)!, confirmedBy }
@@ -128,21 +135,22 @@ export class Approvals {
       ({ kind, patient, createdMs }) =>
         kind === confirmed.kind && patient === confirmed.patient && createdMs < confirmed.createdMs,
     )
-    for (const each of earlier) await this.#change(each.id, (request) => this.#withdraw(request))
+    for (const each of earlier)
+      await this.#withLockedRequest(each.id, (request) => this.#withdraw(request))
     return confirmed
   }
 
   /** Replaces the terms of a request whose code nobody has confirmed yet. */
   changeTerms(id: string, next: (request: StoredRequest) => Promise<unknown>): Promise<void> {
-    return this.#change(id, async (request) => {
-      if ((await this.#follow(request)).state !== 'code')
+    return this.#withLockedRequest(id, async (request) => {
+      if ((await this.#syncWithLedger(request)).state !== 'code')
         throw badRequest('the request can no longer be changed')
       await this.#put({ ...request, terms: await next(request) })
     })
   }
 
   async decline(id: string): Promise<void> {
-    const isOver = await this.#change(id, (request) => this.#withdraw(request))
+    const isOver = await this.#withLockedRequest(id, (request) => this.#withdraw(request))
     if (!isOver)
       throw badRequest('it has all its approvals, and the hospital can no longer stop it')
     await this.#context.service(NetworkMarks).confirm()
@@ -157,7 +165,8 @@ export class Approvals {
     await forEachBounded(open, REQUESTS_AT_ONCE, async (request) => {
       try {
         const { readyMs = Infinity } = await this.progress(request)
-        if (readyMs <= Date.now()) await this.#change(request.id, (due) => this.#complete(due))
+        if (readyMs <= Date.now())
+          await this.#withLockedRequest(request.id, (due) => this.#complete(due))
       } catch (error) {
         signal.throwIfAborted()
         logger.warn({ request: request.id, ...failureOf(error) }, 'a request could not be followed')
@@ -180,10 +189,10 @@ export class Approvals {
         this.#failedAtMs.set(attemptKey({ id, readyMs }), Date.now())
       }
     }
-    await this.#follow(request)
+    await this.#syncWithLedger(request)
   }
 
-  async #follow(request: StoredRequest): Promise<ApprovalProgress> {
+  async #syncWithLedger(request: StoredRequest): Promise<ApprovalProgress> {
     if (request.ended !== undefined) return { state: request.ended.state, approvals: [] }
     // This copy of the store may be older than the decision.
     if (await this.#context.service(NetworkMarks).has(declinedMark(request.id)))
@@ -202,9 +211,12 @@ export class Approvals {
     return progress
   }
 
-  /** Returns false if the request has taken effect, or if any account could still complete it. */
+  /**
+   * Declines a request and stops its petitions. Returns false if the request has taken effect, or
+   * if any account could still complete it.
+   */
   async #withdraw(request: StoredRequest): Promise<boolean> {
-    const progress = await this.#follow(request)
+    const progress = await this.#syncWithLedger(request)
     if (!isOpenRequest(progress)) return progress.state !== 'completed'
     for (const petition of await this.#petitions(request)) {
       if (!petition.open) continue
@@ -216,7 +228,7 @@ export class Approvals {
     return true
   }
 
-  /** Returns false if the network's protocol cannot stop a single petition. */
+  /** Stops a petition. Returns false if the network's protocol cannot stop a single petition. */
   async #stop({ id }: PetitionView): Promise<boolean> {
     try {
       await stopPetition(this.#context.institution.client, id)
@@ -252,11 +264,15 @@ export class Approvals {
   }
 
   async #put(request: StoredRequest): Promise<void> {
-    await (await this.store()).put(request.id, request)
+    const store = await this.store()
+    await store.put(request.id, request)
     this.#requests.set(request.id, request)
   }
 
-  async #change<R>(id: string, task: (request: StoredRequest) => Promise<R>): Promise<R> {
+  async #withLockedRequest<R>(
+    id: string,
+    task: (request: StoredRequest) => Promise<R>,
+  ): Promise<R> {
     return (await this.store()).exclusive(id, async () => {
       const request = this.#requests.get(id)
       if (request === undefined) throw notFound()

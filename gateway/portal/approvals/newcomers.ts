@@ -1,4 +1,7 @@
-/** Lists the clerks and officers who still count as their inviters where two people must agree. */
+/**
+ * Lists the clerks and officers who cannot yet give a second approval beside their inviter's. The
+ * ledger counts both accounts as one person, since the inviter could have kept the new one.
+ */
 import type { Newcomer } from '../../../client/portal/newcomers.ts'
 import { provenMembers } from '../../../client/proven-rows.ts'
 import { fetchDirectory } from '../../../client/staff/fetch-directory.ts'
@@ -25,8 +28,9 @@ export async function findNewcomers(
     (reader, { account, name }): Newcomer[] => {
       const inviter = reader.get(inviters, account)
       if (inviter === undefined) return []
-      if (![isOfficerOf, isClerkOf].some((holds) => holds(reader, account, member, timeMs)))
-        return []
+      const mayApprove =
+        isOfficerOf(reader, account, member, timeMs) || isClerkOf(reader, account, member, timeMs)
+      if (!mayApprove) return []
       const invitedBy = names.get(toHex(inviter)) ?? toHex(inviter).slice(0, 8)
       const needsKey = mayBeOnePerson({ reader, protocol: FAMILY_PROTOCOL }, asker, account)
       return [{ account: toHex(account), name, invitedBy, needsKey }]

@@ -5,7 +5,7 @@ import { toHex } from '../../../primitives/bytes.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import type { StoredRequest } from './approval-kind.ts'
 
-/** A request expires if it has no petition by then. */
+/** How long a request may wait for its first approval before it expires. */
 export const FIRST_APPROVAL_MS = 14 * DAY_MS
 
 const FURTHEST_FIRST = ['completed', 'ready', 'waiting', 'collecting', 'void', 'expired']
@@ -18,7 +18,10 @@ const REQUEST_STATES = {
   expired: 'expired',
 } as const
 
-/** Officers and contacts each have their own petition, and the one that is further counts. */
+/**
+ * Reports a request's state and approvals. Officers and contacts each have their own petition, and
+ * the one that is further counts.
+ */
 export function measureProgress(
   request: StoredRequest,
   petitions: readonly PetitionView[],

@@ -16,7 +16,7 @@ import type { ApprovalKinds, StoredRequest } from './approval-kind.ts'
 import { Approvals, REQUESTS_AT_ONCE } from './approvals.ts'
 import { findNewcomers } from './newcomers.ts'
 
-/** Delays take days, and on a development network seconds. */
+/** How often due petitions are completed. Their delays last days, or seconds in development. */
 const PAUSE_MS = { production: 60_000, development: 2_000 } as const
 const ENDED_LISTED_MS = 7 * DAY_MS
 
@@ -53,8 +53,9 @@ export function serveApprovals(
   async function describe(request: StoredRequest): Promise<ApprovalRequest> {
     const { id, kind, patient, name, keys, terms, sentBy, createdMs } = request
     const progress = await approvals.progress(request)
-    // No petition says so yet, but the inviter must know that her approval will not count.
-    const needsOne =
+    // An appointment for a patient who has not joined needs one approval besides the inviter's.
+    // There is no petition yet to say so, and the inviter must know that hers will not count.
+    const needsOneApproval =
       kind === 'representative' &&
       progress.state === 'code' &&
       (await isUnclaimed(context.institution.client, fromHex(patient)))
@@ -68,11 +69,11 @@ export function serveApprovals(
       createdMs,
       ...(sentBy !== undefined && { sentBy }),
       ...progress,
-      ...(needsOne && { needed: 1 }),
+      ...(needsOneApproval && { needed: 1 }),
     }
   }
 
-  async function requireSayIn(id: string, signer: Signer): Promise<void> {
+  async function requireMayDecide(id: string, signer: Signer): Promise<void> {
     await requireOfficerOrClerk(context, signer)
     const [request] = await approvals.where((each) => each.id === id)
     if (request === undefined) throw notFound()
@@ -93,7 +94,7 @@ export function serveApprovals(
   })
 
   api.signed('approval_confirmCode', withCode, async ({ id, code }, signer) => {
-    await requireSayIn(id, signer)
+    await requireMayDecide(id, signer)
     return describe(await approvals.confirmCode(id, code, toHex(signer.account)))
   })
 
@@ -103,7 +104,7 @@ export function serveApprovals(
   })
 
   api.signed('approval_decline', byId, async ({ id }, signer) => {
-    await requireSayIn(id, signer)
+    await requireMayDecide(id, signer)
     await approvals.decline(id)
     return {}
   })

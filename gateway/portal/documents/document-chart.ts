@@ -1,4 +1,7 @@
-/** Stores and withdraws the portal's documents. The chart itself says what is stored, and by whom. */
+/**
+ * Stores in a chart the documents that people add through the portal, and withdraws them. The
+ * gateway keeps no list of them: tags in the chart say what is stored, and who added it.
+ */
 import { getDirectories } from '../../../client/actions/get-directories.ts'
 import { withdrawRecords } from '../../../client/actions/withdraw-records.ts'
 import type {
@@ -32,25 +35,25 @@ const SOURCE = { ...IMPORTER, value: 'portal' } as const
 const noChart = (): Refusal =>
   new Refusal(404, 'DOCUMENT_NO_CHART', 'this institution keeps no chart for the patient')
 
-function refuse(error: unknown): never {
+function rethrowAsRefusal(error: unknown): never {
   const code = errorCode(error) ?? ''
   if (code === 'IMPORT_CHART_FULL') throw new Refusal(409, code, 'the chart is full')
   throw code === 'IMPORT_CHART_ERASED' || NO_PACKS.includes(code) ? noChart() : error
 }
 
-/** Undefined unless it is the chart of an own patient, and not erased. */
+/** Loads the log and tags of a patient's chart. Undefined if it is erased, or not kept here. */
 async function openChart({ institution }: GatewayContext, account: string) {
   const subject = fromHex(account)
   const tagKey = await institution.door.tagKey(subject)
-  // Every reader gets the institution chart.
+  // The institution's own chart is open to every reader, so no document may go there.
   if (tagKey === undefined || equalBytes(subject, institution.client.signer().id)) return undefined
-  const stored = await readStoredChart(institution, subject).catch(refuse)
+  const stored = await readStoredChart(institution, subject).catch(rethrowAsRefusal)
   if (stored.log.head.erased || stored.log.chart.isClosed) return undefined
   return { subject, tagKey, stored, tags: createTagDictionary(tagKey) }
 }
 
-/** From the institution's directory, never from the request. */
-export async function nameOf(
+/** Finds the name to record as the writer. It comes from the staff directory, never the request. */
+export async function findWriterName(
   { institution: { client, member } }: GatewayContext,
   { account, kind, role }: Signer,
 ): Promise<string> {
@@ -59,24 +62,28 @@ export async function nameOf(
   return directory?.staff[0]?.name ?? `Staff (${role ?? kind})`
 }
 
-/** A slow file of a patient must not hold up the gateway, or pause its reading of PDFs. */
+/**
+ * Validates and labels a DocumentReference. A patient's file is judged in a thread of its own, so
+ * that a slow one cannot hold up the gateway, or pause its reading of PDFs.
+ */
 export async function planDocument(
   context: GatewayContext,
   resource: object,
-  isPatients = false,
+  isFromPatient = false,
 ): Promise<PlannedResource> {
-  const labeller = isPatients ? await judgeInThread(labellerOf(context), resource) : undefined
+  const labeller = isFromPatient ? await judgeInThread(labellerOf(context), resource) : undefined
   const file = { name: 'document.json', bytes: Buffer.from(JSON.stringify(resource)) }
   return withUploadPlan(context, file, async (planned) => planned.allResources()[0]!, labeller)
 }
 
-/** Whether the labeller would close a note with these words. */
+/** Whether the labeller would rate a note with this text above normal confidentiality. */
 export async function isSensitiveText(context: GatewayContext, text: string): Promise<boolean> {
   const note = { id: 'note', patient: 'patient', kind: 'note', title: 'Note', text } as const
   const resource = documentReference(note, { writer: 'Writer', writerAccount: '0' }, 0)
   return !isWithinConfidentiality((await planDocument(context, resource)).confidentiality, 'N')
 }
 
+/** Finds a document that an earlier attempt has stored. Throws if it was removed since. */
 async function findStored(
   context: GatewayContext,
   accounts: readonly string[],
@@ -97,7 +104,7 @@ async function findStored(
   return undefined
 }
 
-/** A document whose id the patient's accounts already have is not stored again. */
+/** Stores a document in the patient's chart, unless one of her accounts already has its id. */
 export async function storeDocument(
   context: GatewayContext,
   signer: Signer,
@@ -108,7 +115,7 @@ export async function storeDocument(
   const { merged = [document.patient], home = merged[0]! } = named.stored.log
   // What a patient adds stays hers if a merge is undone.
   const patient = document.kind === 'own' ? document.patient : home
-  const by = { writer: await nameOf(context, signer), writerAccount: toHex(signer.account) }
+  const by = { writer: await findWriterName(context, signer), writerAccount: toHex(signer.account) }
   const json = documentReference({ ...document, patient }, by, Date.now())
   const planned = await planDocument(context, json, document.kind === 'own')
   // The stored level may be higher, but would tell the writer about the rest of the chart.
@@ -124,9 +131,10 @@ export async function storeDocument(
     await importChart(context.institution, chart, [resource], {
       source: SOURCE,
       by,
-      onStored: (_subject, _resource, { record }) =>
-        (address = { subject: patient, record: toHex(record) }),
-    }).catch(refuse)
+      onStored: (_subject, _resource, { record }) => {
+        address = { subject: patient, record: toHex(record) }
+      },
+    }).catch(rethrowAsRefusal)
     // The importer does not report a pack whose receipt it lost.
     address ??= await findStored(context, [patient], document.id)
     if (address !== undefined) return { ...address, isSensitive }
@@ -135,6 +143,7 @@ export async function storeDocument(
   })
 }
 
+/** Withdraws a document that the signer has added. */
 export function withdrawOwn(
   context: GatewayContext,
   signer: Signer,
@@ -143,13 +152,9 @@ export function withdrawOwn(
   return context.locks.run(chartLock(subject), async () => {
     const chart = await openChart(context, subject)
     const entry = chart?.stored.byId(fromHex(record)).packed.at(-1)
-    if (
-      !chart ||
-      !entry ||
-      !tagsOf(entry).some((tag) =>
-        equalBytes(tag, chart.tags.tagOf(addedBy(toHex(signer.account)))),
-      )
-    )
+    const signerTag = entry && chart?.tags.tagOf(addedBy(toHex(signer.account)))
+    const isAuthor = entry && signerTag && tagsOf(entry).some((tag) => equalBytes(tag, signerTag))
+    if (!chart || !isAuthor)
       throw forbidden('only the person who added a document may withdraw it here')
     const withdrawal = { subject: chart.subject, records: [fromHex(record)], reason }
     await withdrawRecords(context.institution.client, withdrawal, { signal: context.signal })

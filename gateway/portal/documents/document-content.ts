@@ -9,7 +9,7 @@ import { checked } from '../../core/api.ts'
 import { badRequest, Refusal, tooLarge } from '../../core/refusal.ts'
 import { CLOSED, hex32 } from '../../core/schemas.ts'
 
-/** JSON takes up to six bytes for a character of the text. */
+/** The longest JSON line of an upload. JSON takes up to six bytes for a character of the text. */
 export const LINE_BYTES_MAX = 7 * LIMITS.textMax
 
 const details = Type.Object(
@@ -25,18 +25,18 @@ const details = Type.Object(
   CLOSED,
 )
 
-/** By the first bytes in hex, because a file's name and declared type are often wrong. */
+/** Recognizes files by their first bytes in hex, since names and declared types are often wrong. */
 const SIGNATURES = [
-  [/^ffd8ff/, 'image/jpeg'],
-  [/^89504e470d0a1a0a/, 'image/png'],
-  [/^474946383[79]61/, 'image/gif'],
-  [/^52494646.{8}57454250/, 'image/webp'],
-  [/^(?:49492a00|4d4d002a)/, 'image/tiff'],
-  [/^424d.{8}00000000/, 'image/bmp'],
-  [/^.{8}66747970(?:686569|6d696631)/, 'image/heic'],
-  [/^.{8}6674797061766966/, 'image/avif'],
-  [/^(?:efbbbf)?(?:0a|0d|20)*255044462d/, 'application/pdf'],
-  [/^7b5c727466/, 'application/rtf'],
+  { pattern: /^ffd8ff/, type: 'image/jpeg' },
+  { pattern: /^89504e470d0a1a0a/, type: 'image/png' },
+  { pattern: /^474946383[79]61/, type: 'image/gif' },
+  { pattern: /^52494646.{8}57454250/, type: 'image/webp' },
+  { pattern: /^(?:49492a00|4d4d002a)/, type: 'image/tiff' },
+  { pattern: /^424d.{8}00000000/, type: 'image/bmp' },
+  { pattern: /^.{8}66747970(?:686569|6d696631)/, type: 'image/heic' },
+  { pattern: /^.{8}6674797061766966/, type: 'image/avif' },
+  { pattern: /^(?:efbbbf)?(?:0a|0d|20)*255044462d/, type: 'application/pdf' },
+  { pattern: /^7b5c727466/, type: 'application/rtf' },
 ] as const
 const BYTE_ORDERS: Readonly<Record<string, string>> = { fffe: 'utf-16le', feff: 'utf-16be' }
 
@@ -50,11 +50,11 @@ const TYPES = {
   own: { text: 'Document from the patient' },
 }
 
-export function contentTypeOf(file: Uint8Array): string {
+export function detectContentType(file: Uint8Array): string {
   const start = Buffer.from(file.subarray(0, 8192))
   const hex = start.toString('hex', 0, 64)
-  const known = SIGNATURES.find(([pattern]) => pattern.test(hex))
-  if (known !== undefined) return known[1]
+  const known = SIGNATURES.find(({ pattern }) => pattern.test(hex))
+  if (known !== undefined) return known.type
   const charset = BYTE_ORDERS[hex.slice(0, 4)] ?? (isUtf8(file) ? 'utf-8' : 'windows-1252')
   // Old Windows programs end a text file with Ctrl-Z.
   const text = new TextDecoder(charset).decode(start).replace('\x1a', '').trim()
@@ -65,7 +65,10 @@ export function contentTypeOf(file: Uint8Array): string {
   return `text/${isHtml ? 'html' : 'plain'}; charset=${charset}`
 }
 
-/** The body is one line of JSON, and then the files, whose sizes that line gives. */
+/**
+ * Parses and checks an upload. The body is one line of JSON, and then the files, whose sizes that
+ * line gives.
+ */
 export function readDocument(body: Buffer, nowMs: number): NewDocument {
   let at = body.subarray(0, LINE_BYTES_MAX).indexOf('\n') + 1
   let json: unknown
@@ -77,9 +80,13 @@ export function readDocument(body: Buffer, nowMs: number): NewDocument {
   const { sizes, text = '', ...rest } = checked(details, json)
   if (body.length - at > LIMITS.bytesMax)
     throw tooLarge(`the files may have at most ${LIMITS.bytesMax} bytes`)
-  const files = sizes.map((size) => body.subarray(at, (at += size)))
+  const files: Buffer[] = []
+  for (const size of sizes) {
+    files.push(body.subarray(at, at + size))
+    at += size
+  }
   if (at !== body.length) throw badRequest('sizes must add up to the rest of the body')
-  // A title stands beside the marks of its record, and must not move or reverse them.
+  // Control characters in a title could move or reverse the labels that are shown beside it.
   const title = rest.title
     .toWellFormed()
     .replaceAll(/[\s\p{Cc}\p{Bidi_Control}]+/gu, ' ')
@@ -103,7 +110,8 @@ export function documentReference(
 ): object {
   const subject = { reference: `Patient/${patient}` }
   const identifier = { system: 'urn:stele:account', value: writerAccount }
-  const parts = files.map((bytes) => ({ bytes, contentType: contentTypeOf(bytes) }))
+  const author = kind === 'own' ? subject : { type: 'Practitioner', identifier }
+  const parts = files.map((bytes) => ({ bytes, contentType: detectContentType(bytes) }))
   if (text) parts.unshift({ bytes: Buffer.from(text), contentType: 'text/plain; charset=utf-8' })
   return {
     resourceType: 'DocumentReference',
@@ -115,12 +123,8 @@ export function documentReference(
     category: [TYPES[kind]],
     subject,
     date: new Date(nowMs).toISOString(),
-    // Whoever scans a paper did not write it. The descriptor names them.
-    ...(kind !== 'scan' && {
-      author: [
-        { ...(kind === 'own' ? subject : { type: 'Practitioner', identifier }), display: writer },
-      ],
-    }),
+    // The clerk who scans a paper is not its author, and is named only in the descriptor.
+    ...(kind !== 'scan' && { author: [{ ...author, display: writer }] }),
     description: title,
     content: parts.map(({ bytes, contentType }, at) => ({
       attachment: {

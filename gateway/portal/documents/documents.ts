@@ -35,8 +35,8 @@ const findParams = Type.Object(
   CLOSED,
 )
 
-/** What a member of staff may add. Throws for anyone else. */
-async function staffKinds(context: GatewayContext, signer: Signer): Promise<DocumentKind[]> {
+/** Returns the kinds of document that a member of staff may add, and throws for anyone else. */
+async function authorizeStaff(context: GatewayContext, signer: Signer): Promise<DocumentKind[]> {
   if (hasRole(signer, RECORDS_OFFICE)) return ['scan']
   if (!signer.isOwn || !treatsPatients(signer))
     throw forbidden("only this institution's clinicians and records office may do that")
@@ -44,20 +44,29 @@ async function staffKinds(context: GatewayContext, signer: Signer): Promise<Docu
   return ['note', 'letter', 'scan']
 }
 
-const kindsOf = async (context: GatewayContext, signer: Signer): Promise<DocumentKind[]> =>
-  signer.isOwn && signer.kind === 'patient' ? ['own'] : staffKinds(context, signer)
+const authorize = async (context: GatewayContext, signer: Signer): Promise<DocumentKind[]> =>
+  signer.isOwn && signer.kind === 'patient' ? ['own'] : authorizeStaff(context, signer)
 
-/** An upload can take minutes, in which its sender may be shut out. */
-async function kindsNow(context: GatewayContext, signer: Signer): Promise<DocumentKind[]> {
+/** Repeats `authorize` on the newest state, since the sender may be suspended during an upload. */
+async function authorizeAgain(context: GatewayContext, signer: Signer): Promise<DocumentKind[]> {
   const { client } = context.institution
   await catchUp(client, {})
   const now = await provenStanding(client, signer.account)
   if (!now || now.suspended || !now.signKeys.some(({ key }) => equalBytes(key, signer.key)))
     throw barred('suspended', 'the account or its key was shut out')
-  return kindsOf(context, { ...signer, role: now.role })
+  return authorize(context, { ...signer, role: now.role })
 }
 
-async function add(
+/**
+ * Chooses the lock under which a document is stored. Large documents share one, because the importer
+ * holds several copies of each. So do patients' documents, each of which needs a thread.
+ */
+function chooseLock(kind: DocumentKind, size: number, id: string): string {
+  if (kind === 'own') return 'own document'
+  return size > SMALL_BYTES ? 'large document' : `document ${id}`
+}
+
+async function addDocument(
   api: PortalApi,
   context: GatewayContext,
   request: FastifyRequest,
@@ -65,7 +74,7 @@ async function add(
   const params = signedParamsOf(request, addParams)
   const signer = await api.signerOf(request, 'document_add', params)
   await context.service(Availability).require('writes')
-  await kindsOf(context, signer)
+  await authorize(context, signer)
   const { size, sha256 } = params
   if (size > DOCUMENT_LIMITS.bytesMax + LINE_BYTES_MAX)
     throw tooLarge(`the files may have at most ${DOCUMENT_LIMITS.bytesMax} bytes`)
@@ -73,7 +82,7 @@ async function add(
   return limits.inMemory(signer, size, async () => {
     const document = readDocument(await readSignedBody(request, params), Date.now())
     const { kind, patient } = document
-    if (!(await kindsNow(context, signer)).includes(kind))
+    if (!(await authorizeAgain(context, signer)).includes(kind))
       throw forbidden(`this account may not add a document of the kind "${kind}"`)
     if (kind === 'own' && patient !== toHex(signer.account))
       throw forbidden('a patient may add only to her own chart')
@@ -82,17 +91,17 @@ async function add(
     const mac = createHmac('sha256', context.secret('document ids'))
     const id = mac.update(signer.account).update(sha256).digest('hex').slice(0, 32)
     const { storeDocument } = await import('./document-chart.ts')
-    // The importer holds several copies of a resource, so large ones take turns.
-    // So do patients' documents, each of which needs a thread.
-    const turn =
-      kind === 'own' ? 'own document' : size > SMALL_BYTES ? 'large document' : `document ${id}`
+    const lock = chooseLock(kind, size, id)
     const store = () =>
-      context.locks.run(turn, () => storeDocument(context, signer, { ...document, id }))
+      context.locks.run(lock, () => storeDocument(context, signer, { ...document, id }))
     return kind === 'own' ? limits.counted(patient, id, size, store) : store()
   })
 }
 
-/** Two details must agree, so that a slip in one finds nobody. A clinician cannot browse by name. */
+/**
+ * Finds the patient for a document by birth date and record number. Both must agree, so that a
+ * typing error finds nobody. The records office may give a name instead of the number.
+ */
 async function findPatients(
   context: GatewayContext,
   { text, birthDate }: Readonly<Record<'text' | 'birthDate', string>>,
@@ -107,7 +116,10 @@ async function findPatients(
   const matches = byName.length > 0 ? byName : await custodian.searchPatients(wanted)
   for (const { account, ...person } of matches) {
     // The chart may know only the year, or nothing.
-    if (person.birthDate ? !birthDate.startsWith(person.birthDate) : birthDate !== '') continue
+    const hasBirthDate = person.birthDate
+      ? birthDate.startsWith(person.birthDate)
+      : birthDate === ''
+    if (!hasBirthDate) continue
     const numbers = (await custodian.identity(account)).identifiers
       .map(({ value }) => value)
       .filter((value) => isOffice || value.toLowerCase() === wanted.toLowerCase())
@@ -125,14 +137,14 @@ export async function serveDocuments(api: PortalApi, context: GatewayContext): P
   await api.app.register(async (app) => {
     app.removeAllContentTypeParsers()
     app.addContentTypeParser('application/octet-stream', (_request, _body, done) => done(null))
-    app.post('/api/document_add', (request) => add(api, context, request))
+    app.post('/api/document_add', (request) => addDocument(api, context, request))
   })
   api.signed('document_patients', findParams, async (params, signer) => {
-    await staffKinds(context, signer)
+    await authorizeStaff(context, signer)
     return { items: await findPatients(context, params, hasRole(signer, RECORDS_OFFICE)) }
   })
   api.signed('document_withdraw', withdrawParams, async (params, signer) => {
-    await staffKinds(context, signer)
+    await authorizeStaff(context, signer)
     const { withdrawOwn } = await import('./document-chart.ts')
     await withdrawOwn(context, signer, params)
     return {}

@@ -11,7 +11,7 @@ const FILE_BYTES_MAX = 4 * 1024 * 1024
 
 /** What the ledger says now of a reported record. `hidden`: its erasure can still be undone. */
 export type RecordState = 'normal' | 'sensitive' | 'hidden' | 'erased'
-type StateOf = (patient: string, report: NewReport) => Promise<RecordState>
+type ReadRecordState = (patient: string, report: NewReport) => Promise<RecordState>
 type Received = RecordReport & { readonly patient: string }
 
 const expiryOf = ({ answer }: RecordReport): number =>
@@ -19,15 +19,16 @@ const expiryOf = ({ answer }: RecordReport): number =>
 
 export class ReportStore {
   readonly #context: GatewayContext
-  readonly #stateOf: StateOf
+  readonly #readRecordState: ReadRecordState
 
-  constructor(context: GatewayContext, stateOf: StateOf) {
+  constructor(context: GatewayContext, readRecordState: ReadRecordState) {
     this.#context = context
-    this.#stateOf = stateOf
+    this.#readRecordState = readRecordState
   }
 
+  /** Stores a report. It replaces an unanswered one with the same id. */
   async add(patient: string, given: NewReport): Promise<void> {
-    const report = await this.#shown(patient, { ...given, timeMs: this.#nowMs() }, true)
+    const report = await this.#ifVisible(patient, { ...given, timeMs: this.#nowMs() }, true)
     if (report === undefined) throw notFound('the patient has no such record here')
     await this.#change(patient, (all) => {
       if (all.some(({ id, answer }) => id === report.id && answer)) return all
@@ -40,13 +41,18 @@ export class ReportStore {
     })
   }
 
+  /** Lists a patient's own reports, newest first. */
   async own(patient: string): Promise<RecordReport[]> {
     const shown = []
-    for (const each of await this.#read(patient)) shown.push(await this.#shown(patient, each, true))
+    for (const each of await this.#read(patient))
+      shown.push(await this.#ifVisible(patient, each, true))
     return shown.filter((each) => each !== undefined)
   }
 
-  /** Not even `hasMore` tells of a report that the caller may not see. */
+  /**
+   * Lists the reports for staff: open ones oldest first, and then answered ones. Not even `hasMore`
+   * reveals a report that the caller may not see.
+   */
   async received(seesPrivate: boolean): Promise<{ items: Received[]; hasMore: boolean }> {
     const all = await this.#all()
     const open = all.filter(({ answer }) => !answer).sort((a, b) => a.timeMs - b.timeMs)
@@ -55,7 +61,7 @@ export class ReportStore {
       .sort((a, b) => b.answer!.timeMs - a.answer!.timeMs)
     const items: Received[] = []
     for (const each of [...open, ...answered]) {
-      const report = await this.#shown(each.patient, each, seesPrivate)
+      const report = await this.#ifVisible(each.patient, each, seesPrivate)
       if (report === undefined) continue
       if (items.length === LIMITS.listedMax) return { items, hasMore: !report.answer }
       items.push(report)
@@ -63,20 +69,22 @@ export class ReportStore {
     return { items, hasMore: false }
   }
 
+  /** Records the institution's answer. The same answer may be repeated, but not changed. */
   answer(
     { patient, id, ...given }: ReportAnswer & Readonly<Record<'patient' | 'id' | 'by', string>>,
     seesPrivate: boolean,
   ): Promise<void> {
     return this.#change(patient, async (all) => {
       const report = all.find((each) => each.id === id)
-      if (!report || !(await this.#shown(patient, report, seesPrivate))) throw notFound()
-      const { answer = { ...given, timeMs: this.#nowMs() } } = report
+      if (!report || !(await this.#ifVisible(patient, report, seesPrivate))) throw notFound()
+      const answer = report.answer ?? { ...given, timeMs: this.#nowMs() }
       if (answer.outcome !== given.outcome || answer.message !== given.message)
         throw new Refusal(409, 'REPORT_ANSWERED', 'the report has another answer already')
       return all.map((each) => (each === report ? { ...each, answer } : each))
     })
   }
 
+  /** Drops the reports that have expired, or whose patient or record was erased. */
   async #withoutEnded(all: RecordReport[], ended: Ended, patient: string): Promise<RecordReport[]> {
     const left = []
     for (const report of all) {
@@ -84,19 +92,23 @@ export class ReportStore {
         continue
       // The report may be about a version that came after the erasure.
       const wasErased = ended.erasedAtMs(report.subject, report.record) > 0
-      if (!wasErased || (await this.#stateOf(patient, report)) !== 'erased') left.push(report)
+      if (!wasErased || (await this.#readRecordState(patient, report)) !== 'erased')
+        left.push(report)
     }
     return left
   }
 
-  /** The record may have been closed or erased since the report was sent. */
-  async #shown<T extends RecordReport>(
+  /**
+   * Returns the report if the caller may see it. That depends on the record's present state,
+   * because it may have become sensitive or been erased since the report was sent.
+   */
+  async #ifVisible<T extends RecordReport>(
     patient: string,
     report: T,
     seesPrivate: boolean,
   ): Promise<T | undefined> {
     if (report.isPrivate && !seesPrivate) return undefined
-    const state = await this.#stateOf(patient, report)
+    const state = await this.#readRecordState(patient, report)
     if (state === 'normal') return report
     return state === 'sensitive' && seesPrivate ? { ...report, isPrivate: true } : undefined
   }
@@ -116,13 +128,15 @@ export class ReportStore {
 
   async #all(): Promise<Received[]> {
     const all: Received[] = []
-    for await (const [patient, reports] of (await this.store()).entries())
+    const store = await this.store()
+    for await (const [patient, reports] of store.entries())
       all.push(...reports.map((each) => ({ ...each, patient })))
     return all
   }
 
   async #read(patient: string): Promise<RecordReport[]> {
-    return (await (await this.store()).get(patient)) ?? []
+    const store = await this.store()
+    return (await store.get(patient)) ?? []
   }
 
   async #change(

@@ -40,7 +40,8 @@ const answerParams = Type.Object(
   CLOSED,
 )
 
-async function stateOf(
+/** Reads from the ledger whether a reported record is erased, and how sensitive it is. */
+async function readRecordState(
   { institution }: GatewayContext,
   patient: string,
   { subject, record }: RecordAddress,
@@ -59,30 +60,35 @@ async function stateOf(
   return isWithinConfidentiality(level, 'N') ? 'normal' : 'sensitive'
 }
 
-function patientOf({ kind, isOwn, account }: Signer): string {
+function requireOwnPatient({ kind, isOwn, account }: Signer): string {
   if (kind !== 'patient' || !isOwn) throw forbidden("only this institution's patients may do that")
   return toHex(account)
 }
 
-/** Throws for a signer who may see no report at all. */
-async function seesPrivate(context: GatewayContext, signer: Signer): Promise<boolean> {
+/** Returns true for a privacy officer and false for the records office. Throws for anyone else. */
+async function maySeePrivateReports(context: GatewayContext, signer: Signer): Promise<boolean> {
   if (await isPrivacyOfficer(context, signer)) return true
   requireRole(signer, RECORDS_OFFICE)
   return false
 }
 
-async function named({ institution }: GatewayContext, account: string): Promise<NamedPatient> {
+async function describePatient(
+  { institution }: GatewayContext,
+  account: string,
+): Promise<NamedPatient> {
   const { names, birthDates, identifiers } = await institution.door.identity(fromHex(account))
   const numbers = identifiers.map(({ value }) => value)
   return { account, name: names[0] ?? '', birthDate: birthDates[0] ?? '', numbers }
 }
 
 export function serveReports(api: PortalApi, context: GatewayContext): void {
-  const reports = new ReportStore(context, (patient, report) => stateOf(context, patient, report))
+  const reports = new ReportStore(context, (patient, report) =>
+    readRecordState(context, patient, report),
+  )
   context.keepSwept(reports.store())
 
   api.signed('report_send', sendParams, async (report, signer) => {
-    const patient = patientOf(signer)
+    const patient = requireOwnPatient(signer)
     if (report.subject !== patient) {
       const { merged } = await getMergeStatus(context.institution.client, signer.account)
       if (!merged?.includes(report.subject)) throw notFound('the patient has no such record here')
@@ -94,19 +100,19 @@ export function serveReports(api: PortalApi, context: GatewayContext): void {
     return {}
   })
   api.signed('report_own', nothing, async (_params, signer) => ({
-    items: await reports.own(patientOf(signer)),
+    items: await reports.own(requireOwnPatient(signer)),
   }))
   api.signed('report_list', nothing, async (_params, signer) => {
-    const { items, hasMore } = await reports.received(await seesPrivate(context, signer))
+    const { items, hasMore } = await reports.received(await maySeePrivateReports(context, signer))
     const withNames = []
     for (const each of items)
-      withNames.push({ ...each, patient: await named(context, each.patient) })
+      withNames.push({ ...each, patient: await describePatient(context, each.patient) })
     return { items: withNames, hasMore }
   })
   api.signed('report_answer', answerParams, async (answer, signer) => {
-    const isOfficer = await seesPrivate(context, signer)
-    const { nameOf } = await import('./document-chart.ts')
-    await reports.answer({ ...answer, by: await nameOf(context, signer) }, isOfficer)
+    const isOfficer = await maySeePrivateReports(context, signer)
+    const { findWriterName } = await import('./document-chart.ts')
+    await reports.answer({ ...answer, by: await findWriterName(context, signer) }, isOfficer)
     return {}
   })
 }

@@ -18,14 +18,19 @@ import { CLOSED, hex, hex32, nothing } from '../../core/schemas.ts'
 import type { Store } from '../../core/store.ts'
 import { requireOwnChart } from './callers.ts'
 
-interface Stored {
+interface StoredInvitation {
   readonly patient: string
   readonly role: HelperRole
-  /** Her terms and the link's secret, which only she can open. It goes when she has finished. */
+  /**
+   * The terms and the link's secret, encrypted for the patient. It is dropped when she finishes.
+   */
   readonly box: string | undefined
   readonly untilMs: number
+  /** The helper's account, or his new public keys, in hex. */
   readonly answer?: string
-  /** Set once she has admitted him. The invitation then stays, as he may come back much later. */
+  /**
+   * The helper's account, once admitted. The invitation then stays, as he may return much later.
+   */
   readonly account?: string
 }
 
@@ -42,9 +47,10 @@ const answering = Type.Object(
   CLOSED,
 )
 
-const unknown = (): Refusal =>
+const unknownInvitation = (): Refusal =>
   new Refusal(404, 'INVITATION_UNKNOWN', 'the invitation has expired or was cancelled')
-const used = (): Refusal => new Refusal(409, 'INVITATION_USED', 'somebody has used this invitation')
+const alreadyUsed = (): Refusal =>
+  new Refusal(409, 'INVITATION_USED', 'somebody has used this invitation')
 const storeKey = (id: string): string => toHex(sha256(fromHex(id)))
 
 export class HelperInvitations {
@@ -54,7 +60,7 @@ export class HelperInvitations {
     this.#context = context
   }
 
-  store(): Promise<Store<Stored>> {
+  store(): Promise<Store<StoredInvitation>> {
     return this.#context.store('helper-invitations', {
       patientsOf: ({ patient }) => [patient],
       expiresAt: ({ account, untilMs }) => (account === undefined ? untilMs : undefined),
@@ -68,8 +74,15 @@ export class HelperInvitations {
     })
   }
 
-  /** The limit also bounds how many accounts one patient can have the institution enrol. */
-  async create(patient: string, id: string, terms: Pick<Stored, 'role' | 'box'>): Promise<void> {
+  /**
+   * Stores a new invitation, within the patient's limit. The limit also bounds how many accounts
+   * one patient can have the institution enrol.
+   */
+  async create(
+    patient: string,
+    id: string,
+    terms: Pick<StoredInvitation, 'role' | 'box'>,
+  ): Promise<void> {
     const { days, invitationsMax } = HELPER_LIMITS
     const [store, recentStore] = await Promise.all([this.store(), this.recentStore()])
     const key = storeKey(id)
@@ -81,24 +94,24 @@ export class HelperInvitations {
           'GATEWAY_RATE_LIMITED',
           `a patient may make ${invitationsMax} invitations in ${days} days`,
         )
-      if ((await store.get(key)) !== undefined) throw used()
+      if ((await store.get(key)) !== undefined) throw alreadyUsed()
       const untilMs = this.#nowMs() + days * DAY_MS
       await recentStore.put(patient, [...recent, { key, untilMs }])
       await store.put(key, { patient, ...terms, untilMs })
     })
   }
 
-  async listOpen(patient: string): Promise<Stored[]> {
+  async listOpen(patient: string): Promise<StoredInvitation[]> {
     const store = await this.store()
     const found = await Promise.all((await this.#recent(patient)).map(({ key }) => store.get(key)))
     return found.flatMap((each) => (each?.patient === patient && each.box ? [each] : []))
   }
 
-  /** The first answer counts. Its sender repeats it to learn the outcome. */
+  /** Records the helper's answer. Only the first counts, and he repeats it to learn the outcome. */
   answer(id: string, answer: string | undefined): Promise<InvitationStatus> {
     return this.#withInvitation(id, undefined, async (found, store) => {
       const { role, patient, account, box } = found
-      if (found.answer !== undefined && found.answer !== answer) throw used()
+      if (found.answer !== undefined && found.answer !== answer) throw alreadyUsed()
       if (answer === patient) throw badRequest('a patient cannot answer her own invitation')
       if (answer !== undefined && found.answer === undefined) {
         const keys = keysInAnswer(answer)
@@ -126,6 +139,7 @@ export class HelperInvitations {
     })
   }
 
+  /** Cancels an invitation, or marks it as finished if the helper was admitted. */
   close(patient: string, id: string): Promise<void> {
     return this.#withInvitation(id, patient, async (found, store) => {
       if (found.account === undefined) await store.delete(storeKey(id))
@@ -136,19 +150,21 @@ export class HelperInvitations {
   async #withInvitation<T>(
     id: string,
     owner: string | undefined,
-    step: (found: Stored, store: Store<Stored>) => Promise<T>,
+    step: (found: StoredInvitation, store: Store<StoredInvitation>) => Promise<T>,
   ): Promise<T> {
     const store = await this.store()
     return store.exclusive(storeKey(id), async () => {
       const found = await store.get(storeKey(id))
-      if (found === undefined || (owner !== undefined && owner !== found.patient)) throw unknown()
-      if (found.account === undefined && found.untilMs <= this.#nowMs()) throw unknown()
+      if (found === undefined || (owner !== undefined && owner !== found.patient))
+        throw unknownInvitation()
+      if (found.account === undefined && found.untilMs <= this.#nowMs()) throw unknownInvitation()
       return step(found, store)
     })
   }
 
   async #recent(patient: string): Promise<Recent> {
-    const recent = (await (await this.recentStore()).get(patient)) ?? []
+    const store = await this.recentStore()
+    const recent = (await store.get(patient)) ?? []
     return recent.filter(({ untilMs }) => untilMs > this.#nowMs())
   }
 

@@ -3,10 +3,10 @@ import type { GatewayContext } from '../../core/context.ts'
 import { BY_ACCOUNT } from '../../core/lifetime.ts'
 import type { Store } from '../../core/store.ts'
 
-/** A former helper's name stays, because her trail still shows him. Beyond this, the oldest goes. */
+/** The most names kept for one patient. Former helpers stay, because her trail still shows them. */
 const NAMES_MAX = 100
 
-/** By the helper's account in hex, oldest first. */
+/** The name of each helper, by his account in hex, oldest first. */
 type Names = Readonly<Record<string, string>>
 
 export class HelperNames {
@@ -21,14 +21,16 @@ export class HelperNames {
   }
 
   async of(patient: string): Promise<Names> {
-    return (await (await this.store()).get(patient)) ?? {}
+    const store = await this.store()
+    return (await store.get(patient)) ?? {}
   }
 
   async set(patient: string, helper: string, name: string): Promise<void> {
     const store = await this.store()
     await store.exclusive(patient, async () => {
       const others = Object.entries(await this.of(patient)).filter(([each]) => each !== helper)
-      await store.put(patient, Object.fromEntries([...others, [helper, name]].slice(-NAMES_MAX)))
+      const newest = [...others, [helper, name]].slice(-NAMES_MAX)
+      await store.put(patient, Object.fromEntries(newest))
     })
   }
 }

@@ -15,7 +15,7 @@ import { CLOSED, hex32 } from '../../core/schemas.ts'
 import type { Signer } from '../../core/signatures.ts'
 import { requireSteward } from '../../core/staff-methods.ts'
 import { findHandoverStaff } from '../approvals/handover-staff.ts'
-import { findPosition, requireOwnChart } from './callers.ts'
+import { findRelationToPatient, requireOwnChart } from './callers.ts'
 import { HelperNames } from './names.ts'
 import { directives } from '../../../contracts/consent/directives.ts'
 import { remoteState } from '../../../datasets/remote-state.ts'
@@ -50,20 +50,21 @@ export function serveFamily(api: PortalApi, context: GatewayContext): void {
   )
 }
 
+/** Returns the names of the patient and her helpers, as far as the signer may know them. */
 async function listNames(
   context: GatewayContext,
   signer: Signer,
   subject: string,
 ): Promise<FamilyNames> {
-  const position = await findPosition(context, signer, subject)
-  if (position === 'none') await requireSteward(context, signer)
+  const relation = await findRelationToPatient(context, signer, subject)
+  if (relation === 'none') await requireSteward(context, signer)
   if ((await closedAmong(context, [subject])).size > 0) return { helpers: {} }
-  const isLimited = position === 'contact' || position === 'restricted'
+  const isLimited = relation === 'contact' || relation === 'restricted'
   const helpers = isLimited ? {} : await context.service(HelperNames).of(subject)
   const handedOverBy = isLimited ? [] : await findHandoverStaff(context, subject)
   const known = { helpers, ...(handedOverBy.length > 0 && { handedOverBy }) }
   // Her own screens need only the helpers, and so keep working while the custodian is down.
-  if (position === 'patient') return known
+  if (relation === 'patient') return known
   const { names, birthDates } = await readShownIdentity(context.institution.door, fromHex(subject))
   const [name] = names
   const [birthDate] = birthDates
@@ -89,8 +90,8 @@ async function countersign(
   { body }: PatientNote,
 ): Promise<object> {
   const { client } = context.institution
-  const position = await findPosition(context, signer, toHex(body.account))
-  if (position !== 'representative' && position !== 'restricted')
+  const relation = await findRelationToPatient(context, signer, toHex(body.account))
+  if (relation !== 'representative' && relation !== 'restricted')
     throw forbidden("only a representative of this institution's patient may do that")
   const directive = await remoteState(client, 'linearizable', { signal: context.signal }).read(
     (reader) => reader.get(directives, body.consent),

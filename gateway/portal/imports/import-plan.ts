@@ -19,16 +19,21 @@ import { Refusal } from '../../core/refusal.ts'
 const CHUNK_BYTES = 64 * 1024
 const PATIENTS_AT_ONCE = 8
 /** The details that help to find a fault in a file. */
-const PLACES = ['line', 'entry', 'segment', 'path', 'rule']
+const LOCATION_DETAILS = ['line', 'entry', 'segment', 'path', 'rule']
 
 /** Passes on an error that is about the caller's own file. */
 export function asRefusal({ code, message, details }: SteleError): Refusal {
-  const places = PLACES.filter((key) => ['string', 'number'].includes(typeof details[key]))
+  const places = LOCATION_DETAILS.filter((key) =>
+    ['string', 'number'].includes(typeof details[key]),
+  )
   const place = places.map((key) => `${key}: ${String(details[key])}`).join(', ')
   return new Refusal(422, code, place === '' ? message : `${message} (${place})`)
 }
 
-/** What does not fit in memory goes to a temporary file, under a key that is not stored. */
+/**
+ * Plans the import of a file, and runs `use` while the plan exists. What does not fit in memory
+ * goes to a temporary file, encrypted under a key that is not stored.
+ */
 export async function withUploadPlan<T>(
   context: GatewayContext,
   { name, bytes }: Upload,
@@ -70,12 +75,13 @@ export interface Matched {
   readonly account?: Uint8Array
 }
 
-/** It changes nothing. */
+/** Looks up the account of each patient in the file, without enrolling or changing anyone. */
 export async function matchPatients(
   { door: custodian }: Institution,
   plan: ImportPlan,
 ): Promise<Matched[]> {
-  // Registration may correct a patient, which the import itself judges.
+  // An ADT message may correct a patient's details, so a difference is left for the import to
+  // judge.
   const admissions = plan.conversions.filter((each) => each.read().type === 'ADT')
   const registered = new Set(admissions.map((each) => plan.patientOf(each)))
   const matched: Matched[] = []

@@ -1,4 +1,7 @@
-/** The preview of `stele record check` for an uploaded file, with each patient's account. */
+/**
+ * Previews the import of an uploaded file, as `stele record check` does. It also shows which
+ * patients have an account, and why records would be labelled sensitive.
+ */
 import type { ImportPreview, OwnPatient, Upload } from '../../../client/portal/imports.ts'
 import { previewRefusals } from '../../../institution/ingest/fhir-import.ts'
 import type { Institution } from '../../../institution/core/institution.ts'
@@ -10,7 +13,7 @@ import type { GatewayContext } from '../../core/context.ts'
 import { matchPatients, withUploadPlan, type Matched } from './import-plan.ts'
 import { findOwnPatients } from '../../core/own-patients.ts'
 
-const LISTED = 20
+const LISTED_MAX = 20
 const CAUSES_MAX = 1_000
 const MOST_URGENT_FIRST = ['mismatch', 'several', 'unidentified', 'none', 'found']
 
@@ -23,35 +26,38 @@ export function previewFile(context: GatewayContext, file: Upload): Promise<Impo
     const countOf = (match: Matched['match']): number =>
       matched.filter((each) => each.match === match).length
     const rank = ({ match }: Matched): number => MOST_URGENT_FIRST.indexOf(match)
-    const listed = matched.toSorted((a, b) => rank(a) - rank(b)).slice(0, LISTED)
+    const listed = matched.toSorted((a, b) => rank(a) - rank(b)).slice(0, LISTED_MAX)
     const patients = listed.map(async ({ patient, identity, match, account }) => ({
       name: identity.names[0] ?? '',
       birthDate: identity.birthDates[0] ?? '',
       records: plan.countOf(patient),
-      match: match === 'found' ? await joinedState(institution, account!) : match,
+      match: match === 'found' ? await readJoinedState(institution, account!) : match,
     }))
     const isRoutable = countOf('found') > 0 && countOf('mismatch') === 0
     return {
       patients: await Promise.all(patients),
       patientCount: matched.length,
       withoutAccount: countOf('none'),
-      candidates: await candidatesFor(institution, matched),
+      candidates: await suggestAccounts(institution, matched),
       refused: isRoutable
         ? (await previewRefusals(institution, plan, { source: IMPORTER })).refused
         : 0,
-      ...summaryOf(plan),
+      ...summarizeRecords(plan),
     }
   })
 }
 
-const joinedState = async (
+const readJoinedState = async (
   { client }: Institution,
   account: Uint8Array,
 ): Promise<'joined' | 'unclaimed'> =>
   (await isUnclaimed(client, account)) ? 'unclaimed' : 'joined'
 
-/** A patient who was invited without an identifier would otherwise get a second account. */
-async function candidatesFor(
+/**
+ * Suggests accounts by name and birth date, if the file has one patient and she has no account. A
+ * patient who was invited without an identifier would otherwise get a second one.
+ */
+async function suggestAccounts(
   institution: Institution,
   [only, ...others]: readonly Matched[],
 ): Promise<OwnPatient[]> {
@@ -61,7 +67,7 @@ async function candidatesFor(
   return namesakes.filter(({ birthDate }) => only!.identity.birthDates.includes(birthDate))
 }
 
-function summaryOf(
+function summarizeRecords(
   plan: ImportPlan,
 ): Pick<ImportPreview, 'records' | 'counts' | 'closed' | 'causes' | 'warnings'> {
   const tally = new ImportTally(plan)
@@ -74,7 +80,7 @@ function summaryOf(
       unjudged.set(kind, (unjudged.get(kind) ?? 0) + 1)
     if (!isClosed(resource)) continue
     closed++
-    const cause = causeOf(resource)
+    const cause = describeWhySensitive(resource)
     const key = JSON.stringify(cause)
     const count = (causes.get(key)?.count ?? 0) + 1
     if (count > 1 || causes.size < CAUSES_MAX) causes.set(key, { ...cause, count })
@@ -84,7 +90,7 @@ function summaryOf(
     records: plan.count,
     counts: Object.fromEntries(counts),
     closed,
-    causes: [...causes.values()].sort((a, b) => b.count - a.count).slice(0, LISTED),
+    causes: [...causes.values()].sort((a, b) => b.count - a.count).slice(0, LISTED_MAX),
     warnings: [
       ...tally.warnings({ isGrouped: true }),
       ...[...unjudged].map(([kind, count]) => `records with an ${kind}: ${count}`),
@@ -92,7 +98,7 @@ function summaryOf(
   }
 }
 
-function causeOf({
+function describeWhySensitive({
   resourceType,
   topics,
   reasons,

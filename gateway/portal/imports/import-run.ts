@@ -24,9 +24,9 @@ import { enrolmentLocks, withLocks } from '../../core/locks.ts'
 import { asRefusal, matchPatients, withUploadPlan } from './import-plan.ts'
 
 /** The errors that the file or the chosen account causes. */
-const OF_THE_INPUT = /^(?:FHIR|PATIENT|IMPORT|USAGE)_/
+const INPUT_ERRORS = /^(?:FHIR|PATIENT|IMPORT|USAGE)_/
 
-/** `writer` is a name, or the account of the member of staff who uploaded the file. */
+/** The options of an import. `writer` is a name, or the account of the person who uploaded it. */
 type Choices = ImportChoices & {
   readonly writer: string | Uint8Array
   readonly receivedMs?: number | undefined
@@ -45,14 +45,17 @@ export function importFile(
   control: Control,
 ): Promise<ImportResult> {
   return withUploadPlan(context, file, (plan) =>
-    store(context, plan, choices, control).catch((error: unknown) => {
-      const isOfInput = error instanceof SteleError && OF_THE_INPUT.test(error.code)
+    storePlan(context, plan, choices, control).catch((error: unknown) => {
+      const isOfInput = error instanceof SteleError && INPUT_ERRORS.test(error.code)
       throw isOfInput && !error.retryable ? asRefusal(error) : error
     }),
   )
 }
 
-async function authorshipOf({ client, member }: Institution, account: string): Promise<Authorship> {
+async function findAuthorship(
+  { client, member }: Institution,
+  account: string,
+): Promise<Authorship> {
   const [directory] = await getDirectories(client, {
     members: [member],
     accounts: [fromHex(account)],
@@ -60,7 +63,7 @@ async function authorshipOf({ client, member }: Institution, account: string): P
   return { writer: directory?.staff[0]?.name ?? 'Records office', writerAccount: account }
 }
 
-async function store(
+async function storePlan(
   { institution: own, locks }: GatewayContext,
   plan: ImportPlan,
   { enrol = false, account, writer, receivedMs }: Choices,
@@ -69,7 +72,7 @@ async function store(
   const institution = { ...own, door: waitingCustodian(own.door) }
   report({ records: plan.count })
   const matched = account === undefined ? await matchPatients(institution, plan) : []
-  // Before any account is made for a file that would then be refused.
+  // This check comes first, so that no account is made for a file that is then refused.
   if (matched.some(({ match }) => match === 'mismatch'))
     throw new Refusal(422, 'PATIENT_MISMATCH', 'a patient differs from the owner of the account')
   const names = new Map<string, string | undefined>()
@@ -78,27 +81,28 @@ async function store(
 
   const show = ({ sent, stored }: ImportProgress): void =>
     report({ stored: Math.max(sent, stored) })
+  const enrolment: Pick<Parameters<typeof importFhir>[2], 'enrolUnder' | 'enrol'> = {
+    enrolUnder(identity, task) {
+      signal.throwIfAborted()
+      return withLocks(locks, enrolmentLocks(identity), task)
+    },
+    // The patient index enrols the patients of messages, one message at a time.
+    enrol(conversion) {
+      const keys = enrolmentLocks(recordNumbersOf(conversion))
+      return withLocks(locks, keys, () => resolvePatient(institution, conversion))
+    },
+  }
   const result = await importFhir(institution, plan, {
     source: IMPORTER,
     receivedMs,
-    by: typeof writer === 'string' ? { writer } : await authorshipOf(institution, toHex(writer)),
+    by: typeof writer === 'string' ? { writer } : await findAuthorship(institution, toHex(writer)),
     subject: account === undefined ? undefined : fromHex(account),
-    ...(enrol && {
-      enrolUnder(identity, task) {
-        signal.throwIfAborted()
-        return withLocks(locks, enrolmentLocks(identity), task)
-      },
-      // The patient index enrols the patients of messages, one message at a time.
-      enrol(conversion) {
-        const keys = enrolmentLocks(recordNumbersOf(conversion))
-        return withLocks(locks, keys, () => resolvePatient(institution, conversion))
-      },
-    }),
+    ...(enrol && enrolment),
     onAccount: () => signal.throwIfAborted(),
     onProgress: (_subject, _sent, _total, all) => show(all),
     onStored: (_subject, _resource, _stored, all) => show(all),
   })
-  const { counts, unrouted, skipped, refused, stillOpen, warnings } = result
+  const { counts, unrouted, warnings } = result
   report({ stored: counts.stored })
   if (unrouted.length > 0 && unrouted.length === plan.patients.length)
     throw new Refusal(
@@ -107,17 +111,29 @@ async function store(
       warnings.find((each) => each.endsWith(ERASED_PERSON)) ??
         'no patient of the file has exactly one account',
     )
+  return summarize(result, names)
+}
 
+/** Builds the result for the portal. Its warnings name patients instead of their accounts. */
+function summarize(
+  result: Awaited<ReturnType<typeof importFhir>>,
+  names: ReadonlyMap<string, string | undefined>,
+): ImportResult {
+  const { counts, unrouted, skipped, refused, stillOpen, warnings } = result
   const withNames = (warning: string): string =>
     warning.replaceAll(/account ([0-9a-f]{64})/g, (_all, id: string) => {
       return `account of ${names.get(id) ?? 'a patient'}`
     })
-  const open = `${stillOpen.length} earlier records belong with sensitive data, but are not closed; run \`stele record repack\``
+  const shown = warnings.map(withNames)
+  if (stillOpen.length > 0)
+    shown.push(
+      `${stillOpen.length} earlier records belong with sensitive data, but are not closed; run \`stele record repack\``,
+    )
   return {
     enrolled: counts.enrolled,
     alreadyStored: counts.alreadyStored,
     leftOut: skipped.withdrawn + skipped.erased + skipped.directory + refused,
     skippedPatients: unrouted.length,
-    warnings: [...warnings.map(withNames), ...(stillOpen.length > 0 ? [open] : [])],
+    warnings: shown,
   }
 }

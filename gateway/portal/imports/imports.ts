@@ -15,11 +15,11 @@ import { requireRole } from '../../core/signatures.ts'
 import { readSignedBody, signedParamsOf } from '../../core/signed-body.ts'
 import { methodsFor, RECORDS_OFFICE } from '../../core/staff-methods.ts'
 
-/** Each holds a file and its plan in memory. */
+/** Few uploads may run at once, because each holds a file and its plan in memory. */
 const UPLOADS_AT_ONCE = 2
 const STATUS_WAIT_MS = 1_000
 const RECHECK_MS = 1_000
-/** A result can name patients. */
+/** A result is kept only briefly, because it can name patients. */
 const RESULT_KEPT_MS = 600_000
 
 const uploadParams = Type.Object(
@@ -65,7 +65,8 @@ function toRow(job: FileJob): Row {
 
 function statusOf({ status, expiresMs, failure }: FileJob): ImportStatus {
   if (expiresMs === undefined) return { records: status.records, stored: status.stored }
-  return { ...status, ...(failure && { error: { retryable: false, ...failure } }) }
+  if (failure === undefined) return { ...status }
+  return { ...status, error: { retryable: false, ...failure } }
 }
 
 const busy = (): Refusal =>
@@ -74,6 +75,7 @@ const interrupted = (): Refusal => notFound('the import was interrupted; import 
 
 export async function serveImports(api: PortalApi, context: GatewayContext): Promise<void> {
   const { term, storage } = context
+  // Only a gateway with a database has a `term`. It stores the files, so that a standby can resume.
   const files = term && (await storage.open('import-files', context.secret('import files')))
   const jobs = new JobTable<FileJob, Row>(context, {
     name: 'importing a file',
@@ -106,20 +108,21 @@ export async function serveImports(api: PortalApi, context: GatewayContext): Pro
     return { params, actor: actorOf(signer) }
   }
 
+  /** Runs an import, and stops it if the person who started it loses the right to import. */
   async function run(job: FileJob, bytes: Uint8Array, signal: AbortSignal): Promise<void> {
     const { params, actor } = job
     const report = (change: Partial<ImportStatus>): void => {
       job.status = { ...job.status, ...change }
     }
     const stop = new AbortController()
-    async function stopUnlessActing(): Promise<void> {
+    async function stopIfUnauthorized(): Promise<void> {
       if (!(await mayStillAct(context, actor, RECORDS_OFFICE)))
         stop.abort(forbidden('the person who started the import was suspended, or lost the role'))
     }
-    await stopUnlessActing()
+    await stopIfUnauthorized()
     const { importFile } = await import('./import-run.ts')
     const watch = setInterval(
-      () => context.spawn('checking an importer', stopUnlessActing),
+      () => context.spawn('checking an importer', stopIfUnauthorized),
       RECHECK_MS,
     )
     const result = await importFile(

@@ -1,4 +1,4 @@
-/** What one kind of invitation adds to the life that all kinds share. */
+/** The hooks by which each kind of invitation adapts the common steps in invitations-store.ts. */
 import type { TSchema } from 'typebox'
 import type { Invitee } from '../../../client/portal/invitations.ts'
 import type { Role } from '../../../primitives/calls/attributes.ts'
@@ -18,15 +18,16 @@ export interface Redemption<I extends Invitee> {
   readonly representative: NamedPerson | undefined
 }
 
-/** If the invitee has a `birthDate`, the invited person must enter it. */
+/** One kind of invitation. If the invitee has a `birthDate`, the invited person must enter it. */
 export interface InvitationKind<I extends Invitee = Invitee> {
   /** The gateway's method that makes such an invitation. Its parameters are the invitee. */
   readonly method: string
   readonly schema: TSchema
+  /** The roles that may send it. */
   readonly inviters: readonly Role[]
   /** Checks a new invitation, and returns the patient whom it is about. It is erased with her. */
   prepare(context: GatewayContext, invitee: I, signer: Signer): Promise<Uint8Array | undefined>
-  /** A new invitation ends the open one with the same key. */
+  /** Identifies the invited person. A new invitation ends the open one with the same key. */
   personKey(invitee: I, patient: string | undefined): string
   /** Whether the invitation must end although its author may still invite. */
   hasLapsed?(context: GatewayContext, invitee: I): Promise<boolean>

@@ -1,4 +1,4 @@
-/** What an invitation does on the ledger. Every step is safe to repeat. */
+/** Finds, claims and enrols the ledger accounts of invited people. Every step is safe to repeat. */
 import { certifyAttribute } from '../../../client/actions/identity.ts'
 import { mergedAccounts } from '../../../client/actions/merges.ts'
 import { publishDirectory } from '../../../client/actions/publish-directory.ts'
@@ -28,7 +28,7 @@ import { carryRestrictions } from '../staff/lost-account.ts'
 
 export type PublicKeys = Readonly<Record<'signKey' | 'sealKey', Uint8Array>>
 
-/** As `stele identity certify` does by default. */
+/** How long new staff are certified for. It is the default of `stele identity certify`. */
 const CERTIFIED_MS = 365 * DAY_MS
 const KINDS: Partial<Record<Role, EnrolledKind>> = {
   'privacy-officer': 'auditor',
@@ -40,8 +40,8 @@ export const alreadyClaimed = (): Refusal =>
 const notPatient = (): Refusal =>
   new Refusal(404, 'INVITATION_NOT_PATIENT', 'this institution has no such living patient')
 
-/** The account that the invitation names, that its identifier leads to, or a new unclaimed one. */
-export async function patientAccount(
+/** Finds the invited patient's account by its id or her identifier, or enrols an unclaimed one. */
+export async function findOrEnrolInvitedPatient(
   context: GatewayContext,
   { name, birthDate, identifier, account: named }: InvitedPatient,
   { mayBeDead = false }: { readonly mayBeDead?: boolean } = {},
@@ -72,8 +72,9 @@ export async function patientAccount(
 }
 
 /**
- * A patient who holds one of her merged accounts is invited to the next. The merge may be wrong, so
- * that one must have her name, and the birth date that is the invitation's second factor.
+ * Picks the account that the invitation will claim. A patient who holds one of her merged accounts
+ * is invited to the next. The merge may be wrong, so that one must have her name, and the birth
+ * date that is the invitation's second factor.
  */
 async function nextToClaim(
   { client, door: custodian }: Institution,
@@ -90,7 +91,10 @@ async function nextToClaim(
   return account
 }
 
-/** The custodian has a tag key for each patient until erasure, and one for the institution. */
+/**
+ * Throws unless the account is that of a patient here. The custodian has a tag key for each patient
+ * until erasure, and one for the institution.
+ */
 async function requireOwnPatient(
   { client, door: custodian }: Institution,
   account: Uint8Array,
@@ -99,6 +103,7 @@ async function requireOwnPatient(
   if (isOwn || (await custodian.tagKey(account)) === undefined) throw notPatient()
 }
 
+/** Puts the patient's own keys on her unclaimed account. */
 export async function claimPatient(
   institution: Institution,
   account: Uint8Array,
@@ -111,33 +116,34 @@ export async function claimPatient(
   return account
 }
 
+/** Enrols a member of staff, lists her in the directory, and certifies her attributes. */
 export async function enrolStaff(
   institution: Institution,
   { name, role, specialty, licensed, sameAs, replaces }: Extract<Invitee, { kind: 'staff' }>,
   keys: PublicKeys,
 ): Promise<Uint8Array> {
   const { client } = institution
-  // Only a patient's tag key is kept.
+  // The custodian keeps tag keys only for patients, so this one is a placeholder.
   const card = { ...keys, tagKey: new Uint8Array(32) }
   const { account } = await enrol(institution, KINDS[role] ?? 'clinician', card, () => {
     // Without the custodian's memory, a repeat would make a second account.
     throw new Refusal(503, 'GATEWAY_UNAVAILABLE', 'the custodian is not available; try again')
   })
-  // Before the account gets a role, so that it never reads without the person's refusals.
+  // Link before certifying a role, so that refusals of the person bind the account from its first
+  // read.
   if (sameAs !== undefined) await linkAccounts(client, { account, other: fromHex(sameAs) })
   const licenceEndMs =
     replaces === undefined
       ? undefined
       : await carryRestrictions(institution, fromHex(replaces), account)
   const untilMs = Date.now() + CERTIFIED_MS
-  const attributes = Object.entries({ role, specialty })
   const licence = { attribute: 'licence', value: 'active', untilMs: licenceEndMs ?? untilMs }
-  await Promise.all([
-    ...(licensed ? [certifyAttribute(client, { account, ...licence })] : []),
-    publishDirectory(client, { add: [{ account, name }] }),
-    ...attributes.flatMap(([attribute, value]) =>
-      value === undefined ? [] : [certifyAttribute(client, { account, attribute, value, untilMs })],
-    ),
-  ])
+  const writes: Promise<unknown>[] = []
+  if (licensed) writes.push(certifyAttribute(client, { account, ...licence }))
+  writes.push(publishDirectory(client, { add: [{ account, name }] }))
+  for (const [attribute, value] of Object.entries({ role, specialty }))
+    if (value !== undefined)
+      writes.push(certifyAttribute(client, { account, attribute, value, untilMs }))
+  await Promise.all(writes)
   return account
 }

@@ -1,4 +1,9 @@
-/** The life of an invitation: issued, tried, redeemed once, and deleted. */
+/**
+ * Stores invitations, checks the birth date, and lets each be redeemed once.
+ *
+ * An invitation is orphaned, and then revoked, when its author may no longer invite. A revocation
+ * is also recorded on the network, so that restoring a backup does not revive the link.
+ */
 import type {
   Invitation,
   InvitationPreview,
@@ -32,7 +37,7 @@ const REPEAT_MS = 30 * DAY_MS
 const TRIES_MAX = 5
 const AUTHORS_AT_ONCE = 4
 
-/** Stored under the hash of its token. */
+/** An invitation, which is stored under the hash of its token. */
 interface Stored {
   readonly invitee: Invitee
   /** Release 0.2.0 stored none. Such an invitation lasts until it expires or is cancelled. */
@@ -43,26 +48,29 @@ interface Stored {
   readonly joinedAs?: string | null
   readonly createdMs: number
   readonly wrongTries: number
-  /** Written before anything goes to the ledger. From then on, no other keys can redeem it. */
+  /**
+   * The redeemer's public keys. They are stored before any ledger call, and shut out all others.
+   */
   readonly keys?: string
   readonly hasJoined?: true
 }
 
-const idOf = (token: string): string => toHex(sha256(utf8Bytes(token)))
-/** The mark that ends an invitation for everyone, or for the person who has begun with `keys`. */
-const markOf = (id: string, keys = ''): string => `invitation ${id} ${keys}`
+const hashToken = (token: string): string => toHex(sha256(utf8Bytes(token)))
+/** Names the network mark that revokes an invitation, or the redemption begun with `keys`. */
+const revocationKey = (id: string, keys = ''): string => `invitation ${id} ${keys}`
 const expiryOf = ({ createdMs }: Stored): number => createdMs + VALID_MS
-const endOf = (stored: Stored): number =>
+const deletionTimeMs = (stored: Stored): number =>
   expiryOf(stored) + (stored.keys === undefined ? 0 : REPEAT_MS)
-const isOver = (stored: Stored): boolean => Date.now() >= endOf(stored)
+const isOver = (stored: Stored): boolean => Date.now() >= deletionTimeMs(stored)
 const patientsOf = ({ invitee, account }: Stored): string[] =>
   invitee.kind === 'staff' ? [] : [account!]
-const personOf = ({ invitee, account }: Stored): string =>
+const inviteeLockKey = ({ invitee, account }: Stored): string =>
   INVITATION_KINDS[invitee.kind].personKey(invitee, account)
 
-const unknown = (): Refusal =>
+const unknownInvitation = (): Refusal =>
   new Refusal(404, 'INVITATION_UNKNOWN', 'the invitation has ended, or never existed')
-const used = (): Refusal => new Refusal(409, 'INVITATION_USED', 'the invitation has been used')
+const alreadyUsed = (): Refusal =>
+  new Refusal(409, 'INVITATION_USED', 'the invitation has been used')
 const locked = (): Refusal =>
   new Refusal(403, 'INVITATION_LOCKED', 'the birth date was wrong too often')
 
@@ -88,14 +96,15 @@ export class Invitations {
       patientsOf,
       // After an undo, staff invite the patient again.
       endsWhenClosed: true,
-      expiresAt: endOf,
-      remove: (id, stored) => store.exclusive(personOf(stored), () => invitations.#close(id)),
+      expiresAt: deletionTimeMs,
+      remove: (id, stored) =>
+        store.exclusive(inviteeLockKey(stored), () => invitations.#revoke(id)),
     })
     const invitations = new Invitations(context, store)
     return invitations
   }
 
-  /** Ends the person's earlier invitation. */
+  /** Creates an invitation, and revokes the same person's earlier one. */
   async create(
     invitee: Invitee,
     signer: Signer,
@@ -109,50 +118,51 @@ export class Invitations {
       createdMs: Date.now(),
       wrongTries: 0,
     }
-    return this.#store.exclusive(personOf(stored), async () => {
+    return this.#store.exclusive(inviteeLockKey(stored), async () => {
       if (invitee.kind === 'patient' && !(await isUnclaimed(client, account!)))
         throw alreadyClaimed()
       for (const [id, earlier] of await this.#all())
-        if (personOf(earlier) === personOf(stored) && !earlier.hasJoined) await this.#close(id)
+        if (inviteeLockKey(earlier) === inviteeLockKey(stored) && !earlier.hasJoined)
+          await this.#revoke(id)
       await this.#context.service(NetworkMarks).confirm()
       const token = newLinkToken()
-      await this.#store.put(idOf(token), stored)
-      this.#watched.set(idOf(token), stored)
-      return { token, invitation: describe(idOf(token), stored) }
+      await this.#store.put(hashToken(token), stored)
+      this.#watched.set(hashToken(token), stored)
+      return { token, invitation: describe(hashToken(token), stored) }
     })
   }
 
   async list(): Promise<Invitation[]> {
     await this.#deleteErased(await this.#all())
     await this.endOrphaned()
-    const standing = []
+    const current = []
     for (const [id, stored] of await this.#all()) {
       const now = (await this.#hasEnded(id, stored))
-        ? await this.#change(id, async (it) => it)
+        ? await this.#withLockedInvitation(id, async (it) => it)
         : stored
-      if (now !== undefined) standing.push(describe(id, now))
+      if (now !== undefined) current.push(describe(id, now))
     }
-    return standing
+    return current
       .filter(({ expiresMs }) => Date.now() < expiresMs)
       .sort((a, b) => b.createdMs - a.createdMs)
   }
 
-  /** `authorise` throws if the caller may not cancel that kind. */
+  /** Revokes an invitation. `authorise` throws if the caller may not cancel that kind. */
   async cancel(id: string, authorise: (kind: Invitee['kind']) => void): Promise<void> {
-    await this.#change(id, async (stored) => {
+    await this.#withLockedInvitation(id, async (stored) => {
       if (stored === undefined) return
       authorise(stored.invitee.kind)
-      if (stored.hasJoined) throw used()
-      await this.#close(id)
+      if (stored.hasJoined) throw alreadyUsed()
+      await this.#revoke(id)
     })
     await this.#context.service(NetworkMarks).confirm()
   }
 
   preview({ token, birthDate }: InvitationSecret): Promise<InvitationPreview> {
-    const id = idOf(token)
-    return this.#change(id, async (found) => {
-      const stored = usable(found, undefined)
-      if (await this.#endIfOrphaned(id, stored)) throw unknown()
+    const id = hashToken(token)
+    return this.#withLockedInvitation(id, async (found) => {
+      const stored = requireUsable(found, undefined)
+      if (await this.#endIfOrphaned(id, stored)) throw unknownInvitation()
       const { kind, name, role, patientName, expiresMs } = describe(id, stored)
       if ('birthDate' in stored.invitee && birthDate === undefined) return { kind, expiresMs }
       await this.#checkBirthDate(id, stored, birthDate)
@@ -168,24 +178,25 @@ export class Invitations {
     })
   }
 
-  /** Returns the account in hex, or null if none has the keys yet. */
+  /** Redeems an invitation, and returns the account in hex, or null if none has the keys yet. */
   redeem(
     { token, birthDate, representative }: InvitationSecret,
     publicKeys: PublicKeys,
   ): Promise<string | null> {
-    const id = idOf(token)
+    const id = hashToken(token)
     const keys = toHex(publicKeys.signKey) + toHex(publicKeys.sealKey)
-    return this.#change(id, async (found) => {
-      const stored = usable(found, keys)
+    return this.#withLockedInvitation(id, async (found) => {
+      const stored = requireUsable(found, keys)
       if (stored.hasJoined) return stored.joinedAs === undefined ? stored.account! : stored.joinedAs
-      if (await this.#endIfOrphaned(id, stored)) throw unknown()
+      if (await this.#endIfOrphaned(id, stored)) throw unknownInvitation()
       if (stored.keys === undefined) {
         await this.#checkBirthDate(id, stored, birthDate)
         await this.#store.put(id, { ...stored, keys })
       }
       const { invitee, author, account: patient } = stored
       // The ledger shows that a patient has joined, but anyone else could join a second time.
-      if (invitee.kind !== 'patient' || representative !== undefined) await this.#mark(id)
+      if (invitee.kind !== 'patient' || representative !== undefined)
+        await this.#publishRevocation(id)
       const redemption = { invitee, author, patient, keys: publicKeys, representative }
       const joined = await INVITATION_KINDS[invitee.kind].redeem(this.#context, redemption)
       const joinedAs = joined === undefined ? null : toHex(joined)
@@ -205,11 +216,11 @@ export class Invitations {
     if ((await sinceRestore.get('invitations')) !== undefined) return
     for (const [id, { invitee, author, keys }] of await this.#all())
       if (invitee.kind === 'staff' && author !== undefined && keys === undefined)
-        await this.#delete(id)
+        await this.#removeFromStore(id)
     await sinceRestore.put('invitations', true)
   }
 
-  /** A request must not wait for the next sweep. */
+  /** Revokes the invitations of erased patients now, without waiting for the next sweep. */
   async #deleteErased(entries: readonly (readonly [string, Stored | undefined])[]): Promise<void> {
     const patients = entries.flatMap(([id, stored]) =>
       stored ? patientsOf(stored).map((account) => ({ id, account, stored })) : [],
@@ -219,23 +230,25 @@ export class Invitations {
       patients.map(({ account }) => account),
     )
     for (const { id, account, stored } of patients) {
-      if (closed.has(account)) await this.#store.exclusive(personOf(stored), () => this.#close(id))
+      if (closed.has(account))
+        await this.#store.exclusive(inviteeLockKey(stored), () => this.#revoke(id))
     }
   }
 
   /** Deletes the invitations of authors who may no longer invite, so that no later act revives them. */
   async endOrphaned(): Promise<void> {
     await this.#watchStored()
+    // Invitations with the same author and kind share one check, unless it depends on the invitee.
     const byAuthor = Map.groupBy(this.#watched, ([, { author, invitee }]) =>
       JSON.stringify([author, invitee.kind, INVITATION_KINDS[invitee.kind].hasLapsed && invitee]),
     )
     await forEachBounded([...byAuthor.values()], AUTHORS_AT_ONCE, async (group) => {
-      if (!(await this.#isOrphaned(group[0]![1]))) return
+      const [, sample] = group[0]!
+      if (!(await this.#isOrphaned(sample))) return
       for (const [id] of group) {
-        await this.#change(
-          id,
-          async (stored) => stored && !stored.hasJoined && this.#end(id, stored),
-        )
+        await this.#withLockedInvitation(id, async (stored) => {
+          if (stored && !stored.hasJoined) await this.#revokeAndLog(id, stored)
+        })
         this.#watched.delete(id)
       }
     })
@@ -243,7 +256,7 @@ export class Invitations {
 
   async #endIfOrphaned(id: string, stored: Stored): Promise<boolean> {
     const isOrphaned = await this.#isOrphaned(stored)
-    if (isOrphaned) await this.#end(id, stored)
+    if (isOrphaned) await this.#revokeAndLog(id, stored)
     return isOrphaned
   }
 
@@ -254,8 +267,8 @@ export class Invitations {
     return (await kind.hasLapsed?.(this.#context, invitee)) ?? false
   }
 
-  async #end(id: string, { author, account, invitee }: Stored): Promise<void> {
-    await this.#close(id)
+  async #revokeAndLog(id: string, { author, account, invitee }: Stored): Promise<void> {
+    await this.#revoke(id)
     const fields = {
       author: author?.account,
       invited: invitee.kind === 'patient' ? account : invitee.kind,
@@ -264,17 +277,17 @@ export class Invitations {
   }
 
   /** Deletes an invitation so that no older copy of the store brings it back. */
-  async #close(id: string): Promise<void> {
+  async #revoke(id: string): Promise<void> {
     const stored = await this.#store.get(id)
     if (stored !== undefined && !stored.hasJoined && !isOver(stored)) {
-      await this.#mark(id)
-      if (stored.keys !== undefined) await this.#mark(id, stored.keys)
+      await this.#publishRevocation(id)
+      if (stored.keys !== undefined) await this.#publishRevocation(id, stored.keys)
     }
-    await this.#delete(id)
+    await this.#removeFromStore(id)
   }
 
-  #mark(id: string, keys?: string): Promise<void> {
-    return this.#context.service(NetworkMarks).add(markOf(id, keys))
+  #publishRevocation(id: string, keys?: string): Promise<void> {
+    return this.#context.service(NetworkMarks).add(revocationKey(id, keys))
   }
 
   /** Whether an invitation that looks open was ended or used after this copy of it was stored. */
@@ -282,7 +295,7 @@ export class Invitations {
     const context = this.#context
     const { account, keys, createdMs, wrongTries, hasJoined } = stored
     if (hasJoined || wrongTries >= TRIES_MAX) return false
-    if (await context.service(NetworkMarks).has(markOf(id, keys))) return true
+    if (await context.service(NetworkMarks).has(revocationKey(id, keys))) return true
     if (stored.invitee.kind !== 'patient') return false
     const isOlder = createdMs < (context.service(Position).wentBackMs ?? 0)
     if (!isOlder || !account || keys !== undefined || this.#compared.has(id)) return false
@@ -291,7 +304,7 @@ export class Invitations {
     return false
   }
 
-  async #delete(id: string): Promise<void> {
+  async #removeFromStore(id: string): Promise<void> {
     await this.#store.delete(id)
     this.#watched.delete(id)
   }
@@ -301,22 +314,28 @@ export class Invitations {
     const wrongTries = stored.wrongTries + 1
     await this.#store.put(id, { ...stored, wrongTries })
     if (wrongTries >= TRIES_MAX) {
-      await this.#mark(id)
+      await this.#publishRevocation(id)
       throw locked()
     }
     const details = { triesLeft: TRIES_MAX - wrongTries }
     throw new Refusal(403, 'INVITATION_BIRTH_DATE', 'the birth date does not match', details)
   }
 
-  /** One task at a time for each person, so that a new invitation never overlaps a redemption. */
-  async #change<R>(id: string, task: (stored: Stored | undefined) => Promise<R>): Promise<R> {
+  /**
+   * Runs `task` on the invitation, or on undefined if it has ended. The lock is the invitee's, so
+   * that a new invitation never overlaps a redemption.
+   */
+  async #withLockedInvitation<R>(
+    id: string,
+    task: (stored: Stored | undefined) => Promise<R>,
+  ): Promise<R> {
     await this.#deleteErased([[id, await this.#store.get(id)]])
     const before = await this.#store.get(id)
     if (before === undefined) return task(undefined)
-    return this.#store.exclusive(personOf(before), async () => {
+    return this.#store.exclusive(inviteeLockKey(before), async () => {
       const stored = await this.#store.get(id)
       if (stored === undefined || !(await this.#hasEnded(id, stored))) return task(stored)
-      await this.#delete(id)
+      await this.#removeFromStore(id)
       return task(undefined)
     })
   }
@@ -328,15 +347,20 @@ export class Invitations {
   }
 }
 
-function usable(stored: Stored | undefined, keys: string | undefined): Stored {
-  if (stored === undefined || isOver(stored)) throw unknown()
-  if (stored.keys !== undefined && stored.keys !== keys) throw used()
+function requireUsable(stored: Stored | undefined, keys: string | undefined): Stored {
+  if (stored === undefined || isOver(stored)) throw unknownInvitation()
+  if (stored.keys !== undefined && stored.keys !== keys) throw alreadyUsed()
   if (stored.wrongTries >= TRIES_MAX) throw locked()
   return stored
 }
 
+function stateOf({ hasJoined, wrongTries }: Stored): Invitation['state'] {
+  if (hasJoined) return 'joined'
+  return wrongTries >= TRIES_MAX ? 'locked' : 'waiting'
+}
+
 function describe(id: string, stored: Stored): Invitation {
-  const { invitee, author, account, createdMs, wrongTries, hasJoined } = stored
+  const { invitee, author, account, createdMs } = stored
   return {
     id,
     kind: invitee.kind,
@@ -347,6 +371,6 @@ function describe(id: string, stored: Stored): Invitation {
     ...(author !== undefined && { author: { account: author.account } }),
     createdMs,
     expiresMs: expiryOf(stored),
-    state: hasJoined ? 'joined' : wrongTries >= TRIES_MAX ? 'locked' : 'waiting',
+    state: stateOf(stored),
   }
 }

@@ -20,7 +20,7 @@ import { RECORDS_OFFICE } from '../../core/staff-methods.ts'
 import { INVITATION_KINDS } from './invitation-kinds.ts'
 
 const AUTHORS_PAUSE_MS = 5_000
-const OPEN = { bodyBytesMax: 1024, perMinute: 120 }
+const UNSIGNED_LIMITS = { bodyBytesMax: 1024, perMinute: 120 }
 
 const secret = { token: Type.String({ maxLength: 64 }), birthDate: Type.Optional(dateField) }
 const person = Type.Object({ name: textField, birthDate: dateField }, CLOSED)
@@ -45,7 +45,8 @@ export async function serveInvitations(api: PortalApi, context: GatewayContext):
   async function invite(invitee: Invitee, signer: Signer): Promise<NewInvitation> {
     requireRole(signer, INVITATION_KINDS[invitee.kind].inviters)
     const { token, invitation } = await invitations.create(checkedInvitee(invitee), signer)
-    // The inviter of a patient holds a link that claims the account. No other kind logs a patient.
+    // The log names an invited patient, because her inviter holds a link that can claim the
+    // account.
     addToLog(signer, { invited: invitee.kind === 'patient' ? invitation.account! : invitee.kind })
     const { member } = context.institution
     const link = portalLink(context.config.portal!.url, { kind: 'join', member, token })
@@ -67,7 +68,12 @@ export async function serveInvitations(api: PortalApi, context: GatewayContext):
     return {}
   })
 
-  api.open('previewInvitation', Type.Object(secret, CLOSED), (of) => invitations.preview(of), OPEN)
+  api.open(
+    'previewInvitation',
+    Type.Object(secret, CLOSED),
+    (of) => invitations.preview(of),
+    UNSIGNED_LIMITS,
+  )
 
   api.open(
     'redeemInvitation',
@@ -83,7 +89,7 @@ export async function serveInvitations(api: PortalApi, context: GatewayContext):
       }
       return { account: await invitations.redeem({ ...params, ...acting }, keys) }
     },
-    OPEN,
+    UNSIGNED_LIMITS,
   )
 }
 
@@ -101,11 +107,9 @@ async function withAuthorNames(
     for (const { account, name } of directory?.staff ?? []) names.set(toHex(account), name)
   }
   return items.map(({ author, ...item }) => {
-    const name = author && names.get(author.account)
-    return {
-      ...item,
-      ...(author && { author: { ...author, ...(name !== undefined && { name }) } }),
-    }
+    if (author === undefined) return item
+    const name = names.get(author.account)
+    return { ...item, author: name === undefined ? author : { ...author, name } }
   })
 }
 

@@ -30,7 +30,7 @@ export const recoveryInvitation: InvitationKind<Extract<Invitee, { kind: 'recove
   personKey: ({ account }) => account,
   async redeem(context, { invitee: { account: patient, birthDate }, keys }) {
     await requestRecovery(context, { patient, keys: hexKeys(keys) }, { birthDate })
-    // Whoever holds the link must not learn her account before the code is compared.
+    // The holder of the link must not learn her account before staff have compared the code.
     return undefined
   },
 }

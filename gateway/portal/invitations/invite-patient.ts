@@ -6,7 +6,7 @@ import { Refusal } from '../../core/refusal.ts'
 import { CLOSED, hex32, dateField, textField } from '../../core/schemas.ts'
 import { RECORDS_OFFICE } from '../../core/staff-methods.ts'
 import type { InvitationKind } from './invitation-kind.ts'
-import { claimPatient, patientAccount } from './invitations-accounts.ts'
+import { claimPatient, findOrEnrolInvitedPatient } from './invitations-accounts.ts'
 import { requestAppointment, requireTakeoverApproval } from '../representatives/requests.ts'
 import { isRefused, requireUnrefused } from '../representatives/grounds.ts'
 
@@ -22,7 +22,7 @@ export const patientInvitation: InvitationKind<Extract<Invitee, { kind: 'patient
   schema: Type.Object({ kind: Type.Literal('patient'), ...patientFields }, CLOSED),
   inviters: RECORDS_OFFICE,
   async prepare(context, invitee, signer) {
-    const account = await patientAccount(context, invitee)
+    const account = await findOrEnrolInvitedPatient(context, invitee)
     await requireUnrefused(context, account, signer.account)
     return account
   },

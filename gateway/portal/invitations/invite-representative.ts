@@ -19,7 +19,7 @@ import {
 import { mayBeSamePerson } from '../representatives/refused-people.ts'
 import { requestAppointment } from '../representatives/requests.ts'
 import type { InvitationKind } from './invitation-kind.ts'
-import { patientAccount } from './invitations-accounts.ts'
+import { findOrEnrolInvitedPatient } from './invitations-accounts.ts'
 import { patientFields } from './invite-patient.ts'
 import { FAMILY_PROTOCOL } from '../../../primitives/protocol.ts'
 import { ruleBroken } from '../representatives/ledger.ts'
@@ -43,12 +43,8 @@ export const representativeInvitation: InvitationKind<Representative> = {
     requirePerson(signer)
     const { protocol = 1 } = await context.institution.client.call('node_info', {})
     if (protocol < FAMILY_PROTOCOL) throw ruleBroken('UPGRADE_VOTE_MISSING')
-    if (
-      mayBeSamePerson(
-        { names: [invitee.patient.name], birthDates: [invitee.patient.birthDate] },
-        invitee,
-      )
-    )
+    const { name, birthDate } = invitee.patient
+    if (mayBeSamePerson({ names: [name], birthDates: [birthDate] }, invitee))
       throw badRequest(
         "give the representative's own name and date of birth, and not the patient's",
       )
@@ -61,8 +57,8 @@ export const representativeInvitation: InvitationKind<Representative> = {
   async redeem(context, { invitee, patient, author, keys }) {
     const { name, birthDate, patient: ward } = invitee
     const typed = await attributeGrounds(context, invitee, author!.account)
-    const { fallMs } = await findAgeLimits(context, patient!, { patient: ward, grounds: typed })
-    const grounds = { ...typed, level: Date.now() < fallMs ? typed.level : 'N' }
+    const { lowerAtMs } = await findAgeLimits(context, patient!, { patient: ward, grounds: typed })
+    const grounds = { ...typed, level: Date.now() < lowerAtMs ? typed.level : 'N' }
     return requestAppointment(context, patient!, keys, { name, birthDate, patient: ward, grounds })
   },
 }
@@ -76,17 +72,16 @@ async function findWard(
   if (ward.account === undefined && ward.identifier === undefined) {
     // The second parent's invitation would otherwise give a newborn a second chart.
     const found = await findOwnPatients(institution, ward.name)
-    if (
-      found.some(({ name, birthDate }) =>
-        mayBeSamePerson({ names: [name], birthDates: [birthDate] }, ward),
-      )
+    const isOnFile = found.some(({ name, birthDate }) =>
+      mayBeSamePerson({ names: [name], birthDates: [birthDate] }, ward),
     )
+    if (isOnFile)
       throw badRequest(
         'a patient with this name and date of birth is on file; find that patient first, or give a record number',
       )
   }
   // The executor of an estate is appointed in the same way.
-  const account = await patientAccount(context, ward, { mayBeDead: true })
+  const account = await findOrEnrolInvitedPatient(context, ward, { mayBeDead: true })
   const { accounts, survivor } = await mergedAccounts(institution.client, account)
   for (const id of accounts) if (!(await isUnclaimed(institution.client, id))) return id
   return survivor

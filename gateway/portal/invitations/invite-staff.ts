@@ -11,7 +11,7 @@ import { FAMILY_PROTOCOL } from '../../../primitives/protocol.ts'
 import { badRequest } from '../../core/refusal.ts'
 import { CLOSED, hex32, textField } from '../../core/schemas.ts'
 import { needsReplacement, shutLostAccount } from '../staff/lost-account.ts'
-import { colleagueOf } from '../staff/staff-people.ts'
+import { requireColleague } from '../staff/staff-people.ts'
 import type { InvitationKind } from './invitation-kind.ts'
 import { enrolStaff } from './invitations-accounts.ts'
 
@@ -35,7 +35,7 @@ export const staffInvitation: InvitationKind<Extract<Invitee, { kind: 'staff' }>
       throw badRequest('give either replaces or sameAs')
     if (replaces !== undefined) await shutLostAccount(context, signer, replaces)
     if (sameAs === undefined) return
-    const person = await colleagueOf(context, signer, sameAs)
+    const person = await requireColleague(context, signer, sameAs)
     const named = person.find(({ account }) => toHex(account) === sameAs)!
     if (named.signIn === 'none' || named.suspended)
       throw badRequest('sameAs must be a gateway sign-in that is not suspended, under protocol 3')
@@ -52,7 +52,8 @@ export const staffInvitation: InvitationKind<Extract<Invitee, { kind: 'staff' }>
   async redeem({ institution }, { invitee, keys, author }) {
     const { client } = institution
     const isByPerson = author !== undefined && author.account !== toHex(client.signer().id)
-    // For every role, because the inviter can certify another one later.
+    // Record the inviter, so that the two accounts cannot pass as two approvers. This applies to
+    // every role, because the inviter can certify another one later.
     if (isByPerson && (await hasProtocol(client, FAMILY_PROTOCOL))) {
       const args = { sealKey: keys.sealKey, inviter: fromHex(author.account) }
       await sendAndWait(client, { contract: 'identity', call: 'noteInviter', args })

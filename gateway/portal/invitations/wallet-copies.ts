@@ -16,10 +16,10 @@ import { WalletCopyStore } from './wallet-copy-store.ts'
 
 const OFFER_MS = 600_000
 const OFFERS_MAX = 1_000
-/** A box adds a nonce and a tag. */
+/** The largest encrypted copy. Encryption adds 28 bytes for the nonce and the tag. */
 const COPY_BYTES_MAX = COPY_LIMITS.bytesMax + 28
-const WRITE = { bodyBytesMax: 2 * COPY_BYTES_MAX + 1024 }
-const READ = { bodyBytesMax: 1024, perMinute: 30 }
+const WRITE_LIMITS = { bodyBytesMax: 2 * COPY_BYTES_MAX + 1024 }
+const READ_LIMITS = { bodyBytesMax: 1024, perMinute: 30 }
 
 const hex = (bytesMax: number) => Type.String({ pattern: '^[0-9a-f]+$', maxLength: 2 * bytesMax })
 const byId = Type.Object({ id: hex32 }, CLOSED)
@@ -29,20 +29,23 @@ const put = Type.Object(
   CLOSED,
 )
 
-const unknown = (): Refusal => new Refusal(404, 'WALLET_COPY_UNKNOWN', 'there is no such copy')
+const unknownCopy = (): Refusal => new Refusal(404, 'WALLET_COPY_UNKNOWN', 'there is no such copy')
 
-function ownerOf({ account, isOwn }: Signer): string {
+function requireOwnAccount({ account, isOwn }: Signer): string {
   if (!isOwn) throw forbidden('this institution keeps copies only for its own accounts')
   return toHex(account)
 }
 
-/** Call it before a copy is handed out, so that no device gets one unannounced. */
+/**
+ * E-mails the owners about a new device. Call it before a copy is handed out, so that no device
+ * gets one unannounced.
+ */
 async function tellOfNewDevice(context: GatewayContext, owners: readonly string[]): Promise<void> {
   const id = randomUUID()
   for (const subject of owners) await context.service(Mail).tell({ subject, kind: 'newDevice', id })
 }
 
-/** A copy ends with the key that left it, which may have been a thief's. */
+/** Whether the key that stored a copy has left the account. It may have been a thief's. */
 async function isOfLostKey(
   context: GatewayContext,
   account: string,
@@ -52,14 +55,17 @@ async function isOfLostKey(
   return found === undefined || !keepsKey(found, key)
 }
 
-/** Whether the account has the key of a copy. One that names none counts until a rotation. */
+/** Whether the account still has a copy's key. A copy without one is valid until a rotation. */
 export function keepsKey({ signKeys, sealKeys }: Account, key: string | undefined): boolean {
   if (key !== undefined) return signKeys.some((each) => toHex(each.key) === key)
   // An account gets its first two keys in one block, and a rotation adds them in different ones.
   return signKeys.some(({ from }) => sealKeys.some((each) => each.from === from))
 }
 
-/** During a rotation, a device with the old key must not overwrite the only copy of the new one. */
+/**
+ * Whether a copy was stored under a newer key than the signer's. During a rotation, a device with
+ * the old key must not overwrite the only copy of the new one.
+ */
 async function isOfNewerKey(
   context: GatewayContext,
   signer: Signer,
@@ -75,7 +81,7 @@ export async function serveWalletCopies(api: PortalApi, context: GatewayContext)
   const { client } = context.institution
   const copies = context.service(WalletCopyStore)
 
-  /** Returns whether the patient is erased. */
+  /** Deletes the copy of an erased patient, and returns whether she is erased. */
   async function dropIfErased(account: string): Promise<boolean> {
     const erasures = await listErasures(client, { subject: fromHex(account) })
     if (!erasures.some(({ all, waiting }) => all && !waiting)) return false
@@ -83,8 +89,8 @@ export async function serveWalletCopies(api: PortalApi, context: GatewayContext)
     return true
   }
 
-  async function livingOwnerOf(signer: Signer): Promise<string> {
-    const account = ownerOf(signer)
+  async function requireUnerasedAccount(signer: Signer): Promise<string> {
+    const account = requireOwnAccount(signer)
     if (signer.kind !== 'patient' || !(await dropIfErased(account))) return account
     throw new Refusal(410, 'WALLET_COPY_ERASED', 'the account was erased')
   }
@@ -95,7 +101,7 @@ export async function serveWalletCopies(api: PortalApi, context: GatewayContext)
     'putWalletCopy',
     put,
     async ({ version, ...copy }, signer) => {
-      const account = await livingOwnerOf(signer)
+      const account = await requireUnerasedAccount(signer)
       await copies.replace(account, async (held) => {
         if (version !== (held?.version ?? 0) || (await isOfNewerKey(context, signer, held?.key)))
           throw new Refusal(409, 'WALLET_COPY_CHANGED', 'another device has changed the copy')
@@ -108,11 +114,11 @@ export async function serveWalletCopies(api: PortalApi, context: GatewayContext)
       })
       return {}
     },
-    WRITE,
+    WRITE_LIMITS,
   )
 
   api.signed('ownWalletCopy', nothing, async (_, signer) => {
-    const account = await livingOwnerOf(signer)
+    const account = await requireUnerasedAccount(signer)
     await copies.confirm(account, toHex(signer.key))
     const { version = 0, copy, codeBox, key } = (await copies.get(account)) ?? {}
     return (await isOfLostKey(context, account, key)) ? { version } : { version, copy, codeBox }
@@ -125,20 +131,24 @@ export async function serveWalletCopies(api: PortalApi, context: GatewayContext)
       const owners = await copies.ownersOf(id)
       for (const account of owners) {
         const held = await copies.get(account)
-        if (held?.id !== id || (held.isPatient && (await dropIfErased(account)))) continue
+        if (held?.id !== id) continue
+        if (held.isPatient) {
+          const isErased = await dropIfErased(account)
+          if (isErased) continue
+        }
         if (await isOfLostKey(context, account, held.key)) continue
         await tellOfNewDevice(context, owners)
         return { copy: held.copy }
       }
-      throw unknown()
+      throw unknownCopy()
     },
-    READ,
+    READ_LIMITS,
   )
 
   serveOffers(api, context)
 }
 
-/** Copies for another device. They are only in memory, and each account has one at a time. */
+/** Relays a wallet to its owner's new device. Each account has one offer, kept only in memory. */
 function serveOffers(api: PortalApi, context: GatewayContext): void {
   const offers = new Map<string, { id: string; copy: string; key: string; untilMs: number }>()
   const dropExpired = (): void => {
@@ -150,17 +160,17 @@ function serveOffers(api: PortalApi, context: GatewayContext): void {
     offer,
     async (copy, signer) => {
       dropExpired()
-      offers.delete(ownerOf(signer))
+      offers.delete(requireOwnAccount(signer))
       if (offers.size >= OFFERS_MAX)
         throw new Refusal(429, 'GATEWAY_RATE_LIMITED', 'too many devices are being added')
-      offers.set(ownerOf(signer), {
+      offers.set(requireOwnAccount(signer), {
         ...copy,
         key: toHex(signer.key),
         untilMs: Date.now() + OFFER_MS,
       })
       return { validMs: OFFER_MS }
     },
-    WRITE,
+    WRITE_LIMITS,
   )
 
   api.open(
@@ -169,15 +179,16 @@ function serveOffers(api: PortalApi, context: GatewayContext): void {
     async ({ id }) => {
       dropExpired()
       const found = [...offers].find(([, each]) => each.id === id)
-      if (found === undefined) throw unknown()
-      offers.delete(found[0])
-      if (await isOfLostKey(context, found[0], found[1].key)) throw unknown()
+      if (found === undefined) throw unknownCopy()
+      const [account, offered] = found
+      offers.delete(account)
+      if (await isOfLostKey(context, account, offered.key)) throw unknownCopy()
       // The offer may be signed by a staff account, whose wallet also has a patient's.
       const copies = context.service(WalletCopyStore)
-      const held = await copies.get(found[0])
-      await tellOfNewDevice(context, held ? await copies.ownersOf(held.id) : [found[0]])
-      return { copy: found[1].copy }
+      const held = await copies.get(account)
+      await tellOfNewDevice(context, held ? await copies.ownersOf(held.id) : [account])
+      return { copy: offered.copy }
     },
-    READ,
+    READ_LIMITS,
   )
 }

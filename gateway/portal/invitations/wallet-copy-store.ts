@@ -19,7 +19,7 @@ import { finishesWithin, once } from '../../rollback/once.ts'
 import { Position } from '../../rollback/position.ts'
 import { seal, unseal } from '../../rollback/sealed.ts'
 
-/** Each new code leaves a copy on the nodes for good. */
+/** New recovery codes are limited, because each leaves a copy on the nodes for good. */
 const CODES_PER_DAY_MAX = 20
 const CUSTODIAN_WAIT_MS = 2_000
 
@@ -29,7 +29,7 @@ export interface Copy {
   readonly codeBox: string
   readonly version: number
   readonly isPatient: boolean
-  /** The key that signed it in. Copies of release 0.2.0 have none. */
+  /** The key that signed its upload. Copies of release 0.2.0 have none. */
   readonly key?: string
   /** The version at which its code replaced another. The owner may return to an earlier code. */
   readonly since?: number | undefined
@@ -39,7 +39,7 @@ export interface Copy {
   readonly isUnconfirmed?: boolean
 }
 
-const markOf = (account: string, { id, since = 0 }: Copy): string =>
+const replacementKey = (account: string, { id, since = 0 }: Copy): string =>
   `recovery code ${account} ${id} ${since}`
 
 export class WalletCopyStore {
@@ -48,9 +48,10 @@ export class WalletCopyStore {
 
   /** Follows the marks of all copies, so that codes which were made since a rollback are found. */
   readonly rebuild = once(async (): Promise<void> => {
-    for await (const [account, copy] of (await this.store()).entries()) {
+    const store = await this.store()
+    for await (const [account, copy] of store.entries()) {
       this.#context.signal.throwIfAborted()
-      if (await this.#marks.has(markOf(account, copy))) await this.get(account)
+      if (await this.#marks.has(replacementKey(account, copy))) await this.get(account)
     }
   })
 
@@ -60,10 +61,13 @@ export class WalletCopyStore {
   }
 
   async get(account: string): Promise<Copy | undefined> {
-    return (await this.store()).exclusive(account, () => this.#current(account))
+    return (await this.store()).exclusive(account, () => this.#readNewest(account))
   }
 
-  /** One wallet can have two accounts here, such as a nurse who is also a patient. */
+  /**
+   * Lists the accounts that have a copy with this id. One wallet can have two accounts here, such
+   * as a nurse who is also a patient.
+   */
   async ownersOf(id: string): Promise<readonly string[]> {
     const owners = await this.#owners()
     if ((await owners.get(id)) === undefined) {
@@ -74,21 +78,24 @@ export class WalletCopyStore {
     return (await owners.get(id)) ?? []
   }
 
-  /** `next` gets the present copy, and throws to keep it. */
+  /** Replaces the copy with the result of `next`, which gets the present one and may throw. */
   async replace(account: string, next: (held: Copy | undefined) => Promise<Copy>): Promise<void> {
     const copies = await this.store()
     const key = await copies.exclusive(account, async () => {
-      const held = await this.#current(account)
+      const held = await this.#readNewest(account)
       const given = await next(held)
       const hasNewCode = held !== undefined && held.id !== given.id
-      const copy = hasNewCode ? await this.#endCode(account, held, given) : { ...held, ...given }
+      const copy = hasNewCode ? await this.#revokeCode(account, held, given) : { ...held, ...given }
       await this.#write(account, held, copy)
       return copy.key
     })
     await this.confirm(account, key)
   }
 
-  /** Throws a 503 while a rollback could revive a code that `key` has replaced. */
+  /**
+   * Waits until the network knows that the former code has ended. Throws a 503 while a rollback
+   * could revive a code that `key` has replaced.
+   */
   async confirm(account: string, key: string | undefined): Promise<void> {
     const copies = await this.store()
     await copies.exclusive(account, async () => {
@@ -105,11 +112,13 @@ export class WalletCopyStore {
   }
 
   /**
-   * Returns the copy to store. A new code under a new key shuts out a lost device, which neither an
-   * outage nor the limit may stop. Its mark may then hold no copy, and need not be confirmed,
-   * because the old copy ends with the old key.
+   * Revokes the old recovery code on the network, and returns the copy to store.
+   *
+   * A new code under a new key shuts out a lost device, which neither an outage nor the limit may
+   * stop. Its mark may then hold no copy, and need not be confirmed, because the old copy ends with
+   * the old key.
    */
-  async #endCode(account: string, held: Copy, given: Copy): Promise<Copy> {
+  async #revokeCode(account: string, held: Copy, given: Copy): Promise<Copy> {
     const hasNewKey = held.key !== given.key
     const recent = (held.codeTimesMs ?? []).filter((ms) => Math.abs(Date.now() - ms) < DAY_MS)
     const codeTimesMs = [...recent, Date.now()].slice(-CODES_PER_DAY_MAX)
@@ -117,29 +126,32 @@ export class WalletCopyStore {
     let key: Uint8Array | undefined
     if (recent.length < CODES_PER_DAY_MAX) {
       const asking = this.#sealingKey(account, held)
-      key = await (hasNewKey ? this.#unlessAway(asking) : asking)
+      key = await (hasNewKey ? this.#unlessCustodianIsDown(asking) : asking)
     } else if (!hasNewKey)
       throw new Refusal(429, 'GATEWAY_RATE_LIMITED', 'too many new recovery codes; try tomorrow')
-    await this.#marks.add(markOf(account, held), key && seal(key, fromHex(account), copy))
+    await this.#marks.add(replacementKey(account, held), key && seal(key, fromHex(account), copy))
     return { ...copy, isUnconfirmed: !hasNewKey }
   }
 
-  /** Undefined if the mark of `replaced` holds no copy that still opens. */
-  async #successorOf(account: string, replaced: Copy): Promise<Copy | undefined> {
-    const sealed = await this.#marks.read<string | null>(markOf(account, replaced))
+  /** Reads the newer copy from the mark of `replaced`, if it holds one that can be decrypted. */
+  async #readReplacement(account: string, replaced: Copy): Promise<Copy | undefined> {
+    const sealed = await this.#marks.read<string | null>(replacementKey(account, replaced))
     if (!sealed) return undefined
     const key = await this.#sealingKey(account, replaced)
     return key && unseal<Copy>(key, fromHex(account), sealed)
   }
 
-  /** Undefined for an erased patient. It asks for staff too, to fail before their old code ends. */
+  /**
+   * Derives the key for copies in marks, or returns undefined for an erased patient. It asks the
+   * custodian for staff too, so that an outage fails before their old code is revoked.
+   */
   async #sealingKey(account: string, { isPatient }: Copy): Promise<Uint8Array | undefined> {
     const secret = this.#context.secret('wallet copies in marks')
     const tagKey = await this.#context.institution.door.tagKey(fromHex(account))
     return isPatient ? tagKey && hmacSha256(secret, tagKey) : secret
   }
 
-  async #unlessAway<T>(asking: Promise<T>): Promise<T | undefined> {
+  async #unlessCustodianIsDown<T>(asking: Promise<T>): Promise<T | undefined> {
     let code: string | undefined
     try {
       if (await finishesWithin(CUSTODIAN_WAIT_MS, asking)) return await asking
@@ -150,16 +162,21 @@ export class WalletCopyStore {
     return undefined
   }
 
-  async #current(account: string): Promise<Copy | undefined> {
-    const stored = await (await this.store()).get(account)
+  /**
+   * Reads the account's copy, and follows the marks of any replacements that the store has lost.
+   */
+  async #readNewest(account: string): Promise<Copy | undefined> {
+    const store = await this.store()
+    const stored = await store.get(account)
     let copy = stored
-    while (copy !== undefined && (await this.#marks.has(markOf(account, copy))))
-      copy = await this.#successorOf(account, copy)
+    while (copy !== undefined && (await this.#marks.has(replacementKey(account, copy))))
+      copy = await this.#readReplacement(account, copy)
     // If the newer copy cannot be read now, the old one stays, unserved, as the way to it.
     if (copy !== undefined && copy !== stored) await this.#write(account, stored, copy)
     return copy
   }
 
+  /** Stores `copy`, or deletes the account's copy if there is none, and updates the index by id. */
   async #write(account: string, before: Copy | undefined, copy?: Copy): Promise<void> {
     const copies = await this.store()
     if (copy !== undefined) {

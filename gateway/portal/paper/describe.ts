@@ -1,4 +1,7 @@
-/** Reads a patient's directives and choices into a form without tags, which the portal can word. */
+/**
+ * Describes a patient's consents and refusals for the officer who records her choices on paper. On
+ * the ledger, rules name opaque tags. Here they are decoded, so the portal can put them in words.
+ */
 import { granteeOf } from '../../../client/directives/targets.ts'
 import { emergencyRuleOf } from '../../../client/emergency/rules.ts'
 import type { PaperEffect, PaperInForce, PaperTerms } from '../../../client/paper/types.ts'
@@ -16,7 +19,10 @@ import type { Directive } from '../../../primitives/calls/directives.ts'
 import type { PaperChoice } from '../../../primitives/calls/paper.ts'
 import type { TagDictionary } from '../../../privacy/tags.ts'
 
-/** By account in hex, in the order of a choice's parts. Undefined where the custodian has no tag key. */
+/**
+ * The tag dictionary of each of a patient's accounts, by account in hex, in the order of a choice's
+ * parts. It is undefined where the custodian has no tag key.
+ */
 export type AccountTags = ReadonlyMap<string, TagDictionary | undefined>
 
 type Terms = Pick<Directive, 'patient' | 'terms'>
@@ -35,26 +41,27 @@ function describeTerms(
   return { rules, choices }
 }
 
-const listBinding = ({ reader, timeMs }: FamilySources, accounts: AccountTags): ListedDirective[] =>
+const listInForce = ({ reader, timeMs }: FamilySources, accounts: AccountTags): ListedDirective[] =>
   [...accounts.keys()]
     .flatMap((account) => liveDirectives(reader, fromHex(account)))
     .filter(({ terms }) => terms.active && timeMs < terms.rules[0]!.until)
 
+/** Describes what a choice would add and end, and whether other refusals would remain. */
 export function describeChoice(
   sources: FamilySources,
   accounts: AccountTags,
   { kind, parts }: PaperChoice,
 ): PaperEffect {
-  function describeOnce(list: readonly Terms[]): PaperTerms[] {
+  function describeDistinct(list: readonly Terms[]): PaperTerms[] {
     const described = list.map((each) => describeTerms(sources, accounts, each))
     return [...new Map(described.map((each) => [JSON.stringify(each), each])).values()]
   }
   const added = parts.flatMap(({ patient, terms }) => (terms === null ? [] : [{ patient, terms }]))
   const ended = parts.flatMap((part) => findEnded(sources.reader, part))
-  const leavesRefusals = listBinding(sources, accounts).some(
+  const leavesRefusals = listInForce(sources, accounts).some(
     ({ id, terms }) => !isSharing(terms) && !ended.some((each) => equalBytes(each.id, id)),
   )
-  return { kind, adds: describeOnce(added), ends: describeOnce(ended), leavesRefusals }
+  return { kind, adds: describeDistinct(added), ends: describeDistinct(ended), leavesRefusals }
 }
 
 function statusOf(directive: ListedDirective): PaperInForce['status'] {
@@ -62,8 +69,9 @@ function statusOf(directive: ListedDirective): PaperInForce['status'] {
   return isStopped(directive) ? 'limits' : 'sharing'
 }
 
+/** Describes the directives in force. Those that mean the same are listed as one. */
 export function describeInForce(sources: FamilySources, accounts: AccountTags): PaperInForce[] {
-  const described = listBinding(sources, accounts).map((each) => ({
+  const described = listInForce(sources, accounts).map((each) => ({
     id: toHex(each.id),
     meaning: { ...describeTerms(sources, accounts, each), status: statusOf(each) },
   }))

@@ -47,25 +47,31 @@ import { describeChoice, describeInForce, type AccountTags } from './describe.ts
 import { compileWish, wishSchema } from './wishes.ts'
 
 /** One request of an officer. */
-interface Visit {
+interface OfficerRequest {
   readonly context: GatewayContext
   readonly officer: Uint8Array
   /** Runs contract code on proven state. `work` may run several times. */
   read<T>(work: (sources: FamilySources) => T): Promise<T>
 }
 
-/** The contract's own words for a full list name a command, which officers do not use. */
+/**
+ * Puts a contract's refusal into words. The contract's own words for a full list name a command,
+ * which officers do not use.
+ */
 const explain = (fault: PaperFault): string =>
   fault === 'DIRECTIVES_TOO_MANY'
     ? 'the patient has as many choices as an account can hold; end one first'
     : consentV5.codes[fault]!
 
-/** The log names `patient`, because her trail shows only the choices that were recorded. */
-async function beginVisit(
+/**
+ * Checks that the signer is an officer. The log names `patient`, because her trail shows only the
+ * choices that were recorded.
+ */
+async function admitOfficer(
   context: GatewayContext,
   signer: Signer,
   patient?: string,
-): Promise<Visit> {
+): Promise<OfficerRequest> {
   if (patient !== undefined) addToLog(signer, { patient })
   await requireSteward(context, signer)
   if (signer.kind === 'institution') throw forbidden('only an officer handles choices on paper')
@@ -80,7 +86,10 @@ async function beginVisit(
 }
 
 /** The patient's accounts. Throws unless the officer may act for her. */
-const requireAccounts = ({ read, officer }: Visit, patient: string): Promise<Uint8Array[]> =>
+const requireAccounts = (
+  { read, officer }: OfficerRequest,
+  patient: string,
+): Promise<Uint8Array[]> =>
   read((sources) => {
     if (sources.protocol < PAPER_PROTOCOL) {
       const message = 'choices on paper need protocol 5, for which the members must vote'
@@ -93,8 +102,14 @@ const requireAccounts = ({ read, officer }: Visit, patient: string): Promise<Uin
     return accounts
   })
 
-/** Each dictionary also names the tags of refusals that were carried over. */
-async function loadTags({ context }: Visit, accounts: readonly Uint8Array[]): Promise<AccountTags> {
+/**
+ * Loads the tag dictionary of each account. Each dictionary also names the tags of refusals that
+ * were carried over.
+ */
+async function loadTags(
+  { context }: OfficerRequest,
+  accounts: readonly Uint8Array[],
+): Promise<AccountTags> {
   const { client, door: custodian } = context.institution
   async function load(account: Uint8Array): Promise<TagDictionary | undefined> {
     const key = await custodian.tagKey(account)
@@ -111,15 +126,21 @@ async function loadTags({ context }: Visit, accounts: readonly Uint8Array[]): Pr
   return new Map(accounts.map((account, at) => [toHex(account), dictionaries[at]]))
 }
 
-async function identify({ context }: Visit, id: Uint8Array): Promise<PaperProposal['patient']> {
+async function identify(
+  { context }: OfficerRequest,
+  id: Uint8Array,
+): Promise<PaperProposal['patient']> {
   const { account, names, birthDates, identifiers } = await patientDetails(context, toHex(id))
   const numbers = identifiers.map(({ value }) => value)
   return { account, name: names[0] ?? '', birthDate: birthDates[0] ?? '', numbers }
 }
 
-/** The proposals for these accounts, void ones too. Without `only`, all that can still be approved. */
-async function listWaiting(visit: Visit, only?: AccountTags): Promise<PaperProposal[]> {
-  const { context, officer, read } = visit
+/**
+ * Lists the choices that wait for a second officer. With `only`, it lists those of these accounts,
+ * void ones included. Otherwise it lists all that can still be approved.
+ */
+async function listWaiting(request: OfficerRequest, only?: AccountTags): Promise<PaperProposal[]> {
+  const { context, officer, read } = request
   const queued = await read(({ reader, timeMs }) =>
     (reader.get(queues, context.institution.member) ?? [])
       .filter(({ until }) => timeMs < until)
@@ -135,11 +156,11 @@ async function listWaiting(visit: Visit, only?: AccountTags): Promise<PaperPropo
       isVoid(sources, proposal) ? 'PAPER_PROPOSAL_VOID' : approverFault(sources, officer, proposal),
     )
     if (fault === 'PAPER_PROPOSAL_VOID' && only === undefined) continue
-    const tags = only ?? (await loadTags(visit, accounts))
+    const tags = only ?? (await loadTags(request, accounts))
     waiting.push({
       ...(await read((sources) => describeChoice(sources, tags, proposal.choice))),
       id,
-      patient: await identify(visit, accounts[0]!),
+      patient: await identify(request, accounts[0]!),
       officer: toHex(proposal.officer),
       timeMs: Number(proposal.timeMs),
       obstacle: fault && explain(fault),
@@ -148,40 +169,48 @@ async function listWaiting(visit: Visit, only?: AccountTags): Promise<PaperPropo
   return waiting
 }
 
-async function listChoices(visit: Visit, patient: string): Promise<PaperChoices> {
-  const tags = await loadTags(visit, await requireAccounts(visit, patient))
+async function listChoices(request: OfficerRequest, patient: string): Promise<PaperChoices> {
+  const tags = await loadTags(request, await requireAccounts(request, patient))
   return {
-    inForce: await visit.read((sources) => describeInForce(sources, tags)),
-    opensCurrent: await visit.read(({ reader }) => allowsCurrent(reader, fromHex(patient))),
-    waiting: await listWaiting(visit, tags),
+    inForce: await request.read((sources) => describeInForce(sources, tags)),
+    opensCurrent: await request.read(({ reader }) => allowsCurrent(reader, fromHex(patient))),
+    waiting: await listWaiting(request, tags),
   }
 }
 
-async function draft(visit: Visit, patient: string, wish: PaperWish): Promise<PaperDraft> {
-  const tags = await loadTags(visit, await requireAccounts(visit, patient))
-  const choice = await visit
+/** Compiles a wish to the arguments of a ledger call, checks them, and describes their effect. */
+async function draft(
+  request: OfficerRequest,
+  patient: string,
+  wish: PaperWish,
+): Promise<PaperDraft> {
+  const tags = await loadTags(request, await requireAccounts(request, patient))
+  const choice = await request
     .read((sources) => compileWish(sources, tags, wish))
     .catch((error: unknown) => {
       if (!(error instanceof SteleError) || error.code !== 'CLIENT_CONSENT_INVALID') throw error
       throw badRequest(Object.values(error.details).join(' '))
     })
-  const officer = { account: visit.officer, member: visit.context.institution.member }
-  const fault = await visit.read((sources) => recordingFault(sources, officer, choice))
+  const officer = { account: request.officer, member: request.context.institution.member }
+  const fault = await request.read((sources) => recordingFault(sources, officer, choice))
   if (fault !== undefined) throw new Refusal(409, fault, explain(fault))
-  const effect = await visit.read((sources) => describeChoice(sources, tags, choice))
+  const effect = await request.read((sources) => describeChoice(sources, tags, choice))
   return { ...effect, args: toHex(encode(paperChoice, choice)) }
 }
 
-/** Sends the note by which each grantee finds her by name. She has no key, so her institution signs it. */
-async function introduce(visit: Visit, patient: string): Promise<object> {
-  const accounts = await requireAccounts(visit, patient)
-  const recorded = await visit.read((sources) =>
+/**
+ * Sends the note by which each grantee finds her by name. She has no key, so her institution signs
+ * it.
+ */
+async function sendNameToGrantees(request: OfficerRequest, patient: string): Promise<object> {
+  const accounts = await requireAccounts(request, patient)
+  const recorded = await request.read((sources) =>
     accounts
       .flatMap((account) => liveDirectives(sources.reader, account))
       .filter((each) => !isStopped(each) && sources.timeMs < each.terms.rules[0]!.until)
       .filter((each) => findRecorders(sources, each).length > 0),
   )
-  const { name, birthDate } = await identify(visit, accounts[0]!)
+  const { name, birthDate } = await identify(request, accounts[0]!)
   const shortName = [...name].slice(0, NOTE_LIMITS.nameMax).join('')
   const isWholeDate = /^\d{4}-\d\d-\d\d$/.test(birthDate)
   const about = {
@@ -191,7 +220,7 @@ async function introduce(visit: Visit, patient: string): Promise<object> {
   for (const each of recorded) {
     const grantee = soleGrantee(each.terms)
     if (grantee === undefined) continue
-    await sendPatientNote(visit.context.institution.client, {
+    await sendPatientNote(request.context.institution.client, {
       ...about,
       consent: each.id,
       patient: each.patient,
@@ -204,18 +233,18 @@ async function introduce(visit: Visit, patient: string): Promise<object> {
 export function servePaperChoices(api: PortalApi, context: GatewayContext): void {
   const onePatient = Type.Object({ patient: hex32 }, CLOSED)
   api.signed('paper_choices', onePatient, async ({ patient }, signer) =>
-    listChoices(await beginVisit(context, signer, patient), patient),
+    listChoices(await admitOfficer(context, signer, patient), patient),
   )
   api.signed('paper_introduce', onePatient, async ({ patient }, signer) =>
-    introduce(await beginVisit(context, signer, patient), patient),
+    sendNameToGrantees(await admitOfficer(context, signer, patient), patient),
   )
   api.signed('paper_waiting', Type.Object({}, CLOSED), async (_, signer) => ({
-    waiting: await listWaiting(await beginVisit(context, signer)),
+    waiting: await listWaiting(await admitOfficer(context, signer)),
   }))
   api.signed(
     'paper_draft',
     Type.Object({ patient: hex32, wish: wishSchema }, CLOSED),
     async ({ patient, wish }, signer) =>
-      draft(await beginVisit(context, signer, patient), patient, wish),
+      draft(await admitOfficer(context, signer, patient), patient, wish),
   )
 }

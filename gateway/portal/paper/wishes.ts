@@ -1,4 +1,7 @@
-/** Compiles what a patient asks for to a choice on paper, under the tags of each of her accounts. */
+/**
+ * Compiles a wish, which is what a patient asks for on a paper form, to the ledger's `PaperChoice`.
+ * A choice has one part for each of her accounts, since each account has its own tags.
+ */
 import { Type } from 'typebox'
 import { emergencyRuleOf, emergencyTerms } from '../../../client/emergency/rules.ts'
 import { compileDirective } from '../../../client/directives/choices.ts'
@@ -23,7 +26,7 @@ import { badRequest } from '../../core/refusal.ts'
 import { CLOSED, hex32 } from '../../core/schemas.ts'
 import type { AccountTags } from './describe.ts'
 
-/** Leaves the second officer time to approve. */
+/** How long a consent to copy the chart lasts. It leaves the second officer time to approve. */
 const COPY_DAYS = 7
 
 const member = Type.Integer({ minimum: 1, maximum: 0xffff_ffff })
@@ -70,7 +73,7 @@ export const wishSchema = Type.Union([
 const decodeGrantee = (named: PaperGrantee): Grantee =>
   'account' in named ? { account: fromHex(named.account) } : named
 
-/** Null for a wish that adds no directive. */
+/** Compiles the directive that a wish adds, or returns null if it adds none. */
 function compileTerms(
   wish: PaperWish,
   tags: TagDictionary | undefined,
@@ -106,19 +109,23 @@ function compileTerms(
 }
 
 /** Whether both are sharings with one and the same person or institution, or for emergencies. */
-function haveOneAudience(sources: FamilySources, a: DirectiveTerms, b: DirectiveTerms): boolean {
+function haveSameGrantee(sources: FamilySources, a: DirectiveTerms, b: DirectiveTerms): boolean {
   if (!isSharing(a) || !isSharing(b)) return false
   if (emergencyRuleOf(a) !== undefined) return emergencyRuleOf(b) !== undefined
-  const [one, other] = [a, b].map(({ rules: [root] }) =>
-    root!.actors.length === 1 ? root!.actors[0] : undefined,
-  )
+  const soleActor = ({ rules: [root] }: DirectiveTerms) =>
+    root!.actors.length === 1 ? root!.actors[0] : undefined
+  const one = soleActor(a)
+  const other = soleActor(b)
   if (one?.kind === 'member' && other?.kind === 'member') return one.value === other.value
   if (one?.kind !== 'account' || other?.kind !== 'account') return false
   const linked = lendersTo(sources, one.value)
   return [one.value, ...linked].some((account) => equalBytes(account, other.value))
 }
 
-/** Stopping a sharing also stops her other sharings with that grantee, as it does in her own portal. */
+/**
+ * Compiles the end of these directives. Stopping a sharing also stops her other sharings with that
+ * grantee, as it does in her own portal.
+ */
 function compileEnd(
   sources: FamilySources,
   accounts: AccountTags,
@@ -130,7 +137,7 @@ function compileEnd(
   const isStop = named.every((each) => isSharing(each.terms) && !isStopped(each))
   const alike = all.filter(
     (each) =>
-      !isStopped(each) && named.some(({ terms }) => haveOneAudience(sources, terms, each.terms)),
+      !isStopped(each) && named.some(({ terms }) => haveSameGrantee(sources, terms, each.terms)),
   )
   const ended = isStop ? [...new Set([...named, ...alike])] : named
   const parts = patients.map((patient) => {
@@ -161,7 +168,10 @@ function requireEffect(sources: FamilySources, patient: Uint8Array, { to }: Pape
     )
 }
 
-/** A sharing replaces her earlier ones with that grantee. Throws `CLIENT_CONSENT_INVALID`. */
+/**
+ * Compiles a wish, or throws `CLIENT_CONSENT_INVALID`. A new consent to share replaces her earlier
+ * ones with the same grantee.
+ */
 export function compileWish(
   sources: FamilySources,
   accounts: AccountTags,
@@ -174,7 +184,7 @@ export function compileWish(
     const terms = compileTerms(wish, tags, Number(sources.timeMs))
     const replaced = liveDirectives(sources.reader, patient).filter(
       (each) =>
-        terms !== null && wish.to !== 'allowCopy' && haveOneAudience(sources, terms, each.terms),
+        terms !== null && wish.to !== 'allowCopy' && haveSameGrantee(sources, terms, each.terms),
     )
     return { patient, terms, ends: replaced.map(({ id }) => id) }
   })

@@ -1,4 +1,4 @@
-/** Recognises the approvals of a recovery that the portal has already mailed. */
+/** Keeps a patient from getting two e-mails about one account recovery. */
 import { getFamily } from '../../../client/actions/get-family.ts'
 import type { Notice } from '../../../client/notices/notice.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
@@ -7,7 +7,10 @@ import type { GatewayContext } from '../../core/context.ts'
 import { Approvals } from '../approvals/approvals.ts'
 import { recoveryApproval } from './recovery-approval.ts'
 
-/** Only an open request with the petition's keys counts. In doubt, the patient is warned again. */
+/**
+ * Whether a ledger notice is about a recovery that the portal announced when it was requested. Only
+ * an open request with the petition's keys counts. In doubt, the patient is warned again.
+ */
 export async function isAnnouncedRecovery(
   context: GatewayContext,
   { kind, event, subject }: Notice,

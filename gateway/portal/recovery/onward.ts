@@ -1,4 +1,8 @@
-/** Sends a recovery on to the hospitals that the patient names, and takes those of other members. */
+/**
+ * Forwards an account recovery between hospitals. A patient who has lost her keys proves who she is
+ * at one hospital, which sends her new keys to the others that she names. Each of those matches her
+ * by name and birth date, and opens its own request for approval.
+ */
 import { Type, type Static } from 'typebox'
 import type { OnwardKeys, RecoveryStatus, RecoveryTerms } from '../../../client/portal/recovery.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
@@ -18,7 +22,7 @@ import { DAY_MS } from '../../../primitives/time.ts'
 /** How long after her visit the hospital still vouches for her keys. */
 const VOUCHED_MS = 2 * FIRST_APPROVAL_MS
 const NAMES_MAX = 8
-/** From one member. */
+/** The most recoveries that one member may send here in a day. */
 const RECEIVED_PER_DAY_MAX = 200
 
 export const keysField = Type.Object({ signKey: hex(33), sealKey: hex32 }, CLOSED)
@@ -32,7 +36,10 @@ export const sentRecovery = Type.Object(
   CLOSED,
 )
 
-/** Stored under the request's id. The keys would link her accounts, so they go once they are sent. */
+/**
+ * What one request has to forward, by its id. The keys would link her accounts, so each is deleted
+ * once it is sent.
+ */
 interface Outgoing {
   readonly patient: string
   readonly createdMs: number
@@ -56,7 +63,7 @@ export class OnwardRecoveries {
   /** The keys of the two stores that have work left, so that an idle pass reads nothing. */
   readonly #waiting = new Set<string>()
   readonly #unmatched = new Set<string>()
-  /** By the sending member. */
+  /** When each member's recent recoveries arrived. */
   readonly #arrivalsMs = new Map<number, number[]>()
 
   private constructor(
@@ -94,7 +101,9 @@ export class OnwardRecoveries {
     return [...sent, ...unsent.map(({ member }) => ({ member }))]
   }
 
-  /** Each hospital gets the first keys that were named for it, once. */
+  /**
+   * Queues the patient's new keys for another hospital. Later keys for the same one are ignored.
+   */
   async add(request: StoredRequest, onward: OnwardKeys): Promise<void> {
     const { id, patient, createdMs, keys } = request
     const isListed = institutionsOf(this.#context).some(({ member }) => member === onward.member)
@@ -103,11 +112,10 @@ export class OnwardRecoveries {
     await this.#outgoing.exclusive(id, async () => {
       const { unsent = [], sent = [] } = (await this.#outgoing.get(id)) ?? {}
       if ([...unsent, ...sent].some(({ member }) => member === onward.member)) return
-      if (
-        [keys, ...unsent].some(
-          (each) => each.signKey === onward.signKey || each.sealKey === onward.sealKey,
-        )
+      const reusesKey = [keys, ...unsent].some(
+        (each) => each.signKey === onward.signKey || each.sealKey === onward.sealKey,
       )
+      if (reusesKey)
         throw badRequest('each hospital needs its own keys, or the ledger would link the accounts')
       await this.#outgoing.put(id, { patient, createdMs, sent, unsent: [...unsent, onward] })
       this.#waiting.add(id)
@@ -157,7 +165,10 @@ export class OnwardRecoveries {
     })
   }
 
-  /** Only stores it, so that neither the answer nor its time tells whether she is a patient here. */
+  /**
+   * Queues a recovery from another member. It is matched later, so that neither the response nor
+   * its timing reveals whether she is a patient here.
+   */
   async receive(sentBy: number, sent: Static<typeof sentRecovery>): Promise<void> {
     const recent = (this.#arrivalsMs.get(sentBy) ?? []).filter((atMs) => Date.now() < atMs + DAY_MS)
     if (recent.length >= RECEIVED_PER_DAY_MAX)

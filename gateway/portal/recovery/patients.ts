@@ -46,7 +46,10 @@ export async function findNamesakes(
   return found
 }
 
-/** The approvers see the name on file, whatever name an inviter or another member has given. */
+/**
+ * Opens a request to recover an account. The approvers see the name on file, whatever name an
+ * inviter or another member has given.
+ */
 export async function requestRecovery(
   context: GatewayContext,
   request: Pick<NewRequest, 'patient' | 'keys' | 'sentBy'>,

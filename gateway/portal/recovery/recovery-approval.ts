@@ -1,4 +1,6 @@
-/** What a recovery adds to the life of a request. */
+/**
+ * The approval hooks for an account recovery, and the lock on an account whose keys were stolen.
+ */
 import { sendAndWait } from '../../../client/actions/wait-for-receipt.ts'
 import { fingerprintOf } from '../../../client/family/fingerprint.ts'
 import { keysFromHex } from '../../../client/portal/approvals.ts'
@@ -8,6 +10,7 @@ import type { GatewayContext } from '../../core/context.ts'
 import { NetworkMarks } from '../../rollback/network-marks.ts'
 import type { ApprovalKind } from '../approvals/approval-kind.ts'
 
+/** Suspends or resumes a patient's account, and waits until that is final. */
 export async function setLocked(
   { institution }: GatewayContext,
   patient: string,

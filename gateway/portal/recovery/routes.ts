@@ -24,7 +24,7 @@ import { setLocked } from './recovery-approval.ts'
 import { requireUnrefused } from '../representatives/grounds.ts'
 
 const PAUSE_MS = { production: 15_000, development: 1_000 } as const
-const OPEN = { bodyBytesMax: 1024, perMinute: 600 }
+const UNSIGNED_LIMITS = { bodyBytesMax: 1024, perMinute: 600 }
 
 const byNewKey = Type.Object({ keys: keysField, signature: hex(64) }, CLOSED)
 const extension = Type.Object(
@@ -44,6 +44,7 @@ export async function serveRecovery(api: PortalApi, context: GatewayContext): Pr
   context.every('sending recoveries to other hospitals', pauseMs, () => onward.sendDue())
   context.every('matching the recoveries of other hospitals', pauseMs, () => onward.matchReceived())
 
+  /** Tells the patient's new device where its request stands. */
   async function status(params: Static<typeof byNewKey>): Promise<RecoveryStatus> {
     const request = await findOwnRequest(context, params)
     if (request === undefined) return { state: 'unknown' }
@@ -70,8 +71,9 @@ export async function serveRecovery(api: PortalApi, context: GatewayContext): Pr
       isLocked,
     }
   }
-  api.open('recovery_status', byNewKey, status, OPEN)
+  api.open('recovery_status', byNewKey, status, UNSIGNED_LIMITS)
 
+  /** Asks to forward the recovery to another of her hospitals. */
   async function extend(params: Static<typeof extension>): Promise<object> {
     const request = await findOwnRequest(context, params)
     if (request === undefined || !maySendOn(request))
@@ -79,7 +81,7 @@ export async function serveRecovery(api: PortalApi, context: GatewayContext): Pr
     await onward.add(request, params.onward)
     return {}
   }
-  api.open('recovery_extend', extension, extend, OPEN)
+  api.open('recovery_extend', extension, extend, UNSIGNED_LIMITS)
 
   api.signed('recovery_receive', sentRecovery, async (sent, { kind, member }) => {
     if (kind !== 'institution') throw forbidden('only a member can send a recovery on')
@@ -92,9 +94,10 @@ export async function serveRecovery(api: PortalApi, context: GatewayContext): Pr
     if (!(await isContact(context, patient, account)))
       throw forbidden("only the patient's contacts may ask")
     const open = []
-    for (const request of await approvals.where(
+    const requests = await approvals.where(
       (each) => each.kind === 'recovery' && each.patient === patient,
-    )) {
+    )
+    for (const request of requests) {
       const progress = await approvals.progress(request)
       if (isOpenRequest(progress) && progress.state !== 'code') open.push(request)
     }

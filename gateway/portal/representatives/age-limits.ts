@@ -17,30 +17,32 @@ const MARGIN_MS = 7 * DAY_MS
 export interface AgeFacts {
   /** The account, in hex. */
   readonly patient: string
-  /** At least one. If the hospital knows several, the earliest counts. */
+  /** The patient's birth dates on file, at least one. The earliest counts. */
   readonly birthDates: readonly string[]
   readonly relationship: Relationship
   readonly invitedMs: number
 }
 
-/** Each is infinite if it never comes. */
+/** The times of both changes. A change that never comes has the time `Infinity`. */
 export interface AgeLimits {
-  readonly fallMs: number
+  /** When the representative's access drops to normal confidentiality. */
+  readonly lowerAtMs: number
+  /** When the appointment ends. */
   readonly endMs: number
 }
 
 export function ageLimits(secret: Uint8Array, limitAge: number, facts: AgeFacts): AgeLimits {
   const { patient, birthDates, relationship, invitedMs } = facts
-  const turnsMs = (age: number): number =>
+  const reachesAgeMs = (age: number): number =>
     Math.min(...birthDates.map((date) => birthdayMs(date, age)))
   const leadMs = (label: string, windowMs: number): number => {
     const digest = Buffer.from(hmacSha256(secret, utf8Bytes(`${label} ${patient}`)))
     return MARGIN_MS + Number(digest.readBigUInt64BE() % BigInt(windowMs))
   }
   const isParent = relationship === 'parent'
-  const isForChild = isParent || invitedMs < turnsMs(ADULT_AGE)
+  const isForChild = isParent || invitedMs < reachesAgeMs(ADULT_AGE)
   return {
-    fallMs: isForChild ? turnsMs(limitAge) - leadMs('fall', FALL_WINDOW_MS) : Infinity,
-    endMs: isParent ? turnsMs(ADULT_AGE) - leadMs('end', END_WINDOW_MS) : Infinity,
+    lowerAtMs: isForChild ? reachesAgeMs(limitAge) - leadMs('fall', FALL_WINDOW_MS) : Infinity,
+    endMs: isParent ? reachesAgeMs(ADULT_AGE) - leadMs('end', END_WINDOW_MS) : Infinity,
   }
 }

@@ -14,7 +14,10 @@ import { endReplaced } from './replaced.ts'
 
 const CHECKS_PER_PASS = 50
 
-/** `terms.patient` is what staff typed. It counts only if the custodian knows no birth date. */
+/**
+ * Computes the age limits of an appointment. `terms.patient` is what staff typed. It counts only if
+ * the custodian knows no birth date.
+ */
 export async function findAgeLimits(
   context: GatewayContext,
   patient: string,
@@ -28,7 +31,10 @@ export async function findAgeLimits(
   return ageLimits(context.secret('age limits'), context.config.childPrivacyAge, facts)
 }
 
-/** An ended appointment is lowered too, because its level caps the consents that it left behind. */
+/**
+ * Lowers or ends one appointment if that is due. An ended appointment is lowered too, because its
+ * level caps the consents that it left behind.
+ */
 async function applyAgeLimits(
   context: GatewayContext,
   { patient, terms }: Pick<LoggedAppointment, 'patient' | 'terms'>,
@@ -37,9 +43,9 @@ async function applyAgeLimits(
     institution: { client },
     signal,
   } = context
-  const { fallMs, endMs } = await findAgeLimits(context, patient, terms)
+  const { lowerAtMs, endMs } = await findAgeLimits(context, patient, terms)
   const nowMs = client.nowMs()
-  if (nowMs < Math.min(fallMs, endMs)) return
+  if (nowMs < Math.min(lowerAtMs, endMs)) return
   const found = await readAppointment(context, patient, terms.account)
   // If the patient has since appointed this account herself, her choice stands.
   if (!found?.byStaff) return
@@ -51,7 +57,7 @@ async function applyAgeLimits(
 
 export class AgeWatch {
   readonly #context: GatewayContext
-  /** The rest of the present round. */
+  /** The appointments that the present round has yet to check. */
   #unchecked: LoggedAppointment[] = []
 
   constructor(context: GatewayContext) {
@@ -66,7 +72,8 @@ export class AgeWatch {
     for (const entry of this.#unchecked.splice(0, CHECKS_PER_PASS)) {
       context.signal.throwIfAborted()
       await applyAgeLimits(context, entry).catch((error: unknown) => failures.push(error))
-      // A gateway with older data lacks the request whose completion does this.
+      // Completing a request does this too, but a gateway with restored data may have lost that
+      // request.
       const person = { name: entry.name, birthDate: entry.terms.birthDate }
       await endReplaced(context, entry.patient, person).catch((error: unknown) =>
         failures.push(error),

@@ -35,7 +35,7 @@ export const appointmentApproval: ApprovalKind = {
       name,
       grounds: terms.grounds,
     })
-    // First, so that no appointment escapes the age limits.
+    // Log it before the ledger call, so that no appointment escapes the age limits.
     await context.service(AppointmentLog).add({ patient, name, keys, terms: { ...terms, grounds } })
     await nominateRepresentative(context.institution.client, {
       subject: fromHex(patient),

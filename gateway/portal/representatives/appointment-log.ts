@@ -73,19 +73,18 @@ export class AppointmentLog {
     return [...this.#entries.values()]
   }
 
-  /** Oldest first. */
+  /** Lists a patient's appointments, oldest first. */
   async ofPatient(patient: string): Promise<LoggedAppointment[]> {
     const hers = (await this.all()).filter((entry) => entry.patient === patient)
     return hers.sort((a, b) => a.terms.grounds.invitedMs - b.terms.grounds.invitedMs)
   }
 
-  /** Resolves once the network has the entry. Safe to repeat. */
+  /** Appends an entry, and resolves once the network has it. It is safe to repeat. */
   async add(entry: LoggedAppointment): Promise<void> {
     const marks = this.#context.service(NetworkMarks)
     const { patient, terms } = entry
-    await (
-      await this.store()
-    ).exclusive('next number', async () => {
+    const store = await this.store()
+    await store.exclusive('next number', async () => {
       if ((await this.ofPatient(patient)).some((each) => each.terms.account === terms.account))
         return
       const key = await this.#sealingKey(patient)
@@ -107,11 +106,12 @@ export class AppointmentLog {
 
   async #put(number: number, entry: LoggedAppointment): Promise<void> {
     await this.#context.service(HelperNames).set(entry.patient, entry.terms.account, entry.name)
-    await (await this.store()).put(String(number), entry)
+    const store = await this.store()
+    await store.put(String(number), entry)
     this.#entries.set(String(number), entry)
   }
 
-  /** Undefined for an erased patient. */
+  /** Derives the key for a patient's entries in marks. Returns undefined once she is erased. */
   async #sealingKey(patient: string): Promise<Uint8Array | undefined> {
     const tagKey = await this.#context.institution.door.tagKey(fromHex(patient))
     return tagKey && hmacSha256(this.#context.secret('appointments in marks'), tagKey)

@@ -1,4 +1,7 @@
-/** Checks what staff record for an appointment. Each step repeats it, because the facts can change. */
+/**
+ * Checks the grounds for appointing a representative: the relationship, proof and level of access
+ * that staff record. Each step of an appointment checks again, because the facts can change.
+ */
 import { Type } from 'typebox'
 import { getDirectories } from '../../../client/actions/get-directories.ts'
 import { getFamily } from '../../../client/actions/get-family.ts'
@@ -23,7 +26,7 @@ export const groundsFields = {
   level: Type.Enum(['N', 'R', 'V']),
 }
 
-/** The ledger must be able to tell the inviter from the approver. */
+/** Refuses the institution's own key, since the ledger must tell the inviter from the approver. */
 export function requirePerson({ kind }: Signer): void {
   if (kind === 'institution')
     throw forbidden('a clerk or an officer must do that under their own account')
@@ -40,7 +43,10 @@ async function findStaffName(
   return directory?.staff[0]?.name ?? ''
 }
 
-/** The directory has no birth dates, so the name alone decides. */
+/**
+ * Whether a member of staff has one of these names. The directory has no birth dates, so the name
+ * alone decides.
+ */
 export async function isStaffNamed(
   context: GatewayContext,
   staff: string,
@@ -60,7 +66,10 @@ export async function attributeGrounds(
   return { relationship, proof: proof.trim(), level, invitedBy, invitedMs: Date.now() }
 }
 
-/** No refusal binds the operator key, which needs no gateway to suspend or claim an account. */
+/**
+ * Whether the patient has refused this member of staff. No refusal binds the operator key, which
+ * needs no gateway to suspend or claim an account.
+ */
 export async function isRefused(
   context: GatewayContext,
   subject: Uint8Array,
@@ -83,7 +92,10 @@ export interface Candidate extends NamedPerson {
   readonly grounds: CheckedGrounds
 }
 
-/** Returns the grounds with the level that the patient's age allows, or throws the obstacle. */
+/**
+ * Throws unless this person may be appointed. Returns the grounds, with the level lowered if the
+ * patient's age requires it.
+ */
 export async function checkCandidate(
   context: GatewayContext,
   patient: string,
@@ -99,14 +111,15 @@ export async function checkCandidate(
   if (refused.some((person) => mayBeSamePerson(person, candidate)))
     throw ruleBroken('NOMINEE_INVALID')
   const { barsOfficers, officersBarredUntilMs } = await getFamily(client, { subject })
-  // Her bar lapses if she refuses too many of her contacts, which the ledger decides later.
+  // A patient may bar officers in favour of her own contacts. That bar lapses if she refuses too
+  // many of those contacts, which the ledger decides later.
   const isLeftToContacts = barsOfficers && refused.length === 0
   if (isLeftToContacts || client.nowMs() < officersBarredUntilMs)
     throw ruleBroken('OFFICERS_BARRED')
-  const { fallMs, endMs } = await findAgeLimits(context, patient, candidate)
+  const { lowerAtMs, endMs } = await findAgeLimits(context, patient, candidate)
   if (client.nowMs() >= endMs)
     throw badRequest(
       'the patient is an adult, or nearly so; invite the patient, or a legal representative',
     )
-  return client.nowMs() >= fallMs ? { ...grounds, level: 'N' } : grounds
+  return client.nowMs() >= lowerAtMs ? { ...grounds, level: 'N' } : grounds
 }

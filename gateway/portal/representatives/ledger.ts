@@ -44,7 +44,7 @@ export function readLedger<T>(
   )
 }
 
-/** Undefined if the appointment has never taken effect. */
+/** Reads an appointment, or returns undefined if it has never taken effect. */
 export function readAppointment(
   context: GatewayContext,
   patient: string,

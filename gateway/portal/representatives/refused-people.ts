@@ -13,13 +13,16 @@ import { HelperNames } from '../family/names.ts'
 import { AppointmentLog } from './appointment-log.ts'
 import { readLedger } from './ledger.ts'
 
-/** Either list is empty if the institution does not know. */
+/** What the institution knows about an account's holder. Either list may be empty. */
 export interface KnownPerson {
   readonly names: readonly string[]
   readonly birthDates: readonly string[]
 }
 
-/** A directory may list "Dr. Ana Lima, MD" for the person whose passport says "Ana Lima". */
+/**
+ * Strips titles from a name. A directory may list "Dr. Ana Lima, MD" for the person whose passport
+ * says "Ana Lima".
+ */
 const withoutTitles = (name: string): string =>
   name.replace(/^(?:(?:dra?|prof|mrs?|ms|nurse)\.?\s+)+|,\s*(?:md|do|rn|np|phd)\.?$/gi, '')
 

@@ -7,7 +7,10 @@ import { AppointmentLog } from './appointment-log.ts'
 import { readAppointment } from './ledger.ts'
 import { mayBeSamePerson } from './refused-people.ts'
 
-/** Of the person's appointments by staff, the last invited stays, and so do all consents. Safe to repeat. */
+/**
+ * Ends all but the last invited of one person's appointments by staff. The consents that they gave
+ * stay in force. It is safe to repeat.
+ */
 export async function endReplaced(
   context: GatewayContext,
   patient: string,

@@ -21,10 +21,15 @@ import { Approvals } from '../approvals/approvals.ts'
 import { AppointmentLog } from './appointment-log.ts'
 import { readLedger } from './ledger.ts'
 
-/** Longer than the approvals, the longest delay and the completion together. */
+/**
+ * No request stays open this long, even with its approvals, the longest delay and its completion.
+ */
 const OPEN_MS_MAX = 180 * DAY_MS
 
-/** Approvers must see whose account it is, whatever name the inviter has typed. */
+/**
+ * Reads the patient's name and birth date from the custodian. Approvers must see whose account it
+ * is, whatever name the inviter has typed.
+ */
 async function nameOnFile(
   { institution }: GatewayContext,
   patient: string,
@@ -34,7 +39,10 @@ async function nameOnFile(
   return { name: names[0] ?? typed.name, birthDate: birthDates[0] ?? typed.birthDate }
 }
 
-/** Enrols the keys as an account without a chart, and returns it. It can do nothing until approved. */
+/**
+ * Enrols the representative's keys as an account without a chart, opens the request for approval,
+ * and returns the account. It can do nothing until it is approved.
+ */
 export async function requestAppointment(
   context: GatewayContext,
   patient: string,
@@ -71,7 +79,10 @@ export async function resumeRequests(context: GatewayContext): Promise<void> {
   }
 }
 
-/** A former representative counts, or one clerk could end the appointment and then invite anyone. */
+/**
+ * Lists the patient's representatives. Former ones count too, or one clerk could end an appointment
+ * and then invite anyone to take the account over.
+ */
 export async function findRepresentatives(
   context: GatewayContext,
   patient: string,

@@ -29,7 +29,7 @@ import { resumeRequests } from './requests.ts'
 import { describeOwn, listForPatient } from './views.ts'
 import { attestIncapacity } from '../../../client/actions/guardians.ts'
 import { familyOf, isGuardian } from '../../../contracts/guardians/read.ts'
-import { hasRole } from '../../core/signatures.ts'
+import { hasRole, type Signer } from '../../core/signatures.ts'
 
 const PAUSE_MS = 10_000
 
@@ -41,6 +41,32 @@ const ending = Type.Object(
   CLOSED,
 )
 
+/** Lists a patient's representatives for herself, staff or one of her contacts. */
+async function listRepresentatives(context: GatewayContext, signer: Signer, patient: string) {
+  const isRecordsOffice = hasRole(signer, RECORDS_OFFICE)
+  const seesAll =
+    toHex(signer.account) === patient ||
+    isRecordsOffice ||
+    (await isPrivacyOfficer(context, signer))
+  const isContact = (): Promise<boolean> =>
+    readLedger(context, ({ reader }) =>
+      isGuardian(familyOf(reader, fromHex(patient)), signer.account),
+    )
+  if (!seesAll && !(await isContact()))
+    throw forbidden('only the patient, her contacts, an officer or a clerk may do that')
+  await requireOwnPatient(context, patient)
+  const items = await listForPatient(context, patient, { isForStaff: isRecordsOffice })
+  if (seesAll) return { items }
+  // A contact learns only whom he can veto.
+  const asked = items.filter(({ state }) => state === 'asked')
+  return { items: asked.map((each) => ({ ...each, grounds: undefined })) }
+}
+
+async function requireOwnPatient({ institution }: GatewayContext, patient: string): Promise<void> {
+  if ((await findPatientAccount(institution, patient)) === undefined)
+    throw notFound('this institution has no such patient')
+}
+
 export function serveRepresentatives(api: PortalApi, context: GatewayContext): void {
   context.keepSwept(context.service(AppointmentLog).store())
   context.every('applying age limits', PAUSE_MS, () => context.service(AgeWatch).checkNext())
@@ -50,35 +76,13 @@ export function serveRepresentatives(api: PortalApi, context: GatewayContext): v
     once(() => resumeRequests(context)),
   )
 
-  async function requireOwnPatient(patient: string): Promise<void> {
-    if ((await findPatientAccount(context.institution, patient)) === undefined)
-      throw notFound('this institution has no such patient')
-  }
-
-  api.signed('representative_list', aboutPatient, async ({ patient }, signer) => {
-    const seesAll =
-      toHex(signer.account) === patient ||
-      hasRole(signer, RECORDS_OFFICE) ||
-      (await isPrivacyOfficer(context, signer))
-    const isContact = (): Promise<boolean> =>
-      readLedger(context, ({ reader }) =>
-        isGuardian(familyOf(reader, fromHex(patient)), signer.account),
-      )
-    if (!seesAll && !(await isContact()))
-      throw forbidden('only the patient, her contacts, an officer or a clerk may do that')
-    await requireOwnPatient(patient)
-    const items = await listForPatient(context, patient, {
-      isForStaff: hasRole(signer, RECORDS_OFFICE),
-    })
-    if (seesAll) return { items }
-    // A contact learns only whom he can veto.
-    const asked = items.filter(({ state }) => state === 'asked')
-    return { items: asked.map((each) => ({ ...each, grounds: undefined })) }
-  })
+  api.signed('representative_list', aboutPatient, ({ patient }, signer) =>
+    listRepresentatives(context, signer, patient),
+  )
 
   api.signed('representative_refused', aboutPatient, async ({ patient }, signer) => {
     await requireSteward(context, signer)
-    // Whom she has refused is the officers' business only while they have a request to judge.
+    // Officers may learn whom the patient has refused only while they have a request to judge.
     const open = await context
       .service(Approvals)
       .where(
@@ -120,7 +124,7 @@ export function serveRepresentatives(api: PortalApi, context: GatewayContext): v
 
   api.signed('representative_attest', attesting, async ({ patient, attested }, signer) => {
     await requireSteward(context, signer)
-    await requireOwnPatient(patient)
+    await requireOwnPatient(context, patient)
     await requireUnrefused(context, fromHex(patient), signer.account)
     await attestIncapacity(context.institution.client, { subject: fromHex(patient), attested })
     return {}
@@ -128,7 +132,7 @@ export function serveRepresentatives(api: PortalApi, context: GatewayContext): v
 
   api.signed('representative_end', ending, async ({ patient, account, voidsConsents }, signer) => {
     await requireOfficerOrClerk(context, signer)
-    await requireOwnPatient(patient)
+    await requireOwnPatient(context, patient)
     const parties = { subject: fromHex(patient), representative: fromHex(account) }
     await endAppointment(context.institution.client, {
       ...parties,

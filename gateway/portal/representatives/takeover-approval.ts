@@ -22,11 +22,8 @@ export const takeoverApproval: ApprovalKind = {
   isPetitionFor: () => false,
 
   async requireImpartial(context, { patient }, staff) {
-    const people = await identifyPeople(
-      context,
-      patient,
-      await findRepresentatives(context, patient),
-    )
+    const representatives = await findRepresentatives(context, patient)
+    const people = await identifyPeople(context, patient, representatives)
     const names = people.flatMap((person) => person.names)
     if (await isStaffNamed(context, staff, names))
       throw badRequest('you act or have acted for this patient, so a colleague must approve')

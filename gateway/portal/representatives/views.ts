@@ -15,6 +15,7 @@ import { appointmentTerms } from './appointment-approval.ts'
 import { AppointmentLog, type LoggedAppointment } from './appointment-log.ts'
 import { readAppointment, readLedger } from './ledger.ts'
 
+/** Lists a patient's requested, acting and former representatives, in that order. */
 export async function listForPatient(
   context: GatewayContext,
   patient: string,
@@ -48,9 +49,8 @@ export async function listForPatient(
   }
   for (const { account, level, byStaff } of family.representatives)
     items.push({ ...identify(toHex(account)), state: 'acting', level, byStaff })
-  for (const {
-    terms: { account },
-  } of logged) {
+  for (const { terms } of logged) {
+    const { account } = terms
     if (items.some((each) => each.account === account)) continue
     const former = await readAppointment(context, patient, account)
     if (former === undefined) continue
@@ -90,7 +90,10 @@ export async function describeOwn(
   }
 }
 
-/** Undefined if the appointment has not taken effect, or the patient is erased. */
+/**
+ * Tells whether an appointment holds, or why it has ended. Undefined if the appointment has not
+ * taken effect, or the patient is erased.
+ */
 async function describeAppointed(
   context: GatewayContext,
   { patient, terms }: LoggedAppointment,

@@ -15,7 +15,10 @@ import { Mail } from '../../mail/mail.ts'
 
 const FILE_BYTES_MAX = 1024 * 1024
 
-/** Each file is a list of these. `request` is gone once it is delivered, or declined. */
+/**
+ * One request in a stored list. It loses its `request` once that is delivered or declined, and then
+ * only counts towards the sender's daily limit, or keeps a declined sender from asking again.
+ */
 interface Item {
   readonly asker: string
   readonly timeMs: number
@@ -51,8 +54,8 @@ export class AccessRequestStore {
       for (const item of await this.#read('sent', asker)) {
         const { request, timeMs } = item
         if (request === undefined) continue
-        const patient = await this.#find(request.terms.identifier)
-        if (patient !== undefined) await this.#hand(patient, item, request.id)
+        const patient = await this.#findPatient(request.terms.identifier)
+        if (patient !== undefined) await this.#deliverTo(patient, item, request.id)
         const counted = { asker, timeMs, untilMs: (dayOf(timeMs) + 1) * DAY_MS }
         await this.#change('sent', asker, (items) =>
           items.map((each) => (each.request?.id === request.id ? counted : each)),
@@ -65,6 +68,10 @@ export class AccessRequestStore {
     return (await this.#read('open', patient)).flatMap(({ request }) => request ?? [])
   }
 
+  /**
+   * Removes a request that the patient has answered. If she declined, it mutes the sender for a
+   * time.
+   */
   close(patient: string, { id, declined }: { id: string; declined: boolean }): Promise<void> {
     return this.#change('open', patient, (items, nowMs) =>
       items.flatMap((item) => {
@@ -77,20 +84,24 @@ export class AccessRequestStore {
 
   /** Delivers what a crash or a stopped custodian left queued. */
   async deliverAll(): Promise<void> {
-    for await (const [asker, items] of (await this.store('sent')).entries())
+    const store = await this.store('sent')
+    for await (const [asker, items] of store.entries())
       if (items.some(({ request }) => request)) await this.deliver(asker)
   }
 
   /** Gives the patient a request, and tells her of it unless it is dropped. */
-  async #hand(patient: string, item: Item, id: string): Promise<void> {
-    await this.#change('open', patient, (own) => added(own, item))
+  async #deliverTo(patient: string, item: Item, id: string): Promise<void> {
+    await this.#change('open', patient, (own) => withRequest(own, item))
     const isOpen = (await this.list(patient)).some((request) => request.id === id)
     if (isOpen)
       await this.#context.service(Mail).tell({ subject: patient, kind: 'accessAsked', id })
   }
 
-  /** Undefined unless exactly one account has the identifier. */
-  async #find({ system, value }: AccessRequestTerms['identifier']): Promise<string | undefined> {
+  /** Finds the account with this identifier. Returns undefined unless there is exactly one. */
+  async #findPatient({
+    system,
+    value,
+  }: AccessRequestTerms['identifier']): Promise<string | undefined> {
     const { door: custodian } = this.#context.institution
     const wanted = toIdentity({ identifiers: [{ system: system ?? '', value }] })
     const accounts = system === undefined ? [] : await custodian.findAccounts(wanted)
@@ -109,6 +120,7 @@ export class AccessRequestStore {
     return this.#context.institution.client.nowMs()
   }
 
+  /** Opens the clinicians' queues (`sent`), or the patients' lists (`open`). */
   store(name: 'sent' | 'open'): Promise<Store<Item[]>> {
     return this.#context.store(`access-requests-${name}`, {
       bytesMax: FILE_BYTES_MAX,
@@ -124,7 +136,8 @@ export class AccessRequestStore {
   }
 
   async #read(name: 'sent' | 'open', key: string): Promise<Item[]> {
-    const items = (await (await this.store(name)).get(key)) ?? []
+    const store = await this.store(name)
+    const items = (await store.get(key)) ?? []
     return items.filter(({ untilMs }) => untilMs > this.#nowMs())
   }
 
@@ -141,8 +154,11 @@ export class AccessRequestStore {
   }
 }
 
-/** A request replaces the same clinician's open one. After a refusal, or over the limit, it is dropped. */
-function added(items: Item[], item: Item): Item[] {
+/**
+ * Adds a request to a patient's list, in place of the same clinician's open one. It is dropped if
+ * she has lately declined that clinician, or if her list is full.
+ */
+function withRequest(items: Item[], item: Item): Item[] {
   const others = items.filter(({ asker }) => asker !== item.asker)
   const wasDeclined = items.some(({ asker, request }) => asker === item.asker && !request)
   const isFull = others.filter(({ request }) => request).length >= LIMITS.openPerPatientMax

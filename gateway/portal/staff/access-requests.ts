@@ -15,7 +15,7 @@ import { CLOSED, hex32 } from '../../core/schemas.ts'
 import { AccessRequestStore } from './access-requests-store.ts'
 import type { PortalApi } from '../../core/api.ts'
 import type { Signer } from '../../core/signatures.ts'
-import { findPosition } from '../family/callers.ts'
+import { findRelationToPatient } from '../family/callers.ts'
 
 const SWEEP_PAUSE_MS = 5 * 60_000
 
@@ -32,7 +32,7 @@ const sendParams = Type.Object(
   },
   CLOSED,
 )
-/** A representative names the patient. */
+/** The patient's account, if a representative calls for her. */
 const subject = Type.Optional(hex32)
 const closeParams = Type.Object({
   subject,
@@ -83,6 +83,7 @@ async function purposesToAskFor(
   }
 }
 
+/** Returns the patient whose requests the signer may see: herself, or the one he represents. */
 async function findPatient(
   context: GatewayContext,
   signer: Signer,
@@ -90,7 +91,7 @@ async function findPatient(
 ): Promise<string> {
   const { kind, isOwn, account } = signer
   if (named !== undefined && named !== toHex(account)) {
-    if ((await findPosition(context, signer, named)) === 'representative') return named
+    if ((await findRelationToPatient(context, signer, named)) === 'representative') return named
     throw forbidden("only a representative whom no refusal names may see a patient's requests")
   }
   if (kind !== 'patient' || !isOwn)

@@ -67,7 +67,7 @@ function checkKeys(source: NonNullable<FhirClientSettings['keys']>): void {
   if (new Set(names).size < names.length) throw badRequest('keys must each have their own kid')
 }
 
-/** Throws `GATEWAY_BAD_REQUEST`. */
+/** Throws `GATEWAY_BAD_REQUEST` for the first setting that is invalid. */
 export function checkSettings(settings: FhirClientSettings): void {
   const { name, scopes, keys, readBack, redirectUris = [], endpoints = [] } = settings
   const fault = settingsFault(settings)

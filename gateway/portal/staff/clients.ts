@@ -47,7 +47,7 @@ export function serveClients(api: PortalApi, context: GatewayContext): void {
   const define = methodsFor(['administrator'], api)
   const withAccount = async (entry: FhirClient): Promise<FhirClient> => ({
     ...entry,
-    account: await accountOf(context, entry.settings.id),
+    account: await findClientAccount(context, entry.settings.id),
   })
   async function change(
     id: string,
@@ -83,29 +83,14 @@ export function serveClients(api: PortalApi, context: GatewayContext): void {
   )
 }
 
+/** Adds or changes a client. Saving the same settings again changes nothing. */
 async function save(context: GatewayContext, params: Saving, signer: Signer): Promise<FhirClient> {
   const clients = context.service(Clients)
   await context.service(GatewayMark).require(true)
   const settings = withoutDefaults(params.settings)
-  const { id, name, readBack, endpoints = [] } = settings
-  if (Buffer.byteLength(JSON.stringify(settings)) > LIMITS.bytes)
-    throw tooLarge(`a client's settings may have ${LIMITS.bytes} bytes`)
-  checkSettings(settings)
-  if (context.config.clients.some((each) => each.name.toLowerCase() === name.toLowerCase()))
-    throw conflict('a client of the configuration file has this name')
+  const { id, readBack } = settings
   const before = clients.registrations.get(id)
-  if (before?.state !== 'registered') await requireUnused(context, id)
-  // Otherwise tokens and subscriptions from before the signature would get read-back.
-  else if (readBack !== before.settings.readBack)
-    throw badRequest('readBack cannot be changed; add a client with another id')
-  if (readBack) await requireApproval(context, params)
-  // Notifications go into the institution's own network, so their addresses are the operator's.
-  if (
-    signer.kind !== 'institution' &&
-    endpoints.some((url) => !before?.settings.endpoints?.includes(url))
-  )
-    throw forbidden('only the operator may add endpoints, with `stele client change`')
-
+  await requireAllowedChange(context, before, settings, params, signer)
   const fields = (Object.keys(settingsSchema.properties) as (keyof FhirClientSettings)[]).filter(
     (field) => !isDeepStrictEqual(settings[field], before?.settings[field]),
   )
@@ -117,7 +102,7 @@ async function save(context: GatewayContext, params: Saving, signer: Signer): Pr
     addToLog(signer, { client: id, fields: fields.join() })
     const step = nextRevision(before, signer, { action: before ? 'changed' : 'added', fields })
     const newKeys = context.service(NewKeys)
-    // Also before the change: just after an upgrade, the former keys may not be known yet.
+    // Note the former keys first, since just after an upgrade they may not be known yet.
     await newKeys.tryToReport(id)
     await clients.put({ settings, state: 'registered', ...step })
     await context.service(GatewayMark).clientsChanged()
@@ -126,9 +111,35 @@ async function save(context: GatewayContext, params: Saving, signer: Signer): Pr
   if (readBack) {
     // The ledger's approval names the account, so it must exist before the first request.
     const profile = profileOf(clients.get(id)!)
-    await (await callersOf(context)).exclusive(profile.id, () => findOrEnrol(context, profile))
+    const callers = await callersOf(context)
+    await callers.exclusive(profile.id, () => findOrEnrol(context, profile))
   }
   return clients.registrations.get(id)!
+}
+
+/** Throws unless the settings are valid, and the signer may put them in force. */
+async function requireAllowedChange(
+  context: GatewayContext,
+  before: FhirClient | undefined,
+  settings: FhirClientSettings,
+  params: Saving,
+  signer: Signer,
+): Promise<void> {
+  const { id, name, readBack, endpoints = [] } = settings
+  if (Buffer.byteLength(JSON.stringify(settings)) > LIMITS.bytes)
+    throw tooLarge(`a client's settings may have ${LIMITS.bytes} bytes`)
+  checkSettings(settings)
+  if (context.config.clients.some((each) => each.name.toLowerCase() === name.toLowerCase()))
+    throw conflict('a client of the configuration file has this name')
+  if (before?.state !== 'registered') await requireUnused(context, id)
+  // Otherwise tokens and subscriptions from before the signature would get read-back.
+  else if (readBack !== before.settings.readBack)
+    throw badRequest('readBack cannot be changed; add a client with another id')
+  if (readBack) await requireApproval(context, params)
+  // Notifications go into the institution's own network, so their addresses are the operator's.
+  const addsEndpoint = endpoints.some((url) => !before?.settings.endpoints?.includes(url))
+  if (addsEndpoint && signer.kind !== 'institution')
+    throw forbidden('only the operator may add endpoints, with `stele client change`')
 }
 
 async function remove(context: GatewayContext, id: string, signer: Signer): Promise<FhirClient> {
@@ -142,12 +153,15 @@ async function remove(context: GatewayContext, id: string, signer: Signer): Prom
   }
   await clients.put(entry)
   await context.service(GatewayMark).clientsChanged()
-  const account = await accountOf(context, id)
+  const account = await findClientAccount(context, id)
   if (readBack && account !== undefined) await endReadBack(context, fromHex(account))
   return entry
 }
 
-/** Whoever has the gateway's key file could still act as the account. */
+/**
+ * Withdraws a removed client's right to read every chart of this institution. Anyone with the
+ * gateway's key file could otherwise still act as its account.
+ */
 async function endReadBack(context: GatewayContext, account: Uint8Array): Promise<void> {
   await withdrawReadBack(context.institution.client, { account }).catch((error: unknown) => {
     // Protocol 2 has only the group.
@@ -157,13 +171,16 @@ async function endReadBack(context: GatewayContext, account: Uint8Array): Promis
   if (held.readBack) await writeFact(context, account, 'readBack', undefined)
 }
 
-/** The custodian also knows the ids of older releases, and those that a restored backup lacks. */
+/**
+ * Throws if any client ever had this id, or if there are too many clients. The custodian also knows
+ * the ids of older releases, and those that a restored backup lacks.
+ */
 async function requireUnused(context: GatewayContext, id: string): Promise<void> {
   const clients = context.service(Clients)
   if (
     clients.registrations.has(id) ||
     (await clients.wasConfigured(id)) ||
-    (await accountOf(context, id)) !== undefined ||
+    (await findClientAccount(context, id)) !== undefined ||
     (await wasEnrolled(context, profileIdOf(id))) ||
     // The account that patients' consents to an application name.
     (await wasEnrolled(context, `application ${id}`))
@@ -187,7 +204,7 @@ async function requireApproval({ institution }: GatewayContext, params: Saving):
   throw forbidden("a client with readBack needs the signature of this institution's governance key")
 }
 
-/** So that two spellings of the same settings are equal. */
+/** Drops the fields that have their defaults, so that equal settings compare as equal. */
 function withoutDefaults(settings: Saving['settings']): FhirClientSettings {
   const isDefault = (value: unknown): boolean => value === false || isDeepStrictEqual(value, [])
   const kept = Object.entries(settings).filter(([, value]) => !isDefault(value))
@@ -200,9 +217,13 @@ function nextRevision(
   change: Pick<FhirClientChange, 'action' | 'fields'>,
 ): Pick<FhirClient, 'revision' | 'history'> {
   const history = [...(before?.history ?? []), { atMs: Date.now(), by: toHex(account), ...change }]
+  // The first entry stays, since it says who added the client.
   if (history.length > LIMITS.history) history.splice(1, 1)
   return { revision: (before?.revision ?? 0) + 1, history }
 }
 
-const accountOf = async (context: GatewayContext, id: string): Promise<string | undefined> =>
-  (await (await callersOf(context)).get(profileIdOf(id)))?.account || undefined
+async function findClientAccount(context: GatewayContext, id: string): Promise<string | undefined> {
+  const callers = await callersOf(context)
+  const enrolled = await callers.get(profileIdOf(id))
+  return enrolled?.account || undefined
+}

@@ -20,9 +20,10 @@ import { closedAmong } from '../../core/contract-calls.ts'
 import { comparePair } from '../../core/merges.ts'
 
 const PAGE = 25
-/** Merged pairs stay alike, so a page may have to pass over many. */
+/** The most pairs that one page examines. Merged pairs stay alike, so many may be skipped. */
 const CHECKED_MAX = 250
 
+/** Lists a page of the unmerged pairs that the custodian knows as duplicates. */
 export async function listDuplicates(
   context: GatewayContext,
   skip: number,
@@ -39,6 +40,7 @@ export async function listDuplicates(
   return { items, next: skip + PAGE < pairs.length ? skip + PAGE : null }
 }
 
+/** Lists a page of the pairs that only look alike, without those that were ever merged. */
 export async function suggestDuplicates(
   context: GatewayContext,
   { year, skip }: SuggestionPlace,
@@ -48,7 +50,8 @@ export async function suggestDuplicates(
   const items: DuplicatePatients[] = []
   let at = skip
   while (items.length < PAGE && at < Math.min(pairs.length, skip + CHECKED_MAX)) {
-    const pair = pairs[at++]!
+    const pair = pairs[at]!
+    at += 1
     const history = await listMergeHistory(client, pair[0]!)
     if (history.some(({ from, into }) => [from, into].includes(toHex(pair[1]!)))) continue
     if ((await closedAmong(context, pair.map(toHex))).size > 0) continue
@@ -59,11 +62,19 @@ export async function suggestDuplicates(
   return { items, next: next === null ? null : { year: next, skip: 0 } }
 }
 
+/**
+ * Compares two accounts, for a merge of the newer into the older. The pair `isClear` if all details
+ * agree and nobody has decided about it before.
+ */
 async function describe(context: GatewayContext, pair: Uint8Array[]): Promise<DuplicatePatients> {
   const { client, door: custodian } = context.institution
   const rows = await provenAccounts(client, pair, {})
-  const age = (account: Uint8Array): number => Number(rows.get(toHex(account))?.createdHeight)
-  const [older, newer] = pair.toSorted((a, b) => age(a) - age(b)) as [Uint8Array, Uint8Array]
+  const createdHeight = (account: Uint8Array): number =>
+    Number(rows.get(toHex(account))?.createdHeight)
+  const [older, newer] = pair.toSorted((a, b) => createdHeight(a) - createdHeight(b)) as [
+    Uint8Array,
+    Uint8Array,
+  ]
   const into = toHex(older)
   const from = toHex(newer)
   const { identity: a } = await custodian.patient(older)

@@ -14,7 +14,7 @@ import type { GatewayContext } from '../../core/context.ts'
 import { badRequest } from '../../core/refusal.ts'
 import { addToLog } from '../../core/request-log.ts'
 import type { Signer } from '../../core/signatures.ts'
-import { colleagueOf } from './staff-people.ts'
+import { requireColleague } from './staff-people.ts'
 import { readCertified } from './staff-renewals.ts'
 
 async function hasLeft({ client, member }: Institution, account: Uint8Array): Promise<boolean> {
@@ -33,7 +33,7 @@ export async function shutLostAccount(
 ): Promise<void> {
   const { client, member } = context.institution
   addToLog(signer, { staff: id })
-  const person = await colleagueOf(context, signer, id)
+  const person = await requireColleague(context, signer, id)
   const { account, kind, signIn } = person.find((each) => toHex(each.account) === id)!
   if (signIn !== 'none' || !PERSON_KINDS.includes(kind))
     throw badRequest('only an account whose keys a person holds can be replaced')
@@ -46,7 +46,7 @@ export async function shutLostAccount(
   await leaveAuditors(client, member, [account])
 }
 
-/** False once the person has left, or the lost account was resumed. */
+/** Whether the account still awaits replacement: it is suspended, and its holder has not left. */
 export async function needsReplacement(institution: Institution, id: string): Promise<boolean> {
   const person = await getLinkedAccounts(institution.client, fromHex(id))
   const { account, suspended } = person.find((each) => toHex(each.account) === id)!
@@ -64,7 +64,8 @@ export async function carryRestrictions(
 ): Promise<number | undefined> {
   const { client } = institution
   await linkAccounts(client, { account, other: lost })
-  const { licence } = (await readCertified(institution, [lost]))(lost)
+  const certifiedFor = await readCertified(institution, [lost])
+  const { licence } = certifiedFor(lost)
   if (licence === undefined) return undefined
   if (licence.value === 'active' && licence.untilMs > client.nowMs()) return licence.untilMs
   const untilMs = Math.max(licence.untilMs, client.nowMs() + 365 * DAY_MS)

@@ -28,7 +28,7 @@ export function serveMerges(api: PortalApi, context: GatewayContext): void {
   const define = methodsFor(RECORDS_OFFICE, api)
   const { institution } = context
 
-  async function accountOf(text: string): Promise<string> {
+  async function requireOneAccount(text: string): Promise<string> {
     const found = await findPatientAccount(institution, text.toWellFormed())
     if (found === undefined) throw notFound(`${text} does not name exactly one patient here`)
     return found.patient
@@ -38,7 +38,10 @@ export function serveMerges(api: PortalApi, context: GatewayContext): void {
     return { ...details, ...(contact && { contact }) }
   }
   define('comparePatients', named, async (asked, { account }) => {
-    const [from, into] = await Promise.all([accountOf(asked.from), accountOf(asked.into)])
+    const [from, into] = await Promise.all([
+      requireOneAccount(asked.from),
+      requireOneAccount(asked.into),
+    ])
     if (from === into) throw badRequest('both name the same account')
     const pair = await comparePair(context, { from, into })
     context.logger.info({ by: toHex(account), from, into }, 'two patients were compared')
@@ -69,11 +72,10 @@ export function serveMerges(api: PortalApi, context: GatewayContext): void {
     return { items }
   })
   define('decideErasureReview', decision, async ({ id, isSamePerson }, { account }) => {
-    const settled = notFound('there is no such review, or it is settled')
     const status = isSamePerson ? 'approved' : 'rejected'
     const signed = signDecision(institution.client.signer().signer, { id: fromHex(id), status })
     const decided = await institution.door.decideErasureReview(signed)
-    if (decided === null) throw settled
+    if (decided === null) throw notFound('there is no such review, or it is settled')
     context.logger.info({ by: toHex(account), review: id, status }, 'an erasure review was decided')
     return {}
   })

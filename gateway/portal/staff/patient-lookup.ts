@@ -30,7 +30,10 @@ export async function lookUpPatients(
   return { patients, hasMore: matches.length > ACCOUNTS_MAX }
 }
 
-/** Exact matches come first. The custodian gives only a few of those, so a search by name follows. */
+/**
+ * Finds accounts by number or name, optionally followed by `born YYYY-MM-DD`. Exact matches come
+ * first. The custodian gives only a few of those, so a search by name follows.
+ */
 export async function matchingAccounts(
   { door: custodian }: Pick<Institution, 'door'>,
   text: string,

@@ -21,10 +21,10 @@ const approval = Type.Optional(hex(64))
 const one = Type.Object({ account: hex32 }, CLOSED)
 const linking = Type.Object({ account: hex32, other: hex32, approval }, CLOSED)
 const unlinking = Type.Object({ account: hex32, approval }, CLOSED)
-const RULES: Readonly<Record<string, string>> = { ...IDENTITY_CODES, ...LINK_CODES }
+const CONTRACT_MESSAGES: Readonly<Record<string, string>> = { ...IDENTITY_CODES, ...LINK_CODES }
 
-/** The accounts of the person who has `id`. Refuses anyone but a colleague of the signer. */
-export async function colleagueOf(
+/** Requires that `id` is a colleague's account and not the signer's. Returns all her accounts. */
+export async function requireColleague(
   { institution: { client, member } }: GatewayContext,
   signer: Signer,
   id: string,
@@ -37,10 +37,11 @@ export async function colleagueOf(
   return person
 }
 
-function explain(error: unknown): never {
+function rethrowAsRefusal(error: unknown): never {
   // A node refuses a wrong signature before the contract sees it.
   const code = errorCode(error) === 'TX_PROOF_INVALID' ? 'LINK_APPROVAL_INVALID' : resultOf(error)
-  if (code !== undefined && code in RULES) throw new Refusal(409, code, RULES[code]!)
+  if (code !== undefined && code in CONTRACT_MESSAGES)
+    throw new Refusal(409, code, CONTRACT_MESSAGES[code]!)
   if (errorCode(error) === 'UPGRADE_VOTE_MISSING')
     throw new Refusal(409, 'UPGRADE_VOTE_MISSING', (error as Error).message)
   throw error
@@ -56,34 +57,34 @@ export function serveStaffPeople(api: PortalApi, context: GatewayContext): void 
   define('linkStaff', linking, async (params, signer) => {
     const { account, other } = params
     addToLog(signer, { staff: account, other })
-    await Promise.all([account, other].map((id) => colleagueOf(context, signer, id)))
+    await Promise.all([account, other].map((id) => requireColleague(context, signer, id)))
     const ids = { account: fromHex(account), other: fromHex(other) }
     await sendLinkCall(client, 'link', { ...ids, approval: bytesOrNull(params.approval) }).catch(
-      explain,
+      rethrowAsRefusal,
     )
     return {}
   })
 
   define('unlinkStaff', unlinking, async (params, signer) => {
     addToLog(signer, { staff: params.account })
-    await colleagueOf(context, signer, params.account)
+    await requireColleague(context, signer, params.account)
     const args = { account: fromHex(params.account), approval: bytesOrNull(params.approval) }
-    await sendLinkCall(client, 'unlink', args).catch(explain)
+    await sendLinkCall(client, 'unlink', args).catch(rethrowAsRefusal)
     return {}
   })
 
   define('markOnlyStaffAccount', one, async ({ account }, signer) => {
     addToLog(signer, { staff: account })
-    const person = await colleagueOf(context, signer, account)
+    const person = await requireColleague(context, signer, account)
     if (person.length > 1 || person[0]!.signIn === 'none')
       throw badRequest('the account must be a sign-in that is linked to no other account')
-    await markOnlyAccount(client, { account: fromHex(account) }).catch(explain)
+    await markOnlyAccount(client, { account: fromHex(account) }).catch(rethrowAsRefusal)
     return {}
   })
 
   define('recordStaffDeparture', one, async ({ account }, signer) => {
     addToLog(signer, { staff: account })
-    await colleagueOf(context, signer, account)
+    await requireColleague(context, signer, account)
     const { accounts } = await recordDeparture(client, { account: fromHex(account) })
     return { accounts: accounts.map(toHex) }
   })

@@ -21,14 +21,17 @@ type Certifications = Pick<StaffMember, StaffAttribute>
 
 export class StaffRenewals {
   readonly #context: GatewayContext
-  /** The accounts, in hex, that the last scan found. */
+  /** The accounts, in hex, that needed a renewal at the last scan. */
   due: ReadonlySet<string> = new Set()
 
   constructor(context: GatewayContext) {
     this.#context = context
   }
 
-  /** The first end in the next 30 days. The gateway renews its own certifications, so they do not count. */
+  /**
+   * Returns when the account's first certification expires, if that is within 30 days. The gateway
+   * renews its own certifications, so they do not count.
+   */
   renewByMs(account: string, certified: Certifications): number | undefined {
     const nowMs = this.#context.institution.client.nowMs()
     const ends = STAFF_ATTRIBUTES.flatMap((name) => {
@@ -36,7 +39,8 @@ export class StaffRenewals {
       if (untilMs <= nowMs || untilMs > nowMs + WARNING_MS) return []
       if (name === 'specialty') return [untilMs]
       const key = this.#context.secret(`certifications ${account}`)
-      return isMarked(key, name, { value: attributeValues(name)![word]!, untilMs }) ? [] : [untilMs]
+      const isGatewaysOwn = isMarked(key, name, { value: attributeValues(name)![word]!, untilMs })
+      return isGatewaysOwn ? [] : [untilMs]
     })
     return ends.length === 0 ? undefined : Math.min(...ends)
   }
@@ -71,7 +75,7 @@ export class StaffRenewals {
   }
 }
 
-/** Only what this institution has certified, whether or not it has expired. */
+/** Reads what this institution has certified for these accounts, expired or not, as a lookup. */
 export async function readCertified(
   { client, member }: Institution,
   ids: readonly Uint8Array[],

@@ -1,5 +1,5 @@
 /** Lets an administrator list the institution's staff, and certify or withdraw their attributes. */
-import { Type } from 'typebox'
+import { Type, type Static } from 'typebox'
 import { certifyAttribute, decertifyAttribute } from '../../../client/actions/identity.ts'
 import { STAFF_ATTRIBUTES, type StaffMember } from '../../../client/portal/staff.ts'
 import { provenMembers } from '../../../client/proven-rows.ts'
@@ -19,7 +19,7 @@ import type { PortalApi } from '../../core/api.ts'
 import { addToLog } from '../../core/request-log.ts'
 import { CLOSED, hex32 } from '../../core/schemas.ts'
 import { methodsFor } from '../../core/staff-methods.ts'
-import { colleagueOf } from './staff-people.ts'
+import { requireColleague } from './staff-people.ts'
 import { readCertified, StaffRenewals } from './staff-renewals.ts'
 
 const CERTIFIED_MS_MAX = 3650 * DAY_MS
@@ -58,55 +58,61 @@ async function readLenders(
   return new Map(entries)
 }
 
-export function serveStaff(api: PortalApi, context: GatewayContext): void {
+/** Lists the matching staff, and the other accounts of the same people. */
+async function listStaff(
+  context: GatewayContext,
+  { search, account: only }: Static<typeof listing>,
+): Promise<{ staff: StaffMember[]; total: number }> {
   const { client, member } = context.institution
-  const define = methodsFor(['administrator'], api)
   const renewals = context.service(StaffRenewals)
-
-  define('listStaff', listing, async ({ search, account: only }) => {
-    const { operatorKey } = (await provenMembers(client, [member], {})).get(member)!
-    const { directory } = await fetchDirectory(client, { member, operatorKey }, {})
-    const wanted = search?.trim().toLowerCase() ?? ''
-    const matches = (directory?.staff ?? [])
-      .filter(({ name }) => name.toLowerCase().includes(wanted))
-      .filter(({ account }) => only === undefined || toHex(account) === only)
-      .sort((a, b) => a.name.localeCompare(b.name))
-    const isDue = (account: Uint8Array): number => Number(renewals.due.has(toHex(account)))
-    if (search === '') matches.sort((a, b) => isDue(b.account) - isDue(a.account))
-    // Each entry costs five proofs.
-    const entries = search === undefined ? matches : matches.slice(0, MATCHES_MAX)
-    const shown = entries.map(({ account }) => account)
-    const accountsOf = await provenPeople(client, shown)
-    const listed = new Map(directory?.staff.map((entry) => [toHex(entry.account), entry]))
-    const ids = [...new Set([...shown, ...withLinked(accountsOf, shown)].map(toHex))].filter((id) =>
-      listed.has(id),
-    )
-    const certifiedOf = await readCertified(context.institution, ids.map(fromHex))
-    const lenders = await readLenders(
-      context,
-      ids.filter((id) => accountsOf(fromHex(id)).length > 1),
-    )
-    const staff = ids.flatMap((id): StaffMember[] => {
-      const { account, name, left } = listed.get(id)!
-      const person = accountsOf(account)
-      const own = person.find((each) => equalBytes(each.account, account))
-      if (own === undefined || !isStaffOf(member, own)) return []
-      const linked = person.map((each) => each.account)
-      const { kind, suspended, signIn } = own
-      const accounts = linked.map(toHex)
-      const usesConsentsOf = lenders.get(id) ?? []
-      const links = { signIn, accounts, usesConsentsOf }
-      const certified = certifiedOf(account)
-      const renewByMs = renewals.renewByMs(id, certified)
-      const ending = renewByMs !== undefined && { renewByMs }
-      return [{ account: id, name, kind, left, suspended, ...links, ...certified, ...ending }]
-    })
-    return { staff, total: matches.length + ids.length - shown.length }
+  const { operatorKey } = (await provenMembers(client, [member], {})).get(member)!
+  const { directory } = await fetchDirectory(client, { member, operatorKey }, {})
+  const wanted = search?.trim().toLowerCase() ?? ''
+  const matches = (directory?.staff ?? [])
+    .filter(({ name }) => name.toLowerCase().includes(wanted))
+    .filter(({ account }) => only === undefined || toHex(account) === only)
+    .sort((a, b) => a.name.localeCompare(b.name))
+  const isDue = (account: Uint8Array): number => Number(renewals.due.has(toHex(account)))
+  if (search === '') matches.sort((a, b) => isDue(b.account) - isDue(a.account))
+  // A search is cut short, because each entry costs five state proofs.
+  const entries = search === undefined ? matches : matches.slice(0, MATCHES_MAX)
+  const shown = entries.map(({ account }) => account)
+  const accountsOf = await provenPeople(client, shown)
+  const listed = new Map(directory?.staff.map((entry) => [toHex(entry.account), entry]))
+  const shownAndLinked = new Set([...shown, ...withLinked(accountsOf, shown)].map(toHex))
+  const ids = [...shownAndLinked].filter((id) => listed.has(id))
+  const certifiedOf = await readCertified(context.institution, ids.map(fromHex))
+  const lenders = await readLenders(
+    context,
+    ids.filter((id) => accountsOf(fromHex(id)).length > 1),
+  )
+  const staff = ids.flatMap((id): StaffMember[] => {
+    const { account, name, left } = listed.get(id)!
+    const person = accountsOf(account)
+    const own = person.find((each) => equalBytes(each.account, account))
+    if (own === undefined || !isStaffOf(member, own)) return []
+    const linked = person.map((each) => each.account)
+    const { kind, suspended, signIn } = own
+    const accounts = linked.map(toHex)
+    const usesConsentsOf = lenders.get(id) ?? []
+    const links = { signIn, accounts, usesConsentsOf }
+    const certified = certifiedOf(account)
+    const renewByMs = renewals.renewByMs(id, certified)
+    const entry = { account: id, name, kind, left, suspended, ...links, ...certified }
+    return [renewByMs === undefined ? entry : { ...entry, renewByMs }]
   })
+  return { staff, total: matches.length + ids.length - shown.length }
+}
+
+export function serveStaff(api: PortalApi, context: GatewayContext): void {
+  const { client } = context.institution
+  const define = methodsFor(['administrator'], api)
+
+  define('listStaff', listing, (params) => listStaff(context, params))
 
   define('certifyStaff', change, async ({ account: id, attribute, certified }, signer) => {
     addToLog(signer, { staff: id, attribute, isWithdrawn: certified === null })
-    const person = await colleagueOf(context, signer, id)
+    const person = await requireColleague(context, signer, id)
     // A licence is the person's, whereas each account has a role of its own.
     const ids = attribute === 'licence' ? person.map(({ account }) => account) : [fromHex(id)]
     if (certified === null) {

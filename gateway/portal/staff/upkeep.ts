@@ -1,4 +1,7 @@
-/** Shows administrators the packs at risk, the last good backup and the certificates' ends. */
+/**
+ * Reports to administrators which encrypted packs of records are short of key shares, when the last
+ * good backup was made, and when the TLS certificates expire.
+ */
 import type { PackRisk, Upkeep } from '../../../client/portal/upkeep.ts'
 import { findCertificateEnd } from '../../../host/certificate-expiry.ts'
 import { SteleError } from '../../../primitives/error.ts'
@@ -45,7 +48,10 @@ async function gatherUpkeep(context: GatewayContext): Promise<Upkeep> {
   }
 }
 
-/** Counts as the node's metrics do, so packs whose loss was accepted are left out. */
+/**
+ * Counts the packs with no spare key share, or too few. As in the node's metrics, packs whose loss
+ * was accepted are left out.
+ */
 export function countPacksAtRisk(status: RpcCustodyStatus, own: number): PackRisk {
   const isKeptByAnother = (custodian: number): boolean =>
     custodian !== own &&

@@ -1,4 +1,7 @@
-/** Sends a ballot that an administrator signed in the browser, after the checks of the commands. */
+/**
+ * Lets an administrator review and vote on the network's proposals. The ballot is signed in the
+ * browser, and is sent only after the same safety checks that the CLI makes.
+ */
 import { Type, type Static } from 'typebox'
 import { listPolicyProposals, proposePolicy } from '../../../client/actions/policy.ts'
 import { sendAndWait } from '../../../client/actions/wait-for-receipt.ts'
@@ -94,7 +97,10 @@ async function proposeUpgrade({ client, member }: Institution): Promise<PolicyUp
 const changeIn = ({ change }: RpcProposal): MembershipChange =>
   fromJson(membershipChange, change as never)
 
-/** The recovery key, if the proposal names this institution as the successor. */
+/**
+ * Returns the text that a yes ballot must carry: the recovery key, if the proposal makes this
+ * institution the successor of a removed member, and otherwise null.
+ */
 async function yesBallotText(
   { member, door: custodian }: Institution,
   proposal: RpcProposal,
@@ -153,9 +159,10 @@ export async function castSignedBallot(
   else await voteOnChange(institution, { ballot, signature }, membership)
 }
 
-/** The same vote again is a retry, and succeeds. */
+/** Whether this vote was cast before, which makes it a retry. Throws if the other one was. */
 function isCast(earlier: string | undefined, { vote }: BallotContent): boolean {
-  if (earlier === undefined || earlier === vote) return earlier === vote
+  if (earlier === undefined) return false
+  if (earlier === vote) return true
   throw refuse('this institution has already voted, and a vote cannot be changed')
 }
 
@@ -172,7 +179,10 @@ async function voteOnPolicy({ client, member }: Institution, signed: SignedBallo
   await sendAndWait(client, { contract: 'policy', call: 'vote', args })
 }
 
-/** The proposer may have used the SDK, which does not check against the schema. */
+/**
+ * Refuses a policy with errors. The proposer may have used the SDK, which does not check against
+ * the schema.
+ */
 async function requireValid(source: string): Promise<void> {
   const { checkPolicy } = await import('../../../cedar/check.ts')
   try {
@@ -196,6 +206,7 @@ async function voteOnChange(
   await sendAndWait(client, { contract: 'membership', call: 'vote', args: signed })
 }
 
+/** Refuses a change that nodes cannot run, that fails its preflight, or that would lose records. */
 async function requireSafe(
   client: Client,
   proposal: RpcProposal,
