@@ -15,7 +15,9 @@ import { serveWrites } from './fhir/write/routes.ts'
 import { serveSubscriptions } from './fhir/subscriptions/routes.ts'
 import { serveOAuth } from './oauth/routes.ts'
 
-/** Each adds its routes. They load their heavy modules on first use. */
+/**
+ * The features of the FHIR listener. Each adds its routes, and loads heavy modules on first use.
+ */
 const PARTS: readonly FhirPart[] = [
   (app, context) => serveOAuth(app, context, context.service(Connections)),
   serveMetadata,
@@ -37,6 +39,7 @@ export async function serveFhir(
   context: GatewayContext,
   addOns: readonly GatewayAddOn[],
 ): Promise<void> {
+  // Creating this service checks the configured clients, so that a mistake stops the start.
   context.service(Tokens)
   // Bodies stay bytes, because `JSON.parse` would turn 1.50 into 1.5.
   app.removeAllContentTypeParsers()

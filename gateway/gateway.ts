@@ -20,7 +20,9 @@ import { servicesOf, startWork } from './work.ts'
 export { gatewayKeyOf }
 
 export interface Gateway {
-  /** With a database, its stores must not be used: each term has a context of its own. */
+  /**
+   * The process's context. With a database, use none of its stores: each term has its own context.
+   */
   readonly context: GatewayContext
   health(): Promise<HealthCheck[]>
   stop(): Promise<void>
@@ -33,7 +35,7 @@ export interface GatewayParts {
   readonly addOns: readonly GatewayAddOn[]
 }
 
-/** Waits for a database that is not running yet. */
+/** Unlocks the master key, and waits for a database that is not running yet. */
 const awaitKey = (config: GatewayConfig, passphrase: string, logger: Logger): Promise<Uint8Array> =>
   retry(() => gatewayKeyOf(config, passphrase), {
     pauseMs: 2_000,
@@ -44,7 +46,9 @@ const awaitKey = (config: GatewayConfig, passphrase: string, logger: Logger): Pr
     },
   })
 
-/** Resolves once it listens. The node and the custodian need not be running yet. */
+/**
+ * Starts a gateway, and resolves once it listens. Its node and custodian need not be running yet.
+ */
 export async function startGateway(
   config: GatewayConfig,
   { passphrase, logger, metrics = noMetrics, addOns }: GatewayParts,

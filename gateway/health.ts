@@ -18,7 +18,7 @@ export function gatewayHealth(context: GatewayContext): Promise<HealthCheck[]> {
   ])
 }
 
-/** One check, because a load balancer leaves it out by its name. */
+/** Combines all that writes need into one check, which a load balancer can exclude by its name. */
 async function checkWrites(context: GatewayContext): Promise<HealthCheck> {
   const [writes, text] = await Promise.all([
     context.service(Availability).check(),

@@ -42,7 +42,9 @@ export function createLeaseMetrics(register: MetricsRegister) {
   }
 }
 
-/** Gauges become NaN when `signal` aborts, so that their last values raise no alert. */
+/**
+ * Wraps a register so that gauges become NaN when `signal` aborts, and stale values raise no alert.
+ */
 export function gaugesUntil(register: MetricsRegister, signal: AbortSignal): MetricsRegister {
   const resets = new Map<string, () => void>()
   signal.addEventListener('abort', () => resets.forEach((reset) => reset()))

@@ -44,7 +44,9 @@ const APPROVAL_KINDS = {
   takeover: takeoverApproval,
 }
 
-/** Each adds its methods. They load their heavy modules on first use. */
+/**
+ * The features of the portal's API. Each adds its methods, and loads heavy modules on first use.
+ */
 export const PARTS: readonly PortalPart[] = [
   serveAccessRequests,
   serveFamily,
@@ -73,7 +75,7 @@ export const PARTS: readonly PortalPart[] = [
   serveUpkeep,
 ]
 
-/** For one address, which a whole hospital may share. */
+/** The rate limit for one IP address, which a whole hospital may share. */
 const REQUESTS_PER_MINUTE = 6_000
 
 export async function servePortal(

@@ -1,4 +1,7 @@
-/** Puts a gateway with a database together: its listeners, and behind the relay its work. */
+/**
+ * Assembles a gateway that shares a database with others. Its listeners relay every request to the
+ * gateway that has the lease, which may be this one.
+ */
 import type { HealthCheck } from '../institution/core/health-checks.ts'
 import { loadValidator } from '../interop/validation/validate.ts'
 import { followAddresses } from './core/addresses.ts'
@@ -41,16 +44,14 @@ async function prepare(
   await Promise.all([loadValidator(), parametersOf('Patient'), import('./fhir/write/single.ts')])
 }
 
-/** Returns the gateway's checks. */
-export async function serveShared(
-  local: GatewayContext,
+/** Returns the function that starts the background work and the services for one term. */
+function createActivator(
+  config: GatewayContext['config'],
   parts: ContextParts,
   options: WorkOptions,
-  undo: AsyncDisposableStack,
-): Promise<() => Promise<HealthCheck[]>> {
-  const { config } = local
+): Activate {
   const { metrics, addOns } = options
-  const activate: Activate = async ({ term, storage }, ending) => {
+  return async ({ term, storage }, ending) => {
     const institution = fencedInstitution(parts.institution, term)
     const context = new GatewayContext(config, { ...parts, institution, term, storage })
     ending.defer(() => context.stop())
@@ -62,7 +63,9 @@ export async function serveShared(
     const handlers: Handlers = {
       ...(config.mllp && { mllp: answerFrames(context), 'mllp-as': answerFrames(context) }),
       health: (_request, response) =>
-        context.spawn('a probe', async () => void response.end(JSON.stringify(await health()))),
+        context.spawn('a probe', async () => {
+          response.end(JSON.stringify(await health()))
+        }),
     }
     for (const { name, listener, errors, serve } of servicesOf(config, addOns)) {
       const app = createRelayedApp(listener, errors)
@@ -73,6 +76,18 @@ export async function serveShared(
     }
     return handlers
   }
+}
+
+/** Starts the listeners and the failover, and returns the function that checks the gateway's health. */
+export async function serveShared(
+  local: GatewayContext,
+  parts: ContextParts,
+  options: WorkOptions,
+  undo: AsyncDisposableStack,
+): Promise<() => Promise<HealthCheck[]>> {
+  const { config } = local
+  const { metrics, addOns } = options
+  const activate = createActivator(config, parts, options)
   await prepare(local, parts, options)
   const { lease, relay, health } = await startFailover(local, activate, undo)
   const show = createLeaseMetrics(metrics)

@@ -1,4 +1,7 @@
-/** Accepts the loss of a gateway's data. It serves nothing, so it cannot stay in a service unit. */
+/**
+ * Implements `--start-afresh`, which accepts the loss of a gateway's data (see clients/mark.ts). It
+ * starts no gateway, so that the flag cannot be left in a service unit.
+ */
 import { join } from 'node:path'
 import { takeLock } from '../host/lock.ts'
 import type { GatewayConfig } from './config/config.ts'
@@ -10,8 +13,10 @@ import { databaseStorage, folderStorage, type Storage } from './database/storage
 export async function startAfresh(config: GatewayConfig, passphrase: string): Promise<void> {
   const key = deriveSecret(await gatewayKeyOf(config, passphrase), 'store mark')
   const folder = config.file(config.dataDir)
-  const accept = async (storage: Storage) =>
-    (await Store.open({ directory: 'mark', storage }, key)).put('state', 'own')
+  const accept = async (storage: Storage): Promise<void> => {
+    const store = await Store.open({ directory: 'mark', storage }, key)
+    await store.put('state', 'own')
+  }
   if (config.database) return withDatabase(config, ({ pool }) => accept(databaseStorage(pool)))
   const unlock = await takeLock(join(folder, 'lock'))
   await accept(folderStorage(folder)).finally(unlock)

@@ -32,6 +32,7 @@ const SERVICES = [
   { name: 'fhir', serve: serveFhir, errors: EARLY_ERRORS },
 ] as const
 
+/** Lists the HTTP services that are configured. Each refuses requests while the data is lost. */
 export const servicesOf = (config: GatewayConfig, addOns: readonly GatewayAddOn[]) =>
   SERVICES.flatMap((service) => {
     const listener = config[service.name]
@@ -47,7 +48,10 @@ export interface WorkOptions {
   readonly addOns: readonly GatewayAddOn[]
 }
 
-/** Each step also runs when a request needs it. The gateway is not ready until all are done. */
+/**
+ * Rebuilds from the network what a rollback has lost. Each step also runs when a request needs it.
+ * The gateway is not ready until all are done.
+ */
 async function rebuild(context: GatewayContext): Promise<void> {
   const position = context.service(Position)
   const hasClients = context.service(Clients).registrations.size > 0
@@ -59,7 +63,10 @@ async function rebuild(context: GatewayContext): Promise<void> {
   context.logger.info({}, 'the gateway has rebuilt its ids, clients and recovery codes')
 }
 
-/** With a database it runs at each takeover, on a new context. Returns the checks of the work. */
+/**
+ * Starts the background work, and returns the function that checks its health. With a database, it
+ * runs at each takeover, on a new context.
+ */
 export async function startWork(
   context: GatewayContext,
   { metrics }: WorkOptions,
@@ -76,7 +83,10 @@ export async function startWork(
   context.service(Sweeper).start()
   await followAddresses(context)
   // A broken list must stop the start. Without lists, the labeller loads on first use.
-  if (config.labelLists.length > 0) (await import('./core/labeller.ts')).labellerOf(context)
+  if (config.labelLists.length > 0) {
+    const { labellerOf } = await import('./core/labeller.ts')
+    labellerOf(context)
+  }
   context.service(Availability).start(config.database ? undefined : config.file(config.dataDir))
   context.service(NewKeys).start()
   context.service(StaffRenewals).watch(metrics)

@@ -1,4 +1,4 @@
-/** What a person has approved for an application, and how much of it the ledger still upholds. */
+/** Checks that a person's approval of a SMART application is still valid on the ledger. */
 import { isApplicationConsent } from '../../client/portal/sharing/choices.ts'
 import { isChartClosed } from '../../contracts/charts/read.ts'
 import { heads } from '../../contracts/charts/tables.ts'
@@ -27,7 +27,10 @@ export interface Approval {
   /** The first gives the Patient's id. */
   readonly charts: readonly ApprovedChart[]
   readonly untilMs: number
-  /** `resumptionsOf` each account when it signed. Release 0.3.0 stored none, and none was counted. */
+  /**
+   * How often each account had been resumed when it signed, so that a later suspension shows.
+   * Release 0.3.0 stored no counts, and the ledger then had none.
+   */
   readonly resumptions?: Readonly<Record<string, number>>
 }
 
@@ -36,13 +39,16 @@ interface Sources extends PolicySources {
   readonly members: readonly number[]
 }
 
-/** The charts that still hold. Undefined once the approval has ended, as it does with its first chart. */
+/**
+ * Returns the charts for which the approval is still valid. Returns undefined if the approval
+ * itself has ended, which it also does with its first chart.
+ */
 export function upheldCharts(sources: Sources, approval: Approval): ApprovedChart[] | undefined {
   const { owner, reader, charts, untilMs } = approval
   // No check is skipped, so that one round of proofs fetches the rows of all.
   const held = charts.filter((chart) =>
     [
-      isOpen(sources, chart),
+      isUnerased(sources, chart),
       !('key' in chart) || stillSigns(sources, chart, approval),
       !('consent' in chart) || hasConsent(sources, chart, reader.account),
     ].every(Boolean),
@@ -51,12 +57,14 @@ export function upheldCharts(sources: Sources, approval: Approval): ApprovedChar
     sources.timeMs < untilMs,
     held[0] === charts[0],
     stillSigns(sources, owner, approval),
-    reader.profile.kind === 'clinician' ? standsIn(sources, approval) : isOpen(sources, owner),
+    reader.profile.kind === 'clinician'
+      ? isValidProxy(sources, approval)
+      : isUnerased(sources, owner),
   ]
   return holds.every(Boolean) ? held : undefined
 }
 
-function isOpen({ reader, protocol }: Sources, { account }: ApprovedChart): boolean {
+function isUnerased({ reader, protocol }: Sources, { account }: ApprovedChart): boolean {
   const id = fromHex(account)
   return !isChartClosed(reader, protocol, id) && reader.get(heads, id)?.erased !== true
 }
@@ -81,42 +89,46 @@ function hasConsent(
   if (found?.state !== 'live' || toHex(found.patient) !== account) return false
   const grantee = soleGrantee(found.terms)
   const isForIt = grantee !== undefined && toHex(grantee) === application
-  // Outside a root that she has narrowed it refuses nothing, and her other consents would decide.
+  // The consent must cover the whole chart. Outside a narrowed root rule it would refuse nothing,
+  // and the patient's other consents would decide.
   const { filters, actions } = found.terms.rules[0]!
   const isWhole = filters.length === 0 && actions.includes('query') && actions.includes('read')
   return isForIt && isWhole && isApplicationConsent(found.terms) && isInForce(found.terms, timeMs)
 }
 
 /** Whether the linked account has the clinician's consents, refusals and role, and no more rights. */
-function standsIn(sources: Sources, approval: Approval): boolean {
+function isValidProxy(sources: Sources, approval: Approval): boolean {
   const { reader, timeMs } = sources
   const own = fromHex(approval.owner.account)
   const linked = fromHex(approval.reader.account)
-  const hers = personRowOf(sources, own)
-  const its = personRowOf(sources, linked)
-  const refusing = new Set([linked, ...its.links.map(({ account }) => account)].map(toHex))
+  const clinician = personRowOf(sources, own)
+  const proxy = personRowOf(sources, linked)
+  const refusing = new Set([linked, ...proxy.links.map(({ account }) => account)].map(toHex))
   const { member } = reader.get(accounts, own)!
   const roles = [own, linked].map((id) => certifiedValue(reader, id, 'role', member, timeMs))
   return (
-    lendersTo(sources, linked, its).some((each) => equalBytes(each, own)) &&
-    hers.links.every(({ account }) => refusing.has(toHex(account))) &&
+    lendersTo(sources, linked, proxy).some((each) => equalBytes(each, own)) &&
+    clinician.links.every(({ account }) => refusing.has(toHex(account))) &&
     roles.every((role) => role === ROLES[approval.reader.profile.role!]) &&
     isWithinPolicyOf(sources, own, linked)
   )
 }
 
-/** The policy judges each account by its own licence, specialty and other attributes. */
+/**
+ * Whether the network's policy allows the linked account nothing that it denies the clinician. It
+ * judges each account by its own licence, specialty and other attributes.
+ */
 function isWithinPolicyOf(sources: Sources, own: Uint8Array, linked: Uint8Array): boolean {
   const uses = sources.members.flatMap((custodian) =>
     (['query', 'read'] as const).map((action) => ({ custodian, action, emergency: false })),
   )
   return uses.every((use) => {
-    const [hers, its] = [own, linked].map((requester) =>
+    const [clinician, proxy] = [own, linked].map((requester) =>
       policyJudge(sources, { ...use, requester, purpose: 'TREAT' }),
     )
     return COARSE_CLASSES.every((coarse) =>
       CONFIDENTIALITIES.every(
-        (level) => hers!.on(coarse, level).allowed || !its!.on(coarse, level).allowed,
+        (level) => clinician!.on(coarse, level).allowed || !proxy!.on(coarse, level).allowed,
       ),
     )
   })

@@ -1,4 +1,7 @@
-/** Keeps people's approvals of applications, and asks the ledger about one before each use. */
+/**
+ * Stores connections, each of which is one person's approval of one SMART application. The ledger
+ * is asked before each use, so a revoked consent or a lost key ends a connection at once.
+ */
 import { randomUUID } from 'node:crypto'
 import { resumptionsOf } from '../../contracts/identity/resumptions.ts'
 import { protocolAt } from '../../contracts/membership/protocol.ts'
@@ -15,25 +18,31 @@ import { unlessEmpty, type Ended } from '../core/lifetime.ts'
 import { forbidden } from '../core/refusal.ts'
 import type { Store } from '../core/store.ts'
 import type { Approval, ApprovedChart } from './approval.ts'
-import { withinLimit, writeLimitOf } from './write-scopes.ts'
+import { withinLimit, widestWriteScopes } from './write-scopes.ts'
 
 interface Connection extends Approval {
   /** The name of its list, a dot, and a random part. */
   readonly id: string
 }
 
-/** For one person. A further one ends the oldest of the same application, or else the oldest. */
+/** One person's limit. A further connection ends that application's oldest, or else her oldest. */
 const CONNECTIONS_MAX = 64
 const LIST_BYTES_MAX = CONNECTIONS_MAX * 32 * 1024
 
 const listOf = (id: string): string => id.split('.', 1)[0]!
 const isOfPatient = ({ reader }: Approval): boolean => reader.profile.kind === 'service'
 
-/** It follows from what was approved, so a token with fewer scopes reaches no further patient. */
+/**
+ * Whether the approval has no patient scope. It goes by what was approved, so a token with fewer
+ * scopes reaches no further patient.
+ */
 const isForAnyPatient = ({ scope }: Approval): boolean =>
   resourceScopes(scope).every(({ level }) => level !== 'patient')
 
-/** A patient's new choices replace her earlier ones, but a consent has no queries or offline access. */
+/**
+ * Whether a patient's new approval ends an earlier one, because it leaves out some of its scopes.
+ * Her consent on the ledger cannot enforce that, as it knows neither queries nor offline access.
+ */
 function supersedes(approval: Approval, earlier: Approval): boolean {
   if (!isOfPatient(approval) || earlier.client !== approval.client) return false
   const approved = new ApplicationScopes(approval.scope)
@@ -46,14 +55,17 @@ function supersedes(approval: Approval, earlier: Approval): boolean {
 const accountsIn = ({ owner, charts }: Approval): string[] =>
   [owner, ...charts].map(({ account }) => account)
 
-/** A connection ends with its owner or its first chart. */
-function restOf(connection: Connection, ended: Ended): Connection[] {
+/**
+ * Removes erased patients from a connection. A connection ends with its owner or its first chart.
+ */
+function withoutErased(connection: Connection, ended: Ended): Connection[] {
   if (accountsIn(connection).slice(0, 2).some(ended.hasPatient)) return []
   const charts = connection.charts.filter(({ account }) => !ended.hasPatient(account))
   return [{ ...connection, charts }]
 }
 
 export class Connections {
+  /** Set while the network's protocol is too old for clinicians' applications. */
   isForPatientsOnly = false
   readonly #context: GatewayContext
 
@@ -61,10 +73,10 @@ export class Connections {
     this.#context = context
   }
 
-  /** Returns the connection's id. Throws unless the ledger upholds all of the approval. */
+  /** Stores an approval, and returns the connection's id. Throws unless all of it is valid. */
   async open(given: Approval): Promise<string> {
-    const approval = { ...given, resumptions: await this.#resumptions(given) }
-    if ((await this.#upheld(approval))?.length !== approval.charts.length) {
+    const approval = { ...given, resumptions: await this.#readResumptions(given) }
+    if ((await this.#findValidCharts(approval))?.length !== approval.charts.length) {
       throw forbidden(
         isOfPatient(approval)
           ? 'each account needs a consent of its own to this application'
@@ -81,9 +93,12 @@ export class Connections {
     return id
   }
 
-  /** Undefined once it has ended. Throws if the ledger cannot be asked. */
+  /**
+   * Builds the grant for one request, within the approval and the client's present registration.
+   * Returns undefined if the connection has ended, and throws if the ledger cannot be asked.
+   */
   async grantOf(id: string, asked: string): Promise<Grant | undefined> {
-    const found = await this.#live(id)
+    const found = await this.#revalidate(id)
     const client = found && this.#context.service(Clients).get(found.client)
     if (found === undefined || client === undefined) return undefined
     const isPatient = isOfPatient(found)
@@ -91,7 +106,7 @@ export class Connections {
       new ApplicationScopes(found.scope).narrow(asked),
     )
     const scope = withinLimit(
-      client.mayWrite ? writeLimitOf(this.#context.config, isPatient) : '',
+      client.mayWrite ? widestWriteScopes(this.#context.config, isPatient) : '',
       approved,
     )
     const isStillApproved = async (): Promise<boolean> =>
@@ -106,7 +121,7 @@ export class Connections {
       subject: fromHex(account),
       client: signer,
     }))
-    // A link to a page belongs to a profile, so no two connections have the same.
+    // Paging cursors are bound to a profile's id, so each connection gets its own.
     const profile = { ...shared, id: `connection ${id}`, accountOf: shared.id }
     const copyHolder = `application ${client.id} of ${found.owner.account}`
     const grant = {
@@ -152,23 +167,30 @@ export class Connections {
 
   /** Deletes what has ended unnoticed, such as a connection whose consent was revoked. */
   async sweep(): Promise<void> {
-    for await (const [, list] of (await this.#store()).entries())
-      for (const { id } of list) await this.#live(id)
+    const store = await this.#store()
+    for await (const [, list] of store.entries())
+      for (const { id } of list) await this.#revalidate(id)
   }
 
-  /** What has ended is deleted, so nothing brings it back. */
-  async #live(id: string): Promise<Connection | undefined> {
+  /**
+   * Checks a connection against the ledger. What has ended is deleted, so nothing brings it back.
+   */
+  async #revalidate(id: string): Promise<Connection | undefined> {
     const found = await this.#stored(id)
     if (found === undefined) return undefined
-    const charts = this.#context.service(Clients).get(found.client) && (await this.#upheld(found))
-    if (charts === undefined) return void (await this.end(id))
+    const charts =
+      this.#context.service(Clients).get(found.client) && (await this.#findValidCharts(found))
+    if (charts === undefined) {
+      await this.end(id)
+      return undefined
+    }
     const live = { ...found, charts }
     if (charts.length < found.charts.length)
       await this.#change(listOf(id), (list) => list.map((each) => (each.id === id ? live : each)))
     return live
   }
 
-  #resumptions({ owner, charts }: Approval): Promise<Record<string, number>> {
+  #readResumptions({ owner, charts }: Approval): Promise<Record<string, number>> {
     const { institution, signal } = this.#context
     return remoteState(institution.client, 'linearizable', { signal }).read((reader) =>
       Object.fromEntries(
@@ -177,7 +199,7 @@ export class Connections {
     )
   }
 
-  async #upheld(approval: Approval): Promise<ApprovedChart[] | undefined> {
+  async #findValidCharts(approval: Approval): Promise<ApprovedChart[] | undefined> {
     const { institution, signal } = this.#context
     const { genesis, periods } = institution.client.chain
     const { upheldCharts } = await import('./approval.ts')
@@ -192,7 +214,9 @@ export class Connections {
   }
 
   async #stored(id: string): Promise<Connection | undefined> {
-    return (await (await this.#store()).get(listOf(id)))?.find((each) => each.id === id)
+    const store = await this.#store()
+    const list = await store.get(listOf(id))
+    return list?.find((each) => each.id === id)
   }
 
   async #change(name: string, change: (list: Connection[]) => Connection[]): Promise<void> {
@@ -211,7 +235,7 @@ export class Connections {
     return this.#context.store('connections', {
       bytesMax: LIST_BYTES_MAX,
       patientsOf: (list) => list.flatMap(accountsIn),
-      without: (list, ended) => unlessEmpty(list.flatMap((each) => restOf(each, ended))),
+      without: (list, ended) => unlessEmpty(list.flatMap((each) => withoutErased(each, ended))),
     })
   }
 }

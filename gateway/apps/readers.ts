@@ -1,4 +1,8 @@
-/** The ledger accounts under which approved applications read (ADR 0078). */
+/**
+ * Provides the ledger accounts under which approved applications read (ADR 0078). A patient's
+ * application has its own account. All of a clinician's applications share a stand-in: a second
+ * account that is linked to hers.
+ */
 import { getLinkedAccounts, linkAccounts } from '../../client/actions/staff-links.ts'
 import { sharesConsents } from '../../client/staff/people.ts'
 import { protocolAt } from '../../contracts/membership/protocol.ts'
@@ -14,7 +18,7 @@ import { forbidden, Refusal } from '../core/refusal.ts'
 import type { Signer } from '../core/signatures.ts'
 import type { Approval } from './approval.ts'
 
-/** Enrols the account on first use. */
+/** Returns the account under which the application reads for this signer, enrolled if need be. */
 export async function readerFor(
   context: GatewayContext,
   signer: Signer,
@@ -39,7 +43,10 @@ async function standInFor(context: GatewayContext, { account, role }: Signer): P
   return { id, kind: 'clinician', name, role, readBack: false, isStandIn: true }
 }
 
-/** Returns whether the clinician has confirmed the link, which only her own key can do. */
+/**
+ * Links the stand-in to the clinician's account. Returns whether the clinician has confirmed the
+ * link, which only her own key can do.
+ */
 export async function linkStandIn(
   { institution: { client }, signal }: GatewayContext,
   { account }: Signer,

@@ -20,12 +20,12 @@ import { Authorizations } from '../oauth/authorizations.ts'
 import type { ApprovedChart } from './approval.ts'
 import { Connections } from './connections.ts'
 import { linkStandIn, readerFor } from './readers.ts'
-import { withinLimit, writeLimitOf } from './write-scopes.ts'
+import { withinLimit, widestWriteScopes } from './write-scopes.ts'
 
 const PROTOCOL_PAUSE_MS = 60_000
 const SWEEP_PAUSE_MS = 3_600_000
 const LAUNCHES = { max: 10_000, ttl: 600_000 }
-/** A patient's connection also ends with her consent. */
+/** The longest life of a connection. A patient's also ends with her consent. */
 const LIFETIME_MS = { patient: 367 * DAY_MS, clinician: DAY_MS / 2 }
 const CHARTS = { maxItems: 32, uniqueItems: true }
 const KNOWN_TYPES = new Set(['*', ...RESOURCE_TYPES])
@@ -61,7 +61,7 @@ function requirePerson(signer: Signer): void {
 
 const needsPatient = (scope: string): boolean => /(?:^| )(?:launch\/patient|patient\/)/.test(scope)
 
-const described = (scope: string): AppRead[] =>
+const describeScopes = (scope: string): AppRead[] =>
   scope.split(' ').flatMap((word) => {
     const { type = '', conditions = [] } = parseScope(word) ?? {}
     const only = conditions.flatMap(([, values]) => values)
@@ -76,25 +76,28 @@ export function serveApps(api: PortalApi, context: GatewayContext): void {
   context.every('checking the protocol', PROTOCOL_PAUSE_MS, () => connections.checkProtocol())
   context.every('dropping connections that have ended', SWEEP_PAUSE_MS, () => connections.sweep())
 
-  /** With `isLastUse`, the request's launch handle is spent. */
-  function requestOf(request: string, signer: Signer, isLastUse = false) {
+  /** Checks that the signer may answer this authorization request, and returns what it asks for. */
+  function checkRequest(request: string, signer: Signer, { spendsLaunch = false } = {}) {
     requirePerson(signer)
     const { client, scope, launch, redirectUri } = authorizations.describe(request)
     const launched = launch === undefined ? undefined : launches.get(launch)
     if (launch !== undefined) {
       if (launched?.owner !== toHex(signer.account) || launched.client !== client.id)
         throw notFound('this launch has ended, or is of another person or application')
-      if (isLastUse) launches.delete(launch)
+      if (spendsLaunch) launches.delete(launch)
     }
     // Before protocol 3 a chart has a fixed size, which a patient's application could use up.
     const limit = connections.isForPatientsOnly
       ? ''
-      : writeLimitOf(context.config, signer.kind === 'patient')
+      : widestWriteScopes(context.config, signer.kind === 'patient')
     return { client, scope, limit, launched, redirectUri }
   }
 
-  /** Each account signs for this request and this owner, so its proof serves nobody else. */
-  function provenCharts(
+  /**
+   * Verifies that the patient holds each account. Each account signs for this request and this
+   * owner, so its proof serves nobody else.
+   */
+  function verifyCharts(
     { request, consents = [] }: Static<typeof approval>,
     { account, member }: Signer,
   ): Promise<ApprovedChart[]> {
@@ -109,38 +112,45 @@ export function serveApps(api: PortalApi, context: GatewayContext): void {
   }
 
   api.signed('app_describe', byRequest, async ({ request }, signer): Promise<AppRequest> => {
-    const { client, scope, limit, launched, redirectUri } = requestOf(request, signer)
+    const { client, scope, limit, launched, redirectUri } = checkRequest(request, signer)
     const words = scope.split(' ').filter(Boolean)
     const { host, protocol } = new URL(redirectUri)
+    const withoutLaunch = needsPatient(scope) ? 'wanted' : 'none'
     return {
       request,
       name: client.name,
       returnsTo: protocol.startsWith('http') ? host : protocol.slice(0, -1),
       context: words.filter((word) => parseScope(word) === undefined),
-      reads: described(withinLimit('', scope)),
-      writes: described(new ApplicationScopes(limit).narrow(scope)).map((each) => ({
+      reads: describeScopes(withinLimit('', scope)),
+      writes: describeScopes(new ApplicationScopes(limit).narrow(scope)).map((each) => ({
         ...each,
         permissions: parseScope(each.scope)!.permissions.join(''),
       })),
-      patient: launched ? 'launched' : needsPatient(scope) ? 'wanted' : 'none',
+      patient: launched ? 'launched' : withoutLaunch,
     }
   })
 
   api.signed('app_prepare', byRequest, async ({ request }, signer) => {
-    const { client } = requestOf(request, signer)
+    const { client } = checkRequest(request, signer)
     const { account } = await readerFor(context, signer, client)
-    const mustConfirm = signer.kind !== 'patient' && !(await linkStandIn(context, signer, account))
+    if (signer.kind === 'patient') return { account, mustConfirm: false }
+    const isConfirmed = await linkStandIn(context, signer, account)
     // A new confirmation must not bring back what she ended by withdrawing the last.
-    if (mustConfirm) await connections.endAllOf(toHex(signer.account))
-    return { account, mustConfirm }
+    if (!isConfirmed) await connections.endAllOf(toHex(signer.account))
+    return { account, mustConfirm: !isConfirmed }
   })
 
   api.signed('app_approve', approval, async (params, signer) => {
-    const { client, scope: asked, limit, launched } = requestOf(params.request, signer, true)
+    const {
+      client,
+      scope: asked,
+      limit,
+      launched,
+    } = checkRequest(params.request, signer, { spendsLaunch: true })
     const scope = new ApplicationScopes(withinLimit(limit, asked)).narrow(params.scope)
     const isPatient = signer.kind === 'patient'
     const charts = isPatient
-      ? await provenCharts(params, signer)
+      ? await verifyCharts(params, signer)
       : (launched?.accounts ?? params.accounts ?? []).map((account) => ({ account }))
     if (charts.length === 0 && (isPatient || needsPatient(scope)))
       throw badRequest("the approval needs a patient's account")
@@ -163,7 +173,7 @@ export function serveApps(api: PortalApi, context: GatewayContext): void {
   })
 
   api.signed('app_deny', byRequest, async ({ request }, signer) => {
-    requestOf(request, signer, true)
+    checkRequest(request, signer, { spendsLaunch: true })
     return { url: await authorizations.finish(request, undefined) }
   })
 

@@ -3,7 +3,10 @@ import { PATIENT_TYPES } from '../../clinical/origin.ts'
 import { ApplicationScopes, READ_ONLY_SCOPE, resourceScopes } from '../auth/scopes.ts'
 import type { GatewayConfig } from '../config/config.ts'
 
-/** Each is about one patient. Visits, files and drugs are left out, because other records depend on them. */
+/**
+ * The types that a clinician's application may write. Each is about one patient. Encounters, files
+ * and drugs are left out, because other records depend on them.
+ */
 const CLINICIAN_TYPES: readonly string[] = [
   ...PATIENT_TYPES,
   ...`AllergyIntolerance CarePlan ClinicalImpression Communication Condition DiagnosticReport
@@ -14,8 +17,11 @@ const CLINICIAN_TYPES: readonly string[] = [
 const atBothLevels = (rest: readonly string[]): string =>
   rest.map((each) => `patient/${each} user/${each}`).join(' ')
 
-/** Where staff sign in to the FHIR API themselves, their applications write no more than they may. */
-export function writeLimitOf(
+/**
+ * Returns the widest write scopes that this kind of person can approve. Where staff sign in to the
+ * FHIR API themselves, their applications write no more than they may.
+ */
+export function widestWriteScopes(
   { openId }: Pick<GatewayConfig, 'openId'>,
   isPatient: boolean,
 ): string {

@@ -25,7 +25,9 @@ export interface Admitted {
   readonly height: number | undefined
   /** Signs as the caller's own account. */
   readonly client: Client
-  /** With the name, role and read-back that hold, which may not be those that were asked for. */
+  /**
+   * The profile with the name, role and read-back in force, which may differ from those asked for.
+   */
   readonly profile: Profile
 }
 
@@ -35,12 +37,13 @@ const NAME_AGE_MS_MAX = 60_000
 const UNSIGNED_READ_BACK =
   "this client's account is in the read-back group, but the client was added without read-back; the operator must run `stele identity group remove urn:stele:read-back`"
 
-interface Known {
+/** The cached state of one caller, which all of its requests share. */
+interface CachedCaller {
   /** When the name was last compared with the staff directory. */
   namedAtMs?: number
   readonly client: Client
   enrolled: Enrolled
-  /** From the newest token, so that two valid tokens cannot switch a role back and forth. */
+  /** The newest token's profile, so that two valid tokens cannot switch a role back and forth. */
   newest: Profile
   /** The ledger knows that the account is a sign-in. */
   isMarked?: boolean
@@ -48,7 +51,7 @@ interface Known {
 
 export class CallerAccounts {
   readonly #context: GatewayContext
-  readonly #known = new Map<string, Known>()
+  readonly #callers = new Map<string, CachedCaller>()
 
   constructor(context: GatewayContext) {
     this.#context = context
@@ -77,21 +80,21 @@ export class CallerAccounts {
       const shared = await this.admit({ ...stated, id: accountOf, accountOf: undefined })
       return { ...shared, profile: { ...shared.profile, id, accountOf } }
     }
-    const known = this.#known.get(stated.id) ?? (await this.#open(stated))
-    if ((stated.issuedAtS ?? Infinity) >= (known.newest.issuedAtS ?? 0)) known.newest = stated
+    const caller = this.#callers.get(stated.id) ?? (await this.#load(stated))
+    if ((stated.issuedAtS ?? Infinity) >= (caller.newest.issuedAtS ?? 0)) caller.newest = stated
     const approving = stated.readBack
-      ? this.#context.service(ReadBackApprovals).require(known.client.signer().id)
+      ? this.#context.service(ReadBackApprovals).require(caller.client.signer().id)
       : undefined
     // Asked together to save round trips. A missing approval is thrown below, after the name is published.
-    const [checked] = await Promise.all([this.#check(known), Promise.allSettled([approving])])
-    // Before the account gets a role, so that it never reads without its colleagues' refusals.
-    if (stated.kind === 'clinician' && !stated.isStandIn && !known.isMarked)
-      await this.#markSignIn(known)
-    if (hasNewName(known)) await this.#publishName(known)
+    const [checked] = await Promise.all([this.#check(caller), Promise.allSettled([approving])])
+    // Mark it before certifying a role, so that it never reads without its colleagues' refusals.
+    if (stated.kind === 'clinician' && !stated.isStandIn && !caller.isMarked)
+      await this.#markSignIn(caller)
+    if (hasNewName(caller)) await this.#publishName(caller)
     await approving
-    const isUnchanged = isCurrent(known, checked.plan)
-    const held = isUnchanged ? checked.held : await this.#certify(known)
-    if (stated.kind === 'clinician') await this.#followName(known)
+    const isUnchanged = isCurrent(caller, checked.plan)
+    const held = isUnchanged ? checked.held : await this.#certify(caller)
+    if (stated.kind === 'clinician') await this.#refreshName(caller)
     const nowMs = Date.now()
     // An administrator alone can replace this client's keys, so its account must not read back.
     if (system?.isRegistered && !system.readBack && nowMs < (held.readBack?.untilMs ?? 0))
@@ -99,31 +102,32 @@ export class CallerAccounts {
     const roleValue = held.role && nowMs < held.role.untilMs ? held.role.value : undefined
     const profile = {
       ...stated,
-      name: known.enrolled.name,
+      name: caller.enrolled.name,
       role: (Object.keys(ROLES) as Role[]).find((role) => ROLES[role] === roleValue),
       readBack: stated.readBack && nowMs < (held.readBack?.untilMs ?? 0),
     }
-    return { client: known.client, profile, height: isUnchanged ? checked.height : undefined }
+    return { client: caller.client, profile, height: isUnchanged ? checked.height : undefined }
   }
 
-  #open(profile: Profile): Promise<Known> {
+  #load(profile: Profile): Promise<CachedCaller> {
     const context = this.#context
     return this.#exclusive(profile.id, async () => {
-      const opened = this.#known.get(profile.id)
+      const opened = this.#callers.get(profile.id)
       if (opened !== undefined) return opened
       const enrolled = await findOrEnrol(context, profile)
       const { keys } = callerKeys((label) => context.secret(label), profile.id)
       const client = context.clientOf({ id: fromHex(enrolled.account), ...keys })
-      const known = { client, enrolled, newest: profile }
-      this.#known.set(profile.id, known)
-      return known
+      const caller = { client, enrolled, newest: profile }
+      this.#callers.set(profile.id, caller)
+      return caller
     })
   }
 
+  /** Reads what the account holds, and plans the changes. Throws if the caller is shut out. */
   async #check({
     enrolled,
     newest,
-  }: Known): Promise<{ held: Held; plan: Plan; height: number | undefined }> {
+  }: CachedCaller): Promise<{ held: Held; plan: Plan; height: number | undefined }> {
     const { account } = enrolled
     const { suspended, held, height } = await readStanding(this.#context, fromHex(account))
     if (suspended) throw barred('suspended', `the account ${account} is suspended`)
@@ -137,65 +141,72 @@ export class CallerAccounts {
     return { held, plan, height }
   }
 
-  #markSignIn(known: Known): Promise<void> {
-    return this.#exclusive(known.enrolled.id, async () => {
-      known.isMarked ||= await markSignIn(this.#context, fromHex(known.enrolled.account))
+  #markSignIn(caller: CachedCaller): Promise<void> {
+    return this.#exclusive(caller.enrolled.id, async () => {
+      caller.isMarked ||= await markSignIn(this.#context, fromHex(caller.enrolled.account))
     })
   }
 
-  /** Returns what the account holds afterwards. */
-  #certify(known: Known): Promise<Held> {
+  /** Writes the planned certifications, and returns what the account holds afterwards. */
+  #certify(caller: CachedCaller): Promise<Held> {
     const context = this.#context
-    const account = fromHex(known.enrolled.account)
-    return this.#exclusive(known.enrolled.id, async () => {
+    const account = fromHex(caller.enrolled.account)
+    return this.#exclusive(caller.enrolled.id, async () => {
       // Read again just before writing, because the ledger cannot make a write conditional.
-      const { held, plan } = await this.#check(known)
+      const { held, plan } = await this.#check(caller)
       const writes = await Promise.allSettled(
         plan.changes.map(([fact, change]) => writeFact(context, account, fact, change)),
       )
       const failed = plan.changes.filter((_, at) => writes[at]!.status === 'rejected')
-      const before = historyOf(known.enrolled).granted
+      const before = historyOf(caller.enrolled).granted
       const granted = plan.granted.filter(
         (fact) => before.includes(fact) || !failed.some(([each]) => each === fact),
       )
-      await this.#save(known, { granted })
+      await this.#save(caller, { granted })
       for (const write of writes) if (write.status === 'rejected') throw write.reason
       return { ...held, ...Object.fromEntries(plan.changes) }
     })
   }
 
-  /** Leaves an entry alone that an administrator has added, renamed, marked as left or deleted. */
-  #publishName(known: Known): Promise<void> {
-    return this.#exclusive(known.enrolled.id, async () => {
-      if (!hasNewName(known)) return
-      const { enrolled } = known
-      const { name } = enrolled.kind === 'service' ? known.newest : enrolled
+  /**
+   * Lists the caller in the staff directory. It leaves an entry alone that an administrator has
+   * added, renamed, marked as left or deleted.
+   */
+  #publishName(caller: CachedCaller): Promise<void> {
+    return this.#exclusive(caller.enrolled.id, async () => {
+      if (!hasNewName(caller)) return
+      const { enrolled } = caller
+      const { name } = enrolled.kind === 'service' ? caller.newest : enrolled
       const account = fromHex(enrolled.account)
       const entry = await entryOf(this.#context, account)
-      if (entry ? entry.name === enrolled.name && !entry.left : enrolled.isUnlisted === true) {
+      const isUntouched = entry
+        ? entry.name === enrolled.name && !entry.left
+        : enrolled.isUnlisted === true
+      if (isUntouched) {
         const add = [{ account, name, title: entry?.title }]
         await publishDirectory(this.#context.institution.client, { add })
       }
-      await this.#save(known, { name, isUnlisted: false })
+      await this.#save(caller, { name, isUnlisted: false })
     })
   }
 
-  /** Each audit entry and each record states the name that holds when it is made. */
-  async #followName(known: Known): Promise<void> {
-    if (performance.now() - (known.namedAtMs ?? -Infinity) < NAME_AGE_MS_MAX) return
-    const own = [known.client.signer().id]
+  /** Takes a person's name from the staff directory, so that audit entries and records state it. */
+  async #refreshName(caller: CachedCaller): Promise<void> {
+    if (performance.now() - (caller.namedAtMs ?? -Infinity) < NAME_AGE_MS_MAX) return
+    const own = [caller.client.signer().id]
     const linked = withLinked(await provenPeople(this.#context.institution.client, own), own)
     const entries = await Promise.all(linked.map((account) => entryOf(this.#context, account)))
-    const { name } = entries.find(Boolean) ?? known.enrolled
-    if (name !== known.enrolled.name)
-      await this.#exclusive(known.enrolled.id, () => this.#save(known, { name }))
-    known.namedAtMs = performance.now()
+    const { name } = entries.find(Boolean) ?? caller.enrolled
+    if (name !== caller.enrolled.name)
+      await this.#exclusive(caller.enrolled.id, () => this.#save(caller, { name }))
+    caller.namedAtMs = performance.now()
   }
 
-  async #save(known: Known, change: Partial<Enrolled>): Promise<void> {
-    const changed = { ...known.enrolled, ...change }
-    await (await callersOf(this.#context)).put(changed.id, changed)
-    known.enrolled = changed
+  async #save(caller: CachedCaller, change: Partial<Enrolled>): Promise<void> {
+    const changed = { ...caller.enrolled, ...change }
+    const store = await callersOf(this.#context)
+    await store.put(changed.id, changed)
+    caller.enrolled = changed
   }
 
   async #exclusive<T>(id: string, task: () => Promise<T>): Promise<T> {
@@ -203,9 +214,12 @@ export class CallerAccounts {
   }
 }
 
-/** The operator names a system in the configuration. People can edit their names at the provider. */
-const hasNewName = ({ enrolled, newest }: Known): boolean =>
+/**
+ * Whether the directory needs the caller's name. Only a system's later names count, since the
+ * operator sets them, whereas people can edit their own at the identity provider.
+ */
+const hasNewName = ({ enrolled, newest }: CachedCaller): boolean =>
   enrolled.isUnlisted === true || (newest.kind === 'service' && newest.name !== enrolled.name)
 
-const isCurrent = ({ enrolled }: Known, { changes, granted }: Plan): boolean =>
+const isCurrent = ({ enrolled }: CachedCaller, { changes, granted }: Plan): boolean =>
   changes.length === 0 && granted.join() === historyOf(enrolled).granted.join()

@@ -7,7 +7,7 @@ import { NO_PATIENTS } from '../core/lifetime.ts'
 import { unauthenticated } from '../core/refusal.ts'
 import type { Store } from '../core/store.ts'
 import { ClientKeys } from './client-keys.ts'
-import { CLOCK_TOLERANCE_S, issuerOf, isUrl, verifyJwt } from './jwt.ts'
+import { CLOCK_TOLERANCE_S, readUnverifiedIssuer, isUrl, verifyJwt } from './jwt.ts'
 import { NewKeys } from './new-keys.ts'
 
 const ASSERTION_TYPE = 'urn:ietf:params:oauth:client-assertion-type:jwt-bearer'
@@ -17,7 +17,7 @@ export class Assertions {
   readonly #clients: Clients
   readonly #keys: ClientKeys
   readonly #newKeys: NewKeys
-  /** Client and `jti` → when the assertion ends. It is on disk, so a restart allows no replay. */
+  /** The expiry of each used assertion, by client and `jti`. A restart thus allows no replay. */
   readonly used: () => Promise<Store<number>>
 
   constructor(context: GatewayContext) {
@@ -34,7 +34,7 @@ export class Assertions {
     const assertion = form.get('client_assertion')
     if (form.get('client_assertion_type') !== ASSERTION_TYPE || assertion === null)
       throw unauthenticated(`the request needs a client_assertion of the type ${ASSERTION_TYPE}`)
-    const issuer = issuerOf(assertion)
+    const issuer = readUnverifiedIssuer(assertion)
     const client = typeof issuer === 'string' ? this.#clients.get(issuer) : undefined
     const keys = client && this.#keys.of(client)
     if (client === undefined || keys === undefined)
@@ -43,14 +43,24 @@ export class Assertions {
       throw unauthenticated("client_id must be the assertion's iss")
     const expected = { subject: client.id, audience, requiredClaims: ['exp', 'jti'] }
     let signingKey: unknown
-    const noting: JWTVerifyGetKey = async (header, token) =>
-      (signingKey = await keys(header, token))
-    const claims = await verifyJwt(assertion, noting, expected)
+    const findAndRememberKey: JWTVerifyGetKey = async (header, token) => {
+      const key = await keys(header, token)
+      signingKey = key
+      return key
+    }
+    const claims = await verifyJwt(assertion, findAndRememberKey, expected)
     const { jku } = decodeProtectedHeader(assertion)
     if (jku !== undefined && (jku !== client.keys || !isUrl(jku)))
       throw unauthenticated("the assertion's jku is not the registered URL of the client's keys")
     if (claims.exp! > Date.now() / 1000 + ASSERTION_LIFETIME_S + CLOCK_TOLERANCE_S)
       throw unauthenticated('the assertion must expire within five minutes')
+    await this.#refuseReplay(client, claims)
+    await this.#newKeys.report(client, KeyObject.from(signingKey as webcrypto.CryptoKey))
+    return { client, claims }
+  }
+
+  /** Records the assertion as used, and throws if it was used before. */
+  async #refuseReplay(client: ClientConfig, claims: JWTPayload): Promise<void> {
     const used = await this.used()
     const key = JSON.stringify([client.id, claims.jti])
     await used.exclusive(key, async () => {
@@ -58,7 +68,5 @@ export class Assertions {
         throw unauthenticated('the assertion has been used before; give each a new jti')
       await used.put(key, (claims.exp! + CLOCK_TOLERANCE_S + 1) * 1000)
     })
-    await this.#newKeys.report(client, KeyObject.from(signingKey as webcrypto.CryptoKey))
-    return { client, claims }
   }
 }

@@ -45,9 +45,9 @@ export interface Grant {
 }
 
 export interface Caller {
-  /** Its profile has the name, role and read-back that hold on the ledger. */
+  /** The token's grant, with the name, role and read-back that are in force on the ledger. */
   readonly grant: Grant
-  /** For work that outlasts its request. Throws once an administrator has shut the caller out. */
+  /** Throws if the caller has been shut out since. Work that outlasts its request calls it. */
   readonly recheck: () => Promise<void>
   /** A height that includes every block committed before the admission began. */
   readonly admittedAt?: number | undefined
@@ -57,7 +57,7 @@ export interface Caller {
   readonly logs?: EarlyLogs | undefined
   /** Signs as the caller's own account. Every read must use it, never the institution's. */
   readonly client: Client
-  /** For an application they allow no read, except in the caller of `openReading`. */
+  /** The token's scopes. An application's allow no read here, and only `openReading` adds those. */
   readonly scopes: Pick<Scopes, 'allows'>
   /** If set, the caller sees only these charts, as one Patient, and their institutions' directories. */
   readonly charts?: readonly ApprovedChart[] | undefined
@@ -66,7 +66,10 @@ export interface Caller {
   readonly details: { readonly who: string; readonly device: string }
 }
 
-/** `stated` is the header `X-Purpose-Of-Use`. Without it or the token's, the purpose is TREAT. */
+/**
+ * Admits the holder of a grant, which asks the ledger and may enrol an account. The purpose is
+ * `stated` (the header `X-Purpose-Of-Use`), or else the token's, or else TREAT.
+ */
 export async function callerOf(
   context: GatewayContext,
   grant: Grant,
@@ -82,15 +85,19 @@ export async function callerOf(
     grant: { ...grant, profile, purpose },
     client,
     admittedAt: height,
-    recheck: async () => void (await callerOf(context, grant, purpose)),
-    scopes:
-      grant.connection === undefined
-        ? new Scopes(grant.scope)
-        : new WriteScopes(grant.author ? grant.scope : ''),
+    recheck: async () => {
+      await callerOf(context, grant, purpose)
+    },
+    scopes: parseGrantScopes(grant),
     charts: grant.isForAnyPatient ? undefined : grant.charts,
     purpose,
     details: { who: profile.name, device: grant.application ?? 'FHIR gateway' },
   }
+}
+
+function parseGrantScopes({ connection, author, scope }: Grant): Caller['scopes'] {
+  if (connection === undefined) return new Scopes(scope)
+  return new WriteScopes(author ? scope : '')
 }
 
 /** Whether a granular scope may limit the type. What is served without a chart must then be withheld. */

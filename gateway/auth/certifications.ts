@@ -9,6 +9,7 @@ import { hmacSha256 } from '../../primitives/hmac.ts'
 import { LICENCES, ROLES, type Role } from '../../primitives/calls/attributes.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 
+/** What can be certified for an account. `readBack` lets it read its institution's own charts. */
 export const FACTS = ['role', 'licence', 'readBack'] as const
 export type Fact = (typeof FACTS)[number]
 
@@ -21,7 +22,10 @@ export interface Certification {
 export const MEMBER = 1
 /** Certifications lapse after this, unless the caller returns. */
 const CERTIFIED_MS = 30 * DAY_MS
-/** About 17 minutes. One in this many of the administrators' end dates looks marked. */
+/**
+ * The span within which an end date carries its mark, about 17 minutes. One in this many of the
+ * administrators' end dates looks marked by chance.
+ */
 const MARK_RANGE_MS = 2 ** 20
 
 export type Held = Readonly<Partial<Record<Fact, Certification | undefined>>>
@@ -43,13 +47,16 @@ export interface History {
 export interface Plan {
   /** Set if an administrator has ended this fact. The caller is refused, and nothing changes. */
   readonly ended?: 'role' | 'licence'
-  /** Undefined removes the fact. */
+  /** The entries to write into `Held`. An undefined certification removes the fact. */
   readonly changes: readonly (readonly [Fact, Certification | undefined])[]
   /** `History.granted` after the changes. */
   readonly granted: readonly Fact[]
 }
 
-/** `key` is a secret of the gateway for this one account. */
+/**
+ * Compares what an account holds with what its caller should have. `key` is a secret of the gateway
+ * for this one account.
+ */
 export function planCertifications(
   key: Uint8Array,
   { held, wanted, history }: { held: Held; wanted: Wanted; history: History },
@@ -85,7 +92,7 @@ export function planCertifications(
       row === undefined
         ? !granted.has(fact)
         : isOwn(fact, row) && (row.value !== value || row.untilMs - nowMs < CERTIFIED_MS / 2)
-    const untilMs = marked(key, fact, value, nowMs + CERTIFIED_MS - MARK_RANGE_MS)
+    const untilMs = markedTime(key, fact, value, nowMs + CERTIFIED_MS - MARK_RANGE_MS)
     if (isDue) changes.push([fact, { value, untilMs }])
     granted.add(fact)
   }
@@ -93,10 +100,10 @@ export function planCertifications(
 }
 
 export const isMarked = (key: Uint8Array, fact: Fact, { value, untilMs }: Certification): boolean =>
-  untilMs === marked(key, fact, value, untilMs)
+  untilMs === markedTime(key, fact, value, untilMs)
 
 /** The one marked time in the range that holds `timeMs`. */
-function marked(key: Uint8Array, fact: Fact, value: number, timeMs: number): number {
+function markedTime(key: Uint8Array, fact: Fact, value: number, timeMs: number): number {
   const startMs = timeMs - (timeMs % MARK_RANGE_MS)
   const mac = Buffer.from(hmacSha256(key, Buffer.from(`${fact} ${value} ${startMs}`)))
   return startMs + (mac.readUInt32BE() % MARK_RANGE_MS)

@@ -3,24 +3,24 @@ import { createLocalJWKSet, type JWTVerifyGetKey } from 'jose'
 import type { ClientConfig } from '../clients/clients.ts'
 import { fetchPublic } from '../clients/public-fetch.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { keySetOf } from './jwt.ts'
+import { loadKeySet } from './jwt.ts'
 import { remoteKeySet } from './key-set.ts'
 
 export class ClientKeys {
   readonly #context: GatewayContext
-  /** A changed client is a new object, so its former keys go with the old one. */
+  /** The key set of each client. A changed client is a new object, so it gets a new set. */
   readonly #sets = new WeakMap<ClientConfig, JWTVerifyGetKey>()
 
-  /** Throws `CONFIG_INVALID`. */
+  /** Loads the keys of the configured clients, or throws `CONFIG_INVALID`. */
   constructor(context: GatewayContext) {
     this.#context = context
     for (const [at, client] of context.config.clients.entries()) {
       if (client.keys === undefined) continue
-      this.#sets.set(client, keySetOf(context, `clients.${at}.keys`, client.keys))
+      this.#sets.set(client, loadKeySet(context, `clients.${at}.keys`, client.keys))
     }
   }
 
-  /** `client` is an object of `Clients`. Undefined if it has no keys. */
+  /** Returns a client's key set, if it has keys. Pass the very object that `Clients` returned. */
   of(client: ClientConfig): JWTVerifyGetKey | undefined {
     const { id, keys } = client
     if (keys === undefined || this.#sets.has(client)) return this.#sets.get(client)

@@ -1,4 +1,4 @@
-/** Notices a staff directory that a former operator key has signed, to which nobody can be added. */
+/** A health check: nobody can be added to a staff directory that a former operator key signed. */
 import { readOwnDirectory } from '../../client/staff/own-directory.ts'
 import { PROBE_MS } from '../../institution/core/health-checks.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
@@ -14,7 +14,10 @@ export class DirectorySignature {
     this.#context = context
   }
 
-  /** A directory is large, so it is read only until it has the present key. */
+  /**
+   * Returns the problem, if there is one. A directory is large, so it is not read again once it was
+   * seen with the present key.
+   */
   async fault(): Promise<string | undefined> {
     const { client, member } = this.#context.institution
     const isCurrent = (key: Uint8Array) => equalBytes(key, client.signer().signer.publicKey)

@@ -25,13 +25,13 @@ export interface Profile {
   readonly readBack: boolean
   /** The id of the profile whose account it uses, if it has none of its own. */
   readonly accountOf?: string | undefined
-  /** It reads for a clinician's applications, and is no sign-in of hers. */
+  /** Whether this is the account of a clinician's applications, rather than her own sign-in. */
   readonly isStandIn?: boolean
-  /** When the provider said so, in seconds. */
+  /** When the identity provider issued the token, in seconds. */
   readonly issuedAtS?: number | undefined
 }
 
-/** `role`, `readBack` and `untilMs` are what release 0.2.0 last certified. */
+/** A stored caller. Its `role`, `readBack` and `untilMs` are what release 0.2.0 last certified. */
 export interface Enrolled extends Profile {
   /** In hex. Empty until the first enrolment has finished. */
   readonly account: string
@@ -44,7 +44,7 @@ export interface Enrolled extends Profile {
 export const callersOf = (context: GatewayContext): Promise<Store<Enrolled>> =>
   context.store('callers', NO_PATIENTS)
 
-/** A caller's keys follow from the gateway's key file and the id of its profile. */
+/** Derives a caller's keys from the gateway's key file and the id of its profile. */
 export function callerKeys(
   secret: (label: string) => Uint8Array,
   id: string,
@@ -62,14 +62,14 @@ export function historyOf({ role, readBack, untilMs, granted }: Enrolled): Histo
   }
 }
 
-/** Its value is the caller's account in hex. */
-const markOf = (id: string): string => `caller ${id}`
+/** Names the network mark that records a caller's account, in hex. */
+const enrolmentMark = (id: string): string => `caller ${id}`
 
-/** The custodian and the network remember an enrolment, also after the gateway has lost its store. */
+/** Whether the caller was ever enrolled. It works even after the gateway has lost its store. */
 export async function wasEnrolled(context: GatewayContext, id: string): Promise<boolean> {
   const { card } = callerKeys((label) => context.secret(label), id)
   if ((await context.institution.door.enrolment(cardId(card))) !== undefined) return true
-  return context.service(NetworkMarks).has(markOf(id))
+  return context.service(NetworkMarks).has(enrolmentMark(id))
 }
 
 /** Enrols a caller unless it has an account. It opens no store. */
@@ -82,8 +82,8 @@ export async function enrolCaller(
   // A recovered custodian has forgotten all enrolments.
   if ((await institution.door.enrolment(cardId(card))) === undefined) {
     const account =
-      (await context.service(NetworkMarks).read<string>(markOf(id))) ??
-      (readBack ? await readBackAccountOf(context, card) : undefined)
+      (await context.service(NetworkMarks).read<string>(enrolmentMark(id))) ??
+      (readBack ? await findReadBackAccount(context, card) : undefined)
     if (account !== undefined) return { account: fromHex(account), isNew: false }
   }
   return enrol(institution, kind, card, () => {
@@ -92,8 +92,11 @@ export async function enrolCaller(
   })
 }
 
-/** A client that was approved before its first request has no mark, but the ledger lists it. */
-async function readBackAccountOf(
+/**
+ * Finds an account by its key among those with read-back. A client that was approved before its
+ * first request has no mark, so only this list knows it.
+ */
+async function findReadBackAccount(
   { institution: { client } }: GatewayContext,
   { signKey }: Card,
 ): Promise<string | undefined> {
@@ -106,7 +109,7 @@ async function readBackAccountOf(
   return undefined
 }
 
-/** The caller holds the store's lock for `profile.id`. */
+/** Returns the stored caller, enrolled if need be. Hold the store's lock for `profile.id`. */
 export async function findOrEnrol(context: GatewayContext, profile: Profile): Promise<Enrolled> {
   const { id, kind, name, role, readBack } = profile
   const store = await callersOf(context)
@@ -118,16 +121,21 @@ export async function findOrEnrol(context: GatewayContext, profile: Profile): Pr
   const isFirst = stored !== undefined || !(await wasEnrolled(context, id))
   if (isFirst) await store.put(id, fresh)
   const { account, isNew } = await enrolCaller(context, profile)
-  await context.service(NetworkMarks).add(markOf(id), toHex(account))
+  await context.service(NetworkMarks).add(enrolmentMark(id), toHex(account))
   // With the record lost, whatever the account lacks counts as withdrawn.
-  const isLost = !isFirst && !isNew && !(readBack && (await isBlank(context, account)))
+  const hadAccount = !isFirst && !isNew
+  const isOnlyApproved = hadAccount && readBack && (await isBlank(context, account))
+  const isLost = hadAccount && !isOnlyApproved
   const enrolled = { ...(isLost ? base : fresh), account: toHex(account) }
   if (isLost && kind === 'clinician') enrolled.name = (await entryOf(context, account))?.name ?? ''
   await store.put(id, enrolled)
   return enrolled
 }
 
-/** The command that approves read-back enrols a client before the gateway has seen it. */
+/**
+ * Whether the account has no role, licence or name yet. The command that approves read-back enrols
+ * a client before the gateway has seen it.
+ */
 async function isBlank(context: GatewayContext, account: Uint8Array): Promise<boolean> {
   const { held } = await readStanding(context, account)
   return (held.role ?? held.licence ?? (await entryOf(context, account))) === undefined

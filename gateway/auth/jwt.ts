@@ -9,14 +9,19 @@ import { isLoopback } from '../core/listener.ts'
 import { Refusal, unauthenticated } from '../core/refusal.ts'
 import { remoteKeySet } from './key-set.ts'
 
-/** Never a shared secret, which a public key could be passed off as. */
+/**
+ * The accepted algorithms. HMAC is left out, since a public key could be passed off as its secret.
+ */
 export const ALGORITHMS = ['RS384', 'ES384', 'RS256', 'ES256', 'PS256', 'EdDSA']
 export const CLOCK_TOLERANCE_S = 30
 
 export const isUrl = (source: string): boolean => /^https?:\/\//.test(source)
 
-/** `source` is a file or URL from the configuration. A token's own `jku` is never followed. */
-export function keySetOf(
+/**
+ * Loads the key set at `source`, a file or URL. `key` names that setting in error messages. A
+ * token's own `jku` is never followed.
+ */
+export function loadKeySet(
   { config, logger }: GatewayContext,
   key: string,
   source: string,
@@ -35,7 +40,10 @@ export function keySetOf(
   return (header, token) => {
     try {
       const now = readText(config.file(source))
-      if (now !== text) [keys, text] = [parseKeySet(key, now), now]
+      if (now !== text) {
+        keys = parseKeySet(key, now)
+        text = now
+      }
     } catch (error) {
       const message = 'the key file is unreadable, or is not a JWK Set'
       logger.warn({ key, cause: errorCode(error) }, message)
@@ -54,7 +62,10 @@ function parseKeySet(key: string, text: string): JWTVerifyGetKey {
   }
 }
 
-/** Throws `GATEWAY_UNAUTHENTICATED`, or `GATEWAY_KEYS_UNAVAILABLE` if the keys cannot be fetched. */
+/**
+ * Verifies a token, and returns its claims. Throws `GATEWAY_UNAUTHENTICATED`, or
+ * `GATEWAY_KEYS_UNAVAILABLE` if the keys cannot be fetched.
+ */
 export async function verifyJwt(
   token: string,
   keys: JWTVerifyGetKey,
@@ -81,7 +92,7 @@ export async function verifyJwt(
 }
 
 /** The unverified `iss`, which only chooses the keys. */
-export function issuerOf(token: string): unknown {
+export function readUnverifiedIssuer(token: string): unknown {
   try {
     const payload = Buffer.from(token.split('.')[1] ?? '', 'base64url').toString()
     return (JSON.parse(payload) as JWTPayload).iss

@@ -5,7 +5,7 @@ import { DAY_MS } from '../../primitives/time.ts'
 import { NotPublic, type fetchPublic } from '../clients/public-fetch.ts'
 import { Refusal } from '../core/refusal.ts'
 
-/** An older set is used only while it cannot be fetched again. */
+/** A set of this age is fetched again, and is used only while that fails. */
 const REFRESH_MS = 600_000
 const LIFETIME_MS_MAX = DAY_MS
 /** An unknown `kid` fetches the set again, but a stranger must not cause a fetch with each token. */
@@ -22,7 +22,10 @@ interface Fetched {
   readonly lifetimeMs: number
 }
 
-/** `onFailure` gets the cause of each failed fetch. The caller gets it as `GATEWAY_KEYS_UNAVAILABLE`. */
+/**
+ * Returns a key lookup for jose that fetches and caches the set. `onFailure` gets the cause of each
+ * failed fetch. Without usable keys, the lookup throws `GATEWAY_KEYS_UNAVAILABLE`.
+ */
 export function remoteKeySet(
   url: URL,
   onFailure: (cause: string) => void,
@@ -43,7 +46,7 @@ export function remoteKeySet(
       failed = undefined
       return cached
     } catch (error) {
-      const cause = causeOf(error)
+      const cause = describeFailure(error)
       onFailure(cause)
       if (error instanceof Withdrawn) cached = undefined
       const message = `the key set at ${url.origin} could not be fetched: ${cause}`
@@ -59,7 +62,10 @@ export function remoteKeySet(
     if (failed && performance.now() - failed.atMs < pauseMs) return failed.refusal
     // During an outage, only one request waits for the server.
     if (failed && fetching && hasKeys) return failed.refusal
-    return (fetching ??= fetchOnce().finally(() => (fetching = undefined)))
+    fetching ??= fetchOnce().finally(() => {
+      fetching = undefined
+    })
+    return fetching
   }
 
   return async (header, token) => {
@@ -131,19 +137,22 @@ async function fetchKeySet(url: URL, get: typeof fetchPublic): Promise<Fetched> 
   }
 }
 
-/** Node's `fetch` gives the status of a refused tunnel only in the text of a nested error. */
-function proxyStatusOf(error: unknown): string | undefined {
+/**
+ * Finds the status with which a proxy refused. Node's `fetch` gives the status of a refused tunnel
+ * only in the text of a nested error.
+ */
+function findProxyStatus(error: unknown): string | undefined {
   if (!(error instanceof Error)) return undefined
   if (errorCode(error) === 'ERR_PROXY_TUNNEL' && 'statusCode' in error)
     return String(error.statusCode)
-  return /^Proxy response \((\d+)\)/.exec(error.message)?.[1] ?? proxyStatusOf(error.cause)
+  return /^Proxy response \((\d+)\)/.exec(error.message)?.[1] ?? findProxyStatus(error.cause)
 }
 
-function causeOf(error: unknown): string {
+function describeFailure(error: unknown): string {
   if (error instanceof BadAnswer) return error.message
   const { name, cause } = error as Error
   if (name === 'TimeoutError') return `the server did not answer in ${FETCH_MS_MAX / 1000} seconds`
-  const proxyStatus = proxyStatusOf(cause)
+  const proxyStatus = findProxyStatus(cause)
   if (proxyStatus !== undefined) return `the proxy answered with the status ${proxyStatus}`
   const code = errorCode(cause) ?? name
   if (cause instanceof NotPublic) return 'its address is not public; register the JWK Set itself'

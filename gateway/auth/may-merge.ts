@@ -4,8 +4,11 @@ import type { GatewayContext } from '../core/context.ts'
 import type { Caller } from './caller.ts'
 
 /**
- * A merge can send an unclaimed patient's new records to another's wallet, so scopes to write are
- * not enough. The caller must read every chart anyway, carry the feed, or be named as registration.
+ * Whether the caller is a system that may update and delete Patients, and is trusted with merges:
+ * it reads every chart anyway, carries the HL7 feed, or is named as a registration system.
+ *
+ * Scopes alone are not enough, because a merge can send the new records of a patient who has not
+ * joined to another person's wallet.
  */
 export function mayMerge(
   context: GatewayContext,

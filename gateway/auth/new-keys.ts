@@ -15,7 +15,7 @@ import { Clients, profileIdOf, type ClientConfig } from '../clients/clients.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { NO_PATIENTS } from '../core/lifetime.ts'
 import { callersOf, enrolCaller, wasEnrolled } from './enrolled.ts'
-import { fingerprintOf, fingerprintsOf, hasKeysAtUrl } from './key-fingerprints.ts'
+import { fingerprintOf, fingerprintCredentials, hasKeysAtUrl } from './key-fingerprints.ts'
 
 interface Seen {
   /** The fingerprints of the client's settings and files. */
@@ -30,7 +30,10 @@ const USED_MAX = 16
 const SEEN_BYTES_MAX = 1024 * 1024
 const LOOK_MS = 60_000
 
-/** A client's first keys are not new, and neither is the first key that its URL serves. */
+/**
+ * Updates what was seen of a client, and flags a new credential for reporting. A client's first
+ * keys are not new, and neither is the first key that its URL serves.
+ */
 function compare(before: Seen | undefined, stated: string[], fetched: string | undefined): Seen {
   const isChanged = before !== undefined && stated.some((each) => !before.stated.includes(each))
   const used = before === undefined || isChanged ? [] : before.used
@@ -56,7 +59,9 @@ export class NewKeys {
     })
   }
 
-  /** A failure is only logged, because the client's next authentication tries again. */
+  /**
+   * Reports a client's new keys. A failure is only logged, as its next authentication tries again.
+   */
   async tryToReport(id: string): Promise<void> {
     const { logger, signal } = this.#context
     const client = this.#context.service(Clients).get(id)
@@ -66,7 +71,10 @@ export class NewKeys {
     )
   }
 
-  /** `key` has just verified an assertion. Throws if a report is due and cannot be made. */
+  /**
+   * Reports a client's credentials if any is new, and throws if that fails. `key` is the one that
+   * has just verified an assertion.
+   */
   async report(client: ClientConfig, key?: KeyObject): Promise<void> {
     const { config, logger } = this.#context
     const store = await this.#context.store<Seen>('client-keys', {
@@ -74,7 +82,7 @@ export class NewKeys {
       bytesMax: SEEN_BYTES_MAX,
     })
     await store.exclusive(client.id, async () => {
-      const stated = fingerprintsOf(config, client)
+      const stated = fingerprintCredentials(config, client)
       const signing = key && fingerprintOf(key)
       const isFetched = hasKeysAtUrl(client)
       // A key file may have been changed back since it verified the assertion.
@@ -85,15 +93,18 @@ export class NewKeys {
         await store.put(client.id, seen)
         if (seen.isUnreported) logger.info({ client: client.id }, 'a client has a new key')
       }
-      if (seen.isUnreported && (await this.#send(client)))
-        await store.put(client.id, { ...seen, isUnreported: false })
+      if (!seen.isUnreported) return
+      const isReported = await this.#send(client)
+      if (isReported) await store.put(client.id, { ...seen, isUnreported: false })
     })
   }
 
-  /** Returns false if the report must wait for the members' vote. */
+  /**
+   * Sends the report. Returns false if it must wait until the members vote for a newer protocol.
+   */
   async #send(client: ClientConfig): Promise<boolean> {
     const { institution, signal } = this.#context
-    const accounts = await this.#accountsOf(client)
+    const accounts = await this.#findAccounts(client)
     if (accounts.length === 0) return true
     const { protocol = 1 } = await institution.client.call('node_info', {}, { signal })
     if (protocol < CLIENT_KEYS_PROTOCOL) return false
@@ -104,8 +115,11 @@ export class NewKeys {
     return true
   }
 
-  /** Its own account, and the one that patients' approvals name. Without one it holds no consent. */
-  async #accountsOf({ id: client, name, role, readBack }: ClientConfig): Promise<Uint8Array[]> {
+  /**
+   * Finds the client's own account, and the one that patients' approvals name. A client without an
+   * account holds no consent, and so needs no report.
+   */
+  async #findAccounts({ id: client, name, role, readBack }: ClientConfig): Promise<Uint8Array[]> {
     const context = this.#context
     const callers = await callersOf(context)
     const ids = [profileIdOf(client), `application ${client}`]

@@ -12,12 +12,12 @@ import { claimAt, type StaffIds } from './staff-ids.ts'
 
 export type OpenIdConfig = NonNullable<GatewayConfig['openId']>
 
-/** Keycloak's claim `typ` in its other tokens. */
+/** The values of the claim `typ` in Keycloak's tokens that are not access tokens. */
 const OTHER_TYPES = ['ID', 'Serialized-ID', 'Refresh', 'Offline', 'Logout']
 /** Entra ID, Okta and Auth0 put one of these into an ID token, and scopes into a person's access token. */
 const SIGN_IN_CLAIMS = ['tid', 'amr', 'auth_time', 'sid', 'updated_at']
 
-export async function staffGrantOf(
+export async function verifyStaffToken(
   token: string,
   config: OpenIdConfig,
   { keys, ids }: { readonly keys: JWTVerifyGetKey; readonly ids: StaffIds },
@@ -26,9 +26,9 @@ export async function staffGrantOf(
   const claims = await verifyJwt(token, keys, { issuer, audience, requiredClaims: ['exp', 'sub'] })
   if (isIdToken(decodeProtectedHeader(token).typ, claims))
     throw unauthenticated("this is an ID token or a provider's own token; send the access token")
-  const role = roleOf(claims, config)
-  const scope = scopeOf(claims, config)
-  const name = nameOf(claims)
+  const role = requireRole(claims, config)
+  const scope = requireScopes(claims, config)
+  const name = requireName(claims)
   const purpose = purposeOf(claims)
   const id = await ids.idOf(claims)
   return {
@@ -43,7 +43,7 @@ function isIdToken(headerType: string | undefined, claims: JWTPayload): boolean 
   const has = (claim: string): boolean => claims[claim] !== undefined
   if (['at_hash', 'c_hash', 's_hash'].some(has)) return true
   if (OTHER_TYPES.includes(String(claims['typ'])) || claims['token_use'] === 'id') return true
-  // Okta.
+  // Okta starts the `jti` of an ID token with this prefix.
   if (String(claims.jti).startsWith('ID.')) return true
   // RFC 9068, and Keycloak, whose access tokens had a nonce before version 25.
   if (/^(?:application\/)?at\+jwt$/i.test(headerType ?? '') || claims['typ'] === 'Bearer')
@@ -51,12 +51,14 @@ function isIdToken(headerType: string | undefined, claims: JWTPayload): boolean 
   return has('nonce') || (!has('scope') && !has('scp') && SIGN_IN_CLAIMS.some(has))
 }
 
-/** Entra ID then refers to its directory, which the gateway never asks. */
+/**
+ * Whether Entra ID left the groups out and refers to its directory, which the gateway never asks.
+ */
 const hasGroupOverage = (claims: JWTPayload, roleClaim: string): boolean =>
   claimAt(claims, `_claim_names.${roleClaim}`) !== undefined ||
   (roleClaim === 'groups' && claims['hasgroups'] !== undefined)
 
-function roleOf(claims: JWTPayload, { roleClaim, roles }: OpenIdConfig): Role {
+function requireRole(claims: JWTPayload, { roleClaim, roles }: OpenIdConfig): Role {
   const stated = claimAt(claims, roleClaim)
   if (stated === undefined) {
     if (hasGroupOverage(claims, roleClaim))
@@ -71,7 +73,7 @@ function roleOf(claims: JWTPayload, { roleClaim, roles }: OpenIdConfig): Role {
   throw forbidden(`the claim ${roleClaim} gives this person no role here; see openId.roles`)
 }
 
-function scopeOf(claims: JWTPayload, { scopes, smartScopes }: OpenIdConfig): string {
+function requireScopes(claims: JWTPayload, { scopes, smartScopes }: OpenIdConfig): string {
   const words = [claims['scope'] ?? [], claims['scp'] ?? []].flat().join(' ').split(/\s+/)
   const stated = words.filter((word) => /^(?:patient|user|system)[/.]/.test(word))
   if (stated.length === 0) {
@@ -91,7 +93,7 @@ function scopeOf(claims: JWTPayload, { scopes, smartScopes }: OpenIdConfig): str
 const inSmartSpelling = (scope: string): string =>
   scope.replace(/^(\w+)\./, '$1/').replaceAll(/(?<=^[^?]*[/.])all(?=\.|$)/g, '*')
 
-function nameOf({ name }: JWTPayload): string {
+function requireName({ name }: JWTPayload): string {
   const line = typeof name === 'string' ? printable(name) : ''
   const short = line.slice(0, DIRECTORY_LIMITS.charactersMax).toWellFormed().trim()
   if (short === '') throw unauthenticated('the token needs the claim name, which patients see')

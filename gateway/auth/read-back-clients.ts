@@ -13,7 +13,10 @@ export interface ReadBackClient {
   readonly account: Uint8Array
 }
 
-/** Enrols a client that has made no request yet. The custodian remembers it for the gateway. */
+/**
+ * Lists the configured `readBack` clients with their accounts. It enrols one that has made no
+ * request yet, and the custodian remembers that account for the gateway.
+ */
 export function readBackClients(
   config: GatewayConfig,
   masterKey: Uint8Array,

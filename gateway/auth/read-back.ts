@@ -1,4 +1,7 @@
-/** Refuses a client with `readBack` until the governance key has approved its account. */
+/**
+ * Refuses a client with `readBack` until the governance key has approved its account. Read-back
+ * lets a system read the institution's own patients without a consent.
+ */
 import { listReadBack } from '../../client/actions/read-back.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { allowsReadBack } from '../../primitives/calls/read-back.ts'
@@ -8,7 +11,10 @@ import type { GatewayContext } from '../core/context.ts'
 import { OwnNode } from '../core/own-node.ts'
 import { Refusal } from '../core/refusal.ts'
 
-/** The ledger refuses records at once. This bounds how long trails and consents are still served. */
+/**
+ * How long a check is cached. After a withdrawal the ledger refuses records at once, but trails and
+ * consents may still be served for this long.
+ */
 const APPROVAL_CACHE_MS = 2_000
 
 const REASONS: Readonly<Record<string, string>> = {
@@ -25,7 +31,9 @@ export class ReadBackApprovals {
     this.#context = context
   }
 
-  /** Concurrent requests share one check. Throws `GATEWAY_FORBIDDEN`. */
+  /**
+   * Throws `GATEWAY_FORBIDDEN` unless the account is approved. Concurrent requests share a check.
+   */
   async require(account: Uint8Array): Promise<void> {
     const id = toHex(account)
     const askedAtMs = performance.now()

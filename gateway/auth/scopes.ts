@@ -6,7 +6,7 @@
 /** Create, read, update, delete, search. */
 export type Permission = 'c' | 'r' | 'u' | 'd' | 's'
 
-/** They ask for context or for other tokens, and open no record. */
+/** The scopes that ask for launch context or for other tokens, and open no record. */
 export const CONTEXT_SCOPES: readonly string[] =
   'openid fhirUser profile launch launch/patient offline_access online_access'.split(' ')
 
@@ -22,9 +22,9 @@ export interface ResourceScope {
   /** A resource type, or `*`. */
   readonly type: string
   readonly permissions: readonly Permission[]
-  /** As written, with its `?`. Empty unless the scope is granular. */
+  /** The query as written, with its `?`. Empty unless the scope is granular. */
   readonly query: string
-  /** All must hold. */
+  /** The parsed query. A resource must meet all of its conditions. */
   readonly conditions: readonly Condition[]
 }
 
@@ -32,7 +32,9 @@ const SCOPE = /^(patient|user|system)\/(\*|[A-Z][A-Za-z]+)\.(\*|read|write|c?r?u
 const VERSION_1: Readonly<Record<string, string>> = { '*': 'cruds', read: 'rs', write: 'cud' }
 const TOKEN = /^(?!\|?$)[^|\\]*(?:\|[^|\\]*)?$/
 
-/** Undefined for a context scope, and for one that is not understood. */
+/**
+ * Parses a resource scope. Returns undefined for a context scope, or one that is not understood.
+ */
 export function parseScope(text: string): ResourceScope | undefined {
   const [, level, type, letters = '', query = ''] = SCOPE.exec(text) ?? []
   const conditions = [...new URLSearchParams(query)].map(([name, values]): Condition => [
@@ -52,12 +54,14 @@ export const resourceScopes = (text: string): ResourceScope[] =>
 const isReading = (permission: Permission): boolean => permission === 'r' || permission === 's'
 const isPlain = ({ level, query }: ResourceScope): boolean => level !== 'patient' && query === ''
 
-const names = (scope: ResourceScope, type: string, permission: Permission): boolean =>
+const covers = (scope: ResourceScope, type: string, permission: Permission): boolean =>
   [type, '*'].includes(scope.type) && scope.permissions.includes(permission)
 
-/** For systems and staff, patient scopes and granular scopes only read. */
+/**
+ * Whether a scope gives a system or staff this permission. Patient and granular scopes only read.
+ */
 const grants = (scope: ResourceScope, type: string, permission: Permission): boolean =>
-  names(scope, type, permission) && (isPlain(scope) || isReading(permission))
+  covers(scope, type, permission) && (isPlain(scope) || isReading(permission))
 
 /** Whether all that meets the conditions of `narrow` meets those of `wide`. */
 const implies = (narrow: ResourceScope, wide: ResourceScope): boolean =>
@@ -70,52 +74,55 @@ export class Scopes {
   readonly #words: readonly string[]
   readonly #scopes: readonly ResourceScope[]
 
-  /** A scope that it does not understand grants nothing. */
+  /** Parses a list of scopes. One that is not understood grants nothing. */
   constructor(text: string) {
     this.#words = text.split(/\s+/)
     this.#scopes = resourceScopes(text)
   }
 
-  /** For every resource of the type, so patient scopes and granular scopes do not count. */
+  /** Whether every resource of the type is allowed. Patient and granular scopes do not count. */
   allows(type: string, permission: Permission): boolean {
     return this.#scopes.some((each) => isPlain(each) && grants(each, type, permission))
   }
 
   /**
-   * What both allow, as version 2 scopes. A scope that is granted whole keeps its spelling. Only a
-   * patient scope grants a patient scope, and it grants no other.
+   * Intersects these scopes with the requested ones, in version 2 syntax. A scope that is granted
+   * whole keeps its spelling. Only a patient scope grants a patient scope, and it grants no other.
    */
   narrow(requested: string): string {
-    const granted = requested.split(/\s+/).flatMap((word) => {
-      if (CONTEXT_SCOPES.includes(word)) return this.#words.includes(word) ? [word] : []
-      const asked = parseScope(word)
-      if (asked === undefined) return []
-      const own = this.#scopes.filter(
-        ({ level }) => (level === 'patient') === (asked.level === 'patient'),
-      )
-      const allowedOf = (part: ResourceScope): Permission[] =>
-        asked.permissions.filter(
-          (permission) =>
-            this.grants(part, part.type, permission) &&
-            own.some((each) => this.grants(each, part.type, permission) && implies(part, each)),
-        )
-      if (allowedOf(asked).length === asked.permissions.length) return [word]
-      return own.flatMap((each) => {
-        const type = asked.type === '*' ? each.type : asked.type
-        if (![type, '*'].includes(each.type)) return []
-        const { query, conditions } = implies(each, asked) ? each : asked
-        const allowed = allowedOf({ ...asked, type, query, conditions }).join('')
-        return allowed === '' ? [] : [`${asked.level}/${type}.${allowed}${query}`]
-      })
-    })
+    const granted = requested.split(/\s+/).flatMap((word) => this.#narrowOne(word))
     return [...new Set(granted)].join(' ')
+  }
+
+  /** Returns the parts of one requested scope that are granted. */
+  #narrowOne(word: string): string[] {
+    if (CONTEXT_SCOPES.includes(word)) return this.#words.includes(word) ? [word] : []
+    const asked = parseScope(word)
+    if (asked === undefined) return []
+    const own = this.#scopes.filter(
+      ({ level }) => (level === 'patient') === (asked.level === 'patient'),
+    )
+    const grantedPermissions = (part: ResourceScope): Permission[] =>
+      asked.permissions.filter(
+        (permission) =>
+          this.grants(part, part.type, permission) &&
+          own.some((each) => this.grants(each, part.type, permission) && implies(part, each)),
+      )
+    if (grantedPermissions(asked).length === asked.permissions.length) return [word]
+    return own.flatMap((each) => {
+      const type = asked.type === '*' ? each.type : asked.type
+      if (![type, '*'].includes(each.type)) return []
+      const { query, conditions } = implies(each, asked) ? each : asked
+      const allowed = grantedPermissions({ ...asked, type, query, conditions }).join('')
+      return allowed === '' ? [] : [`${asked.level}/${type}.${allowed}${query}`]
+    })
   }
 }
 
 /** Narrows what a person approves. Here patient scopes and granular scopes may write too. */
 export class ApplicationScopes extends Scopes {
-  protected override readonly grants: typeof grants = (scope, ...asked) =>
-    (scope.level === 'system' ? grants : names)(scope, ...asked)
+  protected override readonly grants: typeof grants = (scope, type, permission) =>
+    scope.level === 'system' ? grants(scope, type, permission) : covers(scope, type, permission)
 }
 
 /** The most that an application can use unless it is registered with `mayWrite`. */
@@ -132,9 +139,9 @@ export class WriteScopes {
     this.#scopes = resourceScopes(text)
   }
 
-  /** For at least some resources of the type. */
+  /** Whether at least some resources of the type may be written. */
   allows(type: string, permission: Permission): boolean {
-    return !isReading(permission) && this.#scopes.some((each) => names(each, type, permission))
+    return !isReading(permission) && this.#scopes.some((each) => covers(each, type, permission))
   }
 
   /** Scopes that read just what this permission may write, so that one filter serves both. */
@@ -144,7 +151,9 @@ export class WriteScopes {
   }
 }
 
-/** Patient scopes and granular scopes count here. Only code that enforces their limits may use it. */
+/**
+ * What a token may read, with its patient and granular scopes. Its caller must enforce the limits.
+ */
 export class ReadScopes {
   readonly #scopes: readonly ResourceScope[]
 
@@ -157,12 +166,12 @@ export class ReadScopes {
     return this.#scopes.some(({ query }) => query !== '')
   }
 
-  /** Equal names mean equal limits, so they may share a cache. */
+  /** Returns a cache key that is equal only for tokens with equal limits. */
   nameOfLimits(permission: 'r' | 's'): string {
     return JSON.stringify(this.#scopes.map(({ type }) => [type, this.limitsOn(type, permission)]))
   }
 
-  /** For at least some resources of the type. */
+  /** Whether at least some resources of the type may be read. */
   allows(type: string, permission: Permission): boolean {
     return isReading(permission) && this.#scopes.some((each) => grants(each, type, permission))
   }

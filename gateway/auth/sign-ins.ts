@@ -11,7 +11,10 @@ import { NO_END } from '../../primitives/calls/directives.ts'
 import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
 import type { GatewayContext } from '../core/context.ts'
 
-/** Returns false while the network's protocol has no links. Call it after a linearizable read. */
+/**
+ * Marks the account unless that is done, and returns whether it is marked. It cannot be while the
+ * network's protocol has no linked accounts. Call it after a linearizable read.
+ */
 export async function markSignIn(
   { institution: { client }, signal }: GatewayContext,
   account: Uint8Array,

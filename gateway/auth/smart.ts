@@ -31,8 +31,15 @@ export const backendConfigurationOf = (context: GatewayContext) => ({
   capabilities: ['client-confidential-asymmetric', 'permission-v1', 'permission-v2'],
 })
 
-/** Sets the status and the headers of the reply, and returns its body. */
-export function oauthErrorOf(context: GatewayContext, reply: FastifyReply, error: unknown): object {
+/**
+ * Turns an error into an OAuth error response: it sets the status and headers, and returns the
+ * body.
+ */
+export function prepareOAuthError(
+  context: GatewayContext,
+  reply: FastifyReply,
+  error: unknown,
+): object {
   const refusal = refusalOf(error, context.logger)
   const { status, message } = refusal
   const scheme = /^(?:Basic|Bearer)\b/i.exec(reply.request.headers.authorization ?? '')?.[0]
@@ -58,7 +65,7 @@ export function serveSmart(
   context.keepSwept(assertions.used())
 
   const errorHandler = (error: unknown, _request: FastifyRequest, reply: FastifyReply) =>
-    reply.send(oauthErrorOf(context, reply, error))
+    reply.send(prepareOAuthError(context, reply, error))
   app.post('/auth/token', { bodyLimit: FORM_BYTES_MAX, errorHandler }, async (request, reply) => {
     const refuse = (error: string, description: string) =>
       reply.code(400).send({ error, error_description: description })
@@ -77,13 +84,14 @@ export function serveSmart(
     }
     const { client, claims } = await assertions.verify(form, tokenUrlOf(context))
     const purpose = purposeOf(claims)
-    const most = systemScope(client, client.scopes)
-    if (most === '') return refuse('unauthorized_client', "this client needs a person's approval")
+    const widestScope = systemScope(client, client.scopes)
+    if (widestScope === '')
+      return refuse('unauthorized_client', "this client needs a person's approval")
     await availability.during('reads', () =>
       context.service(CallerAccounts).admit(profileOf(client)),
     )
     const scope = systemScope(client, form.get('scope') ?? '')
-    if (scope === '') return refuse('invalid_scope', `this client may ask for ${most}`)
+    if (scope === '') return refuse('invalid_scope', `this client may ask for ${widestScope}`)
     const token = await context.service(Tokens).issue(client, scope, purpose)
     return { access_token: token, token_type: 'bearer', expires_in: TOKEN_LIFETIME_S, scope }
   })

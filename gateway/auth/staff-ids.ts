@@ -8,16 +8,16 @@ import { NO_PATIENTS } from '../core/lifetime.ts'
 import { unauthenticated } from '../core/refusal.ts'
 import { callersOf, wasEnrolled } from './enrolled.ts'
 
-/** Stored under what a claim calls the person. */
-interface Naming {
+/** The profile behind a claim key, which is the issuer, a claim and that claim's value. */
+interface ClaimEntry {
   readonly profile: string
-  /** The newer naming that took this one over. Someone else may get the old value later. */
+  /** The newer claim key that took this one over. Someone else may get the old value later. */
   readonly successor?: string
 }
 
 const VALUE_CHARACTERS_MAX = 512
 
-/** A claim's own name may hold dots, as a URL does. */
+/** Reads a claim by a dotted path. The whole path is tried first, as a name may hold dots too. */
 export const claimAt = (claims: JWTPayload, path: string): unknown =>
   claims[path] ??
   path.split('.').reduce<unknown>((value, key) => (value as JWTPayload | undefined)?.[key], claims)
@@ -32,49 +32,54 @@ export class StaffIds {
 
   async idOf(claims: JWTPayload): Promise<string> {
     const { idClaim } = this.#context.config.openId!
-    const own = this.#namingOf(claims, idClaim, 'which openId.idClaim names')
+    const currentKey = this.#requireClaimKey(claims, idClaim, 'which openId.idClaim names')
     const profile =
-      this.#profiles.get(own) ??
-      (await this.#context.locks.run('staff ids', () => this.#resolve(claims, own)))
-    this.#profiles.set(own, profile)
+      this.#profiles.get(currentKey) ??
+      (await this.#context.locks.run('staff ids', () => this.#resolve(claims, currentKey)))
+    this.#profiles.set(currentKey, profile)
     return profile
   }
 
-  async #resolve(claims: JWTPayload, own: string): Promise<string> {
+  /** Finds the person's profile by the present claim or an earlier one, and remembers it. */
+  async #resolve(claims: JWTPayload, currentKey: string): Promise<string> {
     const context = this.#context
     const { issuer, idClaim } = context.config.openId!
     // Issuer → the claims that have identified its people, newest first.
     const history = await context.store<string[]>('id-claims', NO_PATIENTS)
     const used = (await history.get(issuer)) ?? ['sub']
-    if (idClaim === 'sub' && used.length === 1) return own
+    if (idClaim === 'sub' && used.length === 1) return currentKey
     const earlier = used.filter((claim) => claim !== idClaim)
     if (used[0] !== idClaim) await history.put(issuer, [idClaim, ...earlier])
 
-    const namings = await context.store<Naming>('staff-ids', NO_PATIENTS)
-    const known = await this.#find(own)
+    const entries = await context.store<ClaimEntry>('staff-ids', NO_PATIENTS)
+    const known = await this.#find(currentKey)
     if (known !== undefined) return known.profile
-    let profile = own
+    let profile = currentKey
     for (const claim of earlier) {
-      const former = this.#namingOf(claims, claim, 'which identified people here before')
-      const found = await this.#find(former)
-      if (found === undefined || (found.successor ?? own) !== own) continue
-      await namings.put(former, { ...found, successor: own })
+      const formerKey = this.#requireClaimKey(claims, claim, 'which identified people here before')
+      const found = await this.#find(formerKey)
+      if (found === undefined) continue
+      const isTakenByAnother = found.successor !== undefined && found.successor !== currentKey
+      if (isTakenByAnother) continue
+      await entries.put(formerKey, { ...found, successor: currentKey })
       profile = found.profile
       break
     }
-    await namings.put(own, { profile })
+    await entries.put(currentKey, { profile })
     return profile
   }
 
-  async #find(naming: string): Promise<Naming | undefined> {
+  async #find(claimKey: string): Promise<ClaimEntry | undefined> {
     const context = this.#context
-    const stored = await (await context.store<Naming>('staff-ids', NO_PATIENTS)).get(naming)
+    const entries = await context.store<ClaimEntry>('staff-ids', NO_PATIENTS)
+    const stored = await entries.get(claimKey)
     if (stored !== undefined) return stored
-    const isCaller = (await (await callersOf(context)).get(naming)) !== undefined
-    return isCaller || (await wasEnrolled(context, naming)) ? { profile: naming } : undefined
+    const callers = await callersOf(context)
+    const isCaller = (await callers.get(claimKey)) !== undefined
+    return isCaller || (await wasEnrolled(context, claimKey)) ? { profile: claimKey } : undefined
   }
 
-  #namingOf(claims: JWTPayload, claim: string, why: string): string {
+  #requireClaimKey(claims: JWTPayload, claim: string, why: string): string {
     const { issuer } = this.#context.config.openId!
     const stated = claimAt(claims, claim)
     const value = Number.isSafeInteger(stated) ? String(stated) : stated

@@ -1,4 +1,4 @@
-/** Reads and writes what the ledger says about a caller's account. */
+/** Reads and writes a caller's standing on the ledger: suspension, role, licence and read-back. */
 import { LRUCache } from 'lru-cache'
 import { certifyAttribute, decertifyAttribute } from '../../client/actions/identity.ts'
 import { addToGroup } from '../../client/actions/staff-groups.ts'
@@ -32,13 +32,13 @@ interface Proven {
   readonly rows: ProvenRows
 }
 
-interface Followed {
+interface CachedStanding {
   readonly proofs: Rounds<null, Proven>
   last?: Proven
 }
 
 class Standings {
-  readonly byAccount = new LRUCache<string, Followed>({ max: 10_000 })
+  readonly byAccount = new LRUCache<string, CachedStanding>({ max: 10_000 })
 }
 
 const keysOf = (account: Uint8Array, member: number): Uint8Array[] => [
@@ -49,29 +49,30 @@ const keysOf = (account: Uint8Array, member: number): Uint8Array[] => [
 ]
 
 /**
- * Includes every block that was committed before the call: concurrent calls share only a question
- * that is asked after all of them. Throws if the ledger cannot be asked.
+ * Reads an account's standing, from the cache if the own node confirms that it is unchanged. The
+ * read is linearizable: concurrent calls share only a query that is sent after all of them. Throws
+ * if the ledger cannot be asked.
  */
 export async function readStanding(
   context: GatewayContext,
   account: Uint8Array,
 ): Promise<Standing> {
   const { byAccount } = context.service(Standings)
-  const followed: Followed = byAccount.get(toHex(account)) ?? {
+  const cached: CachedStanding = byAccount.get(toHex(account)) ?? {
     proofs: new Rounds(UNBOUNDED_ROUNDS, async (callers) => {
       const proven = await proveStanding(context, account)
       return callers.map(() => proven)
     }),
   }
-  byAccount.set(toHex(account), followed)
-  const { last } = followed
+  byAccount.set(toHex(account), cached)
+  const { last } = cached
   const height = last && (await confirmedAt(context, last.rows))
   if (last && height !== undefined) return { ...last.standing, height }
-  followed.last = await followed.proofs.join(null, 0)
-  return followed.last.standing
+  cached.last = await cached.proofs.join(null, 0)
+  return cached.last.standing
 }
 
-/** A clinician needs one to add to a chart. */
+/** Throws unless the clinician has an active licence, which she needs to add to a chart. */
 export async function requireLicence(context: GatewayContext, account: Uint8Array): Promise<void> {
   const { licence } = (await readStanding(context, account)).held
   if (licence?.value !== LICENCES.active || licence.untilMs <= Date.now())
@@ -112,7 +113,7 @@ async function proveStanding(
   return { standing, rows: new Map(rows.values) }
 }
 
-/** Undefined removes the fact. */
+/** Certifies a role, licence or read-back, or withdraws it if `certification` is undefined. */
 export async function writeFact(
   { institution: { client } }: GatewayContext,
   account: Uint8Array,

@@ -9,8 +9,8 @@ import type { GatewayContext } from '../core/context.ts'
 import { unauthenticated } from '../core/refusal.ts'
 import type { Profile } from './accounts.ts'
 import type { Grant } from './caller.ts'
-import { issuerOf, keySetOf, verifyJwt } from './jwt.ts'
-import { purposeOf, staffGrantOf } from './open-id.ts'
+import { readUnverifiedIssuer, loadKeySet, verifyJwt } from './jwt.ts'
+import { purposeOf, verifyStaffToken } from './open-id.ts'
 import { ApplicationScopes, Scopes } from './scopes.ts'
 import { StaffIds } from './staff-ids.ts'
 
@@ -40,11 +40,13 @@ const systemGrant = (client: ClientConfig, scope: string): Grant => ({
   scope: systemScope(client, scope),
 })
 
-/** Secrets are compared by digest, so the time of a comparison tells nothing. */
+/** Hashes a secret. Secrets are compared by digest, so a comparison's timing reveals nothing. */
 export const digestOf = (token: string): string => createHash('sha256').update(token).digest('hex')
 
 export class Tokens {
-  /** Set by the authorization server. It gives undefined for any token but a live one of its own. */
+  /**
+   * Resolves a live token of an application, or gives undefined. The authorization server sets it.
+   */
   ofApplication: ((token: string) => Promise<Grant | undefined>) | undefined
   readonly #clients: Clients
   readonly #config: GatewayConfig
@@ -53,7 +55,7 @@ export class Tokens {
   readonly #secret: Uint8Array
   readonly #staffKeys: JWTVerifyGetKey | undefined
   readonly #staffIds: StaffIds
-  /** By digest. */
+  /** The clients with a fixed development token, by that token's digest. */
   readonly #fixed = new Map<string, ClientConfig>()
 
   constructor(context: GatewayContext) {
@@ -62,17 +64,13 @@ export class Tokens {
     this.#clients = context.service(Clients)
     this.#self = `${config.fhir?.url}/fhir`
     this.#secret = context.secret('access tokens')
-    this.#staffKeys = config.openId && keySetOf(context, 'openId.keys', config.openId.keys)
+    this.#staffKeys = config.openId && loadKeySet(context, 'openId.keys', config.openId.keys)
     this.#staffIds = context.service(StaffIds)
     for (const [at, client] of config.clients.entries()) {
       if (config.clients.findIndex(({ id }) => id === client.id) !== at)
         throw invalidConfig(`clients.${at}.id`, 'must be unique')
-      if (
-        client.scopes
-          .trim()
-          .split(/\s+/)
-          .some((each) => new ApplicationScopes(each).narrow(each) === '')
-      )
+      const scopes = client.scopes.trim().split(/\s+/)
+      if (scopes.some((each) => new ApplicationScopes(each).narrow(each) === ''))
         throw invalidConfig(`clients.${at}.scopes`, 'must be scopes such as system/Patient.rs')
       if (client.tokenFile === undefined) continue
       if (!isDevelopment)
@@ -91,23 +89,27 @@ export class Tokens {
       .sign(this.#secret)
   }
 
-  /** `header` is the value of `Authorization`. Throws `GATEWAY_UNAUTHENTICATED`. */
+  /** Returns the grant behind an `Authorization` header, or throws `GATEWAY_UNAUTHENTICATED`. */
   async verify(header: string | undefined): Promise<Grant> {
     const token = /^Bearer +(\S+)$/i.exec(header ?? '')?.[1]
     if (token === undefined) throw unauthenticated('the request needs a bearer token')
     const approved = await this.ofApplication?.(token)
     if (approved !== undefined) return approved
     const { openId } = this.#config
-    if (openId && !this.#fixed.has(digestOf(token)) && issuerOf(token) === openId.issuer)
-      return staffGrantOf(token, openId, { keys: this.#staffKeys!, ids: this.#staffIds })
+    if (
+      openId &&
+      !this.#fixed.has(digestOf(token)) &&
+      readUnverifiedIssuer(token) === openId.issuer
+    )
+      return verifyStaffToken(token, openId, { keys: this.#staffKeys!, ids: this.#staffIds })
     return (await this.ofSystem(token)).grant
   }
 
-  /** Throws `GATEWAY_UNAUTHENTICATED` for any token but a system's. A fixed one has no `exp`. */
+  /** Verifies a system's token, or throws `GATEWAY_UNAUTHENTICATED`. A fixed token has no `exp`. */
   async ofSystem(token: string): Promise<{ client: ClientConfig; grant: Grant; exp?: number }> {
     const fixed = this.#fixed.get(digestOf(token))
     if (fixed !== undefined) return { client: fixed, grant: systemGrant(fixed, fixed.scopes) }
-    if (issuerOf(token) !== this.#self)
+    if (readUnverifiedIssuer(token) !== this.#self)
       throw unauthenticated(
         "the token's issuer is not trusted here; its iss must equal openId.issuer",
       )

@@ -6,11 +6,16 @@ import { isLoopback } from '../core/listener.ts'
 const BROWSER_SCHEME =
   /^(?:https?|wss?|ftp|file|filesystem|data|blob|about|javascript|vbscript|view-source|intent|mailto|tel|sms):$/
 
-/** Undefined if it has credentials, a fragment, a wildcard, or what parsers disagree about. */
+/**
+ * Parses a URL, unless it has credentials, a fragment, a wildcard, or what parsers disagree about.
+ */
 export function plainUrl(text: string): URL | undefined {
-  const url = /^[a-z][a-z\d+.-]*:\/[!-~]*$/i.test(text) && !/[#*\\]/.test(text) && URL.parse(text)
+  const isPrintableUrl = /^[a-z][a-z\d+.-]*:\/[!-~]*$/i.test(text)
+  if (!isPrintableUrl || /[#*\\]/.test(text)) return undefined
+  const url = URL.parse(text)
   if (!url || url.username !== '' || url.password !== '') return undefined
-  return /^https?:(?!\/\/[^/])/i.test(text) ? undefined : url
+  const lacksHost = /^https?:(?!\/\/[^/])/i.test(text)
+  return lacksHost ? undefined : url
 }
 
 export const isSecure = (url: URL | undefined): boolean =>
@@ -19,7 +24,7 @@ export const isSecure = (url: URL | undefined): boolean =>
 const isRedirect = (url: URL | undefined): boolean =>
   url !== undefined && (isSecure(url) || !BROWSER_SCHEME.test(url.protocol))
 
-/** A native application's web view has an origin such as `capacitor://localhost`. */
+/** Whether the text is an allowed origin. That includes a web view's `capacitor://localhost`. */
 function isOrigin(text: string): boolean {
   const url = plainUrl(text)
   return isRedirect(url) && url!.host !== '' && text === `${url!.protocol}//${url!.host}`

@@ -1,6 +1,7 @@
 /**
- * Keeps each change of a registered client as a numbered mark on the network. The custodian's copy
- * serves networks that have no room for marks, but is lost with the institution's machine.
+ * Logs each change of a registered client as a numbered mark on the network (see
+ * rollback/network-marks.ts), so that restoring a backup undoes none. The custodian's copy serves
+ * networks that have no room for marks, but is lost with the institution's machine.
  */
 import type { FhirClient } from '../../client/portal/clients.ts'
 import type { GatewayContext } from '../core/context.ts'
@@ -15,7 +16,7 @@ interface Progress {
   readonly ranks: readonly (readonly [string, number])[]
 }
 
-/** A removal is for ever, also one that was made on an older copy. */
+/** Orders the versions of a client. A removal outranks all, even if it was made on older data. */
 export const rankOf = (entry: FhirClient | undefined): number =>
   entry?.state === 'removed' ? 0xffff_ffff : (entry?.revision ?? 0)
 
@@ -46,7 +47,8 @@ export async function exchangeClientMarks(context: GatewayContext): Promise<bool
     }
     for (const [id, entry] of clients.registrations) {
       if (rankOf(entry) <= (ranks.get(id) ?? 0)) continue
-      await marks.add(`client change ${count++}`, entry)
+      await marks.add(`client change ${count}`, entry)
+      count += 1
       ranks.set(id, rankOf(entry))
     }
     if (count > before.count) await store.put('progress', { count, ranks: [...ranks] })

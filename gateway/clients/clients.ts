@@ -9,12 +9,14 @@ import { NO_PATIENTS } from '../core/lifetime.ts'
 import type { Store } from '../core/store.ts'
 import { settingsFault } from './addresses.ts'
 
-/** It is a public client if it has neither `keys` nor `secretDigest`. */
+/**
+ * A client's settings in force. It is a public client if it has neither `keys` nor `secretDigest`.
+ */
 export type ClientConfig = FhirClientSettings &
   Omit<GatewayConfig['clients'][number], keyof FhirClientSettings> & {
     readonly readBack: boolean
     readonly endpoints: readonly string[]
-    /** It is not from the configuration file. */
+    /** Set if it was registered at run time, and is not from the configuration file. */
     readonly isRegistered?: true
   }
 
@@ -23,11 +25,11 @@ const ENTRY_BYTES_MAX = 256 * 1024
 
 export const profileIdOf = (id: string): string => PROFILE_PREFIX + id
 
-/** Undefined if the profile is not a client's. */
+/** Returns the client id in a profile's id, or undefined if the profile is not a client's. */
 export const clientIdOf = ({ id }: { readonly id: string }): string | undefined =>
   id.startsWith(PROFILE_PREFIX) ? id.slice(PROFILE_PREFIX.length) : undefined
 
-/** No `idSpace` of the configuration can be spelled like this. */
+/** Names a registered client's space of FHIR ids. No configured `idSpace` can start with `@`. */
 export const privateSpaceOf = (id: string): string => `@${id}`
 
 export class Clients {
@@ -41,7 +43,7 @@ export class Clients {
     this.#active = new Map(context.config.clients.map((client) => [client.id, client]))
   }
 
-  /** Until then only the configured clients are known. Throws `CONFIG_INVALID`. */
+  /** Loads the registered clients, and checks the configured ones. Throws `CONFIG_INVALID`. */
   async load(): Promise<void> {
     const store = await this.#store()
     for await (const [, entry] of store.entries()) if (entry !== 'configured') this.#apply(entry)
@@ -67,7 +69,7 @@ export class Clients {
     return this.get(clientIdOf(profile) ?? '')
   }
 
-  /** By id, with the removed ones. */
+  /** The registered clients by id, removed ones included. */
   get registrations(): ReadonlyMap<string, FhirClient> {
     return this.#registrations
   }
@@ -77,18 +79,20 @@ export class Clients {
   }
 
   async wasConfigured(id: string): Promise<boolean> {
-    return (await (await this.#store()).get(id)) === 'configured'
+    const store = await this.#store()
+    return (await store.get(id)) === 'configured'
   }
 
-  /** A change or removal is in force before `listener` runs, and is answered after it. */
+  /** Calls `listener` after each change or removal is in force, and before it is acknowledged. */
   onChange(listener: (id: string) => Promise<unknown>): void {
     this.#listeners.push(listener)
   }
 
-  /** On disk and in force when this returns. */
+  /** Stores a registration, puts it in force, and waits for the listeners. */
   async put(entry: FhirClient): Promise<void> {
     const { id } = entry.settings
-    await (await this.#store()).put(id, entry)
+    const store = await this.#store()
+    await store.put(id, entry)
     this.#apply(entry)
     await Promise.all(this.#listeners.map((listener) => listener(id)))
   }

@@ -17,7 +17,9 @@ const OPTIONS: FastifyCorsOptions = {
   strictPreflight: false,
 }
 
-/** It must come before the routes and their hooks, so that a page can read a refusal too. */
+/**
+ * Registers CORS. Call it before the routes and their hooks, so that a page can read refusals too.
+ */
 export async function serveCors(app: FastifyInstance, context: GatewayContext): Promise<void> {
   const clients = context.service(Clients)
   async function delegator({ url, method, headers }: FastifyRequest): Promise<FastifyCorsOptions> {

@@ -1,7 +1,9 @@
 /**
- * Notices that the gateway's data is lost: the custodian has a gateway's mark, and this one is empty.
+ * Detects that the gateway's data is lost. A gateway registers a mark with its custodian, so an
+ * empty gateway whose custodian already has a mark must have lost its data, and refuses to serve.
+ *
  * The mark also holds the registered clients, so that a restored backup revives no removed one.
- * Data that is there but too old is noticed by its `Position`, which this class drives.
+ * Data that is there but too old is detected by `Position`, which this class drives.
  */
 import type { FhirClient } from '../../client/portal/clients.ts'
 import type { HealthCheck } from '../../institution/core/health-checks.ts'
@@ -22,10 +24,10 @@ import { Clients } from './clients.ts'
 export const IN_USE = 'mark-in-use'
 /** Says which stores were checked since the last restore. Backups leave it out. */
 export const COMPARED = 'mark-compared'
-/** Only requests fill these, so a row shows that a release without marks has worked here. */
+/** The stores that only requests fill. A row in one shows that a release without marks ran here. */
 const WORKED_IN = ['callers', 'invitations', 'wallet-copies', 'aliases']
 
-const LOOK_MS = 2_000
+const CHECK_MS = 2_000
 const COMPARE_MS = 60_000
 const LOST =
   "the gateway's data is missing; mount it, or stop the gateway and run `stele backup restore-gateway`"
@@ -36,7 +38,11 @@ export class GatewayMark {
   readonly #position: Position
   readonly #exchangeOnce = once(() => exchangeClientMarks(this.#context))
   #hasClientMarks = true
+  /**
+   * `new`: empty, and the custodian was not asked yet. `own`: known to be the institution's data.
+   */
   #state: 'new' | 'own' | 'lost' = 'own'
+  /** Whether the clients were compared with the custodian's copy since the last restore. */
   #isCompared = true
   #comparedAtMs = -Infinity
 
@@ -45,22 +51,25 @@ export class GatewayMark {
     this.#position = context.service(Position)
   }
 
-  /** Also loads the clients. Call it before any store is opened. Throws `GATEWAY_DATA_LOST`. */
+  /**
+   * Checks the data and loads the clients, before any store is opened. Throws `GATEWAY_DATA_LOST`.
+   */
   async start(): Promise<void> {
     const context = this.#context
-    if (await this.#inRows((rows) => rows.get(RESTORING)))
+    if (await this.#withRows((rows) => rows.get(RESTORING)))
       throw new Refusal(503, 'GATEWAY_DATA_LOST', 'a restore was interrupted; repeat it')
     await this.#position.load()
     await this.#noticeRestore()
     this.#hasClientMarks = false
-    const stored = await this.#stored()
-    await this.#enter(stored ?? ((await this.#inRows(hasWorked)) ? 'own' : 'new'))
+    let state = await this.#readState()
+    state ??= (await this.#withRows(hasWorked)) ? 'own' : 'new'
+    await this.#setState(state)
     await context.service(Clients).load()
-    this.#isCompared =
-      (await (await context.store(COMPARED, NO_PATIENTS)).get('clients')) !== undefined
+    const compared = await context.store(COMPARED, NO_PATIENTS)
+    this.#isCompared = (await compared.get('clients')) !== undefined
     if (!this.#isCompared || this.#state === 'new') await this.#tryToCompare()
     this.requireData()
-    context.every('mark', LOOK_MS, () => this.#look())
+    context.every('mark', CHECK_MS, () => this.#checkPeriodically())
   }
 
   requireData(): void {
@@ -68,18 +77,21 @@ export class GatewayMark {
     if (this.#position.refusal) throw this.#position.refusal
   }
 
-  /** Before a caller is enrolled or admitted. Throws a 503. */
+  /** Throws a 503 unless the data can be trusted to enrol or admit a caller. */
   async require(isRegisteredClient = false): Promise<void> {
     if (this.#state === 'new') await this.#tryToCompare()
     this.requireData()
     if (this.#state === 'new' || (isRegisteredClient && !this.#isCompared))
       throw new Refusal(503, 'GATEWAY_UNAVAILABLE', WAITING)
+    if (!isRegisteredClient) return
     // The caller was authenticated before, perhaps with keys that a mark has just replaced.
-    if (isRegisteredClient && (await this.followClientMarks()))
-      throw new Refusal(503, 'GATEWAY_DATA_OLD', `${WENT_BACK}; try again`)
+    const hasChanged = await this.followClientMarks()
+    if (hasChanged) throw new Refusal(503, 'GATEWAY_DATA_OLD', `${WENT_BACK}; try again`)
   }
 
-  /** Does its work once after each start. Returns whether a client has changed during the call. */
+  /**
+   * Applies the network's changes of clients, once after each start. Returns whether any was new.
+   */
   async followClientMarks(): Promise<boolean> {
     if (this.#hasClientMarks) return false
     const hasChanged = await this.#exchangeOnce()
@@ -87,13 +99,16 @@ export class GatewayMark {
     return hasChanged
   }
 
-  /** A client can be removed while the custodian is down, which then learns of it later. */
+  /** Copies a change of clients to the network and the custodian, which may learn of it later. */
   async clientsChanged(): Promise<void> {
     if (this.#comparedAtMs !== -Infinity) await this.#tryToCompare()
     await exchangeClientMarks(this.#context)
   }
 
-  /** A rollback that has been repaired stays visible, as a check that passes. */
+  /**
+   * Reports the state of the data. A rollback that has been repaired stays visible, as a check that
+   * passes.
+   */
   faults(): HealthCheck[] {
     const check = (ok: boolean, text: string): HealthCheck[] => [{ name: 'data', ok, text }]
     const { refusal, wentBackMs, isRebuilding } = this.#position
@@ -108,7 +123,9 @@ export class GatewayMark {
     )
   }
 
-  /** A custodian that was lost too has no position, but restored data lacks the store `COMPARED`. */
+  /**
+   * Detects a restore by the empty store `COMPARED`. That works even if the custodian was lost too.
+   */
   async #noticeRestore(): Promise<void> {
     const compared = await this.#context.store(COMPARED, NO_PATIENTS)
     if ((await compared.get('position')) ?? (await compared.get('clients'))) return
@@ -117,9 +134,9 @@ export class GatewayMark {
     await compared.put('position', true)
   }
 
-  async #look(): Promise<void> {
+  async #checkPeriodically(): Promise<void> {
     const position = this.#position
-    const stored = await this.#stored()
+    const stored = await this.#readState()
     if (stored === undefined) this.#state = 'lost'
     // A table is empty for a moment while a dump is loaded.
     else if (stored === 'own' && (position.refusal || this.#state === 'lost'))
@@ -139,6 +156,9 @@ export class GatewayMark {
     )
   }
 
+  /**
+   * Asks the custodian whether an empty gateway is really new, and syncs the clients with its copy.
+   */
   #compare(): Promise<void> {
     const context = this.#context
     const clients = context.service(Clients)
@@ -148,8 +168,8 @@ export class GatewayMark {
       this.#comparedAtMs = -Infinity
       if (this.#state === 'new') {
         if ((await custodian.gatewayMark({ gateway, keep: null })).hasAny) this.#state = 'lost'
-        // Here first, or a crash would leave a mark that no data answers to.
-        else await this.#enter('own')
+        // Store the state first, or a crash would leave the custodian with a mark for empty data.
+        else await this.#setState('own')
       }
       if (this.#state === 'lost') return
       const keep = [...clients.registrations].map(([id, entry]) => ({
@@ -157,27 +177,33 @@ export class GatewayMark {
         revision: rankOf(entry),
         value: utf8Bytes(JSON.stringify(entry)),
       }))
-      for (const { value } of (await custodian.gatewayMark({ gateway, keep })).newer)
+      const { newer } = await custodian.gatewayMark({ gateway, keep })
+      for (const { value } of newer)
         await clients.put(JSON.parse(new TextDecoder().decode(value)) as FhirClient)
-      if (!this.#isCompared) await (await context.store(COMPARED, NO_PATIENTS)).put('clients', true)
+      if (!this.#isCompared) {
+        const compared = await context.store(COMPARED, NO_PATIENTS)
+        await compared.put('clients', true)
+      }
       this.#isCompared = true
       this.#comparedAtMs = performance.now()
     })
   }
 
-  async #stored(): Promise<'new' | 'own' | undefined> {
+  async #readState(): Promise<'new' | 'own' | undefined> {
     return (await this.#context.store<'new' | 'own'>('mark', NO_PATIENTS)).get('state')
   }
 
-  async #enter(state: 'new' | 'own'): Promise<void> {
-    if (state !== (await this.#stored()))
-      await (await this.#context.store('mark', NO_PATIENTS)).put('state', state)
+  async #setState(state: 'new' | 'own'): Promise<void> {
+    if (state !== (await this.#readState())) {
+      const store = await this.#context.store('mark', NO_PATIENTS)
+      await store.put('state', state)
+    }
     if (state === 'own') await this.#context.store(IN_USE, NO_PATIENTS)
     if (state === 'own') this.#position.allowComparison()
     this.#state = state
   }
 
-  async #inRows<T>(read: (rows: Rows) => Promise<T>): Promise<T> {
+  async #withRows<T>(read: (rows: Rows) => Promise<T>): Promise<T> {
     const rows = await openRows(this.#context.config)
     return read(rows).finally(() => rows.close())
   }

@@ -28,12 +28,12 @@ const SPECIAL_V6 = subnets(
   '::/3 4000::/2 8000::/1 2001::/23 2001:db8::/32 2002::/16 3fff::/20',
 )
 
-export const isPublicAddress = (address: string): boolean =>
-  isIP(address) === 4
-    ? !SPECIAL_V4.check(address, 'ipv4')
-    : isIP(address) === 6 && !address.includes('%') && !SPECIAL_V6.check(address, 'ipv6')
+export function isPublicAddress(address: string): boolean {
+  if (isIP(address) === 4) return !SPECIAL_V4.check(address, 'ipv4')
+  return isIP(address) === 6 && !address.includes('%') && !SPECIAL_V6.check(address, 'ipv6')
+}
 
-/** What can be told without resolving a name. */
+/** Whether the URL is https and has no private IP address. It does not resolve a host name. */
 export function mayBePublic({ protocol, hostname }: URL): boolean {
   const host = hostname.replace(/^\[|\]$/g, '')
   return protocol === 'https:' && (isIP(host) === 0 || isPublicAddress(host))
@@ -41,7 +41,10 @@ export function mayBePublic({ protocol, hostname }: URL): boolean {
 
 const notPublic = (): Error => new NotPublic('the address is not public')
 
-/** The socket connects to the addresses that were checked, so a second DNS answer changes nothing. */
+/**
+ * Resolves a name, and fails unless all its addresses are public. The socket connects to the
+ * addresses that were checked, so a second DNS answer changes nothing.
+ */
 const publicLookup: LookupFunction = (host, options, done) =>
   lookup(host, { ...options, all: true }, (error, found) => {
     if (error || !found.every(({ address }) => isPublicAddress(address)))

@@ -134,7 +134,7 @@ export const gatewayConfigSchema = Type.Object(
   CLOSED,
 )
 
-/** `file` resolves a path of the configuration. */
+/** The parsed configuration. `file` resolves a path relative to the configuration file. */
 export type GatewayConfig = Static<typeof gatewayConfigSchema> & {
   readonly file: (relative: string) => string
 }
@@ -142,7 +142,7 @@ export type ListenerConfig = NonNullable<GatewayConfig['fhir' | 'portal']>
 
 const compiled = Compile(gatewayConfigSchema)
 
-/** Throws `CONFIG_UNREADABLE`, `CONFIG_SYNTAX` or `CONFIG_INVALID`. */
+/** Reads and checks the file. Throws `CONFIG_UNREADABLE`, `CONFIG_SYNTAX` or `CONFIG_INVALID`. */
 export function loadGatewayConfig(configPath: string): GatewayConfig {
   const parsed = parseYaml<Static<typeof gatewayConfigSchema>>(
     gatewayConfigSchema,

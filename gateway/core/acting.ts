@@ -7,7 +7,10 @@ import { ed25519KeyId } from '../../primitives/signature.ts'
 import type { GatewayContext } from './context.ts'
 import { hasRole, type Signer } from './signatures.ts'
 
-/** An account, and the key with which it signed, in hex. What a stolen key began ends with that key. */
+/**
+ * An account, and the key with which it signed, in hex. Work that a key began ends when that key is
+ * removed, since it may have been stolen.
+ */
 export interface Actor {
   readonly account: string
   readonly key: string
@@ -18,7 +21,9 @@ export const actorOf = ({ account, key }: Signer): Actor => ({
   key: toHex(key),
 })
 
-/** Throws if the ledger cannot be asked. */
+/**
+ * Whether the account is active, and still has its key and one of the roles. Throws in an outage.
+ */
 export async function mayStillAct(
   { institution: { client, member }, signal }: GatewayContext,
   { account, key }: Actor,

@@ -11,11 +11,14 @@ const SAVED_BYTES_MAX = 2 * 1024 * 1024
 export const institutionsOf = ({ config, institution }: GatewayContext): readonly MemberAddress[] =>
   institution.addresses?.list() ?? config.institutions
 
-/** For a call to the member's portal, which fails as unreachable if there is none. */
+/** Returns a member's portal address. Without one, a call to the result fails as unreachable. */
 export const portalOf = (context: GatewayContext, member: number): Omit<MemberAddress, 'node'> =>
   institutionsOf(context).find((each) => each.member === member) ?? { member }
 
-/** Starts from the stored records, so that it finds the other nodes while its own is down. */
+/**
+ * Keeps the members' addresses up to date from the ledger. It starts from the stored copy, so that
+ * the gateway finds the other nodes while its own is down.
+ */
 export async function followAddresses(context: GatewayContext): Promise<void> {
   const { config, institution, signal, logger } = context
   const book = institution.addresses!
@@ -33,7 +36,8 @@ export async function followAddresses(context: GatewayContext): Promise<void> {
   let isSaved = true
   const failure = "the members' addresses could not be updated"
   async function pass(): Promise<void> {
-    if (await book.refresh(institution.client, { signal, retries: 0 })) {
+    const hasChanged = await book.refresh(institution.client, { signal, retries: 0 })
+    if (hasChanged) {
       isSaved = false
       const members = book.list().map(({ member, node, portal }) => ({ member, node, portal }))
       logger.info({ members }, "the members' addresses changed")

@@ -11,12 +11,12 @@ import { Signatures, type Signer, type SignerOptions } from './signatures.ts'
 
 export interface MethodOptions extends SignerOptions {
   readonly bodyBytesMax?: number
-  /** For one address. The default is that of the whole listener. */
+  /** The rate limit for one IP address. The default is that of the whole listener. */
   readonly perMinute?: number
 }
 
 export class PortalApi {
-  /** For a route that takes a file. */
+  /** The listener itself, for routes that take a file instead of JSON. */
   readonly app: FastifyInstance
   readonly #context: GatewayContext
   readonly #log: RequestLog
@@ -41,7 +41,7 @@ export class PortalApi {
     )
   }
 
-  /** A method that anyone may call. */
+  /** Adds a method that anyone may call. */
   open<S extends TSchema>(
     method: string,
     schema: S,
@@ -59,7 +59,10 @@ export class PortalApi {
     )
   }
 
-  /** A method for any account of the network. `answer` must check what the signer may do. */
+  /**
+   * Adds a method that any account of the network may sign. `answer` must check the signer's
+   * rights.
+   */
   signed<S extends TSchema>(
     method: string,
     schema: S,
@@ -71,6 +74,7 @@ export class PortalApi {
     this.open(method, schema, withSigner, options)
   }
 
+  /** Verifies the request's signature, uses up its nonce, and names the signer in the log. */
   async signerOf(
     request: FastifyRequest,
     method: string,

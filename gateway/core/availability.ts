@@ -19,7 +19,7 @@ import { OwnNode } from './own-node.ts'
 import { Refusal } from './refusal.ts'
 
 const SCHEDULE = { firstMs: 0, intervalMs: 2_000, retryMs: 2_000 }
-/** How long a request, and a probe, wait for a fresh look. */
+/** How long a request, and a health probe, wait for a new check. */
 const RECHECK_MS = 500
 const PROBE_WAIT_MS = 5_000
 const RETRY_AFTER_MS = 5_000
@@ -30,7 +30,7 @@ const NETWORK_DOWN =
 interface Fault {
   readonly text: string
   /** It may be a restart or an election, which requests wait for. */
-  readonly mayPass?: boolean
+  readonly mayBeBrief?: boolean
   /** It never ends, and explains any other fault. */
   readonly isFinal?: boolean
 }
@@ -43,27 +43,32 @@ class Watch {
   readonly waiting = new Set<(outage: string) => void>()
   readonly #find: () => Promise<Fault | undefined>
   #sinceMs: number | undefined
-  #looking: Promise<void> | undefined
+  #checking: Promise<void> | undefined
 
   constructor(find: () => Promise<Fault | undefined>) {
     this.#find = find
   }
 
-  look(): Promise<void> {
-    return (this.#looking ??= this.#look().finally(() => (this.#looking = undefined)))
+  /** Checks for a fault. Concurrent calls share one check. */
+  check(): Promise<void> {
+    this.#checking ??= this.#check().finally(() => {
+      this.#checking = undefined
+    })
+    return this.#checking
   }
 
-  async #look(): Promise<void> {
-    const fault = (this.fault = await this.#find())
+  async #check(): Promise<void> {
+    const fault = await this.#find()
+    this.fault = fault
     this.#sinceMs = fault && (this.#sinceMs ?? performance.now())
-    const isEarly = fault?.mayPass && performance.now() - this.#sinceMs! < OUTAGE_MS
+    const isEarly = fault?.mayBeBrief && performance.now() - this.#sinceMs! < OUTAGE_MS
     this.outage = isEarly ? undefined : fault?.text
     if (this.outage !== undefined) for (const refuse of this.waiting) refuse(this.outage)
   }
 }
 
-const lookAgain = (watches: readonly Watch[], waitMs: number): Promise<unknown> =>
-  Promise.race([Promise.all(watches.map((each) => each.look())), sleep(waitMs, 0, { ref: false })])
+const checkAgain = (watches: readonly Watch[], waitMs: number): Promise<unknown> =>
+  Promise.race([Promise.all(watches.map((each) => each.check())), sleep(waitMs, 0, { ref: false })])
 
 const unavailable = (outage: string): Refusal =>
   new Refusal(503, 'GATEWAY_UNAVAILABLE', outage, { retryAfterMs: RETRY_AFTER_MS })
@@ -76,7 +81,7 @@ export class Availability {
     this.#context = context
   }
 
-  /** Every gateway watches for itself. `folder` is where it writes, if it has one. */
+  /** Starts the periodic checks, on a standby too. `folder` is the data folder, if there is one. */
   start(folder: string | undefined): void {
     const context = this.#context
     const { institution, signal, logger } = context
@@ -85,9 +90,8 @@ export class Availability {
     const network = new Watch(async () => {
       const found = await state()
       if (found === 'up') return undefined
-      return found === 'down'
-        ? { text: NETWORK_DOWN }
-        : node.fault && { text: `${node.fault.text}, and no other node can be reached` }
+      if (found === 'down') return { text: NETWORK_DOWN }
+      return node.fault && { text: `${node.fault.text}, and no other node can be reached` }
     })
     const disk = new Watch(async () =>
       folder === undefined ? undefined : diskFault('gateway', await checkStorage(folder)),
@@ -97,27 +101,30 @@ export class Availability {
     const failure = 'availability could not be checked'
     for (const watch of this.#needs.writes) {
       let logged: string | undefined
-      const look = async (): Promise<void> => {
-        await watch.look()
+      const checkAndLog = async (): Promise<void> => {
+        await watch.check()
         const reason = watch.fault?.text
         if (reason !== undefined && reason !== logged && !signal.aborted)
           logger.warn({ reason }, 'writes are not possible')
         logged = reason
       }
-      context.repeat({ schedule: SCHEDULE, failure, pass: look })
+      context.repeat({ schedule: SCHEDULE, failure, pass: checkAndLog })
     }
   }
 
   /** Throws in an outage. It looks again first, so that work resumes as soon as it can. */
   async require(kind: 'reads' | 'writes'): Promise<void> {
     const failing = this.#needs[kind].filter(({ outage }) => outage !== undefined)
-    if (failing.length > 0) await lookAgain(failing, RECHECK_MS)
+    if (failing.length > 0) await checkAgain(failing, RECHECK_MS)
     const final = failing.filter(({ fault }) => fault?.isFinal)
     for (const { outage } of [...final, ...failing])
       if (outage !== undefined) throw unavailable(outage)
   }
 
-  /** Also throws if an outage begins meanwhile. `work` then goes on, so it must be safe to repeat. */
+  /**
+   * Runs `work`, and throws as soon as there is an outage. The work is not stopped then, so it must
+   * be safe to repeat.
+   */
   async during<T>(kind: 'reads' | 'writes', work: () => Promise<T>): Promise<T> {
     await this.require(kind)
     const { promise, reject } = Promise.withResolvers<never>()
@@ -131,13 +138,14 @@ export class Availability {
   }
 
   async check(): Promise<HealthCheck> {
-    // It costs a signed read, and stops only updates, so only probes ask.
+    // Only health probes test the custodian's link: that costs a signed read, and only updates need
+    // it.
     const link = new Watch(async () => {
       const isLinked = await this.#context.institution.door.reachesNode().catch(unlessCustodianDown)
       return isLinked === false ? { text: 'the custodian cannot read from its node' } : undefined
     })
     const watches = [...this.#needs.writes, link]
-    await lookAgain(watches, PROBE_WAIT_MS)
+    await checkAgain(watches, PROBE_WAIT_MS)
     const faults = watches.flatMap(({ fault }) => fault?.text ?? [])
     return { name: 'writes', ok: faults.length === 0, text: faults.join('; ') || 'possible' }
   }
@@ -146,20 +154,20 @@ export class Availability {
 const diskFault = (whose: string, { ok, text }: HealthCheck): Fault | undefined =>
   ok ? undefined : { text: `the ${whose}'s disk is full (${text})` }
 
-/** Only the institution's own node takes its records. */
+/** Checks the institution's own node, which is the only one that takes its records. */
 async function nodeFault(context: GatewayContext): Promise<Fault | undefined> {
   try {
     const failed = await failedChecks(context.service(OwnNode).client!.transport, context.signal)
     if (failed.includes('storage')) return { text: "the node's disk is full" }
     const text = "the institution's node has no leader or no quorum"
-    return isCutOff(failed) ? { text, mayPass: true } : undefined
+    return isCutOff(failed) ? { text, mayBeBrief: true } : undefined
   } catch (error) {
     const text = `the institution's node does not respond (${errorCode(error)})`
-    return { text: certificateProblem(error) ?? text, mayPass: true }
+    return { text: certificateProblem(error) ?? text, mayBeBrief: true }
   }
 }
 
-/** The check `custodian` reports this. Writes wait, because a standby may take over. */
+/** Ignores a custodian that is down. Another check reports it, and writes wait for a standby. */
 function unlessCustodianDown(error: unknown): undefined {
   if (!errorCode(error)?.startsWith('CUSTODIAN_')) throw error
 }

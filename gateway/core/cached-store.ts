@@ -5,7 +5,10 @@ import type { Store } from './store.ts'
 const CACHE_BYTES = 16 * 1024 * 1024
 const ENTRY_BYTES = 400
 
-/** Every change must go through this object, and callers must not modify a value. */
+/**
+ * A read cache in front of a store. Every change must go through this object, and callers must not
+ * modify a value.
+ */
 export class CachedStore<T> {
   readonly #store: Pick<Store<T>, 'get' | 'put' | 'delete'>
   readonly #values = new LRUCache<string, Promise<T | undefined>>({ maxSize: CACHE_BYTES })

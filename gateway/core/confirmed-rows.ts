@@ -1,4 +1,7 @@
-/** Keeps what was proven about callers, and proves it again only when its rows have changed. */
+/**
+ * Caches ledger rows about callers that were read with a proof. Asking the institution's own node
+ * whether they have changed is cheaper than proving them again.
+ */
 import { LRUCache } from 'lru-cache'
 import { standingFrom, type Standing } from '../../client/portal/standing.ts'
 import { catchUp, provenValues } from '../../client/proven-rows.ts'
@@ -6,10 +9,10 @@ import { toHex } from '../../primitives/bytes.ts'
 import type { GatewayContext } from './context.ts'
 import { OwnNode } from './own-node.ts'
 
-/** By state key in hex. */
+/** The values of proven rows, by state key in hex. Undefined means proven to be absent. */
 export type ProvenRows = ReadonlyMap<string, Uint8Array | undefined>
 
-/** The own node's height, if the rows still hold after every block committed before the call. */
+/** Asks the own node, linearizably, whether the rows are unchanged. If so, returns its height. */
 export async function confirmedAt(
   context: GatewayContext,
   rows: ProvenRows,
@@ -25,7 +28,7 @@ class Signers {
   readonly rows = new LRUCache<string, ProvenRows>({ max: 10_000 })
 }
 
-/** As `provenStanding`, after every block that was committed before the call. */
+/** Reads an account's keys, role and suspension as of now, from the cache if that is confirmed. */
 export async function currentStanding(
   context: GatewayContext,
   account: Uint8Array,

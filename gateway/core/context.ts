@@ -20,13 +20,13 @@ export interface ContextParts {
   readonly rpc: string
   readonly masterKey: Uint8Array
   readonly logger: Logger
-  /** Both are set with a database. */
+  /** `storage` and `term` are set only if the gateway uses a database. */
   readonly storage?: Storage
   readonly term?: Term
 }
 
 export interface StoreTerms<T> extends Lifetime<T> {
-  /** For the JSON of a key and its value. */
+  /** The size limit for the JSON of a key and its value. */
   readonly bytesMax?: number
   readonly migrations?: readonly Migration[]
 }
@@ -39,11 +39,14 @@ export class GatewayContext extends Tasks {
   readonly rpc: string
   /** For work that must not overlap, such as the enrolment of patients. */
   readonly locks = new WatchedLocks()
-  /** Set if another gateway can take over. Require it just before an effect outside the network. */
+  /**
+   * The lease, if another gateway can take over. Require it just before an effect outside the
+   * network.
+   */
   readonly term: Term | undefined
   /** Wraps the table of each store that is opened from now on. */
   watchTable: ((name: string, table: Table) => Table) | undefined
-  /** One for each open store, by its name. */
+  /** The sweep of each open store, by the store's name. */
   readonly sweeps = new Map<string, StoreSweep<unknown>>()
   readonly #storage: Storage | undefined
   readonly #masterKey: Uint8Array
@@ -85,9 +88,15 @@ export class GatewayContext extends Tasks {
     })
   }
 
-  /** Only open stores are swept, so a feature opens those with a lifetime when it starts. */
+  /**
+   * Lets stores open in the background. Only open stores are swept for expired and erased values,
+   * so a feature passes those with a lifetime when it starts.
+   */
   keepSwept(...stores: Promise<unknown>[]): void {
-    for (const store of stores) this.spawn('opening a store', async () => void (await store))
+    for (const store of stores)
+      this.spawn('opening a store', async () => {
+        await store
+      })
   }
 
   /** The one instance of a service that several parts use. */

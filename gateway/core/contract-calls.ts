@@ -17,7 +17,7 @@ const CHART_HEADS = Uint8Array.of(7, 1)
 
 export const oneTo = (count: number): number[] => Array.from({ length: count }, (_, at) => at + 1)
 
-/** One row for each key, or undefined where the ledger proves that there is none. */
+/** Reads rows with proofs. A row is undefined where the ledger proves that there is none. */
 export async function prove<T>(
   { institution, signal }: GatewayContext,
   schema: Schema<T>,
@@ -29,7 +29,7 @@ export async function prove<T>(
   return values.map((value) => value && decode(schema, value))
 }
 
-/** For rows that an earlier proof has counted. Only a node that is behind lacks them. */
+/** Reads rows that an earlier proof has shown to exist. Throws if a lagging node lacks one. */
 export async function proveAll<T>(
   context: GatewayContext,
   schema: Schema<T>,
@@ -41,7 +41,7 @@ export async function proveAll<T>(
   throw new SteleError({ code: 'GATEWAY_UNAVAILABLE', message, retryable: true })
 }
 
-/** Patients are account ids in hex. */
+/** Returns those of the patients, by account in hex, whose erasure is final. */
 export async function erasedAmong(
   context: GatewayContext,
   patients: readonly string[],
@@ -52,8 +52,9 @@ export async function erasedAmong(
 }
 
 /**
- * Those that are erased, or whose erasure waits. Show nothing of them. Delete only what is of no use
- * after an undo; `erasedAmong` tells when the rest must go.
+ * Returns those of the patients who are erased, or whose erasure can still be undone. Show nothing
+ * of them, but delete only what is of no use after an undo. `erasedAmong` tells when the rest must
+ * go.
  */
 export async function closedAmong(
   context: GatewayContext,
@@ -73,7 +74,10 @@ type Send<C extends ContractName> = <N extends CallName<C>>(
   args: CallArgs<C, N>,
 ) => Promise<void>
 
-/** `ruleBroken` turns the contract's code into the caller's error. Undefined keeps the SDK's error. */
+/**
+ * Returns a function that calls one contract. `ruleBroken` turns the contract's result code into
+ * the caller's error, or returns undefined to keep the SDK's error.
+ */
 export const senderFor =
   <C extends ContractName>(
     contract: C,

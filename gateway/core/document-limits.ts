@@ -9,12 +9,21 @@ import { Refusal } from './refusal.ts'
 import type { Signer } from './signatures.ts'
 import type { Store } from './store.ts'
 
-/** Patients, staff's files and typed notes each have this much, so none can keep the others out. */
+/**
+ * The memory for one pool. Patients, staff's files and notes each have one, so none starves
+ * another.
+ */
 const POOL_BYTES_MAX = 4 * LIMITS.bytesMax
 export const SMALL_BYTES = 1_000_000
-/** A retry can arrive before the gateway knows that the first connection is dead. */
+/**
+ * One account's concurrent uploads. A retry can arrive before the gateway knows that the first
+ * connection is dead.
+ */
 const PER_ACCOUNT_MAX = 2
-/** Retries and refusals use none of a patient's yearly limit, but the labeller reads each. */
+/**
+ * One patient's attempts. Retries and refusals use none of a patient's yearly limit, but the
+ * labeller reads each.
+ */
 const TRIES_PER_HOUR = 30
 
 interface Counted {
@@ -26,6 +35,11 @@ interface Counted {
 const total = (list: readonly { readonly size: number }[]): number =>
   list.reduce((sum, { size }) => sum + size, 0)
 
+function choosePool({ kind }: Signer, size: number): string {
+  if (kind === 'patient') return 'patients'
+  return size > SMALL_BYTES ? 'files' : 'notes'
+}
+
 export class DocumentLimits {
   readonly #context: GatewayContext
   readonly #running = new Set<{ account: string; pool: string; size: number }>()
@@ -35,14 +49,14 @@ export class DocumentLimits {
     this.#context = context
   }
 
+  /** Reserves memory for an upload while `task` runs, or throws a 429. */
   async inMemory<T>(signer: Signer, size: number, task: () => Promise<T>): Promise<T> {
-    const pool = signer.kind === 'patient' ? 'patients' : size > SMALL_BYTES ? 'files' : 'notes'
+    const pool = choosePool(signer, size)
     const upload = { account: toHex(signer.account), pool, size: Math.max(size, SMALL_BYTES) }
     const all = [...this.#running, upload]
-    if (
-      all.filter(({ account }) => account === upload.account).length > PER_ACCOUNT_MAX ||
-      total(all.filter((each) => each.pool === pool)) > POOL_BYTES_MAX
-    )
+    const ofAccount = all.filter(({ account }) => account === upload.account)
+    const inPool = all.filter((each) => each.pool === pool)
+    if (ofAccount.length > PER_ACCOUNT_MAX || total(inPool) > POOL_BYTES_MAX)
       throw new Refusal(429, 'GATEWAY_RATE_LIMITED', 'other uploads are running; try again later')
     this.#running.add(upload)
     return task().finally(() => this.#running.delete(upload))
@@ -55,7 +69,10 @@ export class DocumentLimits {
     this.#tries.set(patient, tries)
   }
 
-  /** Counts first, so that a crash cannot store for free. A retry counts once, and a refusal not at all. */
+  /**
+   * Charges a document to the patient's yearly limit, and then runs `task`. In that order, a crash
+   * cannot store for free. A retry counts once, and a refusal not at all.
+   */
   async counted<T>(patient: string, id: string, size: number, task: () => Promise<T>): Promise<T> {
     this.countTry(patient)
     const store = await this.store()

@@ -1,4 +1,7 @@
-/** The charts that one request reads before it has their locks, so that it need not ask again. */
+/**
+ * Prefetches chart logs for one write request before it has the charts' locks. A prefetched log
+ * stays valid until another holder of the lock finishes, so the write seldom has to ask again.
+ */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import { failureOf } from '../../client/failed-call.ts'
 import type { TombstoneAnswer } from '../../custodian-api/messages/tombstones.ts'
@@ -7,7 +10,10 @@ import { fromHex } from '../../primitives/bytes.ts'
 import type { GatewayContext } from './context.ts'
 import { chartLock } from './locks.ts'
 
-/** Other programs take no lock. The ledger refuses a write that they have overtaken. */
+/**
+ * How long a prefetched log is used. Other programs take no lock, but the ledger refuses a write
+ * that they have overtaken.
+ */
 const AGE_MS_MAX = 5_000
 
 interface EarlyLog {
@@ -17,7 +23,7 @@ interface EarlyLog {
 }
 
 export class EarlyLogs {
-  /** By account. */
+  /** The prefetched tag keys, by account. */
   readonly tagKeys = new Map<string, Promise<Uint8Array | undefined>>()
   readonly #context: GatewayContext
   readonly #reads = new Map<string, EarlyLog>()
@@ -40,8 +46,8 @@ export class EarlyLogs {
   }
 
   /**
-   * The read, unless a holder of the chart's lock has finished since it began. For whoever holds
-   * the lock now, it is therefore as good as a read under the lock.
+   * Returns the prefetched read if it is recent, and no holder of the chart's lock has finished
+   * since it began. For the present holder, it is then as good as a read under the lock.
    */
   current(account: string): EarlyLog | undefined {
     const read = this.#reads.get(account)
@@ -58,7 +64,10 @@ export class EarlyLogs {
     return read
   }
 
-  /** Undefined after a failure. The step that needs the answer asks again, and reports its error. */
+  /**
+   * Turns a failure into undefined. The step that needs the answer asks again, and reports its
+   * error.
+   */
   #optional<T>(answer: Promise<T>): Promise<T | undefined> {
     return answer.catch((error: unknown) => {
       this.#context.logger.debug(failureOf(error), 'an early read of a chart failed')

@@ -3,13 +3,14 @@ import { listErasures } from '../../client/actions/erase.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import type { GatewayContext } from './context.ts'
 
-/** When her chart closed. Undefined unless that erasure is final. */
+/** Returns when the patient's whole chart was erased, or undefined unless that erasure is final. */
 export async function findErasureMs(
   { institution }: GatewayContext,
   account: string,
 ): Promise<number | undefined> {
   const subject = fromHex(account)
-  // Asking the custodian is cheap, but it also lacks a tag key after a restore.
+  // A tag key cheaply rules an erasure out. A missing one proves none, as a restore can lose it
+  // too.
   if ((await institution.door.tagKey(subject)) !== undefined) return undefined
   const erasures = await listErasures(institution.client, { subject })
   return erasures.find(({ all, waiting }) => all && !waiting)?.timeMs

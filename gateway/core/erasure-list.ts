@@ -19,7 +19,10 @@ const PAGE_IDS = 1_000
 const PAGE_BYTES_MAX = 8 * 1024 * 1024
 const ROUTINE_PREFIXES = [COPY_KEY_PREFIX, utf8Bytes('held')].map(toHex)
 
-/** Stored under the `last` of the page before it, so a mix of old and new pages leaves no gap. */
+/**
+ * A stretch of the list. Stored under the `last` of the page before it, so a mix of old and new
+ * pages leaves no gap.
+ */
 interface Page {
   /** The length of the ledger's list at the end of this page, and its last id. */
   readonly count: number
@@ -31,7 +34,9 @@ interface Page {
 const START: Page = { count: 0, last: '', erasures: [] }
 
 export const LEDGER_ERASURES = {
-  /** The newest id, on the node's word. The node refuses the call if the gateway's clock is wrong. */
+  /**
+   * Asks for the newest erasure's id, without a proof. It fails if the gateway's clock is wrong.
+   */
   async last({ institution, signal }: GatewayContext): Promise<string> {
     try {
       return (await institution.client.callSigned('chart_erasures', {}, { signal })).last ?? ''
@@ -49,7 +54,9 @@ export class ErasureList implements Erased {
   charts: string[] = []
   readonly #context: GatewayContext
   readonly #ledger: typeof LEDGER_ERASURES
-  /** By patient, and by `PATIENT RECORD`. */
+  /**
+   * The time of the last erasure, by patient and by `PATIENT RECORD`. Infinite for a whole patient.
+   */
   readonly #erasedAtMs = new Map<string, number>()
   #page = START
   #pageKey = ''
@@ -74,26 +81,32 @@ export class ErasureList implements Erased {
     const last = await this.#ledger.last(this.#context)
     if (last === this.#page.last) return
     if (await this.#wasReplaced()) this.#reset()
-    // As a rule few are new, and an absent row costs a proof too.
-    for (let size = 2; last !== this.#page.last; size = Math.min(BATCH, 4 * size))
-      if ((await this.#readNext(size)) < size) return
+    // Batches start small, because few erasures are new as a rule, and an absent row costs a proof too.
+    for (let size = 2; last !== this.#page.last; size = Math.min(BATCH, 4 * size)) {
+      const found = await this.#readNext(size)
+      if (found < size) return
+    }
   }
 
   async #load(): Promise<void> {
     this.#reset()
     const store = await this.#store()
+    // A full page moves `#pageKey` on to the next one.
     for (let key; key !== this.#pageKey;) {
       key = this.#pageKey
       const page = await store.get(key).catch((error: unknown) => {
         if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
         this.#context.logger.warn({}, 'the stored erasures are damaged, and are read again')
       })
-      if (page) this.#enter(page)
+      if (page) this.#apply(page)
     }
     this.#isLoaded = true
   }
 
-  /** A recovery of the chain may have discarded the end of the list. A node may also be behind. */
+  /**
+   * Whether a recovery of the chain has discarded the end of this copy. A lagging node looks the
+   * same, so a mismatch is confirmed by a linearizable read.
+   */
   async #wasReplaced(): Promise<boolean> {
     const { count, last } = this.#page
     if (count === 0) return false
@@ -105,31 +118,34 @@ export class ErasureList implements Erased {
     return true
   }
 
-  /** Returns how many it has found. */
+  /** Reads, stores and applies up to `size` further erasures, and returns how many there were. */
   async #readNext(size: number): Promise<number> {
     const context = this.#context
     const { count } = this.#page
     const keys = oneTo(size).map((step) => erasureKeys.listed(count + step - 1))
     const listed = await this.#ledger.prove(context, fixedBytes(32), keys, 'final')
     // The proofs may be of different blocks, so nothing after a gap counts.
-    const ids = listed.slice(0, [...listed, undefined].indexOf(undefined)) as Uint8Array[]
+    const gapAt = listed.indexOf(undefined)
+    const ids = (gapAt === -1 ? listed : listed.slice(0, gapAt)) as Uint8Array[]
     if (ids.length === 0) return 0
     const rows = await this.#ledger.proveAll(context, erasureRow, ids.map(erasureKeys.erasure))
     const logKeys = rows.map(({ subject, position }) => erasureKeys.chartRow(subject, position))
     const erasures = [...this.#page.erasures]
-    for (const [at, row] of (await this.#ledger.proveAll(context, chartRow, logKeys)).entries()) {
+    const logRows = await this.#ledger.proveAll(context, chartRow, logKeys)
+    for (const [at, row] of logRows.entries()) {
       const { subject, all, records, timeMs } = erasureScope(rows[at]!.subject, row)
       const named = records.map(toHex).filter((id) => !ROUTINE_PREFIXES.includes(id.slice(0, 8)))
       if (all || named.length > 0) erasures.push([toHex(subject), timeMs, ...named])
     }
     const page = { count: count + ids.length, last: toHex(ids.at(-1)!), erasures }
-    await (await this.#store()).put(this.#pageKey, page)
-    this.#enter(page)
+    const store = await this.#store()
+    await store.put(this.#pageKey, page)
+    this.#apply(page)
     return ids.length
   }
 
-  /** `page` continues the present one. */
-  #enter(page: Page): void {
+  /** Applies what `page` adds to the present one, and begins a new page if it is full. */
+  #apply(page: Page): void {
     for (const [patient, timeMs, ...records] of page.erasures.slice(this.#page.erasures.length)) {
       for (const record of records) this.#erasedAtMs.set(`${patient} ${record}`, timeMs)
       this.#erasedAtMs.set(patient, records.length === 0 ? Infinity : timeMs)

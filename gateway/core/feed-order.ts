@@ -1,9 +1,9 @@
-/** Keeps a write from overtaking its patients' messages that are acknowledged but not yet charted. */
+/** Makes a write wait for its patients' HL7 messages that are acknowledged but not yet stored. */
 import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
 
 export interface NamedPatients {
   readonly identities?: readonly PatientIdentity[]
-  /** In hex. */
+  /** Account ids in hex. */
   readonly accounts?: readonly string[]
 }
 

@@ -1,4 +1,7 @@
-/** Keeps work that outlives its term away from the nodes and the custodian. */
+/**
+ * Fences a gateway that has lost its lease. Every call to a node or the custodian first checks the
+ * term, so leftover work has no effect once another gateway is active.
+ */
 import { withTransport } from '../../client/create-client.ts'
 import type { Transport } from '../../client/transports/transport.ts'
 import type { Institution } from '../../institution/core/institution.ts'

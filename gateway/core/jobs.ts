@@ -12,7 +12,7 @@ import type { GatewayContext } from './context.ts'
 import { notFound, refusalOf, type Refusal } from './refusal.ts'
 import type { Store } from './store.ts'
 
-/** The job itself may be what brings the gateways down. */
+/** Restarts are limited, because the job itself may be what brings the gateways down. */
 const RESTARTS_MAX = 3
 /** The expiry of a cancelled job. If the gateway stops before the removal, a sweep finishes it. */
 const CANCELLED = 0
@@ -23,7 +23,7 @@ export interface Job {
   readonly id: string
   readonly owner: string
   restarts?: number
-  /** Undefined while it runs. */
+  /** When the ended job is removed. Undefined while it runs. */
   expiresMs?: number
   failure?: { readonly code: string; readonly message: string; readonly retryable?: boolean }
 }
@@ -40,7 +40,7 @@ interface Limit {
 }
 
 export interface JobKind<J extends Job, Row = J> {
-  /** For the log. */
+  /** What the log calls such a job. */
   readonly name: string
   readonly limits: readonly Limit[]
   /** How long a job is kept after its end. */
@@ -53,10 +53,12 @@ export interface JobKind<J extends Job, Row = J> {
   readonly interrupted: () => Refusal
   /** Opens the store with the given expiry. Without a store, the jobs end with the process. */
   readonly open: (lifetime: RowLifetime<Row>) => Promise<Store<Row>> | undefined
-  /** For rows that a release has stored in another shape than the job's. */
+  /** `fromRow` and `toRow` convert rows that are stored in another shape than the job's. */
   readonly fromRow?: (row: Row, id: string) => J
   readonly toRow?: (job: J) => Row
-  /** Undefined if the job cannot go on. The work must check its owner's present rights. */
+  /**
+   * Returns the work that continues a job, if it can. That must check the owner's present rights.
+   */
   readonly resume: (job: J) => Work | undefined
   /** Deletes what only the work needed, or with `isAll` its results too. It may be called again. */
   readonly discard: (job: J, isAll: boolean) => Promise<unknown>
@@ -74,7 +76,9 @@ export class JobTable<J extends Job, Row = J> {
   readonly #running = new Map<string, { cancel: AbortController; ended: Promise<void> }>()
   /** Work inside a request, which counts towards the limits but has no row. */
   readonly #requests = new Set<Pick<Job, 'owner'>>()
-  /** The sweep of the store begins as soon as it is open, which is before its rows are read. */
+  /**
+   * Resolves once the rows are read. A sweep can begin before that, as soon as the store is open.
+   */
   readonly #loaded = Promise.withResolvers<void>()
   #store: Store<Row> | undefined
 
@@ -83,7 +87,7 @@ export class JobTable<J extends Job, Row = J> {
     this.#kind = kind
   }
 
-  /** By id, whoever owns them, and with those that wait for their removal. */
+  /** All owners' jobs by id, with those that wait for their removal. */
   get all(): ReadonlyMap<string, J> {
     return this.#jobs
   }
@@ -138,7 +142,7 @@ export class JobTable<J extends Job, Row = J> {
     return task().finally(() => this.#requests.delete(request))
   }
 
-  /** Another owner's job looks like none. */
+  /** Returns one of the owner's jobs. Another owner's job is refused as if it did not exist. */
   get(owner: string, id: string): J {
     const job = this.#jobs.get(id)
     if (job?.owner !== owner || isExpired(job)) throw notFound(this.#kind.unknown)
@@ -171,7 +175,9 @@ export class JobTable<J extends Job, Row = J> {
     await this.save(job)
   }
 
-  /** When this returns, the job is gone for its owner and will not resume. Its removal follows. */
+  /**
+   * Cancels a job, which is then gone for its owner and will not resume. Its data is deleted later.
+   */
   async cancel(id: string): Promise<void> {
     await this.#markCancelled(id).finally(() =>
       this.#context.spawn(this.#kind.name, () => this.#delete(id)),
@@ -204,7 +210,7 @@ export class JobTable<J extends Job, Row = J> {
 
   async #resume(job: J): Promise<void> {
     const restarts = (job.restarts ?? 0) + 1
-    const work = restarts <= RESTARTS_MAX && this.#kind.resume(job)
+    const work = restarts <= RESTARTS_MAX ? this.#kind.resume(job) : undefined
     if (!work) return this.#end(job, this.#kind.interrupted())
     await this.#change(job, { restarts })
     const { signal, leave } = this.#enter(job)
@@ -266,7 +272,10 @@ export class JobTable<J extends Job, Row = J> {
     })
   }
 
-  /** If the write fails, the change still holds in memory, or the job would seem to run for ever. */
+  /**
+   * Stores a change of a job, and applies it. If the write fails, the change still holds in memory,
+   * or the job would seem to run for ever.
+   */
   #change(job: J, change: Partial<Job>): Promise<void> {
     const { toRow = (each) => each as unknown as Row } = this.#kind
     return this.#context.locks.run(`job ${job.id}`, async () => {

@@ -2,6 +2,7 @@
 
 /** What has ended so far. Patients are account ids, and both they and records are in hex. */
 export interface Ended {
+  /** Whether the whole patient is erased. */
   hasPatient(patient: string): boolean
   /**
    * The block time of the last erasure of this record, or of any record if none is given. An erased
@@ -9,6 +10,7 @@ export interface Ended {
    * infinite for an erased patient.
    */
   erasedAtMs(patient: string, record?: string): number
+  /** Whether this time has passed. */
   hasTime(timeMs: number): boolean
 }
 

@@ -23,8 +23,10 @@ export const isLoopback = (host: string): boolean =>
 /** The path of a listener's public `url`. It is empty for an origin. */
 export const mountPathOf = (url: string): string => new URL(url).pathname.replace(/\/$/, '')
 
-/** Routes, hooks and the relay see a request without the path of the public `url`. */
-function unmounting(url: string): Pick<FastifyServerOptions, 'rewriteUrl'> {
+/**
+ * Strips the path of the public `url` from requests, before routes, hooks and the relay see them.
+ */
+function stripMountPath(url: string): Pick<FastifyServerOptions, 'rewriteUrl'> {
   const path = mountPathOf(url)
   if (path === '') return {}
   return {
@@ -33,7 +35,9 @@ function unmounting(url: string): Pick<FastifyServerOptions, 'rewriteUrl'> {
   }
 }
 
-/** Undefined for plain text, which only loopback allows. */
+/**
+ * Loads a listener's TLS settings. Returns undefined for plain text, which only loopback allows.
+ */
 function tlsFor(config: GatewayConfig, listener: ListenerConfig): ServerTls | undefined {
   const { host, url, tls = config.tls } = listener
   if (tls !== undefined) return new ServerTls(url, resolveFiles(tls, config.file))
@@ -55,21 +59,25 @@ export function createListener(
   }
   const tls = tlsFor(config, listener)
   const https = tls && { ...tls.options, handshakeTimeout: HANDSHAKE_MS_MAX }
+  // A loopback listener with a public name can only be reached through a proxy on this machine.
+  const defaultProxy = isLoopback(host) && !isLoopback(hostname) ? 'loopback' : false
   const settings = {
     ...errors,
     ...routing(),
-    ...unmounting(url),
+    ...stripMountPath(url),
     requestTimeout: REQUEST_MS_MAX,
     forceCloseConnections: true,
-    // A loopback listener with a public name can only be reached through a proxy on this machine.
-    trustProxy: trustedProxies ?? (isLoopback(host) && !isLoopback(hostname) && 'loopback'),
+    trustProxy: trustedProxies ?? defaultProxy,
   } as const
   const app = (https ? Fastify({ ...settings, https }) : Fastify(settings)) as FastifyInstance
   tls?.attach(app.server)
-  return guard(app, url)
+  return addSecurityHook(app, url)
 }
 
-/** It has no port. The gateway that took a request has put the caller's address into a header. */
+/**
+ * Creates the app that serves relayed requests, which has no port of its own. The gateway that took
+ * a request has put the caller's address into a header.
+ */
 export function createRelayedApp({ url }: ListenerConfig, errors: EarlyErrors): FastifyInstance {
   const app = Fastify({ ...errors, ...routing(), trustProxy: (_address, hop) => hop === 0 })
   // Closing the link while a refused body still arrives could lose the refusal.
@@ -77,10 +85,10 @@ export function createRelayedApp({ url }: ListenerConfig, errors: EarlyErrors): 
     reply.removeHeader('connection')
     done()
   })
-  return guard(app, url)
+  return addSecurityHook(app, url)
 }
 
-function guard(app: FastifyInstance, url: string): FastifyInstance {
+function addSecurityHook(app: FastifyInstance, url: string): FastifyInstance {
   const { hostname, protocol } = new URL(url)
   app.addHook('onRequest', async (request, reply) => {
     reply.headers({

@@ -9,30 +9,32 @@ import type { PatientIdentity } from '../../custodian-api/patients/patient-ident
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 
 export class WatchedLocks extends KeyedLock {
-  /** A key that is pushed out counts as disturbed. */
-  readonly #marks = new LRUCache<string, object>({ max: 4096 })
+  /** A token for each watched key. It is dropped when a holder finishes, or by eviction. */
+  readonly #tokens = new LRUCache<string, object>({ max: 4096 })
 
   override run<T>(key: string, task: () => Promise<T>): Promise<T> {
     return super.run(key, async () => {
       try {
         return await task()
       } finally {
-        this.#marks.delete(key)
+        this.#tokens.delete(key)
       }
     })
   }
 
   /** Returns a test of whether no holder of the lock has finished since this call. */
   watch(key: string): () => boolean {
-    const mark = this.#marks.get(key) ?? {}
-    this.#marks.set(key, mark)
-    return () => this.#marks.peek(key) === mark
+    const token = this.#tokens.get(key) ?? {}
+    this.#tokens.set(key, token)
+    return () => this.#tokens.peek(key) === token
   }
 }
 
 export const chartLock = (account: string): string => `chart ${account}`
 
-/** One for each name by which the custodian finds an account, so a person is enrolled once. */
+/**
+ * Lists a lock for each name by which the custodian finds an account, so a person is enrolled once.
+ */
 export const enrolmentLocks = (identity: PatientIdentity): string[] =>
   [
     ...identity.identifiers.map(identifierKey),
@@ -40,7 +42,10 @@ export const enrolmentLocks = (identity: PatientIdentity): string[] =>
     ...[...identity.sourceIds, ...identity.linkedIds].map(sourceIdKey),
   ].map((name) => `enrol ${name}`)
 
-/** Takes them in sorted order, so two requests never deadlock. `release` frees one early. */
+/**
+ * Runs `task` under several locks. They are taken in sorted order, so two requests never deadlock.
+ * The task can call `release` to free one early.
+ */
 export async function withLocks<T>(
   locks: KeyedLock,
   keys: Iterable<string>,

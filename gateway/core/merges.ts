@@ -28,7 +28,7 @@ const REASONS: Readonly<Record<string, string>> = {
 
 type Recorded = PatientPair & MergeAction
 
-const storeOf = (context: GatewayContext) =>
+const openMergeStore = (context: GatewayContext) =>
   context.store<Recorded>('merges', { patientsOf: 'kept' })
 const pairName = ({ from, into }: PatientPair): string => [from, into].sort().join()
 
@@ -37,11 +37,15 @@ export async function recordMerge(
   asked: Omit<Recorded, 'timeMs'>,
 ): Promise<string> {
   const key = randomUUID()
-  await (await storeOf(context)).put(key, { ...asked, timeMs: Date.now() })
+  const store = await openMergeStore(context)
+  await store.put(key, { ...asked, timeMs: Date.now() })
   return key
 }
 
-/** Safe to repeat. It records first, so that no merge lacks its author after a crash. */
+/**
+ * Merges or unmerges two patients, and is safe to repeat. It records who asked first, so that no
+ * merge lacks its author after a crash.
+ */
 export async function changeMerge(
   context: GatewayContext,
   asked: Omit<Recorded, 'timeMs'>,
@@ -58,13 +62,14 @@ export async function changeMerge(
   } catch (error) {
     const code = resultOf(error) ?? errorCode(error) ?? ''
     if (REASONS[code] === undefined) throw error
-    await (await storeOf(context)).delete(key)
+    const store = await openMergeStore(context)
+    await store.delete(key)
     throw new Refusal(422, code, REASONS[code])
   }
   return comparePair(context, asked)
 }
 
-/** Both must be patients of this institution. */
+/** Describes two of this institution's patients, and whether they are merged or a merge waits. */
 export async function comparePair(
   context: GatewayContext,
   pair: PatientPair,
@@ -78,10 +83,11 @@ export async function comparePair(
   const [from, into] = await Promise.all([statusOf(pair.from), statusOf(pair.into)])
   const survivors = into.merged ?? [pair.into]
   const isAsked = from.questions.some(({ other }) => survivors.includes(other))
+  const unmergedState = isAsked ? 'waiting' : 'separate'
   return {
     from: await patientDetails(context, pair.from),
     into: await patientDetails(context, pair.into),
-    state: survivors.includes(pair.from) ? 'merged' : isAsked ? 'waiting' : 'separate',
+    state: survivors.includes(pair.from) ? 'merged' : unmergedState,
     keptRefusals: from.kept + into.kept,
   }
 }
@@ -98,10 +104,14 @@ export async function patientDetails(
   return { account, names, birthDates, identifiers, deceased }
 }
 
-/** The states come from the ledger, so they also show what the patient or a sender did since. */
+/**
+ * Lists the pairs that were last merged or unmerged here. The states come from the ledger, so they
+ * also show what the patient or a sender did since.
+ */
 export async function listMerges(context: GatewayContext): Promise<PatientMerge[]> {
   const all: Recorded[] = []
-  for await (const [, each] of (await storeOf(context)).entries()) all.push(each)
+  const store = await openMergeStore(context)
+  for await (const [, each] of store.entries()) all.push(each)
   all.sort((a, b) => b.timeMs - a.timeMs)
   const newest = [...Map.groupBy(all, pairName).values()].slice(0, LISTED)
   return Promise.all(

@@ -6,7 +6,7 @@ import { SteleError } from '../../primitives/error.ts'
 import type { GatewayContext } from './context.ts'
 
 const TIMEOUT_MS = 10_000
-/** After a failure, so that not every request waits for a node that hangs. */
+/** How long the node is skipped after a failure, so that not every request waits for it. */
 const PAUSE_MS = 5_000
 
 export class OwnNode {
@@ -30,7 +30,10 @@ export class OwnNode {
     )
   }
 
-  /** Undefined if the node is down or too old. The caller must then get proofs or decisions. */
+  /**
+   * Makes a call to the node. Returns undefined if it is down or too old, and the caller must then
+   * fall back on proofs or ledger decisions.
+   */
   async ask<T>(call: (node: Client, options: SignedOptions) => Promise<T>): Promise<T | undefined> {
     if (this.client === undefined || performance.now() < this.#pausedUntilMs) return undefined
     const { institution, signal, logger } = this.#context

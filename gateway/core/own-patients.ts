@@ -38,18 +38,26 @@ export async function findOwnPatients(
   )
 }
 
-/** The one own patient that has this account in hex, record number, or SYSTEM|VALUE. */
+async function findByIdentifier(
+  custodian: Institution['door'],
+  text: string,
+): Promise<Uint8Array[]> {
+  const accounts: Uint8Array[] = []
+  for (const { account } of await custodian.searchPatients(text)) {
+    const { identifiers } = await custodian.identity(account)
+    const known = identifiers.flatMap(({ system, value }) => [value, `${system}|${value}`])
+    if (known.some((each) => each.toLowerCase() === text.toLowerCase())) accounts.push(account)
+  }
+  return accounts
+}
+
+/** Finds a patient here by her account in hex, record number or SYSTEM|VALUE, if just one fits. */
 export async function findPatientAccount(
   { client, door: custodian, member }: Institution,
   text: string,
 ): Promise<{ patient: string; hasWallet: boolean } | undefined> {
   const isAccount = /^[0-9a-f]{64}$/.test(text)
-  const accounts = isAccount ? [fromHex(text)] : []
-  for (const { account } of isAccount ? [] : await custodian.searchPatients(text)) {
-    const { identifiers } = await custodian.identity(account)
-    const known = identifiers.flatMap(({ system, value }) => [value, `${system}|${value}`])
-    if (known.some((each) => each.toLowerCase() === text.toLowerCase())) accounts.push(account)
-  }
+  const accounts = isAccount ? [fromHex(text)] : await findByIdentifier(custodian, text)
   if (accounts.length !== 1) return undefined
   const patient = toHex(accounts[0]!)
   const row = (await provenAccounts(client, accounts, {})).get(patient)

@@ -9,7 +9,10 @@ import type { GatewayContext } from './context.ts'
 
 const WAIT_MS = 20_000
 
-/** Undefined if the member is unreachable, refuses, or answers in another shape. */
+/**
+ * Calls a member's portal API. Undefined if it is unreachable, refuses, or answers in another
+ * shape.
+ */
 export async function askMember<S extends TSchema>(
   context: GatewayContext,
   member: number,

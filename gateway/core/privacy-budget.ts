@@ -1,4 +1,4 @@
-/** A budget of ε for noisy answers. It never refills, and a repeated question is free. */
+/** A differential-privacy budget (ε). It never refills, and a repeated question is free. */
 import type { GatewayContext } from './context.ts'
 import { NO_PATIENTS, type Lifetime } from './lifetime.ts'
 import type { Store } from './store.ts'
@@ -7,7 +7,7 @@ const PPM = 1_000_000
 const STATE = 'state'
 const STATE_BYTES_MAX = 128 * 2 ** 20
 
-/** One value, so that a charge is written whole or not at all. ε is in millionths. */
+/** The ε spent so far, in millionths. It is stored as one value, so that a charge is atomic. */
 export interface Spent {
   total: number
   readonly clients: Record<string, number>
@@ -21,7 +21,7 @@ export interface BudgetLimits {
 }
 
 export interface BudgetOptions<State> {
-  /** Of its store. */
+  /** The name of the budget's store. */
   readonly name: string
   readonly lifetime: Lifetime<State>
   readonly empty: () => State
@@ -40,9 +40,9 @@ export class PrivacyBudget<State extends Spent = Spent> {
   }
 
   /**
-   * Each client pays for a question once, and the total once in all. The charge is on disk before
-   * this resolves with the client's rest, in millionths. The caller must give a repeated question
-   * the same noise. `onNew` may change the state in the same write.
+   * Charges a question, durably, and returns what the client has left, in millionths. Each client
+   * pays for a question once, and the total budget once in all. The caller must give a repeated
+   * question the same noise. `onNew` may change the state in the same write.
    */
   async charge(
     { epsilon, clientBudget, totalBudget }: BudgetLimits,

@@ -9,7 +9,7 @@ import { errorCode, SteleError } from '../../primitives/error.ts'
 import { RECORD_LOST } from '../../primitives/pack-fault.ts'
 import type { Logger } from '../../primitives/ports.ts'
 
-/** Its message goes to the caller and never to the log, so it may quote the caller's own input. */
+/** An error for the caller. Its message is never logged, so it may quote the caller's own input. */
 export class Refusal extends SteleError {
   /** The HTTP status. */
   readonly status: number
@@ -43,7 +43,9 @@ export const barred = (reason: 'suspended' | 'role' | 'licence', message: string
 export const notFound = (message = 'not found'): Refusal =>
   new Refusal(404, 'GATEWAY_NOT_FOUND', message)
 export const tooLarge = (message: string): Refusal => new Refusal(413, 'GATEWAY_TOO_LARGE', message)
-/** Not 404 or 410, after which a client might delete what is now the only copy. */
+/**
+ * Reports a lost record as 409. After 404 or 410, a client might delete what is now the only copy.
+ */
 export const recordLost = (): Refusal =>
   new Refusal(
     409,
@@ -61,9 +63,17 @@ const ROTATION: ReadonlyMap<unknown, string> = new Map([
   ['DIRECTORY_KEY_CHANGED', 'the operator key was rotated; run `stele staff publish`'],
 ])
 
-/** Other errors may name accounts and records, so the caller gets only their kind. */
+/**
+ * Turns any error into the refusal that the caller gets, and logs those that need an operator.
+ * An internal error may name accounts and records, so the caller learns only its kind.
+ */
 export function refusalOf(error: unknown, logger: Logger): Refusal {
   if (error instanceof Refusal) return error
+  return translateExpected(error) ?? logAndTranslate(error, logger)
+}
+
+/** Translates an error that needs no log line, and returns undefined for any other. */
+function translateExpected(error: unknown): Refusal | undefined {
   const code = errorCode(error)
   if (code === RECORD_LOST) return recordLost()
   if (code === 'FEATURE_OFF') return new Refusal(409, code, (error as Error).message)
@@ -89,6 +99,12 @@ export function refusalOf(error: unknown, logger: Logger): Refusal {
     const message = "the institution's patients are being restored; try again later"
     return new Refusal(503, 'GATEWAY_UNAVAILABLE', message, { reason: 'CUSTODIAN_KEYS_MISSING' })
   }
+  return undefined
+}
+
+/** Logs a failure under a trace id, which the refusal carries too. */
+function logAndTranslate(error: unknown, logger: Logger): Refusal {
+  const code = errorCode(error)
   const trace = randomBytes(8).toString('hex')
   const inner = error instanceof SteleError ? Object.values(error.details) : []
   const cause = [code, ...inner].find((each) => ROTATION.has(each))

@@ -17,7 +17,10 @@ export function addToLog(signer: Signer, fields: Fields): void {
   added.set(signer, fields)
 }
 
-/** A patient is not named: a method such as `trial_consent` would tell something about her health. */
+/**
+ * Builds the log fields for a signer. A patient is not named: a method such as `trial_consent`
+ * would tell something about her health.
+ */
 function fieldsOf(signer: Signer): object {
   const { account, kind, member } = signer
   if (kind === 'patient') return { kind }
@@ -33,7 +36,8 @@ export class RequestLog {
       const { url } = request.routeOptions
       if (request.method !== 'POST' || !url?.startsWith(PREFIX)) return
       const signer = this.#signers.get(request)
-      // Anyone can cause these, and they change nothing.
+      // Failed requests without a signer are not logged: anyone can cause them, and they change
+      // nothing.
       if (signer === undefined && status >= 400) return
       const fields = { method: url.slice(PREFIX.length), status, ...(signer && fieldsOf(signer)) }
       logger.info(fields, 'answered a request')

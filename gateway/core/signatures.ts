@@ -25,7 +25,7 @@ export interface Signer {
   readonly key: Uint8Array
   readonly kind: AccountKind
   readonly member: number
-  /** What the account's own institution certifies now. */
+  /** The role that the account's own institution certifies now. */
   readonly role: Role | undefined
   /** Whether this gateway's institution enrolled it, or has inherited this patient. */
   readonly isOwn: boolean
@@ -47,7 +47,7 @@ export class Signatures {
   readonly #context: GatewayContext
   /** Nonce → when it can be forgotten, oldest first. */
   readonly #used = new Map<string, number>()
-  /** Only a database stores nonces, so nothing signed before this start counts. */
+  /** When this process started. Earlier signatures are refused, as only a database keeps nonces. */
   readonly #startedMs = Date.now() - performance.now()
 
   constructor(context: GatewayContext) {
@@ -55,7 +55,10 @@ export class Signatures {
     if (context.term !== undefined) context.keepSwept(storedNonces(context))
   }
 
-  /** Throws `GATEWAY_UNAUTHENTICATED`, or `GATEWAY_FORBIDDEN` for a suspended account. */
+  /**
+   * Authenticates a request, and returns its signer. Throws `GATEWAY_UNAUTHENTICATED`, or
+   * `GATEWAY_FORBIDDEN` for a suspended account.
+   */
   async verify(
     header: string | undefined,
     method: string,
@@ -63,9 +66,9 @@ export class Signatures {
     { openTo, worksWithoutQuorum = false }: SignerOptions = {},
   ): Promise<Signer> {
     const { client, member } = this.#context.institution
-    const auth = this.#authentic(header, method, params)
+    const auth = this.#verifySignature(header, method, params)
     if (await this.#isOperatorBeforeFirstBlock(auth)) {
-      await this.#use(toHex(auth.account) + toHex(auth.nonce))
+      await this.#spendNonce(toHex(auth.account) + toHex(auth.nonce))
       return {
         account: auth.account,
         key: auth.signer,
@@ -84,7 +87,7 @@ export class Signatures {
     if (found === undefined || hasKey !== true)
       throw unauthenticated('the key does not belong to an active account')
     if (found.suspended) throw barred('suspended', 'the account is suspended')
-    await this.#use(toHex(auth.account) + toHex(auth.nonce))
+    await this.#spendNonce(toHex(auth.account) + toHex(auth.nonce))
     const { kind, role } = found
     if (kind !== openTo && LIMITED_KINDS.some((each) => each === kind))
       throw forbidden('a coin account or an anonymous account cannot do that')
@@ -98,7 +101,10 @@ export class Signatures {
     }
   }
 
-  /** A new network can prove nothing yet, and its first step is to invite an administrator. */
+  /**
+   * Whether the operator signs on a network without blocks. Such a network can prove no account
+   * yet, and its first step is to invite an administrator.
+   */
   async #isOperatorBeforeFirstBlock({ account, signer: key }: RequestAuth): Promise<boolean> {
     const { client } = this.#context.institution
     const { id, signer } = client.signer()
@@ -107,7 +113,7 @@ export class Signatures {
     return isOperator && (await client.call('chain_head', {})).asOf.height === 0
   }
 
-  #authentic(header: string | undefined, method: string, params: unknown): RequestAuth {
+  #verifySignature(header: string | undefined, method: string, params: unknown): RequestAuth {
     if (header === undefined) throw unauthenticated('the request must be signed')
     try {
       const auth = decodeRequestAuth(header)
@@ -125,7 +131,7 @@ export class Signatures {
     }
   }
 
-  async #use(nonce: string): Promise<void> {
+  async #spendNonce(nonce: string): Promise<void> {
     const nowMs = Date.now()
     for (const [each, untilMs] of this.#used) {
       if (untilMs > nowMs) break
@@ -142,7 +148,10 @@ export class Signatures {
   }
 }
 
-/** The institution's own account, which the command line uses, has every role. */
+/**
+ * Whether the signer is staff here with one of the roles. The institution's own account, which the
+ * command line uses, has them all.
+ */
 export function hasRole(
   { isOwn, kind, role }: Pick<Signer, 'isOwn' | 'kind' | 'role'>,
   roles: readonly Role[],

@@ -18,7 +18,7 @@ export function signedParamsOf<S extends TSchema>(
   return checked(schema, params)
 }
 
-/** Check the signature and the size first. */
+/** Reads the body, and checks its size and hash. Verify the signature and limit `size` before. */
 export async function readSignedBody(
   request: FastifyRequest,
   { size, sha256 }: { readonly size: number; readonly sha256: string },

@@ -1,6 +1,7 @@
 /**
- * Applies one store's lifetime. It reads the store once after a start, hears of every write, and
- * keeps each value's patients and expiry in memory. So a sweep opens only the values that are due.
+ * Deletes what has expired or been erased from one store, as its `Lifetime` declares. It reads the
+ * store once after a start, hears of every write, and keeps each value's patients and expiry in
+ * memory. So a sweep opens only the values that are due.
  *
  * A value is compared with all erasures, and not only with new ones. That covers restored data, and
  * a request that began before an erasure and writes after it.
@@ -34,7 +35,7 @@ export class StoreSweep<T> {
     this.#store = store
     this.#signal = signal
     this.#scanAtMs = typeof lifetime.patientsOf === 'function' || lifetime.expiresAt ? 0 : Infinity
-    store.onChange = (key, value) => this.#note(key, value)
+    store.onChange = (key, value) => this.#index(key, value)
   }
 
   get patients(): string[] {
@@ -48,16 +49,19 @@ export class StoreSweep<T> {
     for await (const [key, value] of this.#store.entries(onDamaged)) {
       this.#signal.throwIfAborted()
       // A write since the start is at least as new as this value.
-      if (!this.#patients.has(key) && !this.#expiries.has(key)) this.#note(key, value)
+      if (!this.#patients.has(key) && !this.#expiries.has(key)) this.#index(key, value)
     }
     this.#scanAtMs = Infinity
   }
 
-  /** `closed` are further patients who count as erased in this store. */
+  /**
+   * Removes the data of erased patients and records. The patients in `closed` count as erased too.
+   */
   async erase(erased: Erased, closed: ReadonlySet<string> = new Set()): Promise<void> {
     const { patientsOf } = this.lifetime
     const { charts } = erased
-    const added = charts.slice(this.#seen?.charts === charts ? this.#seen.count : 0)
+    const seenCount = this.#seen?.charts === charts ? this.#seen.count : 0
+    const added = charts.slice(seenCount)
     this.#seen = { charts, count: charts.length }
     if (typeof patientsOf === 'object') {
       for (const patient of added.filter(erased.hasPatient)) {
@@ -84,7 +88,9 @@ export class StoreSweep<T> {
     return [...this.#expiries].filter(([, atMs]) => atMs <= nowMs).map(([key]) => key)
   }
 
-  /** A value that fails stays due, and does not hold up the others. */
+  /**
+   * Deletes or trims these values. A value that fails stays due, and does not hold up the others.
+   */
   async end(keys: readonly string[], ended: Ended): Promise<void> {
     const failures: unknown[] = []
     for (const key of keys) {
@@ -100,7 +106,7 @@ export class StoreSweep<T> {
   async #endOne(key: string, ended: Ended): Promise<void> {
     const { expiresAt, without, remove } = this.lifetime
     const value = await this.#store.get(key)
-    if (value === undefined) return this.#note(key, undefined)
+    if (value === undefined) return this.#index(key, undefined)
     const isOver =
       this.#patientsAt(key).some(ended.hasPatient) || ended.hasTime(expiresAt?.(value) ?? Infinity)
     const whole = isOver ? undefined : value
@@ -116,7 +122,7 @@ export class StoreSweep<T> {
     return erased === undefined ? (this.#patients.get(key) ?? []) : [erased]
   }
 
-  #note(key: string, value: T | undefined): void {
+  #index(key: string, value: T | undefined): void {
     const { patientsOf, expiresAt } = this.lifetime
     for (const index of [this.#patients, this.#expiries, this.#unchecked]) index.delete(key)
     if (value === undefined) return

@@ -17,11 +17,11 @@ import { folderStorage, type Storage, type Table } from '../database/storage.ts'
 export type Migration = (value: never) => unknown
 
 export interface StoreOptions {
-  /** Its name in `storage`, or else the path of its folder. */
+  /** The store's name in `storage`, or else the path of its folder. */
   readonly directory: string
   readonly storage?: Storage
   readonly watchTable?: ((name: string, table: Table) => Table) | undefined
-  /** For the JSON of a key and its value. */
+  /** The size limit for the JSON of a key and its value. */
   readonly valueBytesMax?: number | undefined
   /** The first leads from version 1 to 2, and so on. Only ever append to this list. */
   readonly migrations?: readonly Migration[] | undefined
@@ -70,7 +70,10 @@ export class Store<T> {
     return this.#change(key, undefined)
   }
 
-  /** Does nothing unless the value is still `before`. Undefined deletes it. */
+  /**
+   * Compares and swaps: it writes `after` only if the value is still `before`. Undefined deletes
+   * it.
+   */
   swap(key: string, before: T, after: T | undefined): Promise<void> {
     return this.#change(key, after, before)
   }
@@ -105,7 +108,10 @@ export class Store<T> {
         if (!isBadSector && errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
       })
       if (found) this.#requireKnown(versionOf(found))
-      if (onlyIf !== undefined && !isDeepStrictEqual(found && this.#parse(found)[1], onlyIf)) return
+      if (onlyIf !== undefined) {
+        const current = found && this.#parse(found)[1]
+        if (!isDeepStrictEqual(current, onlyIf)) return
+      }
       await (bytes ? this.#files.put(id, bytes) : this.#files.delete(id))
       this.onChange?.(key, value)
     })

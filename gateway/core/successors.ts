@@ -15,11 +15,12 @@ export class Successors {
     return this.#departed
   }
 
+  /** Returns the member that now keeps the charts of the patients whom `enroller` enrolled. */
   custodianOf(enroller: number): number {
     return this.#departed.find(({ member }) => member === enroller)?.successor ?? enroller
   }
 
-  /** Asks nothing while no member has left. */
+  /** Updates the list from the ledger. That needs no request while no member has left. */
   async refresh(): Promise<void> {
     const {
       institution: { client },
@@ -36,7 +37,8 @@ export class Successors {
       )
       const successor = known?.successor ?? (await provenCustodian(client, member, { signal }))
       if (successor === member) continue
-      departed.push(known ?? { ...(await sourceFinder(client, { signal })(member)), successor })
+      const source = known ?? (await sourceFinder(client, { signal })(member))
+      departed.push({ ...source, successor })
     }
     this.#departed = departed
   }

@@ -1,4 +1,4 @@
-/** The two tasks that end values in all open stores: one follows erasures, and one the clock. */
+/** Runs the two tasks that delete values from all open stores: erased ones, and expired ones. */
 import type { GatewayContext } from './context.ts'
 import { ErasureList, LEDGER_ERASURES } from './erasure-list.ts'
 import { closedAmong } from './contract-calls.ts'
@@ -6,7 +6,9 @@ import type { StoreSweep } from './store-sweep.ts'
 
 const ERASURE_PAUSE_MS = 2_000
 const EXPIRY_PAUSE_MS = 30_000
-/** Finding the erasures that still wait takes a proof for each patient. */
+/**
+ * Erasures that can still be undone are checked less often, as that takes a proof for each patient.
+ */
 const CLOSED_PAUSE_MS = 55_000
 const LEDGER = { ...LEDGER_ERASURES, closedAmong }
 
@@ -53,11 +55,13 @@ export class Sweeper {
     })
   }
 
-  /** A store that fails does not hold up the others. */
+  /** Runs a task on each store. A store that fails does not hold up the others. */
   async #inEachStore(task: (sweep: StoreSweep<unknown>) => Promise<void>): Promise<void> {
     const { sweeps, logger } = this.#context
     const failures: unknown[] = []
-    const note = (error: unknown): void => void failures.push(error)
+    const note = (error: unknown): void => {
+      failures.push(error)
+    }
     for (const [store, sweep] of sweeps) {
       const onDamaged = () => logger.error({ store }, 'a damaged value cannot be erased or expire')
       await sweep.scan(onDamaged).catch(note)

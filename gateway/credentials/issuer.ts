@@ -18,23 +18,29 @@ export class Issuer {
     this.#context = context
   }
 
-  /** Publishes them unless the ledger has them. Throws `FEATURE_OFF`. */
+  /**
+   * Returns the issuer's keys, and publishes them unless the ledger has them. Throws `FEATURE_OFF`.
+   */
   async keys(): Promise<IssuerKeys> {
     await getSettings(this.#context.institution.client, 'credentials')
-    return this.#context.locks.run(LOCK, async () => (this.#keys ??= await this.#published()))
+    return this.#context.locks.run(LOCK, async () => {
+      this.#keys ??= await this.#deriveAndPublish()
+      return this.#keys
+    })
   }
 
   /** Ends every credential and attestation that the institution has issued. */
   async replaceKeys(): Promise<void> {
     await this.#context.locks.run(LOCK, async () => {
       // A time, not a count: a gateway that is restored from a backup must not reuse a number.
-      await (await this.#context.store<number>('issuer', NO_PATIENTS)).put(GENERATION, Date.now())
+      const store = await this.#context.store<number>('issuer', NO_PATIENTS)
+      await store.put(GENERATION, Date.now())
       this.#keys = undefined
     })
     await this.keys()
   }
 
-  async #published(): Promise<IssuerKeys> {
+  async #deriveAndPublish(): Promise<IssuerKeys> {
     const { client, member } = this.#context.institution
     const store = await this.#context.store<number>('issuer', NO_PATIENTS)
     const storedKeys = async () =>

@@ -1,4 +1,4 @@
-/** Issues credentials to the institution's staff, for today and tomorrow. */
+/** Issues anonymous credentials to the institution's staff, for today and tomorrow. */
 import { getDirectories } from '../../client/actions/get-directories.ts'
 import { readParameters } from '../../contracts/membership/members.ts'
 import { policyInForce } from '../../contracts/policy/in-force.ts'
@@ -30,18 +30,18 @@ interface Holder {
 
 const refused = (message: string): Refusal => new Refusal(403, 'CREDENTIAL_REFUSED', message)
 
-/** Only what stays certified until the day ends. */
+/** Encodes as numbers those attributes of an account that stay certified until the day ends. */
 function certifiedOn(reader: Reader, account: Uint8Array, day: number): Certified {
   const declared = policyInForce(reader, readParameters(reader)).policy.attributes
   const timeMs = BigInt((day + 1) * DAY_MS - 1)
   const facts = principalOf({ reader, timeMs, declared, uses: () => true }, account) ?? {}
-  const values = [
-    ...ATTRIBUTES.map((name) => {
-      const table = attributeValues(name)
-      return (table === undefined ? Number(facts[name] ?? 0) : table[facts[name]!]) ?? 0
-    }),
-    ...declared.map(({ name, values: words }) => words.indexOf(String(facts[name])) + 1),
-  ]
+  const standard = ATTRIBUTES.map((name) => {
+    const table = attributeValues(name)
+    if (table === undefined) return Number(facts[name] ?? 0)
+    return table[facts[name]!] ?? 0
+  })
+  const custom = declared.map(({ name, values: words }) => words.indexOf(String(facts[name])) + 1)
+  const values = [...standard, ...custom]
   return { account, day, declared, values: Array.from({ length: SLOTS }, (_, i) => values[i] ?? 0) }
 }
 

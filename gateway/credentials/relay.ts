@@ -1,4 +1,6 @@
-/** Puts anyone's presentation on the ledger, under the institution's own account. */
+/**
+ * Submits anyone's presentation of an anonymous credential, under the institution's own account.
+ */
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import { resultOf } from '../../client/failed-call.ts'
 import { CREDENTIALS_CODES, type CredentialsCode } from '../../contracts/credentials/codes.ts'
@@ -27,7 +29,7 @@ function decoded(bytes: Uint8Array): Presentation {
  */
 export function relay(context: GatewayContext, bytes: Uint8Array): Promise<string> {
   const args = decoded(bytes)
-  // In turn, so that copies of one presentation find its account and stop here.
+  // The lock makes a duplicate wait, so that it finds the first one's account and is refused here.
   return context.locks.run(`presentation ${toHex(args.claim.signKey)}`, () => send(context, args))
 }
 

@@ -30,7 +30,8 @@ export function serveCredentials(api: PortalApi, context: GatewayContext): void 
   )
   api.signed('credential_replaceKeys', nothing, async (_params, signer) => {
     requireRole(signer, ['administrator'])
-    await context.service((await import('./issuer.ts')).Issuer).replaceKeys()
+    const { Issuer } = await import('./issuer.ts')
+    await context.service(Issuer).replaceKeys()
     return {}
   })
 }

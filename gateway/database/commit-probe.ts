@@ -10,7 +10,7 @@ import type { LeaseOptions, LeaseView } from './lease.ts'
 const INTERVAL_MS = 1_000
 const PAUSE_MS = 200
 const ATTEMPT_MS_MIN = 2_500
-/** One failed attempt may be a broken connection or a pause of this process. */
+/** The failures in a row that make a fault. One may be just a broken connection or a pause. */
 const ATTEMPTS = 2
 
 /**
@@ -35,10 +35,13 @@ export class CommitProbe {
   }
 
   async runUntil(isStopping: () => boolean): Promise<void> {
-    for (let nextMs = 0; !isStopping(); await sleep(PAUSE_MS)) {
-      if (this.#failures === 0 && performance.now() < nextMs) continue
-      nextMs = performance.now() + INTERVAL_MS
-      await this.#attempt()
+    let nextMs = 0
+    while (!isStopping()) {
+      if (this.#failures > 0 || performance.now() >= nextMs) {
+        nextMs = performance.now() + INTERVAL_MS
+        await this.#attempt()
+      }
+      await sleep(PAUSE_MS)
     }
     this.#disconnect()
   }
@@ -53,7 +56,8 @@ export class CommitProbe {
       this.fault = undefined
     } catch (error) {
       this.#disconnect()
-      if (++this.#failures < ATTEMPTS) return
+      this.#failures += 1
+      if (this.#failures < ATTEMPTS) return
       this.fault = lacksStandby
         ? { failure: `${NO_STANDBY}; check synchronous_standby_names`, publicCause: NO_STANDBY }
         : { failure: `${databaseError(error).message} (in a test commit)` }

@@ -5,7 +5,7 @@ import { readCertificates } from '../../host/tls.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { GatewayConfig } from '../config/config.ts'
 
-/** With absolute paths. */
+/** The `database` section of the configuration, with its paths made absolute. */
 export type DatabaseSettings = NonNullable<GatewayConfig['database']>
 
 export const settingsOf = ({ database, file }: GatewayConfig): DatabaseSettings => ({
@@ -14,7 +14,10 @@ export const settingsOf = ({ database, file }: GatewayConfig): DatabaseSettings 
   ...(database!.ca && { ca: file(database!.ca) }),
 })
 
-/** `term` is a key, so that a change of term waits for the writes that have locked it. */
+/**
+ * Creates the tables. `term` is a key, so that a change of term waits for the writes that have
+ * locked it.
+ */
 const TABLES = `DO $$ BEGIN
   PERFORM pg_advisory_xact_lock(hashtext('stele tables'));
   IF to_regclass('"stele_rows"') IS NULL THEN
@@ -46,10 +49,13 @@ export function clientConfig(settings: DatabaseSettings): ClientConfig {
 }
 
 /** Network errors, and the SQLSTATEs of a server that is starting, stopping or overloaded. */
-const PASSING =
+const TRANSIENT =
   /^(?:E(?:CONN|HOST|NET|TIMEDOUT|PIPE|AI_AGAIN|NOTFOUND)|08|53|57)|terminated|timeout/
 
-/** The reason can quote no patient's data, because the database sees only ciphertext. */
+/**
+ * Wraps a driver's error. Its text can quote no patient's data, as the database sees only
+ * ciphertext.
+ */
 export function databaseError(cause: unknown): SteleError {
   if (cause instanceof SteleError) return cause
   const { message, syscall } = cause as NodeJS.ErrnoException
@@ -57,7 +63,7 @@ export function databaseError(cause: unknown): SteleError {
     code: 'GATEWAY_DATABASE_UNAVAILABLE',
     message: `the database cannot be used: ${message || errorCode(cause)}`,
     details: { reason: errorCode(cause) },
-    retryable: syscall === 'connect' || PASSING.test(errorCode(cause) ?? message),
+    retryable: syscall === 'connect' || TRANSIENT.test(errorCode(cause) ?? message),
   })
 }
 
@@ -89,12 +95,15 @@ export function refuseLocalCommits(client: ClientBase): void {
 export function interruptOn(signal: AbortSignal, pool: Pool): void {
   const busy = new Set<ClientBase>()
   const cut = (client: ClientBase) => (client as Client).connection.stream.destroy()
-  pool.on('acquire', (client) => (signal.aborted ? cut(client) : busy.add(client)))
+  pool.on('acquire', (client) => {
+    if (signal.aborted) cut(client)
+    else busy.add(client)
+  })
   pool.on('release', (_error, client) => busy.delete(client))
   signal.addEventListener('abort', () => busy.forEach(cut))
 }
 
-/** Creates the tables on first use. */
+/** Opens a pool of connections, and creates the tables on first use. */
 export async function openPool(settings: DatabaseSettings): Promise<Pool> {
   const { default: pg } = await import('pg')
   const pool = new pg.Pool({ ...clientConfig(settings), allowExitOnIdle: true })

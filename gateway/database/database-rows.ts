@@ -4,7 +4,7 @@ import { databaseError, query } from './connection.ts'
 import type { Row, Rows } from './row-types.ts'
 
 export const UPSERT = 'ON CONFLICT (path) DO UPDATE SET bytes = excluded.bytes'
-/** The driver reads a value as hex text, and a large one would not fit into one string. */
+/** Values are read in slices, because the driver uses hex text, and a string's size is limited. */
 const SLICE_BYTES = 4 * 1024 * 1024
 const PAGE = { rows: 200, valueBytesMax: 65_536 } as const
 
@@ -68,11 +68,13 @@ export class DatabaseRows implements Rows {
       const places = batch.map((_, at) => `($${2 * at + 1}, $${2 * at + 2})`).join()
       const values = batch.flatMap(({ path, bytes }) => [path, bytes])
       await query(this.pool, `INSERT INTO stele_rows VALUES ${places} ${UPSERT}`, values)
-      ;[batch, size] = [[], 0]
+      batch = []
+      size = 0
     }
     for await (const row of rows) {
       size += row.bytes.length
-      if (batch.push(row) === PAGE.rows || size > SLICE_BYTES) await flush()
+      batch.push(row)
+      if (batch.length === PAGE.rows || size > SLICE_BYTES) await flush()
     }
     if (batch.length > 0) await flush()
   }

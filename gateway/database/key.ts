@@ -1,4 +1,7 @@
-/** The gateway's key file, in its folder or its database, and the marks that a move leaves. */
+/**
+ * Loads the gateway's master key from its folder or its database. It refuses to do so if `stele
+ * gateway move`, which takes the data from the one to the other, is due or unfinished.
+ */
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -33,7 +36,7 @@ export async function folderKey({ file, dataDir }: GatewayConfig): Promise<strin
 export const unlock = async (text: string, passphrase: string): Promise<Uint8Array> =>
   masterKeyIn((await openJson(text, passphrase)).secret, KEY)
 
-/** Creates the key file on the first start. */
+/** Unlocks the master key, and creates its key file on the first start. */
 export async function gatewayKeyOf(
   config: GatewayConfig,
   passphrase: string,
@@ -49,14 +52,17 @@ export async function gatewayKeyOf(
   return openMasterKey(join(folder, KEY), passphrase, cost)
 }
 
-/** Creates the key in an empty database, unless the folder shows that there is one already. */
+/**
+ * Unlocks the database's key. An empty database gets a new one, unless the folder shows another.
+ */
 export async function databaseKey(
   config: GatewayConfig,
   rows: DatabaseRows,
   passphrase: string,
 ): Promise<Uint8Array> {
   const local = await folderKey(config)
-  if (local?.startsWith(MOVED) === false || (await rows.get(MOVING_KEY)))
+  const isStillInFolder = local !== undefined && !local.startsWith(MOVED)
+  if (isStillInFolder || (await rows.get(MOVING_KEY)))
     throw misplaced("the gateway's folder is not in the database yet; run `stele gateway move`")
   if (local === undefined && (await rows.get(KEY)) === undefined)
     await addFirstRow(rows, KEY, await sealNewMasterKey(passphrase))
@@ -68,7 +74,7 @@ export async function databaseKey(
   return unlock(decodeText(stored), passphrase)
 }
 
-/** Does nothing unless the database is empty. */
+/** Inserts a row, but only if the database is empty. */
 export const addFirstRow = ({ pool }: DatabaseRows, path: string, text: string) =>
   query(
     pool,

@@ -1,4 +1,7 @@
-/** Takes and renews the lease, also while the main thread is busy. No two clocks are compared. */
+/**
+ * The worker thread that takes and renews the gateway's lease in PostgreSQL, even while the main
+ * thread is busy. The holder raises a counter, and the others time its changes on their own clocks.
+ */
 import { connect } from 'node:net'
 import { parentPort, workerData } from 'node:worker_threads'
 import pg from 'pg'
@@ -12,13 +15,15 @@ const { database, host, port, leaseMs } = workerData as LeaseOptions
 const PAUSE_MS = 200
 const HUNG_MS = 60_000
 const UNHEALTHY_MS = 3 * leaseMs
-/** The holder stops a little before another may start. */
+/**
+ * How long a renewal counts: 90% of the lease, so that the holder stops before another may start.
+ */
 const HELD_NS = BigInt(0.9e6 * leaseMs)
 
 const READ = `SELECT *, session IN (SELECT pid FROM pg_stat_get_activity(NULL)) AS connected FROM stele_lease`
 const TAKE = `UPDATE stele_lease SET term = gen_random_uuid(), session = pg_backend_pid(),
   host = $3, port = $4, millis = $5 WHERE term = $1 AND beat = $2 RETURNING term, host, port`
-/** It does not wait for the disk: after a crash, all gateways start their count again. */
+/** A renewal does not wait for the disk: after a crash, all gateways start their timing again. */
 const RENEW = `UPDATE stele_lease SET beat = beat + 1, healthy = $2
   WHERE term = $1 AND session IS NOT NULL RETURNING set_config('synchronous_commit', 'off', true)`
 const REVOKE = 'UPDATE stele_lease SET session = NULL WHERE term = $1'
@@ -26,15 +31,17 @@ const RELEASE = 'UPDATE stele_lease SET session = NULL, port = NULL WHERE term =
 
 type LeaseRow = Holder & { beat: string; millis: number; healthy: boolean; connected: boolean }
 
-const main = { isStopping: false, isHealthy: true, heardMs: performance.now() }
+/** What the main thread last reported, and when. */
+const mainThread = { isStopping: false, isHealthy: true, heardMs: performance.now() }
 parentPort!.on('message', (said: boolean | 'stop') => {
-  if (said === 'stop') main.isStopping = true
-  else Object.assign(main, { isHealthy: said, heardMs: performance.now() })
+  if (said === 'stop') mainThread.isStopping = true
+  else Object.assign(mainThread, { isHealthy: said, heardMs: performance.now() })
 })
-const mayHold = (): boolean => !main.isStopping && performance.now() - main.heardMs < HUNG_MS
+const mayHold = (): boolean =>
+  !mainThread.isStopping && performance.now() - mainThread.heardMs < HUNG_MS
 
 const probe = new CommitProbe(workerData as LeaseOptions)
-const probing = probe.runUntil(() => main.isStopping)
+const probing = probe.runUntil(() => mainThread.isStopping)
 /** A database that does not commit counts as down, so no gateway holds or takes the lease. */
 function requireCommits(): void {
   if (probe.fault) throw new Error(probe.fault.failure)
@@ -48,7 +55,7 @@ function report(view: LeaseView): void {
   reported = state
 }
 
-function isRefused({ host, port }: Holder): Promise<boolean> {
+function refusesConnections({ host, port }: Holder): Promise<boolean> {
   const socket = connect({ host, port, signal: AbortSignal.timeout(PAUSE_MS) })
   return new Promise<boolean>((resolve) => {
     socket.on('connect', () => resolve(false))
@@ -57,28 +64,29 @@ function isRefused({ host, port }: Holder): Promise<boolean> {
 }
 
 /** Returns once the lease is free, has run out, or belongs to a process that is gone. */
-async function follow(client: pg.Client): Promise<LeaseRow | undefined> {
+async function awaitVacancy(client: pg.Client): Promise<LeaseRow | undefined> {
   let last = undefined as LeaseRow | undefined
   let renewedMs = 0
   let healthyMs = 0
-  for (; !main.isStopping; await sleep(PAUSE_MS)) {
+  for (; !mainThread.isStopping; await sleep(PAUSE_MS)) {
     requireCommits()
     const row = (await client.query<LeaseRow>(READ)).rows[0]!
     const nowMs = performance.now()
     const isNew = row.term !== last?.term
     if (isNew || row.beat !== last?.beat) renewedMs = nowMs
-    if (isNew || row.healthy || !main.isHealthy) healthyMs = nowMs
+    if (isNew || row.healthy || !mainThread.isHealthy) healthyMs = nowMs
     last = row
     report(row.port ? { holder: row } : {})
     if (!mayHold()) continue
     if (!row.port || nowMs - renewedMs > row.millis) return row
-    if (!row.connected && (await isRefused(row))) return row
+    if (!row.connected && (await refusesConnections(row))) return row
     if (nowMs - healthyMs > UNHEALTHY_MS) await client.query(REVOKE, [row.term])
   }
   return undefined
 }
 
-async function hold(client: pg.Client, { term, beat }: LeaseRow): Promise<void> {
+/** Tries to take the lease, and renews it for as long as this gateway may hold it. */
+async function takeAndRenew(client: pg.Client, { term, beat }: LeaseRow): Promise<void> {
   let until = process.hrtime.bigint() + HELD_NS
   const [holder] = (await client.query<Holder>(TAKE, [term, beat, host, port, leaseMs])).rows
   if (holder === undefined) return
@@ -89,8 +97,11 @@ async function hold(client: pg.Client, { term, beat }: LeaseRow): Promise<void> 
     for (; mayHold(); await sleep(PAUSE_MS)) {
       requireCommits()
       const next = process.hrtime.bigint() + HELD_NS
-      if ((await client.query(RENEW, [ownTerm, main.isHealthy])).rowCount === 0) break
-      if (Atomics.compareExchange(deadline, 0, until, next) !== until) break
+      const renewal = await client.query(RENEW, [ownTerm, mainThread.isHealthy])
+      if (renewal.rowCount === 0) break
+      // The main thread ends a term by setting its deadline to 0.
+      const previous = Atomics.compareExchange(deadline, 0, until, next)
+      if (previous !== until) break
       until = next
     }
   } finally {
@@ -99,10 +110,10 @@ async function hold(client: pg.Client, { term, beat }: LeaseRow): Promise<void> 
   report({})
   await client.query(RELEASE, [ownTerm])
   // Another gateway gets the first try.
-  if (!main.isStopping) await sleep(5 * PAUSE_MS)
+  if (!mainThread.isStopping) await sleep(5 * PAUSE_MS)
 }
 
-for (; !main.isStopping; await sleep(PAUSE_MS)) {
+for (; !mainThread.isStopping; await sleep(PAUSE_MS)) {
   let client: pg.Client | undefined
   try {
     requireCommits()
@@ -112,7 +123,11 @@ for (; !main.isStopping; await sleep(PAUSE_MS)) {
     // The next query fails too, and that is reported.
     await client.on('error', () => {}).connect()
     await client.query(RELEASE, [ownTerm])
-    for (let row; (row = await follow(client));) await hold(client, row)
+    for (;;) {
+      const row = await awaitVacancy(client)
+      if (row === undefined) break
+      await takeAndRenew(client, row)
+    }
   } catch (error) {
     report(probe.fault ?? { failure: databaseError(error).message })
   } finally {

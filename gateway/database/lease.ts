@@ -50,8 +50,9 @@ export class Term {
 
   end(cause?: unknown): void {
     Atomics.store(this.#deadline, 0, 0n)
-    const { message = 'the lease has ended', details = {} } =
-      cause instanceof SteleError ? cause : {}
+    const known = cause instanceof SteleError ? cause : undefined
+    const message = known?.message ?? 'the lease has ended'
+    const details = known?.details ?? {}
     this.#ended.abort(new SteleError({ code: 'GATEWAY_INTERRUPTED', message, details }))
   }
 }

@@ -22,7 +22,10 @@ export const EARLIER_RELEASES = { folder: 'earlier-releases', table: 'earlier-fi
 type Progress = (rows: number) => void
 const digestOf = (bytes: Uint8Array): string => toHex(sha256(bytes))
 
-/** Safe to repeat. Returns how many rows, and how many files of earlier releases, it has copied. */
+/**
+ * Copies the data, disables the folder's key file, and then activates the key in the database. Safe
+ * to repeat. Returns how many rows, and how many files of earlier releases, it has copied.
+ */
 export async function moveIntoDatabase(
   config: GatewayConfig,
   passphrase: string,
@@ -40,7 +43,7 @@ export async function moveIntoDatabase(
     if (existsSync(join(folder, RESTORING))) throw misplaced('a restore was interrupted; repeat it')
     const key = await folderKey(config)
     let rows = 0
-    if (key?.startsWith(MOVED) === false) {
+    if (key !== undefined && !key.startsWith(MOVED)) {
       await unlock(key, passphrase)
       rows = await copy(folder, key, database, onProgress)
       const note = utf8Bytes(MOVED + digestOf(utf8Bytes(key)))
@@ -75,7 +78,8 @@ async function copy(folder: string, key: string, database: DatabaseRows, onProgr
         stored.delete(row.path)
         if (isSame) continue
         yield row
-        onProgress(++copied)
+        copied += 1
+        onProgress(copied)
       }
     }
     await database.write(differing())

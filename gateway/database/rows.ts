@@ -10,7 +10,7 @@ import type { Row, Rows } from './row-types.ts'
 /** A file or row that is there while a restore moves the stores into place. */
 export const RESTORING = 'restoring'
 
-/** Gateways may be running. */
+/** Opens the rows for reading, which is safe while gateways run. */
 export const openRows = async (config: GatewayConfig): Promise<Rows> =>
   config.database === undefined
     ? folderRows(config.file(config.dataDir))
@@ -45,7 +45,7 @@ async function* pathsIn(
 ): AsyncGenerator<string> {
   yield 'key.json'
   const entries = (await readdir(folder, { withFileTypes: true }).catch(unlessGone)) ?? []
-  // The marks say how far the other stores are complete, so a backup must read them first.
+  // The stores named `mark…` say how far the others are complete, so a backup must read them first.
   entries.sort((a, b) => Number(b.name.startsWith('mark')) - Number(a.name.startsWith('mark')))
   for (const entry of entries) {
     const store = entry.name
@@ -57,15 +57,20 @@ async function* pathsIn(
   }
 }
 
-/** A store overwrites a replaced file with noise, so the name must still lead to what was read. */
+/**
+ * Reads a file, and tries again if it was replaced meanwhile. A store overwrites a replaced file
+ * with noise, so the name must still lead to the inode that was read.
+ */
 async function readSettled(path: string): Promise<Uint8Array | undefined> {
-  for (let file; (file = await open(path, 'r').catch(unlessGone));) {
+  for (;;) {
+    const file = await open(path, 'r').catch(unlessGone)
+    if (file === undefined) return undefined
     try {
       const [bytes, read] = await Promise.all([file.readFile(), file.stat({ bigint: true })])
-      if ((await stat(path, { bigint: true }).catch(unlessGone))?.ino === read.ino) return bytes
+      const current = await stat(path, { bigint: true }).catch(unlessGone)
+      if (current?.ino === read.ino) return bytes
     } finally {
       await file.close()
     }
   }
-  return undefined
 }

@@ -1,4 +1,4 @@
-/** The two drivers under the gateway's stores. Both keep the same names and the same bytes. */
+/** The two backends of the gateway's stores: a folder and PostgreSQL. Both keep the same bytes. */
 import { existsSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { Pool } from 'pg'
@@ -19,9 +19,9 @@ export interface Table extends Pick<EncryptedFiles, 'get' | 'put'> {
 }
 
 export interface Storage {
-  /** Throws `KEY_STORE_WRONG_KEY` if it was made under another key. */
+  /** Opens or creates a table. Throws `KEY_STORE_WRONG_KEY` if it was made under another key. */
   open(name: string, key: Uint8Array): Promise<Table>
-  /** Whether it was ever opened. */
+  /** Whether the table was ever opened. */
   has(name: string): Promise<boolean>
 }
 
@@ -34,9 +34,15 @@ export const folderStorage = (folder: string): Storage => ({
   },
 })
 
-/** Without a `term`, writes are not fenced. That is only for a table that no gateway writes. */
+/**
+ * Keeps tables in PostgreSQL, where a write succeeds only while `term` has the lease. Leave `term`
+ * out only for a table that no gateway writes.
+ */
 export function databaseStorage(pool: Pool, term?: Term): Storage {
-  /** A failed write may still arrive. Only a new term shuts it out and reads everything anew. */
+  /**
+   * Ends the term after any failure. A failed write may still arrive. Only a new term shuts it out
+   * and reads everything anew.
+   */
   const fail = (error: unknown): never => {
     term?.end(error)
     throw error
@@ -49,7 +55,8 @@ export function databaseStorage(pool: Pool, term?: Term): Storage {
     term?.require()
     const text = `WITH lease AS (SELECT FROM stele_lease WHERE term = coalesce($1, term) FOR KEY SHARE),
       changed AS (${statement}) SELECT FROM lease`
-    if ((await query(pool, text, [term?.id, ...values]).catch(fail)).length === 0) term?.end()
+    const leases = await query(pool, text, [term?.id, ...values]).catch(fail)
+    if (leases.length === 0) term?.end()
     term?.require()
   }
   const write = (path: string, bytes: Uint8Array) =>

@@ -26,7 +26,10 @@ const HEALTH_MS_MAX = 2 * PROBE_MS
 /** A full database still renews the lease, so a refused write counts for this long. */
 const DISK_FULL = { state: '53100', shownMs: 30_000 } as const
 
-/** `local` has no stores. Resolves once this gateway or another is active. */
+/**
+ * Opens the relay, competes for the lease, and calls `activate` for each term that this gateway
+ * wins. It resolves once any gateway is active. The stores of `local` must not be used.
+ */
 export async function startFailover(
   local: GatewayContext,
   activate: Activate,
@@ -51,7 +54,7 @@ export async function startFailover(
   undo.defer(() => server.close().closeAllConnections())
 
   let fullUntilMs = 0
-  function begin(term: Term): void {
+  function beginTerm(term: Term): void {
     const work = new AsyncDisposableStack()
     // Each term has its own connections, since those of the last may hang.
     const handlers = openPool(database).then((pool) => {
@@ -85,7 +88,7 @@ export async function startFailover(
   }
   const lease = new Lease(
     { database, leaseMs: 1000 * (database.leaseSeconds ?? 3), ...address },
-    begin,
+    beginTerm,
   )
   lease.watchers.add(() => {
     const { failure: reason } = lease.view
@@ -97,7 +100,7 @@ export async function startFailover(
   await own?.handlers.catch((error: unknown) => {
     if (!/^GATEWAY_(?:INTERRUPTED|DATABASE_UNAVAILABLE)$/.test(errorCode(error) ?? '')) throw error
   })
-  return { lease, relay, health: () => healthOf(lease, relay, Date.now() < fullUntilMs) }
+  return { lease, relay, health: () => checkHealth(lease, relay, Date.now() < fullUntilMs) }
 }
 
 const addressTowardsDatabase = ({ config }: GatewayContext): Promise<string> =>
@@ -107,15 +110,17 @@ const addressTowardsDatabase = ({ config }: GatewayContext): Promise<string> =>
     return ((client as unknown as Client).connection.stream as Socket).localAddress ?? '127.0.0.1'
   })
 
-/** Requests depend on the active gateway's node and custodian, so its checks count here. */
-async function healthOf(lease: Lease, relay: Relay, isFull: boolean): Promise<HealthCheck[]> {
+/** Checks the database, and fetches the active gateway's checks, since requests depend on those. */
+async function checkHealth(lease: Lease, relay: Relay, isFull: boolean): Promise<HealthCheck[]> {
   const asked = { waitMs: PROBE_MS, signal: AbortSignal.timeout(HEALTH_MS_MAX) }
   const { checks, fault } = await relay
     .send('health', asked)
     .then(async (response) => ({ checks: (await json(response)) as HealthCheck[], fault: '' }))
     .catch(({ message }: Error) => ({ checks: [], fault: `: ${message}` }))
-  const { failure = isFull ? 'its disk is full' : undefined, holder, deadline } = lease.view
-  const active = deadline ? 'this gateway' : holder ? `${holder.host} port ${holder.port}` : 'none'
+  const { holder, deadline } = lease.view
+  const failure = lease.view.failure ?? (isFull ? 'its disk is full' : undefined)
+  const holderAddress = holder ? `${holder.host} port ${holder.port}` : 'none'
+  const active = deadline ? 'this gateway' : holderAddress
   return [
     { name: 'database', ok: failure === undefined, text: failure ?? 'responds' },
     { name: 'active', ok: fault === '', text: active + fault },

@@ -20,6 +20,7 @@ const HOP_BY_HOP = new Set(['connection', 'keep-alive', 'upgrade', 'te', 'traile
 const endToEnd = (headers: IncomingHttpHeaders): IncomingHttpHeaders =>
   Object.fromEntries(Object.entries(headers).filter(([name]) => !HOP_BY_HOP.has(name)))
 
+/** Makes a listener pass every request to the active gateway, and stream the response back. */
 export function forwardHttp(
   app: FastifyInstance,
   service: 'portal' | 'fhir',
@@ -38,8 +39,11 @@ export function forwardHttp(
     const headers = endToEnd({ ...body.headers, 'x-forwarded-for': ip })
     if (headers['transfer-encoding'] === undefined) headers['content-length'] ??= '0'
     const gone = new AbortController()
-    reply.raw.once('close', () => reply.raw.writableFinished || gone.abort())
-    // The active gateway refuses a stranger at once, and cuts off a sender who falls silent.
+    reply.raw.once('close', () => {
+      if (!reply.raw.writableFinished) gone.abort()
+    })
+    // An import may take hours to arrive. The active gateway refuses a stranger at once, and cuts
+    // off a sender who falls silent.
     const isImport =
       service === 'fhir' && method === 'POST' && /^\/fhir\/\$import(?:\?|$)/.test(path)
     const end = isImport ? allowLongBody(body) : undefined
@@ -53,6 +57,7 @@ export function forwardHttp(
   })
 }
 
+/** Passes MLLP frames to the active gateway, and yields its acknowledgements. */
 export const forwardFrames = (relay: Relay): AnswerFrame =>
   async function* ({ config }, client, frame) {
     const service = client === config.mllp!.client ? 'mllp' : 'mllp-as'
@@ -62,12 +67,8 @@ export const forwardFrames = (relay: Relay): AnswerFrame =>
     const body = Readable.from([frame.bytes])
     let isAnswered = false
     try {
-      for await (const chunk of await relay.send(service, {
-        method: 'POST',
-        path,
-        headers,
-        body,
-      })) {
+      const response = await relay.send(service, { method: 'POST', path, headers, body })
+      for await (const chunk of response) {
         isAnswered = true
         for (const { bytes } of reader.read(chunk as Buffer)) yield bytes
       }
@@ -81,6 +82,7 @@ export const forwardFrames = (relay: Relay): AnswerFrame =>
     }
   }
 
+/** Handles, at the active gateway, the frames that `forwardFrames` sends. */
 export const answerFrames =
   (context: GatewayContext): RequestListener =>
   (request, response) => {

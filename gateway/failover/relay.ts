@@ -11,7 +11,7 @@ import { HANDSHAKE_MS_MAX } from '../core/listener.ts'
 import { Refusal } from '../core/refusal.ts'
 import type { Holder, Lease } from '../database/lease.ts'
 
-/** TLS 1.3 would also accept a certificate in place of the key. */
+/** The link stays on TLS 1.2, because 1.3 would also accept a certificate in place of the key. */
 const TLS = { ciphers: 'ECDHE-PSK-CHACHA20-POLY1305', maxVersion: 'TLSv1.2' } as const
 const WAIT_MS_MAX = 10_000
 /** Room for the link's own headers beside the largest that a listener takes. */
@@ -33,7 +33,9 @@ export interface Relayed {
   readonly waitMs?: number
 }
 
-/** `find` rejects unless this gateway offers the service in that term. */
+/**
+ * Creates the receiving end. `find` rejects unless this gateway offers the service in that term.
+ */
 export function createRelayServer(
   psk: Uint8Array,
   find: (term: string, service: Service) => Promise<RequestListener>,
@@ -45,7 +47,9 @@ export function createRelayServer(
   return server.on('checkContinue', (asked, response) => {
     const [term, service] = String(asked.headers['stele-relay']).split(' ')
     find(term!, service as Service).then(
-      (handle) => asked.socket.writable && response.writeContinue(() => handle(asked, response)),
+      (handle) => {
+        if (asked.socket.writable) response.writeContinue(() => handle(asked, response))
+      },
       () => asked.socket.destroy(),
     )
   })
@@ -71,7 +75,9 @@ export class Relay {
     this.#agent = new Agent({ ...TLS, ...reuse, pskCallback, checkServerIdentity: () => undefined })
   }
 
-  /** Waits through a takeover. Throws a 503 `Refusal`. */
+  /**
+   * Sends a request to the active gateway, and waits through a takeover. Throws a 503 `Refusal`.
+   */
   async send(service: Service, relayed: Relayed): Promise<IncomingMessage> {
     const { waitMs = WAIT_MS_MAX } = relayed
     const untilMs = performance.now() + waitMs
@@ -119,7 +125,10 @@ export class Relay {
       })
       call.on('response', (response) => {
         // A refusal can come before the end of the body.
-        resolve(response.once('end', () => call.writableEnded || call.destroy()))
+        response.once('end', () => {
+          if (!call.writableEnded) call.destroy()
+        })
+        resolve(response)
       })
       call.on('error', (error) =>
         reject(isBegun ? interrupted(this.#lease.view.publicCause) : error),

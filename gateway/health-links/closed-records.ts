@@ -16,7 +16,10 @@ const rowsInForce = ({ head, rows }: Log): ChartRow[] => rows.slice(0, head.revi
 export const heightOf = (logs: readonly Log[]): number =>
   Math.max(0, ...logs.map(({ head, rows }) => Number(rows[head.revision - 1]?.height ?? 0)))
 
-/** `logs` are those of one patient's merged accounts. */
+/**
+ * Whether a record that was readable at `height` has since been erased or withdrawn. `logs` are
+ * those of one patient's merged accounts.
+ */
 export function hasClosedSince(logs: readonly Log[], height: number): boolean {
   const isEarlier = (row: ChartRow): boolean => row.height <= height
   const mayClose = (row: ChartRow): boolean =>

@@ -11,11 +11,11 @@ import { hasClosedSince, heightOf } from './closed-records.ts'
 export interface StoredLink extends HealthLinkState {
   /** The key that made it. */
   readonly key: string
-  /** The account's count when it was made. Release 0.3.0 stored none, and none was counted. */
+  /** How many suspensions the account had had. Release 0.3.0 stored none, and none was counted. */
   readonly resumptions?: number
-  /** Of her charts' last change before it was made. Release 0.3.0 stored none. */
+  /** The height of her charts' last change before the link was made. Release 0.3.0 stored none. */
   readonly height?: number
-  /** Empty once it has ended. */
+  /** The passcode's hash. It is emptied when the link ends. */
   readonly hash: string
 }
 
@@ -24,18 +24,18 @@ export interface LinkStanding {
   readonly keys: readonly string[]
   /** How many suspensions of the account have ended. Each ends the links that were made before. */
   readonly resumptions: number
-  /** Of the account, and of those that are merged with it. */
+  /** The chart logs of the account, and of those that are merged with it. */
   readonly logs: readonly ChartLog[]
 }
 
 export interface LinkParts {
-  /** By account. */
+  /** Each account's links. */
   readonly lists: Store<readonly StoredLink[]>
-  /** By the link's id. */
+  /** Each link's encrypted file, by the link's id. */
   readonly files: Store<{ readonly account: string; readonly file: string }>
   /** Keeps a link ended, even if an older copy of the stores comes back. */
   readonly marks?: Pick<NetworkMarks, 'has' | 'add' | 'confirm'>
-  /** Throws if the ledger cannot be asked. */
+  /** Reads what the ledger says about an account now. Throws if the ledger cannot be asked. */
   standingOf(account: string): Promise<LinkStanding>
   nowMs(): number
 }
@@ -54,29 +54,68 @@ const SCRYPT = { N: 2 ** 15, r: 8, p: 1, maxmem: 64 * 1024 * 1024 }
 
 export const newSecret = (): string => randomBytes(32).toString('base64url')
 
-/** Phone keyboards add a space, and differ in how they compose accents. */
+/** Normalizes a passcode. Phone keyboards add a space, and differ in how they compose accents. */
 export const plainPasscode = (typed: string): string => typed.normalize('NFKC').trim()
 
-const hashOf = (passcode: string, id: string): Promise<Buffer> =>
+const hashPasscode = (passcode: string, id: string): Promise<Buffer> =>
   new Promise((resolve, reject) =>
     scrypt(plainPasscode(passcode), id, 32, SCRYPT, (error, hash) =>
       error ? reject(error) : resolve(hash),
     ),
   )
 
-const markOf = ({ id }: StoredLink): string => `health link ${id}`
-const stateOf = ({
+const revocationKey = ({ id }: StoredLink): string => `health link ${id}`
+const toPublicState = ({
   key: _key,
   hash: _hash,
   resumptions: _count,
   height: _height,
   ...state
 }: StoredLink): HealthLinkState => state
-const end = (link: StoredLink, ended: NonNullable<StoredLink['ended']>): StoredLink => ({
+const asEnded = (link: StoredLink, ended: NonNullable<StoredLink['ended']>): StoredLink => ({
   ended,
   ...link,
   hash: '',
 })
+
+/** One account's links, while its lock is held. Changes reach the store with the next `save`. */
+class AccountLinks {
+  readonly #parts: LinkParts
+  readonly #account: string
+  readonly #byId: Map<string, StoredLink>
+
+  constructor(parts: LinkParts, account: string, stored: readonly StoredLink[] = []) {
+    this.#parts = parts
+    this.#account = account
+    this.#byId = new Map(stored.map((link) => [link.id, link]))
+  }
+
+  get all(): StoredLink[] {
+    return [...this.#byId.values()]
+  }
+
+  get(id: string): StoredLink | undefined {
+    return this.#byId.get(id)
+  }
+
+  add(link: StoredLink): void {
+    this.#byId.set(link.id, link)
+  }
+
+  drop(id: string): void {
+    this.#byId.delete(id)
+  }
+
+  /** Stores the list with `changed` in it. A link that has ended loses its file. */
+  async save(changed?: StoredLink): Promise<void> {
+    const { lists, files, marks } = this.#parts
+    if (changed?.ended && changed.ended !== 'expired') await marks?.add(revocationKey(changed))
+    if (changed) this.#byId.set(changed.id, changed)
+    if (changed?.ended) await files.delete(changed.id)
+    if (this.#byId.size > 0) await lists.put(this.#account, this.all)
+    else await lists.delete(this.#account)
+  }
+}
 
 export class HealthLinks {
   readonly #parts: LinkParts
@@ -90,14 +129,14 @@ export class HealthLinks {
     { file, salt, passcode, validMs }: NewLink,
   ): Promise<HealthLinkState> {
     const { files, standingOf, nowMs } = this.#parts
-    return this.#change(account, async (links) => {
+    return this.#withCurrentLinks(account, async (links) => {
       const { keys, resumptions, logs } = await standingOf(account)
       if (!keys.includes(key)) throw forbidden('the account is closed')
       // A link that was opened stays, so that new links cannot push its openings out.
-      const unused = [...links.values()].find(({ ended, openings }) => ended && !openings[0])
-      if (links.size >= LINKS_MAX && unused) links.delete(unused.id)
-      const live = [...links.values()].filter(({ ended }) => !ended)
-      if (links.size >= LINKS_MAX || live.length >= LIVE_MAX)
+      const unused = links.all.find(({ ended, openings }) => ended && !openings[0])
+      if (links.all.length >= LINKS_MAX && unused) links.drop(unused.id)
+      const live = links.all.filter(({ ended }) => !ended)
+      if (links.all.length >= LINKS_MAX || live.length >= LIVE_MAX)
         throw new Refusal(409, 'HEALTH_LINK_TOO_MANY', 'the account has too many links')
       const id = newSecret()
       const createdMs = nowMs()
@@ -109,34 +148,37 @@ export class HealthLinks {
         wrongPasscodes: 0,
         openings: [],
       }
-      links.set(id, {
+      links.add({
         ...state,
         key,
         resumptions,
         height: heightOf(logs),
-        hash: (await hashOf(passcode, id)).toString('hex'),
+        hash: (await hashPasscode(passcode, id)).toString('hex'),
       })
       // The list comes first, so that a crash leaves no file that a sweep would miss.
-      await this.#save(account, links)
+      await links.save()
       await files.put(id, { account, file })
       return state
     })
   }
 
   list(account: string): Promise<HealthLinkState[]> {
-    return this.#change(account, async (links) => [...links.values()].map(stateOf))
+    return this.#withCurrentLinks(account, async (links) => links.all.map(toPublicState))
   }
 
   revoke(account: string, id: string): Promise<void> {
     return this.#locked(account, async (links) => {
       const link = links.get(id)
       if (link === undefined) throw notFound()
-      await this.#save(account, links, end(link, 'revoked'))
+      await links.save(asEnded(link, 'revoked'))
       await this.#parts.marks?.confirm()
     })
   }
 
-  /** The opening, or the wrong guess, is on disk before this resolves. */
+  /**
+   * Checks a passcode, and returns the file if it is right. The opening or wrong guess is stored
+   * first.
+   */
   open(
     id: string,
     name: string,
@@ -145,13 +187,13 @@ export class HealthLinks {
     return this.#withLive(id, async (link, file, save) => {
       const { wrongPasscodes, openings, hash, createdMs } = link
       if (openings.length >= OPENINGS_MAX) {
-        await save(end(link, 'used'))
+        await save(asEnded(link, 'used'))
         throw notFound()
       }
       if (passcode === '') return { remainingAttempts: ATTEMPTS - wrongPasscodes }
-      if (!timingSafeEqual(await hashOf(passcode, id), Buffer.from(hash, 'hex'))) {
+      if (!timingSafeEqual(await hashPasscode(passcode, id), Buffer.from(hash, 'hex'))) {
         const counted = { ...link, wrongPasscodes: wrongPasscodes + 1 }
-        await save(counted.wrongPasscodes < ATTEMPTS ? counted : end(counted, 'locked'))
+        await save(counted.wrongPasscodes < ATTEMPTS ? counted : asEnded(counted, 'locked'))
         return { remainingAttempts: ATTEMPTS - counted.wrongPasscodes }
       }
       const plain = name.replaceAll(/[\s\p{Cc}\p{Bidi_Control}]+/gu, ' ').trim()
@@ -161,7 +203,9 @@ export class HealthLinks {
     })
   }
 
-  /** Only for someone whose opening is recorded. */
+  /**
+   * Returns a link's file without a passcode. Call it only for an opening that `open` has recorded.
+   */
   file(id: string): Promise<string> {
     return this.#withLive(id, async (_link, file) => file)
   }
@@ -180,53 +224,49 @@ export class HealthLinks {
   ): Promise<T> {
     const found = await this.#parts.files.get(id)
     if (found === undefined) throw notFound()
-    return this.#change(found.account, async (links) => {
+    return this.#withCurrentLinks(found.account, async (links) => {
       const link = links.get(id)
       if (link === undefined || link.ended) throw notFound()
-      return task(link, found.file, (changed) => this.#save(found.account, links, changed))
+      return task(link, found.file, (changed) => links.save(changed))
     })
   }
 
   /** Ends the links that may no longer work, and then runs `task`. */
-  #change<T>(account: string, task: (links: Map<string, StoredLink>) => Promise<T>): Promise<T> {
-    const { standingOf, nowMs, marks } = this.#parts
+  #withCurrentLinks<T>(account: string, task: (links: AccountLinks) => Promise<T>): Promise<T> {
+    const { standingOf, nowMs } = this.#parts
     return this.#locked(account, async (links) => {
-      const live = [...links.values()].filter(({ ended }) => !ended)
+      const live = links.all.filter(({ ended }) => !ended)
       const standing = live.length > 0 ? await standingOf(account) : undefined
-      const isUpheld = ({ key, resumptions = 0 }: StoredLink): boolean =>
-        resumptions === standing?.resumptions && standing.keys.includes(key)
       for (const link of live) {
-        if (link.untilMs <= nowMs()) await this.#save(account, links, end(link, 'expired'))
-        else if (!isUpheld(link)) await this.#save(account, links, end(link, 'account'))
-        else if (await marks?.has(markOf(link)))
-          await this.#save(account, links, end(link, 'revoked'))
-        else if (link.height !== undefined && hasClosedSince(standing!.logs, link.height))
-          await this.#save(account, links, end(link, 'record'))
+        const cause = await this.#findEnding(link, standing!)
+        if (cause !== undefined) await links.save(asEnded(link, cause))
       }
-      const old = [...links.values()].filter(({ untilMs }) => untilMs + HISTORY_MS <= nowMs())
-      for (const { id } of old) links.delete(id)
-      if (old.length > 0) await this.#save(account, links)
+      const old = links.all.filter(({ untilMs }) => untilMs + HISTORY_MS <= nowMs())
+      for (const { id } of old) links.drop(id)
+      if (old.length > 0) await links.save()
       return task(links)
     })
   }
 
-  /** One task at a time for each account, so that parallel guesses all count. */
-  #locked<T>(account: string, task: (links: Map<string, StoredLink>) => Promise<T>): Promise<T> {
-    const { lists } = this.#parts
-    return lists.exclusive(account, async () =>
-      task(new Map((await lists.get(account))?.map((link) => [link.id, link]))),
-    )
+  /** Returns why a link must end now, if it must. */
+  async #findEnding(link: StoredLink, standing: LinkStanding): Promise<StoredLink['ended']> {
+    const { nowMs, marks } = this.#parts
+    const { untilMs, key, resumptions = 0, height } = link
+    if (untilMs <= nowMs()) return 'expired'
+    if (resumptions !== standing.resumptions || !standing.keys.includes(key)) return 'account'
+    if (await marks?.has(revocationKey(link))) return 'revoked'
+    if (height !== undefined && hasClosedSince(standing.logs, height)) return 'record'
+    return undefined
   }
 
-  async #save(
-    account: string,
-    links: Map<string, StoredLink>,
-    changed?: StoredLink,
-  ): Promise<void> {
-    const { lists, files, marks } = this.#parts
-    if (changed?.ended && changed.ended !== 'expired') await marks?.add(markOf(changed))
-    if (changed) links.set(changed.id, changed)
-    if (changed?.ended) await files.delete(changed.id)
-    await (links.size > 0 ? lists.put(account, [...links.values()]) : lists.delete(account))
+  /**
+   * Runs `task` on the account's links, under a lock so that parallel guesses all
+   * count.
+   */
+  #locked<T>(account: string, task: (links: AccountLinks) => Promise<T>): Promise<T> {
+    const { lists } = this.#parts
+    return lists.exclusive(account, async () =>
+      task(new AccountLinks(this.#parts, account, await lists.get(account))),
+    )
   }
 }

@@ -18,7 +18,7 @@ const CORS = {
   'access-control-expose-headers': 'retry-after',
 }
 
-/** Open to more fields, which later versions of the protocol may add. */
+/** The body of a manifest request. It allows more fields, which later protocol versions may add. */
 const manifestRequest = Type.Object({
   recipient: Type.String({ pattern: '\\S' }),
   passcode: Type.Optional(Type.Union([Type.String(), Type.Null()])),
@@ -26,7 +26,7 @@ const manifestRequest = Type.Object({
 })
 
 export function serveManifests(app: FastifyInstance, links: HealthLinks, portal: string): void {
-  /** Each leads once to the id of a link. */
+  /** Single-use download tickets, each with the id of its link. */
   const tickets = new LRUCache<string, string>(TICKETS)
   app.addHook('onRequest', async ({ url }, reply) => {
     if (url.startsWith('/shl/')) reply.headers(CORS)

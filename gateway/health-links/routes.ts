@@ -34,13 +34,13 @@ const newLink = Type.Object(
 )
 const byId = Type.Object({ id: Type.String({ maxLength: 43 }) }, CLOSED)
 
-function ownerOf(signer: Signer): Actor {
+function requireOwnPatient(signer: Signer): Actor {
   if (signer.isOwn && signer.kind === 'patient') return actorOf(signer)
   throw forbidden('this institution keeps links only for its own patients')
 }
 
-/** No keys for an account that is suspended or erased, or whose erasure waits. */
-async function standingOf(context: GatewayContext, account: string): Promise<LinkStanding> {
+/** Reads the account's keys and chart logs. One that is suspended, erased or being erased has none. */
+async function readLinkStanding(context: GatewayContext, account: string): Promise<LinkStanding> {
   const { institution, signal } = context
   await catchUp(institution.client, { signal })
   const [{ found, resumptions }, closed] = await Promise.all([
@@ -68,7 +68,7 @@ export async function serveHealthLinks(api: PortalApi, context: GatewayContext):
       patientsOf: ({ account }) => [account],
     }),
     marks: context.service(NetworkMarks),
-    standingOf: (account) => standingOf(context, account),
+    standingOf: (account) => readLinkStanding(context, account),
     nowMs: Date.now,
   })
   context.every('dropping health links that have ended', SWEEP_PAUSE_MS, () =>
@@ -82,15 +82,15 @@ export async function serveHealthLinks(api: PortalApi, context: GatewayContext):
     async (link, signer) => {
       if (plainPasscode(link.passcode).length < LIMITS.passcodeMin)
         throw badRequest(`the passcode needs at least ${LIMITS.passcodeMin} characters`)
-      return links.create(ownerOf(signer), link)
+      return links.create(requireOwnPatient(signer), link)
     },
     { bodyBytesMax: FILE_BYTES_MAX, perMinute: 120 },
   )
   api.signed('healthLink_list', nothing, async (_, signer) => ({
-    links: await links.list(ownerOf(signer).account),
+    links: await links.list(requireOwnPatient(signer).account),
   }))
   api.signed('healthLink_revoke', byId, async ({ id }, signer) => {
-    await links.revoke(ownerOf(signer).account, id)
+    await links.revoke(requireOwnPatient(signer).account, id)
     return {}
   })
 }

@@ -22,7 +22,7 @@ export interface StoredChoice {
   readonly key: string
 }
 
-/** `id` lasts as long as the address does. */
+/** A stored choice. Its `id` changes only with the address, and names the mark that ends it. */
 type Row = StoredChoice & { readonly id: string }
 
 const endMark = ({ id }: Row): string => `mail address ${id}`
@@ -35,13 +35,17 @@ export class MailAddresses {
   }
 
   async get(account: string): Promise<Row | undefined> {
-    const row = await (await this.store()).get(account)
+    const store = await this.store()
+    const row = await store.get(account)
     if (row === undefined) return undefined
     const hasEnded = await this.#context.service(NetworkMarks).has(endMark(row))
     return hasEnded ? undefined : row
   }
 
-  /** `decide` returns the choice to store: its argument to change nothing, or undefined for none. */
+  /**
+   * Changes an account's choice under its lock. `decide` returns the new choice, its own argument
+   * to change nothing, or undefined to delete it.
+   */
   async change(
     account: string,
     decide: (before: StoredChoice | undefined) => StoredChoice | undefined,

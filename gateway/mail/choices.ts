@@ -9,7 +9,7 @@ import { MailCodes, type Owner } from './codes.ts'
 import { deliveryMode } from './outbox.ts'
 import { MailQueue } from './queue.ts'
 
-/** A voucher is signed as a request is. No node or gateway has a method of this name. */
+/** The method name under which a voucher is signed. No node or gateway has such a method. */
 const VOUCHER = 'confirmed mail address'
 
 const nextChoiceMs = (before: StoredChoice | undefined): number =>
@@ -37,7 +37,9 @@ export class MailChoices {
     }
   }
 
-  /** Messages follow the language and the portal that the person used last. */
+  /**
+   * Notes the language and the portal that the person used last, which her messages then follow.
+   */
   prefer({ account, key }: Owner, { language, portal }: MailPreferences): Promise<void> {
     return this.#addresses.change(account, (before) => {
       if (!before?.mailbox || before.key !== key) return before
@@ -46,6 +48,7 @@ export class MailChoices {
     })
   }
 
+  /** Stores the address to which this code was sent. */
   confirm(owner: Owner, code: string): Promise<void> {
     const { account, key } = owner
     return this.#context.service(MailCodes).redeem(owner, code, (mailbox) =>
@@ -57,6 +60,7 @@ export class MailChoices {
     )
   }
 
+  /** Confirms under the account's present key an address that an earlier key gave. */
   keep({ account, key }: Owner, address: string): Promise<void> {
     return this.#addresses.change(account, (before) => {
       if (before?.mailbox?.address !== address)
@@ -65,7 +69,9 @@ export class MailChoices {
     })
   }
 
-  /** With `chosenMs`, it repeats a removal that was made at another hospital. */
+  /**
+   * Removes the address. With `chosenMs`, it repeats a removal that was made at another hospital.
+   */
   remove({ account, key }: Owner, chosenMs: number | undefined): Promise<void> {
     if (chosenMs !== undefined) return this.#copy(account, { mailbox: null, key, chosenMs })
     return this.#addresses.change(account, (before) => ({
@@ -75,7 +81,10 @@ export class MailChoices {
     }))
   }
 
-  /** The voucher names no account, so it does not tell the other hospital which one is hers here. */
+  /**
+   * Signs a voucher, with which another hospital accepts the address without a code. It names no
+   * account, so it does not reveal which one is hers here.
+   */
   async vouch({ account, key }: Owner): Promise<MailVoucher> {
     const stored = await this.#addresses.get(account)
     if (!stored?.mailbox || stored.key !== key) throw notFound('this key has confirmed no address')
@@ -84,6 +93,7 @@ export class MailChoices {
     return { ...claim, signature: headers['stele-auth']! }
   }
 
+  /** Stores an address for which a member has vouched. */
   async adopt(
     { account, key }: Owner,
     { address, chosenMs, signature }: MailVoucher,

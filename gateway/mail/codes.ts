@@ -11,7 +11,7 @@ import type { Mailbox } from './addresses.ts'
 import { MailQueue } from './queue.ts'
 
 const CODE = { digits: 8, validMs: 3_600_000, triesMax: 5 } as const
-/** One account alone cannot use up a mailbox's codes, and so lock its owner out. */
+/** The daily limits. The last keeps one account from using up a mailbox's codes for its owner. */
 const CODES_PER_DAY = { account: 8, mailbox: 10, accountAndMailbox: 3 } as const
 
 /** An account and the key that signed for it, in hex. */
@@ -41,10 +41,10 @@ export class MailCodes {
     this.#context = context
   }
 
-  /** Ends the account's earlier code. Throws `GATEWAY_RATE_LIMITED`. */
+  /** Mails a new code, which replaces the account's earlier one. Throws `GATEWAY_RATE_LIMITED`. */
   async send({ account, key }: Owner, mailbox: Mailbox): Promise<void> {
     await this.#context.locks.run('counting mail codes', () =>
-      this.#count(account, mailbox.address),
+      this.#chargeDailyLimits(account, mailbox.address),
     )
     const code = String(randomInt(10 ** CODE.digits)).padStart(CODE.digits, '0')
     const untilMs = Date.now() + CODE.validMs
@@ -58,7 +58,8 @@ export class MailCodes {
 
   /** The code that this key has asked for, while it can be entered. */
   async pending({ account, key }: Owner): Promise<Pending | undefined> {
-    const found = await (await this.store()).get(account)
+    const store = await this.store()
+    const found = await store.get(account)
     const isOpen = found?.key === key && found.triesLeft > 0 && found.untilMs > Date.now()
     return isOpen ? found : undefined
   }
@@ -101,7 +102,7 @@ export class MailCodes {
     })
   }
 
-  async #count(account: string, address: string): Promise<void> {
+  async #chargeDailyLimits(account: string, address: string): Promise<void> {
     const counts = await this.counts()
     const recent = async (key: string): Promise<Sending[]> =>
       ((await counts.get(key)) ?? []).filter(({ untilMs }) => untilMs > Date.now())

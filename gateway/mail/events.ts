@@ -11,14 +11,17 @@ import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { actingRepresentatives, type PetitionAim } from '../../primitives/calls/guardians.ts'
 import type { MessageKind, WardMessageKind } from './words.ts'
 
-/** `former`: those whom the last change of keys ended. `named`: the event's own representative. */
+/**
+ * The message for each group around the patient. `former` are those whom her last change of keys
+ * removed, and `named` is the representative whom the event is about.
+ */
 type Audience = Partial<
   Record<'contacts' | 'representatives' | 'former' | 'named', WardMessageKind>
 >
 
 const family = (kind: WardMessageKind): Audience => ({ contacts: kind, representatives: kind })
 
-/** The patient always gets the message that has the event's name. */
+/** Who else is told of each event. The patient always gets the message with the event's name. */
 const AUDIENCES = {
   emergency: family('wardEmergency'),
   emergencyExtended: {},
@@ -64,7 +67,10 @@ const PETITION_EVENTS: Record<PetitionAim['kind'], EventKind> = {
   takeover: 'representativeAsked',
 }
 
-/** Undefined for a notice that only the portal shows. `isAnnounced`: its recovery was already mailed. */
+/**
+ * Returns the event to mail for a ledger notice, or undefined if only the portal shows it.
+ * `isAnnounced` says that the request behind a recovery was already mailed.
+ */
 export function classifyNotice(
   { kind, event }: Notice,
   isAnnounced: boolean,
@@ -118,10 +124,10 @@ export function listRecipients(
   const subject = fromHex(event.subject)
   if (servingMember(reader, subject) !== reporter || reader.get(heads, subject)?.erased) return []
   const patient = { account: event.subject, member: reporter, kind: event.kind }
-  // As with the ledger's notices: a thief may have chosen the family of a suspended patient.
+  // Her family is not told while she is suspended, because a thief may have chosen its members.
   if (event.kind === 'emergency' && isSuspended(reader, subject)) return [patient]
 
-  const address = (ids: readonly Uint8Array[] = [], kind?: MessageKind): Recipient[] =>
+  const toRecipients = (ids: readonly Uint8Array[] = [], kind?: MessageKind): Recipient[] =>
     ids.flatMap((id) => {
       const member = servingMember(reader, id)
       return kind === undefined || member === undefined ? [] : { account: toHex(id), member, kind }
@@ -141,12 +147,12 @@ export function listRecipients(
   }
   const all = [
     patient,
-    ...address(row.circle?.guardians, audience.contacts),
-    ...address(representatives, audience.representatives),
-    ...address(ended?.guardians, audience.former),
-    ...address(ended?.representatives, audience.former),
-    ...address(named, audience.named),
+    ...toRecipients(row.circle?.guardians, audience.contacts),
+    ...toRecipients(representatives, audience.representatives),
+    ...toRecipients(ended?.guardians, audience.former),
+    ...toRecipients(ended?.representatives, audience.former),
+    ...toRecipients(named, audience.named),
   ]
-  // A person with several parts gets one message, for the last of them.
+  // A person in several groups gets one message, that of the last group.
   return [...new Map(all.map((each) => [each.account, each])).values()]
 }

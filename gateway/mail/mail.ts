@@ -16,7 +16,9 @@ import { sendBySmtp } from './smtp.ts'
 import { composeMessage } from './words.ts'
 
 const HOUR_MS = 3_600_000
-/** For one account, kind and subject. Further events share one message at the end of the hour. */
+/**
+ * The limit for one account, kind and subject. Further events share one message at the hour's end.
+ */
 const LETTERS_PER_HOUR = 20
 const MEMBER_WAIT_MS = 20_000
 
@@ -56,7 +58,7 @@ export class Mail {
     }
   }
 
-  /** Does nothing for an account without an address. */
+  /** Queues the e-mail for one recipient, if that account has an address. */
   async queueLetter(event: MailEvent, { account, kind }: Recipient): Promise<void> {
     if (deliveryMode(this.#context) === 'none') return
     const choice = await this.#context
@@ -72,8 +74,8 @@ export class Mail {
     const item = { work: { to: 'server', letter }, accounts: [account, event.subject] } as const
     const name = `${kind} ${letter.address} ${event.id}`
     if (this.#queue.has(name)) return
-    if (this.#countLetter(`${account} ${kind} ${event.subject}`) <= LETTERS_PER_HOUR)
-      return this.#queue.add(name, item)
+    const count = this.#countLetter(`${account} ${kind} ${event.subject}`)
+    if (count <= LETTERS_PER_HOUR) return this.#queue.add(name, item)
     const fromMs = this.#hour.endMs
     await this.#queue.add(`${kind} ${letter.address} ${event.subject} ${fromMs}`, {
       ...item,
@@ -91,7 +93,7 @@ export class Mail {
     return undefined
   }
 
-  /** Returns how many letters of this name the present hour has had, with this one. */
+  /** Counts one more letter under this name, and returns the present hour's total. */
   #countLetter(name: string): number {
     if (Date.now() >= this.#hour.endMs)
       this.#hour = { endMs: Date.now() + HOUR_MS, letters: new Map() }
@@ -113,11 +115,15 @@ export class Mail {
     const url = portalOf(context, letter.portal).portal ?? portal.url
     const message = { to, language, timeMs: fromMs, ...composeMessage(letter, language, url) }
     if (mail !== undefined) return sendBySmtp({ ...mail, file }, { ...message, id }, context.signal)
-    await (await outboxStore(context)).put(id, { message, accounts })
+    const store = await outboxStore(context)
+    await store.put(id, { message, accounts })
     return undefined
   }
 
-  /** A member without a portal, or with one of an earlier release, has no addresses. */
+  /**
+   * Forwards an event to another member's gateway. A member without a portal, or with one of an
+   * earlier release, has no addresses.
+   */
   async #passOn(event: MailEvent, member: number): Promise<void> {
     const { institution, signal: stopping } = this.#context
     const at = portalOf(this.#context, member)

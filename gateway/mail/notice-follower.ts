@@ -14,7 +14,7 @@ import { MailAddresses } from './addresses.ts'
 import { classifyNotice } from './events.ts'
 import { Mail } from './mail.ts'
 
-type Place = { readonly sinceMs: number } | { readonly after: string }
+type Cursor = { readonly sinceMs: number } | { readonly after: string }
 
 /** Whether a notice is about a request that was mailed before the ledger knew of it. */
 export type IsAnnounced = (notice: Notice) => Promise<boolean>
@@ -24,38 +24,39 @@ export class NoticeFollower {
   caughtUpMs = Date.now()
   readonly #context: GatewayContext
   readonly #isAnnounced: IsAnnounced
-  #place: Place | undefined
+  #cursor: Cursor | undefined
 
   constructor(context: GatewayContext, isAnnounced: IsAnnounced) {
     this.#context = context
     this.#isAnnounced = isAnnounced
   }
 
-  /** Calls must not overlap. */
+  /** Queues the messages for all new notices. Calls must not overlap. */
   async catchUp(): Promise<void> {
-    const store = await this.#context.store<Place>('mail-place', NO_PATIENTS)
-    const moveTo = async (place: Place): Promise<Place> => {
-      await store.put('place', place)
-      return place
+    const store = await this.#context.store<Cursor>('mail-place', NO_PATIENTS)
+    const saveCursor = async (cursor: Cursor): Promise<Cursor> => {
+      await store.put('place', cursor)
+      return cursor
     }
     // Before the first start, nobody had an address.
-    this.#place ??= (await store.get('place')) ?? (await moveTo({ sinceMs: this.caughtUpMs }))
+    this.#cursor ??= await store.get('place')
+    this.#cursor ??= await saveCursor({ sinceMs: this.caughtUpMs })
     for (;;) {
-      const page = await this.#readPage(this.#place)
+      const page = await this.#readPage(this.#cursor)
       if (page === undefined || page.items.length === 0) break
       const own = this.#context.institution.client.signer().id
       for (const notice of page.items.flatMap((item) => noticeOf(item, own) ?? []))
         await this.#handle(notice)
-      this.#place = await moveTo({ after: page.next })
+      this.#cursor = await saveCursor({ after: page.next })
     }
     this.caughtUpMs = Date.now()
   }
 
-  /** Undefined under protocol 1, which has no notices. */
-  async #readPage(place: Place): Promise<RpcNotices | undefined> {
+  /** Reads the next notices. Returns undefined under protocol 1, which has none. */
+  async #readPage(cursor: Cursor): Promise<RpcNotices | undefined> {
     const { institution, signal } = this.#context
     try {
-      return await institution.client.callSigned('notice_list', place, { signal })
+      return await institution.client.callSigned('notice_list', cursor, { signal })
     } catch (error) {
       const code = errorCode(error)
       if (code !== 'UPGRADE_VOTE_MISSING' && code !== 'RPC_METHOD_UNKNOWN') throw error

@@ -26,9 +26,10 @@ export const outboxStore = (context: GatewayContext): Promise<Store<Kept>> =>
     expiresAt: ({ message }) => message.timeMs + KEPT_MS,
   })
 
-/** Newest first. */
+/** Lists the latest messages, newest first. */
 export async function readOutbox(context: GatewayContext): Promise<OutboxMessage[]> {
   const messages: OutboxMessage[] = []
-  for await (const [, { message }] of (await outboxStore(context)).entries()) messages.push(message)
+  const store = await outboxStore(context)
+  for await (const [, { message }] of store.entries()) messages.push(message)
   return messages.sort((a, b) => b.timeMs - a.timeMs).slice(0, SHOWN_MAX)
 }

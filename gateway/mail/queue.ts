@@ -16,7 +16,7 @@ import { once } from '../rollback/once.ts'
 import type { MailEvent } from './events.ts'
 import type { MessageKind } from './words.ts'
 
-/** It keeps the address of its time, so that a later change cannot hold it back. */
+/** One e-mail to send. It holds the address as queued, so a later change cannot redirect it. */
 export interface Letter extends MailPreferences {
   readonly account: string
   readonly address: string
@@ -41,7 +41,7 @@ export interface Item {
 export interface Failure {
   /** What is at fault. `address`: the server says that it has no such mailbox. */
   readonly of: 'destination' | 'item' | 'address'
-  /** Codes only, so that it may be logged. */
+  /** The cause as error codes, without any text, so that it may be logged. */
   readonly reason: string
 }
 
@@ -72,14 +72,15 @@ export class MailQueue {
 
   readonly #load = once(async (): Promise<void> => {
     const onDamaged = (): void => this.#context.logger.error({}, 'a queued e-mail is damaged')
-    for await (const [key, item] of (await this.store()).entries(onDamaged)) this.#enter(key, item)
+    const store = await this.store()
+    for await (const [key, item] of store.entries(onDamaged)) this.#schedule(key, item)
   })
 
   constructor(context: GatewayContext) {
     this.#context = context
   }
 
-  /** The item is on disk when this returns. One with the `name` of a recent item is left out. */
+  /** Queues an item durably, unless one with the same `name` is waiting or was done recently. */
   async add(name: string, given: Pick<Item, 'work' | 'accounts'> & Partial<Item>): Promise<void> {
     const key = this.#hash(name)
     const store = await this.store()
@@ -87,7 +88,8 @@ export class MailQueue {
       if (this.has(name)) return
       const item = { fromMs: Date.now(), untilMs: Date.now() + KEPT_MS, ...given }
       await store.put(key, item)
-      this.#serve(this.#enter(key, item))
+      const destination = this.#schedule(key, item)
+      this.#startDraining(destination)
     })
   }
 
@@ -101,7 +103,7 @@ export class MailQueue {
     await this.#load()
     this.#perform = perform
     for (const { destination, dueMs } of this.#waiting.values())
-      if (dueMs <= Date.now()) this.#serve(destination)
+      if (dueMs <= Date.now()) this.#startDraining(destination)
   }
 
   isRefused(address: string): boolean {
@@ -109,7 +111,7 @@ export class MailQueue {
     return [...this.#waiting.values()].some(({ refused }) => refused === hash)
   }
 
-  /** An operator cannot fix a bad address, so those items are counted apart. */
+  /** Measures the backlog. Refused addresses are counted apart, as an operator cannot fix them. */
   measure(): { waiting: number; refused: number; oldestMs: number } {
     const open = [...this.#waiting.values()].filter(({ refused }) => refused === undefined)
     const oldestMs = open.reduce((most, { fromMs }) => Math.max(most, Date.now() - fromMs), 0)
@@ -124,20 +126,21 @@ export class MailQueue {
     })
   }
 
-  /** Returns the item's destination. */
-  #enter(key: string, { work, fromMs }: Item): string {
+  /** Adds an item to the schedule, and returns its destination. */
+  #schedule(key: string, { work, fromMs }: Item): string {
     const destination = work.to === 'member' ? `member ${work.member}` : work.to
     this.#waiting.set(key, { destination, fromMs, dueMs: fromMs, failures: 0 })
     return destination
   }
 
   async #remove(key: string): Promise<void> {
-    await (await this.store()).delete(key)
+    const store = await this.store()
+    await store.delete(key)
     this.#done.set(key, true)
     this.#waiting.delete(key)
   }
 
-  #serve(destination: string): void {
+  #startDraining(destination: string): void {
     const perform = this.#perform
     if (perform === undefined || this.#busy.has(destination)) return
     this.#busy.add(destination)
@@ -146,7 +149,7 @@ export class MailQueue {
     )
   }
 
-  /** Ends when nothing is due, or the destination is down. */
+  /** Performs a destination's items until none is due, or the destination is down. */
   async #drain(destination: string, perform: Perform): Promise<void> {
     while (!this.#context.signal.aborted) {
       const key = this.#nextDue(destination)
@@ -154,7 +157,8 @@ export class MailQueue {
       let item: Item | undefined
       let failure: Failure | undefined
       try {
-        item = await (await this.store()).get(key)
+        const store = await this.store()
+        item = await store.get(key)
         if (item !== undefined && item.untilMs > Date.now()) failure = await perform(item, key)
         if (failure === undefined) await this.#remove(key)
       } catch (error) {

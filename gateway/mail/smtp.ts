@@ -9,14 +9,14 @@ import type { GatewayConfig } from '../config/config.ts'
 import { isLoopback } from '../core/listener.ts'
 import type { Failure } from './queue.ts'
 
-/** `file` resolves the paths. */
+/** The `mail` section of the configuration, and the function that resolves its paths. */
 export type SmtpSettings = NonNullable<GatewayConfig['mail']> & Pick<GatewayConfig, 'file'>
 
 const SUBMISSION_PORT = 587
 const IMPLICIT_TLS_PORT = 465
 const SESSION_MS_MAX = 60_000
 
-/** Resolves with nothing once the server has accepted the message. `id` is in hex. */
+/** Sends one message, and returns the failure if the server does not accept it. `id` is in hex. */
 export function sendBySmtp(
   settings: SmtpSettings,
   { id, to, subject, text, language, timeMs }: OutboxMessage & { readonly id: string },
@@ -43,7 +43,10 @@ export const probeSmtp = (
   signal: AbortSignal,
 ): Promise<Failure | undefined> => inSession(settings, signal, (transport) => transport.verify())
 
-/** Opens the socket itself, because nodemailer has no way to abort a session. */
+/**
+ * Runs `work` in one SMTP session. It opens the socket itself, as nodemailer cannot abort a
+ * session.
+ */
 async function inSession(
   settings: SmtpSettings,
   stopping: AbortSignal,
@@ -53,8 +56,10 @@ async function inSession(
   const { host, port = SUBMISSION_PORT } = settings
   const connection = connect({ host, port, noDelay: true })
   const broken = new Promise<never>((_, reject) => connection.on('error', reject))
-  const giveUp = (): void =>
-    void connection.destroy(Object.assign(new Error('no answer in time'), { code: 'ETIMEDOUT' }))
+  const giveUp = (): void => {
+    const timeout = Object.assign(new Error('no answer in time'), { code: 'ETIMEDOUT' })
+    connection.destroy(timeout)
+  }
   const timer = setTimeout(giveUp, stopping.aborted ? 0 : SESSION_MS_MAX)
   stopping.addEventListener('abort', giveUp)
   try {

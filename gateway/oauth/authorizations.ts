@@ -13,7 +13,7 @@ export interface AuthorizationRequest {
   /** The part of the request that the client's registration allows. */
   readonly scope: string
   readonly redirectUri: string
-  /** As the application sent it. The caller must check it. */
+  /** The `launch` parameter as the application sent it. The caller must check it. */
   readonly launch?: string | undefined
 }
 
@@ -25,6 +25,7 @@ export interface Approval {
 interface Pending {
   /** The provider's record of the request. */
   readonly payload: Payload & { readonly params?: Record<string, unknown> | undefined }
+  /** Set once the person has answered: the digest of the secret that resumes the request. */
   proofDigest?: string
   approved?: Approval & { readonly rowId: string }
 }
@@ -46,7 +47,10 @@ export function personalScope(client: ClientConfig, scope: string): string {
 }
 
 export class Authorizations {
-  /** Anyone can make a request, so they never reach the disk. */
+  /**
+   * The waiting requests stay in memory. Anyone can make one without signing in, so storing them
+   * would let a stranger keep the disk busy.
+   */
   readonly pending = new LRUCache<string, Pending>({
     max: 20_000,
     ttl: APPROVAL_S * 1000,
@@ -59,7 +63,10 @@ export class Authorizations {
     this.#context = context
   }
 
-  /** Throws `GATEWAY_NOT_FOUND` unless the request still waits for its answer. */
+  /**
+   * Returns what a request asks for. Throws `GATEWAY_NOT_FOUND` unless it still waits for its
+   * answer.
+   */
   describe(uid: string): AuthorizationRequest {
     const { payload, proofDigest } = this.pending.get(uid) ?? {}
     const params = (payload?.params ?? {}) as Record<string, string | undefined>

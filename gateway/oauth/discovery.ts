@@ -2,13 +2,16 @@
 import { backendConfigurationOf } from '../auth/smart.ts'
 import type { GatewayContext } from '../core/context.ts'
 
-/** The FHIR base, because SMART clients take any `iss` in their address for that. */
+/** The issuer is the FHIR base, because SMART clients take any `iss` in their address for that. */
 export const issuerUrlOf = ({ config }: GatewayContext): string => `${config.fhir!.url}/fhir`
 
 const AUTH_METHODS = ['private_key_jwt', 'client_secret_basic', 'client_secret_post', 'none']
 
-/** One document serves SMART's discovery and OpenID's. */
-export function configurationOf(context: GatewayContext, isForPatientsOnly: boolean): object {
+/** Builds the discovery document, which serves both SMART and OpenID Connect. */
+export function buildDiscoveryDocument(
+  context: GatewayContext,
+  isForPatientsOnly: boolean,
+): object {
   const backend = backendConfigurationOf(context)
   const base = `${context.config.fhir!.url}/auth`
   return {

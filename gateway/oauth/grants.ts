@@ -21,7 +21,7 @@ export interface LaunchContext {
 export interface Approvals {
   /** The network's protocol is known to be too old for clinicians' applications. */
   readonly isForPatientsOnly: boolean
-  /** Undefined once the connection is stopped. Throws if the ledger cannot tell. */
+  /** Returns what a connection allows now, or undefined once it has ended. Throws in an outage. */
   grantOf(connection: string, scope: string): Promise<Grant | undefined>
   contextOf(connection: string): Promise<LaunchContext | undefined>
   end(connection: string): Promise<void>
@@ -44,7 +44,7 @@ export interface GrantRow {
   readonly untilS: number
   /** The last rollback before it was made. A later one ends it, as it may revive revoked tokens. */
   readonly wentBackMs?: number | undefined
-  /** The newest is first. */
+  /** The digests and records of its tokens, newest first. */
   readonly tokens: readonly { readonly digest: string; readonly payload: Payload }[]
 }
 
@@ -52,13 +52,13 @@ export interface GrantRow {
 export const APPROVAL_S = 900
 const ACCESS_TOKENS_MAX = 8
 const ROW_BYTES_MAX = 1024 * 1024
-/** Of a row's id and of a MAC: 128 bits in base64url. */
+/** The length of a row's id and of a MAC: 128 bits in base64url. */
 const PART_LENGTH = 22
 
 export const nowS = (): number => Math.floor(Date.now() / 1000)
 export const rowIdOf = (token: string): string => token.slice(0, PART_LENGTH)
 
-/** In its methods, `token` may also be the id of a row, unless a `kind` is given. */
+/** The stored grants. A token starts with its row's id, so a method without `kind` takes either. */
 export class Grants {
   readonly #store: () => Promise<Store<GrantRow>>
   readonly #position: Position
@@ -82,7 +82,8 @@ export class Grants {
     await this.#position.require()
     const { wentBackMs } = this.#position
     const row = { ...terms, wentBackMs, untilS: nowS() + APPROVAL_S, tokens: [] }
-    await (await this.#store()).put(id, row)
+    const store = await this.#store()
+    await store.put(id, row)
     return id
   }
 
@@ -90,14 +91,17 @@ export class Grants {
     return this.#sign(kind, rowId + randomBytes(32).toString('base64url'))
   }
 
-  /** It may have expired. A refresh token that has been replaced comes as `consumed`. */
+  /**
+   * Looks a token up, even an expired one. A refresh token that was replaced comes as `consumed`.
+   */
   async find(
     kind: string,
     token: string,
   ): Promise<{ row: GrantRow; payload: Payload } | undefined> {
     const digest = digestOf(token)
     if (digestOf(this.#sign(kind, token.slice(0, -PART_LENGTH))) !== digest) return undefined
-    const row = await (await this.#store()).get(rowIdOf(token))
+    const store = await this.#store()
+    const row = await store.get(rowIdOf(token))
     await this.#position.require()
     if (row === undefined || this.#hasEnded(row)) return undefined
     const ofKind = row.tokens.filter(({ payload }) => payload.kind === kind)
@@ -108,11 +112,12 @@ export class Grants {
     return payload && { row, payload }
   }
 
-  /** Replaces the oldest token of its kind. */
+  /** Adds a token to its row. Earlier ones of its kind are dropped, except a few access tokens. */
   put(token: string, payload: Payload): Promise<void> {
     return this.#change(token, ({ tokens, untilS }) => {
-      let room = payload.kind === 'AccessToken' ? ACCESS_TOKENS_MAX - 1 : 0
-      const kept = tokens.filter((each) => each.payload.kind !== payload.kind || room-- > 0)
+      const keptMax = payload.kind === 'AccessToken' ? ACCESS_TOKENS_MAX - 1 : 0
+      const dropped = tokens.filter((each) => each.payload.kind === payload.kind).slice(keptMax)
+      const kept = tokens.filter((each) => !dropped.includes(each))
       return {
         tokens: [{ digest: digestOf(token), payload }, ...kept],
         untilS: payload.kind === 'Grant' ? untilS : Math.max(untilS, payload.exp!),
@@ -143,7 +148,7 @@ export class Grants {
     })
   }
 
-  /** Without this, an expired row goes but leaves its connection. */
+  /** Opens the store, and makes each row that expires end its connection in `approvals`. */
   closeExpiredIn(approvals: Approvals): Promise<unknown> {
     this.#approvals = approvals
     return this.#store()

@@ -9,9 +9,9 @@ import { Refusal, unauthenticated } from '../core/refusal.ts'
 import { hasScope, personalScope } from './authorizations.ts'
 import { issuerUrlOf } from './discovery.ts'
 import { Grants, nowS, type Approvals, type GrantRow } from './grants.ts'
-import { authenticateClient, formOf, required } from './requests.ts'
+import { authenticateClient, parseForm, required } from './requests.ts'
 
-interface Standing {
+interface ActiveToken {
   readonly client: ClientConfig
   readonly grant: Grant
   readonly claims: {
@@ -24,7 +24,9 @@ interface Standing {
   }
 }
 
-/** An outage must not look like the end of a token. */
+/**
+ * Turns a 401 or 403 into undefined. Other errors pass, so an outage does not look like an expiry.
+ */
 export function unlessRefused(error: unknown): undefined {
   if (error instanceof Refusal && [401, 403].includes(error.status)) return undefined
   throw error
@@ -39,8 +41,8 @@ export class Introspection {
     this.#approvals = approvals
   }
 
-  /** What is left of `asked` under today's registration and consent. */
-  async ofRow(row: GrantRow, asked: string): Promise<Standing | undefined> {
+  /** Narrows `asked` by the present registration and consent. Undefined if the grant has ended. */
+  async ofRow(row: GrantRow, asked: string): Promise<ActiveToken | undefined> {
     const client = this.#context.service(Clients).get(row.client)
     if (!client?.redirectUris?.length) return undefined
     const scope = personalScope(client, asked)
@@ -48,46 +50,53 @@ export class Introspection {
     const launch = grant && (await this.#approvals.contextOf(row.connection))
     if (grant === undefined || launch === undefined) return undefined
     const fhirUser = `${issuerUrlOf(this.#context)}/${launch.fhirUser}`
-    const user = (hasScope(scope, 'fhirUser') || hasScope(scope, 'profile')) && { fhirUser }
+    const namesUser = hasScope(scope, 'fhirUser') || hasScope(scope, 'profile')
+    const user = namesUser ? { fhirUser } : {}
     return { client, grant, claims: { scope, sub: launch.sub, patient: launch.patient, ...user } }
   }
 
-  async ofToken(kind: string, token: string): Promise<Standing | undefined> {
+  /** Describes an application's token, or returns undefined unless it is active. */
+  async ofToken(kind: string, token: string): Promise<ActiveToken | undefined> {
     const found = await this.#context.service(Grants).find(kind, token)
     if (found === undefined) return undefined
     const { iat, exp, consumed, extra } = found.payload
     if (consumed || exp! <= nowS()) return undefined
-    const standing = await this.ofRow(found.row, String(extra?.['scope'] ?? found.row.scope))
-    return standing && { ...standing, claims: { ...standing.claims, iat, exp } }
+    const active = await this.ofRow(found.row, String(extra?.['scope'] ?? found.row.scope))
+    return active && { ...active, claims: { ...active.claims, iat, exp } }
   }
 
   /** Throws if the account that reads is suspended or has lost its role, as the FHIR API would. */
-  readonly admit = async (standing: Standing | undefined): Promise<Standing | undefined> => {
-    if (standing) await this.#context.service(CallerAccounts).admit(standing.grant.profile)
-    return standing
+  readonly admit = async (active: ActiveToken | undefined): Promise<ActiveToken | undefined> => {
+    if (active) await this.#context.service(CallerAccounts).admit(active.grant.profile)
+    return active
   }
 
-  /** A client learns of its own tokens. A system, as a resource server, learns of any access token. */
+  /**
+   * Answers the introspection endpoint. A client learns of its own tokens. A system, as a resource
+   * server, learns of any access token.
+   */
   async answer(request: FastifyRequest): Promise<object> {
     const bearer = /^Bearer +(\S+)$/i.exec(request.headers.authorization ?? '')?.[1]
     const asker =
-      bearer && !formOf(request).has('client_assertion')
+      bearer && !parseForm(request).has('client_assertion')
         ? (await this.#ofAccessToken(bearer))?.client
         : await authenticateClient(this.#context, request)
     if (asker === undefined) throw unauthenticated('the bearer token is not valid')
     const isSystem = !asker.redirectUris?.length
     if (isSystem) await callerOf(this.#context, { profile: profileOf(asker), scope: '' })
-    const token = required(formOf(request), 'token')
+    const token = required(parseForm(request), 'token')
     const access = await this.#ofAccessToken(token).catch(unlessRefused)
     const found =
       access ?? (await this.ofToken('RefreshToken', token).then(this.admit).catch(unlessRefused))
-    if (!found || (found.client.id !== asker.id && !(access && isSystem))) return { active: false }
+    if (!found) return { active: false }
+    const mayKnow = found.client.id === asker.id || (isSystem && access !== undefined)
+    if (!mayKnow) return { active: false }
     const iss = issuerUrlOf(this.#context)
     const use = access && { token_type: 'Bearer', aud: iss }
     return { active: true, client_id: found.client.id, iss, ...use, ...found.claims }
   }
 
-  async #ofAccessToken(token: string): Promise<Standing | undefined> {
+  async #ofAccessToken(token: string): Promise<ActiveToken | undefined> {
     const found = await this.ofToken('AccessToken', token)
     if (found !== undefined) return this.admit(found)
     const { client, grant, exp } = await this.#context.service(Tokens).ofSystem(token)

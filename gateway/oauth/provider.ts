@@ -30,11 +30,11 @@ export const mayRefresh = (scope: string): boolean =>
 export const grantLifetimeS = (scope: string): number =>
   hasScope(scope, 'offline_access') ? 365 * DAY_S : 12 * HOUR_S
 
-/** A native application's loopback address may have any port (RFC 8252). */
+/** Whether a redirect is a native application's, whose loopback port may vary (RFC 8252). */
 const isNative = (uri: string): boolean =>
   /^(?!https?:)|^http:\/\/(?:127\.0\.0\.1|\[::1\])\//.test(uri)
 
-const metadataOf = ({ id, redirectUris = [] }: ClientConfig): AdapterPayload => ({
+const toClientMetadata = ({ id, redirectUris = [] }: ClientConfig): AdapterPayload => ({
   client_id: id,
   token_endpoint_auth_method: 'none',
   application_type: redirectUris.some(isNative) ? 'native' : 'web',
@@ -47,7 +47,7 @@ const invalidScope = (description: string): Error =>
   new errors.CustomOIDCProviderError('invalid_scope', description)
 
 const nothing = async (): Promise<undefined> => undefined
-const FORGETFUL: Adapter = {
+const NO_STORAGE: Adapter = {
   upsert: nothing,
   find: nothing,
   findByUid: nothing,
@@ -57,7 +57,7 @@ const FORGETFUL: Adapter = {
   revokeByGrantId: nothing,
 }
 
-function storageOf(context: GatewayContext, kind: string): Partial<Adapter> {
+function createAdapter(context: GatewayContext, kind: string): Partial<Adapter> {
   const grants = context.service(Grants)
   const { pending } = context.service(Authorizations)
   // Without sessions, each request needs its own approval, whoever used the browser before.
@@ -66,16 +66,19 @@ function storageOf(context: GatewayContext, kind: string): Partial<Adapter> {
     return {
       async find(id) {
         const client = context.service(Clients).get(id)
-        return client && metadataOf(client)
+        return client && toClientMetadata(client)
       },
     }
   if (kind === 'Interaction')
     return {
       // A copy, because a parameter's text can keep the whole request in memory.
-      upsert: async (uid, payload) =>
-        void pending.set(uid, { ...pending.get(uid), payload: structuredClone(payload) }),
+      async upsert(uid, payload) {
+        pending.set(uid, { ...pending.get(uid), payload: structuredClone(payload) })
+      },
       find: async (uid) => pending.get(uid)?.payload as AdapterPayload | undefined,
-      destroy: async (uid) => void pending.delete(uid),
+      async destroy(uid) {
+        pending.delete(uid)
+      },
     }
   return {
     upsert: (token, { jti: _token, ...payload }) => grants.put(token, payload),
@@ -85,14 +88,15 @@ function storageOf(context: GatewayContext, kind: string): Partial<Adapter> {
     },
     async consume(token) {
       // A refresh token is consumed by the write that stores its successor.
-      const found = kind === 'AuthorizationCode' && (await grants.find(kind, token))
+      if (kind !== 'AuthorizationCode') return
+      const found = await grants.find(kind, token)
       if (found) await grants.put(token, { ...found.payload, consumed: true })
     },
     destroy: (token) => (kind === 'AccessToken' ? grants.remove(token) : grants.revoke(token)),
   }
 }
 
-async function signingKeyOf(context: GatewayContext): Promise<JWK> {
+async function loadOrCreateSigningKey(context: GatewayContext): Promise<JWK> {
   const store = await context.store<JWK>('oauth-keys', { ...NO_PATIENTS, bytesMax: 8192 })
   let key = await store.get('RS256')
   if (key === undefined) {
@@ -101,6 +105,18 @@ async function signingKeyOf(context: GatewayContext): Promise<JWK> {
     await store.put('RS256', key)
   }
   return key
+}
+
+/** Makes each token start with the id of its row, because the adapter is given nothing else. */
+function mintTokensWithRowId(provider: Provider, context: GatewayContext): void {
+  const models = [provider.AuthorizationCode, provider.AccessToken, provider.RefreshToken]
+  for (const { prototype } of models)
+    Object.assign(prototype, {
+      generateTokenId(this: { kind: string; grantId: string; format?: string }) {
+        this.format = 'opaque'
+        return context.service(Grants).mint(this.kind, rowIdOf(this.grantId))
+      },
+    })
 }
 
 export async function createProvider(
@@ -112,8 +128,8 @@ export async function createProvider(
   const withinGrant = (seconds: number) => () =>
     Math.max(1, Math.min(seconds, Provider.ctx!.oidc.entities.Grant!.remainingTTL))
   const provider = new Provider(issuer, {
-    adapter: (kind: string) => ({ ...FORGETFUL, ...storageOf(context, kind) }),
-    jwks: { keys: [await signingKeyOf(context)] },
+    adapter: (kind: string) => ({ ...NO_STORAGE, ...createAdapter(context, kind) }),
+    jwks: { keys: [await loadOrCreateSigningKey(context)] },
     cookies: {
       keys: [Buffer.from(context.secret('oauth cookies'))],
       names: { resume: RESUME_COOKIE },
@@ -171,20 +187,11 @@ export async function createProvider(
       Interaction: APPROVAL_S,
       Session: APPROVAL_S,
     },
-    renderError: (ctx, out) => void (ctx.body = out),
+    renderError(ctx, out) {
+      ctx.body = out
+    },
   })
-  // The adapter is given only a token, so each must name its row.
-  for (const { prototype } of [
-    provider.AuthorizationCode,
-    provider.AccessToken,
-    provider.RefreshToken,
-  ])
-    Object.assign(prototype, {
-      generateTokenId(this: { kind: string; grantId: string; format?: string }) {
-        this.format = 'opaque'
-        return context.service(Grants).mint(this.kind, rowIdOf(this.grantId))
-      },
-    })
+  mintTokensWithRowId(provider, context)
   provider.proxy = true
   const mountPath = mountPathOf(context.config.fhir!.url)
   provider.use((ctx, next) => {

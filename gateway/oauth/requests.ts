@@ -11,8 +11,8 @@ import type { GatewayContext } from '../core/context.ts'
 import { badRequest, unauthenticated } from '../core/refusal.ts'
 import { issuerUrlOf } from './discovery.ts'
 
-/** A parameter without a value counts as omitted (RFC 6749, 3.2). */
-export function formOf({ body }: FastifyRequest): URLSearchParams {
+/** Parses the form body. A parameter without a value counts as omitted (RFC 6749, 3.2). */
+export function parseForm({ body }: FastifyRequest): URLSearchParams {
   const fields = [...new URLSearchParams(String(body ?? ''))].filter(([, value]) => value !== '')
   if (new Map(fields).size < fields.length) throw badRequest('a parameter is repeated')
   return new URLSearchParams(fields)
@@ -24,13 +24,16 @@ export function required(form: URLSearchParams, name: string): string {
   return value
 }
 
-/** `assumed` is the client of a request that names none, as SMART's public clients may send. */
+/**
+ * Authenticates a client by an assertion, by its secret, or as a public client. `assumed` is the
+ * client of a request that names none, as SMART's public clients may send.
+ */
 export async function authenticateClient(
   context: GatewayContext,
   request: FastifyRequest,
   assumed?: string,
 ): Promise<ClientConfig> {
-  const form = formOf(request)
+  const form = parseForm(request)
   const basic = /^Basic +(\S+)$/i.exec(request.headers.authorization ?? '')?.[1]
   if ([basic, form.get('client_secret'), form.get('client_assertion')].filter(Boolean).length > 1)
     throw badRequest('a client must authenticate in only one way')
@@ -38,7 +41,7 @@ export async function authenticateClient(
     const endpoint = context.config.fhir!.url + request.routeOptions.url
     const audiences = [tokenUrlOf(context), issuerUrlOf(context), endpoint]
     const { client } = await context.service(Assertions).verify(form, audiences)
-    // An application's standing is that of its connections.
+    // Only a system is checked on the ledger here. An application is checked for each connection.
     if (!client.redirectUris?.length) await context.service(CallerAccounts).admit(profileOf(client))
     return client
   }
@@ -56,7 +59,8 @@ export async function authenticateClient(
   const client = context.service(Clients).get(id ?? assumed ?? '')
   const isPublic =
     client?.keys === undefined && client?.secretDigest === undefined && client?.redirectUris?.length
-  if (client === undefined || (secret ? digestOf(secret) !== client.secretDigest : !isPublic))
+  const isAuthentic = secret ? digestOf(secret) === client?.secretDigest : isPublic
+  if (client === undefined || !isAuthentic)
     throw unauthenticated('the client is not registered, or its credentials are missing or wrong')
   await context.service(NewKeys).report(client)
   return client

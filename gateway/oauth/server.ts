@@ -1,4 +1,7 @@
-/** SMART App Launch on top of the provider: from the authorization request to the revocation. */
+/**
+ * Implements SMART App Launch on top of `oidc-provider`. Each method checks a request, and passes a
+ * rewritten one to the provider in the same process.
+ */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { OutgoingHttpHeaders } from 'node:http'
 import type { FastifyRequest } from 'fastify'
@@ -13,7 +16,7 @@ import { Grants, nowS, rowIdOf, type Approvals } from './grants.ts'
 import { Introspection, unlessRefused } from './introspection.ts'
 import { createProvider, grantLifetimeS, mayRefresh, RESUME_COOKIE } from './provider.ts'
 import type { Terms } from './provider.ts'
-import { authenticateClient, formOf, required } from './requests.ts'
+import { authenticateClient, parseForm, required } from './requests.ts'
 
 export interface Answer {
   readonly status: number
@@ -51,14 +54,15 @@ export class AuthorizationServer {
     const query = new URLSearchParams(text)
     const scopes = query.getAll('scope')
     const asked = (scopes[0] ?? '').split(/\s+/)
-    query.set('smart_scope', asked.filter((each) => each !== 'launch' || query.get(each)).join(' '))
+    const usable = asked.filter((each) => each !== 'launch' || query.get('launch'))
+    query.set('smart_scope', usable.join(' '))
     // The provider refuses a repeated parameter.
     if (scopes.length < 2) query.set('scope', 'openid')
     if (!query.has('aud')) query.set('aud', query.get('resource') ?? '')
     return this.#call(`/auth/authorize?${query}`)
   }
 
-  /** The browser is back from the portal. */
+  /** Finishes an authorization when the browser is back from the portal, and redirects it. */
   resume({ params, query, headers }: FastifyRequest): Promise<Answer> {
     const { uid } = params as { uid: string }
     const { proof } = query as { proof?: unknown }
@@ -66,12 +70,15 @@ export class AuthorizationServer {
     return this.#context.locks.run(`authorization ${uid}`, async () => {
       const { Interaction, Grant, Client } = await this.#provider()
       const { proofDigest, approved } = pending.get(uid) ?? {}
-      const interaction = proofDigest === digestOf(String(proof)) && (await Interaction.find(uid))
+      const hasProof = proofDigest === digestOf(String(proof))
+      const interaction = hasProof ? await Interaction.find(uid) : undefined
       if (!interaction) throw badRequest('this request has ended')
       const client = await Client.find(String(interaction.params['client_id']))
       if (!client?.redirectUriAllowed(String(interaction.params['redirect_uri'])))
         throw badRequest('the client or its redirect_uri is no longer registered')
-      const launch = approved?.scope && (await this.#approvals.contextOf(approved.connection))
+      const launch = approved?.scope
+        ? await this.#approvals.contextOf(approved.connection)
+        : undefined
       interaction.result = { error: 'access_denied' }
       if (approved && launch) {
         const grant = new Grant({ accountId: launch.sub, clientId: client.clientId })
@@ -95,12 +102,13 @@ export class AuthorizationServer {
     })
   }
 
+  /** Exchanges an authorization code or a refresh token for new tokens. */
   async exchange(request: FastifyRequest): Promise<Answer> {
-    const form = formOf(request)
+    const form = parseForm(request)
     const isRefresh = form.get('grant_type') === 'refresh_token'
     const token = required(form, isRefresh ? 'refresh_token' : 'code')
-    const row = (await this.#grants.find(isRefresh ? 'RefreshToken' : 'AuthorizationCode', token))
-      ?.row
+    const found = await this.#grants.find(isRefresh ? 'RefreshToken' : 'AuthorizationCode', token)
+    const row = found?.row
     const isNamed =
       request.headers.authorization ?? form.get('client_id') ?? form.get('client_assertion')
     if (row === undefined && !isNamed) return ENDED
@@ -114,18 +122,31 @@ export class AuthorizationServer {
     if (row?.client !== client.id) return ENDED
     if (!isRefresh) required(form, 'redirect_uri')
     else if (!mayRefresh(personalScope(client, row.scope))) return ENDED
-    const asked = (isRefresh && form.get('scope')?.trim()) || row.scope
+    const narrowed = isRefresh ? form.get('scope')?.trim() : undefined
+    const asked = narrowed || row.scope
     const approved = new ApplicationScopes(row.scope)
     if (asked.split(/\s+/).some((each) => approved.narrow(each) !== each))
       return refuse('invalid_scope', 'a refresh may ask only for scopes that were approved')
     // The ledger is asked first, so that an outage uses up no code and no refresh token.
     const introspection = new Introspection(this.#context, this.#approvals)
-    const { claims } =
-      (await introspection.ofRow(row, asked).then(introspection.admit).catch(unlessRefused)) ?? {}
-    if (claims === undefined) return ENDED
+    const active = await introspection
+      .ofRow(row, asked)
+      .then(introspection.admit)
+      .catch(unlessRefused)
+    if (active === undefined) return ENDED
+    return this.#issueTokens(token, form, client.id, active.claims)
+  }
+
+  /** Lets the provider redeem a checked code or token, and adds SMART's fields to its response. */
+  async #issueTokens(
+    token: string,
+    form: URLSearchParams,
+    clientId: string,
+    claims: Terms & { readonly patient?: string | undefined },
+  ): Promise<Answer> {
     const fields = Object.fromEntries([...form].filter(([name]) => PASSED_FIELDS.includes(name)))
     const answer = await this.#exclusive(token, () =>
-      this.#terms.run(claims, () => this.#call('/token', { ...fields, client_id: client.id })),
+      this.#terms.run(claims, () => this.#call('/token', { ...fields, client_id: clientId })),
     )
     if (answer.status !== 200) return answer
     const { scope, patient } = claims
@@ -140,11 +161,14 @@ export class AuthorizationServer {
 
   async revoke(request: FastifyRequest): Promise<Answer> {
     const { id } = await authenticateClient(this.#context, request)
-    const token = required(formOf(request), 'token')
+    const token = required(parseForm(request), 'token')
     return this.#exclusive(token, () => this.#call('/revoke', { token, client_id: id }))
   }
 
-  /** The provider reads a token and consumes it in two steps. Any `task` may revoke the grant. */
+  /**
+   * Runs `task` under the grant's lock, because the provider reads and consumes a token in two
+   * steps. Afterwards it ends the connection if the task has revoked the grant.
+   */
   async #exclusive<T>(token: string, task: () => Promise<T>): Promise<T> {
     const result = await this.#context.locks.run(`grant ${rowIdOf(token)}`, task)
     this.#context.spawn('ending a connection', () => this.#grants.close(token, this.#approvals))
@@ -153,13 +177,17 @@ export class AuthorizationServer {
 
   #provider(): Promise<Provider> {
     const terms = () => this.#terms.getStore()!
-    return (this.#created ??= createProvider(this.#context, terms).catch((error: unknown) => {
+    this.#created ??= createProvider(this.#context, terms).catch((error: unknown) => {
       this.#created = undefined
       throw error
-    }))
+    })
+    return this.#created
   }
 
-  /** No header of the caller or of a proxy reaches the provider, so `fhir.url` decides its addresses. */
+  /**
+   * Sends a request to the provider. No header of the caller or of a proxy reaches the provider, so
+   * `fhir.url` decides its addresses.
+   */
   async #call(url: string, form?: Record<string, string>, cookie = ''): Promise<Answer> {
     const { host, protocol } = new URL(this.#context.config.fhir!.url)
     const { statusCode, headers, body } = await inject((await this.#provider()).callback(), {

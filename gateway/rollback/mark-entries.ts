@@ -1,4 +1,7 @@
-/** Reads and writes the gateway's marks as internal entries of the institution's own chart. */
+/**
+ * Stores marks as internal entries of the institution's own chart. A mark records a fact that no
+ * restored backup may undo (see network-marks.ts).
+ */
 import { storeEntries } from '../../client/actions/store-entries.ts'
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import { withRoom } from '../../client/packs/chart-index.ts'
@@ -12,10 +15,16 @@ import { historyOf, isInternalOf, recordIdOf } from '../../primitives/calls/char
 import { CHART_LIMITS } from '../../primitives/calls/charts.ts'
 import { idInChart } from '../../primitives/calls/pack-labels.ts'
 
-/** A restored node may still be fetching ciphertext, but lost ciphertext must not block for ever. */
+/**
+ * How long to wait for a mark that cannot be read. A restored node may still be fetching
+ * ciphertext, but lost ciphertext must not block for ever.
+ */
 export const UNREAD_WAIT_MS = 600_000
 
-/** `unique` needs at least 12 bytes that look random, because the ledger shows them. */
+/**
+ * Builds a mark's record id. `unique` needs at least 12 bytes that look random, because the ledger
+ * shows them.
+ */
 export const markRecord = (subject: Uint8Array, unique: Uint8Array): Uint8Array =>
   idInChart(subject, concatBytes(utf8Bytes('mark'), unique.subarray(0, 12)))
 
@@ -31,7 +40,7 @@ export const markEntry = (record: Uint8Array, descriptor: object, content = ''):
   content: utf8Bytes(content),
 })
 
-/** Their record ids in hex. An erased mark still counts, so that nobody can revive what it ended. */
+/** Lists the marks' record ids in hex. An erased mark counts too, so erasing it revives nothing. */
 export async function listMarks({ client }: Institution, signal: AbortSignal): Promise<string[]> {
   const log = await followChartLog(client, client.signer().id, { signal }).catch(
     unlessBeforeUpgrade,
@@ -50,7 +59,9 @@ export async function mayOpen(
   return entry?.state === 'live' && (await custodian.packNotes(entry.pack.pack)).length > 0
 }
 
-/** Makes one attempt, which is safe to repeat. Returns false if the protocol has no room for them. */
+/**
+ * Stores marks in one attempt, which is safe to repeat. False if the protocol has no room for them.
+ */
 export async function storeMarks(
   { client, door: custodian, member }: Institution,
   marks: readonly (readonly [record: string, sealed: string])[],

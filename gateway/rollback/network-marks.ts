@@ -27,11 +27,15 @@ const OWN_CHART = { listMarks, mayOpen, storeMarks }
 
 export class NetworkMarks {
   readonly #context: GatewayContext
-  /** Record ids in hex. Only the active gateway adds marks, so the chart is listed once. */
+  /**
+   * The marks' record ids in hex. Only the active gateway adds marks, so the chart is listed once.
+   */
   readonly #known = new Set<string>()
   /** Record id → sealed value, as in the store `unsent-marks`. */
   readonly #unsent = new Map<string, string>()
-  /** Undefined in a context that does none of a gateway's work, such as a standby's. */
+  /**
+   * Loads `#known`. Undefined in a context that does none of a gateway's work, such as a standby's.
+   */
   #list: (() => Promise<void>) | undefined
   /** Record id → when its value first failed to open, oldest first, for those that still fail. */
   readonly #unreadSinceMs = new Map<string, number>()
@@ -42,7 +46,10 @@ export class NetworkMarks {
     this.#chart = chart
   }
 
-  /** Enough for `has` and `read`. It opens no store, so a command can call it beside a gateway. */
+  /**
+   * Prepares `has` and `read`. It opens no store, so a command can call it beside a running
+   * gateway.
+   */
   connect(): void {
     const { institution, signal } = this.#context
     this.#list = once(async () => {
@@ -52,52 +59,59 @@ export class NetworkMarks {
 
   async start(): Promise<void> {
     this.connect()
-    for await (const [record, sealed] of (await this.#store()).entries()) {
+    const store = await this.#store()
+    for await (const [record, sealed] of store.entries()) {
       this.#known.add(record)
       this.#unsent.set(record, sealed)
     }
     this.#context.every('storing marks on the network', SEND.pauseMs, () => this.#send())
   }
 
-  /** The first call needs a node. No call needs the custodian. */
+  /** Whether the mark exists. The first call needs a node, and no call needs the custodian. */
   async has(name: string): Promise<boolean> {
     await this.#list?.()
-    return this.#known.size > 0 && this.#known.has(toHex(this.#recordOf(name)))
+    return this.#known.size > 0 && this.#known.has(toHex(this.#deriveRecordId(name)))
   }
 
-  /** Undefined if there is no such mark, or its value is lost. */
+  /** Reads a mark's value. Returns undefined if there is no such mark, or its value is lost. */
   async read<T>(name: string): Promise<T | undefined> {
     if (!(await this.has(name))) return undefined
-    const record = this.#recordOf(name)
-    let sealed = this.#unsent.get(toHex(record))
-    if (sealed === undefined) {
-      const asked = { records: [record], isContent: true }
-      const [found] = await this.#context.institution.door.readHeld(asked)
-      if (found === undefined && (await this.#chart.mayOpen(this.#context.institution, record))) {
-        if (!this.#unreadSinceMs.has(toHex(record)))
-          this.#unreadSinceMs.set(toHex(record), performance.now())
-        // All share one wait, or each lost value would delay a rebuilding again.
-        const [oldestMs] = this.#unreadSinceMs.values()
-        if (performance.now() - oldestMs! < UNREAD_WAIT_MS)
-          throw new Refusal(503, 'GATEWAY_UNAVAILABLE', 'newer data cannot be read yet; try again')
-      } else this.#unreadSinceMs.delete(toHex(record))
-      sealed = new TextDecoder().decode(found?.bytes)
+    const record = this.#deriveRecordId(name)
+    const sealed = this.#unsent.get(toHex(record)) ?? (await this.#fetchSealed(record))
+    return unseal<T>(this.#deriveKey(name), record, sealed)
+  }
+
+  /** Fetches a sealed value, which is empty if it is lost. Throws a 503 while it may still turn up. */
+  async #fetchSealed(record: Uint8Array): Promise<string> {
+    const { institution } = this.#context
+    const id = toHex(record)
+    const [found] = await institution.door.readHeld({ records: [record], isContent: true })
+    const mayTurnUp = found === undefined && (await this.#chart.mayOpen(institution, record))
+    if (!mayTurnUp) {
+      this.#unreadSinceMs.delete(id)
+      return new TextDecoder().decode(found?.bytes)
     }
-    return unseal<T>(this.#keyOf(name), record, sealed)
+    if (!this.#unreadSinceMs.has(id)) this.#unreadSinceMs.set(id, performance.now())
+    // All share one wait, or each lost value would delay a rebuilding again.
+    const [oldestMs] = this.#unreadSinceMs.values()
+    if (performance.now() - oldestMs! < UNREAD_WAIT_MS)
+      throw new Refusal(503, 'GATEWAY_UNAVAILABLE', 'newer data cannot be read yet; try again')
+    return ''
   }
 
   /**
-   * The mark is in force when this returns, and as a rule on the network. In an outage it is sent
-   * later, because ending somebody's access must not wait for the custodian. Call `confirm` before
-   * telling a person that the ending is done.
+   * Adds a mark. The mark is in force when this returns, and as a rule on the network. In an outage
+   * it is sent later, because ending somebody's access must not wait for the custodian. Call
+   * `confirm` before telling a person that the ending is done.
    */
   async add(name: string, value: unknown = null): Promise<void> {
     if (this.#list === undefined) return
-    const id = this.#recordOf(name)
+    const id = this.#deriveRecordId(name)
     const record = toHex(id)
     if (!this.#known.has(record)) {
-      const sealed = seal(this.#keyOf(name), id, value)
-      await (await this.#store()).put(record, sealed)
+      const sealed = seal(this.#deriveKey(name), id, value)
+      const store = await this.#store()
+      await store.put(record, sealed)
       this.#known.add(record)
       this.#unsent.set(record, sealed)
     }
@@ -135,19 +149,20 @@ export class NetworkMarks {
         })
         if (!isStored) return
         for (const [record] of marks) {
-          await (await this.#store()).delete(record)
+          const store = await this.#store()
+          await store.delete(record)
           this.#unsent.delete(record)
         }
       }
     })
   }
 
-  #recordOf(name: string): Uint8Array {
+  #deriveRecordId(name: string): Uint8Array {
     const context = this.#context
-    return markRecord(context.institution.client.signer().id, sha256(this.#keyOf(name)))
+    return markRecord(context.institution.client.signer().id, sha256(this.#deriveKey(name)))
   }
 
-  #keyOf(name: string): Uint8Array {
+  #deriveKey(name: string): Uint8Array {
     return hmacSha256(this.#context.secret('network marks'), utf8Bytes(name))
   }
 

@@ -3,11 +3,13 @@
 /** Callers share one run of `task`. Its result is kept, and after a failure the next call retries. */
 export function once<T>(task: () => Promise<T>): () => Promise<T> {
   let running: Promise<T> | undefined
-  return () =>
-    (running ??= task().catch((error: unknown) => {
+  return () => {
+    running ??= task().catch((error: unknown) => {
       running = undefined
       throw error
-    }))
+    })
+    return running
+  }
 }
 
 /** Whether `work` finishes in time. It goes on otherwise. A failure within that time is thrown. */

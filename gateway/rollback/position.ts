@@ -40,7 +40,7 @@ export class Position {
   #stored: Stored = { count: 0 }
   #hasChanged = false
   /** The count that the custodian has. Undefined before the comparison. */
-  #toldCount: number | undefined
+  #reportedCount: number | undefined
   #compare: (() => Promise<void>) | undefined
 
   constructor(context: GatewayContext) {
@@ -55,24 +55,29 @@ export class Position {
     return this.#stored.isRebuilding === true
   }
 
-  /** Call it before any other store is opened. */
+  /** Reads the position, and begins to watch writes. Call it before any other store is opened. */
   async load(): Promise<void> {
     this.#context.watchTable = (name, table) =>
       NOT_COUNTED.test(name) ? table : this.#watched(name, table)
     this.#stored = await this.#read()
   }
 
-  /** Call it once the data is known to be the institution's: a comparison leaves a mark. */
+  /**
+   * Lets `require` compare the position with the custodian's. That registers this gateway there, so
+   * call it only once the data is known to be the institution's.
+   */
   allowComparison(): void {
     this.#compare ??= once(async () => {
-      const known = await this.#tell(this.#stored.count)
+      const known = await this.#reportCount(this.#stored.count)
       if (known > this.#stored.count) await this.notice('the custodian has seen later changes')
       await this.#save(() => ({ count: known + 1 }))
-      this.#toldCount = await this.#tell(known + 1)
+      this.#reportedCount = await this.#reportCount(known + 1)
     })
   }
 
-  /** Afterwards `wentBackMs` is up to date. The first call needs the custodian. */
+  /**
+   * Checks for a rollback, so that `wentBackMs` is up to date. The first call needs the custodian.
+   */
   async require(): Promise<void> {
     await this.#compare?.()
     await this.requireIntact()
@@ -97,7 +102,7 @@ export class Position {
   /** Checks the data, raises the count if the data has changed, and tells the custodian. */
   async advance(): Promise<void> {
     // Before the comparison, a rising count could overtake the custodian's and hide a rollback.
-    if (this.#toldCount === undefined) return this.requireIntact()
+    if (this.#reportedCount === undefined) return this.requireIntact()
     await this.#context.locks.run('advancing the position', async () => {
       if (!this.#hasChanged) return this.requireIntact()
       this.#hasChanged = false
@@ -108,32 +113,38 @@ export class Position {
         if (this.#recent.get(row) === read) this.#recent.delete(row)
       }
     })
-    if (this.#toldCount < this.#stored.count) this.#toldCount = await this.#tell(this.#stored.count)
+    if (this.#reportedCount < this.#stored.count)
+      this.#reportedCount = await this.#reportCount(this.#stored.count)
   }
 
-  /** For callers that must not fail or hang while the custodian is down. */
+  /** Calls `advance`, but neither fails nor hangs while the custodian is down. */
   async tryToAdvance(): Promise<void> {
     await finishesWithin(CUSTODIAN_WAIT_MS, this.advance()).catch((error: unknown) =>
       this.#context.logger.debug({ code: errorCode(error) }, 'the position will be told later'),
     )
   }
 
-  /** Makes sure that the next start notices. With a database, that start follows at once. */
+  /**
+   * Gives up after a rollback under a running gateway. Makes sure that the next start notices. With
+   * a database, that start follows at once.
+   */
   async handOver(): Promise<void> {
     // A volume that was only away for a while has lost nothing.
     const rows = await Promise.allSettled([...this.#recent.values()].map((read) => read()))
     const { count } = this.#stored
     if (rows.some(({ status }) => status === 'rejected') || (await this.#read()).count < count)
-      await this.#tell(count + 1)
+      await this.#reportCount(count + 1)
     this.#context.term?.end(this.refusal)
   }
 
+  /** Wraps a table, to note its changes and to detect a recent row that has vanished. */
   #watched(name: string, table: Table): Table {
     const rowOf = (id: Uint8Array): string => `${name} ${toHex(id)}`
     const get = async (id: Uint8Array): Promise<Uint8Array | undefined> => {
       const written = this.#recent.get(rowOf(id))
       const found = await table.get(id)
-      if (!found && written && written === this.#recent.get(rowOf(id))) throw this.#refuse()
+      const hasVanished = !found && written && written === this.#recent.get(rowOf(id))
+      if (hasVanished) throw this.#refuse()
       return found
     }
     const change = async (id: Uint8Array, value?: Uint8Array): Promise<void> => {
@@ -152,11 +163,12 @@ export class Position {
     const { term, logger } = this.#context
     const message = `${WENT_BACK} while it ran; ${term ? 'try again' : 'restart the gateway'}`
     if (this.refusal === undefined) logger.error({ code: CODE }, message)
-    return (this.refusal ??= new Refusal(503, CODE, message))
+    this.refusal ??= new Refusal(503, CODE, message)
+    return this.refusal
   }
 
-  /** Returns the highest count that the custodian has been told. */
-  async #tell(count: number): Promise<number> {
+  /** Sends a count to the custodian, and returns the highest that it has received. */
+  async #reportCount(count: number): Promise<number> {
     const gateway = this.#context.secret('position')
     const keep = [{ name: gateway, revision: count, value: new Uint8Array(0) }]
     const { newer } = await this.#context.institution.door.gatewayMark({ gateway, keep })
@@ -164,11 +176,8 @@ export class Position {
   }
 
   async #read(): Promise<Stored> {
-    return (
-      (await (await this.#context.store<Stored>('mark', NO_PATIENTS)).get('position')) ?? {
-        count: 0,
-      }
-    )
+    const store = await this.#context.store<Stored>('mark', NO_PATIENTS)
+    return (await store.get('position')) ?? { count: 0 }
   }
 
   #save(change: (stored: Stored) => Partial<Stored>): Promise<void> {
@@ -176,7 +185,8 @@ export class Position {
       // Writing over an older count would destroy the evidence.
       await this.requireIntact()
       const changed = { ...this.#stored, ...change(this.#stored) }
-      await (await this.#context.store<Stored>('mark', NO_PATIENTS)).put('position', changed)
+      const store = await this.#context.store<Stored>('mark', NO_PATIENTS)
+      await store.put('position', changed)
       this.#stored = changed
     })
   }

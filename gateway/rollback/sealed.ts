@@ -7,7 +7,7 @@ const SALT_BYTES = 12
 /** The text is padded to a multiple of this, to hide its exact length. */
 const STEP = 32
 
-/** Returns base64url, which opens only with the same `key` and `record`. */
+/** Encrypts a JSON value to base64url, which opens only with the same `key` and `record`. */
 export function seal(key: Uint8Array, record: Uint8Array, value: unknown): string {
   const json = JSON.stringify(value)
   const padded = Buffer.from(json.padEnd(Math.ceil(json.length / STEP) * STEP))
@@ -16,7 +16,7 @@ export function seal(key: Uint8Array, record: Uint8Array, value: unknown): strin
   return Buffer.concat([salt, box]).toString('base64url')
 }
 
-/** Undefined if the text was sealed with another key, or for another record. */
+/** Decrypts the result of `seal`. Returns undefined if the key or the record is another. */
 export function unseal<T>(key: Uint8Array, record: Uint8Array, sealed: string): T | undefined {
   const bytes = Buffer.from(sealed, 'base64url')
   const salt = bytes.subarray(0, SALT_BYTES)
