@@ -4,7 +4,7 @@ import { SteleError } from '../../primitives/error.ts'
 import type { RpcConsent } from '../../primitives/rpc-types.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import { NOTE_LIMITS } from '../../privacy/patient-note.ts'
-import { grantOnce, grantsOf, storeAtEach } from '../charts/consent-steps.ts'
+import { grantOnce, fetchGrants, storeAtEach } from '../charts/consent-steps.ts'
 import { outcomeOf, revokeFound } from '../charts/revoke-found.ts'
 import type { AccountOutcome, EverywhereOptions } from '../charts/consent-steps.ts'
 import { attempt, ownAccounts } from '../charts/own-accounts.ts'
@@ -159,7 +159,7 @@ async function listAll(
   return Promise.all(
     (await ownAccounts(client, wallet, options)).map(async (each) => {
       const listed =
-        each.error ?? (await attempt(() => grantsOf(client, each.account, options), options))
+        each.error ?? (await attempt(() => fetchGrants(client, each.account, options), options))
       if (listed instanceof SteleError) return { ...each, consents: [], error: listed }
       return { ...each, consents: listed }
     }),

@@ -1,7 +1,7 @@
 /** Writes a chart as a FHIR R4 Bundle. The resources are spliced in, so their bytes do not change. */
 import { joinBytes, toHex, u32Bytes, utf8Bytes } from '../../primitives/bytes.ts'
 import { sha256 } from '../../primitives/hash.ts'
-import { clientError } from '../errors.ts'
+import { invalidCall } from '../packs/invalid.ts'
 import { documentOf } from './document.ts'
 import type { ChartResource } from './types.ts'
 
@@ -24,7 +24,10 @@ export interface ParsedResource {
   readonly json: { readonly resourceType: string } & Readonly<Record<string, unknown>>
 }
 
-/** Undefined unless the bytes are one FHIR resource in JSON, and so can stand inside other JSON. */
+/**
+ * Parses stored bytes as one FHIR resource in JSON. Returns undefined for any other content, which
+ * cannot be spliced into a Bundle.
+ */
 export function parseResource(bytes: Uint8Array): ParsedResource | undefined {
   const first = bytes.find((byte) => ![0x20, 0x09, 0x0a, 0x0d].includes(byte))
   if (first !== '{'.charCodeAt(0)) return undefined
@@ -48,35 +51,39 @@ export function chartBundle(chart: {
   readonly resources: readonly ChartResource[]
   readonly missing?: readonly unknown[]
   readonly failed?: readonly unknown[]
-  /** That of break-glass. It becomes the text of a tag. */
+  /** The warning that comes with a break-glass reading. It becomes the text of a tag. */
   readonly caution?: string
 }): Uint8Array {
   return joinBytes([...bundlePieces(chart)])
 }
 
-/** `chartBundle` piece by piece. It takes each resource's `bytes` twice, and keeps none. */
+/**
+ * Yields the output of `chartBundle` piece by piece. It reads each resource's `bytes` twice and
+ * keeps none, so the chart need not fit in memory.
+ */
 export function* bundlePieces(chart: Parameters<typeof chartBundle>[0]): Generator<Uint8Array> {
   const { resources, missing = [], failed = [], caution } = chart
   const cited = new Map<string, string>()
   const items = resources.map((resource) => {
     const { bytes } = resource
     if (bytes === undefined) {
-      throw clientError('CLIENT_CALL_INVALID', {
-        details: { path: 'resources', rule: 'must have been read with their bodies' },
-      })
+      throw invalidCall('resources', 'must have been read with their bodies')
     }
     const parsed = parseResource(bytes)
     if (parsed === undefined) return { resource, isFhir: false }
-    noteReferences(cited, resource, parsed.text)
+    for (const { key, url } of findAbsoluteReferences(resource, parsed.text)) {
+      // A substring would keep the resource's whole text in memory.
+      if (cited.get(key) !== url) cited.set(structuredClone(key), structuredClone(url))
+    }
     const { resourceType: type, id } = parsed.json
     const name = typeof id === 'string' && FHIR_ID.test(id) ? { type, id } : undefined
     return { resource, isFhir: true, name }
   })
 
-  const tag = [
-    ...(missing.length + failed.length > 0 ? [{ code: 'incomplete' }] : []),
-    ...(caution === undefined ? [] : [{ code: 'break-glass', display: caution }]),
-  ].map((each) => ({ system: CHART_URLS.tag, ...each }))
+  const system = CHART_URLS.tag
+  const tag: object[] = []
+  if (missing.length + failed.length > 0) tag.push({ system, code: 'incomplete' })
+  if (caution !== undefined) tag.push({ system, code: 'break-glass', display: caution })
   const head = JSON.stringify({
     resourceType: 'Bundle',
     ...(tag.length > 0 && { meta: { tag } }),
@@ -87,28 +94,27 @@ export function* bundlePieces(chart: Parameters<typeof chartBundle>[0]): Generat
   yield utf8Bytes(`${head.slice(0, -1)},"entry":[`)
   const taken = new Set<string>()
   for (const [i, { resource, isFhir, name }] of items.entries()) {
-    const fullUrl = urlsOf(resource, name, cited).find((url) => !taken.has(url)) ?? ownUrl(resource)
+    const fullUrl =
+      candidateFullUrls(resource, name, cited).find((url) => !taken.has(url)) ??
+      deriveFullUrl(resource)
     taken.add(fullUrl)
-    const fields = JSON.stringify({ extension: extensionsOf(resource), fullUrl }).slice(0, -1)
+    const fields = JSON.stringify({ extension: sourceExtensions(resource), fullUrl }).slice(0, -1)
     yield utf8Bytes(`${i === 0 ? '' : '},'}\n${fields},"resource":`)
     yield* isFhir ? [resource.bytes!] : documentOf(resource.descriptor, resource.bytes!)
   }
   yield utf8Bytes('}\n]}\n')
 }
 
-/** Remembers the absolute references of one account, by the id or `Type/id` that they end in. */
-function noteReferences(
-  cited: Map<string, string>,
+/** Yields a resource's absolute references, keyed by its account and the id or `Type/id` they end in. */
+function* findAbsoluteReferences(
   { subject }: ChartResource,
   text: string,
-): void {
+): Generator<{ key: string; url: string }> {
   const account = toHex(subject)
   for (const [, written] of text.matchAll(REFERENCE)) {
     const url = written!.replaceAll('\\/', '/').replace(/\/_history\/[^/]*$/, '')
     const name = url.startsWith('urn:') ? url.slice(9) : url.split('/').slice(-2).join('/')
-    const key = `${account} ${name}`
-    // A substring would keep the resource's whole text in memory.
-    if (cited.get(key) !== url) cited.set(...structuredClone<[string, string]>([key, url]))
+    yield { key: `${account} ${name}`, url }
   }
 }
 
@@ -116,7 +122,7 @@ function noteReferences(
  * The URLs by which other resources may refer to this one, best first: the one it was imported
  * under, one that is cited, and one under which relative references resolve within its hospital.
  */
-function urlsOf(
+function candidateFullUrls(
   { subject, descriptor, source }: ChartResource,
   name: { readonly type: string; readonly id: string } | undefined,
   cited: ReadonlyMap<string, string>,
@@ -131,13 +137,13 @@ function urlsOf(
   return urls.filter((url): url is string => url !== undefined && ABSOLUTE.test(url))
 }
 
-/** A UUID of version 8 (RFC 9562), the same in every reading. */
-function ownUrl({ record, section }: ChartResource): string {
+/** Derives a `fullUrl` from the record id: a version 8 UUID (RFC 9562), the same in every reading. */
+function deriveFullUrl({ record, section }: ChartResource): string {
   const hex = toHex(sha256(joinBytes([record, u32Bytes(section)])))
   return hex.replace(/^(.{8})(.{4}).(.{3}).(.{3})(.{12}).*$/, 'urn:uuid:$1-$2-8$3-8$4-$5')
 }
 
-function extensionsOf({ source, record, version }: ChartResource): object[] {
+function sourceExtensions({ source, record, version }: ChartResource): object[] {
   const identifier = { system: CHART_URLS.member, value: String(source.member) }
   return [
     {

@@ -1,4 +1,8 @@
-/** One reading of one account's chart: its pages of packed entries, and its format 1 records. */
+/**
+ * Reads one account's chart page by page: first its packed entries, then its "older" records, which
+ * are stored one by one in format 1. With a filter, it reads all descriptors first, and then only
+ * the bodies that pass.
+ */
 import { compareBytes, equalBytes, toHex } from '../../primitives/bytes.ts'
 import { PAGE_LIMITS } from '../../primitives/calls/chart-requests.ts'
 import type { EntryPart } from '../../primitives/calls/chart-requests.ts'
@@ -23,6 +27,11 @@ import type { ChartSource, MissingRecord } from './types.ts'
 
 type Selection = Pick<ChartRequestInput, 'records'> & { readonly part: EntryPart }
 
+interface OlderAndSource {
+  readonly older: OlderRecord[]
+  readonly source: ChartSource
+}
+
 /** One decision can open many large files, so a page ends after this much content. */
 const PAGE_BYTES = 32 * 1024 * 1024
 
@@ -44,10 +53,10 @@ export class ChartReading {
   readonly #requests: Uint8Array[] = []
   readonly #faults = new Map<string, ShareFault>()
   readonly #missing: MissingRecord[] = []
-  /** Both are fetched under the first permit. */
+  /** The chart's institution and its format 1 records are fetched under the first permit. */
   #source: ChartSource | undefined
   #older: Map<string, OlderRecord> | undefined
-  #fetching: Promise<[OlderRecord[], ChartSource]> | undefined
+  #fetching: Promise<OlderAndSource> | undefined
   #mergedInto: Uint8Array | undefined
   #bytes = 0
   /** Gets the name of each record that the reader may open, by its id in hex. */
@@ -69,9 +78,8 @@ export class ChartReading {
 
   async *pages(): AsyncGenerator<ChartContents> {
     const { action, part = action === 'query' ? 'descriptor' : 'body' } = this.#input
-    for await (const resources of isNarrowed(this.#input)
-      ? this.#narrowed(part)
-      : this.#whole(part)) {
+    const pages = isNarrowed(this.#input) ? this.#readFiltered(part) : this.#readAll(part)
+    for await (const resources of pages) {
       const faults = [...this.#faults.values()]
       this.#faults.clear()
       const mergedInto = this.#mergedInto
@@ -84,20 +92,23 @@ export class ChartReading {
     }
   }
 
-  async *#whole(part: EntryPart): AsyncGenerator<ChartResource[]> {
-    yield* this.#packed({ part })
+  async *#readAll(part: EntryPart): AsyncGenerator<ChartResource[]> {
+    yield* this.#readPacked({ part })
     const older = [...this.#older!.values()]
     if (older.length > 0)
       yield await this.#readOlder(part === 'body' ? older : descriptorsOf(older))
   }
 
-  /** Descriptors are requested with the action of the bodies, so a consent need not allow `query`. */
-  async *#narrowed(part: EntryPart): AsyncGenerator<ChartResource[]> {
+  /**
+   * Reads all descriptors, applies the filter, and then reads the bodies of the records that pass.
+   * Descriptors are requested with the action of the bodies, so a consent need not allow `query`.
+   */
+  async *#readFiltered(part: EntryPart): AsyncGenerator<ChartResource[]> {
     const passing = (page: readonly ChartResource[]): ChartResource[] =>
       applyFilter(page, { ...this.#input, latest: false })
     const { onReport } = this.#options
     const found = new Map<string, ChartResource>()
-    for await (const page of this.#whole('descriptor')) {
+    for await (const page of this.#readAll('descriptor')) {
       for (const { record } of page) found.delete(toHex(record))
       for (const each of onReport ? page : passing(page)) found.set(toHex(each.record), each)
     }
@@ -106,19 +117,20 @@ export class ChartReading {
     if (part === 'descriptor' || wanted.length === 0) return yield wanted
     const reports = onReport ? reportsFor(wanted, [...found.values()]) : []
     const asked = [...new Set([...wanted, ...reports])]
-    const own = new Set(wanted.map(({ record }) => toHex(record)))
-    const sorted = (page: readonly ChartResource[]): ChartResource[] => {
-      for (const each of page) if (!own.has(toHex(each.record))) onReport?.(each)
-      return passing(page.filter(({ record }) => own.has(toHex(record))))
+    const wantedIds = new Set(wanted.map(({ record }) => toHex(record)))
+    /** Hands the supporting reports to `onReport`, and returns the resources that were asked for. */
+    const divertReports = (page: readonly ChartResource[]): ChartResource[] => {
+      for (const each of page) if (!wantedIds.has(toHex(each.record))) onReport?.(each)
+      return passing(page.filter(({ record }) => wantedIds.has(toHex(record))))
     }
     const records = asked.filter(({ format }) => format === 2).map(({ record }) => record)
     for (let at = 0; at < records.length; at += PAGE_LIMITS.entriesMax) {
       const batch = records.slice(at, at + PAGE_LIMITS.entriesMax)
       // A record may have been corrected since its descriptor was read.
-      for await (const page of this.#packed({ part, records: batch })) yield sorted(page)
+      for await (const page of this.#readPacked({ part, records: batch })) yield divertReports(page)
     }
     const older = asked.flatMap(({ record }) => this.#older!.get(toHex(record)) ?? [])
-    if (older.length > 0) yield sorted(await this.#readOlder(older))
+    if (older.length > 0) yield divertReports(await this.#readOlder(older))
   }
 
   async #readOlder(records: readonly OlderRecord[]): Promise<ChartResource[]> {
@@ -126,13 +138,13 @@ export class ChartReading {
       input: this.#input,
       options: this.#options,
       sourceOf: this.#sourceOf,
-      spend: (bytes) => this.#spend(bytes),
+      spend: (bytes) => this.#countAgainstLimit(bytes),
     })
     for (const each of missing) this.#missing.push(each)
     return resources
   }
 
-  async *#packed(selection: Selection): AsyncGenerator<ChartResource[]> {
+  async *#readPacked(selection: Selection): AsyncGenerator<ChartResource[]> {
     for await (const entries of this.#entries(selection)) {
       const resources: ChartResource[] = []
       let bytesBefore = this.#bytes
@@ -143,7 +155,7 @@ export class ChartReading {
         }
         // A record that was repacked during the reading is in both lists.
         if (this.#older!.size > 0) this.#older!.delete(toHex(entry.record))
-        const resource = await this.#resourceOf(entry)
+        const resource = await this.#loadResource(entry)
         if (resource !== undefined) resources.push(resource)
       }
       yield resources
@@ -180,10 +192,8 @@ export class ChartReading {
       },
       onDecided: ({ request, decision }) => {
         this.#requests.push(request)
-        this.#fetching =
-          decision.decision === 'permit' && !this.#older
-            ? this.#fetchOlderAndSource(request)
-            : undefined
+        const isFirstPermit = decision.decision === 'permit' && !this.#older
+        this.#fetching = isFirstPermit ? this.#fetchOlderAndSource(request) : undefined
         // It runs during the deposit, and `#open` throws its failure.
         this.#fetching?.catch(() => {})
       },
@@ -191,12 +201,13 @@ export class ChartReading {
     })
   }
 
-  #fetchOlderAndSource(permit: Uint8Array): Promise<[OlderRecord[], ChartSource]> {
+  async #fetchOlderAndSource(permit: Uint8Array): Promise<OlderAndSource> {
     const account = provenAccount(this.#client, this.#input.subject, this.#signed)
-    return Promise.all([
+    const [older, source] = await Promise.all([
       listOlderRecords(this.#client, permit, this.#signed, this.#options.onOlderAtSecondStep),
       account.then(({ member }) => this.#sourceOf(member)),
     ])
+    return { older, source }
   }
 
   async #open(decided: ChartDecision): Promise<OpenedEntry[]> {
@@ -208,7 +219,7 @@ export class ChartReading {
       this.#fetching,
     ])
     if (fetched !== undefined) {
-      const [older, source] = fetched
+      const { older, source } = fetched
       this.#older = new Map(older.map((each) => [toHex(each.record), each]))
       this.#source = source
     }
@@ -221,8 +232,11 @@ export class ChartReading {
     return entries
   }
 
-  /** Undefined if the entry is a large file that cannot be downloaded. */
-  async #resourceOf(entry: OpenedEntry): Promise<ChartResource | undefined> {
+  /**
+   * Turns an entry into a resource, and downloads its content if that is a separate file. If the
+   * download fails, it lists the record as missing and returns undefined.
+   */
+  async #loadResource(entry: OpenedEntry): Promise<ChartResource | undefined> {
     const { record, version, body } = entry
     const { subject } = this.#input
     const place = { subject, record, format: 2, source: this.#source! } as const
@@ -231,7 +245,7 @@ export class ChartReading {
     if (body === undefined) return { ...described, section: 0 }
     const { content } = body
     const size = content.kind === 'inline' ? content.value.length : Number(content.value.size)
-    this.#spend(size)
+    this.#countAgainstLimit(size)
     if (content.kind === 'inline') return { ...described, section: 1, bytes: content.value }
     try {
       const { bytesMax = CHART_READ_DEFAULTS.bytesMax } = this.#options
@@ -245,7 +259,7 @@ export class ChartReading {
     }
   }
 
-  #spend(bytes: number): void {
+  #countAgainstLimit(bytes: number): void {
     const { bytesMax = Infinity } = this.#options
     this.#bytes += bytes
     if (this.#bytes > bytesMax)

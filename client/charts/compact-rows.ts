@@ -14,7 +14,7 @@ import { SizedCache } from './sized-cache.ts'
 /** The packs that were decoded last, up to 1 MB of their encodings. */
 const decoded = new SizedCache<Uint8Array, PackChange>(1_000_000)
 
-function packIn(encoded: Uint8Array): PackChange {
+function decodePack(encoded: Uint8Array): PackChange {
   const known = decoded.get(encoded)
   if (known !== undefined) return known
   const { change } = decode(chartRow, encoded)
@@ -38,16 +38,16 @@ class CompactLabels implements PackLabels {
   }
 
   get kinds() {
-    return packIn(this.#row).labels.kinds
+    return decodePack(this.#row).labels.kinds
   }
   get tags() {
-    return packIn(this.#row).labels.tags
+    return decodePack(this.#row).labels.tags
   }
   get keys() {
-    return packIn(this.#row).labels.keys
+    return decodePack(this.#row).labels.keys
   }
   get indexes() {
-    return packIn(this.#row).labels.indexes
+    return decodePack(this.#row).labels.indexes
   }
 }
 
@@ -68,16 +68,17 @@ class CompactPack implements PackChange {
     return textToBytes(this.#import)
   }
   get root() {
-    return packIn(this.#row).root
+    return decodePack(this.#row).root
   }
   get slots() {
-    return packIn(this.#row).slots
+    return decodePack(this.#row).slots
   }
   get originals() {
-    return packIn(this.#row).originals
+    return decodePack(this.#row).originals
   }
 }
 
+/** Decodes a row of a chart's log. A pack's larger fields are decoded again when they are read. */
 export function compactRow(encoded: Uint8Array): ChartRow {
   const row = decode(chartRow, encoded)
   if (row.change.kind !== 'pack') return row
@@ -97,6 +98,6 @@ class CompactEntry {
   }
 }
 
-/** The entry holds its key as the text that the chart has for it anyway. */
+/** Copies an entry without its key's bytes. `name` is the key as text, which the chart holds anyway. */
 export const compactEntry = ({ key: _, ...rest }: ChartEntry, name: string): ChartEntry =>
   Object.assign(new CompactEntry(name), rest)

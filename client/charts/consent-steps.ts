@@ -28,7 +28,10 @@ export interface Storing<At> {
   readonly accounts: readonly Uint8Array[]
 }
 
-/** An account that comes with an `error` is only reported. */
+/**
+ * Stores a consent at each account, and sends the grantee a note that says who the patient is. An
+ * account that already has an `error` is skipped, and reported with that error.
+ */
 export function storeAtEach<At extends OwnAccount & { readonly error?: SteleError }>(
   client: Client,
   own: readonly At[],
@@ -49,8 +52,8 @@ export function storeAtEach<At extends OwnAccount & { readonly error?: SteleErro
   )
 }
 
-/** A lagging node would hide the very consent that is looked for. */
-export function grantsOf(
+/** Lists an account's consents. The read is linearizable, since a lagging node could miss a new one. */
+export function fetchGrants(
   client: Client,
   account: Account,
   options: Retrying,
@@ -61,9 +64,11 @@ export function grantsOf(
 }
 
 /**
- * Looks for the consent after the sequence number is chosen. If an earlier attempt lands later
- * still, it takes that number, and the next round finds it. `revokedBefore` has the ids, in hex, of
- * the grants that were revoked when the caller began.
+ * Grants a consent unless one with the same terms is open already, and returns its id.
+ * `revokedBefore` has the ids, in hex, of the grants that were revoked when the caller began.
+ *
+ * It looks for the consent after the sequence number is chosen. If an earlier attempt lands later
+ * still, that attempt takes the number, and the next round finds its consent.
  */
 export function grantOnce(
   client: Client,
@@ -73,7 +78,7 @@ export function grantOnce(
 ): Promise<Uint8Array> {
   return sendUnlessWithdrawn(client, signed, async (seq, waitMs) => {
     const nowMs = client.nowMs()
-    const same = (await grantsOf(client, signed.account, signed)).filter(
+    const same = (await fetchGrants(client, signed.account, signed)).filter(
       (each) => !revokedBefore.includes(each.id) && hasSameTerms(each, asListed(terms), nowMs),
     )
     const existing = same.find((each) => isOpen(each, nowMs))

@@ -5,20 +5,22 @@ import type { Descriptor } from '../packs/descriptor.ts'
 /** A multiple of 3, so that the base64 of the pieces can be joined. */
 const PIECE_BYTES = 3 * 4096
 
-/** The media type, the offset of its signature, and the signature. */
+/** The magic bytes by which a file's media type is recognised. */
 const SIGNATURES = [
-  ['application/pdf', 0, '%PDF-'],
-  ['image/png', 0, '\x89PNG'],
-  ['image/jpeg', 0, '\xff\xd8\xff'],
-  ['application/dicom', 128, 'DICM'],
+  { type: 'application/pdf', at: 0, mark: '%PDF-' },
+  { type: 'image/png', at: 0, mark: '\x89PNG' },
+  { type: 'image/jpeg', at: 0, mark: '\xff\xd8\xff' },
+  { type: 'application/dicom', at: 128, mark: 'DICM' },
 ] as const
 
 const latin1 = (bytes: Uint8Array): string => String.fromCharCode(...bytes)
 
 /** The JSON of the DocumentReference, in parts: a large file would not fit in one string. */
 export function documentOf({ codes, title }: Descriptor, bytes: Uint8Array): Uint8Array[] {
-  const [contentType = 'application/octet-stream'] =
-    SIGNATURES.find(([, at, mark]) => latin1(bytes.subarray(at, at + mark.length)) === mark) ?? []
+  const signature = SIGNATURES.find(
+    ({ at, mark }) => latin1(bytes.subarray(at, at + mark.length)) === mark,
+  )
+  const contentType = signature?.type ?? 'application/octet-stream'
   const json = JSON.stringify({
     resourceType: 'DocumentReference',
     status: 'current',

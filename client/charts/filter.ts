@@ -1,6 +1,6 @@
 /** Narrows a chart by what its descriptors say. This runs at the reader: nodes cannot read them. */
 import { codeSystemUri } from '../../primitives/code-systems.ts'
-import { clientError } from '../errors.ts'
+import { invalidCall } from '../packs/invalid.ts'
 import type { Descriptor, DescriptorCode } from '../packs/descriptor.ts'
 
 /** Every field that is given must hold. */
@@ -24,14 +24,14 @@ const DATE = /^\d{4}(?:-\d{2}(?:-\d{2})?)?/
 export const isNarrowed = ({ types, codes, since, latest }: ChartFilter): boolean =>
   types !== undefined || codes !== undefined || since !== undefined || latest === true
 
-/** Throws `CLIENT_CALL_INVALID`. */
+/** Throws `CLIENT_CALL_INVALID` if the filter has an empty list or a malformed date. */
 export function checkFilter({ types, codes, since }: ChartFilter): void {
-  const refuse = (path: string, rule: string): Error =>
-    clientError('CLIENT_CALL_INVALID', { details: { path, rule } })
-  if (types?.length === 0) throw refuse('types', 'must not be empty; leave it out to allow all')
-  if (codes?.length === 0) throw refuse('codes', 'must not be empty; leave it out to allow all')
+  if (types?.length === 0)
+    throw invalidCall('types', 'must not be empty; leave it out to allow all')
+  if (codes?.length === 0)
+    throw invalidCall('codes', 'must not be empty; leave it out to allow all')
   if (since !== undefined && !isDate(since))
-    throw refuse('since', 'must be a date as YYYY, YYYY-MM or YYYY-MM-DD')
+    throw invalidCall('since', 'must be a date as YYYY, YYYY-MM or YYYY-MM-DD')
 }
 
 export function isDate(text: string): boolean {
@@ -53,7 +53,10 @@ export function applyFilter<T extends Described>(items: readonly T[], filter: Ch
   return latest === true ? newest(passing, filter) : passing
 }
 
-/** What could withdraw a wanted result: any report, also through a panel of the result's day. */
+/**
+ * Selects the records that could withdraw a wanted Observation: every DiagnosticReport, and the
+ * Observations of the same day, since a report may list a result through its panel.
+ */
 export function reportsFor<T extends Described>(wanted: readonly T[], all: readonly T[]): T[] {
   const ofType = (items: readonly T[], type: string): T[] => applyFilter(items, { types: [type] })
   const dayOf = ({ descriptor }: T): string | undefined => descriptor.date?.slice(0, 10)
@@ -89,7 +92,10 @@ function isSince(date: string | undefined, since: string): boolean {
   return day !== undefined && day >= since.slice(0, day.length)
 }
 
-/** An item with several codes stays if it is the newest for any of them. */
+/**
+ * Keeps the newest items of each type and code. An item with several codes stays if it is the
+ * newest for any of them.
+ */
 function newest<T extends Described>(items: readonly T[], filter: ChartFilter): T[] {
   const keyed = items.map((item) => {
     const { descriptor } = item

@@ -1,11 +1,14 @@
-/** The format 1 records of a chart. Each needs a decision of its own, and its custodian. */
+/**
+ * Lists and reads the "older" records of a chart: those in format 1, which are not in packs. Each
+ * needs its own access decision, and a key from the custodian of its institution.
+ */
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { readRecord } from '../actions/read-record.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
-import { clientError } from '../errors.ts'
+import { invalidResponse } from '../packs/invalid.ts'
 import { bytesOf } from '../hex.ts'
 import { parseDescriptor } from '../packs/descriptor.ts'
 import { CHART_READ_DEFAULTS } from './types.ts'
@@ -46,9 +49,7 @@ export async function listOlderRecords(
     for (const item of items) records.push({ ...item, record: bytesOf('record', item.record, 32) })
     if (next === null) return records
     if (items.length === 0 || records.length > RECORDS_MAX) {
-      throw clientError('CLIENT_RESPONSE_INVALID', {
-        details: { field: 'next', rule: `must end within ${RECORDS_MAX} records` },
-      })
+      throw invalidResponse('next', `must end within ${RECORDS_MAX} records`)
     }
     after = next
   }
@@ -63,8 +64,9 @@ export interface OlderReading {
 }
 
 /**
- * Reads one record of each institution first. If its custodian does not answer, the others are not
- * requested: each would cost the same wait, and an entry in the patient's audit trail.
+ * Reads format 1 records, and lists those that fail as missing. It tries one record of each
+ * institution first. If that custodian does not answer, the others are not requested: each would
+ * cost the same wait, and an entry in the patient's audit trail.
  */
 export async function readOlderRecords(
   client: Client,
@@ -82,7 +84,10 @@ export async function readOlderRecords(
     let outage: string | undefined
     const read = async ({ record, version, sections }: OlderRecord): Promise<void> => {
       const place = { subject, record, format: 1, source } as const
-      if (outage !== undefined) return void missing.push({ ...place, code: outage })
+      if (outage !== undefined) {
+        missing.push({ ...place, code: outage })
+        return
+      }
       const asked = { subject, record, version, sections, action, purpose, details, auditors }
       const got = await readRecord(client, asked, { ...options, keyWaitMs }).catch(
         (error: unknown) => {
@@ -91,7 +96,8 @@ export async function readOlderRecords(
           missing.push({ ...place, code: error.code })
         },
       )
-      onProgress?.(++done, records.length)
+      done++
+      onProgress?.(done, records.length)
       if (got === undefined) return
       const described = got.sections.find(({ section }) => section === 0)
       const descriptor = described ? parseDescriptor(described.plaintext) : { codes: [] }

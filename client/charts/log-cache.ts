@@ -18,8 +18,9 @@ const COUNTED_BYTES_MAX = CACHE_BYTES / 4
 /** An encoded row is mostly tags. A writer's index of them lives as long as the log, and is larger. */
 const BYTES_PER = { log: 4096, row: 1000, entry: 500, encodedByte: 4 } as const
 /** Callers that fetch one chart's new rows at the same time. Each gets all of those rows. */
-const ASKING_MAX = 4
+const CONCURRENT_FETCHES_MAX = 4
 
+/** The cached log of one chart, and the chart state that its rows add up to. */
 class FollowedLog {
   readonly #subject: Uint8Array
   #fold: ChartFold
@@ -36,25 +37,29 @@ class FollowedLog {
   }
 
   /**
-   * Each caller asks the node itself, which checks that it may see the chart. Callers take turns
-   * to add their rows, but a few ask at once, so that a write does not wait for a background read.
+   * Fetches the new rows and returns the whole log. Each caller asks the node itself, which checks
+   * that it may see the chart. Callers take turns to add their rows, but a few ask at once, so that
+   * a write does not wait for a background read.
    */
   update(fetch: (from: number) => Promise<FetchedRows>): Promise<ChartLog> {
     const from = this.#revision - 1
-    const asksEarly = from >= 0 && this.#callers > 0 && this.#callers < ASKING_MAX
+    const asksEarly = from >= 0 && this.#callers > 0 && this.#callers < CONCURRENT_FETCHES_MAX
     const early = asksEarly ? fetch(from) : undefined
     this.#callers++
     const turn = Promise.allSettled([this.#queue, early])
       .then(async () => {
         const log = early && this.#appendEarly(from, await early)
-        return log ?? this.#update(fetch)
+        return log ?? this.#fetchAndAppend(fetch)
       })
       .finally(() => this.#callers--)
     this.#queue = turn
     return turn
   }
 
-  /** Undefined if an earlier caller may have seen a newer or another log than this answer. */
+  /**
+   * Appends rows that were fetched while the caller was still queued. Returns undefined, and
+   * appends nothing, if an earlier caller may have seen a newer or a different log.
+   */
   #appendEarly(from: number, fetched: FetchedRows): ChartLog | undefined {
     const known = this.#revision - from
     const hasPendingRows = this.#rows.length > this.#revision
@@ -63,7 +68,8 @@ class FollowedLog {
     return this.#append({ ...fetched, rows: fetched.rows.slice(known) })
   }
 
-  async #update(fetch: (from: number) => Promise<FetchedRows>): Promise<ChartLog> {
+  /** Appends the rows after the last known one. If the node's log has diverged, it starts over. */
+  async #fetchAndAppend(fetch: (from: number) => Promise<FetchedRows>): Promise<ChartLog> {
     if (this.#revision > 0) {
       const { head, rows, ...rest } = await fetch(this.#revision - 1)
       if (head.revision >= this.#revision && rows[0] === this.#last) {
@@ -94,14 +100,14 @@ class FollowedLog {
 
 const caches = new WeakMap<Client, SizedCache<string, FollowedLog>>()
 
-const sizeOf = ({ head, rows, chart }: ChartLog): number =>
+const estimateBytes = ({ head, rows, chart }: ChartLog): number =>
   BYTES_PER.log +
   head.bytes * BYTES_PER.encodedByte +
   rows.length * BYTES_PER.row +
   chart.entries.length * BYTES_PER.entry
 
 /**
- * As `getChartLog`, at the cost of the new rows only.
+ * Returns a chart's log like `getChartLog`, but fetches only the rows that are not cached.
  *
  * `head` stays as it was fetched, while later calls advance `rows` and `chart` in place. So a plan
  * that names `head.revision` fails with `CHART_CHANGED` if it saw anything newer. After an undo or
@@ -126,6 +132,6 @@ export async function followWith(
   const name = bytesToText(subject)
   const followed = cache.get(name) ?? cache.set(name, new FollowedLog(subject), BYTES_PER.log)
   const log = await followed.update(fetch)
-  cache.set(name, followed, Math.min(sizeOf(log), COUNTED_BYTES_MAX))
+  cache.set(name, followed, Math.min(estimateBytes(log), COUNTED_BYTES_MAX))
   return log
 }

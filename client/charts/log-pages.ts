@@ -6,7 +6,7 @@ import { decode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { RpcResult } from '../../primitives/rpc-types.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
-import { clientError } from '../errors.ts'
+import { invalidResponse } from '../packs/invalid.ts'
 import { bytesOf } from '../hex.ts'
 
 const EMPTY: ChartHead = { revision: 0, bytes: 0, pending: null, erased: false }
@@ -51,10 +51,7 @@ export async function fetchRows(
     const page = fetchedRowsOf(answer)
     for (const row of page.rows) rows.push(row)
     if (from + rows.length >= page.head.revision) return { ...page, rows }
-    if (answer.rows.length === 0)
-      throw clientError('CLIENT_RESPONSE_INVALID', {
-        details: { field: 'rows', rule: 'must reach the revision' },
-      })
+    if (answer.rows.length === 0) throw invalidResponse('rows', 'must reach the revision')
     answer = await ask({ paged: true })
   }
 }

@@ -23,7 +23,7 @@ export interface Retrying {
   readonly attempts?: number
 }
 
-/** The result of `step`, or its last error. An abort and a bug are thrown. */
+/** Runs `step` with retries, and returns its result or its last error. An abort or a bug is thrown. */
 export async function attempt<T>(
   step: () => Promise<T>,
   { signal, attempts = 3 }: Retrying,
@@ -39,9 +39,9 @@ export async function attempt<T>(
 }
 
 /**
- * Leaves out staff accounts, those that only act for others, and with `withoutErased` those whose
- * chart was erased. An account that the ledger cannot prove now comes with an `error`.
- * Throws `CLIENT_WALLET_INVALID` if none is left.
+ * Lists the wallet's patient accounts. It leaves out staff accounts, those that only act for
+ * others, and with `withoutErased` those whose chart was erased. An account that the ledger cannot
+ * prove now comes with an `error`. Throws `CLIENT_WALLET_INVALID` if none is left.
  */
 export async function ownAccounts(
   client: Client,
@@ -61,8 +61,8 @@ export async function ownAccounts(
         const params = { subject: toHex(account.id), purpose: 'TREAT' } as const
         return (await client.callSigned('chart_access', params, signed)).actions.length > 0
       }, options)
-      if (isWanted === false) return []
-      return [{ relation, member, account, ...(isWanted !== true && { error: isWanted }) }]
+      if (isWanted instanceof SteleError) return [{ relation, member, account, error: isWanted }]
+      return isWanted ? [{ relation, member, account }] : []
     }),
   )
   const accounts = found.flat()

@@ -14,7 +14,7 @@ export const MASKED = {
   ],
 }
 
-/** Takes a record id in hex. Undefined if the reader may not open that record. */
+/** Looks up a record's name by its id in hex. Returns undefined if the reader may not open it. */
 export type FindName = (record: string) => string | undefined
 
 const NARRATIVE = /"div"\s*:\s*"[^"\\]*(?:\\.[^"\\]*)*/g
@@ -24,7 +24,10 @@ const IN_REFERENCE =
 export const nameInDescriptor = ({ title, codes, resourceType }: Descriptor): string | undefined =>
   title ?? codes[0]?.code ?? resourceType
 
-/** The escapes are safe in XHTML, and need no further escaping in JSON. */
+/**
+ * Replaces the placeholders in a narrative with names. The escapes are safe in XHTML, and need no
+ * further escaping in JSON.
+ */
 export const fillNarrative = (text: string, findName: FindName): string =>
   text.replace(/\[urn:stele:name-of:(\w{64})\]/g, (_, record: string) =>
     (findName(record) ?? '[…]')
@@ -32,7 +35,10 @@ export const fillNarrative = (text: string, findName: FindName): string =>
       .replace(/[<>&"'\\]/g, (sign) => `&#${sign.charCodeAt(0)};`),
   )
 
-/** It decodes no file that is plainly not JSON, or too long for a string. */
+/**
+ * Whether stored content has names to fill in. Content that does not start with `{`, or is too long
+ * for a string, is not decoded.
+ */
 export const hasPlaceholders = (bytes: Uint8Array | undefined): boolean =>
   bytes?.[0] === 0x7b && bytes.length < 2 ** 28 && new TextDecoder().decode(bytes).includes(NAME_OF)
 

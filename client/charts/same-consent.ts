@@ -26,6 +26,7 @@ export const listedGrantee = (grantee: ConsentChoices['grantee']): RpcConsent['g
   member: 'member' in grantee ? grantee.member : null,
 })
 
+/** Converts the terms of a grant to the form in which `consent_list` returns them. */
 export function asListed({ grantee, from, until, requires, ...rest }: ConsentTerms): ListedTerms {
   return {
     ...rest,
@@ -45,8 +46,9 @@ export const isSameGrantee = (a: RpcConsent['grantee'], b: RpcConsent['grantee']
 export const isOpen = ({ status, until }: RpcConsent, nowMs: number): boolean =>
   status === 'active' && until > nowMs
 
-const setOf = (items: readonly string[]): string => [...new Set(items)].sort().join()
-const groupsOf = (groups: ListedTerms['requires']): string => groups.map(setOf).sort().join(';')
+const setKey = (items: readonly string[]): string => [...new Set(items)].sort().join()
+const tagGroupsKey = (groups: ListedTerms['requires']): string =>
+  groups.map(setKey).sort().join(';')
 
 /** Whether two consents allow the same from now on, apart from their tags. */
 function isAlike(a: ListedTerms, b: ListedTerms, nowMs: number): boolean {
@@ -55,16 +57,16 @@ function isAlike(a: ListedTerms, b: ListedTerms, nowMs: number): boolean {
     Math.max(a.from, nowMs) === Math.max(b.from, nowMs) &&
     a.until === b.until &&
     a.confidentialityMax === b.confidentialityMax &&
-    (['classes', 'purposes', 'actions'] as const).every((key) => setOf(a[key]) === setOf(b[key]))
+    (['classes', 'purposes', 'actions'] as const).every((key) => setKey(a[key]) === setKey(b[key]))
   )
 }
 
-/** For two consents of one account. */
+/** Whether two consents of one account allow the same from now on, tags included. */
 export const hasSameTerms = (a: ListedTerms, b: ListedTerms, nowMs: number): boolean =>
-  isAlike(a, b, nowMs) && groupsOf(a.requires) === groupsOf(b.requires)
+  isAlike(a, b, nowMs) && tagGroupsKey(a.requires) === tagGroupsKey(b.requires)
 
 /** A copy of a relation's dictionary that also knows every resource type. */
-function dictionaryOf(wallet: Wallet, relation: number): TagDictionary | undefined {
+function buildDictionary(wallet: Wallet, relation: number): TagDictionary | undefined {
   const { tagKey } = wallet.relations[relation]!
   if (tagKey === undefined) return undefined
   const tags = createTagDictionary(tagKey, wallet.tags(relation).meanings())
@@ -83,8 +85,8 @@ export function counterpartTest(
   { terms, from, to }: { readonly terms: ListedTerms; readonly from: number; readonly to: number },
   nowMs: number,
 ): (other: ListedTerms) => boolean {
-  const source = dictionaryOf(wallet, from)
-  const target = dictionaryOf(wallet, to)
+  const source = buildDictionary(wallet, from)
+  const target = buildDictionary(wallet, to)
   const meanings = terms.requires.map((group) =>
     group.map((tag) => source?.meaningOf(fromHex(tag))),
   )

@@ -19,7 +19,7 @@ export const signedOf = ({ account, signal }: SignedOptions): SignedOptions => (
   ...(signal && { signal }),
 })
 
-/** An account that is known to exist. A node may be some blocks behind its enrolment. */
+/** Fetches an existing account with its proof. It polls, since a node may lag behind the enrolment. */
 export async function provenAccount(
   client: Client,
   id: Uint8Array,
@@ -66,7 +66,7 @@ export async function isInCareOf(
   )
 }
 
-/** Asks once for each member. */
+/** Returns a function that looks up a member's proven name, and asks only once for each member. */
 export function sourceFinder(
   client: Client,
   signed: SignedOptions,

@@ -1,4 +1,7 @@
-/** Proves the erasures that had to wait, and their queue. */
+/**
+ * Reads announced erasures from the ledger, with state proofs. An erasure that may not take effect
+ * at once is announced first, and waits in a queue.
+ */
 import { toHex } from '../../primitives/bytes.ts'
 import { announcedRow, erasureKeys, queueRow } from '../../primitives/calls/erasures.ts'
 import type { AnnouncedRow, QueueRow } from '../../primitives/calls/erasures.ts'
@@ -20,12 +23,13 @@ export async function proveAnnounced(
   return value && decode(announcedRow, value)
 }
 
-/** For institutions. */
+/** Fetches the counters of the erasure queue. Only an institution may ask. */
 export async function proveQueue(client: Client, options: SignedOptions): Promise<QueueRow> {
   const { value } = await getStateProof(client, { key: erasureKeys.queue() }, options)
   return value === undefined ? { first: 0, count: 0, undone: 0 } : decode(queueRow, value)
 }
 
+/** Fetches the proven value of each key, and throws if one has none. */
 async function proveAll(
   client: Client,
   keys: readonly Uint8Array[],
@@ -40,7 +44,10 @@ async function proveAll(
   })
 }
 
-/** Positions `from` to before `to` of the queue, for institutions. */
+/**
+ * Fetches the queued erasures from position `from` up to, but not including, `to`. Only an
+ * institution may ask.
+ */
 export async function proveQueued(
   client: Client,
   from: number,

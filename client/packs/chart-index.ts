@@ -7,7 +7,10 @@ import { resultOf } from '../failed-call.ts'
 /** More calls than the longest backlog needs. */
 const CALLS_MAX = 256
 
-/** For the custodian or the patient. False if there was nothing to do, or before protocol 3. */
+/**
+ * Sends `advanceIndex` until all of a chart's rows are indexed. The custodian or the patient must
+ * sign. Returns false if there was nothing to do, or before protocol 3.
+ */
 export async function catchUpIndex(
   client: Client,
   subject: Uint8Array,
@@ -25,7 +28,7 @@ export async function catchUpIndex(
   return true
 }
 
-/** Runs a call that appends to a chart. If the backlog leaves no room, it runs again after it. */
+/** Runs a call that appends to a chart. If unindexed rows have filled it, indexes them and retries. */
 export async function withRoom<T>(
   client: Client,
   subject: Uint8Array,

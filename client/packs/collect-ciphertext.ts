@@ -4,7 +4,7 @@ import { errorCode, SteleError } from '../../primitives/error.ts'
 import { isPackFault } from '../../primitives/pack-fault.ts'
 import { verifyServedPack, type ServedEntry } from '../../privacy/packs/pack-format.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
-import { clientError } from '../errors.ts'
+import { invalidResponse } from './invalid.ts'
 import { bytesOf } from '../hex.ts'
 import type { Permit } from './collect-keys.ts'
 
@@ -12,7 +12,7 @@ import type { Permit } from './collect-keys.ts'
 export class CiphertextCollection {
   /** In the order of the permit. Undefined for a pack that no node has served yet. */
   readonly packs: (readonly ServedEntry[] | undefined)[]
-  /** A member that has a missing blob may come back at any time. */
+  /** Another attempt can always help: a member that has a missing blob may come back at any time. */
   readonly mayGrow = true
   readonly #permit: Permit
   #fault: SteleError | undefined
@@ -22,6 +22,7 @@ export class CiphertextCollection {
     this.packs = permit.opened.packs.map(() => undefined)
   }
 
+  /** The positions in the permit of the packs that have not been served. */
   get lacking(): number[] {
     return this.packs.flatMap((each, i) => (each === undefined ? i : []))
   }
@@ -40,7 +41,11 @@ export class CiphertextCollection {
     if (this.lacking.length > 0) throw this.#fault
   }
 
-  /** Without `partial`, a node names the fault. The error of a node that is down may hide it. */
+  /**
+   * Finds out why a pack is lacking, by asking without `partial`, which makes a node name the
+   * fault. The error of a node that is down may hide it, so there is a general error to fall back
+   * on.
+   */
   async #askWhy(client: Client, signed: SignedOptions): Promise<SteleError> {
     const cause = await this.#fetch(client, { ...signed, retries: 0 }, false).catch(
       (error: unknown) => error,
@@ -56,9 +61,7 @@ export class CiphertextCollection {
     for (let from = this.packs.indexOf(undefined); from >= 0;) {
       const packs = await fetchPacks(client, { ...asked, from }, signed)
       if (packs.length === 0 || from + packs.length > opened.packs.length) {
-        throw clientError('CLIENT_RESPONSE_INVALID', {
-          details: { field: 'packs', rule: 'must be those of the decision' },
-        })
+        throw invalidResponse('packs', 'must be those of the decision')
       }
       for (const [i, bytes] of packs.entries()) {
         if (partial && bytes.length === 0) continue
@@ -83,9 +86,7 @@ async function fetchPacks(
     return packs.map((text) => {
       const bytes = typeof text === 'string' ? maybeFromBase64(text) : undefined
       if (bytes !== undefined) return bytes
-      throw clientError('CLIENT_RESPONSE_INVALID', {
-        details: { field: 'packs', rule: 'must be base64' },
-      })
+      throw invalidResponse('packs', 'must be base64')
     })
   } catch (error) {
     // An older node knows only hex.

@@ -35,6 +35,7 @@ import type { ShareAnswer } from '../../privacy/packs/share-messages.ts'
 import type { SealKeyPair } from '../../privacy/seal.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
+import { invalidResponse } from './invalid.ts'
 import { bytesOf } from '../hex.ts'
 
 /** A holder whose shares were wrong or missing. */
@@ -93,7 +94,7 @@ export class ShareCollection {
       const without = [...new Set([...this.#done, ...this.#unsigned])]
       if (without.length === asked || without.length > HOLDERS_MAX) break
       asked = without.length
-      await this.#take(
+      await this.#recordResponse(
         client,
         await client.callSigned('chart_shares', { request, without }, signed),
       )
@@ -123,25 +124,30 @@ export class ShareCollection {
     return this.#dealings[pack]?.threshold ?? 1
   }
 
-  async #take(client: Client, { dealings, answers, refusals }: RpcSealedShares): Promise<void> {
+  /** Checks a node's dealings against the permit, then records its refusals and answers. */
+  async #recordResponse(
+    client: Client,
+    { dealings, answers, refusals }: RpcSealedShares,
+  ): Promise<void> {
     const { packs } = this.#permit.opened
-    const told = dealings.map((hex) => decode(dealingSchema, bytesOf('dealings', hex)))
+    const reported = dealings.map((hex) => decode(dealingSchema, bytesOf('dealings', hex)))
     if (
-      told.length !== packs.length ||
-      !told.every((each, i) => equalBytes(dealingHash(each), packs[i]!.dealing))
+      reported.length !== packs.length ||
+      !reported.every((each, i) => equalBytes(dealingHash(each), packs[i]!.dealing))
     ) {
-      throw clientError('CLIENT_RESPONSE_INVALID', {
-        details: { field: 'dealings', rule: 'must be those of the decision' },
-      })
+      throw invalidResponse('dealings', 'must be those of the decision')
     }
-    this.#dealings = told
+    this.#dealings = reported
     for (const { node, code } of refusals) if (!this.#done.has(node)) this.#faults.set(node, code)
     await Promise.all(
-      answers.map((hex) => this.#check(client, decode(shareAnswer, bytesOf('answers', hex)))),
+      answers.map((hex) =>
+        this.#recordAnswer(client, decode(shareAnswer, bytesOf('answers', hex))),
+      ),
     )
   }
 
-  async #check({ chain }: Client, { node, sealed, signature }: ShareAnswer): Promise<void> {
+  /** Verifies one holder's answer, and keeps its valid shares or records its fault. */
+  async #recordAnswer({ chain }: Client, { node, sealed, signature }: ShareAnswer): Promise<void> {
     const { opened, part, readerKeys } = this.#permit
     const place = {
       chain: chain.id,

@@ -82,8 +82,9 @@ export function areHoldersOutdated(
 }
 
 /**
- * The keys and the threshold are checked against the member set, so the node that passes them on
- * cannot make itself the only holder. Throws `CLIENT_HOLDERS_TOO_FEW`.
+ * Fetches the sealing keys of the voters that can take shares now. The keys and the threshold are
+ * checked against the member set, so the node that passes them on cannot make itself the only
+ * holder. Throws `CLIENT_HOLDERS_TOO_FEW`.
  */
 export async function findHolders(client: Client, signed: SignedOptions = {}): Promise<Holders> {
   const told = await atOwnNode(client, (node) => node.callSigned('chart_holders', {}, signed))
@@ -212,10 +213,10 @@ export async function dealKeys(
   return completeDealing(client, { dealt, signers }, send, signed)
 }
 
-/** Gives undefined on a network that has not switched to protocol 4. */
+/** Asks the signers to keep one box. Returns undefined before protocol 4. */
 export type SendBox = (offer: string) => Promise<RpcKeptBox | undefined>
 
-/** One result for each offer, or none before protocol 4. */
+/** Asks the signers to keep absent voters' boxes. Returns a result for each, or none before protocol 4. */
 export async function sendBoxes(
   client: Client,
   offers: readonly string[],
@@ -231,13 +232,14 @@ export async function sendBoxes(
   }
 }
 
+/** Whether a call failed because the node or the network does not have protocol 4 yet. */
 export const isBeforeHandoff = (error: unknown): boolean =>
   errorCode(error) === 'UPGRADE_VOTE_MISSING' || errorCode(error) === 'RPC_METHOD_UNKNOWN'
 
 /**
- * Every dealing ends here. With its signers alone, it might not survive the loss of the custodian's
- * machine, which also holds one of the shares. So the signers first store a box for each other
- * voter. Throws `CLIENT_HOLDERS_TOO_FEW`.
+ * Adds the absent voters to a dealing, by having the signers store a box of shares for each. With
+ * its signers alone, a dealing might not survive the loss of the custodian's machine, which also
+ * holds one of the shares. Throws `CLIENT_HOLDERS_TOO_FEW`.
  */
 export async function completeDealing(
   client: Client,

@@ -1,11 +1,14 @@
-/** The decision on one page of a chart, apart from the deposit of its details. */
+/**
+ * Asks the ledger for its access decision on one page of a chart, and works out where the next page
+ * begins. A large chart is divided into volumes, which are requested one at a time.
+ */
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import type { ChartRequest } from '../../primitives/calls/chart-requests.ts'
 import { localPurposeId } from '../../primitives/calls/directives.ts'
 import { firstHalf } from '../../primitives/calls/pack-labels.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { detailsHash } from '../../privacy/audit-details.ts'
-import { createSealKeyPair } from '../../privacy/seal.ts'
+import { createSealKeyPair, type SealKeyPair } from '../../privacy/seal.ts'
 import { checkAuditors, decisionOf, depositDetails, openedOf } from '../actions/request-access.ts'
 import type { ChartCursor, ChartDecision, ChartRequestInput } from './request-types.ts'
 import type { SendOptions } from '../actions/send-transaction.ts'
@@ -14,16 +17,18 @@ import type { WaitOptions } from '../actions/wait-for-receipt.ts'
 import { signedOf } from '../charts/sources.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
+import { invalidCall } from './invalid.ts'
 import { explainMissingVote, resultOf } from '../failed-call.ts'
 import { nextVolume, type OnAccounts } from './next-volume.ts'
 
 const START = { pack: new Uint8Array(0), slot: 0 }
-/** A request for it opens nothing, and still shows in the trail. */
+/** Stands in if no volume has a permitted entry. The request opens nothing, but is still audited. */
 const NO_VOLUME = new Uint8Array(32)
 
 /**
- * A node that cannot tell, such as one of an earlier release, does no harm: a request without a
- * volume gets the whole chart or is refused. Only then does `failure` matter.
+ * Asks a node which volume to request first. A node that cannot tell, such as one of an earlier
+ * release, does no harm: a request without a volume gets the whole chart or is refused. Only then
+ * does `failure` matter.
  */
 async function firstVolume(
   client: Client,
@@ -41,21 +46,21 @@ async function firstVolume(
   }
 }
 
-/** Asked after the decision, so that a record which a correction has moved on is not missed. */
+/**
+ * Returns the start of the next volume, or null after the last. It is called after the decision, so
+ * that a record which a correction has moved to a later volume is not missed.
+ */
 async function afterVolume(...asked: Parameters<typeof nextVolume>): Promise<ChartCursor | null> {
   const volume = await nextVolume(...asked)
   // If the reader's right has ended, the ledger must say so. The reading is not complete.
   return volume === null ? null : { ...START, ...(volume && { volume }) }
 }
 
-/** The caller must run `deposit`, also for a denial. No key share is released before it. */
-export async function decideChart(
+/** Builds the arguments of the ledger call, with the reader's key pair and the salt of its details. */
+function buildRequest(
   client: Client,
   input: ChartRequestInput,
-  options: SendOptions & WaitOptions,
-  onAccounts?: OnAccounts,
-): Promise<{ readonly decided: ChartDecision; deposit(): Promise<void> }> {
-  checkAuditors(input)
+): { args: ChartRequest; readerKeys: SealKeyPair; salt: Uint8Array } {
   const {
     subject,
     purpose,
@@ -71,8 +76,7 @@ export async function decideChart(
   } = input
   // On the ledger an empty list selects everything.
   for (const path of ['classes', 'records'] as const) {
-    if (input[path]?.length === 0)
-      throw clientError('CLIENT_CALL_INVALID', { details: { path, rule: 'must not be empty' } })
+    if (input[path]?.length === 0) throw invalidCall(path, 'must not be empty')
   }
   const salt = client.random.bytes(32)
   const selection = {
@@ -93,6 +97,22 @@ export async function decideChart(
     readerKey,
     detailsHash: detailsHash(salt, details),
   }
+  return { args, readerKeys, salt }
+}
+
+/**
+ * Requests one page and waits until the decision is final. The caller must then run `deposit`, also
+ * for a denial, to store the request's details for the audit trail. No key share is released before.
+ */
+export async function decideChart(
+  client: Client,
+  input: ChartRequestInput,
+  options: SendOptions & WaitOptions,
+  onAccounts?: OnAccounts,
+): Promise<{ readonly decided: ChartDecision; deposit(): Promise<void> }> {
+  checkAuditors(input)
+  const { args, readerKeys, salt } = buildRequest(client, input)
+  const { after } = input
   const signed = signedOf(options)
   const { volume, failure } = after
     ? { volume: after.volume }

@@ -41,7 +41,10 @@ export type Authorship = Pick<Descriptor, 'writer' | 'writerAccount'>
 export const encodeDescriptor = (descriptor: Descriptor): Uint8Array =>
   utf8Bytes(JSON.stringify(descriptor))
 
-/** Never throws: a program may store any bytes as a descriptor. Malformed fields are left out. */
+/**
+ * Parses a descriptor and leaves out malformed fields. It never throws, since a program may store
+ * any bytes as a descriptor.
+ */
 export function parseDescriptor(bytes: Uint8Array): Descriptor {
   const json = fieldsOf(parseJson(bytes))
   const confidentiality = CONFIDENTIALITIES.find((level) => level === json['confidentiality'])

@@ -10,13 +10,13 @@ import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 
 export interface Confirmations {
-  /** Proven. */
+  /** The erasure as the ledger has it, with a verified proof. */
   readonly row: ErasureRow
   /** Verified receipts that the ledger does not have yet. */
   readonly receipts: readonly { readonly node: number; readonly signature: Uint8Array }[]
   /** The voters that have confirmed in neither way, each with the reason. */
   readonly missing: readonly { readonly node: number; readonly code: string }[]
-  /** The members whose custodians have to confirm. This alone is the node's word. */
+  /** The members whose custodians have to confirm. Only this field is taken from the node unverified. */
   readonly custodians: readonly number[]
 }
 

@@ -41,8 +41,10 @@ interface Collection {
   collect(client: Client, signed: SignedOptions): Promise<void>
 }
 
-type Named = Readonly<{ record: string; version: number; accepted: boolean }>
+/** An entry of the permit as a node lists it. `accepted` means that its loss was accepted. */
+type ListedEntry = Readonly<{ record: string; version: number; accepted: boolean }>
 
+/** Retries the packs of one permit, and keeps track of those that did not open. */
 export class Gaps {
   readonly #client: Client
   readonly #opened: OpenedEvent
@@ -109,9 +111,14 @@ export class Gaps {
   async missing(): Promise<MissingEntry[]> {
     const failed = [...this.#errors]
     if (failed.length === 0) return []
-    const named = await this.#named()
-    const outage = failed.find(([at]) => !named?.[at]!.every(({ accepted }) => accepted))
-    if (named === undefined || !this.#isPartial) throw outage?.[1] ?? clientError(RECORD_LOST)
+    const named = await this.#fetchEntries()
+    if (named === undefined || !this.#isPartial) {
+      // An outage is reported before an accepted loss, since trying again may cure it.
+      for (const [at, error] of failed) {
+        if (!named?.[at]!.every(({ accepted }) => accepted)) throw error
+      }
+      throw clientError(RECORD_LOST)
+    }
     return failed.flatMap(([at, { code }]) =>
       named[at]!.map(({ record, version, accepted }) => ({
         record: bytesOf('record', record, 32),
@@ -123,22 +130,23 @@ export class Gaps {
 
   /** The error to throw for a large file of the permit, whose download failed with `cause`. */
   async explain({ record, version }: Omit<MissingEntry, 'code'>, cause: unknown): Promise<unknown> {
-    const named = isPackFault(cause) ? await this.#named() : undefined
+    const named = isPackFault(cause) ? await this.#fetchEntries() : undefined
     const id = toHex(record)
     const entry = named?.flat().find((each) => each.record === id && each.version === version)
     return entry?.accepted ? clientError(RECORD_LOST, { cause }) : cause
   }
 
   async #areLost(packs: readonly number[]): Promise<boolean> {
-    const named = await this.#named()
+    const named = await this.#fetchEntries()
     return packs.every((at) => named?.[at]!.every(({ accepted }) => accepted))
   }
 
   /**
-   * Undefined if the node cannot tell: it runs an earlier release, or the permit has ended. The
-   * reading then fails with its first error, so a revocation never passes for damage.
+   * Asks a node for the entries of each pack of the permit. Returns undefined if the node cannot
+   * tell: it runs an earlier release, or the permit has ended. The reading then fails with its
+   * first error, so a revocation never passes for damage.
    */
-  async #named(): Promise<readonly (readonly Named[])[] | undefined> {
+  async #fetchEntries(): Promise<readonly (readonly ListedEntry[])[] | undefined> {
     const params = { request: toHex(this.#opened.request) }
     try {
       const { packs } = await this.#client.callSigned('chart_gaps', params, this.#signed)

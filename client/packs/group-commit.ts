@@ -56,6 +56,7 @@ const SHARE_OVERHEAD_BYTES = 32
 const OLD_NODE_MS = 60_000
 /** With these refusals, a holder shows that it has another key by now. */
 const KEY_CHANGED = ['SEAL_OPEN_FAILED', 'RECEIPT_INVALID']
+/** After these errors, a write leaves its group and continues by itself. */
 const GOES_ON_ALONE = ['CLIENT_HOLDERS_TOO_FEW', 'RPC_BODY_TOO_LARGE']
 /** After these, a round's items go alone. The ledger takes a pack's id once, so none is doubled. */
 const ROUND_FAILED = ['CLIENT_TX_FAILED', 'TX_COST_TOO_HIGH', 'TX_PROOF_INVALID']
@@ -74,7 +75,7 @@ export interface Registered {
 }
 
 /** An item's position in a round that was sent, and the result of the first attempt. */
-interface Seat {
+interface RoundPosition {
   readonly round: SignedRound
   readonly at: number
   readonly sent: Promise<RoundOutcome>
@@ -105,7 +106,7 @@ export class GroupCommit {
     const holders = this.#holders ?? (await this.#findHolders(signal))
     return callers.map(() => holders)
   })
-  readonly #registering = new Rounds<Registration, Seat | undefined>(
+  readonly #registering = new Rounds<Registration, RoundPosition | undefined>(
     { ...LIMITS, itemsMax: ROUND_ITEMS_MAX, gatherMs: GATHER_MS, patienceMs: REGISTER_PATIENCE_MS },
     (all, signal) => this.#registerAll(all, signal),
   )
@@ -130,7 +131,10 @@ export class GroupCommit {
     this.#signed = signed
   }
 
-  /** Throws as `findHolders` does. */
+  /**
+   * Returns the cached share holders, or looks them up once for all callers. Throws as
+   * `findHolders` does.
+   */
   async holders(signal?: AbortSignal): Promise<Holders> {
     return this.#holders ?? this.#finding.join(null, 0, signal)
   }
@@ -154,19 +158,21 @@ export class GroupCommit {
     if (share > 1 || this.#client.nowMs() < this.#noRoundsUntilMs) return undefined
     const { signal } = registration
     const bytes = Math.ceil(share * LIMITS.bytesMax)
-    const seat = await attempt(() => this.#registering.join(registration, bytes, signal))
-    if (seat === undefined) return undefined
+    const position = await attempt(() => this.#registering.join(registration, bytes, signal))
+    if (position === undefined) return undefined
     const signed = { ...this.#signed, ...(signal && { signal }) }
     let attempts = 0
-    const outcome = await attempt(() =>
-      attempts++ === 0 ? seat.sent : commitRound(this.#client, seat.round, signed),
-    ).catch((error: unknown) => {
+    const awaitOrResend = (): Promise<RoundOutcome> => {
+      attempts++
+      return attempts === 1 ? position.sent : commitRound(this.#client, position.round, signed)
+    }
+    const outcome = await attempt(awaitOrResend).catch((error: unknown) => {
       if (!ROUND_FAILED.includes(errorCode(error) ?? '')) throw error
       this.#holders = undefined
     })
-    const result = outcome?.results[seat.at]
+    const result = outcome?.results[position.at]
     if (outcome === undefined || result === 'ALONE') return undefined
-    const { id, key } = seat.round.transaction
+    const { id, key } = position.round.transaction
     if (result === 'OK') return { transaction: id, height: outcome.height }
     throw clientError('CLIENT_TX_FAILED', { details: { id: key, result, height: outcome.height } })
   }
@@ -220,7 +226,7 @@ export class GroupCommit {
     }
   }
 
-  /** As `commitTransaction`. */
+  /** Commits a transaction, in one request with others if possible, and returns its block height. */
   async commit(transaction: Transaction, signal?: AbortSignal): Promise<number> {
     const height = this.#isNodeOld
       ? undefined
@@ -238,11 +244,14 @@ export class GroupCommit {
     return holders
   }
 
-  /** Throws only before it has sent a transaction. The next round gathers until this one commits. */
+  /**
+   * Stages the packs and sends them as one transaction. An item without a result must go on alone.
+   * Throws only before it has sent a transaction. The next round gathers until this one commits.
+   */
   async #registerAll(
     all: readonly Registration[],
     signal: AbortSignal,
-  ): Promise<(Seat | undefined)[]> {
+  ): Promise<(RoundPosition | undefined)[]> {
     const client = this.#client
     // A receipt covers every item, so the rest is staged again if one drops out.
     for (let items = all; items.length > 0;) {

@@ -9,11 +9,12 @@ import type { ReadOptions, ReadSection } from './read-types.ts'
 import type { AccessDecision, AccessInput } from '../actions/request-access.ts'
 import { openChartPage, requestChart } from '../actions/request-chart.ts'
 import type { Chain } from '../chain.ts'
+import { signedOf } from '../charts/sources.ts'
 import type { Client } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 import { entryContent } from './open-entries.ts'
 
-/** The account of the institution in whose own chart the record is, if the id says so. */
+/** Finds the institution whose own chart holds a record, by the record's id, and returns its account. */
 export function institutionChartOf(chain: Chain, record: Uint8Array): Uint8Array | undefined {
   const members = new Set(
     chain.periods.flatMap(({ set }) => set.voters.map(({ member }) => member)),
@@ -22,14 +23,17 @@ export function institutionChartOf(chain: Chain, record: Uint8Array): Uint8Array
   return accounts.find((account) => isIdInChart(account, record))
 }
 
-/** Only the newest version can be read. Throws as `readRecord` does. */
+/**
+ * Reads the descriptor (section 0) or content (section 1) of a record in an institution's chart.
+ * Only the newest version can be read. Throws as `readRecord` does.
+ */
 export async function readInstitutionRecord(
   client: Client,
   { record, version = 0, sections, ...input }: AccessInput,
   options: ReadOptions & { readonly plaintextBytesMax: number },
 ): Promise<{ readonly access: AccessDecision; readonly sections: readonly ReadSection[] }> {
-  const { account, signal, keyWaitMs } = options
-  const signed = { ...(account && { account }), ...(signal && { signal }) }
+  const { keyWaitMs } = options
+  const signed = signedOf(options)
   const part = sections.includes(1) ? 'body' : 'descriptor'
   const access = await requestChart(client, { ...input, part, records: [record] }, options)
   const waiting = { ...signed, ...(keyWaitMs !== undefined && { keyWaitMs }) }

@@ -9,7 +9,10 @@ import { bytesOf } from '../hex.ts'
 /** Gets the patient's accounts that the reader may open, the survivor of a merge first. */
 export type OnAccounts = (accounts: readonly Uint8Array[]) => void
 
-/** Null if no further volume has a permitted entry. Undefined if the request should name none. */
+/**
+ * Finds the next volume that has an entry which the reader may open. Returns null if there is none,
+ * and undefined if the chart is to be requested whole, without naming a volume.
+ */
 export async function nextVolume(
   client: Client,
   asked: ChartRequest,

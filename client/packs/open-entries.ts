@@ -3,7 +3,7 @@ import { collectBytes, openSection } from '../../privacy/decrypt-section.ts'
 import { filePlace, openEntry, type EntryBody } from '../../privacy/packs/pack-format.ts'
 import { fetchChunkHashes, fetchChunks } from '../blob-fetch.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
-import { clientError } from '../errors.ts'
+import { invalidCall } from './invalid.ts'
 import { CiphertextCollection } from './collect-ciphertext.ts'
 import { ShareCollection } from './collect-keys.ts'
 import type { Permit, ShareFault } from './collect-keys.ts'
@@ -35,7 +35,8 @@ export interface OpenedPage {
 const permitsOfFiles = new WeakMap<EntryBody, Permit['opened']>()
 
 /**
- * Throws `RELEASE_REFUSED` if the permit no longer holds. Without `partial` it also throws
+ * Collects a permit's key shares and ciphertext at the same time, and decrypts its entries. Throws
+ * `RELEASE_REFUSED` if the permit no longer holds. Without `partial` it also throws
  * `CLIENT_SHARES_TOO_FEW`, `CLIENT_RECORD_LOST`, VAULT_* and PACK_*.
  */
 export async function openEntries(
@@ -47,7 +48,7 @@ export async function openEntries(
   if (opened.packs.length === 0) return { entries: [], faults: [] }
   const shares = new ShareCollection(permit)
   const ciphertext = new CiphertextCollection(permit)
-  // When one half fails for good, the other stops too.
+  // When one collection fails for good, the other stops too.
   const failed = new AbortController()
   const signal = AbortSignal.any([failed.signal, ...(options.signal ? [options.signal] : [])])
   const gaps = new Gaps(client, opened, { ...options, signal })
@@ -106,9 +107,7 @@ export async function* entryStream(
   signed: SignedOptions = {},
 ): AsyncGenerator<Uint8Array> {
   if (body === undefined) {
-    throw clientError('CLIENT_CALL_INVALID', {
-      details: { path: 'entry', rule: 'must have been opened with its body' },
-    })
+    throw invalidCall('entry', 'must have been opened with its body')
   }
   if (body.content.kind === 'inline') return yield body.content.value
   const file = body.content.value
@@ -118,8 +117,7 @@ export async function* entryStream(
     yield* section.decrypt(fetchChunks(client, file, section, signed))
   } catch (error) {
     const opened = permitsOfFiles.get(body)
-    throw opened
-      ? await new Gaps(client, opened, signed).explain({ record, version }, error)
-      : error
+    if (opened === undefined) throw error
+    throw await new Gaps(client, opened, signed).explain({ record, version }, error)
   }
 }

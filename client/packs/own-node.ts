@@ -6,11 +6,13 @@ import { isRetryable } from '../errors.ts'
 import { unlessSilent } from '../transports/silence.ts'
 
 /**
- * Tries each node in turn. It waits for a silent node only if all others say that they are foreign.
- * If the own node is down, that error is thrown, not the others' refusals.
+ * Tries each node in turn until one accepts the request. Other members' nodes refuse it with
+ * `RPC_FORBIDDEN`. A silent node is awaited only if all others have refused. If the own node is
+ * down, its error is thrown, not the others' refusals.
  */
 export async function atOwnNode<T>(client: Client, ask: (node: Client) => Promise<T>): Promise<T> {
   let failure: unknown
+  // The requests to nodes that were silent or down, any of which may be the own node.
   const candidates: Promise<T>[] = []
   for (const transport of client.transport.nodes()) {
     const asked = ask(withTransport(client, transport))

@@ -41,6 +41,7 @@ const CITATION_BYTES = 70
 export const isInline = (content: EntryInput['content']): content is Uint8Array =>
   content instanceof Uint8Array && content.length <= PACK_BYTES.inlineMax
 
+/** A pack that is being filled, with the sizes that count against its limits. */
 class Draft {
   readonly entries: EntryInput[] = []
   readonly #keys = new Set<string>()
@@ -87,7 +88,10 @@ class Draft {
 const refuse = (field: string, rule: string): Error =>
   clientError('CLIENT_RECORD_INVALID', { details: { field, rule } })
 
-/** The same entries always give the same packs, in their order. Throws `CLIENT_RECORD_INVALID`. */
+/**
+ * Divides the entries of one import into packs. The same entries always give the same packs, in
+ * their order. Throws `CLIENT_RECORD_INVALID`.
+ */
 export function planPacks(entries: readonly EntryInput[]): EntryInput[][] {
   const packs = divideEntries(entries)
   if (packs.length <= CHART_LIMITS.importPacksMax) return packs
@@ -112,26 +116,30 @@ export function divideEntries(entries: readonly EntryInput[]): EntryInput[][] {
     if (entry.descriptor.length > PACK_BYTES.descriptorMax) {
       throw refuse(`entries[${i}].descriptor`, `must be at most ${PACK_BYTES.descriptorMax} bytes`)
     }
-    if (drafts.at(-1)?.add(entry) === true) return
-    drafts.push(new Draft())
-    if (!drafts.at(-1)!.add(entry)) throw refuse(`entries[${i}].tags`, 'must be at most 2000')
+    const wasAdded = drafts.at(-1)?.add(entry)
+    if (wasAdded) return
+    const draft = new Draft()
+    const fitsAlone = draft.add(entry)
+    if (!fitsAlone) throw refuse(`entries[${i}].tags`, 'must be at most 2000')
+    drafts.push(draft)
   })
   return drafts.map((draft) => draft.entries)
 }
 
-/** The labels of entries, in their order. Random tags pad the list. */
+/**
+ * Builds a pack's labels: a sorted list of tags, padded with random ones, and each entry's indexes
+ * in it.
+ */
 export function packLabelsOf(
   entries: readonly EntryLabels[],
   kinds: readonly LabelKind[],
   random: Pick<Random, 'bytes'>,
 ): PackLabels {
-  const tags = [
-    ...new Map(
-      entries.flatMap((entry) => entry.tags.map((tag) => [bytesToText(tag), tag] as const)),
-    ).values(),
-  ]
+  const allTags = entries.flatMap((entry) => entry.tags)
+  const tags = [...new Map(allTags.map((tag) => [bytesToText(tag), tag])).values()]
   while (tags.length % TAGS_PER_SECTION.step !== 0) tags.push(random.bytes(TAG_BYTES))
-  const positions = new Map(tags.sort(compareBytes).map((tag, i) => [bytesToText(tag), i]))
+  tags.sort(compareBytes)
+  const positions = new Map(tags.map((tag, i) => [bytesToText(tag), i]))
   const indexesOf = (entry: EntryLabels): number[] =>
     [...new Set(entry.tags.map((tag) => positions.get(bytesToText(tag))!))].sort((a, b) => a - b)
   return {

@@ -19,7 +19,7 @@ export interface PreparedPack {
   readonly keys: PackKeys
   /** By ascending slot. */
   readonly entries: readonly EntryInput[]
-  /** Of the pack's blob, then of each file. The spool holds their chunks under the same numbers. */
+  /** The Merkle roots of the pack's blob, then of each file. The spool numbers them the same way. */
   readonly chunkRoots: readonly Uint8Array[]
 }
 
@@ -41,6 +41,7 @@ export function placeEntries<T>(
     .sort((a, b) => a.slot - b.slot)
 }
 
+/** Encrypts the entries into `spool`, and returns their keys and the arguments that register the pack. */
 export async function preparePack(
   { subject, kinds }: { readonly subject: Uint8Array; readonly kinds: readonly LabelKind[] },
   entries: readonly EntryInput[],
@@ -53,7 +54,8 @@ export async function preparePack(
   const files: PackFile[] = []
   const fileRoots: Uint8Array[] = []
 
-  const contentOf = async (
+  /** Returns small content as it is. Encrypts large content as a file, and returns the pointer to it. */
+  const inlineOrSpool = async (
     { content }: EntryInput,
     slot: number,
   ): Promise<EntryBody['content']> => {
@@ -79,7 +81,7 @@ export async function preparePack(
       version,
       key,
       descriptor,
-      body: { note, content: await contentOf(entry, slot) },
+      body: { note, content: await inlineOrSpool(entry, slot) },
     })
   }
   const { blob: bytes, root } = encryptPack(pack, random.bytes(32), plain)

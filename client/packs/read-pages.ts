@@ -44,6 +44,7 @@ export async function* readPages<Page>(
   { atOnce = 1, pagesMax = Infinity, decide = decideChart, ...steps }: PageSteps<Page>,
 ): AsyncGenerator<Page> {
   const inFlight: Promise<Page>[] = []
+  /** Decides a page, starts to open it, and returns where the next page begins. */
   const start = async (after: ChartDecision['next']): Promise<ChartDecision['next']> => {
     const asked = { ...input, after, ...(steps.nextPart && { part: steps.nextPart() }) }
     const { decided, deposit } = await decide(client, asked, options, steps.onAccounts)
@@ -58,11 +59,15 @@ export async function* readPages<Page>(
     let after: ChartDecision['next'] = null
     for (let count = 0; count < pagesMax; count++) {
       let next = await start(after)
-      if (steps.repeatsClosed && (await inFlight.at(-1)!.then(() => false, wasClosed))) {
+      const mustRepeat =
+        steps.repeatsClosed && (await inFlight.at(-1)!.then(() => false, wasClosed))
+      if (mustRepeat) {
         void inFlight.pop()
         next = await start(after)
       }
-      while (inFlight.length >= (next === null ? 1 : atOnce)) yield inFlight.shift()!
+      // After the last page, every page in flight is yielded.
+      const yieldFrom = next === null ? 1 : atOnce
+      while (inFlight.length >= yieldFrom) yield inFlight.shift()!
       if (next === null) return
       after = next
     }

@@ -1,8 +1,11 @@
-/** Sends items in rounds. A lone item leaves at once, and those that arrive meanwhile share the next. */
+/**
+ * Batches concurrent requests. A round is one batch: a lone item is sent at once, and the items
+ * that arrive while it is under way share the next round.
+ */
 import { clientError } from '../errors.ts'
 
 export interface RoundLimits {
-  /** Of one round. An item that is larger than `bytesMax` goes alone. */
+  /** The most items and bytes in one round. An item that is larger than `bytesMax` goes alone. */
   readonly itemsMax: number
   readonly bytesMax: number
   /** A round holds up the next for at most this long, while fewer than `runningMax` run. */
@@ -45,7 +48,10 @@ export class Rounds<T, R> {
     this.#send = send
   }
 
-  /** Throws `CLIENT_BUSY` if the queue is full, and what the item's round throws. */
+  /**
+   * Queues an item, and returns its result once its round has run. Throws `CLIENT_BUSY` if the
+   * queue is full, and what the item's round throws.
+   */
   async join(item: T, bytes: number, signal?: AbortSignal): Promise<R> {
     signal?.throwIfAborted()
     const { itemsMax, bytesMax, waitingMax, patienceMs } = this.#limits
@@ -75,6 +81,7 @@ export class Rounds<T, R> {
     this.#expected = Infinity
   }
 
+  /** Starts as many rounds as the limits allow. */
   #advance(): void {
     const { itemsMax, bytesMax, runningMax } = this.#limits
     while (this.#queue.size > 0 && this.#running < runningMax) {
@@ -97,15 +104,16 @@ export class Rounds<T, R> {
     const abandoned = new AbortController()
     let callers = round.length
     const leave = (): void => {
-      if (--callers === 0) abandoned.abort()
+      callers--
+      if (callers === 0) abandoned.abort()
     }
     for (const ticket of round) ticket.leave = leave
-    const makeWay = (): void => {
+    const unblockQueue = (): void => {
       if (this.#awaited === round) this.#awaited = undefined
       this.#advance()
     }
     const { patienceMs, gatherMs = 0 } = this.#limits
-    const timer = setTimeout(makeWay, patienceMs)
+    const timer = setTimeout(unblockQueue, patienceMs)
     const startMs = performance.now()
     this.#awaited = round
     this.#expected = Infinity
@@ -125,9 +133,9 @@ export class Rounds<T, R> {
         // The last caller is not awaited. It queues behind the next round, which shows that the
         // load goes on. Otherwise the first caller to come back would look lone, and leave alone.
         this.#expected = this.#queue.size + round.length - 1
-        setTimeout(makeWay, Math.min(gatherMs, 2 * (performance.now() - startMs)))
+        setTimeout(unblockQueue, Math.min(gatherMs, 2 * (performance.now() - startMs)))
         this.#advance()
-      } else makeWay()
+      } else unblockQueue()
     }
   }
 }

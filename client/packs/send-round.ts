@@ -15,9 +15,10 @@ import type { RoundArgs, RoundItem } from '../../primitives/calls/rounds.ts'
 import { encode, type Infer } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { GROUP_LIMITS } from '../../primitives/group-limits.ts'
+import type { RpcParams } from '../../primitives/rpc-types.ts'
 import { verify } from '../../primitives/signature.ts'
 import { TRANSACTION_LIMITS, type Transaction } from '../../primitives/transaction.ts'
-import { rootsOf, splitKeys } from '../../privacy/packs/key-shares.ts'
+import { rootsOf, splitKeys, type ShareSet } from '../../privacy/packs/key-shares.ts'
 import { sealRound } from '../../privacy/packs/share-messages.ts'
 import { sendRawTransaction } from '../actions/send-transaction.ts'
 import { waitForReceipt } from '../actions/wait-for-receipt.ts'
@@ -39,7 +40,7 @@ export interface RoundOffer {
   readonly blob: Uint8Array
 }
 
-/** Encoded sizes in the transaction, at most. */
+/** The most bytes that each part takes in the transaction's arguments. */
 const ARGUMENT_BYTES = {
   round: 256,
   holder: 112,
@@ -49,10 +50,13 @@ const ARGUMENT_BYTES = {
   tag: 18,
   entry: 26,
 } as const
-/** The same in the request, before base64. */
+/** The most bytes that each part takes in the staging request, before base64. */
 const REQUEST_BYTES = { item: 80, newcomer: 220, set: 256, entry: 68 } as const
 
-/** The part of a round that an offer takes, of its transaction or its request. Above 1, it fits in none. */
+/**
+ * Estimates the fraction of a round that an offer fills, by the size of the transaction or of the
+ * request, whichever is tighter. An offer above 1 fits in no round.
+ */
 export function shareOfRound(
   { item, blob }: RoundOffer,
   voters: number,
@@ -78,16 +82,15 @@ export interface StagedRound {
   readonly refused: readonly number[]
 }
 
-/** Throws what the request throws, and `CLIENT_HOLDERS_TOO_FEW` if too few keep a box. */
-export async function stageRound(
-  client: Client,
+/** One holder's shares in a round: a set for each item. */
+type HolderShares = Holders['voters'][number] & { readonly sets: readonly ShareSet[] }
+
+/** Splits every item's keys, and builds the request that carries the sealed shares and the blobs. */
+async function prepareRound(
+  { chain, random }: Client,
   offers: readonly RoundOffer[],
-  { holders: to, sendBox }: { holders: Holders; sendBox: SendBox },
-  signed: SignedOptions,
-): Promise<StagedRound> {
-  const { chain, random } = client
-  const { threshold, voters, nodes, planned } = to
-  const items = offers.map(({ item }) => item)
+  { threshold, voters, nodes, planned }: Holders,
+): Promise<{ dealt: HolderShares[]; params: RpcParams<'chart_round'> }> {
   const sets = await Promise.all(
     offers.map(({ keys: { pack, entries } }) =>
       splitKeys({ pack, number: 1, threshold }, entries, voters.length, random),
@@ -107,27 +110,49 @@ export async function stageRound(
     })),
     shares: await Promise.all(sealing),
   }
-  const options = { timeoutMs: GROUP_LIMITS.stageMsMax, ...signed }
-  const told = await atOwnNode(client, (node) => node.callSigned('chart_round', params, options))
+  return { dealt, params }
+}
 
-  const shared = { member: told.member, threshold, packs: items.map(({ pack }) => pack) }
-  const all = dealt.map(({ node, attestationKey, sets: own }) => {
+/**
+ * Delivers the shares and blobs, verifies the receipts, and returns the transaction's arguments.
+ * Throws what the request throws, and `CLIENT_HOLDERS_TOO_FEW` if too few holders keep a box.
+ */
+export async function stageRound(
+  client: Client,
+  offers: readonly RoundOffer[],
+  { holders: to, sendBox }: { holders: Holders; sendBox: SendBox },
+  signed: SignedOptions,
+): Promise<StagedRound> {
+  const { chain, random } = client
+  const { threshold } = to
+  const items = offers.map(({ item }) => item)
+  const { dealt, params } = await prepareRound(client, offers, to)
+  const options = { timeoutMs: GROUP_LIMITS.stageMsMax, ...signed }
+  const response = await atOwnNode(client, (node) =>
+    node.callSigned('chart_round', params, options),
+  )
+
+  const shared = { member: response.member, threshold, packs: items.map(({ pack }) => pack) }
+  const checked = dealt.map(({ node, attestationKey, sets: own }) => {
     const roots = own.map((set) => rootsOf(set).root)
-    const receipt = told.receipts.find((each) => each.node === node)
+    const receipt = response.receipts.find((each) => each.node === node)
     const keepsBlobs = receipt?.keepsBlobs === true
     const signature = receipt ? bytesOf('signature', receipt.signature, 64) : new Uint8Array(64)
     const held = { ...shared, roots, blobs: keepsBlobs ? items : [] }
     const isSigned = receipt && verify(attestationKey, roundReceiptBytes(chain.id, held), signature)
     return { holder: { node, keepsBlobs, roots, signature }, isSigned }
   })
-  const signers = all.filter(({ isSigned }) => isSigned).map(({ holder }) => holder)
-  if (areHoldersOutdated(to, told) || signers.length < Math.max(threshold, told.receipts.length))
-    return { refused: told.refused }
+  const signers = checked.filter(({ isSigned }) => isSigned).map(({ holder }) => holder)
+  if (
+    areHoldersOutdated(to, response) ||
+    signers.length < Math.max(threshold, response.receipts.length)
+  )
+    return { refused: response.refused }
   // Holders keep a box only for an account that exists.
   const newcomers = items.flatMap((item, at) => (item.newcomer ? at : []))
   if (signers.length < dealt.length && newcomers.length > 0) return { refused: newcomers }
 
-  // With every voter among the signers, this sends nothing.
+  // The signers keep a box of shares for each absent voter. If none is absent, this sends nothing.
   const completing = items.map((_, at) => {
     const dealing = {
       dealt: dealt.map(({ sets: own, ...holder }) => ({ ...holder, set: own[at]! })),
@@ -136,7 +161,7 @@ export async function stageRound(
     return completeDealing(client, dealing, sendBox, signed)
   })
   const dealings = await Promise.all(completing)
-  const holders = all
+  const holders = checked
     .map(({ holder }) => holder)
     .filter(({ node }) => dealings.every((each) => each.holders.some((one) => one.node === node)))
   const args = { secret: random.bytes(32), threshold, holders, items: columnsOf(items) }
@@ -154,22 +179,25 @@ export interface RoundOutcome {
   readonly results: readonly string[]
 }
 
-/** Safe to repeat. Throws as `waitForReceipt` does. */
+/**
+ * Sends a round's transaction, and returns each item's result. Safe to repeat. Throws as
+ * `waitForReceipt` does.
+ */
 export async function commitRound(
   client: Client,
   { args, transaction }: SignedRound,
   signed: SignedOptions,
 ): Promise<RoundOutcome> {
   const params = { transactions: [toHex(transaction.bytes)] }
-  const told = await atOwnNode(client, (node) =>
+  const response = await atOwnNode(client, (node) =>
     node.callSigned('chart_commit', params, { ...signed, retries: 0 }),
   ).catch((error: unknown) => {
     // Any other node takes the transaction too.
     if (!(error instanceof SteleError)) throw error
   })
-  if (told?.round !== undefined) {
-    const hidden = bytesOf('round.results', told.round.results, 64)
-    return { height: told.round.height, results: revealResults(args, hidden) }
+  if (response?.round !== undefined) {
+    const hidden = bytesOf('round.results', response.round.results, 64)
+    return { height: response.round.height, results: revealResults(args, hidden) }
   }
   const abort = signed.signal && { signal: signed.signal }
   await sendRawTransaction(client, transaction, abort)
