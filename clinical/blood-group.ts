@@ -3,7 +3,7 @@ import { lookUp, textsAt, type Json } from './json.ts'
 import { codesOf, conceptWords } from './values.ts'
 import { codes } from './words/phrases.ts'
 
-/** ABO and Rh together, ABO alone, and Rh alone. */
+/** The LOINC codes of ABO and Rh together, ABO alone, and Rh alone. */
 const TESTS = ['882-1', '883-9', '10331-7']
 const NAME = /^(?:abo|rh(?:esus)?|blood|group|typ(?:e|ing)|factor|and|d|\W)+$/i
 const FINDINGS = codes(`112144000 A, 112149005 B, 165743006 AB, 58460004 O, 278149003 A+,
@@ -12,7 +12,7 @@ const FINDINGS = codes(`112144000 A, 112149005 B, 165743006 AB, 58460004 O, 2781
 const FILLER = /blood|group|type|finding|rhesus|rh ?\(?d?\)?|[\s(),]/g
 const GROUP = /^(ab|a|b|o|0)?(?:(\+|\+ve|pos|positiv[eo])|(-|−|-ve|neg|negativ[eo]))?$/
 
-/** Empty unless the Observation is a blood group test. */
+/** Reads the ABO group and Rh factor of an Observation. Any other test gives an empty object. */
 export function bloodGroup({ code, valueCodeableConcept: value, valueString }: Json): {
   abo?: string
   rh?: string
@@ -28,8 +28,8 @@ export function bloodGroup({ code, valueCodeableConcept: value, valueString }: J
   ]
   const matches = texts.map((each) => GROUP.exec(each.toLowerCase().replace(FILLER, '')))
   const [, abo, plus, minus] = matches.find((each) => each?.[0]) ?? []
-  return {
-    ...(abo && { abo: abo.replace('0', 'o').toUpperCase() }),
-    ...((plus || minus) && { rh: plus ? 'positive' : 'negative' }),
-  }
+  const group: { abo?: string; rh?: string } = {}
+  if (abo) group.abo = abo.replace('0', 'o').toUpperCase()
+  if (plus || minus) group.rh = plus ? 'positive' : 'negative'
+  return group
 }

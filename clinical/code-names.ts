@@ -59,6 +59,7 @@ const NAMES = {
     8480-6 Systolic blood pressure, 8462-4 Diastolic blood pressure`),
 }
 
+/** Looks up a code's name. An ICD-10 code that is not listed takes the name of its category. */
 export const codeName = (system: string, code: string): string | undefined =>
   /\/icd-10(?:-[acg]m)?$/.test(system)
     ? (lookUp(ICD_10, code.replace('.', '')) ?? lookUp(ICD_10, code.slice(0, 3)))

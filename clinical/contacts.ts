@@ -13,6 +13,7 @@ const hasRole = (contact: Json, role: RegExp): boolean =>
     .flatMap((each) => [...codesOf(each), conceptWords(each)])
     .some((each) => role.test(each))
 
+/** Returns 0 for an emergency contact, 1 for next of kin, and 2 for anyone else. */
 export function rankContact(contact: Json): number {
   const rank = RANKS.findIndex((role) => hasRole(contact, role))
   return rank < 0 ? RANKS.length : rank

@@ -35,7 +35,7 @@ export function statusOf(value: unknown): string {
 export const dosagesOf = (json: Json): Json[] =>
   listOf(json['dosageInstruction'] ?? json['dosage']).map(objectOf)
 
-/** One for each dosage, earliest first. A dosage without that bound gives ''. */
+/** Lists the start or end of each dosage, earliest first. A dosage without that bound gives ''. */
 const boundsOf = (json: Json, side: string): string[] =>
   dosagesOf(json)
     .map((each) => textAt(each, `timing.repeat.boundsPeriod.${side}`))
@@ -54,11 +54,11 @@ export function lastDayOf(json: Json): string {
   return end || (ends[0] ? ends.at(-1)! : '')
 }
 
-/** NaN if it is no duration in days, weeks or months. */
+/** Converts a Duration in days, weeks or months to days. Any other value gives NaN. */
 export const daysIn = (duration: unknown): number =>
   numberIn(duration) * (lookUp(DAYS, textAt(duration, 'code', 'unit')) ?? NaN)
 
-/** A course that is taken when needed, such as a rescue pack, may begin at any time. */
+/** The length of a dosage in days. It is NaN for one taken as needed, which may begin at any time. */
 const dosageDays = (dosage: Json): number =>
   dosage['asNeededBoolean'] || dosage['asNeededCodeableConcept']
     ? NaN
@@ -76,8 +76,9 @@ function areInterleaved(dosages: readonly Json[]): boolean {
 }
 
 /**
- * Positive only if each dosage says how long it lasts. Dosages of one `sequence` run at the same
- * time. Those without a number follow each other, as in a taper, unless they are interleaved.
+ * Adds up the length of a course in days. The result is positive only if each dosage states its
+ * length. Dosages of one `sequence` run at the same time. Those without a number follow each other,
+ * as in a taper, unless they are interleaved.
  */
 export function courseDays(json: Json): number {
   const dosages = dosagesOf(json)
@@ -90,8 +91,8 @@ export function courseDays(json: Json): number {
   return [...steps.values()].reduce((sum, days) => sum + days, 0)
 }
 
-/** How often its course is supplied. NaN if it goes on, as a British repeat prescription does. */
-export function fillsOf(json: Json): number {
+/** Counts the first supply and its refills. NaN means no limit, as for a British repeat prescription. */
+export function countFills(json: Json): number {
   const types = valuesAt(json, 'extension').filter((each) => TYPE.test(textAt(each, 'url')))
   const kinds = [json['courseOfTherapyType'], ...valuesAt(types, 'valueCodeableConcept')]
   const said = kinds.flatMap((each) => [...codesOf(each), conceptWords(each)]).join()
@@ -103,23 +104,32 @@ function medicineEnd(json: Json, nowMs: number): string | undefined {
   const last = lastDayOf(json)
   if (last) return hasPassed(last, nowMs) ? last : undefined
   if (hasPassed(expiryOf(json), nowMs - SUPPLY_MS)) return expiryOf(json)
-  const days = courseDays(json) * fillsOf(json)
+  const days = courseDays(json) * countFills(json)
   const end = instantOf(startOf(json) || textOf(json['authoredOn'])) + days * DAY_MS
   const isOver = days > 0 && end > 0 && end + SUPPLY_MS < nowMs
   return isOver ? new Date(end).toISOString().slice(0, 10) : undefined
 }
 
-/** When it ended by its own dates, whatever its status: '' for an unknown time, undefined if not yet. */
+/**
+ * Finds when a medicine or condition ended by its own dates. Returns '' if it ended at an unknown
+ * time, and undefined if it has not ended.
+ */
 export function endOf(json: Json, nowMs: number): string | undefined {
   const type = json['resourceType']
   if (type === 'MedicationRequest' || type === 'MedicationStatement')
     return medicineEnd(json, nowMs)
-  if (type !== 'Condition') return undefined
+  return type === 'Condition' ? conditionEnd(json, nowMs) : undefined
+}
+
+function conditionEnd(json: Json, nowMs: number): string | undefined {
   // A condition that has come back keeps the abatement of its last episode.
   if (/^(?:recurrence|relapse)$/.test(statusOf(json['clinicalStatus']))) return undefined
   const date = textAt(json, 'abatementDateTime', 'abatementPeriod.end', 'abatementPeriod.start')
   const onset = textAt(json, 'onsetDateTime', 'onsetPeriod.start').slice(0, 10)
-  if (date) return instantOf(date) > nowMs || onset.slice(0, date.length) > date ? undefined : date
+  if (date) {
+    const isBeforeOnset = onset.slice(0, date.length) > date
+    return instantOf(date) > nowMs || isBeforeOnset ? undefined : date
+  }
   if (statusOf(json['clinicalStatus']) === 'active') return undefined
   const age = valueWords(json['abatementAge'] ?? json['abatementRange'])
   if (age) return text.atAge(age.replace(/ a$/, ''))

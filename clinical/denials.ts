@@ -3,7 +3,7 @@ import type { RecordFacts } from './facts.ts'
 import { textsAt } from './json.ts'
 import { codesOf, folded } from './values.ts'
 
-/** By what they deny. They match whole texts: "NKDA except latex" is an allergy. */
+/** Patterns of denials, by what they deny. They match whole texts: "NKDA except latex" is an allergy. */
 const DENIALS = Object.entries({
   medication:
     /^(?:409137002|nk[dm]a|(?:nkda )?(?:no|nil) (?:known )?(?:drug|medication|medicine) allerg(?:y|ies))$/,
@@ -20,7 +20,7 @@ const DENIALS = Object.entries({
   nothing: /^(?:no (?:\w+ info|information(?: about .*)?)|not on file|1631000175102)$/,
 })
 
-/** An allergy on the problem list has no category, so its name must do. */
+/** Allergens that are not drugs. An allergy on the problem list has no category, only a name. */
 const NO_DRUG =
   /^(?:allergy to )?(?:food|(?:pea|tree )?nut|egg|(?:cow'?s )?milk(?: protein)?|wheat|soya?|sesame|cat|dog|(?:house )?dust(?: mite)?|(?:bee|wasp)(?: venom| sting)?|(?:shell)?fish|seafood|pollen|latex|environmental)s?(?: allergy)?$/i
 
@@ -35,7 +35,7 @@ export function deniedBy({
   return DENIALS.find(([, pattern]) => plain.some((each) => pattern.test(each)))?.[0]
 }
 
-/** An allergy without a category may be of any. */
+/** Whether a record contradicts a denial from `deniedBy`. An allergy without a category may be of any. */
 export function contradicts(
   denied: string,
   { json, title }: Pick<RecordFacts, 'json' | 'title'>,

@@ -1,7 +1,7 @@
 /** Tells the admission question "Has she an advance directive?" from a decision about her care. */
 import { textsAt, type Json } from './json.ts'
 import { FULL_CODE, LIMITED_CODE, RESUSCITATION, TRANSFUSION } from './terminology/conditions.ts'
-import { isAbout, termsOf, type Topic } from './terminology/topics.ts'
+import { isAbout, extractTerms, type Topic } from './terminology/topics.ts'
 import { foldedWords } from './values.ts'
 
 const DOCUMENT: Topic = {
@@ -9,7 +9,10 @@ const DOCUMENT: Topic = {
   names: 'advanced? (care )?directives?, living will, [pm]olst, advance decision to refuse',
 }
 const DECISIONS = [FULL_CODE, LIMITED_CODE, RESUSCITATION, TRANSFUSION]
-/** The summary shows the answer, so any other word could state a decision. */
+/**
+ * The words of an answer that says only whether a directive exists. The summary shows the answer,
+ * and any other word could state a decision.
+ */
 const ANSWER_WORDS: ReadonlySet<string> = new Set(
   `a absent active advance advanced an answer asked at available but chart completed copy declined
   directive directives does exist exists false file finding has have home in information is known
@@ -21,7 +24,7 @@ const ANSWERS = ['valueString', 'valueCodeableConcept.text', 'valueCodeableConce
 export function saysOnlyWhetherDirectiveExists(json: Json): boolean {
   if (json['resourceType'] !== 'Observation' || 'component' in json) return false
   const texts = (paths: string[]): string[] => paths.flatMap((path) => textsAt(json, path))
-  const said = termsOf(
+  const said = extractTerms(
     json['code'],
     json['category'],
     json['valueCodeableConcept'],
@@ -33,7 +36,7 @@ export function saysOnlyWhetherDirectiveExists(json: Json): boolean {
     ]),
   )
   return (
-    isAbout(DOCUMENT, termsOf(json['code'])) &&
+    isAbout(DOCUMENT, extractTerms(json['code'])) &&
     !DECISIONS.some((topic) => isAbout(topic, said)) &&
     texts(ANSWERS).every((answer) => foldedWords(answer).every((word) => ANSWER_WORDS.has(word)))
   )

@@ -12,19 +12,35 @@ const ENDS = ['boundsDuration', 'boundsPeriod.end', 'count']
 const lowered = (name: string): string =>
   name.replaceAll(/^\p{Lu}(?=\p{Ll})|\bORAL\b|\p{Lu}{6,}/gu, (a) => a.toLowerCase())
 const timeUnit = (code: string): string => lookUp(words.units, code) ?? code.replace(/s$/, '')
-const unless = (part: string, say: (part: string) => string): string => part && say(part)
+/** Puts a part into its phrase, or returns '' if the part is empty. */
+const ifPresent = (part: string, say: (part: string) => string): string => part && say(part)
 
 /** Whether a text has a phrase in it as whole words, so that "2.5 mg" does not say "5 mg". */
-function says(whole: string, phrase: string): boolean {
+function containsPhrase(whole: string, phrase: string): boolean {
   const spaced = (each: string): string => ` ${each} `.toLowerCase().replaceAll(/[,.;] /g, ' ')
   return spaced(whole).includes(spaced(phrase))
 }
 
 const withoutRepeats = (parts: readonly string[]): string[] =>
-  distinct(parts).filter((part, at, all) => !all.slice(0, at).some((each) => says(each, part)))
+  distinct(parts).filter(
+    (part, at, all) => !all.slice(0, at).some((each) => containsPhrase(each, part)),
+  )
 
+/** Puts a Timing's code, such as BID or Q8H, into words. Returns undefined if it has no letters. */
+function codedScheduleWords(concept: unknown): string | undefined {
+  const written = conceptOrCode(concept)
+  const code = (codesOf(concept)[0] ?? written).toUpperCase()
+  const hours = /^Q(\d+)H$/.exec(code)?.[1]
+  if (hours) return words.every('1', hours, timeUnit('h'))
+  return (
+    lookUp(words.schedules, code) ?? (/\p{L}/u.test(written) ? words.written(written) : undefined)
+  )
+}
+
+/** Puts a FHIR Timing into words, such as "twice a day with meals for 5 days". */
 function timingWords(timing: Json): string {
   const repeat = objectOf(timing['repeat'])
+  /** An element with its maximum, such as `frequency` and `frequencyMax`, as "1 to 2". */
   const span = (key: string): string => {
     const low = numberWords(repeat[key])
     const high = numberWords(repeat[`${key}Max`])
@@ -32,29 +48,26 @@ function timingWords(timing: Json): string {
   }
   const list = (key: string): string =>
     distinct(textsAt(repeat, key).map((each) => lookUp(words.events, each) ?? each)).join(', ')
-  const own = conceptOrCode(timing['code'])
-  const code = (codesOf(timing['code'])[0] ?? own).toUpperCase()
-  const hours = /^Q(\d+)H$/.exec(code)?.[1]
-  const named = hours ? words.every('1', hours, timeUnit('h')) : lookUp(words.schedules, code)
   const bounds = objectOf(repeat['boundsDuration'])
   const unit = textOf(repeat['periodUnit'])
   const length = (n: string, of: string): string => n && words.some(n, timeUnit(of))
-  return joined([
+  const schedule =
     span('period') && unit
       ? words.every(span('frequency'), span('period'), timeUnit(unit))
-      : (named ??
-        (/\p{L}/u.test(own) ? words.written(own) : unless(span('frequency'), words.times))),
-    unless(list('dayOfWeek'), words.on),
+      : codedScheduleWords(timing['code'])
+  return joined([
+    schedule ?? ifPresent(span('frequency'), words.times),
+    ifPresent(list('dayOfWeek'), words.on),
     joined([length(span('offset'), 'min'), list('when')]),
-    unless(list('timeOfDay').replaceAll(/(?<=:\d\d):\d\d/g, ''), words.at),
-    unless(length(span('duration'), textOf(repeat['durationUnit'])), words.over),
-    unless(length(numberWords(bounds['value']), textAt(bounds, 'code', 'unit')), words.lasting),
-    unless(rangeWords(repeat['boundsRange']), words.lasting),
-    unless(span('count'), (n) => `(${words.count(n)})`),
+    ifPresent(list('timeOfDay').replaceAll(/(?<=:\d\d):\d\d/g, ''), words.at),
+    ifPresent(length(span('duration'), textOf(repeat['durationUnit'])), words.over),
+    ifPresent(length(numberWords(bounds['value']), textAt(bounds, 'code', 'unit')), words.lasting),
+    ifPresent(rangeWords(repeat['boundsRange']), words.lasting),
+    ifPresent(span('count'), (n) => `(${words.count(n)})`),
   ])
 }
 
-/** Without the words in which two spellings of one dosage differ. */
+/** Normalizes a dosage's text, so that two spellings of one dosage compare equal. */
 export const dosageKey = (dosage: string): string =>
   folded(dosage.replaceAll(/(?<=\d)(?=\p{L})/gu, ' ').replaceAll(/(?<=\d)\.(?=\d)/g, 'p'))
     .replaceAll(/\b(?:once )?(?:(?:a|per|every) day|daily)\b/g, 'daily')
@@ -62,6 +75,7 @@ export const dosageKey = (dosage: string): string =>
     .replaceAll(/\b(?:take|dose|oral(?:ly)?|by mouth|po|route)\b ?/g, '')
     .trim()
 
+/** Puts one FHIR Dosage into words: its structured parts, and its text if that says more. */
 function stepWords(dosage: Json): string {
   const amounts = [...valuesAt(dosage, 'doseAndRate'), dosage]
   const amount = (...keys: string[]): string => {
@@ -72,15 +86,15 @@ function stepWords(dosage: Json): string {
   const dose = amount('doseQuantity', 'doseRange', 'doseRatio', 'dose')
   const rate = amount('rateQuantity', 'rateRange', 'rateRatio', 'rate')
   const timing = dosage['timing'] ? timingWords(objectOf(dosage['timing'])) : ''
-  const way = lookUp(words.routes, codesOf(route)[0] ?? '') ?? lowered(conceptOrCode(route))
+  const routeWords = lookUp(words.routes, codesOf(route)[0] ?? '') ?? lowered(conceptOrCode(route))
   const limits = ['Period', 'Administration'].map((per) => valueWords(dosage[`maxDosePer${per}`]))
   const size = /^[\d.,]+$/.test(dose) ? words.bare(dose) : dose
   const parts = [
-    joined([size, unless(rate, words.at), timing]).replace(/,$/, ''),
-    way.replace(/ route(?: of administration)?$/i, ''),
+    joined([size, ifPresent(rate, words.at), timing]).replace(/,$/, ''),
+    routeWords.replace(/ route(?: of administration)?$/i, ''),
     lowered(conceptWords(site)),
     reason || asNeededBoolean === true ? words.asNeeded(lowered(conceptWords(reason))) : '',
-    ...limits.map((limit) => unless(limit, words.limit)),
+    ...limits.map((limit) => ifPresent(limit, words.limit)),
     ...valuesAt(dosage, 'additionalInstruction').map(conceptWords).map(words.written),
   ]
   // The text may be the whole dosage or only a remark, so neither replaces the other.
@@ -88,17 +102,21 @@ function stepWords(dosage: Json): string {
   const written = words.written(withoutRepeats(texts).join('; '))
   const all = withoutRepeats(parts).join(', ')
   if (written === '') return all && !parts[0] ? `${all}, ${words.noDose}` : all
-  if (all === '' || says(written, all)) return written
-  return says(all, written) ? all : `${all} (“${written}”)`
+  if (all === '' || containsPhrase(written, all)) return written
+  return containsPhrase(all, written) ? all : `${all} (“${written}”)`
 }
 
-/** Some senders repeat the drug's name where they have no instruction. */
+/**
+ * Drops a dosage text that is only the drug's name. Some senders repeat the drug's name where they
+ * have no instruction.
+ */
 function withoutDrugName(dosage: Json, { medicationCodeableConcept: drug }: Json): Json {
   const written = textAt(dosage, 'text').toLowerCase()
   const names = [...textsAt(drug, 'text'), ...textsAt(drug, 'coding.display')]
   return names.some((name) => name.toLowerCase() === written) ? { ...dosage, text: '' } : dosage
 }
 
+/** Puts all dosages of a medicine into words, in the order of their `sequence`. */
 export function dosageWords(json: Json): string {
   const order = ({ sequence }: Json): number => (typeof sequence === 'number' ? sequence : 0)
   const steps = dosagesOf(json).sort((a, b) => order(a) - order(b))

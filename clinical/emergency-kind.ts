@@ -1,4 +1,4 @@
-/** Says of one resource which of the summary's lists for an emergency it bears on. */
+/** Classifies a resource by what an emergency team needs from it: code status, implant, and so on. */
 import { isDeviceData } from './facts.ts'
 import { objectOf, textAt, textsAt, valuesAt, type Json } from './json.ts'
 import { isFromPatientsApplication } from './origin.ts'
@@ -8,7 +8,7 @@ import { MENTION, PREGNANCY_END, PREGNANCY_STATUS } from './terminology/conditio
 import { PREGNANT, RESUSCITATION, TRANSFUSION } from './terminology/conditions.ts'
 import { EQUIPMENT, IMPLANT, NOT_IMPLANTED, OPERATED } from './terminology/procedures.ts'
 import { OPERATION, SINGLE_IMPLANTS } from './terminology/procedures.ts'
-import { isAbout, termsOf, type Terms, type Topic } from './terminology/topics.ts'
+import { isAbout, extractTerms, type Terms, type Topic } from './terminology/topics.ts'
 
 export type EmergencyKind =
   | 'code-status'
@@ -32,16 +32,16 @@ export const isImplant = (terms: Terms): boolean =>
 export const isEquipment = (terms: Terms): boolean =>
   !isImplant(terms) && isAny(terms, EQUIPMENT, NOT_IMPLANTED)
 export const deviceTerms = (json: Json): Terms =>
-  termsOf(json['type'], textsAt(json, 'deviceName.name'), textAt(json, 'device.display'))
+  extractTerms(json['type'], textsAt(json, 'deviceName.name'), textAt(json, 'device.display'))
 
 export function isOperation(json: Json): boolean {
-  const terms = termsOf(json['code'], json['category'])
+  const terms = extractTerms(json['code'], json['category'])
   if (json['resourceType'] === 'Procedure') return isAbout(OPERATION, terms)
   return isAbout(OPERATED, terms) || (isAbout(HISTORY, terms) && isAbout(OPERATION, terms))
 }
 
 function conditionKind(json: Json): EmergencyKind | undefined {
-  const terms = termsOf(json['code'])
+  const terms = extractTerms(json['code'])
   if (isAny(terms, LIMITED_CODE, FULL_CODE)) return 'code-status'
   if (isAbout(MENTION, terms)) return undefined
   if (isAbout(ALLERGY, terms)) return 'allergy'
@@ -53,7 +53,7 @@ function conditionKind(json: Json): EmergencyKind | undefined {
 }
 
 function procedureKind(json: Json): EmergencyKind | undefined {
-  const terms = termsOf(json['code'])
+  const terms = extractTerms(json['code'])
   if (isAbout(MENTION, terms)) return undefined
   const actions = textsAt(json, 'focalDevice.action.coding.code')
   if (isImplant(terms) || actions.some((code) => /^(?:im|ex)planted$/.test(code))) return 'implant'
@@ -65,15 +65,15 @@ function observationKind(json: Json): EmergencyKind | undefined {
   // Most records of a large chart are measurements, which are in none of these lists.
   if ('valueQuantity' in json) return undefined
   // Laboratories write DNR for "did not report", so only a coded answer counts by itself.
-  const answer = termsOf(json['valueCodeableConcept']).filter(([field]) => field !== 'names')
-  const terms = [...termsOf(json['code']), ...answer]
+  const answer = extractTerms(json['valueCodeableConcept']).filter(({ field }) => field !== 'names')
+  const terms = [...extractTerms(json['code']), ...answer]
   if (isCodeStatus(terms)) return 'code-status'
   return isAny(terms, PREGNANCY_STATUS, DUE_DATE, PREGNANT) ? 'pregnancy' : undefined
 }
 
 function isDirective(consent: Json): boolean {
   const concepts = ['scope', 'category', 'provision.code'].flatMap((at) => valuesAt(consent, at))
-  const terms = termsOf(concepts, consent['policyRule'])
+  const terms = extractTerms(concepts, consent['policyRule'])
   const codes = textsAt(concepts, 'coding.code')
   const isRefusal =
     textAt(consent, 'provision.type') === 'deny' && isAny(terms, RESUSCITATION, TRANSFUSION)
@@ -94,15 +94,16 @@ export function plannedDirectives(plan: Json): Json[] {
     .filter((each) => !/cancelled|stopped|error/.test(textAt(each, 'status')))
     .map(({ description, code = { text: description }, doNotPerform }) => ({ code, doNotPerform }))
     .filter(({ code, doNotPerform }) => {
-      const terms = termsOf(code)
+      const terms = extractTerms(code)
       const isRefusal = doNotPerform === true && isAbout(RESUSCITATION, terms)
       return (isRefusal || isAny(terms, LIMITED_CODE, FULL_CODE)) && !isAbout(MENTION, terms)
     })
 }
 
 /**
- * The status plays no part, because a record that ends something must be seen with it: a delivery
- * is of the kind `pregnancy`. `allergy` is an allergy that was recorded as a Condition.
+ * Returns the emergency list that a resource belongs to, if any. The status plays no part, because
+ * a record that ends something must be seen with it: a delivery is of the kind `pregnancy`.
+ * `allergy` is an allergy that was recorded as a Condition.
  */
 export function emergencyKindOf(json: Json): EmergencyKind | undefined {
   if (isDeviceData({ json }) || isFromPatientsApplication(json)) return undefined
@@ -116,13 +117,13 @@ export function emergencyKindOf(json: Json): EmergencyKind | undefined {
     case 'Immunization':
       return 'vaccination'
     case 'Flag':
-      return isCodeStatus(termsOf(json['code'], json['category'])) ? 'code-status' : 'alert'
+      return isCodeStatus(extractTerms(json['code'], json['category'])) ? 'code-status' : 'alert'
     case 'CarePlan':
       return plannedDirectives(json).length > 0 ? 'code-status' : undefined
     case 'Consent':
       return isDirective(json) ? 'code-status' : undefined
     case 'ServiceRequest': {
-      const terms = termsOf(json['code'], json['category'])
+      const terms = extractTerms(json['code'], json['category'])
       const isRefusal = json['doNotPerform'] === true && isAbout(RESUSCITATION, terms)
       return isRefusal || (isCodeStatus(terms) && !isAbout(MENTION, terms))
         ? 'code-status'
@@ -132,8 +133,8 @@ export function emergencyKindOf(json: Json): EmergencyKind | undefined {
     case 'DeviceUseStatement': {
       // A patient's device that has only a trade name may be an implant.
       const terms = deviceTerms(json)
-      const isHers = 'patient' in json || 'subject' in json
-      return isImplant(terms) || (isHers && !isEquipment(terms)) ? 'implant' : undefined
+      const namesPatient = 'patient' in json || 'subject' in json
+      return isImplant(terms) || (namesPatient && !isEquipment(terms)) ? 'implant' : undefined
     }
     default:
       return undefined

@@ -26,7 +26,7 @@ const IMPLANT_PATHS = ['device', 'focalDevice.manipulated']
 
 type Resource = Entry & { readonly json: Json }
 
-const at = (json: Json, paths: readonly string[]): unknown[] =>
+const valuesAtPaths = (json: Json, paths: readonly string[]): unknown[] =>
   paths.flatMap((path) => valuesAt(json, path))
 const isVoid = (json: Json): boolean =>
   ['cancelled', 'entered-in-error'].includes(statusOf(json['status']))
@@ -45,7 +45,10 @@ const isOfCulture = (json: Json): boolean =>
 const isBloodGroup = (json: Json): boolean =>
   json['resourceType'] === 'Observation' && Object.keys(bloodGroup(json)).length > 0
 
-/** By the resource alone. A condition without a clinical status counts as active unless it has ended. */
+/**
+ * Whether a resource belongs in the emergency summary by itself, whatever refers to it. A condition
+ * without a clinical status counts as active unless it has ended.
+ */
 export function isInSummary(json: Json): boolean {
   if (isFromPatientsApplication(json) || isAdministrativeAlert(json)) return false
   // Before R4 a status was a plain code.
@@ -67,8 +70,8 @@ export function isInSummary(json: Json): boolean {
 
 /** The references by which a record may bring others into the summary, or be brought in itself. */
 export function summaryReferences(json: Json, isIncluded: boolean): unknown[] {
-  if (isIncluded) return at(json, [...MEMBER_PATHS, ...CULTURE_PATHS, ...IMPLANT_PATHS])
-  return at(json, isVoid(json) ? MEMBER_PATHS : ['hasMember', 'derivedFrom'])
+  if (isIncluded) return valuesAtPaths(json, [...MEMBER_PATHS, ...CULTURE_PATHS, ...IMPLANT_PATHS])
+  return valuesAtPaths(json, isVoid(json) ? MEMBER_PATHS : ['hasMember', 'derivedFrom'])
 }
 
 /**
@@ -78,10 +81,11 @@ export function summaryReferences(json: Json, isIncluded: boolean): unknown[] {
 export function summaryRecords<T extends Resource>(records: readonly T[]): Set<T> {
   const links = new Links(records)
   const cited = (from: T, paths: readonly string[]): T[] =>
-    at(from.json, paths).flatMap((reference) => links.find(from, reference) ?? [])
+    valuesAtPaths(from.json, paths).flatMap((reference) => links.find(from, reference) ?? [])
   const parentsOf = citersBy(MEMBER_PATHS)
   const derivedFrom = citersBy(['derivedFrom'])
 
+  /** Builds a reverse lookup, from a record to those that refer to it at these paths. */
   function citersBy(paths: readonly string[]): (target: T) => T[] {
     const pairs = records.flatMap((from) => cited(from, paths).map((to) => ({ from, to })))
     const byTarget = groupBy(pairs, ({ to }) => to)
@@ -102,7 +106,8 @@ export function summaryRecords<T extends Resource>(records: readonly T[]): Set<T
     ]
   }
 
-  function withdrawing(record: T): T[] {
+  /** All reports and panels above a result, if one of them is cancelled or entered in error. */
+  function withdrawingReports(record: T): T[] {
     const above = new Set(parentsOf(record))
     for (const each of above) for (const parent of parentsOf(each)) above.add(parent)
     // A valid report that lists the result too keeps it in force, so all of them must be seen.
@@ -117,5 +122,5 @@ export function summaryRecords<T extends Resource>(records: readonly T[]): Set<T
         ? [record, ...cited(record, IMPLANT_PATHS)]
         : [record]
     })
-  return new Set([...included, ...included.flatMap(withdrawing)])
+  return new Set([...included, ...included.flatMap(withdrawingReports)])
 }

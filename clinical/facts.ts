@@ -1,12 +1,12 @@
 /** Reads what one record says: its kind, name, value, date and flags. */
 import { codeName } from './code-names.ts'
 import { dosageWords } from './dosage.ts'
-import { flagsOf, type Flag, type ReadOptions } from './flags.ts'
+import { collectFlags, type Flag, type ReadOptions } from './flags.ts'
 import { distinct, joined, listOf, lookUp, objectOf, textAt } from './json.ts'
 import { textOf, textsAt, valuesAt, type Json } from './json.ts'
 import { containedIn, Links, type Entry } from './links.ts'
 import { citedDrug, ingredientWords } from './medication.ts'
-import { endingOf } from './medicine-end.ts'
+import { inferEnding } from './medicine-end.ts'
 import { observationWords } from './observation.ts'
 import { codeWords, conceptOrCode, conceptWords, humanize } from './values.ts'
 import { folded, instantOf, personName } from './values.ts'
@@ -88,7 +88,8 @@ export function ownTitle(json: Json): string {
   return names.find(Boolean) ?? ''
 }
 
-export const reactionsOf = (json: unknown): string[] =>
+/** Lists the manifestations and descriptions of an allergy's reactions. */
+export const describeReactions = (json: unknown): string[] =>
   valuesAt(json, 'reaction').flatMap((each) => {
     const description = textAt(each, 'description')
     const manifestations = valuesAt(each, 'manifestation')
@@ -102,14 +103,15 @@ export const reactionsOf = (json: unknown): string[] =>
     return distinct([...signs, isRepeat ? '' : description])
   })
 
-export function valueOf(json: Json): string {
+/** Puts a resource's result, dosage, conclusion or reactions into words. */
+export function describeValue(json: Json): string {
   if (json['resourceType'] === 'Observation') return observationWords(json)
   const lines = [
     dosageWords(json),
     // The components of an infusion, as the feed stores them.
     ...listOf(json['supportingInformation']).map((to) => ingredientWords(containedIn(json, to))),
     textAt(json, 'conclusion') || conceptWords(json['conclusionCode']),
-    ...reactionsOf(json),
+    ...describeReactions(json),
     ...valuesAt(json, 'condition.code').map(conceptWords),
   ]
   return joined(lines, '; ')
@@ -122,7 +124,7 @@ function kindOf(type: string, json: Json | undefined): Kind {
   return KINDS.find(([pattern]) => pattern.test(type))?.[1] ?? 'other'
 }
 
-/** Set if a result is not the patient's own, such as the heart rate of her unborn child. */
+/** Flags a result that is not about the patient, such as the heart rate of her unborn child. */
 function focusFlags(entry: Entry, links: Links<Entry>): Flag[] {
   const { subject, focus } = objectOf(entry.json)
   const own = textAt(subject, 'reference')
@@ -137,6 +139,7 @@ function focusFlags(entry: Entry, links: Links<Entry>): Flag[] {
   })
 }
 
+/** Extracts the facts of one record. `links` resolves its Medication, Encounter and report. */
 export function read(entry: Entry, links: Links<Entry>, options: ReadOptions): RecordFacts {
   const { json } = entry
   const own = json ?? {}
@@ -148,15 +151,15 @@ export function read(entry: Entry, links: Links<Entry>, options: ReadOptions): R
   const title = ownTitle(own) || cited.name || codeWords(concept) || type
   const date = textAt(own, ...DATES)
   const isResult = name === 'Observation'
-  const flags = flagsOf(own, isResult && links.isWithdrawn(entry), options)
+  const flags = collectFlags(own, isResult && links.isWithdrawn(entry), options)
   if (isResult) flags.push(...focusFlags(entry, links))
   const kind = kindOf(name, json)
-  const value = valueOf(own)
+  const value = describeValue(own)
   const ms = instantOf(date)
   const encounter = own['encounter'] ?? own['context']
   const visit = encounter === undefined ? undefined : links.target(entry, encounter)
   const ending =
-    kind === 'medicines' ? endingOf(own, title, visit, flags, options.nowMs) : { flags }
+    kind === 'medicines' ? inferEnding(own, title, visit, flags, options.nowMs) : { flags }
   return { kind, type, title, value, date, ms, concept, strength, drug, visit, ...ending, ...entry }
 }
 

@@ -1,4 +1,7 @@
-/** The codes that senders write where they have none, and those of whole classes. */
+/**
+ * Recognises filler codes and names: those that a sender writes when it has none, or that stand for
+ * a whole class. Two records that share one need not be about the same thing.
+ */
 
 /** "Unknown", "other", "allergy to drug", "transfer-degraded entry", a class of ATC and the like. */
 const VAGUE_CODES = `unk unknown oth other (?:lab)?misc(?:ellaneous|lab)? none n/?a free.?text

@@ -5,7 +5,7 @@ import { text } from './words/words.ts'
 import { endOf, expiryOf, startOf, statusOf } from './course.ts'
 import { deathOf } from './death.ts'
 import { joined, listOf, lookUp, objectOf, textAt, textsAt, valuesAt, type Json } from './json.ts'
-import { positionOf, type Convert } from './units/quantities.ts'
+import { compareWithRange, type Convert } from './units/quantities.ts'
 import { codesOf, conceptOrCode, conceptWords, dateWords, hasPassed } from './values.ts'
 import { humanize, instantOf, resultWords } from './values.ts'
 
@@ -54,7 +54,7 @@ export function interpretationWords(value: unknown): string {
 
 /** The laboratory's own marks, and ours where the value lies outside the range that it gave. */
 function resultFlags(part: Json, name: string, convert: Convert | undefined): Flag[] {
-  const position = positionOf(part, convert)
+  const position = compareWithRange(part, convert)
   const marks = listOf(part['interpretation']).map((each) => ({
     words: interpretationWords(each),
     isCalm: CALM_RESULT.test(codesOf(each)[0] ?? conceptWords(each)),
@@ -83,16 +83,15 @@ const RARELY_ZERO = /^(?:8867-4|9279-1|8310-5|8480-6|8462-4|2708-6|29463-7|8302-
 const isDoubtfulZero = ({ valueQuantity, code }: Json): boolean =>
   objectOf(valueQuantity)['value'] === 0 && codesOf(code).some((each) => RARELY_ZERO.test(each))
 
-export function flagsOf(json: Json, isWithdrawn: boolean, { nowMs, convert }: ReadOptions): Flag[] {
-  // That a prescription or plan is completed means that it is over.
-  const type = json['resourceType'] as string
-  const isDrug = /^Medication(?:Request|Statement)$/.test(type)
-  const isCourse = isDrug || type === 'CarePlan' || type === 'Goal'
-  let flags = STATUSES.flatMap((key) => statusFlags(json[key], isCourse))
-  const add = (code: string, words: string, tone: Flag['tone'] = 'warning'): number =>
-    flags.push({ code, words, tone })
-  const negate = (code: string, words: string): number =>
+const warning = (code: string, words: string): Flag => ({ code, words, tone: 'warning' })
+
+/** Flags what negates a record apart from its status. The last one found is shown first. */
+function negationFlags(json: Json, isWithdrawn: boolean): Flag[] {
+  const type = json['resourceType']
+  const flags: Flag[] = []
+  const negate = (code: string, words: string): void => {
     flags.unshift({ code, words, tone: 'danger', negates: true })
+  }
   if (isWithdrawn) negate('withdrawn', text.withdrawn)
   // Earlier versions of FHIR negate with these.
   if (['notGiven', 'wasNotGiven', 'notDone'].some((key) => json[key] === true))
@@ -104,29 +103,61 @@ export function flagsOf(json: Json, isWithdrawn: boolean, { nowMs, convert }: Re
     negate('modified', joined([text.modified, resultWords(objectOf(each))], ': '))
   if (json['doNotPerform'] === true || json['doNotPerform'] === 'true')
     negate('do-not-perform', text.doNot)
+  return flags
+}
+
+/** Flags a record's status and what its dates imply. A stated end replaces a status such as active. */
+function courseFlags(json: Json, nowMs: number): Flag[] {
+  const type = json['resourceType'] as string
+  const isDrug = /^Medication(?:Request|Statement)$/.test(type)
+  // That a prescription or plan is completed means that it is over.
+  const isCourse = isDrug || type === 'CarePlan' || type === 'Goal'
+  const flags = STATUSES.flatMap((key) => statusFlags(json[key], isCourse))
   const end = endOf(json, nowMs)
   if (end !== undefined) {
-    flags = flags.filter(({ code }) => !/^(?:active|unknown|on-hold|resolved)$/.test(code))
-    add('ended', text.ended(dateWords(end)))
-  } else if (isDrug) {
+    const kept = flags.filter(({ code }) => !/^(?:active|unknown|on-hold|resolved)$/.test(code))
+    return [...kept, warning('ended', text.ended(dateWords(end)))]
+  }
+  if (isDrug) {
     const start = startOf(json)
     const expiry = expiryOf(json)
-    if (instantOf(start) > nowMs) add('starts', text.starts(dateWords(start)))
-    if (hasPassed(expiry, nowMs)) add('expired', text.expired(dateWords(expiry)))
+    if (instantOf(start) > nowMs) flags.push(warning('starts', text.starts(dateWords(start))))
+    if (hasPassed(expiry, nowMs)) flags.push(warning('expired', text.expired(dateWords(expiry))))
   }
-  const { intent } = json
-  if (type !== 'CarePlan' && (intent === 'proposal' || intent === 'plan'))
-    add(intent, statusWords(intent))
-  if (json['active'] === false) add('inactive', text.inactive)
-  if (deathOf(json) !== undefined) add('died', text.died)
-  if (json['criticality'] === 'high') add('high-risk', text.highRisk, 'danger')
+  return flags
+}
+
+/** Flags other reasons for care, such as a high risk, or that only the patient has reported it. */
+function cautionFlags(json: Json): Flag[] {
+  const flags: Flag[] = []
+  const { intent, resourceType } = json
+  if (resourceType !== 'CarePlan' && (intent === 'proposal' || intent === 'plan'))
+    flags.push(warning(intent, statusWords(intent)))
+  if (json['active'] === false) flags.push(warning('inactive', text.inactive))
+  if (deathOf(json) !== undefined) flags.push(warning('died', text.died))
+  if (json['criticality'] === 'high')
+    flags.push({ code: 'high-risk', words: text.highRisk, tone: 'danger' })
   if (textsAt(json, 'meta.tag.code').includes('possible-duplicate'))
-    add('possible-duplicate', text.duplicate)
-  if (isPatientReported(json)) add('from-patient', text.fromPatient)
+    flags.push(warning('possible-duplicate', text.duplicate))
+  if (isPatientReported(json)) flags.push(warning('from-patient', text.fromPatient))
   const writer = unconfirmedWriter(json)
-  if (writer !== undefined) add(UNCONFIRMED_ORDER, text.unconfirmedOrder(writer))
+  if (writer !== undefined) flags.push(warning(UNCONFIRMED_ORDER, text.unconfirmedOrder(writer)))
+  return flags
+}
+
+/** Collects all flags of a record, in the order in which they are shown. */
+export function collectFlags(
+  json: Json,
+  isWithdrawn: boolean,
+  { nowMs, convert }: ReadOptions,
+): Flag[] {
+  const flags = [
+    ...negationFlags(json, isWithdrawn),
+    ...courseFlags(json, nowMs),
+    ...cautionFlags(json),
+  ]
   const parts = [json, ...listOf(json['component']).map(objectOf)]
-  if (parts.some(isDoubtfulZero)) add('zero', text.results.zero)
+  if (parts.some(isDoubtfulZero)) flags.push(warning('zero', text.results.zero))
   for (const part of parts)
     flags.push(...resultFlags(part, part === json ? '' : conceptOrCode(part['code']), convert))
   if (flags.length < 2) return flags

@@ -7,15 +7,21 @@ export const isObject = (value: unknown): value is Json =>
 
 export const objectOf = (value: unknown): Json => (isObject(value) ? value : {})
 export const textOf = (value: unknown): string => (typeof value === 'string' ? value.trim() : '')
-export const listOf = (value: unknown): unknown[] =>
-  Array.isArray(value) ? value : value === undefined || value === null ? [] : [value]
+export function listOf(value: unknown): unknown[] {
+  if (Array.isArray(value)) return value
+  return value === undefined || value === null ? [] : [value]
+}
 
-/** Paths come from the code, never from a record. */
+/** Caches the keys of each path. It stays small, since paths come from the code, never from a record. */
 const KEYS = new Map<string, readonly string[]>()
 
 /** The values at a path such as `code.coding.code`, through any lists. */
 export function valuesAt(value: unknown, path: string): unknown[] {
-  const keys = KEYS.get(path) ?? KEYS.set(path, path.split('.')).get(path)!
+  let keys = KEYS.get(path)
+  if (keys === undefined) {
+    keys = path.split('.')
+    KEYS.set(path, keys)
+  }
   const found: unknown[] = []
   collect(value, keys, 0, found)
   return found
@@ -46,7 +52,7 @@ export function textAt(value: unknown, ...paths: readonly string[]): string {
 export const distinct = (texts: readonly string[]): string[] => [...new Set(texts)].filter(Boolean)
 export const compare = <T>(a: T, b: T): number => (a < b ? -1 : a > b ? 1 : 0)
 
-/** The key comes from a record, and so could be `constructor`. */
+/** Looks up an own property only, since a key from a record could be `constructor`. */
 export const lookUp = <T>(table: Readonly<Record<string, T>>, key: string): T | undefined =>
   Object.hasOwn(table, key) ? table[key] : undefined
 
@@ -56,7 +62,7 @@ export const joined = (parts: readonly string[], separator = ' '): string =>
 const STRICT = new TextDecoder('utf-8', { fatal: true })
 const LENIENT = new TextDecoder()
 
-/** Undefined unless the bytes are UTF-8. */
+/** Decodes UTF-8, or returns undefined if the bytes are not valid UTF-8. */
 export function utf8Of(bytes: Uint8Array): string | undefined {
   try {
     return STRICT.decode(bytes)
@@ -66,7 +72,7 @@ export function utf8Of(bytes: Uint8Array): string | undefined {
   }
 }
 
-/** Undefined unless the bytes are a FHIR resource in JSON. */
+/** Parses a FHIR resource in JSON, or returns undefined for any other content. */
 export function resourceOf(bytes: Uint8Array | undefined): Json | undefined {
   if (bytes === undefined) return undefined
   if (bytes[0] !== 0x7b && !/^\s*\{/.test(LENIENT.decode(bytes.subarray(0, 256)))) return undefined

@@ -5,11 +5,11 @@ import { textAt, type Json } from './json.ts'
 import { isFromPatientsApplication } from './origin.ts'
 import { MENTION } from './terminology/conditions.ts'
 import { NOT_IMPLANTED } from './terminology/procedures.ts'
-import { isAbout, termsOf, type Terms, type Topic } from './terminology/topics.ts'
+import { isAbout, extractTerms, type Terms, type Topic } from './terminology/topics.ts'
 
 /** In ICD-10-PCS, the third character is the operation. The sixth is the device that stays, or Z. */
 const LEAVES_DEVICE: Topic = { pcs: '0.[147GHLRSUV]..[^Z], X[2HNR][7GHRSUV]' }
-/** Model-labelled. */
+/** Procedures whose "device" is tissue, or is removed soon. The list is model-labelled. */
 const TISSUE_OR_SHORT_TERM: Topic = {
   pcs: [
     '0.[14RU]..[79AK], 0.G..[7K]', // Grafts of human tissue
@@ -25,7 +25,7 @@ const IN_VESSEL: Topic = {
     (bare|bioactive|emboli[sz]ation|aneurysm) coils?, (coiling|clipping) of( [a-z]+){0,4} aneurysm,
     aneurysm clipping, flow diverter, stenting, endograft`,
 }
-/** It is worn outside the body, but goes on dosing an unconscious patient. */
+/** An insulin pump is worn outside the body, but goes on dosing an unconscious patient. */
 const INSULIN_PUMP: Topic = {
   icd10: 'Z9641, Z4681',
   icd9: 'V4585, V5391',
@@ -50,5 +50,5 @@ export function summaryKindOf(json: Json): EmergencyKind | undefined {
   if (!/^(?:Condition|Procedure|Device|DeviceUseStatement)$/.test(textAt(json, 'resourceType')))
     return kind
   if (isDeviceData({ json }) || isFromPatientsApplication(json)) return kind
-  return isLastingDevice([...termsOf(json['code']), ...deviceTerms(json)]) ? 'implant' : kind
+  return isLastingDevice([...extractTerms(json['code']), ...deviceTerms(json)]) ? 'implant' : kind
 }

@@ -22,12 +22,12 @@ export interface Entry {
 /** A report or a panel. */
 interface Parent {
   readonly names: readonly string[]
-  /** It withdraws the results that were issued until then. */
+  /** If it was cancelled or entered in error: the time up to which it withdraws its results. */
   readonly voidUntil: number | undefined
 }
 
 /** The keys under which a reference may find its target, best first. */
-function keysOf(reference: unknown): string[] {
+function referenceKeys(reference: unknown): string[] {
   const { reference: written, identifier } = objectOf(reference)
   const url = textOf(written).replace(/\/_history\/[^/]*$/, '')
   const { system, value } = objectOf(identifier)
@@ -35,20 +35,21 @@ function keysOf(reference: unknown): string[] {
   return [url, token ?? (textOf(value) && `${textOf(system)}|${textOf(value)}`)].filter(Boolean)
 }
 
-const scoped = ({ account, source }: Entry, names: readonly string[]): string[] =>
+const withinAccount = ({ account, source }: Entry, names: readonly string[]): string[] =>
   names.filter(Boolean).map((name) => `${account ?? source} ${name}`)
 
-function namesOf(entry: Entry): string[] {
+/** Lists the keys under which references can find a record: its URL, id and identifiers. */
+function targetKeys(entry: Entry): string[] {
   const { json, fullUrl = '' } = entry
   const id = textOf(json?.['id'])
   // An application may give its record the identifier of another.
   const identifiers = applicationOf(json) === undefined ? valuesAt(json, 'identifier') : []
-  return scoped(entry, [
+  return withinAccount(entry, [
     fullUrl,
     ...(id ? [`${textOf(json?.['resourceType'])}/${id}`, `urn:uuid:${id}`] : []),
     // An entry without an id is cited by the end of its address.
     !id && fullUrl.startsWith('http') ? fullUrl.split('/').slice(-2).join('/') : '',
-    ...identifiers.flatMap((identifier) => keysOf({ identifier })),
+    ...identifiers.flatMap((identifier) => referenceKeys({ identifier })),
   ])
 }
 
@@ -65,6 +66,7 @@ export const containedIn = (json: unknown, reference: unknown): Json | undefined
     .map(objectOf)
     .find(({ id }) => `#${textOf(id)}` === objectOf(reference)['reference'])
 
+/** An index of records by the references that can point to them. */
 export class Links<T extends Entry> {
   readonly #targets = new Map<string, T>()
   readonly #parents = new Map<string, Parent[]>()
@@ -74,34 +76,45 @@ export class Links<T extends Entry> {
   constructor(entries: Iterable<T>, isTarget: (entry: T) => boolean = () => true) {
     for (const entry of entries) {
       const { json } = entry
-      for (const name of isTarget(entry) ? namesOf(entry) : [])
+      for (const name of isTarget(entry) ? targetKeys(entry) : [])
         if (!this.#targets.has(name)) this.#targets.set(name, entry)
       const members = listOf(json?.['result'] ?? json?.['hasMember'])
       if (members.length === 0) continue
-      const parent = { names: namesOf(entry), voidUntil: voidUntil(json) }
+      const parent = { names: targetKeys(entry), voidUntil: voidUntil(json) }
       this.#hasVoid ||= parent.voidUntil !== undefined
-      const keys = members.flatMap(keysOf).map((key) => (key[0] === '#' ? entry.record + key : key))
-      for (const name of scoped(entry, keys))
-        if (!this.#parents.get(name)?.push(parent)) this.#parents.set(name, [parent])
+      const keys = members
+        .flatMap(referenceKeys)
+        .map((key) => (key[0] === '#' ? entry.record + key : key))
+      for (const name of withinAccount(entry, keys)) {
+        const parents = this.#parents.get(name) ?? []
+        parents.push(parent)
+        this.#parents.set(name, parents)
+      }
     }
   }
 
   find(from: Entry, reference: unknown): T | undefined {
-    const found = scoped(from, keysOf(reference)).map((name) => this.#targets.get(name))
+    const found = withinAccount(from, referenceKeys(reference)).map((name) =>
+      this.#targets.get(name),
+    )
     return found.find(Boolean)
   }
 
+  /** Resolves a reference to a contained resource, or else to another record's resource. */
   target(from: Entry, reference: unknown): Json | undefined {
     return containedIn(from.json, reference) ?? this.find(from, reference)?.json
   }
 
-  /** A result that a valid report also lists still holds. */
+  /**
+   * Whether a result's report or panel was withdrawn. A result that a valid report also lists still
+   * holds.
+   */
   isWithdrawn(entry: Entry): boolean {
     if (!this.#hasVoid) return false
     const issued = instantOf(issuedOf(entry.json))
     const above = (names: readonly string[]): Parent[] =>
       names.flatMap((name) => this.#parents.get(name) ?? [])
-    const parents = new Set(above(namesOf(entry)))
+    const parents = new Set(above(targetKeys(entry)))
     let isVoid = false
     for (const { names, voidUntil: until } of parents) {
       if (until !== undefined && issued <= until) isVoid = true
@@ -112,7 +125,7 @@ export class Links<T extends Entry> {
   }
 }
 
-/** What the reading of another record may need to look into. */
+/** Whether a record is of a type that is looked up when other records are read. */
 export const isCited = ({ json }: Entry): boolean =>
   /^(?:Medication|Patient|RelatedPerson|Device|BodyStructure|Encounter|Specimen)$/.test(
     textOf(json?.['resourceType']),

@@ -16,7 +16,10 @@ export interface CitedDrug {
 const UNITS = { mg: 'mg', mcg: 'mcg', ml: 'mL', meq: 'mEq', hr: 'h' }
 const NO_DRUG: CitedDrug = { drug: undefined, concept: undefined, name: '', strength: '' }
 
-/** Some hospitals give the name as a code or an identifier, of a system such as `medication-name`. */
+/**
+ * Finds a drug's name. Some hospitals give the name as a code or an identifier, of a system such as
+ * `medication-name`.
+ */
 function writtenName(concept: unknown, medication?: Json): string {
   const all = [...valuesAt(concept, 'coding'), ...valuesAt(medication, 'identifier')]
   const named = all.find(
@@ -26,7 +29,10 @@ function writtenName(concept: unknown, medication?: Json): string {
   return conceptWords(concept) || textAt(named, 'code', 'value').replaceAll(/\s+/g, ' ')
 }
 
-/** `find` resolves an ingredient that is another Medication. */
+/**
+ * Lists a Medication's ingredients with their strengths. `find` resolves an ingredient that is
+ * another Medication.
+ */
 export function ingredientWords(
   medication: unknown,
   find?: (reference: unknown) => Json | undefined,
@@ -47,7 +53,7 @@ export function ingredientWords(
   return words.some(Boolean) ? words.map((each) => each || text.dosage.unnamedPart).join(' + ') : ''
 }
 
-/** A code without words may be the identifier of a Medication that has them. */
+/** Names a bare code after the Medication that has this code as its identifier. */
 function nameOfCode(concept: unknown, find: (reference: unknown) => Json | undefined): string {
   const { system, code: value } = objectOf(valuesAt(concept, 'coding')[0])
   const drug =
@@ -55,6 +61,7 @@ function nameOfCode(concept: unknown, find: (reference: unknown) => Json | undef
   return writtenName(drug?.['code'], drug)
 }
 
+/** Resolves the drug of a prescription, statement or dose, with its best available name. */
 export function citedDrug(entry: Entry, links: Links<Entry>): CitedDrug {
   const { medicationReference: cited, medicationCodeableConcept: own } = entry.json ?? {}
   if (cited === undefined && own === undefined) return NO_DRUG

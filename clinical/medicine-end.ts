@@ -1,11 +1,14 @@
-/** When a medicine without a last day is over: with its hospital stay, or when its course runs out. */
-import { daysIn, dosagesOf, expiryOf, fillsOf, lastDayOf, startOf, statusOf } from './course.ts'
+/**
+ * Infers the end of a medicine that states no last day. A ward order ends with its hospital stay,
+ * and a short course ends when its days have run out. A doubtful end is only flagged.
+ */
+import { daysIn, dosagesOf, expiryOf, countFills, lastDayOf, startOf, statusOf } from './course.ts'
 import type { Flag } from './flags.ts'
 import { lookUp, objectOf, textAt, textsAt, valuesAt, type Json } from './json.ts'
 import { codesOf, conceptWords, dateWords, DAY_MS, hasPassed, instantOf } from './values.ts'
 import { text } from './words/words.ts'
 
-/** Its flags, with what its stay or its course implies, and the day on which either ended it. */
+/** A medicine's flags, with what its stay or course implies, and the day on which either ended it. */
 export interface Ending {
   readonly flags: readonly Flag[]
   readonly ended?: string
@@ -64,13 +67,13 @@ const REWRITES: readonly (readonly [RegExp, string])[] = [
   [/\b(?:on day (?:1|one)|on the first day|today)(?=,? then)/g, 'for 1 day'],
   [/\b(\d+)[ -]day course\b/g, 'for $1 days'],
 ]
-/** These are taken for years, so a few days of them are often a first supply. */
+/** Drugs that are taken for years, so that a few days of them are often a first supply. */
 const LONG_TERM =
   /(?:pril|sartan|[oi]lol|vastatin|dipine|xaban|gliflozin)\b|warfarin|dabigatran|clopidogrel|ticagrelor|digoxin|insulin|metformin|thyroxine|levetiracetam|lamotrigine|lithium|clozapine|methadone/i
-/** One dose of these is kept at hand for an emergency. */
+/** Drugs of which one dose is kept at hand for an emergency. */
 const RESCUE =
   /epi(?:nephrine|pen)|adrenalin|auvi|nalox|narcan|glucag|nitrogly|baqsimi|gvoke|valtoco|nayzilam|jext|diastat|inhal|albuterol|salbutamol|triptan/i
-/** One dose of these acts for weeks or months. */
+/** Drugs of which one dose acts for weeks or months. */
 const LONG_ACTING =
   /platin|rubicin|taxel|decanoate|prolia|reclast|mirena|nexplanon|implant|intrauterine|depo|mab\b|zoledron|leupro|gestrel|medroxy|sustenna|maintena|palmitate|zoladex|relin|lupron|vivitrol|sublocade/i
 
@@ -85,7 +88,7 @@ function isStay(visit: Json): boolean {
   return STAY.test(allWords([visit['class']])) || ('hospitalization' in visit && lengthMs >= DAY_MS)
 }
 
-/** '' if the visit is over without a date, and undefined if it is not known to be over. */
+/** The date on which a visit ended: '' if it is over without a date, undefined if it may go on. */
 function visitEnd(visit: Json | undefined, nowMs: number): string | undefined {
   const end = textAt(visit, 'period.end')
   const status = statusOf(visit?.['status'])
@@ -136,6 +139,7 @@ function writtenDays(instruction: string): number {
   }, 0)
 }
 
+/** The days that one Dosage lasts, by its bounds, its count or its text. NaN if it is open-ended. */
 function stepDays(dosage: Json): number {
   if (dosage['asNeededBoolean'] || dosage['asNeededCodeableConcept']) return NaN
   const repeat = objectOf(valuesAt(dosage, 'timing.repeat')[0])
@@ -151,9 +155,8 @@ function stepDays(dosage: Json): number {
   const counted = (count * period) / Number(repeat['frequency'] ?? 1) || (isOnce ? 1 : NaN)
   const written = Math.max(0, ...lengths.filter(Boolean))
   // "As a single dose" beside a schedule says how each dose is taken.
-  return (
-    daysIn(repeat['boundsDuration']) || counted || (period && written === 1 ? NaN : written || NaN)
-  )
+  const fromText = period && written === 1 ? NaN : written
+  return daysIn(repeat['boundsDuration']) || counted || fromText || NaN
 }
 
 /** The day by which a course should be over, with all its repeats, and whether it surely is. */
@@ -162,7 +165,7 @@ function courseEnd(
   name: string,
   nowMs: number,
 ): { day: string; isOver: boolean; isStale: boolean } | undefined {
-  const fills = fillsOf(json)
+  const fills = countFills(json)
   const days = fills * dosagesOf(json).reduce((sum, each) => sum + stepDays(each), 0)
   if (!(days > 0 && days < COURSE_DAYS_MAX)) return undefined
   if (days === fills && (RESCUE.test(name) || LONG_ACTING.test(name))) return undefined
@@ -184,7 +187,8 @@ function courseEnd(
 export const isStaleCourse = (json: Json, name: string, nowMs: number): boolean =>
   !lastDayOf(json) && courseEnd(json, name, nowMs)?.isStale === true
 
-export function endingOf(
+/** Decides whether an open medicine has ended with its stay or its course, or may have. */
+export function inferEnding(
   json: Json,
   name: string,
   visit: Json | undefined,
@@ -195,32 +199,28 @@ export function endingOf(
     OPEN.test(statusOf(json['status']) || 'unknown') &&
     json['resourceType'] !== 'MedicationDispense'
   if (!isOpen || flags.some(({ code, negates }) => negates || code === 'ended')) return { flags }
-  const marked = (code: string, said: string, kept = flags): Ending => ({
-    flags: [...kept, { code, words: said, tone: 'warning' }],
+  const withWarning = (code: string, message: string, kept = flags): Ending => ({
+    flags: [...kept, { code, words: message, tone: 'warning' }],
   })
-  const over = (ended: string, said: string): Ending => ({
-    ...marked(
-      'ended',
-      said,
-      flags.filter(({ code }) => !OPEN.test(code) && code !== 'expired'),
-    ),
-    ended,
-  })
+  const endedOn = (ended: string, message: string): Ending => {
+    const kept = flags.filter(({ code }) => !OPEN.test(code) && code !== 'expired')
+    return { ...withWarning('ended', message, kept), ended }
+  }
   const use = wardUse(json, name, visit)
-  const left = use === 'no' ? undefined : visitEnd(visit, nowMs)
+  const stayEnd = use === 'no' ? undefined : visitEnd(visit, nowMs)
   const begins = (startOf(json) || textAt(json, 'authoredOn')).slice(0, 10)
-  const outlasts = lastDayOf(json) !== '' || (left && begins > left)
+  const outlasts = lastDayOf(json) !== '' || (stayEnd && begins > stayEnd)
   // An emergency or intensive care visit may be one part of a stay that goes on.
-  const mayGoOn = visit?.['partOf'] && nowMs - instantOf(left ?? '') < LATE_START_MS
-  if (left !== undefined && use === 'yes' && !outlasts && !mayGoOn)
-    return over(left, words.endedWithStay(dateWords(left)))
+  const mayGoOn = visit?.['partOf'] && nowMs - instantOf(stayEnd ?? '') < LATE_START_MS
+  if (stayEnd !== undefined && use === 'yes' && !outlasts && !mayGoOn)
+    return endedOn(stayEnd, words.endedWithStay(dateWords(stayEnd)))
   const course = lastDayOf(json) ? undefined : courseEnd(json, name, nowMs)
   if (course) {
-    const said = words.dueToEnd(dateWords(course.day))
+    const message = words.dueToEnd(dateWords(course.day))
     return course.isOver && json['status'] !== 'on-hold'
-      ? over(course.day, said)
-      : marked('due-to-end', said)
+      ? endedOn(course.day, message)
+      : withWarning('due-to-end', message)
   }
-  if (left !== undefined) return marked('of-stay', words.ofEndedStay(dateWords(left)))
-  return use !== 'no' && !visit ? marked('of-stay', words.ofStay) : { flags }
+  if (stayEnd !== undefined) return withWarning('of-stay', words.ofEndedStay(dateWords(stayEnd)))
+  return use !== 'no' && !visit ? withWarning('of-stay', words.ofStay) : { flags }
 }

@@ -23,7 +23,7 @@ export const MICROBE = anyOf(String.raw`cocc(?:us|i)\b bacill bacter\b bacterium
   serratia providencia ha?emophilus neisseria listeria clostridi candida\b aspergillus yeast
   \bMRSA\b \bVRE\b \bspp?\b species gram.(?:posi|nega)`)
 export const TESTED = /suscept|antibiogra|sensitivities|\bMIC\b/i
-/** For these, R is "reactive", or it is the patient who is resistant or susceptible. */
+/** Tests in which R means "reactive", or in which the patient is the one resistant or susceptible. */
 const OF_PATIENT = anyOf(String.raw`\bA[bg]\b antibod antigen \bIg[GMA] immun \bRPR reagin \bHIV
   hepatitis \bHB[sc] rubella measles varicella protein insulin aspirin clopidogrel warfarin cancer`)
 const CULTURE =
@@ -37,7 +37,10 @@ const CULTURE_CODES = new Set(
 const namesOf = ({ code }: Json): string =>
   [conceptWords(code), ...textsAt(code, 'coding.display')].join(' ')
 
-/** The words may stand beside a concentration, as in ">=32 R". */
+/**
+ * Reads a susceptibility category from a concept or text. The words may stand beside a
+ * concentration, as in ">=32 R".
+ */
 export function verdictIn(value: unknown): Verdict | undefined {
   const start = conceptWords(value).replaceAll(/\s+/g, ' ').slice(0, VERDICT_LENGTH_MAX)
   const words = start.replaceAll(/[<>=≤≥]*\s*\d[\d./]*|\S*g\/m?l|[()]/gi, '')
@@ -45,8 +48,8 @@ export function verdictIn(value: unknown): Verdict | undefined {
   return VERDICTS.find(([, pattern]) => spellings.some((each) => pattern.test(each)))?.[0]
 }
 
-/** Of an Observation or a component. */
-export const verdictOf = ({
+/** Reads the susceptibility category of an Observation or component, from its interpretation or value. */
+export const readVerdict = ({
   interpretation,
   valueCodeableConcept,
   valueString,
@@ -56,7 +59,7 @@ export const verdictOf = ({
 /** Whether an Observation or a component says how an organism responds to one drug. */
 export function isSusceptibility(json: Json): boolean {
   const name = namesOf(json)
-  const verdict = verdictOf(json)
+  const verdict = readVerdict(json)
   if (!verdict && !TESTED.test(name)) return false
   if (MICROBE.test(resultWords(json)) && isCulture(json)) return false
   if (ANTIMICROBIAL.test(name)) return true

@@ -31,6 +31,9 @@ export const fold = (name: string): string => foldWithout(/[\p{M}'’ʼ]/gu, nam
 
 export const wordsOf = (name: string): string[] => fold(name).match(/[\p{L}\p{N}]+/gu) ?? []
 
-/** For telling two people apart. It keeps the marks that are no accents, such as Hindi's vowels. */
+/**
+ * Splits a name into words for telling two people apart. Unlike `wordsOf`, it keeps the marks that
+ * are not accents, such as Hindi's vowels.
+ */
 export const strictWordsOf = (name: string): string[] =>
   foldWithout(/[\u0300-\u036f'’ʼ]/g, name).match(/[\p{L}\p{M}\p{N}]+/gu) ?? []

@@ -10,19 +10,23 @@ const DIASTOLIC = '8462-4'
 const nameOf = ({ code }: Json): string => conceptWords(code) || codeWords(code)
 const isStated = (words: string): boolean => words !== '' && !words.startsWith(text.noResult(''))
 
-/** '' if no component has a value. */
+/** Puts the components into words, with a blood pressure as "120/80". Returns '' if none has a value. */
 export function componentWords(json: Json): string {
   const parts = listOf(json['component']).map(objectOf)
   if (!parts.some((part) => isStated(resultWords(part)))) return ''
-  const halves = [SYSTOLIC, DIASTOLIC].map((code) =>
+  const pressureParts = [SYSTOLIC, DIASTOLIC].map((code) =>
     parts.find((part) => codesOf(part['code']).includes(code)),
   )
-  const [upper, lower] = halves.map((part) => objectOf(part?.['valueQuantity'])) as [Json, Json]
+  const [systolic, diastolic] = pressureParts.map((part) => objectOf(part?.['valueQuantity'])) as [
+    Json,
+    Json,
+  ]
   const isPlain = (each: Json): boolean => typeof each['value'] === 'number' && !each['comparator']
-  const isPressure = isPlain(upper) && isPlain(lower) && unitWords(upper) === unitWords(lower)
-  const pressure = isPressure ? `${numberWords(upper['value'])}/${quantityWords(lower)}` : ''
+  const isPressure =
+    isPlain(systolic) && isPlain(diastolic) && unitWords(systolic) === unitWords(diastolic)
+  const pressure = isPressure ? `${numberWords(systolic['value'])}/${quantityWords(diastolic)}` : ''
   const lines = parts
-    .filter((part) => !(isPressure && halves.includes(part)))
+    .filter((part) => !(isPressure && pressureParts.includes(part)))
     .map((part) =>
       joined([nameOf(part) === nameOf(json) ? '' : nameOf(part), resultWords(part)], ': '),
     )
@@ -34,7 +38,9 @@ export function observationWords(json: Json): string {
   const own = resultWords(json)
   const parts = componentWords(json)
   if (parts === '') return own || resultWords(objectOf(listOf(json['component'])[0]))
-  // The oxygen that was given is no saturation, but a pressure needs no value beside its halves.
+  // "No result" stays beside the components, or the oxygen given could pass for a saturation.
+  // A blood pressure is the exception: its components are its value.
   const isPressure = codesOf(valuesAt(json, 'component.code')).includes(SYSTOLIC)
-  return joined([own === parts || (isPressure && !isStated(own)) ? '' : own, parts], '; ')
+  if (own === parts || (isPressure && !isStated(own))) return parts
+  return joined([own, parts], '; ')
 }

@@ -2,7 +2,10 @@
 import { listOf, objectOf, textAt, valuesAt, type Json } from './json.ts'
 import { applicationOf } from './origin.ts'
 
-/** The tag's display is the person who wrote this version. A role such as midwife would suggest a diagnosis. */
+/**
+ * The system of the tag whose display names the person who wrote this version. It gives no role,
+ * since one such as midwife would suggest a diagnosis.
+ */
 export const WRITER_SYSTEM = 'urn:stele:writer'
 export const ORDER_SYSTEM = 'urn:stele:order'
 /** The code of the tag, and of the flag that readers see. */
@@ -61,7 +64,7 @@ export function markIfUnchecked(json: Json, writer: string | undefined): Json {
   return markUnconfirmed(json, writer ?? application)
 }
 
-/** Returns an order with the names that its writer sent, where the gateway has put her own. */
+/** Restores the orderers that the writer sent, which the gateway replaced with the writer herself. */
 export function withClaimedNames(json: Json): Json {
   let restored = json
   for (const element of ORDERER_ELEMENTS.get(json['resourceType']) ?? []) {

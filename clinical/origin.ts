@@ -13,7 +13,7 @@ const PATIENT_SUPPLIED = {
   code: 'patient-supplied',
 } as const
 
-/** Either marks a patient's data. What she writes herself gets both. */
+/** Either tag marks patient-supplied data. A record that the patient writes herself gets both. */
 export const PATIENT_TAGS = [FROM_PATIENT, PATIENT_SUPPLIED] as const
 
 /** What a patient's application may write. */
@@ -23,7 +23,10 @@ export const PATIENT_TYPES: readonly string[] = [
   'QuestionnaireResponse',
 ]
 
-/** The code is the application's client id. No caller of the FHIR API can set this tag. */
+/**
+ * The system of the tag that names the writing application. The code is the application's client
+ * id. No caller of the FHIR API can set this tag.
+ */
 export const APPLICATION_SYSTEM = 'urn:stele:application'
 /** What that tag becomes when another caller sends it, as in a copy from another hospital. */
 export const RELAYED_SYSTEM = 'urn:stele:application:relayed'
@@ -36,7 +39,7 @@ function tagIn(json: unknown, system: string): string | undefined {
 /** The application that wrote this version. */
 export const applicationOf = (json: unknown): string | undefined => tagIn(json, APPLICATION_SYSTEM)
 
-/** Also if another writer has passed the resource on. */
+/** The application that first wrote the resource, even if another writer has passed it on. */
 export const firstApplicationOf = (json: unknown): string | undefined =>
   applicationOf(json) ?? tagIn(json, RELAYED_SYSTEM)
 
@@ -49,8 +52,9 @@ export const isPatientReported = (json: unknown): boolean =>
   valuesAt(json, 'meta.tag').some(isPatientTag)
 
 /**
- * Her application wrote it, or a clinician's forwarded it, so it is no finding of the hospital.
- * An allergy or a medicine that a clinician records on her word still counts.
+ * Whether a patient's application wrote the record, or a clinician's forwarded it. Such a record is
+ * not a finding of the hospital. An allergy or medicine that a clinician records on the patient's
+ * word still is.
  */
 export const isFromPatientsApplication = (json: unknown): boolean =>
   isPatientReported(json) &&

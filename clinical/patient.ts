@@ -14,7 +14,10 @@ function namesOf(json: unknown): string[][] {
   return names.filter((words) => words.length > 0)
 }
 
-/** It may lack later names, or have a middle initial. Twins differ in the first name. */
+/**
+ * Whether a name is a short form of another, with later names left out or a middle initial. The
+ * first names must be equal, since twins differ only there.
+ */
 function isShortFor(short: readonly string[], long: readonly string[]): boolean {
   if (short.length < 2 || short[0] !== long[0]) return false
   let next = 0
@@ -25,7 +28,10 @@ function isShortFor(short: readonly string[], long: readonly string[]): boolean 
   })
 }
 
-/** One name in common is enough, and a year agrees with its days. A missing value agrees with all. */
+/**
+ * Tests of whether two Patients differ in name or birth date. One name in common is enough, and a
+ * year agrees with its days. A missing value agrees with all.
+ */
 export const DIFFERS = {
   name(a: unknown, b: unknown): boolean {
     const ours = namesOf(a)
@@ -35,7 +41,8 @@ export const DIFFERS = {
     const agree = (x: string[], y: string[]): boolean =>
       x.toSorted().join() === y.toSorted().join() ||
       (isSameDay && (isShortFor(x, y) || isShortFor(y, x)))
-    return ours.length * theirs.length > 0 && !ours.some((x) => theirs.some((y) => agree(x, y)))
+    if (ours.length === 0 || theirs.length === 0) return false
+    return !ours.some((x) => theirs.some((y) => agree(x, y)))
   },
   birthDate(a: unknown, b: unknown): boolean {
     return disagree(textAt(a, 'birthDate'), textAt(b, 'birthDate'))
@@ -52,7 +59,10 @@ export const DETAILS = {
   },
 }
 
-/** A value agrees with a more exact one, as a year does with its days. */
+/**
+ * Whether two values contradict each other. A value agrees with a more exact one, as a year does
+ * with its days.
+ */
 export const disagree = (a: string, b: string): boolean => !a.startsWith(b) && !b.startsWith(a)
 
 /** Whether the records contradict each other on the sex or a death. */
@@ -110,7 +120,10 @@ function namesInUse(people: readonly unknown[], nowMs: number): string[] {
   return inUse.length > 0 ? inUse : names
 }
 
-/** The fullest details count. A death in any of `all` does too, merged duplicates included. */
+/**
+ * Builds the patient's heading from her Patient resources, taking the fullest of each detail. `all`
+ * also has the merged duplicates, in which a recorded death counts too.
+ */
 export function patientOf(people: unknown[], nowMs: number, all = people): PatientLine {
   const fullest = (texts: string[]): string => texts.sort((a, b) => b.length - a.length)[0] ?? ''
   const name = fullest(namesInUse(people, nowMs))

@@ -8,6 +8,14 @@ import { DAY_MS, instantOf } from './values.ts'
 const RECENT_MS = 90 * DAY_MS
 const OVER = /^(?:entered-in-error|refuted|cancelled|declined|not-\w+|stopped|discontinued|ended)$/
 
+/**
+ * Classifies a record for the summary:
+ *
+ * - `current`: it holds today.
+ * - `denial`: it says that there is nothing, as "no known allergies" does.
+ * - `note`: it is neither current nor past, such as a recent dose or an order not to give a drug.
+ * - `past`: it has ended, or was never true.
+ */
 export function standingOf(
   one: RecordFacts,
   nowMs: number,

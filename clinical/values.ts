@@ -5,7 +5,10 @@ import { codeName } from './code-names.ts'
 import { isObject, joined, listOf, lookUp, objectOf, textAt, textOf, textsAt } from './json.ts'
 import { valuesAt, type Json } from './json.ts'
 
-/** 0.004 must not become 0, and 1125 must not look like 1.125 to a reader of decimal commas. */
+/**
+ * The format of numbers. 0.004 must not become 0, and 1125 must not look like 1.125 to a reader of
+ * decimal commas.
+ */
 const NUMBER = {
   useGrouping: false,
   maximumFractionDigits: 2,
@@ -33,12 +36,11 @@ export function humanize(name: string): string {
   return lookUp(text.names, name) ?? words.charAt(0).toUpperCase() + words.slice(1)
 }
 
-export const numberWords = (value: unknown): string =>
-  typeof value === 'number'
-    ? (numberFormat ??= new Intl.NumberFormat('en', NUMBER))
-        .format(value)
-        .replace('.', text.decimalSign)
-    : textOf(value)
+export function numberWords(value: unknown): string {
+  if (typeof value !== 'number') return textOf(value)
+  numberFormat ??= new Intl.NumberFormat('en', NUMBER)
+  return numberFormat.format(value).replace('.', text.decimalSign)
+}
 
 /** The clock time as written, taken as UTC, so that no reader's time zone moves the day. */
 export function writtenMs(date: string): number {
@@ -46,13 +48,16 @@ export function writtenMs(date: string): number {
   return year === undefined ? NaN : Date.parse(`${year}${month}${day}T${time}${seconds}Z`)
 }
 
-/** For ordering. A time without a zone is taken as UTC, and what is no date comes before all. */
+/** Converts a date to ms for sorting. A time without a zone is UTC, and a non-date is -Infinity. */
 export function instantOf(date: string): number {
   const ms = DATE.exec(date)?.[6] ? Date.parse(date) : writtenMs(date)
   return Number.isNaN(ms) ? -Infinity : ms
 }
 
-/** A year, month or day has passed only when it is over in every time zone. */
+/**
+ * Whether a date is in the past. A year, month or day has passed only when it is over in every time
+ * zone.
+ */
 export function hasPassed(date: string, nowMs: number): boolean {
   if (instantOf(date) === -Infinity) return false
   if (date.length > 10) return instantOf(date) < nowMs
@@ -71,7 +76,10 @@ export function setLocalTime(isOn: boolean): void {
   isLocalTime = isOn
 }
 
-/** Senders write midnight where they know only the day, which must not become the day before. */
+/**
+ * Converts a time to this device's zone. Senders write midnight where they know only the day, which
+ * must not become the day before.
+ */
 function localDate(date: string): string {
   const [, , , , time, , zone] = DATE.exec(date) ?? []
   const ms = instantOf(date)
@@ -83,7 +91,7 @@ function localDate(date: string): string {
 /** As `writtenMs`, for the clock time that `dateWords` shows. */
 export const shownMs = (date: string): number => writtenMs(isLocalTime ? localDate(date) : date)
 
-/** In the precision in which it was written, and by default in its zone. Anything else stays as it is. */
+/** Formats a date in its written precision, and by default in its own zone. Other text is unchanged. */
 export function dateWords(
   written: string,
   { withTime = false, isLocal = isLocalTime } = {},
@@ -92,14 +100,16 @@ export function dateWords(
   const [, year, month, day, time, , zone] = DATE.exec(date) ?? []
   const ms = writtenMs(date)
   if (month === undefined || Number.isNaN(ms)) return date
+  // `month` and `day` were captured with their hyphens, so they parse as negative numbers.
   if (day === undefined) return `${text.months[-Number(month) - 1]} ${year}`
   // A day such as 30 February would be shown as another one.
   if (new Date(ms).getUTCDate() !== -Number(day)) return date
   if (!withTime || time === undefined) return dayWords(ms)
-  return `${dayWords(ms)}, ${time}${zone ? ` UTC${zone.replace(/^(?:Z|.00:?00)$/, '')}` : ''}`
+  const zoneWords = zone ? ` UTC${zone.replace(/^(?:Z|.00:?00)$/, '')}` : ''
+  return `${dayWords(ms)}, ${time}${zoneWords}`
 }
 
-/** A CodeableConcept or a Coding. SNOMED's tags, such as "(disorder)", mean nothing to a patient. */
+/** The text of a CodeableConcept or Coding, without SNOMED's tags, such as "(disorder)". */
 export function conceptWords(value: unknown): string {
   const [first] = listOf(value)
   const words = textAt(first, 'text', 'coding.display', 'display') || textOf(first)
@@ -159,13 +169,15 @@ export function rangeWords(range: unknown): string {
   const [low, high] = ['low', 'high'].map((end) => quantityWords(objectOf(range)[end]))
   const unit = ` ${unitWords(objectOf(range)['high'])}`
   if (low && high) return text.between(low.endsWith(unit) ? low.slice(0, -unit.length) : low, high)
-  return low ? text.atLeast(low) : high ? text.atMost(high) : ''
+  if (low) return text.atLeast(low)
+  return high ? text.atMost(high) : ''
 }
 
 function periodWords({ start, end }: Json): string {
   const [from, to] = [start, end].map((each) => dateWords(textOf(each), { withTime: true }))
   if (from && to) return from === to ? from : text.between(from, to)
-  return from ? text.from(from) : to ? text.upTo(to) : ''
+  if (from) return text.from(from)
+  return to ? text.upTo(to) : ''
 }
 
 export function nameWords(name: unknown): string {
@@ -195,21 +207,25 @@ function addressWords(address: Json): string {
 function ratioWords({ numerator, denominator }: Json): string {
   const a = quantityWords(numerator)
   const b = quantityWords(denominator)
-  return a && b ? (unitWords(denominator) ? text.per(a, b) : `${a}:${b}`) : ''
+  if (!a || !b) return ''
+  return unitWords(denominator) ? text.per(a, b) : `${a}:${b}`
 }
 
 /** The elements of each type that fits on a line. An object with any other is shown in full. */
-const SHAPES: readonly (readonly [string, (json: Json) => string])[] = [
-  ['coding text', conceptOrCode],
-  ['system version code display userSelected', conceptOrCode],
-  ['value comparator unit system code currency', quantityWords],
-  ['low high', rangeWords],
-  ['start end', periodWords],
-  ['numerator denominator', ratioWords],
-  ['text prefix given family suffix', nameWords],
-  ['text line city district state postalCode country', addressWords],
-]
-const KEYED = SHAPES.map(([keys, words]) => ({ keys: new Set(keys.split(' ')), words }))
+const SHAPES: Readonly<Record<string, (json: Json) => string>> = {
+  'coding text': conceptOrCode,
+  'system version code display userSelected': conceptOrCode,
+  'value comparator unit system code currency': quantityWords,
+  'low high': rangeWords,
+  'start end': periodWords,
+  'numerator denominator': ratioWords,
+  'text prefix given family suffix': nameWords,
+  'text line city district state postalCode country': addressWords,
+}
+const KEYED = Object.entries(SHAPES).map(([keys, words]) => ({
+  keys: new Set(keys.split(' ')),
+  words,
+}))
 
 /** One line for a primitive or a simple data type, which is recognised by its elements. */
 export function valueWords(value: unknown): string {
@@ -230,7 +246,8 @@ export function resultWords(json: Json): string {
   const key = Object.keys(json).find((each) => /^value[A-Z]/.test(each))
   if (key === 'valueCodeableConcept' && isNullFlavor(json[key]))
     return text.noResult(conceptOrCode(json[key]))
-  if (key !== undefined) return (key === 'valueQuantity' ? quantityWords : valueWords)(json[key])
+  if (key === 'valueQuantity') return quantityWords(json[key])
+  if (key !== undefined) return valueWords(json[key])
   const reason = conceptOrCode(json['dataAbsentReason'])
   return reason && text.noResult(reason)
 }

@@ -4,7 +4,7 @@ import type { RecordFacts } from './facts.ts'
 import type { Flag } from './flags.ts'
 import { joined, listOf, objectOf, textAt, type Json } from './json.ts'
 import { saysPregnant } from './summary/pregnancy.ts'
-import { isAbout, termsOf, type Topic } from './terminology/topics.ts'
+import { isAbout, extractTerms, type Topic } from './terminology/topics.ts'
 import { numberIn, quantityOf, usualRanges } from './units/quantities.ts'
 import { conceptWords, numberWords, writtenMs } from './values.ts'
 import { isBeyond, limitsAtAge, PREGNANCY_LIMITS } from './vital-limits.ts'
@@ -13,9 +13,9 @@ import { text } from './words/words.ts'
 
 interface Unit {
   readonly name: string
-  /** Without signs and spaces. */
+  /** The ways to write the unit, without signs and spaces. */
   readonly spellings: RegExp
-  /** Outside these the unit is wrong, as in 36.5 °F, or 0 stands for "not measured". */
+  /** The plausible values. Outside them the unit is wrong, as in 36.5 °F, or 0 means "not measured". */
   readonly possible: readonly [above: number, most: number]
   /** Converts a limit to this unit. */
   readonly convert?: (limit: number) => number
@@ -101,7 +101,10 @@ const SIGNS: Readonly<Record<VitalSign, Topic & { readonly units: readonly Unit[
 const NOT_COMPARABLE: Topic = { names: 'fo?etal, venous, cord, target, goal, exercise, peak' }
 const NEAR_PREGNANCY_MS = 44 * 7 * 86_400_000
 
-/** A sender's range may be this patient's own target, and its "normal" may rest on one. */
+/**
+ * Whether the sender gave an interpretation or a range. A sender's range may be this patient's own
+ * target, and its "normal" may rest on one.
+ */
 const isJudgedBySender = (part: Json): boolean =>
   listOf(part['interpretation']).length > 0 ||
   usualRanges(part).some(({ low, high }) => low || high)
@@ -130,7 +133,7 @@ function findReached(
 function markWords(part: Json, limits: readonly VitalLimit[]): string {
   const reached = findReached(quantityOf(part), limits)
   if (reached.length === 0 || isJudgedBySender(part)) return ''
-  const terms = termsOf(part['code'])
+  const terms = extractTerms(part['code'])
   const limit = reached.find(({ sign }) => isAbout(SIGNS[sign], terms))
   if (limit === undefined || isAbout(NOT_COMPARABLE, terms)) return ''
   const { side, source, value, unit } = limit
@@ -148,31 +151,31 @@ function findBirthMs(records: readonly Pick<RecordFacts, 'json'>[]): number {
 }
 
 /** Adds the marks to one patient's measurements, except to those that the sender has marked. */
-export function withVitalMarks(readings: readonly RecordFacts[]): RecordFacts[] {
-  const bornMs = findBirthMs(readings)
-  const pregnancies = readings.filter(
+export function withVitalMarks(records: readonly RecordFacts[]): RecordFacts[] {
+  const bornMs = findBirthMs(records)
+  const pregnancies = records.filter(
     (each) => each.json && isOfPregnancy(each) && saysPregnant(each),
   )
-  return readings.map((reading) => {
+  return records.map((record) => {
     const mayBePregnant = pregnancies.some(
-      ({ date, ms }) => !date || !reading.date || Math.abs(reading.ms - ms) <= NEAR_PREGNANCY_MS,
+      ({ date, ms }) => !date || !record.date || Math.abs(record.ms - ms) <= NEAR_PREGNANCY_MS,
     )
-    const byAge = limitsAtAge(bornMs, reading.ms)
-    return withMarks(reading, mayBePregnant ? [...byAge, ...PREGNANCY_LIMITS] : byAge)
+    const byAge = limitsAtAge(bornMs, record.ms)
+    return withMarks(record, mayBePregnant ? [...byAge, ...PREGNANCY_LIMITS] : byAge)
   })
 }
 
-function withMarks(reading: RecordFacts, limits: readonly VitalLimit[]): RecordFacts {
-  const { json, flags } = reading
+function withMarks(record: RecordFacts, limits: readonly VitalLimit[]): RecordFacts {
+  const { json, flags } = record
   if (json?.['resourceType'] !== 'Observation' || listOf(json['interpretation']).length > 0)
-    return reading
+    return record
   if (flags.some(({ code, negates }) => negates || code === 'abnormal' || code === 'other-subject'))
-    return reading
+    return record
   const marks = [json, ...listOf(json['component']).map(objectOf)].flatMap((part): Flag[] => {
     const mark = markWords(part, limits)
     if (mark === '') return []
     const name = part === json ? '' : conceptWords(part['code'])
     return [{ code: 'abnormal', words: joined([name, mark], ': '), tone: 'warning' }]
   })
-  return marks.length > 0 ? { ...reading, flags: [...marks, ...flags] } : reading
+  return marks.length > 0 ? { ...record, flags: [...marks, ...flags] } : record
 }

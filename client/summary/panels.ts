@@ -1,11 +1,11 @@
 /** Lays results out as a laboratory does: panels, with tests as rows and dates as columns. */
 import { hasFlag } from '../../clinical/facts.ts'
 import { compare, joined } from '../../clinical/json.ts'
-import { recordsOf } from '../../clinical/summary/cultures.ts'
-import { Family } from '../../clinical/summary/family.ts'
-import { isolatesOf } from '../../clinical/summary/isolates.ts'
-import { holds, measureOf, rangeOf, valueAs } from '../../clinical/summary/results.ts'
-import { isResultLine, rowsOf, type Group, type Row } from '../../clinical/summary/rows.ts'
+import { coveredRecords } from '../../clinical/summary/cultures.ts'
+import { ResultTree } from '../../clinical/summary/family.ts'
+import { findIsolates } from '../../clinical/summary/isolates.ts'
+import { holds, measureInUnitOf, describeRange, valueAs } from '../../clinical/summary/results.ts'
+import { isResultLine, groupByTest, type Group, type Row } from '../../clinical/summary/rows.ts'
 import { quantityOf, type Convert } from '../../clinical/units/quantities.ts'
 import { numberWords, unitWords } from '../../clinical/values.ts'
 import { text } from '../../clinical/words/words.ts'
@@ -41,18 +41,23 @@ export interface Panel {
 export function seriesOf(items: readonly Item[]): Row<Item>[] {
   const results = items.filter(({ kind }) => kind === 'results' || kind === 'vitals')
   results.sort((a, b) => compare(b.ms, a.ms))
-  const family = new Family(results, (from, reference) => (from as Item).resolve(reference)?.json)
-  const grown = new Set(isolatesOf(results, family).flatMap((each) => recordsOf(each, family)))
+  const family = new ResultTree(
+    results,
+    (from, reference) => (from as Item).resolve(reference)?.json,
+  )
+  const grown = new Set(
+    findIsolates(results, family).flatMap((each) => coveredRecords(each, family)),
+  )
   const own = results
     .filter((each) => each.json!['resourceType'] === 'Observation' && !grown.has(each))
     .filter((each) => holds(each) && !hasFlag(each, 'other-subject', 'modified'))
-  return rowsOf(own.filter(isResultLine), family)
+  return groupByTest(own.filter(isResultLine), family)
 }
 
 function panelRow({ key, labels, all }: Row<Item>, convert?: Convert): PanelRow {
   const lead = all[0]!
   const cells = all.map((item) => {
-    const measure = item.json!['component'] ? null : measureOf(item, lead, convert)
+    const measure = item.json!['component'] ? null : measureInUnitOf(item, lead, convert)
     const bare = measure && joined([measure.comparator, numberWords(measure.value)])
     return {
       item,
@@ -65,7 +70,7 @@ function panelRow({ key, labels, all }: Row<Item>, convert?: Convert): PanelRow 
     key,
     ...labels,
     unit,
-    range: rangeOf(lead),
+    range: describeRange(lead),
     cells: groupBy(cells, ({ item }) => item.date),
   }
 }

@@ -7,7 +7,7 @@ import {
   numberAs,
   numberIn,
   quantityOf,
-  termsOf,
+  codeTokens,
   unitKey,
   usualRanges,
   type Convert,
@@ -52,7 +52,7 @@ const SERIES_MAX = 3
 /** A component's local code may cover several names. */
 function partKey({ part, item }: Reading): string {
   if (part === item.json) return ''
-  const terms = termsOf(part['code']).sort()
+  const terms = codeTokens(part['code']).sort()
   return (
     terms.find((term) => term.startsWith(LOINC_PREFIX)) ?? `${terms} ${conceptWords(part['code'])}`
   )

@@ -7,10 +7,10 @@ import { emergencyKindOf } from '../emergency-kind.ts'
 import type { RecordFacts } from '../facts.ts'
 import { textAt, valuesAt, type Json } from '../json.ts'
 import type { Entry, Links } from '../links.ts'
-import { endingOf, isStaleCourse } from '../medicine-end.ts'
+import { inferEnding, isStaleCourse } from '../medicine-end.ts'
 import { standingOf } from '../standing.ts'
 import { datesPregnancy, isDatedEvent, runsOutMs, saysPregnant } from '../summary/pregnancy.ts'
-import { inTime, isLapsed, isOfVisit, isType } from '../summary/stated.ts'
+import { withDateAndEnd, isLapsed, isVisitDiagnosis, isType } from '../summary/stated.ts'
 import { readAll } from '../summary/summarize.ts'
 import {
   BEYOND_PREGNANCY,
@@ -18,7 +18,7 @@ import {
   PREGNANCY_COMPLICATION,
   PREGNANCY_END,
 } from '../terminology/conditions.ts'
-import { isAbout, termsOf } from '../terminology/topics.ts'
+import { isAbout, extractTerms } from '../terminology/topics.ts'
 import { DAY_MS } from '../values.ts'
 import { boundsPregnancy, endsPregnancy, isOfPregnancy, lastEndMs } from './pregnancy-ends.ts'
 
@@ -36,7 +36,7 @@ export interface ChartHistory {
 
 export const PREGNANCY_MS = 44 * 7 * DAY_MS
 
-/** The visit that ends the most orders. */
+/** Stands in for an Encounter that cannot be read: a finished inpatient stay ends the most orders. */
 const FINISHED_STAY = { status: 'finished', class: { code: 'IMP' }, period: { end: '9999-01-01' } }
 
 const lacksVisit = ({ json = {}, visit }: RecordFacts): boolean =>
@@ -48,7 +48,7 @@ function isCurrentMedicine(one: RecordFacts, history: ChartHistory, nowMs: numbe
   if ('medicationReference' in json && drug === undefined && history.hasGap('Medication'))
     return false
   if (!lacksVisit(one) || !history.hasGap('Encounter')) return true
-  return endingOf(json, title, FINISHED_STAY, flags, nowMs).ended === undefined
+  return inferEnding(json, title, FINISHED_STAY, flags, nowMs).ended === undefined
 }
 
 /** The Medication that names a medicine, and those that it is mixed from. */
@@ -63,7 +63,7 @@ function citedDrugs(medicine: RecordFacts, links: Links<Entry>): Entry[] {
 }
 
 export function namesComplication(json: Json): boolean {
-  const terms = json['resourceType'] === 'Condition' ? termsOf(json['code']) : []
+  const terms = json['resourceType'] === 'Condition' ? extractTerms(json['code']) : []
   return (
     isAbout(PREGNANCY_COMPLICATION, terms) &&
     !isAbout(MENTION, terms) &&
@@ -71,9 +71,13 @@ export function namesComplication(json: Json): boolean {
   )
 }
 
-/** Stricter than the summary, which shows a doubtful end beside the pregnancy. Here the end stays closed. */
+/**
+ * Finds the records of a pregnancy that is still going on, with its complications. It is stricter
+ * than the summary, which can show a doubtful end beside the pregnancy. Break-glass does not open
+ * the record of the end, so a doubtful end counts here.
+ */
 function findPregnancy(
-  readings: readonly RecordFacts[],
+  records: readonly RecordFacts[],
   history: ChartHistory,
   nowMs: number,
 ): RecordFacts[] {
@@ -84,12 +88,19 @@ function findPregnancy(
   const expiryMs = (one: RecordFacts): number =>
     runsOutMs(isUndated(one) ? { ...one, ms: storedMs(one) } : one)
   const mayHaveLostVisit = (one: RecordFacts): boolean =>
-    (isOfVisit(one) || isUndated(one)) && one.visit === undefined && history.hasGap('Encounter')
-  const stated = readings.filter(isOfPregnancy)
+    (isVisitDiagnosis(one) || isUndated(one)) &&
+    one.visit === undefined &&
+    history.hasGap('Encounter')
+  const stated = records.filter(isOfPregnancy)
   const ends = stated.filter(endsPregnancy)
 
   function isEndedBy(one: RecordFacts, end: RecordFacts): boolean {
-    if (isOfVisit(one) && isDatedEvent(end) && one.visit !== undefined && one.visit === end.visit)
+    if (
+      isVisitDiagnosis(one) &&
+      isDatedEvent(end) &&
+      one.visit !== undefined &&
+      one.visit === end.visit
+    )
       return true
     // An earlier birth or loss is often written into her history when a pregnancy is first recorded.
     const mayBeHistory = !isDatedEvent(end) && isLapsed(end)
@@ -117,12 +128,12 @@ function findPregnancy(
 
   const running = stated.filter((each) => saysPregnant(each) === true && goesOn(each))
   if (running.length === 0) return []
-  const complications = readings.filter(
+  const complications = records.filter(
     (each) =>
       namesComplication(each.json!) && standingOf(each, nowMs) === 'current' && goesOn(each),
   )
   return [...running, ...complications].filter(
-    ({ concept }) => !isAbout(BEYOND_PREGNANCY, termsOf(concept)),
+    ({ concept }) => !isAbout(BEYOND_PREGNANCY, extractTerms(concept)),
   )
 }
 
@@ -140,7 +151,7 @@ export function findCurrentItems(
     if (one.kind !== 'medicines' || !isCurrentMedicine(one, history, nowMs)) continue
     for (const { record } of [one, ...citedDrugs(one, links)]) found.set(record, 'medicine')
   }
-  const dated = readings.map((each) => inTime(each, nowMs))
+  const dated = readings.map((each) => withDateAndEnd(each, nowMs))
   for (const { record } of findPregnancy(dated, history, nowMs)) found.set(record, 'pregnancy')
   return found
 }

@@ -11,34 +11,39 @@ import {
   runsOutMs,
   saysPregnant,
 } from '../summary/pregnancy.ts'
-import { isDenied, isLapsed, isOfVisit, isVoid } from '../summary/stated.ts'
+import { isDenied, isLapsed, isVisitDiagnosis, isVoid } from '../summary/stated.ts'
 
 /** Later than any record, so that an end counts however far ahead it lies. */
 const END_OF_TIME_MS = Date.UTC(9999, 0)
 
+/** Whether a record is a valid statement about the patient's own pregnancy. */
 export const isOfPregnancy = (each: RecordFacts): boolean =>
   emergencyKindOf(each.json!) === 'pregnancy' && !isVoid(each) && !hasFlag(each, 'other-subject')
 
-/** A test may be falsely negative, so it ends nothing. */
+/** Whether a record says that a pregnancy is over. A negative test does not: it may be false. */
 export const endsPregnancy = (each: RecordFacts): boolean =>
   (saysPregnant(each) === false && !isDenied(each.json!)) ||
   (isPregnancyOnly(each) && isLapsed(each))
 
-/** Whether its own 44 weeks also bound the pregnancy's other records. */
+/** Whether a record dates the pregnancy, so that its limit of 44 weeks applies to the other records. */
 export const boundsPregnancy = (each: RecordFacts): boolean =>
   datesPregnancy(each) || (isPregnancyOnly(each) && textAt(each.json, 'onsetDateTime') !== '')
 
+/** The latest time at which a record may have ended the pregnancy. */
 export const lastEndMs = (each: RecordFacts): number => Math.max(endMs(each), latestMs(each))
 
 export const monthOf = (ms: number): string => new Date(ms).toISOString().slice(0, 7)
 
-/** The month in which a resource ends a pregnancy, '' if it alone does not say when, or undefined if it ends none. */
+/**
+ * Finds the month, as `YYYY-MM`, in which a resource ends a pregnancy or lets it run out. Returns
+ * '' if the resource alone does not say when, and undefined if it ends none.
+ */
 export function findEndMonth(json: Json): string | undefined {
   if (emergencyKindOf(json) !== 'pregnancy') return undefined
   const one = read({ json, source: '', record: '' }, new Links([]), { nowMs: END_OF_TIME_MS })
   const isEnd = endsPregnancy(one)
   if (!isOfPregnancy(one) || (!isEnd && !boundsPregnancy(one))) return undefined
   const ms = isEnd ? lastEndMs(one) : runsOutMs(one)
-  const isVague = isEnd && (isOfVisit(one) || one.date.length < 10)
+  const isVague = isEnd && (isVisitDiagnosis(one) || one.date.length < 10)
   return isVague || ms === -Infinity ? '' : monthOf(ms)
 }

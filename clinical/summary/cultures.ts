@@ -1,8 +1,8 @@
-/** One line for each organism of each specimen. No culture replaces another. */
+/** Builds the summary's cultures: one line for each organism of each specimen. None replaces another. */
 import { groupBy } from '../../primitives/group-by.ts'
 import { hasFlag, type RecordFacts } from '../facts.ts'
 import { compare, distinct, joined, objectOf, textAt, textsAt, valuesAt } from '../json.ts'
-import { isCulture, verdictIn, verdictOf } from '../microbiology.ts'
+import { isCulture, verdictIn, readVerdict } from '../microbiology.ts'
 import {
   conceptWords,
   folded,
@@ -12,19 +12,20 @@ import {
   resultWords,
 } from '../values.ts'
 import { text } from '../words/words.ts'
-import type { Family } from './family.ts'
-import { isolatesOf, type Isolate } from './isolates.ts'
-import { factOf, firstOfEach, flagWords, whenOf } from './lines.ts'
-import type { Culture, Result, Summary, Susceptibility } from './types.ts'
+import type { ResultTree } from './family.ts'
+import { findIsolates, type Isolate } from './isolates.ts'
+import { buildFact, firstOfEach, flagWords, recordLine, whenWords } from './lines.ts'
+import type { SummaryPart } from './parts.ts'
+import type { Culture, Fact, Result, Susceptibility } from './types.ts'
 
 const words = text.results
 
 export const isVoid = (each: RecordFacts): boolean =>
   hasFlag(each, 'entered-in-error', 'cancelled', 'withdrawn')
 
-function susceptibilityOf({ title, value, flags, json = {} }: RecordFacts): Susceptibility {
+function readSusceptibility({ title, value, flags, json = {} }: RecordFacts): Susceptibility {
   const verdict =
-    verdictOf(json) ?? valuesAt(json, 'component').map(objectOf).map(verdictOf).find(Boolean)
+    readVerdict(json) ?? valuesAt(json, 'component').map(objectOf).map(readVerdict).find(Boolean)
   const dilution = valuesAt(json, 'extension').find((each) =>
     textAt(each, 'url').endsWith('/dilution-details'),
   )
@@ -44,7 +45,7 @@ function susceptibilityOf({ title, value, flags, json = {} }: RecordFacts): Susc
 }
 
 /** The specimen, and the name of the culture where that says more. */
-function specimenOf(lead: RecordFacts, name: string, family: Family): string {
+function describeSpecimen(lead: RecordFacts, name: string, family: ResultTree): string {
   const specimen = family.specimen(lead)
   const tests = family.lineage(lead).filter(({ title, json }) => title !== name && isCulture(json!))
   // The outermost is "Urine culture", where an inner one is only "Organism".
@@ -63,26 +64,29 @@ const findingWords = ({
 }: Pick<Culture, 'name' | 'susceptibilities'>): string =>
   joined([name, ...susceptibilities.map(({ drug, value }) => `${drug}: ${value}`)], '; ')
 
-/** `own` are the isolate's records that hold, and `beside` the organisms of the same time. */
-function cultureOf(
+/**
+ * Builds the line of one isolate. `validRecords` are its valid records, and `otherOrganisms` names the organisms
+ * that the same source found at the same time.
+ */
+function buildCultureLine(
   isolate: Isolate,
-  own: RecordFacts[],
-  beside: string[],
-  family: Family,
+  validRecords: RecordFacts[],
+  otherOrganisms: string[],
+  family: ResultTree,
 ): Culture {
-  const lead = own[0]!
+  const lead = validRecords[0]!
   const isOrganism = lead === isolate.organism
   const known = isOrganism || !isolate.organism ? isolate.name : ''
   const name = known.replaceAll(/\s+/g, ' ').replace(/ \(organism\)$/, '') || words.noOrganism
-  const specimen = specimenOf(lead, known, family)
-  const tested = isolate.susceptibilities.filter((each) => !isVoid(each)).map(susceptibilityOf)
+  const specimen = describeSpecimen(lead, known, family)
+  const tested = isolate.susceptibilities.filter((each) => !isVoid(each)).map(readSusceptibility)
   const susceptibilities = firstOfEach(tested, ({ drug, value }) => drug + value).sort(
     (a, b) => Number(b.isResistant) - Number(a.isResistant) || compare(a.drug, b.drug),
   )
-  const lineage = [...new Set(own.flatMap((each) => family.lineage(each)))]
+  const lineage = [...new Set(validRecords.flatMap((each) => family.lineage(each)))]
   const comments = [
     isOrganism && known === lead.title ? resultWords(lead.json!) : '',
-    ...textsAt(own, 'json.note.text'),
+    ...textsAt(validRecords, 'json.note.text'),
     ...textsAt(
       lineage.filter((each) => !isVoid(each)),
       'json.conclusion',
@@ -93,18 +97,18 @@ function cultureOf(
   )
   const remarks = distinct([
     known || isolate.organism ? '' : textAt(lead.json, 'derivedFrom.display'),
-    known || beside.length === 0 ? '' : words.beside(beside),
+    known || otherOrganisms.length === 0 ? '' : words.beside(otherOrganisms),
     ...details.map(({ title, value }) => `${title}: ${value}`),
     ...comments.map((each) => `“${each.replaceAll(/\s+/g, ' ')}”`),
   ])
   const flags = isOrganism ? lead.flags.filter(({ code }) => !code.endsWith('normal')) : []
-  const heading = `${name} (${joined([specimen, whenOf(lead), flagWords(flags)], ', ')})`
+  const heading = `${name} (${joined([specimen, whenWords(lead), flagWords(flags)], ', ')})`
   const line = joined([findingWords({ name: heading, susceptibilities }), ...remarks], '; ')
   const records = lineage.filter(({ json }) => json!['resourceType'])
-  return { ...factOf(lead, records, line), name, flags, remarks, specimen, susceptibilities }
+  return { ...buildFact(lead, records, line), name, flags, remarks, specimen, susceptibilities }
 }
 
-/** For programs that read only `results`. */
+/** Repeats a culture as a result, for programs that read only `results`. */
 function asResult(culture: Culture): Result {
   const { specimen, susceptibilities, ...fact } = culture
   const isAbnormal =
@@ -114,44 +118,49 @@ function asResult(culture: Culture): Result {
   return { ...fact, ...finding, ...noNumber, group: 'laboratory', isCulture: true }
 }
 
-/** The records that a culture's line stands for. A record above it is one if it says nothing more. */
-export function recordsOf(isolate: Isolate, family: Family): RecordFacts[] {
-  const own = [isolate.organism ?? [], isolate.susceptibilities, isolate.details].flat()
+/** Lists the records that a culture's line covers, with the reports and panels that add nothing to it. */
+export function coveredRecords(isolate: Isolate, family: ResultTree): RecordFacts[] {
+  const validRecords = [isolate.organism ?? [], isolate.susceptibilities, isolate.details].flat()
   const isBare = ({ json, value }: RecordFacts): boolean =>
     !value || value.startsWith(text.noResult('')) || 'result' in json!
-  const above = own.flatMap((each) => (isVoid(each) ? [] : family.lineage(each)))
-  const wholes = own
+  const above = validRecords.flatMap((each) => (isVoid(each) ? [] : family.lineage(each)))
+  const componentOwners = validRecords
     .filter(({ json }) => !json!['resourceType'])
     .flatMap((part) => family.parents(part))
-  return [...own, ...wholes, ...above.filter(isBare)]
+  return [...validRecords, ...componentOwners, ...above.filter(isBare)]
 }
 
-/** Returns what grew, for each record that needs no other line. */
-export function addCultures(
+/** Builds the cultures' lines. `grown` has the organisms of each record that these lines cover. */
+export function summarizeCultures(
   results: readonly RecordFacts[],
-  family: Family,
-  summary: Summary,
-): Map<RecordFacts, string[]> {
-  const isolates = isolatesOf(results, family)
+  family: ResultTree,
+): { part: SummaryPart; grown: Map<RecordFacts, string[]> } {
+  const isolates = findIsolates(results, family)
   const momentOf = (each?: RecordFacts): string =>
     each && !isVoid(each) ? each.source + each.date : ''
   const byMoment = groupBy(isolates, ({ organism }) => momentOf(organism))
   const grown = new Map<RecordFacts, string[]>()
-  const cultures = isolates.flatMap((isolate) => {
+  const lines: Culture[] = []
+  const past: Fact[] = []
+  for (const isolate of isolates) {
     const all = [isolate.organism ?? [], isolate.susceptibilities, isolate.details].flat()
-    const own = all.filter((each) => !isVoid(each))
-    for (const each of all.filter(isVoid)) summary.past.push(factOf(each, [each]))
-    const beside = textsAt(byMoment.get(momentOf(own[0])), 'name')
-    const found = own.length > 0 ? [cultureOf(isolate, own, distinct(beside), family)] : []
-    for (const each of recordsOf(isolate, family))
-      grown.set(each, distinct([...(grown.get(each) ?? []), ...textsAt(found, 'name')]))
-    return found
-  })
-  cultures.sort((a, b) => compare(instantOf(b.date), instantOf(a.date)) || compare(a.text, b.text))
-  for (const copies of groupBy(cultures, (each) => each.text).values()) {
-    const culture = { ...copies[0]!, records: copies.flatMap(({ records }) => records) }
-    summary.cultures.push(culture)
-    summary.results.push(asResult(culture))
+    const validRecords = all.filter((each) => !isVoid(each))
+    for (const each of all.filter(isVoid)) past.push(recordLine(each))
+    const otherOrganisms = textsAt(byMoment.get(momentOf(validRecords[0])), 'name')
+    const line =
+      validRecords.length > 0
+        ? buildCultureLine(isolate, validRecords, distinct(otherOrganisms), family)
+        : undefined
+    if (line) lines.push(line)
+    for (const each of coveredRecords(isolate, family)) {
+      const earlier = grown.get(each) ?? []
+      grown.set(each, distinct([...earlier, textAt(line, 'name')]))
+    }
   }
-  return grown
+  lines.sort((a, b) => compare(instantOf(b.date), instantOf(a.date)) || compare(a.text, b.text))
+  const cultures = [...groupBy(lines, (each) => each.text).values()].map((copies) => ({
+    ...copies[0]!,
+    records: copies.flatMap(({ records }) => records),
+  }))
+  return { part: { cultures, results: cultures.map(asResult), past }, grown }
 }

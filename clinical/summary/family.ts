@@ -1,4 +1,4 @@
-/** How reports, panels, results and specimens hang together. */
+/** The hierarchy of results: which reports, panels and organisms are above each, and its specimen. */
 import type { RecordFacts } from '../facts.ts'
 import { listOf, textAt, type Json } from '../json.ts'
 import { containedIn, Links } from '../links.ts'
@@ -14,11 +14,14 @@ export interface Specimen {
 /** More than any real report has above one result. */
 const ANCESTORS_MAX = 16
 
-export class Family {
+export class ResultTree {
   readonly #parents = new Map<RecordFacts, RecordFacts[]>()
   readonly #target: (from: RecordFacts, reference: unknown) => Json | undefined
 
-  /** `target` finds a record that is no result. */
+  /**
+   * Indexes the references among `results`. `target` resolves those to other records, such as
+   * Specimens.
+   */
   constructor(
     results: readonly RecordFacts[],
     target: (from: RecordFacts, reference: unknown) => Json | undefined,
@@ -33,13 +36,15 @@ export class Family {
       })
     for (const each of results) {
       const { derivedFrom, focus, hasMember, result } = each.json!
-      for (const parent of cited(each, derivedFrom ?? focus)) this.adopt(parent, each)
-      for (const member of cited(each, hasMember ?? result)) this.adopt(each, member)
+      for (const parent of cited(each, derivedFrom ?? focus)) this.addChild(parent, each)
+      for (const member of cited(each, hasMember ?? result)) this.addChild(each, member)
     }
   }
 
-  adopt(parent: RecordFacts, child: RecordFacts): void {
-    if (!this.#parents.get(child)?.push(parent)) this.#parents.set(child, [parent])
+  addChild(parent: RecordFacts, child: RecordFacts): void {
+    const parents = this.#parents.get(child) ?? []
+    parents.push(parent)
+    this.#parents.set(child, parents)
   }
 
   parents(child: RecordFacts): readonly RecordFacts[] {
@@ -54,7 +59,7 @@ export class Family {
     return [...found]
   }
 
-  /** Its own, or the only one of the nearest record above it. */
+  /** Finds a result's specimen: its own, or that of the nearest record above it that has exactly one. */
   specimen(result: RecordFacts): Specimen | undefined {
     const owner = this.lineage(result).find(({ json }) => listOf(json!['specimen']).length === 1)
     if (owner === undefined) return undefined

@@ -16,7 +16,7 @@ import {
 } from '../json.ts'
 import { codesOf, conceptWords, dateWords, hasPassed, personName } from '../values.ts'
 import { text } from '../words/words.ts'
-import { flagWords, sourceOf } from './lines.ts'
+import { flagWords, toSource } from './lines.ts'
 import { disputedGroups, ownBloodGroups } from './results.ts'
 import { isType } from './stated.ts'
 import type { Line } from './types.ts'
@@ -24,7 +24,7 @@ import type { Line } from './types.ts'
 const isInUse = (json: Json, nowMs: number): boolean =>
   json['active'] !== false && json['use'] !== 'old' && !hasPassed(textAt(json, 'period.end'), nowMs)
 
-/** Such as "Luis Vale (Spouse) 555 0100", or '' if there is neither a name nor a number. */
+/** Writes a contact as "Luis Vale (Spouse) 555 0100", or '' if it has neither a name nor a number. */
 function contactWords(contact: Json, nowMs: number): string {
   const phones = valuesAt(contact, 'telecom')
     .map(objectOf)
@@ -55,14 +55,14 @@ export function contactLines(readings: readonly RecordFacts[], nowMs: number): L
     .sort((a, b) => rankContact(a.json) - rankContact(b.json))
   return [...groupBy(contacts, ({ json }) => contactWords(json, nowMs))]
     .filter(([words]) => words !== '')
-    .map(([words, same]) => ({ text: words, records: same.map(({ record }) => sourceOf(record)) }))
+    .map(([words, same]) => ({ text: words, records: same.map(({ record }) => toSource(record)) }))
 }
 
 /** The latest ABO and Rh with their dates. If records disagree, no group is named. `readings` are newest first. */
 export function bloodGroupLine(readings: readonly RecordFacts[]): Line | undefined {
   const tests = ownBloodGroups(readings)
   if (tests.length === 0) return undefined
-  const records = tests.map(sourceOf)
+  const records = tests.map(toSource)
   if (disputedGroups(tests).length > 0)
     return { text: `${text.summary.conflicts.status}, ${text.summary.disputed}`, records }
   const parts = (['abo', 'rh'] as const).flatMap((part) => {

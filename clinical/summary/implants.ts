@@ -5,14 +5,15 @@ import { ownTitle, typeWords, type RecordFacts } from '../facts.ts'
 import { compare, distinct, joined, textAt, textsAt, valuesAt, type Json } from '../json.ts'
 import type { Entry, Links } from '../links.ts'
 import { REMOVAL, SINGLE_IMPLANTS, UPKEEP } from '../terminology/procedures.ts'
-import { isAbout, termsOf, type Terms } from '../terminology/topics.ts'
+import { isAbout, extractTerms, type Terms } from '../terminology/topics.ts'
 import { codeWords, conceptOrCode, foldedWords } from '../values.ts'
 import { text } from '../words/words.ts'
 import { isLastingDevice } from '../lasting-devices.ts'
-import { nameOf } from './lines.ts'
-import { disputes, lineOf, reconcile, type Rules } from './reconcile.ts'
-import { ended, isLapsed, isOfVisit, isType, isVoid, whenStated } from './stated.ts'
-import type { Fact, Summary } from './types.ts'
+import { displayName } from './lines.ts'
+import { disputes, buildItemLine, reconcile, type Rules, type CurrentItem } from './reconcile.ts'
+import { markEnded, isLapsed, isVisitDiagnosis, isType, isVoid, whenStated } from './stated.ts'
+import { mergeParts, type SummaryPart } from './parts.ts'
+import type { Fact } from './types.ts'
 
 /** The words of a name that do not say which implant it is. */
 const ACTION =
@@ -21,96 +22,126 @@ const ACTION =
 function isRemoval({ json }: RecordFacts): boolean {
   const actions = textsAt(json, 'focalDevice.action.coding.code')
   if (actions.includes('implanted')) return false
-  return actions.includes('explanted') || isAbout(REMOVAL, termsOf(json!['code']))
+  return actions.includes('explanted') || isAbout(REMOVAL, extractTerms(json!['code']))
 }
 
-export const isUpkeep = ({ concept }: RecordFacts): boolean => isAbout(UPKEEP, termsOf(concept))
+export const isUpkeep = ({ concept }: RecordFacts): boolean =>
+  isAbout(UPKEEP, extractTerms(concept))
 
-function deviceOf(reading: RecordFacts, links: Links<Entry>): Json | undefined {
-  if (isType(reading, 'Device')) return reading.json
-  const focal = valuesAt(reading.json, 'focalDevice')
+function findDevice(record: RecordFacts, links: Links<Entry>): Json | undefined {
+  if (isType(record, 'Device')) return record.json
+  const focal = valuesAt(record.json, 'focalDevice')
   const put = focal.find((each) => textAt(each, 'action.coding.code') === 'implanted') ?? focal[0]
-  return links.target(reading, reading.json!['device'] ?? valuesAt(put, 'manipulated')[0])
+  return links.target(record, record.json!['device'] ?? valuesAt(put, 'manipulated')[0])
 }
 
-/** A statement of use has the name of its Device, and any record ends with the Device it cites. */
-function withDevice(reading: RecordFacts, device: Json = {}): RecordFacts {
-  const { json, type } = reading
-  const concept = reading.concept ?? device['type']
+/** Names an unnamed record after its Device, and marks it as ended if that Device is gone. */
+function withDevice(record: RecordFacts, device: Json = {}): RecordFacts {
+  const { json, type } = record
+  const concept = record.concept ?? device['type']
   const name = ownTitle(device) || textAt(json, 'device.display') || codeWords(concept)
-  const title = reading.title === type ? name || text.unnamed(typeWords('Device')) : reading.title
+  const title = record.title === type ? name || text.unnamed(typeWords('Device')) : record.title
   // An implant whose status nobody knows is in place.
-  const flags = reading.flags.filter(({ code }) => code !== 'unknown')
-  const named = { ...reading, concept, title, flags }
+  const flags = record.flags.filter(({ code }) => code !== 'unknown')
+  const named = { ...record, concept, title, flags }
   const isGone = device !== json && /^(?:inactive|entered-in-error)$/.test(textAt(device, 'status'))
-  return isGone ? ended(named, '') : named
+  return isGone ? markEnded(named, '') : named
 }
 
-/** What a radiologist asks before a scan. */
+/** A Device's make, model and safety notes, which a radiologist asks for before a scan. */
 const modelWords = (device: unknown): string[] => [
   joined(['manufacturer', 'deviceName.name', 'modelNumber'].map((path) => textAt(device, path))),
   ...valuesAt(device, 'safety').map(conceptOrCode),
 ]
 
-export function addImplants(
-  readings: readonly RecordFacts[],
+/** A record about an implant, with the Device that it is or cites. */
+interface ImplantRecord extends RecordFacts {
+  readonly device?: Json | undefined
+}
+
+const implantTerms = ({ concept, title, device }: ImplantRecord): Terms => [
+  ...extractTerms(concept, title),
+  ...deviceTerms(device ?? {}),
+]
+
+/** A key that the records of one implant share: its kind if a patient has only one, else its name. */
+function implantKey(record: ImplantRecord): unknown {
+  const terms = implantTerms(record)
+  const name = foldedWords(displayName(record)).filter((word) => !ACTION.test(word))
+  return SINGLE_IMPLANTS.find((topic) => isAbout(topic, terms)) ?? name.sort().join()
+}
+
+/** Selects the records that may be about an implant of this patient, newest first. */
+function selectImplantRecords(
+  records: readonly RecordFacts[],
   links: Links<Entry>,
-  nowMs: number,
-  summary: Summary,
-): void {
-  const device = (each: RecordFacts): Json | undefined => deviceOf(each, links)
-  const terms = (each: RecordFacts): Terms => [
-    ...termsOf(each.concept, each.title),
-    ...deviceTerms(device(each) ?? {}),
-  ]
-  function keyOf(each: RecordFacts): unknown {
-    const own = terms(each)
-    const name = foldedWords(nameOf(each)).filter((word) => !ACTION.test(word))
-    const single = SINGLE_IMPLANTS.find((topic) => isAbout(topic, own))
-    return single ?? name.sort().join()
-  }
+): ImplantRecord[] {
   // A statement of use speaks for its Device. A Device that names no patient may be anyone's.
-  const uses = readings.filter((each) => isType(each, 'DeviceUseStatement') && !isVoid(each))
-  const used = new Set(uses.map(device))
-  const all = readings
+  const uses = records.filter((each) => isType(each, 'DeviceUseStatement') && !isVoid(each))
+  const used = new Set(uses.map((each) => findDevice(each, links)))
+  return records
     .filter((each) => !isType(each, 'Device') || ('patient' in each.json! && !used.has(each.json)))
-    .map((each) => withDevice(each, device(each)))
+    .map((each) => {
+      const device = findDevice(each, links)
+      return { ...withDevice(each, device), device }
+    })
     .sort((a, b) => compare(b.ms, a.ms) || compare(a.title, b.title))
     .filter(
       (each) =>
-        isType(each, 'Procedure') || isLastingDevice(terms(each)) || !isEquipment(terms(each)),
+        isType(each, 'Procedure') ||
+        isLastingDevice(implantTerms(each)) ||
+        !isEquipment(implantTerms(each)),
     )
-  const removals = all.filter((each) => isRemoval(each) && !isVoid(each))
-  function withRemoval(one: RecordFacts): RecordFacts {
-    // A record that is kept up to date ends only by a removal of its very Device.
-    const isEvent = (isType(one, 'Procedure') || isOfVisit(one)) && one.ms > -Infinity
-    const removal = removals.find((each) =>
-      device(each) && device(one)
-        ? device(each) === device(one)
-        : isEvent && keyOf(each) === keyOf(one) && each.date.slice(0, 10) > one.date.slice(0, 10),
-    )
-    return removal && !isRemoval(one) ? ended(one, removal.date) : one
-  }
-  const rules: Rules = {
-    group: (list) => [...groupBy(list, keyOf).values()],
-    standing: (each) => (isVoid(each) || isLapsed(each) || isRemoval(each) ? 'past' : 'current'),
-    disputes,
-  }
-  for (const thing of reconcile(all.map(withRemoval), nowMs, summary, rules)) {
-    const named = thing.current.filter((each) => !isUpkeep(each))
-    const current = named[0] ? named : thing.current
-    const lead = current.find(device) ?? current[0]!
-    const models = distinct(current.map(device).flatMap(modelWords))
-    const isSure = current.some(
-      (each) => isType(each, 'Procedure') || isImplant(terms(each)) || isLastingDevice(terms(each)),
-    )
-    const remarks = [
-      ...models.filter((each) => each !== lead.title),
-      isSure ? '' : text.lists.maybeImplanted,
-      whenStated(lead),
-    ]
-    summary.implants.push(lineOf({ ...thing, lead, current }, '', remarks))
-  }
+}
+
+/** Marks a record as ended if one of the removals took its implant out. */
+function withRemoval(record: ImplantRecord, removals: readonly ImplantRecord[]): ImplantRecord {
+  // A record that is kept up to date ends only by a removal of its very Device.
+  const isEvent = (isType(record, 'Procedure') || isVisitDiagnosis(record)) && record.ms > -Infinity
+  const removal = removals.find((each) => {
+    if (each.device && record.device) return each.device === record.device
+    const isLater = each.date.slice(0, 10) > record.date.slice(0, 10)
+    return isEvent && isLater && implantKey(each) === implantKey(record)
+  })
+  return removal && !isRemoval(record) ? markEnded(record, removal.date) : record
+}
+
+function buildImplantLine(item: CurrentItem): Fact {
+  const named = item.current.filter((each) => !isUpkeep(each))
+  const current: readonly ImplantRecord[] = named[0] ? named : item.current
+  const lead = current.find(({ device }) => device) ?? current[0]!
+  const models = distinct(current.flatMap(({ device }) => modelWords(device)))
+  const isSure = current.some(
+    (each) =>
+      isType(each, 'Procedure') ||
+      isImplant(implantTerms(each)) ||
+      isLastingDevice(implantTerms(each)),
+  )
+  const remarks = [
+    ...models.filter((each) => each !== lead.title),
+    isSure ? '' : text.lists.maybeImplanted,
+    whenStated(lead),
+  ]
+  return buildItemLine({ ...item, lead, current }, '', remarks)
+}
+
+const RULES: Rules = {
+  group: (records) => [...groupBy(records, implantKey).values()],
+  standing: (each) => (isVoid(each) || isLapsed(each) || isRemoval(each) ? 'past' : 'current'),
+  disputes,
+}
+
+/** Lists the implants that are in place, followed by the devices that may be implants. */
+export function summarizeImplants(
+  records: readonly RecordFacts[],
+  links: Links<Entry>,
+  nowMs: number,
+): SummaryPart {
+  const selected = selectImplantRecords(records, links)
+  const removals = selected.filter((each) => isRemoval(each) && !isVoid(each))
+  const marked = selected.map((each) => withRemoval(each, removals))
+  const { items, rest } = reconcile(marked, nowMs, RULES)
   const isDoubtful = ({ remarks }: Fact): boolean => remarks.includes(text.lists.maybeImplanted)
-  summary.implants.sort((a, b) => compare(isDoubtful(a), isDoubtful(b)))
+  const implants = items.map(buildImplantLine).sort((a, b) => compare(isDoubtful(a), isDoubtful(b)))
+  return mergeParts([rest, { implants }])
 }

@@ -1,4 +1,7 @@
-/** Copies from a record what the summary shows of it. The rest may tell of records that are left out. */
+/**
+ * Copies a resource for an International Patient Summary. Only the elements that the summary shows
+ * are kept, since the others could reveal records that were left out.
+ */
 import { isObject, listOf, objectOf, textAt, type Json } from '../json.ts'
 
 const SHOWN = `resourceType modifierExtension extension (?:clinical|verification)Status status intent
@@ -11,7 +14,7 @@ const SHOWN = `resourceType modifierExtension extension (?:clinical|verification
   reportedBoolean daysSupply quantity`
 const KEPT = new RegExp(`^(?:${SHOWN.split(/\s+/).join('|')})$`)
 const DROPPED = /^(?:_.*|id|reference|identifier|assigner|performer|note)$/
-/** Those that the summary reads. */
+/** The extensions that the summary reads. All others are dropped. */
 const EXTENSIONS =
   /(?:effectiveDosePeriod|PeriodOfUse|PrescriptionType(?:-1)?|TimeInterval\.Period|data-absent-reason|diagnosesicherheit|dilution-details)$/i
 const DEPTH_MAX = 16
@@ -21,7 +24,7 @@ export const UNKNOWN = {
   ],
 }
 
-/** Without references, and without the empty values that FHIR forbids. */
+/** Copies a value without its references, identifiers and notes, or the empty values that FHIR forbids. */
 export function cleaned(value: unknown, depth = 0): unknown {
   if (value === null || value === '' || depth > DEPTH_MAX) return undefined
   if (Array.isArray(value)) {
@@ -38,5 +41,7 @@ export function cleaned(value: unknown, depth = 0): unknown {
   return kept.length > 0 ? Object.fromEntries(kept) : undefined
 }
 
-export const shownOf = (json: Json): Json =>
-  objectOf(cleaned(Object.fromEntries(Object.entries(json).filter(([key]) => KEPT.test(key)))))
+export function copyShownElements(json: Json): Json {
+  const shown = Object.entries(json).filter(([key]) => KEPT.test(key))
+  return objectOf(cleaned(Object.fromEntries(shown)))
+}

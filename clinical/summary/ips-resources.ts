@@ -2,12 +2,12 @@
 import { emergencyKindOf, plannedDirectives } from '../emergency-kind.ts'
 import { hasFlag, ownTitle, type RecordFacts } from '../facts.ts'
 import { isObject, listOf, objectOf, textAt, valuesAt, type Json } from '../json.ts'
-import { cleaned, shownOf, UNKNOWN } from './ips-copy.ts'
+import { cleaned, copyShownElements, UNKNOWN } from './ips-copy.ts'
 import { firstOfEach } from './lines.ts'
 import { containedIn, type Entry, type Links } from '../links.ts'
 import { isSusceptibility } from '../microbiology.ts'
 import type { PatientLine } from './types.ts'
-import { isLapsed, isOfVisit, isType } from './stated.ts'
+import { isLapsed, isVisitDiagnosis, isType } from './stated.ts'
 import { codeWords, conceptWords, folded, nameWords } from '../values.ts'
 import { text } from '../words/words.ts'
 
@@ -34,13 +34,13 @@ export function ipsPatient(line: PatientLine, people: readonly unknown[]): Json 
     name: [(name && cleaned(written)) || { text: name || text.summary.nobody }],
     gender: /^(?:male|female|other)$/.test(sex) ? sex : 'unknown',
     ...(birthDate ? { birthDate } : { _birthDate: UNKNOWN }),
-    ...(deathDate
-      ? { deceasedDateTime: deathDate }
-      : deathDate === '' && { deceasedBoolean: true }),
+    ...(deathDate && { deceasedDateTime: deathDate }),
+    ...(deathDate === '' && { deceasedBoolean: true }),
   }
 }
 
-interface Target {
+/** The bundle that is being written. */
+interface BundleWriter {
   readonly links: Links<Entry>
   readonly patient: Json
   /** The Observation of the organism that each record of a culture stands with. */
@@ -51,20 +51,20 @@ interface Target {
   cite(json: Json | undefined): Json | undefined
 }
 
-function medicineParts(reading: RecordFacts, shown: Json, { links, add }: Target): Json {
-  const { json = {}, title } = reading
-  const drug = links.target(reading, json['medicationReference'])
+function medicineParts(record: RecordFacts, shown: Json, { links, add }: BundleWriter): Json {
+  const { json = {}, title } = record
+  const drug = links.target(record, json['medicationReference'])
   // The name may come from an identifier or another record, which the bundle lacks.
   const worded = (concept: unknown): unknown =>
     conceptWords(concept) || title === codeWords(concept)
       ? cleaned(concept)
       : { ...objectOf(cleaned(concept)), text: title }
-  const named = drug && { ...shownOf(drug), code: worded(drug['code']) }
+  const named = drug && { ...copyShownElements(drug), code: worded(drug['code']) }
   const own = shown['medicationCodeableConcept']
   const parts = listOf(json['supportingInformation'])
     .map((each) => objectOf(containedIn(json, each)))
     .filter(({ ingredient }) => ingredient)
-    .map((each, at) => ({ ...shownOf(each), id: `part-${at}` }))
+    .map((each, at) => ({ ...copyShownElements(each), id: `part-${at}` }))
   return {
     ...(named && !own
       ? { medicationReference: { ...add(named), display: title } }
@@ -78,29 +78,29 @@ function medicineParts(reading: RecordFacts, shown: Json, { links, add }: Target
   }
 }
 
-/** Keeps a result about someone else from becoming the patient's own. */
-function focusOf(reading: RecordFacts, links: Links<Entry>): Json[] {
-  const { focus, subject } = reading.json!
+/** Names whom a result is about, so that one about someone else does not become the patient's own. */
+function describeFocus(record: RecordFacts, links: Links<Entry>): Json[] {
+  const { focus, subject } = record.json!
   return listOf(focus ?? subject).map((each) => {
-    const display = textAt(each, 'display') || ownTitle(links.target(reading, each) ?? {})
+    const display = textAt(each, 'display') || ownTitle(links.target(record, each) ?? {})
     return display ? { display } : UNKNOWN
   })
 }
 
-function metaOf(reading: RecordFacts): unknown {
-  const { json, source } = reading
+function buildMeta(record: RecordFacts): unknown {
+  const { json, source } = record
   return cleaned({
     source: SOURCE + encodeURIComponent(source.toWellFormed()),
     security: valuesAt(json, 'meta.security'),
-    tag: valuesAt(json, 'meta.tag').filter((tag) => hasFlag(reading, textAt(tag, 'code'))),
+    tag: valuesAt(json, 'meta.tag').filter((tag) => hasFlag(record, textAt(tag, 'code'))),
   })
 }
 
-/** A visit, specimen or device that a record cites. Of a visit, only its class and time are told. */
+/** Copies a visit, specimen or device that a record cites. Of a visit, it keeps the class and time. */
 export function ipsCited(json: Json, subject: Json): Json | undefined {
-  const { resourceType, status = 'unknown', period, type } = shownOf(json)
+  const { resourceType, status = 'unknown', period, type } = copyShownElements(json)
   const common = { resourceType, meta: cleaned({ security: valuesAt(json, 'meta.security') }) }
-  if (resourceType === 'Device') return { ...shownOf(json), ...common, patient: subject }
+  if (resourceType === 'Device') return { ...copyShownElements(json), ...common, patient: subject }
   const collection = cleaned({ bodySite: valuesAt(json, 'collection.bodySite')[0] })
   if (resourceType === 'Specimen') return { ...common, subject, type: type ?? UNKNOWN, collection }
   if (resourceType !== 'Encounter') return undefined
@@ -110,55 +110,54 @@ export function ipsCited(json: Json, subject: Json): Json | undefined {
   return { ...visit, ...Object.fromEntries(marks.map((key) => [key, UNKNOWN])) }
 }
 
-/** The IPS lists a Device through a statement of its use. */
-export const ipsUse = (reading: RecordFacts, device: Json, subject: Json): Json => ({
+/** Builds the DeviceUseStatement through which the IPS lists a Device. */
+export const ipsUse = (record: RecordFacts, device: Json, subject: Json): Json => ({
   resourceType: 'DeviceUseStatement',
-  meta: metaOf(reading),
-  status: isLapsed(reading) ? 'completed' : 'active',
+  meta: buildMeta(record),
+  status: isLapsed(record) ? 'completed' : 'active',
   subject,
   _timingDateTime: UNKNOWN,
   device,
 })
 
 /** The references that the summary follows, as far as their targets are in the bundle. */
-function linksOf(reading: RecordFacts, { links, cite, organisms }: Target): Json {
-  const { json = {}, kind, visit, date } = reading
-  const to = (reference: unknown): Json | undefined => {
+function rewriteReferences(record: RecordFacts, { links, cite, organisms }: BundleWriter): Json {
+  const { json = {}, kind, visit, date } = record
+  const toBundleReference = (reference: unknown): Json | undefined => {
     // The results that a report contains are records of their own here.
-    const inner = { reference: reading.record + textAt(reference, 'reference') }
-    return cite(links.find(reading, inner)?.json ?? links.target(reading, reference))
+    const inner = { reference: record.record + textAt(reference, 'reference') }
+    return cite(links.find(record, inner)?.json ?? links.target(record, reference))
   }
   const named = (reference: unknown): Json | undefined => {
     const both = {
       ...objectOf(cleaned({ display: textAt(reference, 'display') })),
-      ...to(reference),
+      ...toBundleReference(reference),
     }
     return Object.keys(both).length > 0 ? both : undefined
   }
   const found: Record<string, unknown> = {}
   for (const key of LINKS) {
-    const kept = listOf(json[key]).flatMap((each) => (key === 'specimen' ? named : to)(each) ?? [])
+    const rewrite = key === 'specimen' ? named : toBundleReference
+    const kept = listOf(json[key]).flatMap((each) => rewrite(each) ?? [])
     if (kept[0]) found[key] = Array.isArray(json[key]) ? kept : kept[0]
   }
   // Order numbers are dropped, so a susceptibility cites its organism, or says that it cannot.
-  if (!found['derivedFrom'] && isType(reading, 'Observation') && isSusceptibility(json)) {
+  if (!found['derivedFrom'] && isType(record, 'Observation') && isSusceptibility(json)) {
     const display = textAt(json, 'derivedFrom.display') || text.results.noOrganism
-    const organism = cite(organisms.get(json)) ?? ('derivedFrom' in json && { display })
-    if (organism) found['derivedFrom'] = [organism]
+    const organism = cite(organisms.get(json))
+    if (organism || 'derivedFrom' in json) found['derivedFrom'] = [organism ?? { display }]
   }
-  if (isType(reading, 'DeviceUseStatement')) found['device'] = named(json['device']) ?? UNKNOWN
+  if (isType(record, 'DeviceUseStatement')) found['device'] = named(json['device']) ?? UNKNOWN
   const focal = valuesAt(json, 'focalDevice').map(objectOf)
   if (focal[0])
     found['focalDevice'] = focal.map(({ action, manipulated }) => ({
       action: cleaned(action),
-      manipulated: to(manipulated) ?? UNKNOWN,
+      manipulated: toBundleReference(manipulated) ?? UNKNOWN,
     }))
   const key = 'context' in json ? 'context' : 'encounter'
-  if (
-    (visit || key in json) &&
-    (isOfVisit(reading) || kind === 'medicines' || kind === 'procedures' || !date)
-  )
-    found[key] = cite(visit) ?? UNKNOWN
+  const dependsOnVisit =
+    isVisitDiagnosis(record) || kind === 'medicines' || kind === 'procedures' || !date
+  if (dependsOnVisit && (visit || key in json)) found[key] = cite(visit) ?? UNKNOWN
   return found
 }
 
@@ -166,15 +165,19 @@ const allergyStatus = (system: string, code: string): Json => ({
   coding: [{ system: ALLERGY_STATUS + system, code }],
 })
 
-/** A receiver checks its orders against AllergyIntolerances, and never against Conditions. */
-function asAllergy(reading: RecordFacts, shown: Json): Json {
+/**
+ * Rewrites an allergy that was recorded as a Condition. A receiver checks its orders against
+ * AllergyIntolerances, and never against Conditions.
+ */
+function asAllergy(record: RecordFacts, shown: Json): Json {
   const { onsetDateTime, onsetPeriod, recordedDate } = shown
   const severity = /^(?:mild|moderate|severe)$/.exec(folded(conceptWords(shown['severity'])))?.[0]
-  const isUnsure = hasFlag(reading, 'unconfirmed', 'provisional', 'differential')
-  const doubt = hasFlag(reading, 'refuted') ? 'refuted' : isUnsure && 'unconfirmed'
+  let doubt: string | undefined
+  if (hasFlag(record, 'refuted')) doubt = 'refuted'
+  else if (hasFlag(record, 'unconfirmed', 'provisional', 'differential')) doubt = 'unconfirmed'
   return {
     resourceType: 'AllergyIntolerance',
-    clinicalStatus: allergyStatus('clinical', isLapsed(reading) ? 'resolved' : 'active'),
+    clinicalStatus: allergyStatus('clinical', isLapsed(record) ? 'resolved' : 'active'),
     ...(doubt && { verificationStatus: allergyStatus('verification', doubt) }),
     ...(severity && { reaction: [{ manifestation: [UNKNOWN], severity }] }),
     onsetDateTime,
@@ -184,28 +187,31 @@ function asAllergy(reading: RecordFacts, shown: Json): Json {
 }
 
 /** What a Consent decides, without the people and records that it names. */
-function provisionOf(provision: unknown, depth = 0): unknown {
+function copyProvision(provision: unknown, depth = 0): unknown {
   const { type, period, code, provision: inner } = objectOf(provision)
-  const rules = depth > 0 ? [] : listOf(inner).map((each) => provisionOf(each, 1))
+  const rules = depth > 0 ? [] : listOf(inner).map((each) => copyProvision(each, 1))
   return cleaned({ type, period, code, provision: rules })
 }
 
-/** What the IPS requires and the record lacks is given as unknown. */
-export function ipsResource(reading: RecordFacts, target: Target): Json {
-  const { json = {}, kind, title, concept } = reading
+/**
+ * Converts one record to its IPS resource. What the IPS requires and the record lacks is given as
+ * unknown.
+ */
+export function ipsResource(record: RecordFacts, target: BundleWriter): Json {
+  const { json = {}, kind, title, concept } = record
   const { patient } = target
-  const shown = shownOf(json)
-  const own = { meta: metaOf(reading), ...linksOf(reading, target) }
+  const shown = copyShownElements(json)
+  const own = { meta: buildMeta(record), ...rewriteReferences(record, target) }
   const code = shown['code'] ?? cleaned(concept) ?? { text: title }
   const note = cleaned(listOf(json['note']).map((each) => ({ text: textAt(each, 'text') })))
   if (kind === 'allergies') {
-    const allergy = isType(reading, 'Condition') ? asAllergy(reading, shown) : shown
+    const allergy = isType(record, 'Condition') ? asAllergy(record, shown) : shown
     const active = allergyStatus('clinical', 'active')
     const { status, clinicalStatus = status ? undefined : active } = allergy
     return { ...allergy, ...own, clinicalStatus, code, note, patient }
   }
   const common = { ...shown, ...own, subject: patient }
-  const dated = (element: string): Json =>
+  const unknownIfUndated = (element: string): Json =>
     Object.keys(shown).some((key) => key.startsWith(element))
       ? {}
       : { [`_${element}DateTime`]: UNKNOWN }
@@ -225,9 +231,9 @@ export function ipsResource(reading: RecordFacts, target: Target): Json {
       return { ...plan, created: json['created'], activity, note }
     }
     case 'Procedure':
-      return { status: 'unknown', ...common, code, ...dated('performed') }
+      return { status: 'unknown', ...common, code, ...unknownIfUndated('performed') }
     case 'DeviceUseStatement':
-      return { status: 'active', ...common, ...dated('timing') }
+      return { status: 'active', ...common, ...unknownIfUndated('timing') }
     case 'Device':
       return { ...shown, ...own, patient }
     case 'Immunization':
@@ -237,19 +243,19 @@ export function ipsResource(reading: RecordFacts, target: Target): Json {
         ...shown,
         ...own,
         patient,
-        ...dated('occurrence'),
+        ...unknownIfUndated('occurrence'),
       }
     case 'Consent': {
       const required = { scope: UNKNOWN, category: [UNKNOWN], policyRule: UNKNOWN }
-      return { ...required, ...shown, ...own, patient, provision: provisionOf(json['provision']) }
+      return { ...required, ...shown, ...own, patient, provision: copyProvision(json['provision']) }
     }
   }
   return {
     ...common,
     status: shown['status'] ?? 'unknown',
-    ...(!/Request|Dispense/.test(textAt(json, 'resourceType')) && dated('effective')),
-    ...(kind === 'medicines' ? medicineParts(reading, shown, target) : { code }),
+    ...(!/Request|Dispense/.test(textAt(json, 'resourceType')) && unknownIfUndated('effective')),
+    ...(kind === 'medicines' ? medicineParts(record, shown, target) : { code }),
     note,
-    ...(hasFlag(reading, 'other-subject') && { focus: focusOf(reading, target.links) }),
+    ...(hasFlag(record, 'other-subject') && { focus: describeFocus(record, target.links) }),
   }
 }

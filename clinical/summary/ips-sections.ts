@@ -49,8 +49,11 @@ export function narrative(lines: readonly string[]): Json {
   return { status: 'generated', div: `<div xmlns="http://www.w3.org/1999/xhtml">${body}</div>` }
 }
 
-/** A section may cite only some types, so a record can stand in another section than its line. */
-export function sectionOf(
+/**
+ * Chooses the section that cites a record. A section may cite only some types, so a record can
+ * stand in another section than its line.
+ */
+export function chooseSection(
   { json = {}, kind }: RecordFacts,
   isHistory: boolean,
 ): Section | undefined {
@@ -64,19 +67,19 @@ export function sectionOf(
   return kind in CODES ? (kind as Section) : undefined
 }
 
-function linesOf(summary: Summary, cautions: readonly string[]): Record<Section, string[]> {
+function sectionTexts(summary: Summary, cautions: readonly string[]): Record<Section, string[]> {
   const { codeStatus, alerts, implants, pregnancy, results, notes, conflicts } = summary
   const texts = (...lists: Line[][]): string[] => lists.flat().map((line) => line.text)
-  const of = (kind: Fact['kind']): Fact[] =>
+  const linesOfKind = (kind: Fact['kind']): Fact[] =>
     [...results, ...notes].filter((one) => one.kind === kind)
-  const heading = texts(codeStatus, alerts, implants, pregnancy, of('other'), conflicts)
+  const heading = texts(codeStatus, alerts, implants, pregnancy, linesOfKind('other'), conflicts)
   return {
     alerts: [...cautions, ...heading, text.ips.caution],
-    allergies: texts(summary.allergies, of('allergies')),
-    medicines: texts(summary.medicines, of('medicines')),
-    conditions: texts(summary.problems, of('conditions')),
-    results: distinct(texts(summary.cultures, of('results'))),
-    vitals: texts(of('vitals')),
+    allergies: texts(summary.allergies, linesOfKind('allergies')),
+    medicines: texts(summary.medicines, linesOfKind('medicines')),
+    conditions: texts(summary.problems, linesOfKind('conditions')),
+    results: distinct(texts(summary.cultures, linesOfKind('results'))),
+    vitals: texts(linesOfKind('vitals')),
     directives: texts(codeStatus),
     orders: [],
     devices: texts(implants),
@@ -87,13 +90,14 @@ function linesOf(summary: Summary, cautions: readonly string[]): Record<Section,
   }
 }
 
-export function sectionsOf(
+/** Builds the Composition's sections. An empty one is left out, unless the IPS requires it. */
+export function buildSections(
   summary: Summary,
   cautions: readonly string[],
   cited: (section: Section) => Json[],
 ): Json[] {
   const titles = { ...text.ips, ...text.lists.sections }
-  const lines = linesOf(summary, cautions)
+  const lines = sectionTexts(summary, cautions)
   return (Object.keys(CODES) as Section[]).flatMap((name): Json[] => {
     const entry = cited(name)
     const otherwise = entry[0] ? text.lists.seeAlerts : text.ips.empty

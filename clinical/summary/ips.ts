@@ -4,16 +4,16 @@ import type { ReadOptions } from '../flags.ts'
 import { ipsCited, ipsPatient, ipsResource, ipsUse, SOURCE } from './ips-resources.ts'
 import { hasFlag, type RecordFacts } from '../facts.ts'
 import { objectOf, textAt, textsAt, valuesAt, type Json } from '../json.ts'
-import { codeKeys, firstOfEach, nameOf, sourceOf } from './lines.ts'
-import { loinc, narrative, sectionOf, sectionsOf } from './ips-sections.ts'
+import { codeKeys, firstOfEach, displayName, toSource } from './lines.ts'
+import { loinc, narrative, chooseSection, buildSections } from './ips-sections.ts'
 import { Links, type Entry } from '../links.ts'
-import { sameMedicines } from './same-medicines.ts'
-import { sameByProof } from './same.ts'
+import { groupByProduct } from './same-medicines.ts'
+import { groupSameConcept } from './same.ts'
 import { isSusceptibility } from '../microbiology.ts'
 import { holds } from './results.ts'
 import { standingOf } from '../standing.ts'
 import { isType } from './stated.ts'
-import { readAll, summaryOf } from './summarize.ts'
+import { readAll, buildSummary } from './summarize.ts'
 import type { Fact, Source, Summary } from './types.ts'
 import { codeWords, instantOf } from '../values.ts'
 import { text as chartWords } from '../words/words.ts'
@@ -38,114 +38,133 @@ const WHOLE_LISTS = [
 const isOther = ({ kind }: Fact): boolean => kind === 'other'
 
 /** Finds the records behind the sources of a line. */
-type Behind = (records: readonly Source[]) => RecordFacts[]
+type FindRecords = (records: readonly Source[]) => RecordFacts[]
 
-function behindIn(readings: readonly RecordFacts[]): Behind {
+function indexRecords(readings: readonly RecordFacts[]): FindRecords {
   const keyOf = ({ source, record }: Source | Entry): string => JSON.stringify([source, record])
   const byRecord = groupBy(readings, keyOf)
   return (records) =>
     records.flatMap((each) => {
       const all = byRecord.get(keyOf(each)) ?? []
       // A report shares its record with the results that it contains.
-      const same = all.filter((one) => one.date === each.date && sourceOf(one).text === each.text)
+      const same = all.filter((one) => one.date === each.date && toSource(one).text === each.text)
       return same.length > 0 ? same : all
     })
 }
 
 /** The records that the current lines and the conflicts rest on. */
-function evidenceOf(summary: Summary, behind: Behind, nowMs: number): Set<RecordFacts> {
-  const spelling = (each: RecordFacts): string => `${nameOf(each)} ${codeKeys(each)}`
+function selectEvidence(
+  summary: Summary,
+  findRecords: FindRecords,
+  nowMs: number,
+): Set<RecordFacts> {
+  const spelling = (each: RecordFacts): string => `${displayName(each)} ${codeKeys(each)}`
   const { allergies, medicines, problems, notes, results, conflicts } = summary
-  const disputed = new Set(conflicts.flatMap(({ records }) => behind(records)))
+  const disputed = new Set(conflicts.flatMap(({ records }) => findRecords(records)))
   const renewal = (one: RecordFacts): string =>
-    [one.source, one.type, spelling(one), sourceOf(one).text, textsAt(one.json, 'note.text')].join()
+    [one.source, one.type, spelling(one), toSource(one).text, textsAt(one.json, 'note.text')].join()
   const listed = [...allergies, ...medicines, ...problems, ...summary.alerts, ...notes].flatMap(
     (fact) => {
-      const all = behind(fact.records)
+      const all = findRecords(fact.records)
       const live = all.filter((each) => disputed.has(each) || standingOf(each, nowMs) !== 'past')
       // An old record may be all that shows two names to mean one thing.
-      const groups = fact.kind === 'medicines' ? sameMedicines(live) : sameByProof(live)
+      const groups = fact.kind === 'medicines' ? groupByProduct(live) : groupSameConcept(live)
       const bridges = groups.length > 1 ? firstOfEach([...live, ...all], spelling) : []
       return [...(fact.kind === 'medicines' ? firstOfEach(live, renewal) : live), ...bridges]
     },
   )
   const latest = results.flatMap(({ records, earlier }) => {
     const sinceMs = instantOf(earlier[0]?.date ?? '')
-    return behind(records).filter(
+    return findRecords(records).filter(
       (one) => holds(one) && (one.ms >= sinceMs || one.ms === -Infinity),
     )
   })
   const whole = [...WHOLE_LISTS.flatMap((list) => summary[list]), ...notes.filter(isOther)]
-    .flatMap(({ records }) => behind(records))
+    .flatMap(({ records }) => findRecords(records))
     .filter((each) => !hasFlag(each, 'entered-in-error'))
   return new Set([...listed, ...latest, ...whole, ...disputed])
 }
 
-function organismsOf({ cultures }: Summary, behind: Behind): Map<Json, Json> {
+/** Maps each record of a culture to the Observation that names its organism. */
+function mapOrganisms({ cultures }: Summary, findRecords: FindRecords): Map<Json, Json> {
   const organisms = new Map<Json, Json>()
   for (const { records } of cultures)
-    for (const [lead, ...rest] of groupBy(behind(records), ({ source }) => source).values())
+    for (const [lead, ...rest] of groupBy(findRecords(records), ({ source }) => source).values())
       if (isType(lead!, 'Observation') && !isSusceptibility(lead!.json!))
         for (const each of rest) organisms.set(each.json!, lead!.json!)
   return organisms
 }
 
-/** A document Bundle with new ids, in which every reference resolves. It takes what `summarize` takes. */
+/** The records that belong in the section of past illnesses: those that back no current problem. */
+function findHistory(summary: Summary, findRecords: FindRecords): Set<RecordFacts> {
+  const backing = (lines: Fact[]): RecordFacts[] =>
+    lines.flatMap((line) => findRecords(line.records))
+  const history = new Set(
+    backing([...summary.pastIllnesses, ...summary.visitDiagnoses, ...summary.operations]),
+  )
+  for (const each of backing(summary.problems)) history.delete(each)
+  return history
+}
+
+/** Builds the IPS as a document Bundle with new ids, in which every reference resolves. */
 export function ipsOf(records: readonly Entry[], options: IpsOptions): Json {
   const chart = readAll(records, options)
   const { readings } = chart
-  const summary = summaryOf(chart, options)
+  const summary = buildSummary(chart, options)
   const words = chartWords.ips
-  const behind = behindIn(readings)
-  const evidence = evidenceOf(summary, behind, options.nowMs)
-  const under = (...lists: Fact[][]): Set<RecordFacts> =>
-    new Set(lists.flat().flatMap((line) => behind(line.records)))
-  const history = under(summary.pastIllnesses, summary.visitDiagnoses, summary.operations)
-  for (const each of under(summary.problems)) history.delete(each)
+  const findRecords = indexRecords(readings)
+  const evidence = selectEvidence(summary, findRecords, options.nowMs)
+  const history = findHistory(summary, findRecords)
 
   const uuid = crypto.randomUUID()
   const date = new Date(options.nowMs).toISOString()
   // Ascending, because a summary orders the records of one instant by their ids.
   const idOf = (at: number): string => uuid.slice(0, -6) + String(at).padStart(6, '0')
   const resources: Json[] = []
-  const add = (resource: Json): Json => ({
-    reference: `urn:uuid:${idOf(resources.push(resource) - 1)}`,
-  })
+  const add = (resource: Json): Json => {
+    resources.push(resource)
+    return { reference: `urn:uuid:${idOf(resources.length - 1)}` }
+  }
   const people = valuesAt(readings, 'json').filter(
     (one) => textAt(one, 'resourceType') === 'Patient',
   )
   const patient = add(ipsPatient(summary.patient, people))
+
   // Records cite each other, so each gets its place before any is written.
   const chosen = readings.flatMap((reading) => {
-    const section = evidence.has(reading) && sectionOf(reading, history.has(reading))
-    return section ? [{ reading, section, at: resources.length, reference: add({}) }] : []
+    const section = evidence.has(reading) ? chooseSection(reading, history.has(reading)) : undefined
+    if (section === undefined) return []
+    const at = resources.length
+    const reference = add({})
+    return [{ reading, section, at, reference }]
   })
   const placed = new Map(chosen.map(({ reading, reference }) => [reading.json, reference]))
   function cite(json: Json | undefined): Json | undefined {
-    const cited = json && !placed.has(json) && ipsCited(json, patient)
+    const cited = json && !placed.has(json) ? ipsCited(json, patient) : undefined
     if (cited) placed.set(json, add(cited))
     return placed.get(json)
   }
   const target = {
     links: new Links(readings),
     patient,
-    organisms: organismsOf(summary, behind),
+    organisms: mapOrganisms(summary, findRecords),
     add,
     cite,
   }
   const names = new Map(
     [...summary.medicines, ...summary.notes].flatMap((line) =>
-      behind(line.records).map((each) => [each, line.name] as const),
+      findRecords(line.records).map((each) => [each, line.name] as const),
     ),
   )
   for (const { reading, section, at } of chosen) {
     // A dose that has only a code is named after its order.
     const isBare = section === 'medicines' && reading.title === codeWords(reading.concept)
-    const title = (isBare && names.get(reading)) || reading.title
+    const title = isBare ? names.get(reading) || reading.title : reading.title
     const kind = section === 'allergies' ? section : reading.kind
     resources[at] = ipsResource({ ...reading, title, kind }, target)
   }
-  const sections = sectionsOf(summary, options.cautions ?? [], (name) =>
+
+  const sections = buildSections(summary, options.cautions ?? [], (name) =>
     chosen
       .filter(({ section }) => section === name)
       .map(({ reading, reference }) =>
@@ -167,13 +186,15 @@ export function ipsOf(records: readonly Entry[], options: IpsOptions): Json {
     fullUrl: `urn:uuid:${idOf(at)}`,
     resource: { ...resource, id: idOf(at) },
   }))
+  // A document must begin with its Composition, which was added last.
+  const composition = entry.pop()
   return {
     resourceType: 'Bundle',
     meta: { profile: ['http://hl7.org/fhir/uv/ips/StructureDefinition/Bundle-uv-ips'] },
     identifier: { system: 'urn:ietf:rfc:3986', value: `urn:uuid:${uuid}` },
     type: 'document',
     timestamp: date,
-    entry: [entry.pop(), ...entry],
+    entry: [composition, ...entry],
   }
 }
 
@@ -182,7 +203,7 @@ export function bundleEntries(bundle: Json, source: string): Entry[] {
   return valuesAt(bundle, 'entry').map((each, at) => {
     const own = textAt(each, 'resource.meta.source')
     // Unlike `decodeURIComponent`, this does not throw on a broken escape.
-    const name = own.startsWith(SOURCE) && new URLSearchParams(`s=${own}`).get('s')
+    const name = own.startsWith(SOURCE) ? new URLSearchParams(`s=${own}`).get('s') : null
     return {
       json: objectOf(objectOf(each)['resource']),
       source: name ? name.slice(SOURCE.length) : source,

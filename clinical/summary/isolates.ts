@@ -1,12 +1,15 @@
-/** Finds the organisms among results, and what belongs to each. It never chooses between two. */
+/**
+ * Groups microbiology results into isolates: an organism with its susceptibilities and other tests.
+ * A result that could belong to either of two organisms is kept apart, never guessed.
+ */
 import { groupBy } from '../../primitives/group-by.ts'
 import type { RecordFacts } from '../facts.ts'
 import { listOf, objectOf, textAt, textsAt, valuesAt } from '../json.ts'
 import { ANTIMICROBIAL, hasOrganismCode, isCulture, isSusceptibility } from '../microbiology.ts'
-import { MICROBE, TESTED, verdictOf } from '../microbiology.ts'
+import { MICROBE, TESTED, readVerdict } from '../microbiology.ts'
 import { codeWords, conceptWords, resultWords } from '../values.ts'
 import { text } from '../words/words.ts'
-import type { Family } from './family.ts'
+import type { ResultTree } from './family.ts'
 
 export interface Isolate {
   /** The record of the organism, if there is one. */
@@ -26,7 +29,10 @@ const FILLER =
   /^\P{L}|^(?:ng\w*|tnp|qns|yes|few|rare|moderate|many|positive|detected|present|abnormal|(?:\w+ )?growth)\W*$|\b(?:see|final|prelim\w*|pending|progress|follow|flora|normal|complete\w*|received|performed)\b/iu
 const NAME_MAX = 80
 
-/** A denial may stand before a list, as in "No Salmonella or Shigella", or after its microbe. */
+/**
+ * Whether a text says that a microbe was found. A denial may stand before a list, as in "No
+ * Salmonella or Shigella", or after its microbe.
+ */
 const namesMicrobe = (words: string): boolean =>
   words.split(/[;\n]|(?<=\w{2})\.\s/).some((sentence) => {
     const at = sentence.search(MICROBE)
@@ -51,24 +57,24 @@ function organismIn(record: RecordFacts, isTested: boolean): string {
     return codeWords(json['valueCodeableConcept'])
   if (namesMicrobe(value)) return value
   if (isTested && MICROBE.test(title)) return title
-  return mayBeName(value) && !TESTED.test(title) && !verdictOf(json) ? value : ''
+  return mayBeName(value) && !TESTED.test(title) && !readVerdict(json) ? value : ''
 }
 
-/** The components of a culture are read as if they were its members. */
-function componentsOf(whole: RecordFacts, family: Family): RecordFacts[] {
+/** Turns a culture's components into records, and enters them in the tree as its members. */
+function expandComponents(whole: RecordFacts, family: ResultTree): RecordFacts[] {
   const parts = listOf(whole.json!['component']).map(objectOf)
   if (parts.length === 0 || !isCulture(whole.json!) || isSusceptibility(whole.json!)) return []
   return parts.map((json) => {
     const title = conceptWords(json['code']) || codeWords(json['code'])
     const flags = whole.flags.filter(({ code }) => code !== 'abnormal')
     const part = { ...whole, json, title, flags, concept: json['code'], value: resultWords(json) }
-    family.adopt(whole, part)
+    family.addChild(whole, part)
     return part
   })
 }
 
-/** What a record may share with its organism, the closest bond first. */
-function bondsOf(record: RecordFacts, family: Family): unknown[] {
+/** Lists what can tie a record to its organism, closest first: ancestors, specimens and order numbers. */
+function sharedContexts(record: RecordFacts, family: ResultTree): unknown[] {
   const lineage = family.lineage(record)
   const reports = lineage.filter(({ json }) => json!['result'])
   const numbers = [
@@ -82,10 +88,11 @@ function bondsOf(record: RecordFacts, family: Family): unknown[] {
   return [...lineage.slice(1), ...[...specimens, ...orders].map((each) => `${scope} ${each}`)]
 }
 
+/** Starts an isolate for each record that names an organism, keyed by that record. */
 function namedIsolates(
   records: readonly RecordFacts[],
   tested: ReadonlySet<RecordFacts>,
-  family: Family,
+  family: ResultTree,
 ): Map<unknown, Isolate> {
   const above = new Set([...tested].flatMap((each) => family.parents(each)))
   const isolates = new Map<unknown, Isolate>()
@@ -103,38 +110,50 @@ function namedIsolates(
   return isolates
 }
 
-export function isolatesOf(results: readonly RecordFacts[], family: Family): Isolate[] {
-  const records = results.flatMap((each) => [each, ...componentsOf(each, family)])
+const mayBeSusceptibility = ({ json, title }: RecordFacts): boolean =>
+  readVerdict(json!) !== undefined ||
+  (ANTIMICROBIAL.test(title) && !/level|trough|peak|serum/i.test(title))
+
+/** Finds the organisms, and then assigns each susceptibility and other test to its isolate. */
+export function findIsolates(results: readonly RecordFacts[], family: ResultTree): Isolate[] {
+  const records = results.flatMap((each) => [each, ...expandComponents(each, family)])
   const tested = new Set(records.filter((each) => hasAnswer(each) && isSusceptibility(each.json!)))
   const named = namedIsolates(records, tested, family)
   if (named.size === 0 && tested.size === 0) return []
-  const bonded = groupBy(
+  const byContext = groupBy(
     [...named.values()].flatMap((isolate) =>
-      [...new Set(bondsOf(isolate.organism!, family))].map((bond) => ({ bond, isolate })),
+      [...new Set(sharedContexts(isolate.organism!, family))].map((context) => ({
+        context,
+        isolate,
+      })),
     ),
-    ({ bond }) => bond,
+    ({ context }) => context,
   )
-  const wholes = new Set([...tested].map((each) => family.parents(each)[0]))
+  const testedParents = new Set([...tested].map((each) => family.parents(each)[0]))
   const unnamed = new Map<string, Isolate>()
 
-  function isolateBeside(record: RecordFacts): Isolate {
-    const bonds = bondsOf(record, family)
-    const [only, second] = bonds.map((bond) => bonded.get(bond)).find(Boolean) ?? []
-    const own = family.specimen(record)
-    const its = only && family.specimen(only.isolate.organism!)
-    const isElsewhere = own && its && (own.json !== its.json || own.words !== its.words)
+  /** For a record with no organism above it: the only isolate that it is tied to, or else one apart. */
+  function findOrCreateIsolate(record: RecordFacts): Isolate {
+    const contexts = sharedContexts(record, family)
+    const [only, second] = contexts.map((context) => byContext.get(context)).find(Boolean) ?? []
+    const specimen = family.specimen(record)
+    const organismSpecimen = only && family.specimen(only.isolate.organism!)
+    const isElsewhere =
+      specimen &&
+      organismSpecimen &&
+      (specimen.json !== organismSpecimen.json || specimen.words !== organismSpecimen.words)
     // What it cites may be a second organism, which the reader does not have.
     const cited = textAt(record.json, 'derivedFrom.reference', 'derivedFrom.display')
     if (only && !second && !cited && !isElsewhere) return only.isolate
     const label = textAt(record.json, 'derivedFrom.display')
     const isName = mayBeName(label) && !/\d$/.test(label) && !isCulture({ code: label })
-    const name = isName ? label : ([label, own?.words ?? ''].find(namesMicrobe) ?? '')
+    const name = isName ? label : ([label, specimen?.words ?? ''].find(namesMicrobe) ?? '')
     const key = [
       record.source,
       record.date,
       family.parents(record)[0]?.record,
       cited,
-      own?.words,
+      specimen?.words,
     ].join('\n')
     if (!unnamed.has(key))
       unnamed.set(key, { organism: undefined, name, susceptibilities: [], details: [] })
@@ -147,17 +166,17 @@ export function isolatesOf(results: readonly RecordFacts[], family: Family): Iso
       .map((each) => family.parents(each).flatMap((parent) => named.get(parent) ?? []))
       .find((found) => found.length > 0)
     // In a culture, a letter or a concentration is enough.
-    const isTested =
-      tested.has(record) ||
-      ((owners || lineage.slice(1).some((each) => bonded.has(each) || TESTED.test(each.title))) &&
-        (verdictOf(record.json!) ||
-          (ANTIMICROBIAL.test(record.title) && !/level|trough|peak|serum/i.test(record.title))))
+    const isInCulture =
+      owners !== undefined ||
+      lineage.slice(1).some((each) => byContext.has(each) || TESTED.test(each.title))
+    const isTested = tested.has(record) || (isInCulture && mayBeSusceptibility(record))
     // A component has no line of its own, so it must stand with its culture.
     const isPart =
-      !record.json!['resourceType'] && (bonded.has(lineage[1]) || wholes.has(lineage[1]))
+      !record.json!['resourceType'] && (byContext.has(lineage[1]) || testedParents.has(lineage[1]))
     // A report that names an organism may hold other tests too.
     if (!isTested && owners?.[0]!.organism!.json!['result']) continue
-    for (const isolate of new Set(owners ?? (isTested || isPart ? [isolateBeside(record)] : [])))
+    if (!owners && !isTested && !isPart) continue
+    for (const isolate of new Set(owners ?? [findOrCreateIsolate(record)]))
       isolate[isTested ? 'susceptibilities' : 'details'].push(record)
   }
   return [...named.values(), ...unnamed.values()]

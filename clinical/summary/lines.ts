@@ -16,23 +16,29 @@ const codingsOf = ({ concept }: RecordFacts): Fact['codes'] =>
     return code ? [{ system: codeSystemUri(system) ?? system, code }] : []
   })
 
-/** One for each system, with all its codes: a combination drug also lists those of its parts. */
-export function codeKeys(reading: RecordFacts): string[] {
-  const codings = codingsOf(reading).filter(({ system, code }) => !isFiller(system, code))
-  const bySystem = groupBy(codings, ({ system }) => system || reading.source)
+/**
+ * Builds the keys by which records' codes are compared. There is one for each system, with all its
+ * codes, since a combination drug also lists those of its parts.
+ */
+export function codeKeys(record: RecordFacts): string[] {
+  const codings = codingsOf(record).filter(({ system, code }) => !isFiller(system, code))
+  const bySystem = groupBy(codings, ({ system }) => system || record.source)
   return [...bySystem].map(([system, all]) => `${system}|${distinct(textsAt(all, 'code')).sort()}`)
 }
 
-/** With the side of the body, or the substances that only an allergy's reactions name. */
-export function nameOf(reading: RecordFacts): string {
-  const { title, type, json, kind } = reading
+/** A record's name, with its body site, or the substances that only an allergy's reactions name. */
+export function displayName(record: RecordFacts): string {
+  const { title, type, json, kind } = record
   if (title === type) return text.unnamed(type)
   const more = valuesAt(json, kind === 'allergies' ? 'reaction.substance' : 'bodySite')
   const parts = more.map(conceptOrCode).filter((each) => !folded(title).includes(folded(each)))
   return parts.length > 0 && kind !== 'vitals' ? `${title} (${distinct(parts).join(', ')})` : title
 }
 
-/** Keeps the signs that tell "HER2+" from "HER2-", and "Neutrophils %" from their count. */
+/**
+ * Normalizes a name for comparison. It keeps the signs that tell "HER2+" from "HER2-", and
+ * "Neutrophils %" from their count.
+ */
 export const nameKey = (name: string): string =>
   folded(name.replaceAll(/(?<=\d)(?=\p{L})/gu, ' ')) + (name.match(/[+%#]|-(?!\w)/g) ?? []).join('')
 
@@ -42,43 +48,52 @@ export const firstOfEach = <T>(all: readonly T[], keyOf: (each: T) => string): T
 export const flagWords = (flags: readonly Flag[]): string =>
   distinct(flags.map(({ words }) => words)).join(', ')
 
-export const whenOf = ({ date, kind }: RecordFacts): string =>
+export const whenWords = ({ date, kind }: RecordFacts): string =>
   dateWords(date, { withTime: kind === 'results' || kind === 'vitals' }) || text.summary.undated
 
-export const placeOf = (reading: RecordFacts): string => `(${reading.source}, ${whenOf(reading)})`
+export const sourceAndDate = (record: RecordFacts): string =>
+  `(${record.source}, ${whenWords(record)})`
 
-export function sourceOf({ source, record, date, value, flags }: RecordFacts): Source {
+export function toSource({ source, record, date, value, flags }: RecordFacts): Source {
   return { source, record, date, text: joined([flagWords(flags), value], ', ') }
 }
 
 /** One record on a line. What negates it comes first. */
-export function recordWords(reading: RecordFacts): string {
-  const { flags, value, type, json } = reading
-  const name = joined([flagWords(flags.filter(({ negates }) => negates)), nameOf(reading)], ': ')
+export function recordWords(record: RecordFacts): string {
+  const { flags, value, type, json } = record
+  const name = joined(
+    [flagWords(flags.filter(({ negates }) => negates)), displayName(record)],
+    ': ',
+  )
   const event = /Dispense|Administration/.test(textAt(json, 'resourceType')) ? type : ''
   const rest = flagWords(flags.filter(({ negates }) => !negates))
   const why = valuesAt(json, 'statusReason').map(conceptOrCode)
-  return `${joined([name, event, rest, ...why, value], ', ')} ${placeOf(reading)}`
+  return `${joined([name, event, rest, ...why, value], ', ')} ${sourceAndDate(record)}`
 }
 
-export function factOf(
+/** Builds a line of the summary. `lead` gives its name, date and flags, and `all` are its sources. */
+export function buildFact(
   lead: RecordFacts,
   all: readonly RecordFacts[],
   line = recordWords(lead),
 ): Fact {
   const { kind, date, flags } = lead
-  const records = all.map(sourceOf)
-  const name = nameOf(lead)
+  const records = all.map(toSource)
+  const name = displayName(lead)
   const codes = codingsOf(lead)
   return { text: line, kind, name, codes, date, flags, remarks: [], records }
 }
 
-export function conflictOf(
+/** Builds the line of a single record. */
+export const recordLine = (record: RecordFacts): Fact => buildFact(record, [record])
+
+/** Builds the line that sets one record against those that contradict it. */
+export function buildConflict(
   kind: Conflict['kind'],
   one: RecordFacts,
   others: RecordFacts[],
 ): Conflict {
   const words = text.summary.sides(recordWords(one), distinct(others.map(recordWords)))
-  const records = [one, ...others].map(sourceOf)
+  const records = [one, ...others].map(toSource)
   return { text: `${text.summary.conflicts[kind]}: ${words}`, kind, records }
 }

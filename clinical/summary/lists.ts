@@ -1,71 +1,77 @@
-/** Hands each record that is no medicine or result to the lists that it belongs in. */
+/** Sorts records into the summary's lists, apart from medicines and results, and builds those lists. */
 import { groupBy } from '../../primitives/group-by.ts'
 import { isOperation, type EmergencyKind } from '../emergency-kind.ts'
 import type { RecordFacts } from '../facts.ts'
 import { compare } from '../json.ts'
 import type { Entry, Links } from '../links.ts'
-import { addAllergies } from './allergies.ts'
-import { addCodeStatus } from './code-status.ts'
-import { eventLines } from './events.ts'
-import { addImplants, isUpkeep } from './implants.ts'
+import { summarizeAllergies } from './allergies.ts'
+import { summarizeCodeStatus } from './code-status.ts'
+import { summarizeEvents } from './events.ts'
+import { isUpkeep, summarizeImplants } from './implants.ts'
 import { summaryKindOf } from '../lasting-devices.ts'
 import { withBothNames } from './medicine-doubts.ts'
-import { addPregnancy, isPregnancyOnly } from './pregnancy.ts'
-import { addProblems, isGrave } from './problems.ts'
-import { disputes, lineOf, reconcile } from './reconcile.ts'
-import { sameByProof } from './same.ts'
-import { inTime, isLapsed, isOfVisit, isType, whenStated } from './stated.ts'
-import type { Summary } from './types.ts'
+import { mergeParts, type SummaryPart } from './parts.ts'
+import { isPregnancyOnly, summarizePregnancy } from './pregnancy.ts'
+import { isGrave, summarizeProblems } from './problems.ts'
+import { disputes, buildItemLine, reconcile } from './reconcile.ts'
+import { groupSameConcept } from './same.ts'
+import { withDateAndEnd, isLapsed, isVisitDiagnosis, isType, whenStated } from './stated.ts'
 
-interface Sorted extends RecordFacts {
+interface ListedRecord extends RecordFacts {
   readonly list: EmergencyKind | undefined
 }
 
-function listOf(reading: RecordFacts): Sorted['list'] {
-  if (reading.kind === 'allergies') return 'allergy'
-  const kind = summaryKindOf(reading.json!)
+function chooseList(record: RecordFacts): ListedRecord['list'] {
+  if (record.kind === 'allergies') return 'allergy'
+  const kind = summaryKindOf(record.json!)
   // That an anaphylaxis is over does not say that the allergy is.
-  return kind === 'allergy' && isLapsed(reading) && isGrave(reading) ? 'past-illness' : kind
+  return kind === 'allergy' && isLapsed(record) && isGrave(record) ? 'past-illness' : kind
 }
 
-/** An entry of the problem list, such as an infected pacemaker, may be in a second list too. */
-function isProblem(each: Sorted): boolean {
+/** Whether a record goes on the problem list. One such as an infected pacemaker is in two lists. */
+function isProblem(each: ListedRecord): boolean {
   const { kind, list } = each
   if (kind !== 'conditions' || list === 'allergy' || list === 'code-status') return false
   if (list === 'pregnancy') return !isPregnancyOnly(each)
-  return list !== 'operation' || !isOfVisit(each)
+  return list !== 'operation' || !isVisitDiagnosis(each)
 }
 
-const isOperated = (each: Sorted): boolean =>
+const isOperated = (each: ListedRecord): boolean =>
   each.list === 'operation' ||
   (isType(each, 'Procedure') &&
     (each.list === 'implant' ? !isUpkeep(each) : isOperation(each.json!)))
 
-/** Returns the records that are left for the medicines and the results. */
-export function addLists(
-  readings: readonly RecordFacts[],
+function summarizeAlerts(records: readonly RecordFacts[], nowMs: number): SummaryPart {
+  const { items, rest } = reconcile(records, nowMs, { group: groupSameConcept, disputes })
+  const alerts = items.map((item) => buildItemLine(item, '', [whenStated(item.lead)]))
+  return mergeParts([rest, { alerts }])
+}
+
+/** Builds the lists. `remaining` has the records from which medicines and results are taken. */
+export function summarizeLists(
+  records: readonly RecordFacts[],
   links: Links<Entry>,
   nowMs: number,
-  summary: Summary,
-): RecordFacts[] {
-  const sorted = readings
-    .flatMap((each): Sorted[] => {
-      const list = listOf(each)
-      return list || each.kind === 'conditions' ? [{ ...inTime(each, nowMs), list }] : []
+): { part: SummaryPart; remaining: RecordFacts[] } {
+  const sorted = records
+    .flatMap((each): ListedRecord[] => {
+      const list = chooseList(each)
+      return list || each.kind === 'conditions' ? [{ ...withDateAndEnd(each, nowMs), list }] : []
     })
     .sort((a, b) => compare(b.ms, a.ms))
   const byList = groupBy(sorted, ({ list }) => list)
-  const of = (list: EmergencyKind): Sorted[] => byList.get(list) ?? []
-  const allergies = of('allergy').map((each) => ({ ...each, kind: 'allergies' as const }))
-  addCodeStatus(of('code-status'), summary)
-  addAllergies(allergies.map(withBothNames), nowMs, summary)
-  for (const each of reconcile(of('alert'), nowMs, summary, { group: sameByProof, disputes }))
-    summary.alerts.push(lineOf(each, '', [whenStated(each.lead)]))
-  addImplants(of('implant'), links, nowMs, summary)
-  addPregnancy(of('pregnancy'), nowMs, summary)
-  addProblems(sorted.filter(isProblem), nowMs, summary)
-  summary.vaccinations.push(...eventLines(of('vaccination'), summary))
-  summary.operations.push(...eventLines(sorted.filter(isOperated), summary))
-  const taken = new Set(of('code-status').map(({ json }) => json))
-  return readings.filter(({ json }) => !taken.has(json))
+  const inList = (list: EmergencyKind): ListedRecord[] => byList.get(list) ?? []
+  const allergies = inList('allergy').map((each) => ({ ...each, kind: 'allergies' as const }))
+  const part = mergeParts([
+    summarizeCodeStatus(inList('code-status')),
+    summarizeAllergies(allergies.map(withBothNames), nowMs),
+    summarizeAlerts(inList('alert'), nowMs),
+    summarizeImplants(inList('implant'), links, nowMs),
+    summarizePregnancy(inList('pregnancy'), nowMs),
+    summarizeProblems(sorted.filter(isProblem), nowMs),
+    summarizeEvents('vaccinations', inList('vaccination')),
+    summarizeEvents('operations', sorted.filter(isOperated)),
+  ])
+  const taken = new Set(inList('code-status').map(({ json }) => json))
+  return { part, remaining: records.filter(({ json }) => !taken.has(json)) }
 }

@@ -7,11 +7,11 @@ import { standingOf } from '../standing.ts'
 import { drugIndex, drugNamed, ingredientsIn, rxNormCodings } from '../terminology/drugs.ts'
 import { codesOf, codeWords, dateWords, DAY_MS, hasPassed, instantOf } from '../values.ts'
 import { text } from '../words/words.ts'
-import { recordWords, sourceOf } from './lines.ts'
-import type { Thing } from './reconcile.ts'
+import { recordWords, toSource } from './lines.ts'
+import type { CurrentItem } from './reconcile.ts'
 import type { Conflict } from './types.ts'
 
-/** Prescriptions are commonly renewed every year, so one missed renewal gets no mark. */
+/** The age at which a medicine is flagged as old: two years, so one missed yearly renewal is not. */
 const OLD_MS = 731 * DAY_MS
 
 const withFlag = (one: RecordFacts, flag: Flag): RecordFacts => ({
@@ -25,7 +25,7 @@ const isSupply = ({ json, flags }: RecordFacts): boolean =>
   !flags.some(({ negates }) => negates)
 
 /** The first record, marked if no current record or supply of the medicine has a date in the last two years. */
-export function markIfOld({ lead, current, all }: Thing, nowMs: number): RecordFacts {
+export function markIfOld({ lead, current, all }: CurrentItem, nowMs: number): RecordFacts {
   if (hasFlag(lead, 'due-to-end', 'expired', 'earlier-list')) return lead
   const dates = [...current, ...all.filter(isSupply)].flatMap(({ json = {}, date }) => [
     date,
@@ -54,7 +54,7 @@ function otherCodedName({ concept, title }: RecordFacts): string | undefined {
   return coded.find((each) => drugNamed(each))
 }
 
-/** An allergy whose code and text disagree warns of both drugs. */
+/** Gives an allergy both drugs' names, and a warning, if its code and its text disagree. */
 export function withBothNames(one: RecordFacts): RecordFacts {
   const name = otherCodedName(one)
   if (name === undefined) return one
@@ -81,25 +81,29 @@ export function withCodedName(one: RecordFacts): RecordFacts {
   })
 }
 
-export const nameConflicts = ({ current }: Thing): Conflict[] =>
+export const nameConflicts = ({ current }: CurrentItem): Conflict[] =>
   current
     .filter((each) => hasFlag(each, 'other-name'))
     .map((each) => ({
       kind: 'products',
       text: `${text.dosage.twoDrugs}: ${recordWords(each)}`,
-      records: [sourceOf(each)],
+      records: [toSource(each)],
     }))
 
-/** Its only name is a code, with the address of a system in which no reader can look it up. */
+/** Whether a record's only name is a code, with the URL of a system that no reader can look up. */
 const hasOnlyLocalCode = ({ title, concept }: RecordFacts): boolean =>
   /\b(?:https?|urn):/.test(title) && title === codeWords(concept)
 
-/** A dose or an ended order of an unnamed drug tells the reader nothing. An open order is a reason to ask. */
+/**
+ * Whether to leave out a record that has only a local code. A dose or an ended order of an unnamed
+ * drug tells the reader nothing. An open order is a reason to ask.
+ */
 export function isUnreadable(one: RecordFacts, nowMs: number): boolean {
   if (!hasOnlyLocalCode(one)) return false
   const standing = standingOf(one, nowMs)
   return standing === 'past' || (standing === 'note' && isSupply(one))
 }
 
-export const withoutAddress = (one: RecordFacts): RecordFacts =>
+/** Shortens the title of a medicine that has only a local code, by leaving out the system's URL. */
+export const withoutSystemUrl = (one: RecordFacts): RecordFacts =>
   hasOnlyLocalCode(one) ? { ...one, title: text.dosage.localCode(codesOf(one.concept)[0]!) } : one

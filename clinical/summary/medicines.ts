@@ -2,27 +2,28 @@
 import { groupBy } from '../../primitives/group-by.ts'
 import { dosagesOf, lastDayOf, startOf } from '../course.ts'
 import { dosageKey } from '../dosage.ts'
-import { hasFlag, valueOf, type RecordFacts } from '../facts.ts'
+import { hasFlag, describeValue, type RecordFacts } from '../facts.ts'
 import { compare, distinct, joined, textAt, textsAt, valuesAt } from '../json.ts'
 import { Links } from '../links.ts'
 import { plainDrugName } from '../medication.ts'
 import { wardUse } from '../medicine-end.ts'
 import { standingOf } from '../standing.ts'
 import { drugNamed, drugOf, ingredientsIn, rxNormCodings } from '../terminology/drugs.ts'
-import { conflictOf, firstOfEach } from './lines.ts'
-import { placeOf, recordWords } from './lines.ts'
-import { type Medicine, type Summary } from './types.ts'
+import { buildConflict, firstOfEach } from './lines.ts'
+import { sourceAndDate, recordWords } from './lines.ts'
+import { mergeParts, type SummaryPart } from './parts.ts'
+import type { Conflict, Medicine } from './types.ts'
 import { codeWords, conceptOrCode, dateWords, DAY_MS } from '../values.ts'
 import { inEnglish, text } from '../words/words.ts'
-import { disputes, lineOf, reconcile, statedMs, type Thing } from './reconcile.ts'
+import { disputes, buildItemLine, reconcile, statedMs, type CurrentItem } from './reconcile.ts'
 import {
   isUnreadable,
   markIfOld,
   nameConflicts,
   withCodedName,
-  withoutAddress,
+  withoutSystemUrl,
 } from './medicine-doubts.ts'
-import { sameMedicines } from './same-medicines.ts'
+import { groupByProduct, type Product } from './same-medicines.ts'
 
 const words = text.summary
 /** Reasons for a stop that say nothing against the drug. They match whole texts. */
@@ -57,13 +58,13 @@ export function disputesMedicine(other: RecordFacts, lead: RecordFacts, nowMs: n
 }
 
 /** Marks what a source listed at one visit, without a status, if it took a new list at a later one. */
-function markEarlierLists(readings: readonly RecordFacts[]): RecordFacts[] {
+function markEarlierLists(records: readonly RecordFacts[]): RecordFacts[] {
   const visitOf = ({ json }: RecordFacts): string => textAt(json, 'context.reference')
   const isListed = (one: RecordFacts): boolean =>
     isStatement(one) && hasFlag(one, 'unknown') && visitOf(one) !== '' && one.ms > -Infinity
-  const listed = readings.filter(isListed).sort((a, b) => compare(statedMs(b), statedMs(a)))
+  const listed = records.filter(isListed).sort((a, b) => compare(statedMs(b), statedMs(a)))
   const bySource = groupBy(listed, ({ source }) => source)
-  return readings.map((one) => {
+  return records.map((one) => {
     const last = isListed(one) ? bySource.get(one.source)![0]! : one
     if (visitOf(last) === visitOf(one) || statedMs(last) - statedMs(one) < DAY_MS) return one
     const said = text.dosage.earlierList(dateWords(textAt(last.json, 'dateAsserted') || last.date))
@@ -86,43 +87,44 @@ function withName(one: RecordFacts, orders: Links<RecordFacts>): RecordFacts {
   return { ...one, title: (isBare && drugOf(concept, title)?.ingredients.join(' / ')) || title }
 }
 
-/** A current line has its notes as remarks. Any other record shows them with its dosage. */
+/** Appends the notes to the dosage of a record that is not current. A current line has them as remarks. */
 function withNotes(one: RecordFacts, nowMs: number): RecordFacts {
   if (notesOf(one).length === 0 || standingOf(one, nowMs) === 'current') return one
   return { ...one, value: joined([one.value, ...noteWords(one)], '; ') }
 }
 
-const isEarlier = ({ flags }: Pick<Medicine, 'flags'>): boolean =>
+const isFromEarlierList = ({ flags }: Pick<Medicine, 'flags'>): boolean =>
   flags.some(({ code }) => code === 'earlier-list')
 
-/** An earlier list counts only where nothing else has the medicine. */
-function withoutEarlierLists(thing: Thing): Thing {
-  const current = thing.current.filter((each) => !isEarlier(each))
-  if (current.length === 0) return thing
-  return { ...thing, current, lead: isEarlier(thing.lead) ? current[0]! : thing.lead }
+/** Drops the records that come from an earlier visit's list, unless the medicine has no others. */
+function withoutEarlierLists(item: CurrentItem): CurrentItem {
+  const current = item.current.filter((each) => !isFromEarlierList(each))
+  if (current.length === 0) return item
+  return { ...item, current, lead: isFromEarlierList(item.lead) ? current[0]! : item.lead }
 }
 
-function medicineOf(thing: Thing, nowMs: number, summary: Summary): Medicine {
-  const { lead, current } = thing
+/** Builds a current medicine's line, and the conflicts among its dosages and names. */
+function summarizeMedicine(item: CurrentItem, nowMs: number): SummaryPart {
+  const { lead, current } = item
   const dosed = [lead, ...current].filter(({ value }) => value)
-  const doses = inEnglish(() => firstOfEach(dosed, ({ json }) => dosageKey(valueOf(json!))))
+  const doses = inEnglish(() => firstOfEach(dosed, ({ json }) => dosageKey(describeValue(json!))))
   // Orders of one day and place, such as a regular dose and one when needed, belong together.
-  const differ = !isEarlier(lead) && distinct(doses.map(placeOf)).length > 1
-  if (differ) summary.conflicts.push(conflictOf('dosage', doses[0]!, doses.slice(1)))
+  const differ = !isFromEarlierList(lead) && distinct(doses.map(sourceAndDate)).length > 1
+  const conflicts = differ ? [buildConflict('dosage', doses[0]!, doses.slice(1))] : []
   const date = lead.date || startOf(lead.json!)
   const last = lastDayOf(lead.json!)
   const strengths = firstOfEach([lead, ...current], ({ strength = '' }) => strength).map((each) =>
     each === lead
       ? each.strength
-      : each.strength && words.also(`${each.strength} ${placeOf(each)}`),
+      : each.strength && words.also(`${each.strength} ${sourceAndDate(each)}`),
   )
   const unconfirmed = current.filter((each) => hasFlag(each, 'unconfirmed-order'))
   const others = [...new Set([...doses, ...unconfirmed])].filter((each) => each !== lead)
-  summary.conflicts.push(...nameConflicts(thing))
-  const marked = markIfOld(thing, nowMs)
+  conflicts.push(...nameConflicts(item))
+  const marked = markIfOld(item, nowMs)
   const isNamed = current.some(({ title, concept }) => title !== codeWords(concept))
-  const shown = { ...thing, lead: isNamed ? marked : withoutAddress(marked) }
-  const fact = lineOf(shown, lead.value || text.dosage.none, [
+  const shown = { ...item, lead: isNamed ? marked : withoutSystemUrl(marked) }
+  const fact = buildItemLine(shown, lead.value || text.dosage.none, [
     ...strengths.map((each) => each ?? ''),
     ...valuesAt(lead.json, 'statusReason').map(conceptOrCode),
     date && words.dated(dateWords(date)),
@@ -131,39 +133,51 @@ function medicineOf(thing: Thing, nowMs: number, summary: Summary): Medicine {
     ...others.map((each) => words.also(recordWords(each))),
   ])
   const plainName = plainDrugName(fact.name)
-  return { ...fact, plainName, dosage: lead.value, steps: dosagesOf(lead.json!) }
+  const medicine = { ...fact, plainName, dosage: lead.value, steps: dosagesOf(lead.json!) }
+  return { medicines: [medicine], conflicts }
 }
 
-export function addMedicines(
-  readings: readonly RecordFacts[],
-  nowMs: number,
-  summary: Summary,
-): void {
+/** Reports each drug that is current as more than one product. `productOf` is keyed by first record. */
+function findDuplicateProducts(
+  medicines: readonly CurrentItem[],
+  productOf: ReadonlyMap<RecordFacts | undefined, Product<RecordFacts>>,
+): Conflict[] {
+  const taken = medicines.filter(({ lead }) => !isFromEarlierList(lead))
+  const drugKey = ({ all }: CurrentItem): unknown => {
+    const { alike, related } = productOf.get(all[0])!
+    const known = alike.find((each) => productOf.has(each) && drugOf(each.concept, each.title))
+    return known ? productOf.get(known)!.related : related
+  }
+  return [...groupBy(taken, drugKey).values()].flatMap((same) => {
+    const [first, ...others] = same.map(({ lead }) => lead)
+    return others.length > 0 ? [buildConflict('products', first!, others)] : []
+  })
+}
+
+/** Lists the current medicines by name. Those known only from an earlier visit's list come last. */
+export function summarizeMedicines(readings: readonly RecordFacts[], nowMs: number): SummaryPart {
   const orders = new Links(readings, ({ json }) => json?.['resourceType'] === 'MedicationRequest')
   const named = readings.map((one) => withNotes(withName(withCodedName(one), orders), nowMs))
-  const products = sameMedicines(markEarlierLists(named))
+  const products = groupByProduct(markEarlierLists(named))
   const productOf = new Map(products.map((each) => [each.records[0], each]))
-  const medicines = reconcile(readings, nowMs, summary, {
+  const { items, rest } = reconcile(readings, nowMs, {
     group: () =>
       products
         .map(({ records }) => records)
         .filter((all) => !all.every((one) => isUnreadable(one, nowMs))),
     related: ([first]) => productOf.get(first)!.alike,
     disputes: disputesMedicine,
-  }).map(withoutEarlierLists)
-  const taken = medicines.filter(({ lead }) => !isEarlier(lead))
-  const drugKey = ({ all }: Thing): unknown => {
-    const { alike, related } = productOf.get(all[0])!
-    const known = alike.find((each) => productOf.has(each) && drugOf(each.concept, each.title))
-    return known ? productOf.get(known)!.related : related
-  }
-  for (const same of groupBy(taken, drugKey).values()) {
-    const [one, ...others] = same.map(({ lead }) => lead)
-    if (others.length > 0) summary.conflicts.push(conflictOf('products', one!, others))
-  }
-  for (const each of medicines) summary.medicines.push(medicineOf(each, nowMs, summary))
-  summary.medicines.sort(
+  })
+  const medicines = items.map(withoutEarlierLists)
+  const part = mergeParts([
+    rest,
+    { conflicts: findDuplicateProducts(medicines, productOf) },
+    ...medicines.map((each) => summarizeMedicine(each, nowMs)),
+  ])
+  part.medicines.sort(
     (a, b) =>
-      compare(isEarlier(a), isEarlier(b)) || compare(a.name.toLowerCase(), b.name.toLowerCase()),
+      compare(isFromEarlierList(a), isFromEarlierList(b)) ||
+      compare(a.name.toLowerCase(), b.name.toLowerCase()),
   )
+  return part
 }

@@ -6,28 +6,29 @@ import { disagree } from '../patient.ts'
 import { standingOf } from '../standing.ts'
 import { CHRONIC_ILLNESS, CIRCUMSTANCE, GRAVE_ILLNESS } from '../terminology/conditions.ts'
 import { HISTORY, MENTION, ORGAN_FAILURE } from '../terminology/conditions.ts'
-import { isAbout, termsOf, type Topic } from '../terminology/topics.ts'
+import { isAbout, extractTerms, type Topic } from '../terminology/topics.ts'
 import { conceptWords, dateWords, DAY_MS, hasPassed, instantOf } from '../values.ts'
 import { text } from '../words/words.ts'
-import { recordWords, sourceOf } from './lines.ts'
-import { disputes, lineOf, reconcile, type Thing } from './reconcile.ts'
-import { sameByProof } from './same.ts'
-import { isOfVisit, isVoid, plainLine, whenStated } from './stated.ts'
-import type { Fact, Summary } from './types.ts'
+import { recordWords, toSource } from './lines.ts'
+import { disputes, buildItemLine, reconcile, type CurrentItem } from './reconcile.ts'
+import { groupSameConcept } from './same.ts'
+import { isVisitDiagnosis, isVoid, plainLine, whenStated } from './stated.ts'
+import { mergeParts, type SummaryPart } from './parts.ts'
+import type { Fact } from './types.ts'
 
 const words = text.summary
 const RANKS = [ORGAN_FAILURE, GRAVE_ILLNESS, CHRONIC_ILLNESS]
 const OFTEN_REWORDED = /heart failure|diabetes|kidney disease|hepatitis [bc]|leuka?emia|coronary/
-/** Many senders never say that a visit has ended. */
+/** How long a visit or a stay is taken to last, since many senders never say that it has ended. */
 const VISIT_MS = 30 * DAY_MS
 const STAY_MS = 366 * DAY_MS
 
-function has(topic: Topic, { concept }: RecordFacts): boolean {
-  const terms = termsOf(concept)
+function statesTopic(topic: Topic, { concept }: RecordFacts): boolean {
+  const terms = extractTerms(concept)
   return isAbout(topic, terms) && !isAbout(MENTION, terms)
 }
 
-export const isGrave = (reading: RecordFacts): boolean => has(GRAVE_ILLNESS, reading)
+export const isGrave = (record: RecordFacts): boolean => statesTopic(GRAVE_ILLNESS, record)
 
 function isVisitOver({ visit, ms }: RecordFacts, nowMs: number): boolean {
   if (/^(?:finished|cancelled)$/.test(textAt(visit, 'status'))) return true
@@ -38,32 +39,49 @@ function isVisitOver({ visit, ms }: RecordFacts, nowMs: number): boolean {
   return startMs > -Infinity && startMs + (isStay ? STAY_MS : VISIT_MS) < nowMs
 }
 
-/** The diagnosis of a past visit is a note: it stands behind a problem, and never makes one. */
+/** Classifies a diagnosis. That of a past visit is a note: it can back a problem, but never makes one. */
 const standing: typeof standingOf = (each, nowMs) => {
   const own = standingOf(each, nowMs)
-  return own === 'current' && isOfVisit(each) && isVisitOver(each, nowMs) ? 'note' : own
+  return own === 'current' && isVisitDiagnosis(each) && isVisitOver(each, nowMs) ? 'note' : own
+}
+
+interface VisitDiagnosis {
+  readonly lead: RecordFacts
+  readonly fact: Fact
 }
 
 /**
- * Some charts have no other diagnoses, so what changes a treatment comes first. An illness that is
- * in `seen` under another name waits until each of the others has had a line.
+ * Sorts the diagnoses of past visits. Some charts have no others, so what changes a treatment comes
+ * first. A second name for one illness waits until each of the other illnesses has had a line.
  */
-function rankOf(reading: RecordFacts, seen: Set<string>): number {
-  const { title, concept } = reading
-  const rank = RANKS.findIndex((topic) => has(topic, reading))
-  if (rank < 0) return RANKS.length + (isAbout(CIRCUMSTANCE, termsOf(concept)) ? 2 : 1)
-  const illness = `${rank} ${OFTEN_REWORDED.exec(title.toLowerCase())?.[0] ?? title}`
-  if (seen.has(illness)) return RANKS.length
-  seen.add(illness)
-  return rank
+function sortByImportance(diagnoses: readonly VisitDiagnosis[]): Fact[] {
+  const seen = new Set<string>()
+  const ranked = diagnoses.map(({ lead, fact }) => {
+    const rank = RANKS.findIndex((topic) => statesTopic(topic, lead))
+    if (rank < 0) {
+      const isCircumstance = isAbout(CIRCUMSTANCE, extractTerms(lead.concept))
+      return { fact, rank: RANKS.length + (isCircumstance ? 2 : 1) }
+    }
+    const illness = `${rank} ${OFTEN_REWORDED.exec(lead.title.toLowerCase())?.[0] ?? lead.title}`
+    if (seen.has(illness)) return { fact, rank: RANKS.length }
+    seen.add(illness)
+    return { fact, rank }
+  })
+  return ranked.sort((a, b) => a.rank - b.rank).map(({ fact }) => fact)
 }
 
-/** `against` says that it has since ended, or was ruled out. */
-function visitDiagnosisOf(all: readonly RecordFacts[], against: RecordFacts | undefined): Fact {
+/**
+ * Builds the line of a past visit's diagnosis. `against` says that it has since ended, or was ruled
+ * out.
+ */
+function buildVisitDiagnosisLine(
+  all: readonly RecordFacts[],
+  against: RecordFacts | undefined,
+): Fact {
   const [latest = '', ...earlier] = distinct(all.map(whenStated))
   const more = earlier[0] ? text.lists.earlier(earlier.length) : ''
   const fact = plainLine(all, latest, more, against ? words.also(recordWords(against)) : '')
-  return against ? { ...fact, records: [sourceOf(against), ...fact.records] } : fact
+  return against ? { ...fact, records: [toSource(against), ...fact.records] } : fact
 }
 
 /** Whether `past` is another episode of the illness, whose end says nothing about `lead`. */
@@ -80,13 +98,13 @@ function isOtherEpisode(past: RecordFacts, lead: RecordFacts): boolean {
 const disputesProblem: typeof disputes = (other, lead, nowMs) =>
   disputes(other, lead, nowMs) && (hasFlag(other, 'refuted') || !isOtherEpisode(other, lead))
 
-function problemOf(thing: Thing): Fact {
-  const onsets = thing.current.map(({ json }) => textAt(json, 'onsetDateTime', 'onsetPeriod.start'))
+function buildProblemLine(item: CurrentItem): Fact {
+  const onsets = item.current.map(({ json }) => textAt(json, 'onsetDateTime', 'onsetPeriod.start'))
   const [onset] = distinct(onsets).sort()
-  const { json, date } = thing.lead
+  const { json, date } = item.lead
   const when = onset ? words.since(dateWords(onset)) : date && words.dated(dateWords(date))
   const severity = conceptWords(json!['severity'])
-  const fact = lineOf(thing, severity, [when])
+  const fact = buildItemLine(item, severity, [when])
   return { ...fact, remarks: distinct([severity, ...fact.remarks]) }
 }
 
@@ -98,36 +116,33 @@ const isSocial = ({ name, codes }: Fact): boolean =>
   SOCIAL.test(name) ||
   codes.some(({ system, code }) => /icd-10/i.test(system) && /^Z(?:5[5-9]|6[0-5])/.test(code))
 
-export function addProblems(
-  readings: readonly RecordFacts[],
-  nowMs: number,
-  summary: Summary,
-): void {
+/** Divides the Conditions into current problems, grave past illnesses and diagnoses of past visits. */
+export function summarizeProblems(records: readonly RecordFacts[], nowMs: number): SummaryPart {
   const listed: RecordFacts[][] = []
-  const seen = new Set<string>()
-  const ofVisits: { rank: number; fact: Fact }[] = []
-  for (const all of sameByProof(readings)) {
-    const by = Object.fromEntries(groupBy(all, (each) => standing(each, nowMs)))
-    const { current, note: coded, past = [] } = by
+  const pastIllnesses: Fact[] = []
+  const ofVisits: VisitDiagnosis[] = []
+  for (const all of groupSameConcept(records)) {
+    const byStanding = Object.fromEntries(groupBy(all, (each) => standing(each, nowMs)))
+    const { current, note: codedAtVisits, past = [] } = byStanding
     const over = past.filter((each) => !isVoid(each))
-    if (current || !coded) {
+    if (current || !codedAtVisits) {
       listed.push(all)
-      if (!current && over.some(isGrave))
-        summary.pastIllnesses.push(plainLine(over, whenStated(over[0]!)))
+      if (!current && over.some(isGrave)) pastIllnesses.push(plainLine(over, whenStated(over[0]!)))
       continue
     }
-    const lead = coded[0]!
+    const lead = codedAtVisits[0]!
     const against = past.find((each) => disputesProblem(each, lead, nowMs))
-    const fact = visitDiagnosisOf(coded, against)
-    const isOver = has(HISTORY, lead) || (against && !hasFlag(against, 'refuted'))
-    if (isOver && isGrave(lead)) summary.pastIllnesses.push(fact)
-    else ofVisits.push({ rank: rankOf(lead, seen), fact })
-    const rest = all.filter((each) => !coded.includes(each))
-    if (rest.length > 0) listed.push(rest)
+    const fact = buildVisitDiagnosisLine(codedAtVisits, against)
+    const isOver = statesTopic(HISTORY, lead) || (against && !hasFlag(against, 'refuted'))
+    if (isOver && isGrave(lead)) pastIllnesses.push(fact)
+    else ofVisits.push({ lead, fact })
+    const others = all.filter((each) => !codedAtVisits.includes(each))
+    if (others.length > 0) listed.push(others)
   }
-  for (const { fact } of ofVisits.sort((a, b) => a.rank - b.rank)) summary.visitDiagnoses.push(fact)
   const rules = { group: () => listed, disputes: disputesProblem, standing }
-  for (const each of reconcile(readings, nowMs, summary, rules))
-    summary.problems.push(problemOf(each))
-  summary.problems.sort((a, b) => Number(isSocial(a)) - Number(isSocial(b)))
+  const { items, rest } = reconcile(records, nowMs, rules)
+  const problems = items
+    .map(buildProblemLine)
+    .sort((a, b) => Number(isSocial(a)) - Number(isSocial(b)))
+  return mergeParts([rest, { problems, pastIllnesses, visitDiagnoses: sortByImportance(ofVisits) }])
 }

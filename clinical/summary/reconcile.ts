@@ -1,17 +1,23 @@
-/** Reconciles allergies, medicines and problems. No record ends what another says is current. */
+/**
+ * Reconciles the records that several sources have of one allergy, medicine, problem or implant. If
+ * any record calls it current, it stays current, and a record that says otherwise becomes a
+ * conflict.
+ */
 import { groupBy } from '../../primitives/group-by.ts'
 import { endOf } from '../course.ts'
 import { hasFlag, type RecordFacts } from '../facts.ts'
 import { distinct, joined, textAt } from '../json.ts'
-import { conflictOf, factOf, firstOfEach, flagWords, nameKey, nameOf } from './lines.ts'
+import { buildConflict, buildFact, firstOfEach, flagWords, nameKey, displayName } from './lines.ts'
 import { contradicts, deniedBy } from '../denials.ts'
 import { standingOf } from '../standing.ts'
-import { type Fact, type Summary } from './types.ts'
+import { mergeParts, type SummaryPart } from './parts.ts'
+import type { Fact } from './types.ts'
 import { codeWords, conceptWords, dateWords, instantOf } from '../values.ts'
 import { text } from '../words/words.ts'
 
-/** Something current. Lists have the newest first. */
-export interface Thing {
+/** One current allergy, medicine or the like, with its records, newest first. */
+export interface CurrentItem {
+  /** The current record that gives the line its name, date and flags. */
   readonly lead: RecordFacts
   readonly current: readonly RecordFacts[]
   readonly all: readonly RecordFacts[]
@@ -21,7 +27,7 @@ export interface Thing {
 /** What differs between the lists. */
 export interface Rules {
   /** Groups the records that belong on one line, and keeps their order. */
-  group(readings: readonly RecordFacts[]): RecordFacts[][]
+  group(records: readonly RecordFacts[]): RecordFacts[][]
   /** The records that may speak against a group, its own among them. By default, only those. */
   related?(group: readonly RecordFacts[]): readonly RecordFacts[]
   /** Whether a past record of the group says that what `lead` calls current is not so. */
@@ -47,67 +53,90 @@ export function disputes(other: RecordFacts, lead: RecordFacts, nowMs: number): 
   return ms >= statedMs(lead) || ms === -Infinity
 }
 
-function addDenial(all: RecordFacts[], things: readonly Thing[], summary: Summary): void {
+/** Builds the line of a statement such as "no known allergies", and a conflict if an item refutes it. */
+function summarizeDenial(all: RecordFacts[], items: readonly CurrentItem[]): SummaryPart {
   const lead = all[0]!
   const denied = deniedBy(lead)!
   const date = textAt(lead.json, 'recordedDate') || lead.date
-  const against = things.map((each) => each.lead).filter((each) => contradicts(denied, each))
+  const against = items.map((each) => each.lead).filter((each) => contradicts(denied, each))
   const isAllergy = lead.kind === 'allergies'
   const name = conceptWords(lead.concept) || (isAllergy ? words.denials[denied]! : lead.title)
   const line = words.stated(name, lead.source, dateWords(date))
   const stated = { ...lead, title: `“${name}”`, date, flags: [] }
-  if (against.length > 0) summary.conflicts.push(conflictOf('denial', stated, against))
-  const fact = factOf(lead, all, against.length > 0 ? `${line}; ${words.disputed}` : line)
-  if (isAllergy) summary.allergies.push({ ...fact, risk: 'denial', reactions: [] })
-  else summary.notes.push(fact)
+  const conflicts = against.length > 0 ? [buildConflict('denial', stated, against)] : []
+  const fact = buildFact(lead, all, against.length > 0 ? `${line}; ${words.disputed}` : line)
+  if (isAllergy) return { conflicts, allergies: [{ ...fact, risk: 'denial', reactions: [] }] }
+  return { conflicts, notes: [fact] }
 }
 
-/** Returns what is current, and adds the rest to the summary. */
-export function reconcile(
-  readings: readonly RecordFacts[],
+const isProhibition = (record: RecordFacts): boolean => hasFlag(record, 'do-not-perform')
+
+const isCertain = (record: RecordFacts): boolean =>
+  !hasFlag(record, 'starts', 'unknown', 'due-to-end', 'of-stay', 'unconfirmed-order')
+
+/** Finds the records that forbid, end or pause a current item, one for each source and reason. */
+function findContradictions(
+  { lead, current, all }: Omit<CurrentItem, 'isDisputed'>,
   nowMs: number,
-  summary: Summary,
   rules: Rules,
-): Thing[] {
+): RecordFacts[] {
   const { standing = standingOf } = rules
-  const things: Thing[] = []
-  const denials: RecordFacts[][] = []
-  for (const all of rules.group(readings)) {
-    const by = Object.fromEntries(groupBy(all, (each) => standing(each, nowMs)))
-    const { current = [], denial = [], note = [] } = by
-    const lead =
-      current.find(
-        (each) => !hasFlag(each, 'starts', 'unknown', 'due-to-end', 'of-stay', 'unconfirmed-order'),
-      ) ?? current[0]
-    const bans = note.filter((each) => hasFlag(each, 'do-not-perform'))
-    const last = all.find((each) => !hasFlag(each, 'entered-in-error')) ?? all[0]!
-    denials.push(...groupBy(denial, ({ source }) => source).values())
-    if (bans[0]) summary.notes.unshift(factOf(bans[0], all))
-    else if (!lead && !deniedBy(last))
-      summary[note.includes(last) ? 'notes' : 'past'].push(factOf(last, all))
-    if (!lead) continue
-    const related = groupBy(rules.related?.(all) ?? all, (each) => standing(each, nowMs))
-    const banned = (related.get('note') ?? []).filter((each) => hasFlag(each, 'do-not-perform'))
-    const against = (related.get('past') ?? []).filter((each) => rules.disputes(each, lead, nowMs))
-    const held = current.filter((each) => hasFlag(each, 'on-hold') !== hasFlag(lead, 'on-hold'))
-    const others = firstOfEach([...banned, ...against, ...held], ({ source, json }) =>
-      JSON.stringify([source, json?.['statusReason'], json?.['note']]),
-    )
-    if (others.length > 0) summary.conflicts.push(conflictOf('status', lead, others))
-    things.push({ lead, current, all, isDisputed: others.length > 0 })
-  }
-  for (const all of denials) addDenial(all, things, summary)
-  return things
+  const related = groupBy(rules.related?.(all) ?? all, (each) => standing(each, nowMs))
+  const prohibitions = (related.get('note') ?? []).filter(isProhibition)
+  const against = (related.get('past') ?? []).filter((each) => rules.disputes(each, lead, nowMs))
+  const held = current.filter((each) => hasFlag(each, 'on-hold') !== hasFlag(lead, 'on-hold'))
+  return firstOfEach([...prohibitions, ...against, ...held], ({ source, json }) =>
+    JSON.stringify([source, json?.['statusReason'], json?.['note']]),
+  )
 }
 
-/** Every name under which it is current is shown, so that a wrong match hides nothing. */
-export function lineOf(
-  { lead, current, all, isDisputed }: Thing,
+/**
+ * Groups records into current items, whose lines the caller builds. `rest` has the lines of
+ * everything else: prohibitions, notes, past items, denials and conflicts.
+ */
+export function reconcile(
+  records: readonly RecordFacts[],
+  nowMs: number,
+  rules: Rules,
+): { items: CurrentItem[]; rest: SummaryPart } {
+  const { standing = standingOf } = rules
+  const items: CurrentItem[] = []
+  const parts: SummaryPart[] = []
+  const denials: RecordFacts[][] = []
+  for (const all of rules.group(records)) {
+    const byStanding = groupBy(all, (each) => standing(each, nowMs))
+    const { current = [], denial = [], note = [] } = Object.fromEntries(byStanding)
+    const lead = current.find(isCertain) ?? current[0]
+    const prohibition = note.find(isProhibition)
+    const newest = all.find((each) => !hasFlag(each, 'entered-in-error')) ?? all[0]!
+    denials.push(...groupBy(denial, ({ source }) => source).values())
+    if (prohibition) {
+      parts.push({ prohibitions: [buildFact(prohibition, all)] })
+    } else if (!lead && !deniedBy(newest)) {
+      const lines = [buildFact(newest, all)]
+      parts.push(note.includes(newest) ? { notes: lines } : { past: lines })
+    }
+    if (!lead) continue
+    const against = findContradictions({ lead, current, all }, nowMs, rules)
+    const isDisputed = against.length > 0
+    if (isDisputed) parts.push({ conflicts: [buildConflict('status', lead, against)] })
+    items.push({ lead, current, all, isDisputed })
+  }
+  for (const all of denials) parts.push(summarizeDenial(all, items))
+  return { items, rest: mergeParts(parts) }
+}
+
+/**
+ * Builds a current item's line, with `more` as its remarks. Every name under which it is current is
+ * shown, so that a wrong match hides nothing.
+ */
+export function buildItemLine(
+  { lead, current, all, isDisputed }: CurrentItem,
   value: string,
   more: string[],
 ): Fact {
   const named = [lead, ...current].filter(({ title, concept }) => title !== codeWords(concept))
-  const [name = nameOf(lead), ...aliases] = firstOfEach(named.map(nameOf), nameKey)
+  const [name = displayName(lead), ...aliases] = firstOfEach(named.map(displayName), nameKey)
   // One source's doubt does not weaken what another has confirmed.
   const isShared = (code: string): boolean =>
     lead.kind === 'medicines' || current.every((each) => hasFlag(each, code))
@@ -116,5 +145,5 @@ export function lineOf(
   const flags = firstOfEach([...dangers, ...own], (flag) => flag.words)
   const also = [aliases[0] ? words.aliases(aliases) : '', isDisputed ? words.disputed : '']
   const line = joined([joined([name, value], ': '), flagWords(flags), ...more, ...also], '; ')
-  return { ...factOf(lead, all, line), name, flags, remarks: distinct([...more, ...also]) }
+  return { ...buildFact(lead, all, line), name, flags, remarks: distinct([...more, ...also]) }
 }

@@ -7,21 +7,29 @@ import { hasFlag, type RecordFacts } from '../facts.ts'
 import { compare, distinct, joined, textAt, textsAt } from '../json.ts'
 import { isCulture } from '../microbiology.ts'
 import { componentWords } from '../observation.ts'
-import { addCultures, isVoid, recordsOf } from './cultures.ts'
-import { Family } from './family.ts'
-import { isolatesOf } from './isolates.ts'
-import { conflictOf, factOf, firstOfEach, flagWords, nameKey, placeOf } from './lines.ts'
-import { sourceOf, whenOf } from './lines.ts'
-import { focusOf, isResultLine, rowsOf, type Row } from './rows.ts'
+import { isVoid, coveredRecords, summarizeCultures } from './cultures.ts'
+import { ResultTree } from './family.ts'
+import { findIsolates } from './isolates.ts'
+import {
+  buildConflict,
+  buildFact,
+  firstOfEach,
+  flagWords,
+  nameKey,
+  sourceAndDate,
+} from './lines.ts'
+import { toSource, whenWords } from './lines.ts'
+import { otherSubjectWords, isResultLine, groupByTest, type Row } from './rows.ts'
 import {
   numberAs,
   quantityOf,
-  termsOf,
+  codeTokens,
   unitKey,
   usualRanges,
   type Convert,
 } from '../units/quantities.ts'
-import type { Measure, Result, Summary } from './types.ts'
+import { mergeParts, type SummaryPart } from './parts.ts'
+import type { Measure, Result } from './types.ts'
 import { conceptWords, numberWords, quantityWords, rangeWords, unitWords } from '../values.ts'
 import { DAY_MS, instantOf } from '../values.ts'
 import { text } from '../words/words.ts'
@@ -35,8 +43,7 @@ const RECENT_MS = 90 * DAY_MS
 const CONVERTED_DIGITS = 3
 
 interface Context {
-  readonly summary: Summary
-  readonly family: Family
+  readonly family: ResultTree
   readonly convert: Convert | undefined
   /** The records that stand in a culture's line, with what grew. */
   readonly grown: ReadonlyMap<RecordFacts, string[]>
@@ -47,28 +54,33 @@ interface Context {
 /** What laboratories write in the place of a value. */
 const NO_VALUE =
   /^(?:cancell?ed|pending|tnp|qns|(?:test )?not (?:done|performed))\.?(?:$|;)|^test cancell?ed\b/i
+/** Whether a result has a value, and was not cancelled or withdrawn. */
 export const holds = (each: RecordFacts): boolean =>
   each.value !== '' &&
   !NO_VALUE.test(each.value) &&
   !/^cancell?ed$/i.test(each.title) &&
   !each.value.startsWith(text.noResult('')) &&
   !isVoid(each)
-export const rankOf = (each: RecordFacts): number =>
-  hasFlag(each, 'corrected', 'amended') ? 2 : hasFlag(each, 'preliminary', 'registered') ? 0 : 1
 
-/** A result that has only a day, or no readable date, may be the later one. */
+/** Ranks the versions of one result: a correction above a final value, and that above an early one. */
+export function rankOf(result: RecordFacts): number {
+  if (hasFlag(result, 'corrected', 'amended')) return 2
+  return hasFlag(result, 'preliminary', 'registered') ? 0 : 1
+}
+
+/** Whether a result may be as recent as `newest`, as one with only a day or no readable date may be. */
 const mayBeLatest = ({ ms, date }: RecordFacts, newest: RecordFacts): boolean =>
   [newest.ms, -Infinity].includes(ms) ||
   newest.date.startsWith(date) ||
   date.startsWith(newest.date)
 
 /** Whether two records are one measurement, so that their values should agree. */
-function isRival(one: RecordFacts, lead: RecordFacts, family: Family): boolean {
+function isSameMeasurement(one: RecordFacts, lead: RecordFacts, family: ResultTree): boolean {
   if (hasFlag(one, 'possible-duplicate')) return true
   // Two values of one day may be two samples, and a final value is no rival of an early one.
   if (one.ms !== lead.ms || one.date.length <= 10 || rankOf(one) !== rankOf(lead)) return false
-  const terms = termsOf(one.concept)
-  if (terms[0] && !termsOf(lead.concept).some((term) => terms.includes(term))) return false
+  const terms = codeTokens(one.concept)
+  if (terms[0] && !codeTokens(lead.concept).some((term) => terms.includes(term))) return false
   // A number without its unit may be the same height in inches.
   const own = one.json!['valueQuantity']
   const its = lead.json!['valueQuantity']
@@ -82,7 +94,8 @@ function isRival(one: RecordFacts, lead: RecordFacts, family: Family): boolean {
   return !report || ('valueQuantity' in one.json! && !isCulture(report.json!))
 }
 
-function trendOf(now: Measure | null, before: Measure | null = null): Result['trend'] {
+/** Compares two values. Returns null if a comparator, as in "< 20", leaves the direction open. */
+function findTrend(now: Measure | null, before: Measure | null = null): Result['trend'] {
   if (now === null || before === null) return null
   const a = now.comparator[0]
   const b = before.comparator[0]
@@ -98,7 +111,7 @@ function commentOf({ json }: RecordFacts): string {
 }
 
 /** A result's number in the unit of `lead`. */
-export function measureOf(
+export function measureInUnitOf(
   { json }: RecordFacts,
   lead: RecordFacts,
   convert?: Convert,
@@ -113,11 +126,11 @@ export function measureOf(
 /** A result's value, in the unit of `lead` where it converts. */
 export function valueAs(each: RecordFacts, lead: RecordFacts, convert?: Convert): string {
   const unit = unitWords(quantityOf(lead.json!))
-  const amount = quantityWords({ ...measureOf(each, lead, convert), unit })
+  const amount = quantityWords({ ...measureInUnitOf(each, lead, convert), unit })
   return amount ? joined([amount, componentWords(each.json!)], '; ') : each.value
 }
 
-export function rangeOf({ json }: RecordFacts): string {
+export function describeRange({ json }: RecordFacts): string {
   const ranges = usualRanges(json!).map((each) =>
     joined([conceptWords(each['appliesTo']), rangeWords(each) || textAt(each, 'text')]),
   )
@@ -130,68 +143,98 @@ export function rangeOf({ json }: RecordFacts): string {
 
 /** Whether a result in another unit differs from `lead` only by rounding. */
 function isRounded(each: RecordFacts, lead: RecordFacts, convert?: Convert): boolean {
-  const a = measureOf(each, lead, convert)
-  const b = measureOf(lead, lead, convert)
+  const a = measureInUnitOf(each, lead, convert)
+  const b = measureInUnitOf(lead, lead, convert)
   if (!a || !b || a.comparator || b.comparator || unitKey(quantityOf(each.json!)) === b.unit)
     return false
   return a.value.toPrecision(CONVERTED_DIGITS) === b.value.toPrecision(CONVERTED_DIGITS)
 }
 
-function resultOf(row: Row, { summary, family, convert, grown, disputed }: Context): Result[] {
+/** Reports a test's newest entry if that has no valid value, such as a pending or withdrawn result. */
+function reportInvalidEntry(entry: RecordFacts, title: string): SummaryPart {
+  if (!entry.value) return {}
+  const lines = [buildFact({ ...entry, title }, [entry])]
+  return isVoid(entry) ? { past: lines } : { notes: lines }
+}
+
+/** Builds the line of one test from its latest valid result. */
+function summarizeTest(row: Row, { family, convert, grown, disputed }: Context): SummaryPart {
   const all = row.all.filter((each) => !grown.has(each))
   const valid = all.filter(holds).sort((a, b) => compare(b.ms, a.ms) || rankOf(b) - rankOf(a))
   const [lead] = valid
-  const [top] = all
-  if (top === undefined) return []
-  const isTopLost = lead === undefined || top.ms > lead.ms
-  if (isTopLost && top.value)
-    summary[isVoid(top) ? 'past' : 'notes'].push(factOf({ ...top, title: row.labels.name }, [top]))
-  if (lead === undefined) return []
+  const [newestEntry] = all
+  if (newestEntry === undefined) return {}
+  const isNewestInvalid = lead === undefined || newestEntry.ms > lead.ms
+  const invalid = isNewestInvalid ? reportInvalidEntry(newestEntry, row.labels.name) : {}
+  if (lead === undefined) return invalid
+
   const measure = (each: RecordFacts): Measure | null =>
-    measureOf(isRounded(each, lead, convert) ? lead : each, lead, convert)
+    measureInUnitOf(isRounded(each, lead, convert) ? lead : each, lead, convert)
   const shown = (each: RecordFacts): string => valueAs(each, lead, convert)
+  // Other values that may be as recent are shown too. Those of the same measurement are a conflict.
   const tied = valid.filter((each) => mayBeLatest(each, lead))
   const others = firstOfEach(tied, shown)
     .slice(1)
     .filter((each) => !isRounded(each, lead, convert))
-  const rivals = others.filter((each) => isRival(each, lead, family) && !isBloodGroup(each))
-  if (rivals.length > 0) summary.conflicts.push(conflictOf('value', lead, rivals))
+  const conflicting = others.filter(
+    (each) => isSameMeasurement(each, lead, family) && !isBloodGroup(each),
+  )
+  const conflicts = conflicting.length > 0 ? [buildConflict('value', lead, conflicting)] : []
+
   const older = valid.filter((each, at) => !mayBeLatest(each, lead) && each.ms < valid[at - 1]!.ms)
-  const earlier = older.slice(0, EARLIER_MAX).map((one) => ({ ...sourceOf(one), text: shown(one) }))
+  const earlier = older.slice(0, EARLIER_MAX).map((one) => ({ ...toSource(one), text: shown(one) }))
   const quantity = measure(lead)
   const { value } = lead
-  const trend = others.length > 0 ? null : trendOf(quantity, older[0] && measure(older[0]))
-  const range = rangeOf(lead)
+  const trend = others.length > 0 ? null : findTrend(quantity, older[0] && measure(older[0]))
+  const range = describeRange(lead)
+
   // "No growth" must not pass for the latest word on a culture.
   const growth = row.all.find((each) => grown.get(each)?.length && each.ms >= lead.ms)
-  const why = flagWords(top.flags.filter(({ negates }) => negates)) || top.value || words.noValue
+  const why =
+    flagWords(newestEntry.flags.filter(({ negates }) => negates)) ||
+    newestEntry.value ||
+    words.noValue
   const remarks = distinct([
     commentOf(lead),
-    ...others.map((each) => words.also(`${sourceOf(each).text} ${placeOf(each)}`)),
-    isTopLost ? words.newer(whenOf(top), why) : '',
-    growth ? text.results.grew(whenOf(growth), grown.get(growth)!) : '',
+    ...others.map((each) => words.also(`${toSource(each).text} ${sourceAndDate(each)}`)),
+    isNewestInvalid ? words.newer(whenWords(newestEntry), why) : '',
+    growth ? text.results.grew(whenWords(growth), grown.get(growth)!) : '',
     disputed.includes(lead) ? words.disputed : '',
   ])
   const parts = [
-    joined([focusOf(lead), row.labels.name, value], ': '),
+    joined([otherSubjectWords(lead), row.labels.name, value], ': '),
     flagWords(lead.flags.filter(({ code }) => code !== 'other-subject')),
     range && text.range(range),
     trend ? words.trends[trend] : '',
-    whenOf(lead),
+    whenWords(lead),
     ...remarks,
   ]
   const isAbnormal = tied.some((each) => hasFlag(each, 'abnormal'))
-  const fact = factOf(lead, all, joined(parts, '; '))
-  return [{ ...fact, ...row.labels, remarks, value, quantity, range, isAbnormal, trend, earlier }]
+  const fact = buildFact(lead, all, joined(parts, '; '))
+  const result = {
+    ...fact,
+    ...row.labels,
+    remarks,
+    value,
+    quantity,
+    range,
+    isAbnormal,
+    trend,
+    earlier,
+  }
+  return { ...invalid, conflicts, results: [result] }
 }
 
 export const isBloodGroup = ({ json }: RecordFacts): boolean =>
   Object.keys(bloodGroup(json!)).length > 0
 
 export const ownBloodGroups = (results: readonly RecordFacts[]): RecordFacts[] =>
-  results.filter((each) => isBloodGroup(each) && holds(each) && !focusOf(each))
+  results.filter((each) => isBloodGroup(each) && holds(each) && !otherSubjectWords(each))
 
-/** A blood group does not change, so a later one never just replaces an earlier one. */
+/**
+ * Finds the blood groups that contradict each other. A blood group does not change, so a later one
+ * never just replaces an earlier one.
+ */
 export function disputedGroups(results: readonly RecordFacts[]): RecordFacts[] {
   const own = ownBloodGroups(results)
   const groups = own.map(({ json }) => bloodGroup(json!))
@@ -201,10 +244,13 @@ export function disputedGroups(results: readonly RecordFacts[]): RecordFacts[] {
   return own.filter((_, at) => parts.some((part) => groups[at]![part]))
 }
 
-/** Recent abnormal results come first, unless a newer line has their name. The rest are newest first. */
-function sortResults(results: Result[]): void {
-  const times = new Map(results.map((each) => [each, instantOf(each.date)]))
-  results.sort((a, b) => compare(times.get(b), times.get(a)))
+/**
+ * Sorts the lines. Recent abnormal results come first, unless a newer line has their name. The rest
+ * are newest first.
+ */
+function sortResults(unsorted: readonly Result[]): Result[] {
+  const times = new Map(unsorted.map((each) => [each, instantOf(each.date)]))
+  const results = unsorted.toSorted((a, b) => compare(times.get(b), times.get(a)))
   const sinceMs = (times.get(results[0]!) ?? 0) - RECENT_MS
   const newest = groupBy(results, ({ name }) => nameKey(name))
   const leading = new Set(
@@ -214,18 +260,20 @@ function sortResults(results: Result[]): void {
       ),
     ),
   )
-  results.sort((a, b) => Number(leading.has(b)) - Number(leading.has(a)))
+  return results.sort((a, b) => Number(leading.has(b)) - Number(leading.has(a)))
 }
 
 /** The sets of records that give one measurement different values, however long ago it was. */
-export function rivalResults(
-  readings: readonly RecordFacts[],
+export function findConflictingResults(
+  records: readonly RecordFacts[],
   links: Links<Entry>,
   { convert }: ReadOptions,
 ): RecordFacts[][] {
-  const results = readings.filter(({ kind }) => kind === 'results' || kind === 'vitals')
-  const family = new Family(results, (from, reference) => links.target(from, reference))
-  const grown = new Set(isolatesOf(results, family).flatMap((each) => recordsOf(each, family)))
+  const results = records.filter(({ kind }) => kind === 'results' || kind === 'vitals')
+  const family = new ResultTree(results, (from, reference) => links.target(from, reference))
+  const grown = new Set(
+    findIsolates(results, family).flatMap((each) => coveredRecords(each, family)),
+  )
   // Not by `issued`: a laboratory issues the results of several samples at once.
   const isCompared = (each: RecordFacts): boolean =>
     holds(each) &&
@@ -233,11 +281,11 @@ export function rivalResults(
     !isBloodGroup(each) &&
     textAt(each.json, 'effectiveDateTime', 'effectiveInstant', 'effectivePeriod.start') !== ''
   const differs = (each: RecordFacts, lead: RecordFacts): boolean =>
-    !measureOf(each, lead, convert) === !measureOf(lead, lead, convert) &&
+    !measureInUnitOf(each, lead, convert) === !measureInUnitOf(lead, lead, convert) &&
     !isRounded(each, lead, convert) &&
     valueAs(each, lead, convert).toLowerCase() !== valueAs(lead, lead, convert).toLowerCase() &&
-    (each.date.length <= 10 || isRival(each, lead, family))
-  return rowsOf(results, family)
+    (each.date.length <= 10 || isSameMeasurement(each, lead, family))
+  return groupByTest(results, family)
     .flatMap(({ all }) => [...groupBy(all.filter(isCompared), ({ ms }) => ms).values()])
     .filter((same) => {
       const leads = firstOfEach(same, (each) => rankOf(each) + unitKey(quantityOf(each.json!)))
@@ -245,20 +293,21 @@ export function rivalResults(
     })
 }
 
-/** Adds results and cultures. `readings` are newest first. */
-export function addResults(
-  readings: RecordFacts[],
+/** Builds the lists of results and cultures. `records` are newest first. */
+export function summarizeResults(
+  records: RecordFacts[],
   links: Links<Entry>,
-  summary: Summary,
   { convert }: ReadOptions,
-): void {
-  const results = readings.filter(({ kind }) => kind === 'results' || kind === 'vitals')
-  const family = new Family(results, (from, reference) => links.target(from, reference))
-  const grown = addCultures(results, family, summary)
+): SummaryPart {
+  const results = records.filter(({ kind }) => kind === 'results' || kind === 'vitals')
+  const family = new ResultTree(results, (from, reference) => links.target(from, reference))
+  const { part: cultures, grown } = summarizeCultures(results, family)
   const disputed = disputedGroups(results)
-  if (disputed[0]) summary.conflicts.push(conflictOf('value', disputed[0], disputed.slice(1)))
-  const context = { summary, family, convert, grown, disputed }
-  for (const row of rowsOf(results.filter(isResultLine), family))
-    summary.results.push(...resultOf(row, context))
-  sortResults(summary.results)
+  const conflicts = disputed[0] ? [buildConflict('value', disputed[0], disputed.slice(1))] : []
+  const context = { family, convert, grown, disputed }
+  const tests = groupByTest(results.filter(isResultLine), family).map((row) =>
+    summarizeTest(row, context),
+  )
+  const part = mergeParts([cultures, { conflicts }, ...tests])
+  return { ...part, results: sortResults(part.results) }
 }

@@ -1,4 +1,7 @@
-/** Finds the records that are provably about one product, and the products of one drug. */
+/**
+ * Groups medicine records by product, such as one strength and form of a drug, and relates the
+ * products of one drug. Records are grouped only if their names or codes prove them the same.
+ */
 import { groupBy } from '../../primitives/group-by.ts'
 import { dosagesOf } from '../course.ts'
 import type { RecordFacts } from '../facts.ts'
@@ -20,10 +23,13 @@ export interface Product<T> {
 /** What one way of naming and coding a medicine proves. */
 interface Identity {
   readonly drug: Drug | undefined
+  /** Equal for all products of one drug. */
   readonly drugKey: string
+  /** Equal for the records of one product. */
   readonly key: string
   readonly site: string
   readonly isNamed: boolean
+  /** The known ingredients that its name mentions. */
   readonly mentions: string
   readonly codes: readonly string[]
 }
@@ -39,15 +45,15 @@ const MIXTURE = /\b(?:and|with|plus|mix|co|comp|duo|hct|pm|dm?|cold|flu|sinus|fa
 const WRITTEN_ROUTE =
   /\b(?:(?:each|both|left|right|affected|the) (?:eye|ear|nostril)s?|topically|by mouth|orally|tablets?|mg)\b/gi
 
-function routeOf({ json = {}, drug }: RecordFacts): string {
+function routeWords({ json = {}, drug }: RecordFacts): string {
   const dosages = dosagesOf(json)
   const stated = [...valuesAt(dosages, 'route'), ...valuesAt(drug, 'form')]
   const words = stated.flatMap((each) => [...codesOf(each), conceptWords(each)]).join(' ')
   return words || (textsAt(dosages, 'text').join().match(WRITTEN_ROUTE) ?? []).join(' ')
 }
 
-/** Undefined if nothing says what the medicine is. */
-function identityOf(one: RecordFacts, route: string): Identity | undefined {
+/** Identifies a record's product and drug. Returns undefined if nothing says what the medicine is. */
+function identify(one: RecordFacts, route: string): Identity | undefined {
   const { title, concept } = one
   const isNamed =
     title !== one.type && title !== codeWords(concept) && !PLACEHOLDER.test(folded(title))
@@ -70,24 +76,30 @@ function identityOf(one: RecordFacts, route: string): Identity | undefined {
   return { ...shared, key, drugKey: isVague ? key : `${withoutStrength(title)}|${site}` }
 }
 
-/** The identity that others take on because they share its code, by their key. Joins never chain. */
+/** Whether identities that share a code are one drug, so far as their names and sites tell. */
+function agreeOnCode(code: string, all: readonly Identity[]): boolean {
+  const differ = (by: (each: Identity) => string): boolean => distinct(all.map(by)).length > 1
+  if (
+    differ(({ mentions }) => mentions) ||
+    differ(({ drug }) => drug?.key ?? '') ||
+    differ(({ site }) => site)
+  )
+    return false
+  // Any other code may stand for a class or an ingredient, and only names a record without words.
+  const isProduct = code.includes('rxnorm') && !drugIndex().byCode.has(code.split('|')[1]!)
+  return isProduct || !differ(({ isNamed, key }) => (isNamed ? key : ''))
+}
+
+/** Maps an identity's key to the better-known identity whose code it shares. Joins never chain. */
 function joinsByCode(identities: readonly Identity[]): Map<string, Identity> {
+  // Named identities come first, and among them the known drugs.
   const rank = ({ drug, isNamed }: Identity): number => Number(!isNamed) * 2 + Number(!drug)
   const uses = identities
     .toSorted((a, b) => rank(a) - rank(b) || compare(a.key, b.key))
     .flatMap((one) => one.codes.map((code) => ({ code, one })))
   const joins = [...groupBy(uses, ({ code }) => code)].flatMap(([code, sharing]) => {
     const all = sharing.map(({ one }) => one)
-    const differ = (by: (each: Identity) => string): boolean => distinct(all.map(by)).length > 1
-    if (
-      differ(({ mentions }) => mentions) ||
-      differ(({ drug }) => drug?.key ?? '') ||
-      differ(({ site }) => site)
-    )
-      return []
-    // Any other code may stand for a class or an ingredient, and only names a record without words.
-    const isProduct = code.includes('rxnorm') && !drugIndex().byCode.has(code.split('|')[1]!)
-    if (!isProduct && differ(({ isNamed, key }) => (isNamed ? key : ''))) return []
+    if (!agreeOnCode(code, all)) return []
     const lead = all[0]!
     // A product's code may be a filler too, so a name that does not mention the drug keeps its line.
     const joined = (one: Identity): Identity =>
@@ -102,21 +114,28 @@ function joinsByCode(identities: readonly Identity[]): Map<string, Identity> {
   return new Map(agreed.map(([first]) => [first!.key, first!.to]))
 }
 
-export function sameMedicines<T extends RecordFacts>(readings: readonly T[]): Product<T>[] {
+/** Identifies every record, first by its own name, code and route, and then by the codes it shares. */
+function identifyAll<T extends RecordFacts>(records: readonly T[]): Map<T, Identity | undefined> {
   const identities = new Map<T, Identity | undefined>()
-  for (const named of groupBy(readings, ({ title }) => title.toLowerCase()).values()) {
-    const byRoute = groupBy(named, routeOf)
+  for (const named of groupBy(records, ({ title }) => title.toLowerCase()).values()) {
+    const byRoute = groupBy(named, routeWords)
     const routes = distinct([...byRoute.keys()]).sort()
     // A record without a route has that of its namesakes, if they agree.
     const usual = new Set(routes.map(siteIn)).size === 1 ? routes[0]! : ''
     for (const [route, all] of byRoute)
       for (const same of groupBy(all, (one) => one.drug ?? JSON.stringify(one.concept)).values()) {
-        const identity = identityOf(same[0]!, route || usual)
+        const identity = identify(same[0]!, route || usual)
         for (const each of same) identities.set(each, identity)
       }
   }
   const joins = joinsByCode([...new Set(identities.values())].flatMap((each) => each ?? []))
   for (const [one, own] of identities) identities.set(one, own && (joins.get(own.key) ?? own))
+  return identities
+}
+
+/** Groups records by product. A record that cannot be identified is a product of its own. */
+export function groupByProduct<T extends RecordFacts>(readings: readonly T[]): Product<T>[] {
+  const identities = identifyAll(readings)
   const drugKey = (one: T): string | T => identities.get(one)?.drugKey ?? one
   const byDrug = groupBy(readings, drugKey)
   function mentionKey(one: T): string | T {

@@ -1,4 +1,7 @@
-/** Groups records only where a name, or a code that is known to name one thing, proves them one. */
+/**
+ * Groups the records of one allergy, problem or procedure. Two records are grouped only if they
+ * have the same name, or share a code that is known to mean one thing.
+ */
 import { codeSystemUri } from '../../primitives/code-systems.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { codeName } from '../code-names.ts'
@@ -7,7 +10,7 @@ import { isFillerName } from '../fillers.ts'
 import { distinct } from '../json.ts'
 import { drugNamed } from '../terminology/drugs.ts'
 import { codeWords, folded, foldedWords } from '../values.ts'
-import { codeKeys, nameKey, nameOf } from './lines.ts'
+import { codeKeys, nameKey, displayName } from './lines.ts'
 
 const EXACT = /snomed|rxnorm/
 const ALLERGY_TO =
@@ -19,11 +22,11 @@ const STEM_LENGTH = 5
 const isNameless = ({ title, type, concept }: RecordFacts): boolean =>
   title === type || title === codeWords(concept)
 
-/** What its name says that it is, or '' for a name that says nothing. */
-function meaningOf(reading: RecordFacts): string {
-  if (isNameless(reading)) return ''
-  const name = nameOf(reading).replace(/,? (?:unspecified|nos)$/i, '')
-  const key = reading.kind === 'allergies' ? allergenKey(name) : nameKey(name)
+/** Normalizes a record's name for comparison. Returns '' for a name that says nothing. */
+function normalizedName(record: RecordFacts): string {
+  if (isNameless(record)) return ''
+  const name = displayName(record).replace(/,? (?:unspecified|nos)$/i, '')
+  const key = record.kind === 'allergies' ? allergenKey(name) : nameKey(name)
   return isFillerName(key) ? '' : key
 }
 
@@ -35,7 +38,7 @@ function allergenKey(name: string): string {
 }
 
 /** Whether the code that these records share shows their different names to mean one thing. */
-function isProof(key: string, named: readonly RecordFacts[]): boolean {
+function codeProvesSame(key: string, named: readonly RecordFacts[]): boolean {
   const [system = '', code = ''] = key.split(/[| ]/)
   const known = EXACT.test(system) ? codeName(system, code) : undefined
   if (known === undefined) return false
@@ -43,7 +46,7 @@ function isProof(key: string, named: readonly RecordFacts[]): boolean {
   if (distinct(qualifiers).length > 1) return false
   // A source that gives one code to two names uses it for a class, or as a filler.
   const bySource = [...groupBy(named, ({ source }) => source).values()]
-  if (bySource.some((own) => distinct(own.map(meaningOf)).length > 1)) return false
+  if (bySource.some((own) => distinct(own.map(normalizedName)).length > 1)) return false
   // An illness has many names, such as "HTN". Any other name must resemble that of its code.
   const stem = folded(known.replace(ALLERGY_TO, '')).slice(0, STEM_LENGTH)
   return named.every(
@@ -52,34 +55,34 @@ function isProof(key: string, named: readonly RecordFacts[]): boolean {
   )
 }
 
-/** Its codes of public systems, each with the side of the body. */
-function publicKeys(reading: RecordFacts): string[] {
-  const site = folded(nameOf(reading).slice(reading.title.length))
-  return codeKeys(reading)
+/** Lists a record's codes of public systems, each with the side of the body. */
+function publicKeys(record: RecordFacts): string[] {
+  const site = folded(displayName(record).slice(record.title.length))
+  return codeKeys(record)
     .filter((key) => codeSystemUri(key.split('|')[0]!) !== undefined)
-    .filter((key) => reading.kind !== 'allergies' || EXACT.test(key))
+    .filter((key) => record.kind !== 'allergies' || EXACT.test(key))
     .map((key) => `${key} ${site}`)
 }
 
-/** Keeps the order of the records. */
-export function sameByProof<T extends RecordFacts>(readings: readonly T[]): T[][] {
+/** Groups records by name and then by code, with union-find. The records keep their order. */
+export function groupSameConcept<T extends RecordFacts>(records: readonly T[]): T[][] {
   const parents = new Map<T, T>()
   const rootOf = (each: T): T => (parents.has(each) ? rootOf(parents.get(each)!) : each)
   function join(same: readonly T[]): void {
     const [root, ...others] = new Set(same.map(rootOf))
     for (const each of others) parents.set(each, root!)
   }
-  for (const [meaning, same] of groupBy(readings, meaningOf)) if (meaning) join(same)
-  const uses = readings.flatMap((one) => publicKeys(one).map((key) => ({ key, one })))
+  for (const [meaning, same] of groupBy(records, normalizedName)) if (meaning) join(same)
+  const uses = records.flatMap((one) => publicKeys(one).map((key) => ({ key, one })))
   const byCode = [...groupBy(uses, ({ key }) => key)].map(([key, sharing]) => {
     const all = sharing.map(({ one }) => one)
     return { key, named: all.filter((one) => !isNameless(one)), nameless: all.filter(isNameless) }
   })
-  for (const { key, named } of byCode) if (isProof(key, named)) join(named)
+  for (const { key, named } of byCode) if (codeProvesSame(key, named)) join(named)
   // A record without a name joins once, so that its two codes never tie two names together.
   for (const { named, nameless } of byCode) {
     const free = nameless.filter((one) => isNameless(rootOf(one)))
     join(new Set(named.map(rootOf)).size === 1 ? [...named, ...free] : free)
   }
-  return [...groupBy(readings, rootOf).values()]
+  return [...groupBy(records, rootOf).values()]
 }

@@ -3,9 +3,10 @@ import { hasFlag, type RecordFacts } from '../facts.ts'
 import { distinct, textAt, textsAt, type Json } from '../json.ts'
 import { codesOf, conceptWords, dateWords, hasPassed, instantOf } from '../values.ts'
 import { text } from '../words/words.ts'
-import { lineOf } from './reconcile.ts'
+import { buildItemLine } from './reconcile.ts'
 import type { Fact } from './types.ts'
 
+/** The element that says when a resource of each type ends. */
 const ENDS = {
   Flag: 'period.end',
   CarePlan: 'period.end',
@@ -27,17 +28,17 @@ export const isAffirmed = (json: Json): boolean => answersOf(json).some((each) =
 export const isType = ({ json }: RecordFacts, type: string): boolean =>
   json?.['resourceType'] === type
 
-/** It was never so, or has not happened. */
+/** Whether a record was never true, or its event has not happened. */
 export const isVoid = (each: RecordFacts): boolean =>
   hasFlag(each, 'entered-in-error', 'refuted', 'not-done', 'cancelled', 'withdrawn') ||
   hasFlag(each, 'rejected', 'preparation', 'intended')
 
-/** It was so, and no longer is. */
+/** Whether a record was true once, and no longer is. */
 export const isLapsed = (each: RecordFacts): boolean =>
   hasFlag(each, 'ended', 'inactive', 'resolved', 'revoked', 'stopped')
 
-/** A diagnosis that was coded for one visit, and that nobody keeps up to date. */
-export function isOfVisit({ json = {} }: RecordFacts): boolean {
+/** Whether a record is a diagnosis that was coded for one visit, and that nobody keeps up to date. */
+export function isVisitDiagnosis({ json = {} }: RecordFacts): boolean {
   if (json['resourceType'] !== 'Condition' || codesOf(json['clinicalStatus'])[0]) return false
   const categories = textsAt(json, 'category.coding.code')
   if (conceptWords(json['clinicalStatus']) || categories.includes('problem-list-item')) return false
@@ -45,35 +46,37 @@ export function isOfVisit({ json = {} }: RecordFacts): boolean {
 }
 
 /** Gives a record the date of its visit if it has none, and marks it if its period is over. */
-export function inTime(reading: RecordFacts, nowMs: number): RecordFacts {
-  const { json, visit } = reading
-  const date = reading.date || textAt(visit, 'period.start', 'period.end')
-  const path = Object.entries(ENDS).find(([type]) => isType(reading, type))?.[1]
+export function withDateAndEnd(record: RecordFacts, nowMs: number): RecordFacts {
+  const { json, visit } = record
+  const date = record.date || textAt(visit, 'period.start', 'period.end')
+  const path = Object.entries(ENDS).find(([type]) => isType(record, type))?.[1]
   const end = path ? textAt(json, path) : ''
-  const dated = { ...reading, date, ms: instantOf(date) }
+  const dated = { ...record, date, ms: instantOf(date) }
   const isOver = hasPassed(end, nowMs) || (path && textAt(json, 'status') === 'completed')
-  return isOver ? ended(dated, end) : dated
+  return isOver ? markEnded(dated, end) : dated
 }
 
-export function ended(reading: RecordFacts, date: string): RecordFacts {
-  const flags = reading.flags.filter(({ code }) => code !== 'active')
+/** Copies a record with the flag "Ended" in place of "Active". */
+export function markEnded(record: RecordFacts, date: string): RecordFacts {
+  const flags = record.flags.filter(({ code }) => code !== 'active')
   flags.push({ code: 'ended', words: text.ended(dateWords(date)), tone: 'warning' })
-  return { ...reading, flags }
+  return { ...record, flags }
 }
 
-export function whenStated(reading: RecordFacts): string {
-  const dated = reading.date && text.summary.dated(dateWords(reading.date))
-  if (!isOfVisit(reading)) return dated
-  const start = textAt(reading.visit, 'period.start')
+/** Says in words when a record was stated, such as "at the visit of 3 May 2020". */
+export function whenStated(record: RecordFacts): string {
+  const dated = record.date && text.summary.dated(dateWords(record.date))
+  if (!isVisitDiagnosis(record)) return dated
+  const start = textAt(record.visit, 'period.start')
   if (start) return text.lists.atVisit(dateWords(start))
   // A diagnosis is often coded days after its visit, so its own date is not the visit's.
   if (dated) return `${dated}, ${text.lists.ofVisit}`
-  return reading.visit ? text.lists.atVisit('') : text.lists.atUnopenedVisit
+  return record.visit ? text.lists.atVisit('') : text.lists.atUnopenedVisit
 }
 
 export const notesOf = (all: readonly RecordFacts[]): string[] =>
   distinct(all.flatMap(({ json }) => textsAt(json, 'note.text'))).map(text.summary.note)
 
-/** A line of records that all hold, newest first. */
+/** Builds an undisputed line from records that are all current, newest first. */
 export const plainLine = (all: readonly RecordFacts[], ...remarks: string[]): Fact =>
-  lineOf({ lead: all[0]!, current: all, all, isDisputed: false }, '', remarks)
+  buildItemLine({ lead: all[0]!, current: all, all, isDisputed: false }, '', remarks)

@@ -9,14 +9,15 @@ import { text } from '../words/words.ts'
 import { withVitalMarks } from '../vital-marks.ts'
 import { bloodGroupLine, contactLines } from './heading.ts'
 import { summaryKindOf } from '../lasting-devices.ts'
-import { conflictOf, firstOfEach, sourceOf } from './lines.ts'
+import { buildConflict, firstOfEach, toSource } from './lines.ts'
 import { isCited, Links, type Entry } from '../links.ts'
-import { addMedicines } from './medicines.ts'
-import { addLists } from './lists.ts'
+import { summarizeMedicines } from './medicines.ts'
+import { summarizeLists } from './lists.ts'
+import { mergeParts } from './parts.ts'
 import { detailsDiffer, DIFFERS, patientOf } from '../patient.ts'
-import { addResults } from './results.ts'
-import { isOfVisit } from './stated.ts'
-import type { Line, Summary } from './types.ts'
+import { summarizeResults } from './results.ts'
+import { isVisitDiagnosis } from './stated.ts'
+import type { Conflict, Line, PatientLine, Summary } from './types.ts'
 
 const TYPES = /^(?:AllergyIntolerance|Condition|Medication\w+|Observation|DiagnosticReport)$/
 
@@ -26,7 +27,7 @@ export const isSummarized = (entry: Entry): boolean =>
   (TYPES.test(typeOf(entry)) && !isDeviceData(entry) && !isFromPatientsApplication(entry.json)) ||
   summaryKindOf(entry.json ?? {}) !== undefined
 
-/** A report may hold its results inside itself. */
+/** Returns a record and, if it is a report, each of its contained Observations as a record. */
 export function withContained(entry: Entry): Entry[] {
   if (typeOf(entry) !== 'DiagnosticReport') return [entry]
   const effectiveDateTime = textAt(entry.json, 'effectiveDateTime', 'issued')
@@ -44,18 +45,20 @@ interface ReadChart {
   readonly links: Links<Entry>
 }
 
-/** A visit may list its diagnoses, which then need not name it. */
-function withVisits(readings: readonly RecordFacts[]): RecordFacts[] {
-  const diagnoses = new Links(readings.filter((each) => isOfVisit(each) && !each.visit))
+/** Gives a diagnosis that names no visit the latest Encounter that lists it. */
+function withVisits(records: readonly RecordFacts[]): RecordFacts[] {
+  const diagnoses = new Links(records.filter((each) => isVisitDiagnosis(each) && !each.visit))
   const visits = new Map<RecordFacts | undefined, Json | undefined>()
-  for (const visit of readings
+  const oldestFirst = records
     .filter(({ kind }) => kind === 'visits')
-    .sort((a, b) => compare(a.ms, b.ms)))
+    .sort((a, b) => compare(a.ms, b.ms))
+  for (const visit of oldestFirst)
     for (const cited of valuesAt(visit.json, 'diagnosis.condition'))
       visits.set(diagnoses.find(visit, cited), visit.json)
-  return readings.map((each) => (visits.has(each) ? { ...each, visit: visits.get(each) } : each))
+  return records.map((each) => (visits.has(each) ? { ...each, visit: visits.get(each) } : each))
 }
 
+/** Extracts the facts of every record that the summary uses. */
 export function readAll(records: readonly Entry[], options: ReadOptions): ReadChart {
   const entries = records
     .filter(isSummarized)
@@ -66,14 +69,19 @@ export function readAll(records: readonly Entry[], options: ReadOptions): ReadCh
   return { readings: withVisits(readings), links }
 }
 
-/** Pure: the same records, in any order, and the same options give the same summary. */
+/**
+ * Summarizes a patient's records. The same records, in any order, give the same summary under the
+ * same options.
+ */
 export function summarize(records: readonly Entry[], options: ReadOptions): Summary {
-  return summaryOf(readAll(records, options), options)
+  return buildSummary(readAll(records, options), options)
 }
 
-export function summaryOf({ readings, links }: ReadChart, options: ReadOptions): Summary {
-  const { nowMs } = options
-  const all = readings.toSorted((a, b) => compare(b.ms, a.ms))
+/** Builds the patient's heading, and the conflicts among her Patient resources. */
+function summarizePatient(
+  all: readonly RecordFacts[],
+  nowMs: number,
+): { patient: PatientLine; conflicts: Conflict[] } {
   const patients = all.filter((each) => typeOf(each) === 'Patient')
   const survivors = patients.filter(({ isReplaced }) => !isReplaced)
   const people = valuesAt(survivors.length > 0 ? survivors : patients, 'json')
@@ -84,27 +92,10 @@ export function summaryOf({ readings, links }: ReadChart, options: ReadOptions):
     ...heading,
     ...(contacts.length > 0 && { contacts }),
     ...(bloodGroup && { bloodGroup }),
-    records: patients.map(sourceOf),
+    records: patients.map(toSource),
   }
-  const summary: Summary = {
-    patient,
-    allergies: [],
-    medicines: [],
-    problems: [],
-    results: [],
-    codeStatus: [],
-    alerts: [],
-    implants: [],
-    pregnancy: [],
-    cultures: [],
-    vaccinations: [],
-    operations: [],
-    pastIllnesses: [],
-    visitDiagnoses: [],
-    conflicts: [],
-    notes: [],
-    past: [],
-  }
+
+  const conflicts: Conflict[] = []
   const differ = Object.values(DIFFERS).some((test) =>
     people.some((a) => people.some((b) => test(a, b))),
   )
@@ -112,21 +103,36 @@ export function summaryOf({ readings, links }: ReadChart, options: ReadOptions):
   // The death may be recorded in a merged duplicate.
   if (differ || detailsDiffer(people) || (isAlive && patient.deathDate !== null)) {
     const sides = patients.map((each) => ({ ...each, title: patientOf([each.json], nowMs).text }))
-    summary.conflicts.push(conflictOf(differ ? 'identity' : 'details', sides[0]!, sides.slice(1)))
+    conflicts.push(buildConflict(differ ? 'identity' : 'details', sides[0]!, sides.slice(1)))
   }
   for (const each of patients.filter(({ json }) => diedBeforeBirth(json))) {
     const died = text.summary.died(dateWords(textAt(each.json, 'deceasedDateTime')))
     const born = text.summary.born(dateWords(textAt(each.json, 'birthDate')))
-    summary.conflicts.push(
-      conflictOf('details', { ...each, title: born }, [{ ...each, title: died }]),
-    )
+    conflicts.push(buildConflict('details', { ...each, title: born }, [{ ...each, title: died }]))
   }
-  const rest = addLists(all, links, nowMs, summary)
-  const medicines = rest.filter(({ kind }) => kind === 'medicines')
-  addMedicines(medicines, nowMs, summary)
-  addResults(rest, links, summary, options)
-  // A record that is in two lists ends, or is disputed, in both.
+  return { patient, conflicts }
+}
+
+/** Builds each part of the summary, and merges the parts. */
+export function buildSummary({ readings, links }: ReadChart, options: ReadOptions): Summary {
+  const { nowMs } = options
+  const newestFirst = readings.toSorted((a, b) => compare(b.ms, a.ms))
+  const { patient, conflicts } = summarizePatient(newestFirst, nowMs)
+  const { part, remaining } = summarizeLists(newestFirst, links, nowMs)
+  const medicines = remaining.filter(({ kind }) => kind === 'medicines')
+  const { prohibitions, ...lists } = mergeParts([
+    { conflicts },
+    part,
+    summarizeMedicines(medicines, nowMs),
+    summarizeResults(remaining, links, options),
+  ])
+  // A record that is in two lists ends, or is disputed, in both. It is reported once.
   const keyOf = (line: Line): string => `${line.text} ${line.records[0]?.record}`
-  const conflicts = firstOfEach(summary.conflicts, keyOf)
-  return { ...summary, conflicts, past: firstOfEach(summary.past, keyOf) }
+  return {
+    patient,
+    ...lists,
+    conflicts: firstOfEach(lists.conflicts, keyOf),
+    notes: [...prohibitions.toReversed(), ...lists.notes],
+    past: firstOfEach(lists.past, keyOf),
+  }
 }

@@ -3,7 +3,10 @@ import type { Flag } from '../flags.ts'
 import type { Kind } from '../facts.ts'
 import type { text } from '../words/words.ts'
 
-/** From the most dangerous down. `grave` is anaphylaxis or the like, and `denial` is no allergy. */
+/**
+ * The risks of an allergy, most dangerous first. `grave` is anaphylaxis or the like, and `denial` a
+ * statement that there is no allergy.
+ */
 export const RISKS = 'grave high severe moderate unknown mild low denial'.split(' ')
 
 /** One source record, and what it says. */

@@ -1,7 +1,7 @@
 /** Model-labelled codes and names of the states and illnesses that an emergency must know of. */
 import type { Topic } from './topics.ts'
 
-/** Mentions a thing without saying that the patient has it. */
+/** Words that mention an illness or a procedure without saying that the patient has had it. */
 export const MENTION: Topic = {
   names: `family (history|hx), fhx?, antecedentes? familiar(es)?, screening, counsell?ing, education,
     referral, awaiting, candidate, evaluation, consultation, fear of, ^no (history|evidence),
@@ -40,7 +40,7 @@ export const LIMITED_CODE: Topic = {
   unless:
     '^discuss(ion (about|of))? dn[a-z]+( with [a-z]+)?$, ^dn[a-z]+ discussion$, ^family history, no cpr (given|performed)',
 }
-/** Says nothing of what was decided: the record's value does. */
+/** Names of a directive that do not say what was decided. The record's value says that. */
 export const DIRECTIVE: Topic = {
   snomed: '304251008',
   loinc: '75320-2, 75278-2, 42348-3, 81329-5',

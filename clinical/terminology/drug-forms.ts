@@ -39,7 +39,7 @@ export const SALTS = `hydrochloride hcl dihydrochloride clorhidrato hydrobromide
   tromethamine medoxomil cilexetil axetil proxetil erbumine polacrilex dimesylate monohydrate
   dihydrate trihydrate anhydrous`
 
-/** They say nothing about what is in a product. */
+/** Words that say nothing about what is in a product. */
 export const PLAIN_WORDS = `tablet tablets tab tabs tabletten tabletas filmtabletten capsule capsules
   cap caps capsulas caplet softgel comprimido comprimidos oral orally po by mouth solution soln solucion
   powder granules packet sachet spray aerosol lozenge gum film coated enteric ec dr delayed immediate ir
@@ -50,8 +50,8 @@ export const PLAIN_WORDS = `tablet tablets tab tabs tabletten tabletas filmtable
   act base buffered tbl tabl comprime comprimes pellicule gelule kapseln hartkapseln compresse efg
   recubiertos clinical drug apo teva sandoz mylan accord ratiopharm hexal stada henning cinfa`
 
-/** They promise a further ingredient. */
+/** Words that announce a further ingredient. */
 export const JOINING_WORDS = 'and with plus y con'
 
-/** Their patches act where they stick. */
+/** Drugs whose patches act locally, not on the whole body. */
 export const LOCAL_PATCHES = ['lidocaine', 'diclofenac', 'capsaicin']

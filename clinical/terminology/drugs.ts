@@ -57,6 +57,7 @@ const spelling = (word: string): string =>
         .replace(/(?:um|[aeo])$/, '')
         .replace(/ur$/, 'id')
 
+/** Parses one entry of `DRUG_TABLE`, and indexes its names and its code. */
 function addEntry(index: Index, entry: string, usualForm: string): void {
   const [head = '', others] = entry.split(': ')
   const [, own = '', code] = /^(.*?)(?: (\d+))?$/.exec(head)!
@@ -150,7 +151,8 @@ export function siteIn(text: string): string {
   return Object.keys(SITES).find((site) => roles.includes(site)) ?? ''
 }
 
-function siteOf(ingredients: readonly string[], form: string): string {
+/** Decides where a product acts, by its stated form or else by the usual form of its ingredients. */
+function findSite(ingredients: readonly string[], form: string): string {
   const roles = foldedWords(form).map(roleOf)
   if (roles.includes('patch'))
     return ingredients.some((each) => LOCAL_PATCHES.includes(each)) ? 'skin' : ''
@@ -160,7 +162,11 @@ function siteOf(ingredients: readonly string[], form: string): string {
 }
 
 /** Whether a name holds more than the ingredients that were found in it. */
-function holdsMore(name: string, ingredients: readonly string[], others: string[]): boolean {
+function mayHaveOtherIngredients(
+  name: string,
+  ingredients: readonly string[],
+  others: string[],
+): boolean {
   const isInsulin = ingredients.every((each) => each.startsWith('insulin'))
   const roles = others.filter((word) => !(isInsulin && word === 'insulin')).map(roleOf)
   if (roles.includes('unknown')) return true
@@ -183,7 +189,10 @@ function holdsMore(name: string, ingredients: readonly string[], others: string[
     .every(({ length }) => length < ingredients.length)
 }
 
-/** `route` is whatever else is known of the route or the form, in words or codes. */
+/**
+ * Recognises a drug by its name. `route` is whatever else is known of the route or the form, in
+ * words or codes.
+ */
 export function drugNamed(name: string, route = ''): Drug | undefined {
   if (name.length > NAME_LENGTH_MAX) return undefined
   // RxNorm names every ingredient and then a brand in square brackets, which need not be known.
@@ -191,8 +200,9 @@ export function drugNamed(name: string, route = ''): Drug | undefined {
   if (generic && ingredientsIn(brand).length === 0 && !/\b(?:with|plus|mix)\b|\+/i.test(brand))
     return drugNamed(generic, route)
   const { ingredients, others } = scan(name)
-  if (ingredients.length === 0 || holdsMore(name, ingredients, others)) return undefined
-  const site = siteOf(ingredients, `${others.join(' ')} ${route}`)
+  if (ingredients.length === 0 || mayHaveOtherIngredients(name, ingredients, others))
+    return undefined
+  const site = findSite(ingredients, `${others.join(' ')} ${route}`)
   const strengths = name.toLowerCase().match(/\d[\d.,]* ?(?:mc?g|g\b|%)?/g) ?? []
   const forms = others.map(roleOf).filter((role) => role in FORMS)
   const salts = DISTINCT_SALTS.split(/\s+/).filter((salt) => others.includes(salt))
@@ -208,7 +218,7 @@ export const rxNormCodings = (concept: unknown): unknown[] =>
     return (codeSystemUri(system) ?? system) === RXNORM
   })
 
-/** By its name, or else by RxNorm: the name of a product, or the codes of all its ingredients. */
+/** Recognises a drug by its name, or else by RxNorm: a product's name, or all its ingredients' codes. */
 export function drugOf(concept: unknown, name: string, route = ''): Drug | undefined {
   const named = drugNamed(name, route)
   const codings = rxNormCodings(concept)

@@ -36,7 +36,7 @@ export const IMPLANT: Topic = {
     watchman device, mitraclip,
     (mechanical|tissue|s p) [am]vr, [a-z]*(endo|klappen)prothese, [a-z]*klappenersatz, protesis valvular`,
 }
-/** Said of an implant's name, these make it something else. */
+/** Words that turn an implant's name into something else, as in "external defibrillator". */
 export const NOT_IMPLANTED: Topic = {
   names: `external(?! iliac), wearable, temporary, transcutaneous, wandering, (limb|leg|arm) prosthesis,
     prosthetic (limb|leg|arm), ^no, needs?, declined, refused, planned, programmer,
@@ -51,7 +51,7 @@ export const EQUIPMENT: Topic = {
     [a-z]{1,2}pap, airway pressure, mask, hearing aids?, [a-z]*glasses, dentures?, dental, strips?, home,
     rolstoel, rollstuhl, silla de ruedas, fauteuil roulant, [a-z]*bril(le)?`,
 }
-/** Shows that there is an implant, and is neither its name nor an operation. */
+/** Words of maintenance. They show that there is an implant, but name neither it nor an operation. */
 export const UPKEEP: Topic = {
   names: 'check, interrogation, adjustment, (re)?programming, follow up',
 }

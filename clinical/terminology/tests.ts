@@ -15,7 +15,7 @@ export interface Test {
   readonly position: number
   /** A usual unit in UCUM. It is never assumed for a result that has none. */
   readonly unit: string | undefined
-  /** NaN if it is not known, as is `charge`. */
+  /** The molar mass. It is NaN if it is not known, as is `charge`. */
   readonly gramsPerMole: number
   readonly charge: number
   /** Settles an ambiguous unit. With `units`, U and IU are the same. */
@@ -50,7 +50,7 @@ let byTerm: ReadonlyMap<string, Test> | undefined
 
 const spelled = (term: string): string => term.toLowerCase().replace('haem', 'hem')
 
-/** A term is `system|code`, or a whole name. */
+/** Looks up a test by `system|code`, or by its whole name. */
 export function testOfTerm(term: string): Test | undefined {
   byTerm ??= new Map(
     parseTests().flatMap((test) => {

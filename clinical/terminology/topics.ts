@@ -4,8 +4,9 @@ import { distinct, listOf, textAt, textsAt, valuesAt } from '../json.ts'
 import { conceptWords, folded } from '../values.ts'
 
 /**
- * Each field is a list of patterns with commas between them. A pattern matches a whole code of
- * SNOMED CT or LOINC, the start of any other code without its dot, or whole words of a folded name.
+ * The codes and names of one subject. Each field is a list of patterns with commas between them. A
+ * pattern matches a whole code of SNOMED CT or LOINC, the start of any other code without its dot,
+ * or whole words of a folded name.
  */
 export interface Topic {
   readonly snomed?: string
@@ -20,11 +21,14 @@ export interface Topic {
 }
 
 /** What some concepts say: each name and code, with the field of a topic that may match it. */
-export type Terms = readonly (readonly [field: keyof Topic, term: string])[]
+export type Terms = readonly { readonly field: keyof Topic; readonly term: string }[]
 
 const PATTERNS = new Map<string, RegExp>()
 
-/** Hospitals publish ICD under addresses of their own, so the system's name is enough. */
+/**
+ * Maps a code system to the field of a topic. Hospitals publish ICD under addresses of their own,
+ * so the system's name is enough.
+ */
 function fieldOf(system: string): keyof Topic | undefined {
   const uri = codeSystemUri(system) ?? system
   if (uri === 'http://snomed.info/sct') return 'snomed'
@@ -34,15 +38,17 @@ function fieldOf(system: string): keyof Topic | undefined {
   return /icd.?9|\bI9C?$/i.test(uri) && !/procedure/i.test(uri) ? 'icd9' : undefined
 }
 
-/** Takes CodeableConcepts, lists of them and plain texts. */
-export function termsOf(...values: unknown[]): Terms {
+/** Extracts the names and codes of CodeableConcepts, lists of them and plain texts. */
+export function extractTerms(...values: unknown[]): Terms {
   const concepts = values.flatMap(listOf)
   const written = distinct([...concepts, ...textsAt(concepts, 'coding.display')].map(conceptWords))
   const codes = valuesAt(concepts, 'coding').flatMap((coding): Terms => {
     const field = fieldOf(textAt(coding, 'system'))
-    return field ? [[field, textAt(coding, 'code').replace('.', '').toUpperCase()]] : []
+    if (field === undefined) return []
+    return [{ field, term: textAt(coding, 'code').replace('.', '').toUpperCase() }]
   })
-  return [...written.map((name) => ['names', folded(name)] as const), ...codes]
+  const names: Terms = written.map((name) => ({ field: 'names', term: folded(name) }))
+  return [...names, ...codes]
 }
 
 function matches(topic: Topic, field: keyof Topic, term: string): boolean {
@@ -58,5 +64,5 @@ function matches(topic: Topic, field: keyof Topic, term: string): boolean {
 }
 
 export const isAbout = (topic: Topic, terms: Terms): boolean =>
-  terms.some(([field, term]) => matches(topic, field, term)) &&
-  !terms.some(([field, term]) => field === 'names' && matches(topic, 'unless', term))
+  terms.some(({ field, term }) => matches(topic, field, term)) &&
+  !terms.some(({ field, term }) => field === 'names' && matches(topic, 'unless', term))

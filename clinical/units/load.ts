@@ -3,12 +3,13 @@ import { testOfTerm, type Test } from '../terminology/tests.ts'
 import type { Convert } from './quantities.ts'
 import { ucumCode } from './spellings.ts'
 
-/** The library writes to the console when it cannot parse a unit. */
+/** The units that are passed to the library, which writes to the console when it cannot parse one. */
 const TERM = String.raw`(?:10\*\d{1,2}|%|\d{1,4}|(?:[a-zA-Z]{1,5}|[a-z]{0,2}\[\w{1,8}\])\d?)`
 const PLAIN = new RegExp(`^/?${TERM}(?:[./]${TERM}){0,3}$`)
 /**
- * Two units must agree in these. UCUM counts a mole as a number, takes an equivalent for a mole,
- * and ignores annotations, such as that of a body surface or of D-dimer's two scales.
+ * The parts in which two units must agree to be converted. UCUM counts a mole as a number, takes an
+ * equivalent for a mole, and ignores annotations, such as that of a body surface or of D-dimer's
+ * two scales.
  */
 const MARKS = /mol|eq|osm|\[IU\]|1\.73|FEU|DDU|[HL]PF|log/gi
 const AMOUNT = /^([munpf]?)(mol|eq)\b/
@@ -18,7 +19,7 @@ const REMEMBERED_MAX = 10_000
 
 const marksOf = (unit: string): string => String(unit.toLowerCase().match(MARKS))
 
-/** These say only that something is counted, or are compared as `MARKS`. */
+/** Annotations to ignore: they say only that something is counted, or are compared as `MARKS`. */
 const PLAIN_ANNOTATION = /^(?:cell|count|beat|breath|score|ratio|calc|173.*|)$/
 
 /** What a unit says in braces, such as `creat` for `mg/g{Creatinine}`. */
@@ -34,18 +35,18 @@ const doAnnotationsDiffer = (...units: readonly string[]): boolean =>
   new Set(units.map(annotationsOf).filter(Boolean)).size > 1
 
 /** The unit in grams or moles as far as the analyte allows, and the factor that leads there. */
-function commonForm(written: string, test: Test | undefined): [string, number] {
+function commonForm(written: string, test: Test | undefined): { unit: string; factor: number } {
   const code = ucumCode(written, test) ?? written
   const unit = test?.scale === 'units' ? code.replace('[IU]', 'U') : code
   const amount = AMOUNT.exec(unit)?.[2]
   const moles = amount === 'eq' ? 1 / (test?.charge ?? NaN) : 1
-  if (!amount || Number.isNaN(moles)) return [unit, 1]
+  if (!amount || Number.isNaN(moles)) return { unit, factor: 1 }
   return test?.gramsPerMole
-    ? [unit.replace(AMOUNT, '$1g'), moles * test.gramsPerMole]
-    : [unit.replace(AMOUNT, '$1mol'), moles]
+    ? { unit: unit.replace(AMOUNT, '$1g'), factor: moles * test.gramsPerMole }
+    : { unit: unit.replace(AMOUNT, '$1mol'), factor: moles }
 }
 
-/** The library converts nothing with [IU], even if only prefixes differ. */
+/** Rewrites a unit for the library, which converts nothing with [IU], even if only prefixes differ. */
 const forLibrary = (unit: string): string =>
   unit
     .replace('[IU]', 'U')
@@ -57,21 +58,23 @@ export async function loadUnits(): Promise<Convert> {
   const ucum = (await import('@lhncbc/ucum-lhc')).default.UcumLhcUtils.getInstance()
 
   function convert(value: number, from: string, to: string, test: Test | undefined): number {
-    const [source, sourceFactor] = commonForm(from, test)
-    const [target, targetFactor] = commonForm(to, test)
-    const a = forLibrary(source)
-    const b = forLibrary(target)
+    const { unit: source, factor: sourceFactor } = commonForm(from, test)
+    const { unit: target, factor: targetFactor } = commonForm(to, test)
+    const libraryFrom = forLibrary(source)
+    const libraryTo = forLibrary(target)
     if (test?.scale === 'hba1c') {
-      if (a === 'mmol/mol' && b === '%') return value * NGSP.slope + NGSP.intercept
-      if (a === '%' && b === 'mmol/mol') return (value - NGSP.intercept) / NGSP.slope
+      if (libraryFrom === 'mmol/mol' && libraryTo === '%')
+        return value * NGSP.slope + NGSP.intercept
+      if (libraryFrom === '%' && libraryTo === 'mmol/mol')
+        return (value - NGSP.intercept) / NGSP.slope
     }
     if (marksOf(source) !== marksOf(target) || doAnnotationsDiffer(source, target)) return NaN
     const scaled = (value * sourceFactor) / targetFactor
-    if (a === b) return scaled
+    if (libraryFrom === libraryTo) return scaled
     // A logarithm does not grow in proportion to its volume.
     if (/log/i.test(source)) return NaN
-    if (!PLAIN.test(a) || !PLAIN.test(b)) return NaN
-    const { toVal, msg } = ucum.convertUnitTo(a, scaled, b)
+    if (!PLAIN.test(libraryFrom) || !PLAIN.test(libraryTo)) return NaN
+    const { toVal, msg } = ucum.convertUnitTo(libraryFrom, scaled, libraryTo)
     // A message means that it guessed what a unit stands for.
     return toVal === null || msg.length > 0 ? NaN : toVal
   }

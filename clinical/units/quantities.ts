@@ -21,11 +21,11 @@ const WRITTEN_RANGE = new RegExp(
   String.raw`^(?:${NUMBER} ?(?:-|–|to) ?${NUMBER}|[>≥]=? ?${NUMBER}|[<≤]=? ?${NUMBER}) ?([^\d\s.,]\S*)?$`,
 )
 
-/** "3,5" is a decimal, but "150,000" may not be. */
+/** Turns decimal commas into points. "3,5" is a decimal, but "150,000" may not be. */
 const withPoints = (written: unknown): string =>
   textOf(written).replaceAll(/(?<=\d),(?=\d\d?(?!\d))/g, '.')
 
-/** A chart has few units, and many results. */
+/** The cache of `unitKey`. A chart has few units, and many results. */
 const unitKeys = new Map<string, string>()
 const UNIT_KEYS_MAX = 1000
 
@@ -39,14 +39,14 @@ export function unitKey(quantity: unknown): string {
 }
 
 /** Each code of a concept as `system|code`. */
-export const termsOf = (concept: unknown): string[] =>
+export const codeTokens = (concept: unknown): string[] =>
   valuesAt(concept, 'coding').flatMap((coding) => {
     const system = textAt(coding, 'system')
     const code = textAt(coding, 'code')
     return code ? [`${codeSystemUri(system) ?? system}|${code}`] : []
   })
 
-/** NaN unless the quantity has a number. */
+/** Reads a quantity's number, or returns NaN if it has none. */
 export function numberIn(quantity: unknown): number {
   const { value } = objectOf(quantity)
   return typeof value === 'number' ? value : Number(textOf(value) || NaN)
@@ -62,7 +62,7 @@ export function numberAs(
   const value = numberIn(quantity)
   const own = unitKey(quantity)
   if (own === unit || Number.isNaN(value)) return value
-  return convert?.(value, own, unit, [...termsOf(concept), conceptWords(concept)]) ?? NaN
+  return convert?.(value, own, unit, [...codeTokens(concept), conceptWords(concept)]) ?? NaN
 }
 
 /** A result as a Quantity, also if it came as an integer or as a text such as "<20" or "7.0 %". */
@@ -80,7 +80,8 @@ export function usualRanges(part: Json): Json[] {
   const ofType = (pattern: RegExp): Json[] =>
     all.filter(({ type }) => pattern.test(type === undefined ? 'normal' : conceptOrCode(type)))
   const normal = ofType(/\bnormal|reference/i)
-  return (normal.length > 0 ? normal : ofType(/^(?:therap|treatment|recommend)/i)).map((range) => {
+  const ranges = normal.length > 0 ? normal : ofType(/^(?:therap|treatment|recommend)/i)
+  return ranges.map((range) => {
     if (range['low'] || range['high']) return range
     const [, from, to, low = from, high = to, unit] =
       WRITTEN_RANGE.exec(withPoints(range['text'])) ?? []
@@ -89,8 +90,11 @@ export function usualRanges(part: Json): Json[] {
   })
 }
 
-/** Only what is certain: "< 20" is not above 10, and of several ranges any may apply. */
-export function positionOf(part: Json, convert?: Convert): 'above' | 'below' | undefined {
+/**
+ * Says whether a result is certainly outside its reference range. "< 20" is not above 10, and a
+ * result with several ranges must be outside all of them.
+ */
+export function compareWithRange(part: Json, convert?: Convert): 'above' | 'below' | undefined {
   if (part['referenceRange'] === undefined) return undefined
   const quantity = quantityOf(part)
   const value = numberIn(quantity)

@@ -3,7 +3,7 @@ import { lookUp } from '../json.ts'
 import type { Test } from '../terminology/tests.ts'
 import { isUcum, UNIT_LENGTH_MAX } from './ucum-syntax.ts'
 
-/** What these mean depends on the test: `G/L` is grams of albumin, but billions of platelets. */
+/** Units whose meaning depends on the test: `G/L` is grams of albumin, but billions of platelets. */
 const AMBIGUOUS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'G/L': { cells: '10*9/L', grams: 'g/L' },
   'T/L': { cells: '10*12/L' },
@@ -67,7 +67,10 @@ const TERMS: readonly (readonly [RegExp, string])[] = [
   [/^(?:ratio|copies)$/i, '{$&}'],
 ]
 
-/** In capitals, as in UCUM's own case-insensitive form, M is milli and P is pico. */
+/**
+ * Converts one term of a unit to UCUM. In capitals, as in UCUM's own case-insensitive form, M is
+ * milli and P is pico.
+ */
 function termCode(term: string): string {
   const rule = TERMS.find(([pattern]) => pattern.test(term))
   return rule ? term.toLowerCase().replace(...rule) : term

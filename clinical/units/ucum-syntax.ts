@@ -12,6 +12,7 @@ export const UNIT_LENGTH_MAX = 64
 
 export function isUcum(unit: string): boolean {
   if (unit.length > UNIT_LENGTH_MAX) return false
+  // Annotations, parentheses and a leading slash are removed. Each remaining term must be known.
   return unit
     .replace(/(?<=^|[./(])\{[!-z]*\}(?=$|[./)])/g, '1')
     .replace(/\{[!-z]*\}(?=$|[./)])/g, '')

@@ -20,7 +20,10 @@ export const dosage = {
   times,
   some,
   every(n: string, period: string, unit: string): string {
-    if (period !== '1') return `${/^1?$/.test(n) ? '' : `${times(n)} `}every ${some(period, unit)}`
+    if (period !== '1') {
+      const interval = `every ${some(period, unit)}`
+      return /^1?$/.test(n) ? interval : `${times(n)} ${interval}`
+    }
     return n === '' ? `per ${unit}` : `${times(n)} ${unit === 'hour' ? 'an' : 'a'} ${unit}`
   },
   /** The prescriber's own words, to which a language can add a warning. */

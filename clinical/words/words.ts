@@ -1,4 +1,4 @@
-/** Every word that the reading of a chart adds to what its records say. */
+/** The English texts that Stele adds when it shows a chart, and the switch to another language. */
 import { dosage } from './medicines.ts'
 import { codes, some } from './phrases.ts'
 import { results } from './results.ts'
@@ -207,7 +207,7 @@ const copy = (): Words => ({
 })
 const ENGLISH = copy()
 
-/** For a reading whose outcome must not depend on the reader's language. `read` must not wait. */
+/** Runs `read` in English, for a result that must not depend on the language. It must be synchronous. */
 export function inEnglish<T>(read: () => T): T {
   const own = copy()
   setChartWords(ENGLISH)

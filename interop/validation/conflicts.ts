@@ -6,9 +6,9 @@ import { hasFlag, read, type RecordFacts } from '../../clinical/facts.ts'
 import type { ReadOptions } from '../../clinical/flags.ts'
 import { distinct, isObject, textAt, valuesAt } from '../../clinical/json.ts'
 import { DETAILS, DIFFERS, disagree } from '../../clinical/patient.ts'
-import { firstOfEach, nameOf } from '../../clinical/summary/lines.ts'
-import { isBloodGroup, rivalResults } from '../../clinical/summary/results.ts'
-import { readAll, summaryOf } from '../../clinical/summary/summarize.ts'
+import { firstOfEach, displayName } from '../../clinical/summary/lines.ts'
+import { isBloodGroup, findConflictingResults } from '../../clinical/summary/results.ts'
+import { readAll, buildSummary } from '../../clinical/summary/summarize.ts'
 import type { Summary } from '../../clinical/summary/types.ts'
 import { personName } from '../../clinical/values.ts'
 import { groupBy } from '../../primitives/group-by.ts'
@@ -64,13 +64,13 @@ export function findConflicts(
   const chart = readAll(entries, options)
   const all = entries.map((each) => read(each, chart.links, options))
   const findings = [
-    ...personal(all.filter(({ json }) => json!['resourceType'] === 'Patient')),
-    ...ofSummary(summaryOf(chart, options), all),
-    ...rivalResults(chart.readings, chart.links, options).map((same) => {
-      const lead = `The observation ${nameOf(same[0]!)} of ${same[0]!.date} has different values`
-      return findingOf('observation-value', lead, same, ({ value }) => value)
+    ...comparePatients(all.filter(({ json }) => json!['resourceType'] === 'Patient')),
+    ...summaryFindings(buildSummary(chart, options), all),
+    ...findConflictingResults(chart.readings, chart.links, options).map((same) => {
+      const headline = `The observation ${displayName(same[0]!)} of ${same[0]!.date} has different values`
+      return buildFinding('observation-value', headline, same, ({ value }) => value)
     }),
-    ...duplicates(all),
+    ...findDuplicates(all),
   ].filter(({ records }) => records.some(({ source }) => source !== records[0]!.source))
   const places = new Map(entries.map((each, at) => [keyOf(each), at]))
   return firstOfEach(findings, ({ kind, records }) => kind + records.map(keyOf).join()).map(
@@ -85,9 +85,9 @@ export function findConflicts(
   )
 }
 
-function findingOf(
+function buildFinding(
   kind: ConflictKind,
-  lead: string,
+  headline: string,
   records: readonly RecordFacts[],
   shown: (each: RecordFacts) => string,
 ): Finding {
@@ -96,13 +96,18 @@ function findingOf(
   )
   const listed = statements.slice(0, STATEMENTS_SHOWN_MAX).join('; ')
   const more = statements.length - STATEMENTS_SHOWN_MAX
-  return { kind, records, message: `${lead}: ${listed}${more > 0 ? `; and ${more} more` : ''}.` }
+  return {
+    kind,
+    records,
+    message: `${headline}: ${listed}${more > 0 ? `; and ${more} more` : ''}.`,
+  }
 }
 
-function personal(patients: readonly RecordFacts[]): Finding[] {
+/** Compares the Patients' birth dates, genders, deaths and names across sources. */
+function comparePatients(patients: readonly RecordFacts[]): Finding[] {
   const compare = (
     kind: ConflictKind,
-    lead: string,
+    headline: string,
     valueOf: (json: unknown) => string,
     differ = (a: unknown, b: unknown): boolean => disagree(valueOf(a), valueOf(b)),
   ): Finding[] => {
@@ -110,7 +115,7 @@ function personal(patients: readonly RecordFacts[]): Finding[] {
     const isFound = stating.some((a) =>
       stating.some((b) => a.source !== b.source && differ(a.json, b.json)),
     )
-    return isFound ? [findingOf(kind, lead, stating, ({ json }) => valueOf(json))] : []
+    return isFound ? [buildFinding(kind, headline, stating, ({ json }) => valueOf(json))] : []
   }
   return [
     ...compare('birth-date', 'The birth date differs', (json) => textAt(json, 'birthDate')),
@@ -124,53 +129,59 @@ function personal(patients: readonly RecordFacts[]): Finding[] {
   ]
 }
 
-/** Without personal details and values, of which the summary has only a part. */
-function ofSummary({ conflicts }: Summary, all: readonly RecordFacts[]): Finding[] {
+/** Takes over the summary's conflicts, except in personal details and values, of which it has only some. */
+function summaryFindings({ conflicts }: Summary, all: readonly RecordFacts[]): Finding[] {
   const byKey = new Map(all.map((each) => [keyOf(each), each]))
   return conflicts.flatMap(({ kind, text, records: cited }): Finding[] => {
     const records = cited.map((each) => byKey.get(keyOf(each))!)
     if (records.some(isBloodGroup))
-      return [findingOf('blood-group', 'The blood group differs', records, ({ value }) => value)]
+      return [buildFinding('blood-group', 'The blood group differs', records, ({ value }) => value)]
     if (kind === 'identity' || kind === 'details' || kind === 'value') return []
     if (records.some((each) => each.kind === 'allergies')) {
-      const lead = 'An allergy is recorded at one source and denied at another'
-      return [{ kind: 'allergy', records, message: `${lead}${text.slice(text.indexOf(':'))}.` }]
+      const headline = 'An allergy is recorded at one source and denied at another'
+      return [{ kind: 'allergy', records, message: `${headline}${text.slice(text.indexOf(':'))}.` }]
     }
     const isDrug = records.some((each) => each.kind === 'medicines')
     return [{ kind: isDrug ? 'medication' : 'status', records, message: `${text}.` }]
   })
 }
 
-/** What would make another record a copy of this one. */
-function likenessesOf(reading: RecordFacts): { lead: string; key: string }[] {
+/** Lists the keys that a duplicate of this record would share, each with the start of its message. */
+function duplicateKeys(reading: RecordFacts): { headline: string; key: string }[] {
   const { json = {}, value } = reading
   const type = textAt(json, 'resourceType')
   // Each source has its own Patient for the person, which is no duplicate.
   if (type === '' || type === 'Patient' || hasFlag(reading, 'entered-in-error', 'cancelled'))
     return []
-  const likeness = (same: string, parts: unknown[]): { lead: string; key: string } => ({
-    lead: `These ${type} resources have the same ${same}`,
+  const duplicateKey = (same: string, parts: unknown[]): { headline: string; key: string } => ({
+    headline: `These ${type} resources have the same ${same}`,
     key: JSON.stringify([type, ...parts]),
   })
   // An identifier without a system is unique only within its source.
   const byIdentifier = [...valuesAt(json, 'identifier'), ...valuesAt(json, 'masterIdentifier')]
     .map((each) => [textAt(each, 'system'), textAt(each, 'value')])
     .filter((parts) => parts.every(Boolean))
-    .map((parts) => likeness('identifier', parts))
+    .map((parts) => duplicateKey('identifier', parts))
   const date = recordDate(type, json)
   if (date === undefined) return byIdentifier
-  const moment = (date.includes('T') && Date.parse(date)) || date
-  const content = [moment, type === 'Observation' && value, hasFlag(reading, 'refuted')]
+  const instant = date.includes('T') ? Date.parse(date) : NaN
+  const content = [
+    instant || date,
+    type === 'Observation' ? value : '',
+    hasFlag(reading, 'refuted'),
+  ]
   const byContent = mainCodings(type, json)
     .slice(0, CODINGS_MAX)
-    .map(({ system, code }) => likeness('code, date and value', [system, code, content]))
+    .map(({ system, code }) => duplicateKey('code, date and value', [system, code, content]))
   return [...byIdentifier, ...byContent]
 }
 
-function duplicates(all: readonly RecordFacts[]): Finding[] {
-  const uses = all.flatMap((reading) => likenessesOf(reading).map((each) => ({ ...each, reading })))
+function findDuplicates(all: readonly RecordFacts[]): Finding[] {
+  const uses = all.flatMap((reading) =>
+    duplicateKeys(reading).map((each) => ({ ...each, reading })),
+  )
   return [...groupBy(uses, ({ key }) => key).values()].map((same) => {
     const records = [...new Set(same.map(({ reading }) => reading))]
-    return findingOf('duplicate', same[0]!.lead, records, ({ record }) => record)
+    return buildFinding('duplicate', same[0]!.headline, records, ({ record }) => record)
   })
 }

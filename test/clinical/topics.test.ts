@@ -7,7 +7,7 @@ import { emergencyKindOf } from '../../clinical/emergency-kind.ts'
 import { summarize } from '../../clinical/summary/summarize.ts'
 import * as conditions from '../../clinical/terminology/conditions.ts'
 import * as procedures from '../../clinical/terminology/procedures.ts'
-import { isAbout, termsOf } from '../../clinical/terminology/topics.ts'
+import { isAbout, extractTerms } from '../../clinical/terminology/topics.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 
 const folder = corpusPath('terminology')
@@ -27,7 +27,9 @@ t.test('the published name of each code is of its topic', { skip }, async (t) =>
     .flatMap((topic) => (topic.snomed?.split(/,\s+/) ?? []).map((code) => ({ topic, code })))
   const published = ours.filter(({ code }) => names.has(code))
   t.ok(published.length > ours.length / 2, `${published.length} of ${ours.length} are published`)
-  const wrong = published.filter(({ topic, code }) => !isAbout(topic, termsOf(names.get(code))))
+  const wrong = published.filter(
+    ({ topic, code }) => !isAbout(topic, extractTerms(names.get(code))),
+  )
   t.strictSame(
     wrong.map(({ code }) => `${code} ${names.get(code)}`),
     [],

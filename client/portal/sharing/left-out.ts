@@ -12,10 +12,10 @@ import { TAG_SYSTEMS } from '../../fhir-consent/vocabulary.ts'
 import { emergencyKindOf } from '../../../clinical/emergency-kind.ts'
 import { hasFlag } from '../../../clinical/facts.ts'
 import { textAt, textsAt, valuesAt } from '../../../clinical/json.ts'
-import { nameOf } from '../../../clinical/summary/lines.ts'
+import { displayName } from '../../../clinical/summary/lines.ts'
 import { disputesMedicine } from '../../../clinical/summary/medicines.ts'
-import { sameByProof } from '../../../clinical/summary/same.ts'
-import { sameMedicines } from '../../../clinical/summary/same-medicines.ts'
+import { groupSameConcept } from '../../../clinical/summary/same.ts'
+import { groupByProduct } from '../../../clinical/summary/same-medicines.ts'
 import { standingOf } from '../../../clinical/standing.ts'
 import { itemsOf, type Item } from '../../summary/items.ts'
 import { compileSharing, type IncludedRecord, type SharingChoices } from './choices.ts'
@@ -69,8 +69,8 @@ function currentThings(items: readonly Item[], kind: Thing['kind'], nowMs: numbe
   const own = items.filter((each) => (isAllergy(each) ? 'allergies' : each.kind) === kind)
   const lines =
     kind === 'medicines'
-      ? sameMedicines(own)
-      : sameByProof(own).map((records) => ({ records, related: records }))
+      ? groupByProduct(own)
+      : groupSameConcept(own).map((records) => ({ records, related: records }))
   return lines.flatMap(({ records, related }) => {
     const current = records.filter((each) => /current|note/.test(standingOf(each, nowMs)))
     if (current.length === 0) return []
@@ -79,7 +79,7 @@ function currentThings(items: readonly Item[], kind: Thing['kind'], nowMs: numbe
     const against = related.filter(
       (each) => hasFlag(each, 'refuted') || disputesMedicine(each, lead, nowMs),
     )
-    return [{ kind, name: nameOf(current[0]!), date: '', parts: [...current, ...against] }]
+    return [{ kind, name: displayName(current[0]!), date: '', parts: [...current, ...against] }]
   })
 }
 
@@ -163,7 +163,7 @@ export function findLeftOut(
       ...(obstacle ? [] : missing),
       ...include.flatMap(({ tag }) => byTag.get(tag) ?? []),
     ].map(({ item }) => item)
-    const alsoOpens = [...new Set(opened.filter((each) => !needed.has(each)).map(nameOf))]
+    const alsoOpens = [...new Set(opened.filter((each) => !needed.has(each)).map(displayName))]
     const records = [...new Set(missing.map(({ item }) => item.record))]
     return [{ ...thing, records, include, obstacle, alsoOpens }]
   })
