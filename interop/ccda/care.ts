@@ -5,12 +5,12 @@ import {
   concepts,
   identifiers,
   isEmpty,
-  takeValues,
+  consumeValues,
   type Concept,
 } from './datatypes.ts'
 import { intentOf } from './medications.ts'
 import { UNKNOWN } from './missing-data.ts'
-import { valueOf } from './observations.ts'
+import { mapValue } from './observations.ts'
 import type { Fields } from './output.ts'
 import { addPerformers, addPractitioner } from './parties.ts'
 import { isCarePlaceholder } from './placeholders.ts'
@@ -18,7 +18,7 @@ import {
   isEvent,
   isNegated,
   isNullified,
-  notesOf,
+  consumeNotes,
   resource,
   statementsIn,
   statusIn,
@@ -26,7 +26,8 @@ import {
   type Scope,
 } from './scope.ts'
 import { HL7 } from './systems.ts'
-import { authoredAt, periodOf, timeChoice } from './time.ts'
+import { TEMPLATE } from './templates.ts'
+import { authoredAt, mapPeriod, timeChoice } from './time.ts'
 import { all, attribute, first, textOf, type Element } from './xml.ts'
 
 const PAUSED = { held: 'on-hold', suspended: 'on-hold' }
@@ -52,12 +53,12 @@ const ENCOUNTER_CLASS = /^(?:AMB|EMER|FLD|HH|IMP|ACUTE|NONAC|OBSENC|PRENC|SS|VR)
 const UDI = '2.16.840.1.113883.3.3719'
 const MEDICAL_EQUIPMENT = '46264-8'
 
-function codeOf(scope: Scope, element: Element): Concept | undefined {
+function readCode(scope: Scope, element: Element): Concept | undefined {
   return conceptOrText(scope, first(element, 'code'), first(element, 'text'))
 }
 
 export function procedure(scope: Scope, element: Element): Fields | undefined {
-  const code = codeOf(scope, element)
+  const code = readCode(scope, element)
   if (code === undefined || isCarePlaceholder(code)) return undefined
   const isSkipped = isNegated(element) && !isNullified(scope, element)
   return resource(scope, 'Procedure', {
@@ -67,16 +68,16 @@ export function procedure(scope: Scope, element: Element): Fields | undefined {
     subject: scope.patient,
     ...timeChoice(scope, 'performed', first(element, 'effectiveTime')),
     performer: addPerformers(scope, element).map((actor) => ({ actor })),
-    reasonCode: takeValues(scope, element, '22.4.19'),
+    reasonCode: consumeValues(scope, element, TEMPLATE.indication),
     bodySite: concepts(scope, element, 'targetSiteCode'),
     outcome: concept(scope, first(element, 'value')),
-    note: notesOf(scope, element),
+    note: consumeNotes(scope, element),
     usedCode: concepts(scope, element, 'participant/participantRole/playingDevice/code'),
   })
 }
 
 export function serviceRequest(scope: Scope, element: Element): Fields | undefined {
-  const code = codeOf(scope, element)
+  const code = readCode(scope, element)
   if (code === undefined) return undefined
   return resource(scope, 'ServiceRequest', {
     identifier: identifiers(element),
@@ -88,16 +89,16 @@ export function serviceRequest(scope: Scope, element: Element): Fields | undefin
     ...timeChoice(scope, 'occurrence', first(element, 'effectiveTime')),
     authoredOn: authoredAt(scope, element),
     performer: addPerformers(scope, element),
-    reasonCode: takeValues(scope, element, '22.4.19'),
+    reasonCode: consumeValues(scope, element, TEMPLATE.indication),
     bodySite: concepts(scope, element, 'targetSiteCode'),
-    note: notesOf(scope, element),
+    note: consumeNotes(scope, element),
   })
 }
 
-/** An Encounter Activity, or the header's `encompassingEncounter`. */
+/** Maps an Encounter Activity, or the header's `encompassingEncounter`, to an Encounter. */
 export function encounter(scope: Scope, element: Element): Fields | undefined {
-  const type = codeOf(scope, element)
-  const period = periodOf(scope, first(element, 'effectiveTime'))
+  const type = readCode(scope, element)
+  const period = mapPeriod(scope, first(element, 'effectiveTime'))
   if (isEmpty([type, period, identifiers(element)])) return undefined
   const isBare = isEmpty(period) && statementsIn(element).length === 0
   if (isBare && isCarePlaceholder(type)) return undefined
@@ -126,7 +127,7 @@ export function encounter(scope: Scope, element: Element): Fields | undefined {
     subject: scope.patient,
     participant: people.map((role) => ({ individual: addPractitioner(scope, role) })),
     period,
-    reasonCode: takeValues(scope, element, '22.4.19'),
+    reasonCode: consumeValues(scope, element, TEMPLATE.indication),
     hospitalization: { dischargeDisposition: concept(scope, disposition) },
     location: places.map((name) => ({ location: { display: textOf(name) } })),
   })
@@ -136,8 +137,8 @@ export function goal(scope: Scope, element: Element): Fields | undefined {
   if (isNegated(element)) return undefined
   const measure = concept(scope, first(element, 'code'))
   const text = scope.narrative.text(first(element, 'text'))
-  const value = valueOf(scope, first(element, 'value'))
-  const { start, end } = periodOf(scope, first(element, 'effectiveTime'))
+  const value = mapValue(scope, first(element, 'value'))
+  const { start, end } = mapPeriod(scope, first(element, 'effectiveTime'))
   const detail = Object.entries(value)
     .filter(([name, each]) => !/DateTime|Period/.test(name) && !isEmpty(each))
     .map(([name, each]) => ({ measure, [name.replace('value', 'detail')]: each }))[0]
@@ -153,33 +154,36 @@ export function goal(scope: Scope, element: Element): Fields | undefined {
     subject: scope.patient,
     startDate: start?.slice(0, 10),
     target: [{ ...(measure && detail), dueDate: end?.slice(0, 10) }],
-    note: notesOf(scope, element),
+    note: consumeNotes(scope, element),
   })
 }
 
 const devicesIn = (statement: Element): Element[] =>
   all(statement, 'participant/participantRole').filter((each) => first(each, 'playingDevice'))
 
-/** The device of a Non-Medicinal Supply Activity. */
+/** Maps a Non-Medicinal Supply Activity to a Device. */
 export function device(scope: Scope, supply: Element): Fields | undefined {
   const [role] = devicesIn(supply)
-  return role === undefined || isNegated(supply) ? undefined : deviceOf(scope, supply, role)
+  return role === undefined || isNegated(supply) ? undefined : buildDevice(scope, supply, role)
 }
 
-/** The Medical Equipment section lists an implant as the procedure that put it in, or took it out. */
-export function implantsOf(scope: Scope, element: Element): Fields[] {
+/**
+ * Maps the devices of a procedure. The Medical Equipment section lists an implant as the procedure
+ * that put it in, or took it out.
+ */
+export function mapImplants(scope: Scope, element: Element): Fields[] {
   const isDone = /^(?:completed|active|)$/.test(statusOf(element) ?? '')
   if (scope.section !== MEDICAL_EQUIPMENT || !isDone) return []
   const isRemoval = /^(?:remov|explant)(?!.*(?:replac|insert))/i.test(
-    codeOf(scope, element)?.text ?? '',
+    readCode(scope, element)?.text ?? '',
   )
   return devicesIn(element)
-    .map((role) => deviceOf(scope, element, role))
+    .map((role) => buildDevice(scope, element, role))
     .filter(({ type, udiCarrier }) => !isEmpty([type, udiCarrier]))
     .map((each) => ({ ...each, status: isRemoval ? 'inactive' : 'active' }))
 }
 
-function deviceOf(scope: Scope, statement: Element, role: Element): Fields {
+function buildDevice(scope: Scope, statement: Element, role: Element): Fields {
   const udi = all(role, 'id').find(({ attributes }) => attributes['root'] === UDI)
   return resource(scope, 'Device', {
     identifier: identifiers(role),

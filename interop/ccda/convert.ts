@@ -8,10 +8,10 @@ import { encounter } from './care.ts'
 import { concept, identifiers, isEmpty } from './datatypes.ts'
 import { checkLimit } from './limits.ts'
 import { Output, type Fields } from './output.ts'
-import { addAuthors, addOrganization, addPractitioner, patientOf } from './parties.ts'
+import { addAuthors, addOrganization, addPractitioner, mapPatient } from './parties.ts'
 import { Narrative, resource, STATEMENT, withLabels, type Scope } from './scope.ts'
 import { mapSections, markingsIn } from './sections.ts'
-import { dateTime, periodOf, zoneOf } from './time.ts'
+import { dateTime, mapPeriod, zoneOf } from './time.ts'
 import { all, attribute, descendants, first, parseXml, textOf, type Element } from './xml.ts'
 
 export { looksLikeCcda } from './detect.ts'
@@ -22,7 +22,10 @@ const UNMAPPED_HEADER = `recordTarget/patientRole/patient/religiousAffiliationCo
   dataEnterer informant informationRecipient authenticator participant inFulfillmentOf
   documentationOf/serviceEvent/performer relatedDocument authorization`.split(/\s+/)
 
-/** Throws the `CCDA_*` errors. The same bytes and settings always give the same Bundle. */
+/**
+ * Converts one document. Throws the `CCDA_*` errors. The same bytes and settings always give the
+ * same Bundle.
+ */
 export function convertCcda(
   bytes: Uint8Array,
   senders?: Senders,
@@ -36,7 +39,7 @@ export function convertCcda(
   const statements = descendants(document).filter(({ name }) => STATEMENT.test(name))
   checkLimit('statementCountMax', statements.length)
   const output = new Output(createBudget(bytes.length, 'CCDA_TOO_LARGE'))
-  const sender = senderOf(senders, { ...originOf(document), client })
+  const sender = senderOf(senders, { ...readOrigin(document), client })
   const header = withLabels(
     {
       output,
@@ -49,7 +52,7 @@ export function convertCcda(
     },
     labelsOfEveryEntry(document),
   )
-  const person = patientOf(header, patientRole(document))
+  const person = mapPatient(header, patientRole(document))
   // Without an identifier, two documents with equal demographics may be of two people.
   const salt = isEmpty(person['identifier']) ? sha256Hex(bytes) : ''
   if (salt !== '') output.warn('the patient has no identifier')
@@ -62,7 +65,10 @@ export function convertCcda(
   return { ...output.finish(), recorded, sender, type: 'CDA', event: '', isCharted: true }
 }
 
-/** A restriction that the header shares with a section is that section's alone. */
+/**
+ * Selects the header's confidentiality codes that apply to all entries. A restriction that the
+ * header shares with a section is that section's alone.
+ */
 function labelsOfEveryEntry(document: Element): Element[] {
   const header = [
     ...all(document, 'confidentialityCode'),
@@ -74,7 +80,7 @@ function labelsOfEveryEntry(document: Element): Element[] {
   return header.filter(({ attributes: { code = '' } }) => !(/^[RV]$/.test(code) && codes.has(code)))
 }
 
-function originOf(document: Element): Origin {
+function readOrigin(document: Element): Origin {
   const software = all(document, 'author/assignedAuthor/assignedAuthoringDevice/softwareName')
   const roots = all(document, `${CUSTODIAN}/id`).flatMap((id) => id.attributes['root'] ?? [])
   return {
@@ -90,6 +96,7 @@ function patientRole(document: Element): Element {
   throw new SteleError({ code: 'CCDA_NOT_ONE_PATIENT', message })
 }
 
+/** Builds the DocumentReference of the original. On the way it adds the resources of all sections. */
 function documentReference(
   scope: Scope,
   document: Element,
@@ -120,17 +127,17 @@ function documentReference(
     authenticator: addPractitioner(scope, first(document, 'legalAuthenticator/assignedEntity')),
     custodian: addOrganization(scope, custodian),
     description: title,
-    content: [{ attachment: original }, { attachment: bodyOf(scope, document) }],
+    content: [{ attachment: original }, { attachment: readNonXmlBody(scope, document) }],
     context: {
       encounter: [mappedVisit && scope.output.add(mappedVisit)],
-      period: periodOf(scope, first(document, 'documentationOf/serviceEvent/effectiveTime')),
+      period: mapPeriod(scope, first(document, 'documentationOf/serviceEvent/effectiveTime')),
       related: mapSections(scope, document),
     },
   })
 }
 
-/** The file in a `nonXMLBody`. */
-function bodyOf(scope: Scope, document: Element): Fields | undefined {
+/** Reads the file in a `nonXMLBody` as an Attachment. */
+function readNonXmlBody(scope: Scope, document: Element): Fields | undefined {
   const body = first(document, 'component/nonXMLBody/text')
   if (body === undefined) return undefined
   const { mediaType = 'text/plain', representation, compression } = body.attributes

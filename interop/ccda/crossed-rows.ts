@@ -12,7 +12,7 @@ export interface DrugEntry<Row> {
 }
 
 export interface RowMatch<Row> {
-  /** Undefined unless exactly one row fits best. */
+  /** The entry's own row. Undefined unless exactly one row fits best. */
   readonly own: Row | undefined
   /** The cited rows that describe another drug. */
   readonly foreign: readonly Row[]
@@ -26,7 +26,10 @@ interface DrugName {
   readonly strengths: readonly number[]
 }
 
-/** `partly` is another strength, combination or kind of the drug. `none` may be an unknown brand. */
+/**
+ * How well two names agree. `partly` is another strength, combination or kind of the drug. `none`
+ * may be an unknown brand.
+ */
 const FIT = { none: 0, partly: 1, well: 2, exactly: 3 }
 const NAME_LENGTH_MAX = 200
 const NAMES_MAX = 4
@@ -57,11 +60,36 @@ function compareNames(coded: DrugName, shown: DrugName): number {
 /** Tells a drug's row from one that continues the row above, such as "Do not take with aspirin". */
 const beginsWithDrug = ({ words }: DrugName): boolean => ingredientsIn(words[0] ?? '').length > 0
 
-/** A bare ingredient fits every strength, so only the names with one count if there are any. */
+/**
+ * Parses an entry's names. A bare ingredient fits every strength, so only the names with one count
+ * if there are any.
+ */
 function parseNames(written: readonly string[]): DrugName[] {
   const names = written.slice(0, NAMES_MAX).map(parseName)
   const withStrength = names.filter(({ strengths }) => strengths.length > 0)
   return withStrength.length > 0 ? withStrength : names
+}
+
+/** An entry, with how well each row fits its names. */
+interface RatedEntry<Row> {
+  readonly isNamed: boolean
+  readonly cited: readonly Row[]
+  readonly fit: (row: Row) => number
+  /** The cited rows that are also among the best fits. */
+  readonly confirmed: readonly Row[]
+}
+
+function rateRows<Row>(
+  { names, cited }: DrugEntry<Row>,
+  shown: ReadonlyMap<Row, DrugName>,
+): RatedEntry<Row> {
+  const coded = parseNames(names)
+  const fits = new Map<Row, number>()
+  for (const [row, name] of shown)
+    fits.set(row, Math.max(FIT.none, ...coded.map((each) => compareNames(each, name))))
+  const fit = (row: Row): number => fits.get(row)!
+  const confirmed = bestRows([...shown.keys()], fit).filter((row) => cited.includes(row))
+  return { isNamed: coded.length > 0, cited, fit, confirmed }
 }
 
 /**
@@ -74,26 +102,18 @@ export function matchRows<Row extends { readonly name: string }>(
 ): RowMatch<Row>[] {
   if (entries.length * rows.length > PAIRS_MAX) return []
   const shown = new Map(rows.map((row) => [row, parseName(row.name)]))
-  const rated = entries.map(({ names, cited }) => {
-    const coded = parseNames(names)
-    const fits = new Map<Row, number>()
-    for (const [row, name] of shown)
-      fits.set(row, Math.max(FIT.none, ...coded.map((each) => compareNames(each, name))))
-    const fit = (row: Row): number => fits.get(row)!
-    const confirmed = bestRows(rows, fit).filter((row) => cited.includes(row))
-    return { isNamed: coded.length > 0, cited, fit, confirmed }
-  })
-  const taken = new Set(rated.flatMap(({ confirmed }) => confirmed))
-  const free = rows.filter((row) => !taken.has(row))
+  const rated = entries.map((entry) => rateRows(entry, shown))
+  const confirmedRows = new Set(rated.flatMap(({ confirmed }) => confirmed))
+  const free = rows.filter((row) => !confirmedRows.has(row))
   // How well a row fits any entry that has no confirmed row elsewhere.
-  const claims = new Map<Row, number>()
+  const bestFitByRow = new Map<Row, number>()
   for (const { confirmed, fit } of rated)
     for (const row of confirmed.length > 0 ? confirmed : rows)
-      claims.set(row, Math.max(claims.get(row) ?? FIT.none, fit(row)))
+      bestFitByRow.set(row, Math.max(bestFitByRow.get(row) ?? FIT.none, fit(row)))
 
   return rated.map(({ isNamed, cited, fit, confirmed }) => {
     const bestFree = bestRows(free, fit)
-    const fitsAnotherEntry = (row: Row): boolean => (claims.get(row) ?? FIT.none) > fit(row)
+    const fitsAnotherEntry = (row: Row): boolean => (bestFitByRow.get(row) ?? FIT.none) > fit(row)
     const isOtherDrug = (row: Row): boolean =>
       fitsAnotherEntry(row) || (fit(row) === FIT.none && beginsWithDrug(shown.get(row)!))
     function isForeign(row: Row): boolean {

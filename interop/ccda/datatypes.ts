@@ -3,11 +3,15 @@ import { ucumCode } from '../../clinical/units/spellings.ts'
 import { isUcum } from '../../clinical/units/ucum-syntax.ts'
 import { mappedCode, mappedUnit } from '../senders.ts'
 import { decimal, prune, type Fields } from './output.ts'
-import { lookUp, take, type Scope } from './scope.ts'
+import { lookUp, consume, type Scope } from './scope.ts'
 import { HL7, systemOf, UCUM, urnOf } from './systems.ts'
+import { TEMPLATE } from './templates.ts'
 import { all, descendants, first, type Element } from './xml.ts'
 
-/** FHIR requires UCUM for vital signs. Any other unit may be that of a dose, and stays as written. */
+/**
+ * Converts the usual spellings of a vital sign's unit to UCUM. FHIR requires UCUM for vital signs.
+ * Any other unit may be that of a dose, and stays as written.
+ */
 const vitalSignUnit = (unit: string): string | undefined =>
   /^(?:mm ?Hg|bpm|lbs?|in|degF|kg\/m\^2)$/.test(unit) ? ucumCode(unit) : undefined
 
@@ -39,7 +43,7 @@ export function codingsOf(element: Element | undefined): Coding[] {
   })
 }
 
-/** The code and its translations. Undefined if there is neither a code nor a text. */
+/** Converts a code and its translations to a CodeableConcept. Undefined without a code or a text. */
 export function concept(scope: Scope, element: Element | undefined): Concept | undefined {
   if (element === undefined) return undefined
   const coding = codingsOf(element)
@@ -62,7 +66,7 @@ export function concept(scope: Scope, element: Element | undefined): Concept | u
 
 const SIDES = { 7771000: 'Left', 24028007: 'Right', 51440002: 'Bilateral' }
 
-/** FHIR has no qualifiers, so they join the name: "Femur (Left)". Undefined if there are none. */
+/** Appends a code's qualifiers, which FHIR lacks, to its name: "Femur (Left)". Undefined if it has none. */
 export function qualified(
   scope: Scope,
   element: Element | undefined,
@@ -86,7 +90,8 @@ export function qualified(
     return role === undefined ? value : `${role}: ${value}`
   })
   const list = [...new Set(qualifiers)].join(', ')
-  return list === '' ? undefined : name === '' ? list : `${name} (${list})`
+  if (list === '') return undefined
+  return name === '' ? list : `${name} (${list})`
 }
 
 export function concepts(scope: Scope, element: Element | undefined, path: string): Concept[] {
@@ -113,9 +118,9 @@ export function hasCode(value: Concept | undefined, ...codes: string[]): boolean
   return value?.coding?.some(({ code }) => codes.includes(code)) ?? false
 }
 
-/** The values of the nested observations of these templates. */
-export function takeValues(scope: Scope, element: Element, ...templates: string[]): Concept[] {
-  return take(scope, element, ...templates).flatMap((each) => concepts(scope, each, 'value'))
+/** Reads the values of the nested observations of these templates, and marks those as mapped. */
+export function consumeValues(scope: Scope, element: Element, ...templates: string[]): Concept[] {
+  return consume(scope, element, ...templates).flatMap((each) => concepts(scope, each, 'value'))
 }
 
 export function identifiers(element: Element | undefined): Fields[] {
@@ -130,7 +135,7 @@ export function identifiers(element: Element | undefined): Fields[] {
   })
 }
 
-/** A unit that is not UCUM stays as text. CDA gives it in a translation. */
+/** Converts a physical quantity. A unit that is not UCUM stays as text. CDA gives it in a translation. */
 export function quantity(scope: Scope, element: Element | undefined): Fields | undefined {
   const translation = first(element, 'translation')
   const { value: own, unit: ownUnit = '1' } = element?.attributes ?? {}
@@ -175,15 +180,15 @@ export function range(scope: Scope, element: Element | undefined): Fields | unde
   return undefined
 }
 
-/** `<name>Quantity` or `<name>Range`. */
+/** Converts an amount to the choice element `<name>Quantity` or `<name>Range`. */
 export function amountChoice(scope: Scope, name: string, element: Element | undefined): Fields {
   const single = quantity(scope, element) ?? quantity(scope, first(element, 'center'))
   return single ? { [`${name}Quantity`]: single } : { [`${name}Range`]: range(scope, element) }
 }
 
-/** From an Age Observation. */
-export function takeAge(scope: Scope, element: Element): Fields | undefined {
-  const value = first(take(scope, element, '22.4.31')[0], 'value')
+/** Reads the age in a nested Age Observation, and marks that as mapped. */
+export function consumeAge(scope: Scope, element: Element): Fields | undefined {
+  const value = first(consume(scope, element, TEMPLATE.age)[0], 'value')
   const { value: count, unit = '' } = value?.attributes ?? {}
   return Number(count) > 0 && /^(?:min|h|d|wk|mo|a)$/.test(unit)
     ? quantity(scope, value)

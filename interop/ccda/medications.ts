@@ -8,7 +8,7 @@ import {
   identifiers,
   nameOf,
   quantity,
-  takeValues,
+  consumeValues,
   type Concept,
 } from './datatypes.ts'
 import { UNKNOWN } from './missing-data.ts'
@@ -21,16 +21,17 @@ import {
   isNegated,
   isNullified,
   lookUp,
-  notesOf,
+  consumeNotes,
   resource,
   statementsIn,
   statusIn,
   statusOf,
-  take,
+  consume,
   type Scope,
 } from './scope.ts'
 import { codedNames, instructionsIn, type Row } from './table.ts'
-import { authoredAt, periodOf, timeChoice } from './time.ts'
+import { TEMPLATE } from './templates.ts'
+import { authoredAt, mapPeriod, timeChoice } from './time.ts'
 import { all, attribute, first, textOf, type Element } from './xml.ts'
 
 const SHARED_STATUSES = {
@@ -99,7 +100,7 @@ function findRow(
   return table?.rowOf(activity, product && nameOf(product)) ?? match?.own
 }
 
-function productOf(scope: Scope, activity: Element): Concept | undefined {
+function readProduct(scope: Scope, activity: Element): Concept | undefined {
   const product = first(activity, 'consumable/manufacturedProduct')
   const material =
     first(product, 'manufacturedMaterial') ?? first(product, 'manufacturedLabeledDrug')
@@ -108,19 +109,21 @@ function productOf(scope: Scope, activity: Element): Concept | undefined {
 }
 
 /** The `effectiveTime` that says when, as opposed to how often. */
-function courseOf(activity: Element): Element | undefined {
+function findCourseTime(activity: Element): Element | undefined {
   return all(activity, 'effectiveTime').find(
     ({ attributes }) => !/^[PE]IVL/.test(attributes['xsi:type'] ?? ''),
   )
 }
 
-const isListed = ({ section = '' }: Scope): boolean => MEDICATION_LISTS.includes(section)
+const isInMedicationList = ({ section = '' }: Scope): boolean => MEDICATION_LISTS.includes(section)
 
+/** Reads the status in a nested Medication Status observation. */
 function observedStatus(scope: Scope, activity: Element): string | undefined {
   const observation = statementsIn(activity).find(
     (each) =>
       !isNegated(each) &&
-      (hasTemplate(each, '1.47', '1.57') || attribute(each, 'code', 'code') === '33999-4'),
+      (hasTemplate(each, TEMPLATE.ccdMedicationStatus, TEMPLATE.ccdStatus) ||
+        attribute(each, 'code', 'code') === '33999-4'),
   )
   const value = first(observation, 'value')
   // The words come first, because one vendor sends "No Longer Active" with the code for "on hold".
@@ -132,45 +135,57 @@ function observedStatus(scope: Scope, activity: Element): string | undefined {
   return observed
 }
 
-/** Many systems write `completed` for every medicine, and its real status elsewhere or nowhere. */
+/**
+ * Decides a medicine's status from its entry, its status observation and its row of the table. Many
+ * systems write `completed` for every medicine, and its real status elsewhere or nowhere.
+ */
 function currentStatus(scope: Scope, activity: Element, row: Row | undefined): string {
   const statuses = isEvent(activity) ? STATEMENT_STATUSES : REQUEST_STATUSES
   const stated = statusIn(scope, activity, statuses) ?? 'unknown'
-  const shown = lookUp(OBSERVED_STATUSES, row?.status)
+  const tableStatus = lookUp(OBSERVED_STATUSES, row?.status)
   // To some systems, `new` is a medicine that was newly prescribed.
-  if (/^(?:draft|intended)$/.test(stated) && shown === 'active' && isListed(scope)) return shown
+  if (/^(?:draft|intended)$/.test(stated) && tableStatus === 'active' && isInMedicationList(scope))
+    return tableStatus
   if (!['completed', 'active', 'unknown'].includes(stated)) return stated
-  const course = courseOf(activity)
+  const course = findCourseTime(activity)
   const high = attribute(course, 'high', 'value')?.slice(0, 8)
   const end = high && isFillerDate(high) ? undefined : high
   const observed = observedStatus(scope, activity)
   // "Ordered" beside an end that only the table has is the order's status, not the course's.
   if (observed === undefined && end === undefined && row?.hasEnd && row.status === 'ordered')
     return stated
-  const real = observed ?? shown
+  const real = observed ?? tableStatus
   if (real === undefined) {
     const isOpen =
       end === undefined && !row?.hasEnd && !(isEvent(activity) && course?.attributes['value'])
-    return stated === 'completed' && isOpen && isListed(scope) ? 'unknown' : stated
+    return stated === 'completed' && isOpen && isInMedicationList(scope) ? 'unknown' : stated
   }
   const isOver = end !== undefined && end < (scope.day ?? '').slice(0, end.length)
   if (real === 'active' || real === 'on-hold') return isOver ? stated : real
   // If the entry and the table disagree, the medicine stays in sight with its doubt.
-  const isDisputed = (observed === undefined ? stated : shown) === 'active'
+  const isDisputed = (observed === undefined ? stated : tableStatus) === 'active'
   return isDisputed && !isOver ? 'unknown' : real
 }
 
-/** An entry's text is often its name or its whole row, and the instructions stand in a column. */
-function instructionsOf(scope: Scope, activity: Element, row: Row | undefined): string | undefined {
+/**
+ * Finds a medicine's instructions. An entry's text is often its name or its whole row, and the
+ * instructions stand in a column.
+ */
+function findInstructions(
+  scope: Scope,
+  activity: Element,
+  row: Row | undefined,
+): string | undefined {
   const own = first(activity, 'text')
   const text = scope.narrative.text(own)
   if (text === undefined || row === undefined) return text ?? row?.instructions
-  const drug = nameOf(productOf(scope, activity) ?? {}) ?? ''
+  const drug = nameOf(readProduct(scope, activity) ?? {}) ?? ''
   const isOwnInstruction = textOf(own) !== undefined && text !== drug
   return isOwnInstruction ? text : instructionsIn(row, text, drug)
 }
 
-function repeatOf(scope: Scope, activity: Element): Fields {
+/** Converts a medicine's frequency to `Timing.repeat`. */
+function mapFrequency(scope: Scope, activity: Element): Fields {
   const event = attribute(activity, 'effectiveTime/event', 'code') ?? ''
   if (first(activity, 'effectiveTime/offset')) scope.output.skip('offset of a dose from an event')
   const when = TIMING_EVENT.test(event) ? [event] : []
@@ -195,14 +210,14 @@ function repeatOf(scope: Scope, activity: Element): Fields {
   return { frequency: 1, period: decimal(value), periodMax, periodUnit: unit, when }
 }
 
-function dosageOf(
+function mapDosage(
   scope: Scope,
   activity: Element,
   row: Row | undefined,
   bounds: Fields = {},
 ): Fields {
   const textsOf = (template: string): string =>
-    take(scope, activity, template)
+    consume(scope, activity, template)
       .flatMap((each) => scope.narrative.text(first(each, 'text')) ?? [])
       .join(' ')
   const precondition = first(activity, 'precondition/criterion')
@@ -219,9 +234,9 @@ function dosageOf(
   }
   const { event, ...course } = bounds
   return {
-    text: textsOf('22.4.147') || instructionsOf(scope, activity, row),
-    patientInstruction: textsOf('22.4.20'),
-    timing: { event, repeat: { ...course, ...repeatOf(scope, activity) } },
+    text: textsOf(TEMPLATE.freeTextSig) || findInstructions(scope, activity, row),
+    patientInstruction: textsOf(TEMPLATE.instruction),
+    timing: { event, repeat: { ...course, ...mapFrequency(scope, activity) } },
     ...(reason ? { asNeededCodeableConcept: reason } : { asNeededBoolean: precondition && true }),
     site: concept(scope, first(activity, 'approachSiteCode')),
     route: concept(scope, first(activity, 'routeCode')),
@@ -230,17 +245,18 @@ function dosageOf(
   }
 }
 
+/** Maps a Medication Activity: an event to a MedicationStatement, an intent to a MedicationRequest. */
 export function medication(outer: Scope, activity: Element): Fields | undefined {
   const scope = withOwnRow(outer, activity)
-  const product = productOf(scope, activity)
+  const product = readProduct(scope, activity)
   if (product && isPlaceholder(product)) return undefined
   const row = findRow(scope, activity, product)
   const common = {
     identifier: identifiers(activity),
     medicationCodeableConcept: product ?? UNKNOWN,
     subject: scope.patient,
-    reasonCode: takeValues(scope, activity, '22.4.19'),
-    note: take(scope, activity, '22.4.64').map((comment) => ({
+    reasonCode: consumeValues(scope, activity, TEMPLATE.indication),
+    note: consume(scope, activity, TEMPLATE.comment).map((comment) => ({
       text: scope.narrative.text(first(comment, 'text')),
     })),
   }
@@ -249,18 +265,18 @@ export function medication(outer: Scope, activity: Element): Fields | undefined 
     return resource(scope, 'MedicationStatement', {
       ...common,
       status: isRefused ? 'not-taken' : currentStatus(scope, activity, row),
-      statusReason: isRefused ? takeValues(scope, activity, '24.3.88') : undefined,
-      ...timeChoice(scope, 'effective', courseOf(activity)),
+      statusReason: isRefused ? consumeValues(scope, activity, TEMPLATE.reason) : undefined,
+      ...timeChoice(scope, 'effective', findCourseTime(activity)),
       dateAsserted: authoredAt(scope, activity),
-      dosage: [dosageOf(scope, activity, row)],
+      dosage: [mapDosage(scope, activity, row)],
     })
   }
-  const { boundsDateTime, boundsPeriod } = timeChoice(scope, 'bounds', courseOf(activity))
+  const { boundsDateTime, boundsPeriod } = timeChoice(scope, 'bounds', findCourseTime(activity))
   // In a list of medications, the mood INT is how a prescription is written.
   const isPrescribed =
     activity.attributes['moodCode'] === 'INT' &&
-    isListed(scope) &&
-    !hasTemplate(activity, '22.4.42')
+    isInMedicationList(scope) &&
+    !hasTemplate(activity, TEMPLATE.plannedMedication)
   return resource(scope, 'MedicationRequest', {
     ...common,
     status: currentStatus(scope, activity, row),
@@ -269,13 +285,13 @@ export function medication(outer: Scope, activity: Element): Fields | undefined 
     authoredOn: authoredAt(scope, activity),
     requester:
       addPractitioner(scope, first(activity, 'author/assignedAuthor')) ?? findPrescriber(activity),
-    dosageInstruction: [dosageOf(scope, activity, row, { event: [boundsDateTime], boundsPeriod })],
+    dosageInstruction: [mapDosage(scope, activity, row, { event: [boundsDateTime], boundsPeriod })],
   })
 }
 
 /** The author of the Medication Supply Order. */
 function findPrescriber(activity: Element): Fields | undefined {
-  const order = statementsIn(activity).find((each) => hasTemplate(each, '22.4.17'))
+  const order = statementsIn(activity).find((each) => hasTemplate(each, TEMPLATE.supplyOrder))
   return nameReference(first(order, 'author/assignedAuthor'))
 }
 
@@ -287,15 +303,17 @@ export function intentOf({ attributes: { moodCode } }: Element): string {
 export function immunization(outer: Scope, activity: Element): Fields | undefined {
   if (!isEvent(activity)) return medication(outer, activity)
   const scope = withOwnRow(outer, activity)
-  const vaccine = productOf(scope, activity)
+  const vaccine = readProduct(scope, activity)
   if (isCarePlaceholder(vaccine)) return undefined
   const product = first(activity, 'consumable/manufacturedProduct')
   const isSkipped =
     isNegated(activity) ||
     /^(?:cancelled|aborted|held|suspended|new)$/.test(statusOf(activity) ?? '')
-  const { start, end } = periodOf(scope, courseOf(activity))
+  const { start, end } = mapPeriod(scope, findCourseTime(activity))
   const date = start ?? end
-  const refusals = take(scope, activity, '22.4.53').flatMap((each) => concepts(scope, each, 'code'))
+  const refusals = consume(scope, activity, TEMPLATE.immunizationRefusal).flatMap((each) =>
+    concepts(scope, each, 'code'),
+  )
   const given = {
     lotNumber: textOf(first(product, 'manufacturedMaterial/lotNumberText')),
     manufacturer: { display: textOf(first(product, 'manufacturerOrganization/name')) },
@@ -313,7 +331,7 @@ export function immunization(outer: Scope, activity: Element): Fields | undefine
     recorded: authoredAt(scope, activity),
     ...(!isSkipped && given),
     performer: addPerformers(scope, activity).map((actor) => ({ actor })),
-    note: notesOf(scope, activity),
-    reasonCode: takeValues(scope, activity, '22.4.19'),
+    note: consumeNotes(scope, activity),
+    reasonCode: consumeValues(scope, activity, TEMPLATE.indication),
   })
 }

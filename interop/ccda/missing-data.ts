@@ -1,4 +1,4 @@
-/** US Core asks for the reason `unknown` in a mandatory element that the source does not give. */
+/** Fills the mandatory elements that a document does not give with `unknown`, as US Core asks. */
 import { lookUp, type Json } from '../../clinical/json.ts'
 
 /** For a required element that the document does not give. */
@@ -8,6 +8,7 @@ export const UNKNOWN = {
   ],
 }
 
+/** For each resource type, a function that returns the elements to add. */
 const GAPS: Readonly<Record<string, (resource: Json) => Json>> = {
   DiagnosticReport: ({ issued, status }) =>
     issued || !/^(?:preliminary|final)$/.test(String(status)) ? {} : { _issued: UNKNOWN },
@@ -20,7 +21,7 @@ const GAPS: Readonly<Record<string, (resource: Json) => Json>> = {
     identifier ? {} : { identifier: [{ _system: UNKNOWN, _value: UNKNOWN }] },
 }
 
-/** Takes a resource without empty elements. */
+/** Adds the missing mandatory elements. The resource must have had its empty elements removed. */
 export function withAbsentReasons(resource: Json): Json {
   return { ...resource, ...lookUp(GAPS, String(resource['resourceType']))?.(resource) }
 }

@@ -21,8 +21,17 @@ import {
 import { UNKNOWN } from './missing-data.ts'
 import type { Fields, Reference } from './output.ts'
 import { addPerformers } from './parties.ts'
-import { hasTemplate, isNegated, lookUp, notesOf, resource, statusIn, type Scope } from './scope.ts'
+import {
+  hasTemplate,
+  isNegated,
+  lookUp,
+  consumeNotes,
+  resource,
+  statusIn,
+  type Scope,
+} from './scope.ts'
 import { HL7, LOINC, UCUM } from './systems.ts'
+import { SECTION, TEMPLATE } from './templates.ts'
 import { dateTime, timeChoice } from './time.ts'
 import { all, attribute, first, type Element } from './xml.ts'
 
@@ -73,8 +82,8 @@ const absent = (reason = 'unknown'): Fields => ({
 const findVitalSign = (code: Concept | undefined): VitalSign | undefined =>
   VITAL_SIGNS.find(({ required, specific }) => hasCode(code, required, ...specific))
 
-/** `value[x]`, by the declared type or else by the attributes. Empty if there is no value. */
-export function valueOf(scope: Scope, value: Element | undefined): Fields {
+/** Converts a value to `value[x]`, by its declared type or else its attributes. Empty if there is none. */
+export function mapValue(scope: Scope, value: Element | undefined): Fields {
   if (value === undefined) return {}
   const { 'xsi:type': type = '', value: written, code } = value.attributes
   if (/^C[DEOVS]$/.test(type) || code !== undefined) {
@@ -103,39 +112,48 @@ export function valueOf(scope: Scope, value: Element | undefined): Fields {
   return { valueString: asWritten ?? scope.narrative.text(value) }
 }
 
-function resultOf(scope: Scope, observation: Element): Fields {
+function mapResult(scope: Scope, observation: Element): Fields {
   const [value, ...more] = all(observation, 'value')
   if (more.length > 0) scope.output.skip('further values of an observation')
-  const result = valueOf(scope, value)
+  const result = mapValue(scope, value)
   if (!isEmpty(result)) return result
   return absent(lookUp(ABSENT_REASONS, value?.attributes['nullFlavor']))
 }
 
-function rangeOf(scope: Scope, element: Element): Fields {
+function mapReferenceRange(scope: Scope, element: Element): Fields {
   const value = first(element, 'value')
   const limits = bounds(scope, value)
   const coded = value?.attributes['code'] === undefined ? undefined : concept(scope, value)
-  const text =
-    scope.narrative.text(first(element, 'text')) ??
-    (isEmpty(limits) ? (coded ? nameOf(coded) : scope.narrative.text(value)) : undefined)
+  let text = scope.narrative.text(first(element, 'text'))
+  if (text === undefined && isEmpty(limits))
+    text = coded ? nameOf(coded) : scope.narrative.text(value)
   if (isEmpty([limits, text])) return {}
   // A range without a type is the normal one, so a "high" range must say so.
   const meaning = concept(scope, first(element, 'interpretationCode'))
   return { ...limits, type: hasCode(meaning, 'N') ? undefined : meaning, text }
 }
 
-function categoryOf(
+function chooseCategory(
   scope: Scope,
   observation: Element,
   code: Concept | undefined,
   isImaging = scope.parent?.isImaging,
 ): string | undefined {
-  if (hasTemplate(observation, '22.4.27')) return 'vital-signs'
+  if (hasTemplate(observation, TEMPLATE.vitalSign)) return 'vital-signs'
   if (findVitalSign(code)) return 'vital-signs'
-  if (hasTemplate(observation, '6.2.12', '6.2.13', '6.2.14')) return 'imaging'
-  if (hasTemplate(observation, '22.4.69', '22.4.86')) return 'survey'
-  if (hasTemplate(observation, '22.4.13')) return 'procedure'
-  if (!hasTemplate(observation, '22.4.2') && scope.section !== '30954-2') {
+  if (
+    hasTemplate(
+      observation,
+      TEMPLATE.imagingText,
+      TEMPLATE.imagingCode,
+      TEMPLATE.imagingMeasurement,
+    )
+  )
+    return 'imaging'
+  if (hasTemplate(observation, TEMPLATE.assessmentScale, TEMPLATE.assessmentScaleItem))
+    return 'survey'
+  if (hasTemplate(observation, TEMPLATE.procedureObservation)) return 'procedure'
+  if (!hasTemplate(observation, TEMPLATE.result) && scope.section !== SECTION.results) {
     return lookUp(SECTION_CATEGORIES, scope.section)
   }
   return isImaging ? 'imaging' : 'laboratory'
@@ -143,14 +161,18 @@ function categoryOf(
 
 /** US Core's categories for what FHIR's own list lacks. */
 function assessmentCategory({ section }: Scope, observation: Element): Concept | undefined {
-  const isCognitive = hasTemplate(observation, '22.4.73', '22.4.74') || section === '10190-7'
-  const isFunctional = hasTemplate(observation, '22.4.67', '22.4.68') || section === '47420-5'
+  const isCognitive =
+    hasTemplate(observation, TEMPLATE.cognitiveProblem, TEMPLATE.mentalStatus) ||
+    section === SECTION.mentalStatus
+  const isFunctional =
+    hasTemplate(observation, TEMPLATE.functionalStatus, TEMPLATE.functionalProblem) ||
+    section === SECTION.functionalStatus
   if (!isCognitive && !isFunctional) return undefined
   const code = isCognitive ? 'cognitive-status' : 'functional-status'
   return { coding: [{ system: `${US_CORE}/CodeSystem/us-core-category`, code }] }
 }
 
-/** The Results section holds radiology too, which CPT numbers from 70000. */
+/** Whether a statement has one of CPT's radiology codes, 70000 to 79999. */
 export function hasImagingCode(statement: Element): boolean {
   return codingsOf(first(statement, 'code')).some(
     (each) => each.system?.endsWith('/cpt') && /^7\d{4}$/.test(each.code),
@@ -161,8 +183,8 @@ function timeOf(scope: Scope, observation: Element): Element | undefined {
   return first(observation, 'effectiveTime') ?? scope.parent?.effectiveTime
 }
 
-/** A fluid, or the organism whose susceptibilities were tested. */
-function specimenOf(scope: Scope, statement: Element): Fields {
+/** Names the specimen: a fluid, or the organism whose susceptibilities were tested. */
+function mapSpecimen(scope: Scope, statement: Element): Fields {
   const entity = first(statement, 'specimen/specimenRole/specimenPlayingEntity')
   const named = conceptOrText(scope, first(entity, 'code'), first(entity, 'name'))
   return { display: named && nameOf(named) }
@@ -170,7 +192,7 @@ function specimenOf(scope: Scope, statement: Element): Fields {
 
 export function observation(scope: Scope, element: Element): Fields | undefined {
   let code = conceptOrText(scope, first(element, 'code'), first(element, 'text'))
-  let result = resultOf(scope, element)
+  let result = mapResult(scope, element)
   if (code === undefined && 'dataAbsentReason' in result) return undefined
   if (isNegated(element)) {
     // FHIR cannot negate a value. Without its code, no search takes it for a finding.
@@ -188,7 +210,7 @@ export function observation(scope: Scope, element: Element): Fields | undefined 
     identifier: identifiers(element),
     status: statusIn(scope, element, STATUSES) ?? 'unknown',
     category: [
-      hl7Concept('observation-category', categoryOf(scope, element, code)) ??
+      hl7Concept('observation-category', chooseCategory(scope, element, code)) ??
         assessmentCategory(scope, element),
     ],
     code: code ?? UNKNOWN,
@@ -197,17 +219,20 @@ export function observation(scope: Scope, element: Element): Fields | undefined 
     performer: addPerformers(scope, element),
     ...result,
     interpretation,
-    note: notesOf(scope, element),
+    note: consumeNotes(scope, element),
     bodySite: concept(scope, first(element, 'targetSiteCode')),
     method: concept(scope, first(element, 'methodCode')),
-    specimen: specimenOf(scope, element),
+    specimen: mapSpecimen(scope, element),
     referenceRange: all(element, 'referenceRange/observationRange').map((each) =>
-      rangeOf(scope, each),
+      mapReferenceRange(scope, each),
     ),
   })
 }
 
-/** FHIR requires UCUM for a vital sign, whose unit vendors spell in many ways. */
+/**
+ * Adds the UCUM code to a result's unit. FHIR requires UCUM for a vital sign, whose unit vendors
+ * spell in many ways.
+ */
 function withUnitCode(result: Fields): Fields {
   const amount = result['valueQuantity'] as Fields | undefined
   const name = amount?.['unit']
@@ -220,14 +245,17 @@ function withUnitCode(result: Fields): Fields {
   return { valueQuantity: { ...amount, unit, system: UCUM, code, extension } }
 }
 
-/** FHIR has one Observation for a blood pressure. Joins the halves that have the same time. */
+/** Merges each systolic and diastolic Observation of the same time into one, as FHIR requires. */
 export function joinBloodPressures(resources: readonly Fields[]): Fields[] {
   const joined: Fields[] = []
+  // The panels that still lack a component, by that component's position and their shared fields.
   const waiting = new Map<string, Fields[]>()
   for (const each of resources) {
     const isObservation = each['resourceType'] === 'Observation'
-    const half = [SYSTOLIC, DIASTOLIC].findIndex((code) => hasCode(each['code'] as Concept, code))
-    if (!isObservation || half < 0) {
+    const componentIndex = [SYSTOLIC, DIASTOLIC].findIndex((code) =>
+      hasCode(each['code'] as Concept, code),
+    )
+    if (!isObservation || componentIndex < 0) {
       joined.push(each)
       continue
     }
@@ -236,7 +264,7 @@ export function joinBloodPressures(resources: readonly Fields[]): Fields[] {
     const shared = { meta, status, subject, effectiveDateTime, effectivePeriod, bodySite, method }
     const digest = sha256Hex(Buffer.from(JSON.stringify(shared)))
     const keyOf = (missing: number): string => `${missing}${digest}`
-    let panel = waiting.get(keyOf(half))?.shift()
+    let panel = waiting.get(keyOf(componentIndex))?.shift()
     if (panel === undefined) {
       panel = {
         resourceType,
@@ -246,10 +274,12 @@ export function joinBloodPressures(resources: readonly Fields[]): Fields[] {
         component: [SYSTOLIC, DIASTOLIC].map((code) => ({ code: loinc(code), ...absent() })),
       }
       joined.push(panel)
-      if (!waiting.has(keyOf(1 - half))) waiting.set(keyOf(1 - half), [])
-      waiting.get(keyOf(1 - half))!.push(panel)
+      const otherKey = keyOf(1 - componentIndex)
+      if (!waiting.has(otherKey)) waiting.set(otherKey, [])
+      waiting.get(otherKey)!.push(panel)
     }
-    ;(panel['component'] as Fields[])[half] = component
+    const components = panel['component'] as Fields[]
+    components[componentIndex] = component
     for (const [name, items] of Object.entries({ identifier, performer, note })) {
       const both = [panel[name] ?? [], items].flat()
       panel[name] = [...new Map(both.map((item) => [JSON.stringify(item), item])).values()]
@@ -269,9 +299,11 @@ function findIssueTime(scope: Scope, organizer: Element): string | undefined {
   return latestAt('author/time') ?? latestAt('component/observation/author/time')
 }
 
+/** Maps a Result Organizer to a DiagnosticReport that lists `result`. */
 export function report(scope: Scope, organizer: Element, result: Reference[]): Fields {
   const time = first(organizer, 'effectiveTime') ?? first(organizer, 'component/*/effectiveTime')
-  const isImaging = categoryOf(scope, organizer, undefined, hasImagingCode(organizer)) === 'imaging'
+  const isImaging =
+    chooseCategory(scope, organizer, undefined, hasImagingCode(organizer)) === 'imaging'
   return resource(scope, 'DiagnosticReport', {
     identifier: identifiers(organizer),
     status: statusIn(scope, organizer, STATUSES) ?? 'unknown',
@@ -281,7 +313,7 @@ export function report(scope: Scope, organizer: Element, result: Reference[]): F
     ...timeChoice(scope, 'effective', time),
     issued: findIssueTime(scope, organizer),
     performer: addPerformers(scope, organizer),
-    specimen: [specimenOf(scope, organizer)],
+    specimen: [mapSpecimen(scope, organizer)],
     result,
   })
 }

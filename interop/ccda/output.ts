@@ -57,7 +57,7 @@ export class Output {
     return repeats === 1 ? added : this.addOnce(resource, String(repeats))
   }
 
-  /** Neither this nor a warning may hold a value of the document. */
+  /** Counts something that was not mapped. Like a warning, its text must quote no value of the document. */
   skip(what: string): void {
     increment(this.#unmapped, what)
   }
@@ -90,7 +90,7 @@ function uuidOf(text: string): string {
   return hex.replace(/^(.{8})(.{4}).(.{3}).(.{3})(.{12}).*/, '$1-$2-8$3-8$4-$5')
 }
 
-/** FHIR allows no empty string, list or object. */
+/** Copies a value without the empty strings, lists and objects that FHIR forbids. */
 export function prune(value: unknown, spend?: Spend): unknown {
   if (typeof value === 'string') spend?.(value.length)
   if (value === '') return undefined

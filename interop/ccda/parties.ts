@@ -4,7 +4,7 @@ import { groupExtension, type StatedGroup } from '../us-core.ts'
 import { concept, concepts, genderOf, identifiers, isEmpty } from './datatypes.ts'
 import type { Fields, Reference } from './output.ts'
 import { lookUp, resource, type Scope } from './scope.ts'
-import { dateOf, dateTime, periodOf } from './time.ts'
+import { dateOf, dateTime, mapPeriod } from './time.ts'
 import { all, attribute, children, first, textOf, type Element } from './xml.ts'
 
 const NAME_USES = { L: 'official', C: 'official', P: 'nickname', A: 'nickname' }
@@ -26,7 +26,7 @@ function names(scope: Scope, person: Element | undefined): Fields[] {
       given: texts(name, 'given'),
       prefix: texts(name, 'prefix'),
       suffix: texts(name, 'suffix'),
-      period: { end: periodOf(scope, first(name, 'validTime')).end },
+      period: { end: mapPeriod(scope, first(name, 'validTime')).end },
     }
   })
 }
@@ -64,8 +64,8 @@ function readGroups(person: Element | undefined, name: string): StatedGroup[] {
   }))
 }
 
-/** It has no label: a label on a Patient would close that patient's whole chart. */
-export function patientOf(scope: Scope, role: Element): Fields {
+/** Maps the patient. The resource gets no security label, which would restrict her whole chart. */
+export function mapPatient(scope: Scope, role: Element): Fields {
   const person = first(role, 'patient')
   const died = dateTime(scope, first(person, 'sdtc:deceasedTime'))
   const isDead = lookUp(
@@ -139,7 +139,7 @@ export function nameReference(role: Element | undefined): Fields | undefined {
   return display === undefined ? undefined : { display }
 }
 
-/** The person of each `performer`, or else the organization. */
+/** Adds the person of each `performer`, or else the organization, and returns the references. */
 export function addPerformers(scope: Scope, element: Element): Reference[] {
   return all(element, 'performer/assignedEntity').flatMap(
     (role) =>

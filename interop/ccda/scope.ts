@@ -1,9 +1,13 @@
-/** What a mapping knows at one place in a document, and how it reads a clinical statement there. */
+/**
+ * The context that every C-CDA mapping gets (the sender, the patient, the enclosing section and the
+ * output), and the helpers that read a clinical statement in that context.
+ */
 import type { Sender } from '../senders.ts'
 import { checkLimit } from './limits.ts'
 import type { Fields, Output, Reference } from './output.ts'
 import { HL7, systemOf } from './systems.ts'
 import type { Table } from './table.ts'
+import { TEMPLATE } from './templates.ts'
 import { all, attribute, descendants, first, textOf, type Element } from './xml.ts'
 
 export interface Label {
@@ -11,7 +15,7 @@ export interface Label {
   readonly code: string
 }
 
-/** What its members need to know of a statement. It is read once, however many they are. */
+/** What nested statements need to know of the statement around them. It is read only once. */
 export interface Parent {
   readonly templates: ReadonlySet<string>
   readonly status: string | undefined
@@ -44,6 +48,7 @@ export interface Scope {
 /** FHIR's limit on a string. */
 const STRING_LENGTH_MAX = 1_000_000
 
+/** Resolves an entry's references into the document's narrative. */
 export class Narrative {
   readonly #byId = new Map<string, Element>()
   readonly #texts = new Map<Element, string | undefined>()
@@ -67,7 +72,8 @@ export class Narrative {
     }
     const text = textOf(element) ?? (target && this.#texts.get(target))
     if (text === undefined) return undefined
-    checkLimit('textLengthMax', (this.#length += text.length))
+    this.#length += text.length
+    checkLimit('textLengthMax', this.#length)
     if (text.length <= STRING_LENGTH_MAX) return text
     this.#output.warn('a text is too long for FHIR, and is whole only in the original')
     return `${text.slice(0, STRING_LENGTH_MAX).toWellFormed()}…`
@@ -95,11 +101,12 @@ export function withLabels(scope: Scope, codes: readonly Element[]): Scope {
   return { ...scope, labels: [...strictest, ...others.values()] }
 }
 
+/** Builds a resource with the security labels that apply at this place in the document. */
 export function resource(scope: Scope, resourceType: string, fields: Fields): Fields {
   return { resourceType, meta: { security: scope.labels }, ...fields }
 }
 
-/** C-CDA's templates are named by what follows 2.16.840.1.113883.10.20, such as `22.4.4`. */
+/** Lists an element's templates, in the short form that `TEMPLATE` uses. */
 export function templatesOf(element: Element | undefined): string[] {
   return all(element, 'templateId').map(({ attributes: { root = '' } }) =>
     root.replace(/^2\.16\.840\.1\.113883\.10\.20\./, ''),
@@ -124,8 +131,8 @@ export function statementsIn(element: Element): Element[] {
     .filter(({ name }) => STATEMENT.test(name))
 }
 
-/** Takes the nested statements of these templates that are not negated. */
-export function take(scope: Scope, element: Element, ...templates: string[]): Element[] {
+/** Returns the nested statements of these templates that are not negated, and marks them as mapped. */
+export function consume(scope: Scope, element: Element, ...templates: string[]): Element[] {
   const found = statementsIn(element).filter(
     (each) => hasTemplate(each, ...templates) && !isNegated(each),
   )
@@ -155,6 +162,7 @@ export function isNullified(scope: Scope, element: Element): boolean {
   return statusOf(element) === 'nullified' || scope.parent?.status === 'nullified'
 }
 
+/** Maps a statement's status through `table`. A nullified statement is `entered-in-error`. */
 export function statusIn(
   scope: Scope,
   element: Element,
@@ -163,9 +171,9 @@ export function statusIn(
   return isNullified(scope, element) ? 'entered-in-error' : lookUp(table, statusOf(element))
 }
 
-/** Comments and instructions. */
-export function notesOf(scope: Scope, element: Element): Fields[] {
-  return take(scope, element, '22.4.64', '22.4.20').map((act) => ({
+/** Maps the nested comments and instructions to notes. */
+export function consumeNotes(scope: Scope, element: Element): Fields[] {
+  return consume(scope, element, TEMPLATE.comment, TEMPLATE.instruction).map((act) => ({
     text: scope.narrative.text(first(act, 'text')),
   }))
 }

@@ -1,5 +1,5 @@
 /** Walks the sections of a document, picks the mapping of each entry, and reports the rest. */
-import { device, encounter, goal, implantsOf, procedure, serviceRequest } from './care.ts'
+import { device, encounter, goal, mapImplants, procedure, serviceRequest } from './care.ts'
 import { immunization, medication } from './medications.ts'
 import { hasImagingCode, joinBloodPressures, observation, report } from './observations.ts'
 import type { Fields, Reference } from './output.ts'
@@ -18,6 +18,7 @@ import {
   type Scope,
 } from './scope.ts'
 import { Table } from './table.ts'
+import { SECTION, TEMPLATE } from './templates.ts'
 import { all, attribute, descendants, first, textOf, type Element } from './xml.ts'
 
 type Mapping = (scope: Scope, statement: Element) => Fields | undefined
@@ -26,9 +27,12 @@ type Mapping = (scope: Scope, statement: Element) => Fields | undefined
 const WRAPPERS = '3 30 33 34 35 36 51 65 80 131 132 146'
   .split(' ')
   .map((number) => `22.4.${number}`)
-  .concat('1.27')
+  .concat(TEMPLATE.ccdProblemAct)
 
-/** Names for the report. These say nothing alone, or FHIR has no simple place for them. */
+/**
+ * The templates that get no resource, with their names for the report. They say nothing alone, or
+ * FHIR has no simple place for them.
+ */
 const UNMAPPED: Readonly<Record<string, string>> = {
   '22.4.5': 'Health Status Observation',
   '22.4.6': 'Problem Status',
@@ -60,44 +64,65 @@ const UNMAPPED: Readonly<Record<string, string>> = {
   '6.2.8': 'SOP Instance Observation',
 }
 
-/** For entries without a known template. */
+/** The mappings of observations that have no template, by their section. */
 const OBSERVATIONS_BY_SECTION: Readonly<Record<string, Mapping>> = {
-  '11450-4': condition,
-  '48765-2': allergy,
+  [SECTION.problems]: condition,
+  [SECTION.allergies]: allergy,
 }
 const FAMILY_HISTORY = '10157-6'
 
-function mappingOf(scope: Scope, statement: Element): Mapping | undefined {
+/** Picks the mapping of a statement. Returns undefined for one that stays only in the original. */
+function chooseMapping(scope: Scope, statement: Element): Mapping | undefined {
   const is = (...templates: string[]): boolean => hasTemplate(statement, ...templates)
   const { name, attributes } = statement
-  if (is('22.4.45', '1.23')) return familyHistory
+  if (is(TEMPLATE.familyHistoryOrganizer, TEMPLATE.ccdFamilyHistoryOrganizer)) return familyHistory
   // The statement is about a relative, a donor or a fetus.
   if (first(statement, 'subject') || scope.section === FAMILY_HISTORY) return undefined
   if (templatesOf(statement).some((each) => lookUp(UNMAPPED, each))) return undefined
   if (attributes['moodCode'] === 'GOL') return goal
   if (!/^(?:EVN|INT|RQO|PRP|PRMS|ARQ|APT)$/.test(attributes['moodCode'] ?? 'EVN')) return undefined
   if (name === 'substanceAdministration') {
-    return is('22.4.52') || scope.section === '11369-6' ? immunization : medication
+    return is(TEMPLATE.immunization) || scope.section === SECTION.immunizations
+      ? immunization
+      : medication
   }
   if (name === 'supply') return isEvent(statement) ? device : undefined
   if (!isEvent(statement)) return serviceRequest
   if (name === 'encounter') return encounter
-  if (name === 'procedure' || is('22.4.12', '22.4.13', '6.2.5')) return procedure
+  if (
+    name === 'procedure' ||
+    is(TEMPLATE.procedureAct, TEMPLATE.procedureObservation, TEMPLATE.imagingProcedure)
+  )
+    return procedure
   if (name !== 'observation') return undefined
-  if (is('22.4.7', '24.3.90', '1.18')) return allergy
-  if (is('22.4.4', '1.28')) return condition
+  if (is(TEMPLATE.allergy, TEMPLATE.substanceOrDeviceAllergy, TEMPLATE.ccdAlert)) return allergy
+  if (is(TEMPLATE.problem, TEMPLATE.ccdProblem)) return condition
   if (templatesOf(statement).length > 0) return observation
   // Inside another observation, it qualifies that one, as a unit or a method does.
   if (scope.parent !== undefined && !scope.parent.isGroup) return undefined
   return lookUp(OBSERVATIONS_BY_SECTION, scope.section) ?? observation
 }
 
+/** Whether a statement only holds other statements, as an organizer or a concern act does. */
 function isGroup(statement: Element): boolean {
-  if (statement.name === 'organizer') return !hasTemplate(statement, '22.4.45', '1.23')
+  if (statement.name === 'organizer')
+    return !hasTemplate(
+      statement,
+      TEMPLATE.familyHistoryOrganizer,
+      TEMPLATE.ccdFamilyHistoryOrganizer,
+    )
   if (statement.name !== 'act') return false
   const holdsProblem = all(statement, 'entryRelationship')
     .filter(({ attributes }) => attributes['typeCode'] === 'SUBJ')
-    .some((each) => hasTemplate(first(each, 'observation'), '22.4.4', '22.4.7', '1.28', '1.18'))
+    .some((each) =>
+      hasTemplate(
+        first(each, 'observation'),
+        TEMPLATE.problem,
+        TEMPLATE.allergy,
+        TEMPLATE.ccdProblem,
+        TEMPLATE.ccdAlert,
+      ),
+    )
   const isBareConcern =
     templatesOf(statement).length === 0 &&
     (attribute(statement, 'code', 'code') === 'CONC' || (holdsProblem && isEvent(statement)))
@@ -115,7 +140,10 @@ function asParent(statement: Element): Parent {
   }
 }
 
-/** Only a well-formed code or OID is quoted, since the report must hold no free text. */
+/**
+ * Names a section in the report. Only a well-formed code or OID is quoted, since the report must
+ * hold no free text.
+ */
 function sectionName(code = ''): string {
   return /^\d{1,6}(?:-\d)?$/.test(code) ? `section ${code}` : 'section without a standard code'
 }
@@ -154,7 +182,7 @@ class Walker {
     const hasText = textOf(first(section, 'text')) && !section.attributes['nullFlavor']
     if (statements.length === 0 && hasText) scope.output.skip(`narrative of ${sectionName(code)}`)
     const resources = statements.flatMap((statement) =>
-      this.#statement(withLabels(scope, markingsIn(statement)), statement),
+      this.#mapStatement(withLabels(scope, markingsIn(statement)), statement),
     )
     this.#add(scope, resources)
     for (const inner of all(section, 'component/section')) this.section(scope, inner)
@@ -167,21 +195,11 @@ class Walker {
   }
 
   /** Returns the statement's own resources, for the caller to add. Nested ones are added here. */
-  #statement(scope: Scope, statement: Element): Fields[] {
+  #mapStatement(scope: Scope, statement: Element): Fields[] {
+    if (isGroup(statement) && !isNegated(statement) && !first(statement, 'subject'))
+      return this.#mapGroup(scope, statement)
     const hasNoInformation = statement.attributes['nullFlavor'] && !isNegated(statement)
-    if (isGroup(statement) && !isNegated(statement) && !first(statement, 'subject')) {
-      const members = this.#nested(scope, statement)
-      const isPanel = hasTemplate(statement, '22.4.1') || scope.section === '30954-2'
-      if (statement.name !== 'organizer' || !isPanel) return members
-      const isResult = (each: Fields): boolean => each['resourceType'] === 'Observation'
-      const results = this.#add(scope, members.filter(isResult))
-      const others = members.filter((each) => !isResult(each))
-      // A culture's organizer holds the organism, and another organizer with its susceptibilities.
-      for (const each of resultsIn(others)) results.push(each)
-      if (results.length > 0 || !hasNoInformation) others.push(report(scope, statement, results))
-      return others
-    }
-    const mapping = hasNoInformation ? undefined : mappingOf(scope, statement)
+    const mapping = hasNoInformation ? undefined : chooseMapping(scope, statement)
     const mapped = mapping?.(scope, statement)
     if (mapped === undefined) {
       skip(scope, statement)
@@ -193,25 +211,45 @@ class Walker {
       for (const each of statementsIn(statement)) if (!scope.used.has(each)) skip(scope, each)
       return [mapped]
     }
-    const nested = this.#nested(scope, statement)
-    if (mapping === procedure) nested.push(...implantsOf(scope, statement))
-    const link = (type: string): Reference[] =>
-      this.#add(
-        scope,
-        nested.filter((each) => each['resourceType'] === type),
-      )
-    const linked = mapping === encounter ? 'Condition' : mapping === observation && 'Observation'
-    if (linked === 'Condition')
-      mapped['diagnosis'] = link(linked).map((each) => ({ condition: each }))
-    if (linked === 'Observation') mapped['hasMember'] = [...link(linked), ...resultsIn(nested)]
-    this.#add(
-      scope,
-      nested.filter((each) => each['resourceType'] !== linked),
-    )
+    const nested = this.#mapNested(scope, statement)
+    if (mapping === procedure) nested.push(...mapImplants(scope, statement))
+    if (mapping === encounter) {
+      const conditions = this.#addAndCite(scope, nested, 'Condition')
+      return [{ ...mapped, diagnosis: conditions.map((each) => ({ condition: each })) }]
+    }
+    if (mapping === observation) {
+      const members = this.#addAndCite(scope, nested, 'Observation')
+      return [{ ...mapped, hasMember: [...members, ...resultsIn(nested)] }]
+    }
+    this.#add(scope, nested)
     return [mapped]
   }
 
-  #nested(scope: Scope, parent: Element): Fields[] {
+  /** Adds all the resources, those of `type` first, and returns the references to those. */
+  #addAndCite(scope: Scope, resources: readonly Fields[], type: string): Reference[] {
+    const cited = resources.filter((each) => each['resourceType'] === type)
+    const others = resources.filter((each) => each['resourceType'] !== type)
+    const references = this.#add(scope, cited)
+    this.#add(scope, others)
+    return references
+  }
+
+  /** Maps a group's members. A panel's results are added here, and a report takes their place. */
+  #mapGroup(scope: Scope, group: Element): Fields[] {
+    const members = this.#mapNested(scope, group)
+    const isPanel =
+      hasTemplate(group, TEMPLATE.resultOrganizer) || scope.section === SECTION.results
+    if (group.name !== 'organizer' || !isPanel) return members
+    const isResult = (each: Fields): boolean => each['resourceType'] === 'Observation'
+    const results = this.#add(scope, members.filter(isResult))
+    const others = members.filter((each) => !isResult(each))
+    // A culture's organizer holds the organism, and another organizer with its susceptibilities.
+    for (const each of resultsIn(others)) results.push(each)
+    if (results.length === 0 && group.attributes['nullFlavor']) return others
+    return [...others, report(scope, group, results)]
+  }
+
+  #mapNested(scope: Scope, parent: Element): Fields[] {
     const denied = new Set(
       all(parent, 'entryRelationship')
         .filter(isNegated)
@@ -220,7 +258,7 @@ class Walker {
     const inner = { ...scope, parent: asParent(parent) }
     return statementsIn(parent).flatMap((each) => {
       if (scope.used.has(each)) return []
-      if (!denied.has(each)) return this.#statement(inner, each)
+      if (!denied.has(each)) return this.#mapStatement(inner, each)
       skip(scope, each)
       return []
     })

@@ -18,7 +18,7 @@ export interface Row {
   /** The dose, route, frequency and directions. Undefined if the table has no such column. */
   readonly instructions: string | undefined
   readonly hasEnd: boolean
-  /** Folded, with a space around each. */
+  /** All words of the row, without case and accents, and with a space around each. */
   readonly words: string
 }
 
@@ -32,7 +32,7 @@ const EMPTY_CELL = /^(?:not (?:available|indicated|specified)|unknown|none|n\/?a
 const END_COLUMN = /^(?:stop|end) ?(?:date)?$/i
 const LABELLED_STATUS = /\bstatus ?[:-] ?(no longer active|on hold|\w+)/i
 const BARE_STATUS = /^(?:active|inactive|discontinued|not.taking)$/i
-/** The search by name reads every row for every entry. */
+/** The largest table that is searched by name, since that reads every row for every entry. */
 const SEARCHED_ROWS_MAX = 300
 
 const spaced = (text: string): string => ` ${wordsOf(text).join(' ')} `
@@ -77,6 +77,7 @@ function readRow(cells: readonly string[], headings: readonly string[]): Row {
     LABELLED_STATUS.exec(whole)?.[1] ||
     cells.find((cell) => BARE_STATUS.test(cell))
   const instructions = allUnder(INSTRUCTION_COLUMN)
+  const filled = distinct(instructions).filter((cell) => !EMPTY_CELL.test(cell))
   const isWorded = (cell: string): boolean =>
     /\p{L}{4}|^\p{L}+$/u.test(cell) && !BARE_STATUS.test(cell)
   return {
@@ -84,12 +85,7 @@ function readRow(cells: readonly string[], headings: readonly string[]): Row {
     headings,
     name: allUnder(NAME_COLUMN).join(' ') || (cells.find(isWorded) ?? ''),
     status: status?.toLowerCase(),
-    instructions:
-      instructions.length > 0
-        ? distinct(instructions)
-            .filter((cell) => !EMPTY_CELL.test(cell))
-            .join(', ')
-        : undefined,
+    instructions: instructions.length > 0 ? filled.join(', ') : undefined,
     hasEnd: /\d/.test(under(END_COLUMN) ?? ''),
     words: spaced(whole),
   }
@@ -160,6 +156,7 @@ export class Table {
     ]
   }
 
+  /** Reads the rows once: list items and table rows, or paragraphs if there are neither. */
   #read(): void {
     const text = this.#unread
     this.#unread = undefined

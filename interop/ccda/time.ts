@@ -20,7 +20,10 @@ export function zoneOf(timestamp = ''): string | undefined {
   return /^[+-](?:(?:0\d|1[0-3]):[0-5]\d|14:00)$/.test(offset) ? offset : undefined
 }
 
-/** A FHIR dateTime. FHIR allows no time of day without a zone. */
+/**
+ * Converts a timestamp to a FHIR dateTime. FHIR allows no time of day without a zone, so one that
+ * lacks it takes the sender's zone or the document's, or else keeps only its date.
+ */
 export function dateTime(scope: Scope, element: Element | undefined): string | undefined {
   const value = element?.attributes['value']
   if (value === undefined) return undefined
@@ -52,8 +55,8 @@ export function dateOf(scope: Scope, element: Element | undefined): string | und
   return element && dateTime(scope, { ...element, attributes: { value } })?.slice(0, 10)
 }
 
-/** The interval of an element. A single time is its start. */
-export function periodOf(scope: Scope, element: Element | undefined): Period {
+/** Converts an interval to a Period. A single time becomes its start. */
+export function mapPeriod(scope: Scope, element: Element | undefined): Period {
   const start =
     dateTime(scope, first(element, 'low')) ??
     dateTime(scope, element) ??
@@ -73,7 +76,7 @@ export function periodOf(scope: Scope, element: Element | undefined): Period {
 
 /** `<name>DateTime` for a single time, `<name>Period` for an interval. */
 export function timeChoice(scope: Scope, name: string, element: Element | undefined): Fields {
-  const { start, end } = periodOf(scope, element)
+  const { start, end } = mapPeriod(scope, element)
   const isPoint = start === end || (end === undefined && !first(element, 'low'))
   return isPoint ? { [`${name}DateTime`]: start } : { [`${name}Period`]: { start, end } }
 }

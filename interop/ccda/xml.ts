@@ -18,7 +18,10 @@ const CDA = 'urn:hl7-org:v3'
 const SDTC = 'urn:hl7-org:sdtc'
 const XSI = 'http://www.w3.org/2001/XMLSchema-instance'
 
-/** Throws `CCDA_MALFORMED`, `CCDA_ENTITIES` and `CCDA_TOO_LARGE`. */
+/**
+ * Parses a document and returns its root. Throws `CCDA_MALFORMED`, `CCDA_ENTITIES` and
+ * `CCDA_TOO_LARGE`.
+ */
 export function parseXml(bytes: Uint8Array): Element {
   checkLimit('documentBytesMax', bytes.length)
   // Documents that were pasted together from examples use these prefixes without declaring them.
@@ -40,7 +43,8 @@ export function parseXml(bytes: Uint8Array): Element {
   })
   parser.on('opentag', (tag) => {
     checkLimit('depthMax', open.length)
-    checkLimit('elementCountMax', ++count)
+    count++
+    checkLimit('elementCountMax', count)
     const element = elementOf(tag)
     open.at(-1)!.content.push(element)
     open.push(element)
@@ -70,15 +74,22 @@ function elementOf(tag: SaxesTagNS): Element {
     if (uri === '') attributes[local] = value.trim()
     else if (uri === XSI) attributes[`xsi:${local}`] = value.slice(value.indexOf(':') + 1).trim()
   }
-  const prefix = tag.uri === CDA || tag.uri === '' ? '' : tag.uri === SDTC ? 'sdtc:' : 'other:'
-  return { name: prefix + tag.local, attributes, content: [] }
+  return { name: namespacePrefix(tag.uri) + tag.local, attributes, content: [] }
+}
+
+function namespacePrefix(uri: string): string {
+  if (uri === CDA || uri === '') return ''
+  return uri === SDTC ? 'sdtc:' : 'other:'
 }
 
 export function children(element: Element | undefined): Element[] {
   return element?.content.filter((child) => typeof child !== 'string') ?? []
 }
 
-/** Each member of a panel looks at the panel's time, which without an index takes quadratic time. */
+/**
+ * The children of large elements, by name. Each member of a panel looks at the panel's time, which
+ * without an index takes quadratic time.
+ */
 const indexes = new WeakMap<Element, Map<string, Element[]>>()
 
 function childrenNamed(element: Element, name: string): Element[] {
