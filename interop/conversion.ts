@@ -16,7 +16,7 @@ export interface PatientFacts extends PatientSource {
   readonly numbers?: PatientNumbers
   /** From each MRG of a merge, or the other PID of an unmerge. */
   readonly others?: readonly PatientNumbers[]
-  /** It denies or clears a death. */
+  /** The message denies or clears a death. */
   readonly isAlive?: boolean
   /** Tells apart patients who have neither a name nor a record number. */
   readonly visit?: string
@@ -45,7 +45,7 @@ export interface Conversion {
   /** The number of the visit that a message is about. */
   readonly visit?: Identifier | undefined
   readonly moves?: readonly VisitMove[]
-  /** Of a message's text. */
+  /** The digest of a message's text. */
   readonly digest?: string
   readonly sender: Sender
   /** MSH-9, such as `ADT` and `A08`. A document has the type `CDA` and an empty event. */
@@ -57,7 +57,7 @@ export interface Conversion {
   readonly fullBundle?: Uint8Array
   /** When the source recorded it: EVN-2, else EVN-6, or the time of a document. */
   readonly recorded?: string | undefined
-  /** By resource id. */
+  /** Hints for the update rules, by resource id. */
   readonly hints?: ReadonlyMap<string, Hints>
 }
 
@@ -66,7 +66,7 @@ export interface Hints {
   readonly role?: Role
   /** What it says about disputed facts that its resource does not show, such as a refusal. */
   readonly claims?: Stated
-  /** Names it in every message of its sender, whatever the patient's number. */
+  /** A name for the resource that is the same in all its sender's messages, under any patient number. */
   readonly name?: string
   /** With a patient number between them, these give the id that it gets under that number. */
   readonly idParts?: readonly [sender: unknown, name: string]
@@ -85,7 +85,7 @@ export interface Hints {
   readonly setId?: number | undefined
   /** The sender left out earlier OBX segments and kept the numbering. */
   readonly keepsSetIds?: boolean
-  /** Its type is TX or FT. */
+  /** The result's value type is TX or FT. */
   readonly isProse?: boolean | undefined
   /** It is the text of a report: all of it, some later lines or parts alone, or an addition. */
   readonly text?: 'whole' | 'excerpt' | 'addendum' | undefined
@@ -95,7 +95,7 @@ export interface Hints {
     | undefined
   /** The sender says that it changes something sent before. */
   readonly isChange?: boolean
-  /** It is no snapshot, whatever its sender's setting. */
+  /** The resource is not a full snapshot, whatever its sender's setting. */
   readonly isPartial?: boolean
   /** The report or immunization is withdrawn with its results. */
   readonly cancels?: boolean
@@ -117,12 +117,16 @@ export type Spend = (length: number) => void
 
 const MIB = 1024 * 1024
 
-/** One long value may be copied into many resources, so limits on the input do not bound the output. */
+/**
+ * Creates the counter that bounds a conversion's output. One long value may be copied into many
+ * resources, so limits on the input do not bound the output.
+ */
 export function createBudget(inputBytes: number, code: string): Spend {
   const outputLengthMax = Math.min(8 * MIB + 64 * inputBytes, 128 * MIB)
   let spent = 0
   return (length) => {
-    if ((spent += length) <= outputLengthMax) return
+    spent += length
+    if (spent <= outputLengthMax) return
     const message = 'the input converts to more FHIR than the limit for its size'
     throw new SteleError({ code, message, details: { outputLengthMax } })
   }

@@ -38,7 +38,7 @@ export function recognizeWearable(text: string): WearableFormat | undefined {
   return fitbitHeader(text) === undefined ? undefined : 'fitbit'
 }
 
-/** The same bytes, for a reader of clinical records. Throws `FHIR_NOT_*` for wearable data. */
+/** Passes a stream on unchanged, but throws `FHIR_NOT_*` if it starts like wearable data. */
 export async function* refusingWearables(
   source: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {

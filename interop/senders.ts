@@ -4,7 +4,7 @@ import { groupBy } from '../primitives/group-by.ts'
 /** One of a sender's own codes, and the standard code that it means. */
 export interface LocalCode {
   readonly code: string
-  /** As the sender names it. Without it, any system that is not a standard one. */
+  /** The code's system as the sender names it. If absent, any system that is not a standard one. */
   readonly system?: string
   readonly to: { readonly system: string; readonly code: string; readonly display?: string }
 }
@@ -59,7 +59,7 @@ export function matches(entry: SenderSettings, origin: Origin): boolean {
   return isClient && fits('application') && fits('facility')
 }
 
-/** Tables have thousands of rows, and every coded value is looked up. */
+/** An index of each sender's table. Tables have thousands of rows, and every coded value is looked up. */
 const codeIndexes = new WeakMap<readonly LocalCode[], ReadonlyMap<string, LocalCode[]>>()
 
 /** What the sender's table makes of a code. `system` is as the sender wrote it. */
@@ -80,7 +80,7 @@ export function mappedCode(
   return (exact ?? rows.find((row) => row.system === undefined && !isStandard))?.to
 }
 
-/** Letter case matters, as in mU and MU. */
+/** Looks a unit up in the sender's table. Letter case matters, as in mU and MU. */
 export function mappedUnit({ units = {} }: Sender, unit = ''): string | undefined {
   return Object.hasOwn(units, unit) ? units[unit] : undefined
 }

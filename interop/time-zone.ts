@@ -1,10 +1,13 @@
 /** Finds the UTC offset of a local time in an IANA time zone. */
 
 const DAY_MS = 86_400_000
-/** By zone, in lower case, so that other spellings do not add entries. */
+/** Cached formats by zone, in lower case, so that other spellings do not add entries. */
 const formats = new Map<string, Intl.DateTimeFormat>()
 
-/** Not an abbreviation: `EST` would silently lack daylight saving, and `BST` means Bangladesh. */
+/**
+ * Whether a name is an IANA zone. An abbreviation is refused: `EST` would silently lack daylight
+ * saving, and `BST` means Bangladesh.
+ */
 export function isTimeZone(name: string): boolean {
   try {
     return /\/|^UTC$/i.test(name) && offsetAt(name, 0) !== ''

@@ -6,24 +6,24 @@ import type { CsvLimits } from './limits.ts'
 
 export const LINE_BREAK = /\r\n?|\n/g
 
-/** In one record. The library copies the cell for each of them. */
+/** The most quotes inside the unquoted cells of one record. The library copies the cell for each. */
 const INNER_QUOTES_MAX = 1000
 
-const AFTER_QUOTE = [
-  'text follows a closing quote',
-  'after a closing quote come the separator or the end of the line',
-] as const
+const AFTER_QUOTE = {
+  message: 'text follows a closing quote',
+  rule: 'after a closing quote come the separator or the end of the line',
+}
 
 /** Message and rule for each syntax error. The library's own messages quote the cell. */
-const SYNTAX_ERRORS: Readonly<Record<string, readonly [string, string]>> = {
-  CSV_QUOTE_NOT_CLOSED: [
-    'a quoted cell has no end',
-    'a quote that opens a cell is closed by another',
-  ],
-  INVALID_OPENING_QUOTE: [
-    'a quote stands inside an unquoted cell',
-    'a cell with a quote stands in quotes, and the quote is doubled',
-  ],
+const SYNTAX_ERRORS: Readonly<Record<string, { message: string; rule: string }>> = {
+  CSV_QUOTE_NOT_CLOSED: {
+    message: 'a quoted cell has no end',
+    rule: 'a quote that opens a cell is closed by another',
+  },
+  INVALID_OPENING_QUOTE: {
+    message: 'a quote stands inside an unquoted cell',
+    rule: 'a cell with a quote stands in quotes, and the quote is doubled',
+  },
   CSV_INVALID_CLOSING_QUOTE: AFTER_QUOTE,
   CSV_NON_TRIMABLE_CHAR_AFTER_CLOSING_QUOTE: AFTER_QUOTE,
 }
@@ -58,10 +58,11 @@ export class RecordParser extends Parser {
    */
   allowInnerQuotes(): this {
     const report = this.api.__error.bind(this.api)
-    this.api.__error = (error) =>
-      error.code === 'INVALID_OPENING_QUOTE' && ++this.innerQuotes <= INNER_QUOTES_MAX
-        ? undefined
-        : report(error)
+    this.api.__error = (error) => {
+      if (error.code !== 'INVALID_OPENING_QUOTE') return report(error)
+      this.innerQuotes++
+      return this.innerQuotes <= INNER_QUOTES_MAX ? undefined : report(error)
+    }
     return this
   }
 
@@ -97,16 +98,17 @@ export class RecordParser extends Parser {
     if (!(error instanceof CsvError)) throw error
     const column = Number(error['index']) + 1
     if (error.code === 'CSV_MAX_RECORD_SIZE') throw this.tooLarge(column)
-    const [message, rule] = SYNTAX_ERRORS[error.code] ?? ['the record is not valid', error.code]
+    const { message = 'the record is not valid', rule = error.code } =
+      SYNTAX_ERRORS[error.code] ?? {}
     throw this.refuse('CSV_MALFORMED', message, column, rule)
   }
 
   private tooLarge(column: number): SteleError {
     const { columnsMax, recordCharsMax } = this.limits
-    const [message, bound] =
+    const { message, bound } =
       column > columnsMax
-        ? ['the table has more columns than the limit', `${columnsMax} cells`]
-        : ['a record is longer than the limit', `${recordCharsMax} characters`]
+        ? { message: 'the table has more columns than the limit', bound: `${columnsMax} cells` }
+        : { message: 'a record is longer than the limit', bound: `${recordCharsMax} characters` }
     return this.refuse('CSV_TOO_LARGE', message, column, `a record has at most ${bound}`)
   }
 

@@ -1,11 +1,14 @@
 /**
- * Passes a level on to the rows that cite a name. Bundles of different patients may all count their
- * ids from 1, so a local citation follows only a row of its own chart or bundle.
+ * Passes a resource's confidentiality on to the resources that refer to it, within an import. A row
+ * is a resource's number in the `CitationGraph`, and a level is the result of `packLevel`.
+ *
+ * Bundles of different patients may all count their ids from 1. So a reference that resolves within
+ * its own bundle (a local one) takes a level only from a resource of the same chart or bundle.
  */
 import type { CitationGraph } from './spread.ts'
 
 /** The citers of a name that has more than this many are grouped once and kept. */
-const FEW = 16
+const UNCACHED_CITERS_MAX = 16
 
 interface Group {
   readonly rows: number[]
@@ -17,7 +20,7 @@ export class Citers {
   readonly #graph: CitationGraph
   readonly #owners: Int32Array
   readonly #bundleOf: (row: number) => number
-  readonly #kept = new Map<string, Map<string, Group>>()
+  readonly #cached = new Map<string, Map<string, Group>>()
 
   /** `owners` gives each row's patient, or a negative number if it has none. */
   constructor(graph: CitationGraph, owners: Int32Array, bundleOf: (row: number) => number) {
@@ -26,8 +29,9 @@ export class Citers {
     this.#bundleOf = bundleOf
   }
 
+  /** Raises the rows that cite `name` to `level`, which comes from the row `from`. */
   raise(name: string, level: number, from: number): void {
-    const groups = this.#kept.get(name) ?? this.#group(name)
+    const groups = this.#cached.get(name) ?? this.#group(name)
     if (groups.size === 0) return
     const keys = this.#owners[from]! < 0 ? ['local'] : this.#scopesOf(from)
     for (const key of ['anywhere', ...keys]) {
@@ -38,6 +42,7 @@ export class Citers {
     }
   }
 
+  /** Groups the rows that cite a name by where a level may come from: anywhere, or a chart or bundle. */
   #group(name: string): Map<string, Group> {
     const groups = new Map<string, Group>()
     let count = 0
@@ -49,7 +54,7 @@ export class Citers {
       }
       count++
     }
-    if (count > FEW) this.#kept.set(name, groups)
+    if (count > UNCACHED_CITERS_MAX) this.#cached.set(name, groups)
     return groups
   }
 

@@ -45,7 +45,10 @@ export interface InputValue extends SourceValue {
   readonly isConverted?: boolean
 }
 
-/** Throws what `readValues` and the converters throw. */
+/**
+ * Yields a file's JSON values, or the bundles converted from it. Throws what `readValues` and the
+ * converters throw.
+ */
 export async function* readOrConvert(
   source: AsyncIterable<Uint8Array>,
   file: string,
@@ -71,7 +74,8 @@ export async function* readOrConvert(
       for (const warning of warningsOf(conversion)) warn({ ...warning, ...place })
       options.onConversion?.(conversion)
       const text = new TextDecoder().decode(conversion.bundle)
-      yield { ...place, text, json: parseJson(text, place), index: index++, isConverted: true }
+      yield { ...place, text, json: parseJson(text, place), index, isConverted: true }
+      index++
     }
   } finally {
     await chunks.return(undefined)
@@ -85,12 +89,13 @@ export const warningsOf = ({ warnings, unmapped }: Conversion): ImportWarning[] 
   ),
 ]
 
-/** A warning is cut off at 400 characters, so a long list takes several. */
+/** Joins names into lines. A warning is cut off at 400 characters, so a long list takes several. */
 function joinInLines(names: readonly string[]): string[] {
   const lines: string[] = []
   for (const name of names) {
     const fits = lines.length > 0 && lines.at(-1)!.length + name.length <= 360
-    lines.push(fits ? `${lines.pop()}, ${name}` : name)
+    if (fits) lines[lines.length - 1] += `, ${name}`
+    else lines.push(name)
   }
   return lines
 }
@@ -103,7 +108,8 @@ async function readWhole(
   let length = 0
   for await (const chunk of chunks) {
     parts.push(chunk)
-    if ((length += chunk.length) <= bundleBytesMax) continue
+    length += chunk.length
+    if (length <= bundleBytesMax) continue
     const message = 'the file is larger than the limit for conversion to FHIR; split it'
     throw new SteleError({ code: 'FHIR_TOO_LARGE', message, details: { bundleBytesMax } })
   }

@@ -1,10 +1,13 @@
-/** Tells the devices and files of which each chart that cites them may take a copy (ADR 0178). */
+/**
+ * Recognises the Devices and Binaries that belong to no patient, such as a laboratory's analyzer.
+ * Each chart that cites one may take its own copy (ADR 0178).
+ */
 import { PROVIDER_TYPES } from '../labels/elements.ts'
 import { asText, valuesAt, type JsonObject } from './json.ts'
 import { linksOf, type Link } from './links.ts'
 
 const TYPES: ReadonlySet<unknown> = new Set(['Binary', 'Device', 'DeviceMetric'])
-/** They lead to an organization, a place, a model or another device. */
+/** Elements that refer to an organization, a place, a model or another device. */
 const IMPERSONAL_ELEMENTS = ['owner', 'location', 'definition', 'parent', 'source']
 
 function isImpersonal({ root, target, isUrl }: Link): boolean {

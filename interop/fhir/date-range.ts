@@ -20,7 +20,9 @@ export function parseRange(text: string): Range | undefined {
   if (hour === undefined) {
     const start = midnight.getTime()
     if (day !== undefined) return { start, end: start + DAY_MS }
-    return { start, end: midnight.setUTCMonth(midnight.getUTCMonth() + (month ? 1 : 12)) }
+    const end = new Date(start)
+    end.setUTCMonth(end.getUTCMonth() + (month ? 1 : 12))
+    return { start, end: end.getTime() }
   }
   const digits = fraction?.slice(1, 4) ?? ''
   const ms = Number(second ?? 0) * 1000 + Number(digits.padEnd(3, '0'))

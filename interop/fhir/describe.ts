@@ -1,4 +1,8 @@
-/** Everything about the resources of one bundle that does not depend on other files. */
+/**
+ * The first pass of an import. For each resource of one bundle, it works out what does not depend
+ * on other files: its codes and date, its name, its patients, its own confidentiality, and what it
+ * cites.
+ */
 import { applicationOf } from '../../clinical/origin.ts'
 import type { Labeller } from '../labels/labeller.ts'
 import { stayCopyOf, type StayCopy } from '../labels/stay-copy.ts'
@@ -38,9 +42,9 @@ export interface Described extends Citations {
   readonly key: string
   /** The patients whose data it holds, as positions in the list of mentions. */
   readonly mentions: readonly number[]
-  /** On its own, with the labels of its bundle. */
+  /** Its confidentiality by its own content and its bundle's labels, before anything is inherited. */
   readonly verdict: Verdict
-  /** What stands under `labelledAs`. */
+  /** The confidentiality that it passes on under the names in `labelledAs`. */
   readonly senderVerdict: Verdict | undefined
   readonly stayCopy: StayCopy | undefined
   /** Its attachments that are a Binary of another file, if that file is there. */
@@ -52,16 +56,25 @@ export class MentionList {
   readonly all: Mention[] = []
   readonly #numbers = new Map<string, number>()
 
+  /** Adds a mention unless an equal reference is there, and returns its position. */
   readonly add = (mention: Mention): number => {
-    if (mention.kind === 'resource') return this.all.push(mention) - 1
-    const isPlain = mention.addresses.length > 0 && mention.person.identifiers.length === 0
-    const key = isPlain ? mention.addresses[0]! : ` ${JSON.stringify(mention)}`
-    if (!this.#numbers.has(key)) this.#numbers.set(key, this.all.push(mention) - 1)
-    return this.#numbers.get(key)!
+    const position = this.all.length
+    if (mention.kind !== 'resource') {
+      const isPlain = mention.addresses.length > 0 && mention.person.identifiers.length === 0
+      const key = isPlain ? mention.addresses[0]! : ` ${JSON.stringify(mention)}`
+      const known = this.#numbers.get(key)
+      if (known !== undefined) return known
+      this.#numbers.set(key, position)
+    }
+    this.all.push(mention)
+    return position
   }
 }
 
-/** `resources` are the entries of one bundle, or one resource that stands alone. */
+/**
+ * Describes the entries of one bundle, or one lone resource, and registers their patients in
+ * `mentions`.
+ */
 export function describeResources(
   resources: readonly RawResource[],
   labeller: Labeller,
@@ -85,7 +98,9 @@ export function describeResources(
     const own = labeller.judge(resourceType, resource, (url, path) => {
       if (resolve(url) !== undefined) return resolve(url)!.resourceType === 'Binary'
       const name = referenceNames(url).find((each) => each.startsWith('Binary/'))
-      return name !== undefined && awaited.push({ name, path }) > 0
+      if (name === undefined) return false
+      awaited.push({ name, path })
+      return true
     })
     const bundleVerdict = at === 0 ? judgeBundle([raw], labeller) : ofEntries
     const citations = findCitations({ ...citable, resource: withTrustedNames(resource) }, resolve)
@@ -109,8 +124,9 @@ export function describeResources(
 }
 
 /**
- * The labels of a bundle hold for its entries. So do those of a document, unless its sender has
- * labelled the entries that account for them: they are then only the highest of its parts.
+ * Returns the verdict that every entry inherits, if any. The labels of a bundle hold for its
+ * entries. So do those of a document, unless its sender has labelled the entries that account for
+ * them: they are then only the highest of its parts.
  */
 function judgeBundle(
   [first, ...entries]: readonly RawResource[],
@@ -127,7 +143,10 @@ function judgeBundle(
   return isExplained ? undefined : whole
 }
 
-/** "Reactive" under an HIV panel is an HIV result, whatever its own code says. */
+/**
+ * Judges what a document or panel passes down to its parts: its labels, and its title or code.
+ * "Reactive" under an HIV panel is an HIV result, whatever its own code says.
+ */
 function judgeHeading({ resourceType, resource }: Item, labeller: Labeller): Verdict {
   const labels = labeller.judgeLabels(resource)
   if (DOCUMENT_TYPES.has(resourceType)) {
@@ -155,6 +174,7 @@ function keyOf(item: Item, { digest }: Naming): string {
   return requestedName({ ...item, request: raw.request }) ?? lasting ?? `${resourceType}#${digest}`
 }
 
+/** Registers a bundle's Patients in `mentions`, and returns the lookups that its entries need. */
 export function createScope(
   items: readonly Item[],
   find: (reference: string) => number | undefined,
@@ -221,7 +241,10 @@ function findAuthor(item: Item, { resolve }: Scope): string | undefined {
   return providerOf(item)
 }
 
-/** An application may give its record the identifier of another, so no label spreads along that. */
+/**
+ * Drops the identifiers of a record that an application wrote. It may have given it those of
+ * another record, and no label must spread along them.
+ */
 function withTrustedNames(resource: JsonObject): JsonObject {
   if (applicationOf(resource) === undefined) return resource
   return { ...resource, identifier: undefined, masterIdentifier: undefined }

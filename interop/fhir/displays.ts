@@ -19,7 +19,10 @@ export interface NamedReference {
   readonly type: string | undefined
 }
 
-/** These say who or what took part. A prescription without its drug would mean nothing. */
+/**
+ * Elements that say who or what took part. They keep their displays: a prescription without its
+ * drug would mean nothing.
+ */
 const PARTY_ELEMENTS: ReadonlySet<string> = new Set(
   `actor asserter assigner authenticator author authorReference beneficiary careManager
   codeReference collector custodian destination device enterer facility generalPractitioner
@@ -29,13 +32,17 @@ const PARTY_ELEMENTS: ReadonlySet<string> = new Set(
   resultsInterpreter sender serviceProvider subject subscriber who`.split(/\s+/),
 )
 const PARTY_TYPES = ['CareTeam', 'Device', 'DeviceMetric', 'Group']
-/** A message states its specimen's site in OBR-15, and a susceptibility closes with its organism. */
+/**
+ * Elements that keep their displays in a record made from an HL7 message. A message states its
+ * specimen's site in OBR-15, and a susceptibility closes with its organism.
+ */
 const MESSAGE_ELEMENTS = ['specimen', 'derivedFrom']
 
 /** Whether only the readers of a record of this type may get its name. */
 export const hasPrivateName = (type: string): boolean =>
   isClinicalType(type) && type !== 'RelatedPerson' && type !== 'Person'
 
+/** Lists the references whose display could reveal another clinical record. */
 export function findNamedReferences(
   resource: JsonObject,
   links: readonly Link[] = linksOf(resource),

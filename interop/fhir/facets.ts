@@ -1,4 +1,7 @@
-/** Reads from a resource what its entry in a pack is labelled and described by. */
+/**
+ * Extracts a resource's facets, such as its category, author, visit and day. Each becomes a tag of
+ * the stored entry, by which a consent can select it. The descriptor's title is read here too.
+ */
 import { isInSummary, summaryReferences } from '../../clinical/emergency-summary.ts'
 import { SENSITIVITY_BY_TOPIC, topicsOf } from '../labels/verdict.ts'
 import { originOf } from '../updates/keys.ts'
@@ -45,7 +48,7 @@ export interface Facets {
   readonly summary: boolean
   /** False if it may bring other records into that summary, or be brought in by them. */
   readonly isSettled: boolean
-  /** For the descriptor's field of this name. */
+  /** The elements that the descriptor states in full (`Descriptor.elements`). */
   readonly elements: readonly string[]
 }
 
@@ -76,8 +79,8 @@ export function facetsOf(resource: FhirResource, resolve: Resolver): Facets {
       .flatMap((path) => valuesAt(json, path))
       .flatMap((target) => targetNames(target, type, json))
       .filter((name) => !name.startsWith('#'))
-  /** `type`: what an unresolved `urn:uuid:` must be. Exporters use the resource's id for it. */
-  const plain = (name: string, type?: string): string =>
+  /** Normalizes a reference to `Type/id`. An unresolved `urn:uuid:` is taken as the id of a `type`. */
+  const normalize = (name: string, type?: string): string =>
     resolve(name) ?? localName(type === undefined ? name : name.replace(/^urn:uuid:/, `${type}/`))
   const references = (kind: Facet['kind'], values: readonly string[]): Facet[] =>
     values.map((value) => ({ kind, system: REFERENCE_SYSTEM, value }))
@@ -86,30 +89,22 @@ export function facetsOf(resource: FhirResource, resolve: Resolver): Facets {
   const written = author === undefined ? [] : [author]
   const authors = [...written, ...targets(authorPaths(resourceType), 'Practitioner')]
   const origin = asText(asObject(json['meta'])?.['source'])
+  const encounters = targets(ENCOUNTER_PATHS, 'Encounter').map((name) =>
+    normalize(name, 'Encounter'),
+  )
+  const devices = targets(['device'], 'Device').map((name) => normalize(name, 'Device'))
+  const ownName = id === undefined ? fullUrlOf(resource) : `${resourceType}/${id}`
   const facets: Facet[] = [
     ...categoryFacets(resourceType, json),
     ...pressureFacets(json),
-    ...references('author', [...written, ...authors.map((name) => plain(name))]),
-    ...references(
-      'encounter',
-      targets(ENCOUNTER_PATHS, 'Encounter').map((name) => plain(name, 'Encounter')),
-    ),
-    ...references(
-      'device',
-      targets(['device'], 'Device').map((name) => plain(name, 'Device')),
-    ),
-    ...references(
-      'instance',
-      [id === undefined ? fullUrlOf(resource) : `${resourceType}/${id}`].flatMap((name) =>
-        name === undefined ? [] : localName(name),
-      ),
-    ),
-    ...(date === undefined ? [] : dateFacets(date)),
-    ...topicFacets(sensitivities),
-    ...(origin === undefined
-      ? []
-      : [{ kind: 'source', system: URI_SYSTEM, value: origin } as const]),
+    ...references('author', [...written, ...authors.map((name) => normalize(name))]),
+    ...references('encounter', encounters),
+    ...references('device', devices),
   ]
+  if (ownName !== undefined) facets.push(...references('instance', [localName(ownName)]))
+  if (date !== undefined) facets.push(...dateFacets(date))
+  facets.push(...topicFacets(sensitivities))
+  if (origin !== undefined) facets.push({ kind: 'source', system: URI_SYSTEM, value: origin })
   const summary = isInSummary(json)
   return {
     facets,
@@ -120,7 +115,10 @@ export function facetsOf(resource: FhirResource, resolve: Resolver): Facets {
   }
 }
 
-/** A message's pressures were once two records. A consent that closes either code closes the panel. */
+/**
+ * Tags a message's blood pressure with its components' codes. They were once two records, and a
+ * consent that withholds either code must withhold the panel.
+ */
 function pressureFacets(json: JsonObject): Facet[] {
   if (valuesAt(json, 'code.coding.code')[0] !== PRESSURE_PANEL || originOf(json) !== 'message')
     return []
@@ -150,7 +148,7 @@ export function topicFacets(sensitivities: readonly Sensitivity[]): Facet[] {
   }))
 }
 
-/** In UTC. A date that lacks its day or month gives those tags the precision that it has. */
+/** The day, month and year of a date, in UTC. A partial date gives those tags the precision that it has. */
 export function dateFacets(date: string): Facet[] {
   // `Date` knows no leap second.
   const instant = date.includes('T') ? Date.parse(date.replace(/(T\d\d:\d\d):60/, '$1:59')) : NaN

@@ -23,7 +23,8 @@ export class Column {
       grown.set(this.#blocks[0]!)
       this.#blocks[0] = grown
     }
-    this.set(this.length++, value)
+    this.set(this.length, value)
+    this.length++
   }
 
   get(row: number): number {
@@ -56,7 +57,7 @@ export class HashIndex {
     for (let row = 0; row < this.size; row++) this.#link(row)
   }
 
-  /** Newest first. */
+  /** Yields the values that were added under a hash, newest first. */
   *values(hash: number): Generator<number, undefined> {
     let row = this.#buckets[hash & (this.#buckets.length - 1)]! - 1
     for (; row >= 0; row = this.#previous.get(row) - 1) {
@@ -75,7 +76,7 @@ export class HashIndex {
   }
 }
 
-/** 53 bits, fast and not cryptographic: a collision must never open or lose anything. */
+/** Hashes a text to 53 bits. It is not cryptographic, so a collision must never disclose or lose data. */
 export function hashText(text: string): number {
   let low = 0x811c9dc5
   let high = 0x1b873593

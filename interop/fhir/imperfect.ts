@@ -13,7 +13,7 @@ import { isResource, placeOf, type RawResource } from './source.ts'
 import { SUBJECT_FIELDS } from './subjects.ts'
 import type { ImportWarning, Warn } from './warnings.ts'
 
-const FATES = {
+const OUTCOMES = {
   invalid: 'is stored as it was sent',
   'not-understood': 'is stored as it was sent, at level R or above',
   original: 'is kept as an original in a DocumentReference',
@@ -21,12 +21,12 @@ const FATES = {
 } as const
 
 export interface Fault {
-  readonly kind: keyof typeof FATES
+  readonly kind: keyof typeof OUTCOMES
   /** The rule that it breaks. It quotes no value. */
   readonly rule: string
 }
 
-/** The validator stops at this many, so the rest of the resource is unchecked. */
+/** The validator stops at this many errors, and leaves the rest of the resource unchecked. */
 const ERRORS_MAX = 100
 const LABEL_PATH = /\.meta$|\.meta\.(?!profile|source|versionId|lastUpdated)|securit|confidential/i
 /** A code or a reference in a form that the labeller would pass over. */
@@ -39,7 +39,10 @@ const LEADING_ELEMENTS = ['birthDate', 'gender', 'name.family', 'name.text', 'se
 const subjectsOf = (json: JsonObject): unknown[] =>
   SUBJECT_FIELDS.flatMap((field) => valuesAt(json, field))
 
-/** `unusable` says why it cannot be stored under its own type, if the caller knows a reason. */
+/**
+ * Validates a resource, and decides what becomes of it if it is invalid. `unusable` says why it
+ * cannot be stored under its own type, if the caller knows a reason.
+ */
 export function faultOf(
   json: JsonObject,
   validator: Validator,
@@ -56,10 +59,10 @@ export function faultOf(
   if (unusable !== undefined || !isResource(json) || (r5 && type !== 'Patient'))
     return { kind: 'original', rule }
   // The labels of these hold for other resources, so only a fault in a label closes them.
-  const leads = type === 'Patient' || type === 'Composition' || PROVIDER_TYPES.has(type)
+  const affectsOthers = type === 'Patient' || type === 'Composition' || PROVIDER_TYPES.has(type)
   const isUnread = ({ expression, message }: Issue): boolean =>
     (LABEL_PATH.test(expression) && !message.includes('leave it out')) ||
-    (!leads && UNREAD.test(message))
+    (!affectsOthers && UNREAD.test(message))
   const unread = errors.find(isUnread) ?? errors[ERRORS_MAX - 1]
   return unread ? { kind: 'not-understood', rule: unread.message } : { kind: 'invalid', rule }
 }
@@ -88,7 +91,10 @@ export function restricted(json: JsonObject): JsonObject {
   return { ...json, meta: { ...meta, security: [...asList(meta['security']), label] } }
 }
 
-/** It cites what its content cites, so that it has the same patient and inherits the same labels. */
+/**
+ * Wraps an unusable resource in a DocumentReference. The wrapper cites what the resource cites, so
+ * that it has the same patient and inherits the same labels.
+ */
 export function originalOf({ json, bytes }: Pick<RawResource, 'json' | 'bytes'>): JsonObject {
   const [subject, ...others] = subjectsOf(json).map((each) =>
     typeof each === 'string' ? { reference: each } : each,
@@ -117,43 +123,50 @@ export function typeOf(json: JsonObject): string | undefined {
 /** Throws `FHIR_BAD_ENTRY` if the other resources cannot be routed or labelled without this one. */
 export function requireDispensable(json: JsonObject, { rule }: Fault, place: object): void {
   const type = typeOf(json)
-  const leads =
+  const affectsOthers =
     type === undefined
       ? LEADING_ELEMENTS.some((path) => valuesAt(json, path).length > 0)
       : ['Patient', 'Composition', 'Bundle'].includes(type)
-  if (!leads) return
+  if (!affectsOthers) return
   const message = 'an entry that may be a Patient, Composition or Bundle cannot be read'
   throw new SteleError({ code: 'FHIR_BAD_ENTRY', message, details: { ...place, rule } })
 }
 
 export function faultWarning(name: string, { kind, rule }: Fault): ImportWarning {
-  return { kind, message: `${name} ${FATES[kind]}: ${rule}`, rule: rule.replace(/\[\d+\]/g, '') }
+  return { kind, message: `${name} ${OUTCOMES[kind]}: ${rule}`, rule: rule.replace(/\[\d+\]/g, '') }
 }
 
 /** The entries of a document that have the id of an earlier one, and are no version or copy of it. */
-function clashesIn(batch: readonly RawResource[]): Set<RawResource> {
+function findIdClashes(batch: readonly RawResource[]): Set<RawResource> {
   const first = new Map<string, RawResource>()
-  const marks = ({ json }: RawResource): string =>
+  const versionKey = ({ json }: RawResource): string =>
     JSON.stringify([valuesAt(json, 'meta.versionId'), valuesAt(json, 'meta.lastUpdated')])
   const clashes = batch.filter((raw) => {
     const { resourceType, json, bundle, fullUrl = '' } = raw
     const id = asText(json['id'])
     if (bundle?.type !== 'document' || resourceType === 'Patient' || !id) return false
     const earlier = first.get(`${resourceType}/${id}`)
-    if (earlier?.bundle !== bundle) return void first.set(`${resourceType}/${id}`, raw)
-    if (marks(earlier) !== marks(raw) || areTwoServers(earlier.fullUrl ?? '', fullUrl)) return false
+    if (earlier?.bundle !== bundle) {
+      first.set(`${resourceType}/${id}`, raw)
+      return false
+    }
+    if (versionKey(earlier) !== versionKey(raw) || areTwoServers(earlier.fullUrl ?? '', fullUrl))
+      return false
     return JSON.stringify(earlier.json) !== JSON.stringify(json)
   })
   return new Set(clashes)
 }
 
-/** The resources of one JSON value as the planner should get them. Their bytes do not change. */
+/**
+ * Validates the resources of one JSON value for the planner. An invalid one is reported, and then
+ * passed on, restricted, wrapped or marked as left out. No resource's own bytes change.
+ */
 export function screen(
   batch: readonly RawResource[],
   validator: Validator,
   warn: Warn,
 ): RawResource[] {
-  const clashes = clashesIn(batch)
+  const clashes = findIdClashes(batch)
   return batch.flatMap((raw): RawResource[] => {
     const { json, entry, bundle } = raw
     const clash = clashes.has(raw) ? 'an earlier entry has the same id.' : undefined

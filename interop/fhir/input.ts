@@ -85,15 +85,16 @@ export async function* readBatches(
     else warn({ kind: 'skipped-file', file, message: `skipped, because ${reason}` })
   }
   for (const [file, manifest] of manifests) compareManifest(file, manifest, counts, warn)
-  if (fhirFiles === 0) {
-    const message =
-      manifests.size > 0
-        ? 'the file is the manifest of a bulk export; give the folder with its NDJSON files'
-        : 'the input holds no FHIR resource or bundle'
-    const details = files.length === 1 ? { file: files[0]!.name } : { files: files.length }
-    throw new SteleError({ code: 'FHIR_NOT_A_BUNDLE', message, details })
-  }
+  if (fhirFiles === 0) throw noFhirInput(files, manifests.size > 0)
   if (counts.size === 0 && hasError) throw onlyErrors()
+}
+
+function noFhirInput(files: readonly InputFile[], hasManifest: boolean): SteleError {
+  const message = hasManifest
+    ? 'the file is the manifest of a bulk export; give the folder with its NDJSON files'
+    : 'the input holds no FHIR resource or bundle'
+  const details = files.length === 1 ? { file: files[0]!.name } : { files: files.length }
+  return new SteleError({ code: 'FHIR_NOT_A_BUNDLE', message, details })
 }
 
 export function onlyErrors(): SteleError {
@@ -106,6 +107,7 @@ function notFhir(file: string): SteleError {
   return new SteleError({ code: 'FHIR_BAD_ENTRY', message, details: { file, entry: 0 } })
 }
 
+/** Whether a file in a folder that failed with this error is plainly not meant as data. */
 function maySkip(file: string, error: unknown): boolean {
   if (errorCode(error) === 'FHIR_NOT_A_BUNDLE') return !LINES_FILE.test(file)
   if (errorCode(error) !== 'FHIR_NOT_JSON' || DATA_FILE.test(file)) return false
@@ -120,7 +122,7 @@ function withFile(error: unknown, file: string): unknown {
   return new SteleError({ code, message, details: { file, ...details } })
 }
 
-/** By content, not by name: HTTP clients often unpack a file and keep its name. */
+/** Unpacks a stream if its content is gzip. The name is ignored: HTTP clients often unpack and keep it. */
 export async function* gunzipped(
   source: AsyncIterable<Uint8Array>,
   file: string,
@@ -145,7 +147,7 @@ export async function* gunzipped(
   }
 }
 
-/** Source: HL7 FHIR Bulk Data Access, the response to a status request. */
+/** Whether a value is the manifest of HL7 FHIR Bulk Data Access: the response to a status request. */
 function isManifest(json: unknown): boolean {
   return Array.isArray(asObject(json)?.['output']) && 'transactionTime' in asObject(json)!
 }
@@ -155,6 +157,7 @@ function isExportLog(json: unknown): boolean {
   return asObject(json)?.['exportId'] !== undefined && asObject(json)?.['eventId'] !== undefined
 }
 
+/** Warns if the manifest lists more resources than were read, or lists errors or deletions. */
 function compareManifest(
   file: string,
   manifest: unknown,

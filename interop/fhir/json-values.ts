@@ -16,13 +16,16 @@ const BACKSLASH = 0x5c
 const CLOSE_ARRAY = 0x5d
 const OPEN_OBJECT = 0x7b
 const CLOSE_OBJECT = 0x7d
-/** Also between values, where files with byte order marks were concatenated. */
+/** It is skipped between values too, where files with byte order marks were concatenated. */
 const BYTE_ORDER_MARK: readonly number[] = [0xef, 0xbb, 0xbf]
 const HEAD_BYTES = 4096
 /** Commas and opening brackets in one object. Parsed, `{},` takes twenty times its size. */
 const ITEM_COUNT_MAX = 25_000_000
 
-/** Throws `FHIR_NOT_JSON`, `FHIR_NOT_A_BUNDLE` or `FHIR_TOO_LARGE`, with the file and line. */
+/**
+ * Yields each top-level object, parsed and with its text. Throws `FHIR_NOT_JSON`,
+ * `FHIR_NOT_A_BUNDLE` or `FHIR_TOO_LARGE`, with the file and line.
+ */
 export async function* readValues(
   chunks: AsyncIterable<Uint8Array>,
   file: string,
@@ -40,8 +43,12 @@ export async function* withHead(
 ): AsyncGenerator<Uint8Array> {
   let head: Uint8Array | undefined = new Uint8Array()
   for await (const chunk of chunks) {
-    if (head === undefined) yield chunk
-    else if ((head = Buffer.concat([head, chunk])).length >= length) {
+    if (head === undefined) {
+      yield chunk
+      continue
+    }
+    head = Buffer.concat([head, chunk])
+    if (head.length >= length) {
       yield head
       head = undefined
     }
@@ -91,7 +98,7 @@ class Splitter {
 
   *push(chunk: Uint8Array): Generator<SourceValue> {
     for (let at = 0; at < chunk.length;) {
-      if (this.#depth === 0 && !this.#startsObject(chunk[at]!)) {
+      if (this.#depth === 0 && !this.#consumeBetweenObjects(chunk[at]!)) {
         at++
         continue
       }
@@ -108,7 +115,7 @@ class Splitter {
         throw this.#refuse('FHIR_TOO_LARGE', message, { itemCountMax: ITEM_COUNT_MAX })
       }
       at = end
-      if (this.#depth === 0) yield this.#take()
+      if (this.#depth === 0) yield this.#finishValue()
     }
   }
 
@@ -118,8 +125,8 @@ class Splitter {
     throw this.#refuse('FHIR_NOT_JSON', message, { line: this.#line })
   }
 
-  /** Reads one byte between objects. */
-  #startsObject(byte: number): boolean {
+  /** Consumes one byte between objects, and returns whether it starts the next object. */
+  #consumeBetweenObjects(byte: number): boolean {
     if (byte === NEWLINE) this.#line++
     if (byte <= SPACE && byte !== 0) return false
     if (BYTE_ORDER_MARK.includes(byte)) return false
@@ -145,7 +152,7 @@ class Splitter {
     return false
   }
 
-  /** One past the end of the current object, or the end of the chunk. */
+  /** Scans on in the current object. Returns the position after its end, or the end of the chunk. */
   #scan(chunk: Uint8Array, from: number): number {
     const { depthMax } = this.#limits
     let depth = this.#depth
@@ -157,17 +164,18 @@ class Splitter {
       if (inString) {
         if (byte === BACKSLASH) at++
         else if (byte === QUOTE) inString = false
-        else if (byte === NEWLINE) throw this.#broken(this.#line)
+        else if (byte === NEWLINE) throw this.#malformed(this.#line)
       } else if (byte > SPACE) {
         if (byte === QUOTE) inString = true
         else if (byte === COMMA) this.#itemCount++
         else if (byte === OPEN_OBJECT || byte === OPEN_ARRAY) {
           // An NDJSON line that was cut short must not swallow the rest of the file.
           if (last !== COLON && last !== COMMA && last !== OPEN_ARRAY) {
-            throw this.#broken(depth === 1 ? this.#startLine : this.#line)
+            throw this.#malformed(depth === 1 ? this.#startLine : this.#line)
           }
           this.#itemCount++
-          if (++depth > depthMax) {
+          depth++
+          if (depth > depthMax) {
             const message = 'the JSON nests deeper than the limit'
             throw this.#refuse('FHIR_TOO_LARGE', message, { depthMax })
           }
@@ -183,7 +191,7 @@ class Splitter {
     return Math.min(at, chunk.length)
   }
 
-  #take(): SourceValue {
+  #finishValue(): SourceValue {
     const place = { file: this.#file, line: this.#startLine }
     const bytes = this.#parts.length === 1 ? this.#parts[0]! : Buffer.concat(this.#parts)
     this.#parts = []
@@ -193,7 +201,7 @@ class Splitter {
     return { ...place, text, json: parseJson(text, place), index: this.#index++ }
   }
 
-  #broken(line: number): SteleError {
+  #malformed(line: number): SteleError {
     return this.#refuse('FHIR_NOT_JSON', 'the file is not well-formed JSON', { line })
   }
 

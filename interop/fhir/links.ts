@@ -19,10 +19,10 @@ export const citesOwnDocument = (attachment: JsonObject): boolean =>
   /^(?:urn:uuid:|DocumentReference\/)[\da-f-]+$/.test(String(attachment['url']))
 
 const URL_MEMBERS: ReadonlySet<string> = new Set(['url', 'valueUrl', 'valueUri'])
-/** They say where a document shows the resource, and take nothing from that document. */
+/** Extensions that only say where a document shows the resource. They do not count as links. */
 const NARRATIVE_LINK = /\/StructureDefinition\/(?:narrativeLink|originalText|textLink)$/i
 
-/** References along any path, in contained resources and extensions too, in document order. */
+/** Finds the references at any path, in contained resources and extensions too, in document order. */
 export function linksOf(resource: JsonObject): Link[] {
   const links: Link[] = []
   const walk = (value: unknown, member: string, root: string): void => {

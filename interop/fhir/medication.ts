@@ -8,7 +8,7 @@ export interface Drug {
   readonly elsewhere?: string
 }
 
-/** `medication[x]`: inline, contained, or an entry of the same bundle, which `resolve` finds. */
+/** Reads the codes of `medication[x]`: inline, contained, or in the entry that `resolve` finds. */
 export function drugOf(
   resource: JsonObject,
   resolve: (reference: string) => JsonObject | undefined,

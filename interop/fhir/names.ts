@@ -13,7 +13,7 @@ export interface Naming {
    * patient keeps its address.
    */
   readonly name: string
-  /** Of what it says, however its bytes are laid out. */
+  /** A hash of the resource's content, however its JSON is laid out. */
   readonly digest: string
   /**
    * What version 0.1.0 stored it under, where that differs. With `isUnique`, a record of that name
@@ -60,36 +60,39 @@ export function requestedName(resource: Omit<Nameable, 'bytes'>): string | undef
  * an entry has a lasting name, that counts, also where others refer to it.
  */
 export function nameResources(resources: readonly Nameable[]): Naming[] {
+  // Both map an entry's `fullUrl`: to `Type/id`, and to a lasting name that takes precedence.
   const ids = new Map<string, string>()
-  const corrected = new Map<string, string>()
+  const lastingNames = new Map<string, string>()
   for (const resource of resources) {
     const { resourceType, reference, id } = resource
     if (id !== undefined) ids.set(reference, `${resourceType}/${id}`)
-    const isPlace = !isLasting(reference) && !reference.startsWith('urn:uuid:')
-    const name = requestedName(resource) ?? (isPlace ? ids.get(reference) : undefined)
-    if (name !== undefined) corrected.set(reference, name)
+    const isPositional = !isLasting(reference) && !reference.startsWith('urn:uuid:')
+    const name = requestedName(resource) ?? (isPositional ? ids.get(reference) : undefined)
+    if (name !== undefined) lastingNames.set(reference, name)
   }
-  const rename = (text: string, first?: ReadonlyMap<string, string>): string =>
-    text.replace(/urn:uuid:[\w-]+/g, (name) => first?.get(name) ?? ids.get(name) ?? name)
+  const replaceUrns = (text: string, preferred?: ReadonlyMap<string, string>): string =>
+    text.replace(/urn:uuid:[\w-]+/g, (name) => preferred?.get(name) ?? ids.get(name) ?? name)
   const nameOf = (reference: string, type: string): string =>
-    localName(rename(reference).replace(/^urn:uuid:/, `${type}/`))
+    localName(replaceUrns(reference).replace(/^urn:uuid:/, `${type}/`))
   const digestOf = (text: string): string => sha256Hex(Buffer.from(text))
 
   return resources.map(({ resourceType, reference, id, subject = '', bytes }) => {
     const text = compactText(decoder.decode(bytes))
-    const formerText = rename(text)
+    // First the name and digest that version 0.1.0 gave it, then today's.
+    const formerText = replaceUrns(text)
     const patient = nameOf(subject, 'Patient')
-    const own = areTwoServers(subject, reference) ? reference : nameOf(reference, resourceType)
+    const formerOwnName = areTwoServers(subject, reference)
+      ? reference
+      : nameOf(reference, resourceType)
     const formerDigest = digestOf(formerText)
-    const formerName = `${patient} ${own}${reference.startsWith('#') ? ` ${formerDigest}` : ''}`
+    const formerName = `${patient} ${formerOwnName}${reference.startsWith('#') ? ` ${formerDigest}` : ''}`
 
-    const newText = corrected.size === 0 ? formerText : rename(text, corrected)
+    const newText = lastingNames.size === 0 ? formerText : replaceUrns(text, lastingNames)
     const digest = newText === formerText ? formerDigest : digestOf(newText)
-    const isByContent = id === undefined && !isLasting(reference) && !corrected.has(reference)
-    const newOwn = corrected.get(reference) ?? own
-    const name = newOwn.includes('?identifier=')
-      ? newOwn
-      : `${corrected.get(subject) ?? patient} ${newOwn}${isByContent ? ` ${digest}` : ''}`
+    const isByContent = id === undefined && !isLasting(reference) && !lastingNames.has(reference)
+    const ownName = lastingNames.get(reference) ?? formerOwnName
+    const inChart = `${lastingNames.get(subject) ?? patient} ${ownName}${isByContent ? ` ${digest}` : ''}`
+    const name = ownName.includes('?identifier=') ? ownName : inChart
 
     if (name === formerName && digest === formerDigest) return { name, digest }
     const isUnique = isLasting(reference) || (id !== undefined && reference.startsWith('urn:uuid:'))

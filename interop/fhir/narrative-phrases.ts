@@ -6,7 +6,7 @@ interface Word {
   readonly end: number
 }
 
-/** The phrases that go on from some words. `last` is set where one ends. */
+/** A node in the trie of phrases, with one edge for each next word. `last` is set where a phrase ends. */
 interface Branch {
   readonly next: Map<string, Branch>
   last?: { readonly phrase: string; readonly replacement: string }

@@ -1,4 +1,7 @@
-/** Tells which resources repeat the content of others: originals, and letters that quote a record. */
+/**
+ * Finds the resources that repeat the content of other records. An "original" is the stored message
+ * or document from which records were converted. A letter may also quote a record in its text.
+ */
 import { decodeBase64 } from '../labels/attachment-text.ts'
 import { PROVIDER_TYPES, SHARED_TYPES } from '../labels/elements.ts'
 import type { FhirResource } from './fhir-resource.ts'
@@ -9,10 +12,10 @@ import { asObject, asText, valuesAt, type JsonObject } from './json.ts'
 export const MESSAGE_TYPE_SYSTEM = 'urn:stele:hl7v2:message-type'
 const ORIGINAL_MEDIA = /hl7-v2|^(?:application|text)\/(?:[\w.-]+\+)?xml\b/
 
-/** These have no meaning of their own in a chart. They go with the records that cite them. */
+/** Types that have no meaning of their own in a chart. They go with the records that cite them. */
 export const CITED_TYPES: ReadonlySet<string> = new Set(['Binary', 'Medication'])
 
-/** These may cite any record, which does not make a file or a drug theirs. */
+/** Types that may cite any record, which does not make a file or a drug theirs. */
 export const TRAIL_TYPES: ReadonlySet<string> = new Set(['AuditEvent', 'Provenance'])
 
 /** Only resources of these types can be an original. */
@@ -62,7 +65,7 @@ export function withMessageCodes<Resource extends FhirResource>(resource: Resour
   return { ...resource, codes: [...resource.codes, ...codes.slice(0, MESSAGE_CODES_MAX)] }
 }
 
-/** A section lists a report, a panel or a list, and its narrative shows what these contain. */
+/** Lists the members of a report, panel or List, which the narrative of a section shows too. */
 export const partsOf = (json: JsonObject): string[] =>
   textsAt(json, 'result.reference', 'hasMember.reference', 'entry.item.reference')
 
@@ -70,7 +73,7 @@ export const partsOf = (json: JsonObject): string[] =>
 const asWords = (text: string): string =>
   ` ${(text.toLowerCase().match(/\d+(?:[.,]\d+)+|[\p{L}\p{N}]+/gu) ?? []).map(asNumber).join(' ')} `
 
-/** JSON drops the zeros that end a decimal, and a letter does not. */
+/** Normalizes a word that is a decimal. JSON drops the zeros that end a decimal, and a letter does not. */
 const asNumber = (word: string): string =>
   /^\d+[.,]\d+$/.test(word) ? String(Number(word.replace(',', '.'))) : word
 

@@ -5,11 +5,14 @@ import { asObject, type JsonObject } from './json.ts'
 const REMEMBERED_BYTES_MAX = 512 * 1024
 
 const decoder = new TextDecoder()
-/** An object goes when its bytes do, so this keeps nothing that was erased. */
+/** The cache is weak, so that it keeps nothing that was erased. */
 let remembered = new WeakMap<Uint8Array, JsonObject>()
 let rememberedBytes = 0
 
-/** Callers share the result, so they must change neither it nor the bytes. */
+/**
+ * Parses a resource, or returns the cached object. Callers share the result, so they must change
+ * neither it nor the bytes.
+ */
 export function parseOnce(bytes: Uint8Array): JsonObject {
   const known = remembered.get(bytes)
   if (known !== undefined) return known

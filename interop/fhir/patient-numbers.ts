@@ -1,4 +1,4 @@
-/** Which of a Patient's identifiers identify a person. */
+/** Sorts a Patient's identifiers into record numbers, national numbers, and numbers that people share. */
 import { asList, valuesAt } from './json.ts'
 import { identifiersOf, systemKey, type Identifier } from './search.ts'
 
@@ -19,15 +19,17 @@ export const isSsn = ({ system }: Identifier): boolean =>
     systemKey(system),
   )
 
-/** What a clerk types when a field must not stay empty. */
+/** Whether an identifier is what a clerk types into a required field, such as 000 or "unknown". */
 export function isPlaceholder(identifier: Identifier): boolean {
   const value = identifier.value.replaceAll(/[^\p{L}\p{N}]/gu, '')
   const isFiller = /^(?:|0{2,}|9{7,}|x{3,}|unk(?:nown)?|none|null|na|pending|tbd)$/i.test(value)
   return isFiller || (isSsn(identifier) && /^(?:0|(\d)\1{8})$/.test(value))
 }
 
-export const roleOfType = (type: string): keyof NumberRoles | 'record' =>
-  SHARED_TYPE.test(type) ? 'shared' : RECORD_TYPE.test(type) ? 'record' : 'secondary'
+export function roleOfType(type: string): keyof NumberRoles | 'record' {
+  if (SHARED_TYPE.test(type)) return 'shared'
+  return RECORD_TYPE.test(type) ? 'record' : 'secondary'
+}
 
 export interface TypedNumber {
   readonly identifier: Identifier
@@ -37,6 +39,7 @@ export interface TypedNumber {
   readonly isListed: boolean
 }
 
+/** Picks the record numbers by the first rule that finds any, and gives the other numbers their roles. */
 export function rolesOf(numbers: readonly TypedNumber[]): NumberRoles {
   const real = numbers.filter(({ identifier }) => !isPlaceholder(identifier))
   // One authority may issue both record numbers and account numbers.
@@ -58,7 +61,7 @@ export function rolesOf(numbers: readonly TypedNumber[]): NumberRoles {
 export const isListedIn = (authorities: readonly string[], ...names: string[]): boolean =>
   authorities.some((each) => names.some((name) => systemKey(name) === systemKey(each)))
 
-/** Takes `Patient.identifier`. */
+/** Assigns roles to `Patient.identifier`. `recordNumbers` are the authorities in the sender's settings. */
 export function fhirRoles(
   identifiers: unknown,
   recordNumbers: readonly string[] = [],

@@ -68,7 +68,9 @@ export interface ResolvedPatients {
 /** Holders of one identifier that are compared; more than that and it is a placeholder. */
 const HOLDERS_MAX = 8
 
+/** The mentions that were found to be one person: a set in a union-find structure. */
 interface Group {
+  /** The group that this one was merged into. */
   into?: Group
   readonly first: Mention
   person: Person
@@ -76,7 +78,10 @@ interface Group {
   linked: readonly string[]
 }
 
-/** With `isPart`, the export has more patients than these mentions show. */
+/**
+ * Groups mentions into people: Patient resources first, then links, ids and identifiers, and bare
+ * names last. With `isPart`, the export has more patients than these mentions show.
+ */
 export function resolvePatients(
   mentions: readonly Mention[],
   warn: Warn,
@@ -109,7 +114,7 @@ class Resolver {
     })
     const find = (at: number): void => {
       const mention = mentions[at]!
-      if (!isVague(mention)) this.#groupOf[at] ??= this.#find(mention)
+      if (!isVague(mention)) this.#groupOf[at] ??= this.#findOrCreate(mention)
     }
     // Links first: an identifier that two merged patients share names one person.
     mentions.forEach((mention, at) => {
@@ -130,6 +135,7 @@ class Resolver {
     return this.#result()
   }
 
+  /** Adds a Patient resource, and merges it with those that have its id or identifier and agree with it. */
   #addResource(mention: Mention): Group {
     const group = this.#create(mention)
     if (mention.person.birthDates.some((date) => !/^\d{4}(?:-\d\d){0,2}$/.test(date))) {
@@ -157,7 +163,7 @@ class Resolver {
     // Health cards have neither id nor identifier.
     if (mention.addresses.length === 0 && mention.person.identifiers.length === 0) {
       merge(
-        this.#described(mention, () => group),
+        this.#findByDemographics(mention, () => group),
         group,
       )
     }
@@ -166,7 +172,7 @@ class Resolver {
   }
 
   /** The person whom an id or an identifier names; a new one if nobody has it. */
-  #find(mention: Mention): Group | undefined {
+  #findOrCreate(mention: Mention): Group | undefined {
     const fits = (other: Group): boolean => {
       if (mention.kind === 'reference') return true
       return contradictions(comparePersons(other.person, mention.person)).length === 0
@@ -185,7 +191,10 @@ class Resolver {
     return group
   }
 
-  /** A name is enough to confirm the only candidate, and never to choose among several. */
+  /**
+   * Finds the person of a mention that has only a name. A name is enough to confirm the only
+   * candidate, and never to choose among several.
+   */
   #findByName(mention: Mention, known: readonly Group[]): Group | undefined {
     const beside = mention.beside === undefined ? undefined : this.#groupOf[mention.beside]
     if (beside === undefined && known.length > 1) return undefined
@@ -198,7 +207,7 @@ class Resolver {
           : fitsDisplay(mention.display, person)
       if (fits) return candidate
     }
-    return this.#described(mention, () => this.#create(mention))
+    return this.#findByDemographics(mention, () => this.#create(mention))
   }
 
   #followLinks({ links = [], label, place = { entry: 0 } }: Mention, at: number): void {
@@ -232,7 +241,8 @@ class Resolver {
     return group
   }
 
-  #described({ person }: Mention, create: () => Group): Group {
+  /** Finds the group with the same names and birth date, or registers the one that `create` gives. */
+  #findByDemographics({ person }: Mention, create: () => Group): Group {
     const names = person.names.map(({ text }) => nameWords(text).sort())
     if (names.length === 0) return create()
     const key = JSON.stringify([names, person.birthDates])
@@ -309,7 +319,7 @@ function root(group: Group): Group {
   return top
 }
 
-/** The first of the two stays. */
+/** Merges two groups into the first one's root, and returns that. */
 function merge(a: Group, b: Group): Group {
   const kept = root(a)
   const added = root(b)

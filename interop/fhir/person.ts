@@ -25,6 +25,7 @@ export const NOBODY: Person = { identifiers: [], names: [], birthDates: [] }
 /** Values of each kind that are kept for one person. */
 const VALUES_MAX = 256
 
+/** Reads a Patient's identifiers, names, birth date and death. */
 export function personOf(patient: JsonObject): Person {
   const join = (value: unknown): string =>
     asList(value)
@@ -133,7 +134,7 @@ function shareWord(a: string, b: string): boolean | undefined {
   return anyPair(nameWords(a), nameWords(b), (x, y) => x === y)
 }
 
-/** False if the two have no value in common in a system that both use. */
+/** Whether two lists agree in every system that both use. Undefined if they share no system. */
 function compareIdentifiers(
   a: readonly Identifier[],
   b: readonly Identifier[],
@@ -146,6 +147,7 @@ function compareIdentifiers(
   return shared.length === 0 ? undefined : shared.every((system) => agreeing.includes(system))
 }
 
+/** Whether any value of `a` agrees with any of `b`. Undefined if either list is empty. */
 function anyPair<T>(
   a: readonly T[],
   b: readonly T[],

@@ -1,4 +1,7 @@
-/** The plan of an import: its patients, and each resource with its owner, name and final verdict. */
+/**
+ * Reads the files of an import into a plan: its patients, and each resource with its owner, lasting
+ * name and final confidentiality. Nothing is stored yet. A row is a resource's number in the input.
+ */
 import type { Conversion } from '../conversion.ts'
 import type { Labeller } from '../labels/labeller.ts'
 import type { StayCopy } from '../labels/stay-copy.ts'
@@ -12,15 +15,9 @@ import { screen } from './imperfect.ts'
 import { readBatches, type InputFile } from './input.ts'
 import { commonCodings, joinCodings } from './medication.ts'
 import type { Naming } from './names.ts'
+import { OWNER } from './owners.ts'
 import type { PlannedPatient } from './patients.ts'
-import {
-  nameOf,
-  OWNER,
-  Planner,
-  severalPatients,
-  type Decisions,
-  type ImportLimits,
-} from './planner.ts'
+import { nameOf, Planner, severalPatients, type Decisions, type ImportLimits } from './planner.ts'
 import { areTwoServers, localName } from './references.ts'
 import type { Body, Head, Spool } from './resource-store.ts'
 import { placeOf, type SourcePosition } from './source.ts'
@@ -96,8 +93,9 @@ export interface PlanOptions extends Pick<ConverterOptions, 'senders' | 'isCheck
 }
 
 /**
- * Reads the files once. Throws what `readBatches` throws; `FHIR_SEVERAL_PATIENTS` if one bundle is
- * about several patients or two people share an id; `FHIR_ID_CONFLICT`; and `FHIR_TOO_LARGE`.
+ * Reads the files once, and plans their import. Throws what `readBatches` throws;
+ * `FHIR_SEVERAL_PATIENTS` if one bundle is about several patients or two people share an id;
+ * `FHIR_ID_CONFLICT`; and `FHIR_TOO_LARGE`.
  */
 export async function planImport(
   files: readonly InputFile[],
@@ -129,8 +127,9 @@ export async function planImport(
 }
 
 /**
- * In every list of resources, a resource that the files repeat exactly appears once, and the
- * versions of one resource stand newest first, as `importResources` expects.
+ * The planned resources, by patient. In every list of resources, a resource that the files repeat
+ * exactly appears once, and the versions of one resource stand newest first, as `importResources`
+ * expects.
  */
 export class ImportPlan {
   readonly patients: readonly PlannedPatient[]
@@ -153,7 +152,7 @@ export class ImportPlan {
     warnings: Pick<WarningList, 'add' | 'list' | 'groups'>,
     conversions: readonly PlannedConversion[] = [],
   ) {
-    const { count, owners, repeats, patients, store, graph } = decisions
+    const { count, owners, repeats, patients, graph } = decisions
     this.#decisions = decisions
     this.labeller = labeller
     this.conversions = conversions
@@ -175,19 +174,24 @@ export class ImportPlan {
         if (isClosed(level)) graph.raise(row, level, rows[0])
       })
     }
-    const leftOut = [
-      [OWNER.several, 'holds data of several patients'],
-      [OWNER.unknown, 'does not tell clearly which patient it is about'],
-    ] as const
-    for (const [owner, reason] of this.isOfSeveral ? leftOut : []) {
-      for (const row of this.#rowsOf(owner)) {
-        const head = store.head(row)
-        const message = `${nameOf(head)} ${reason}, so it goes into no chart`
-        warnings.add({ kind: 'left-out', message, rule: reason, ...placeOf(head) })
-      }
+    if (this.isOfSeveral) {
+      this.#warnLeftOut(OWNER.several, 'holds data of several patients', warnings.add)
+      this.#warnLeftOut(
+        OWNER.unknown,
+        'does not tell clearly which patient it is about',
+        warnings.add,
+      )
     }
     this.warnings = warnings.list()
     this.warningGroups = warnings.groups()
+  }
+
+  #warnLeftOut(owner: number, reason: string, warn: Warn): void {
+    for (const row of this.#rowsOf(owner)) {
+      const head = this.#decisions.store.head(row)
+      const message = `${nameOf(head)} ${reason}, so it goes into no chart`
+      warn({ kind: 'left-out', message, rule: reason, ...placeOf(head) })
+    }
   }
 
   get isOfSeveral(): boolean {
@@ -210,7 +214,10 @@ export class ImportPlan {
     )
   }
 
-  /** Practitioners and the like may come before the first resource that has a patient. */
+  /**
+   * Finds the patient of a message or document. Practitioners and the like may come before the
+   * first resource that has a patient.
+   */
   patientOf({ row }: PlannedConversion): PlannedPatient {
     return this.patients[this.#decisions.owners.subarray(row).find((owner) => owner >= 0)!]!
   }
@@ -223,9 +230,7 @@ export class ImportPlan {
     }
   }
 
-  /**
-   * One patient's resources, without the shared ones. `earlier` is what their imports left.
-   */
+  /** One patient's resources, without the shared ones. `earlier` is what their imports left. */
   resourcesOf({ index }: PlannedPatient, earlier: Iterable<NamedVerdict> = []): PlannedResource[] {
     return this.#resources([...this.#rowsOf(index)], earlier)
   }
@@ -251,10 +256,7 @@ export class ImportPlan {
     throw severalPatients(store.head(Math.max(row, 0)))
   }
 
-  /**
-   * Every resource, the shared ones included, for one account. Throws as `requireOnePatient`
-   * does.
-   */
+  /** Every resource, the shared ones included, for one account. Throws as `requireOnePatient` does. */
   allResources(earlier: Iterable<NamedVerdict> = []): PlannedResource[] {
     this.requireOnePatient()
     const rows = [...this.#first.keys()].flatMap((owner) => [...this.#rowsOf(owner)])
@@ -296,6 +298,7 @@ export class ImportPlan {
     }
   }
 
+  /** Loads rows from the spool, and raises their levels by what earlier imports left. */
   #resources(rows: readonly number[], earlier: Iterable<NamedVerdict>): PlannedResource[] {
     const { store, owners } = this.#decisions
     const loaded = rows
@@ -304,20 +307,7 @@ export class ImportPlan {
     const citesOf = ({ row, body }: Loaded): readonly string[] =>
       owners[row] === OWNER.nobody ? body.cites : [...body.cites, PATIENT_LABEL]
 
-    // A second graph, of these resources alone, takes in what earlier imports left.
-    const graph = new CitationGraph()
-    for (const each of loaded)
-      graph.add(
-        0,
-        citesOf(each).map((name) => [name, false]),
-      )
-    const passOn = (name: string, level: number, from: number): void => {
-      for (const { row } of graph.citersOf(name)) graph.raise(row, level, from)
-    }
-    for (const verdict of earlier) {
-      if (isClosed(packLevel(verdict))) passOn(verdict.name, packLevel(verdict), EARLIER_IMPORT)
-    }
-    graph.spread((at, level) => loaded[at]!.head.citedAs.forEach((name) => passOn(name, level, at)))
+    const graph = spreadEarlierVerdicts(loaded, citesOf, earlier)
 
     return loaded.map((each, at) => {
       const { row, head, body } = each
@@ -369,6 +359,27 @@ interface Loaded {
   readonly row: number
   readonly head: Head
   readonly body: Body
+}
+
+/** Builds a second graph, of these resources alone, with the levels that earlier imports give them. */
+function spreadEarlierVerdicts(
+  loaded: readonly Loaded[],
+  citesOf: (resource: Loaded) => readonly string[],
+  earlier: Iterable<NamedVerdict>,
+): CitationGraph {
+  const graph = new CitationGraph()
+  for (const each of loaded) {
+    const cites = citesOf(each).map((name) => [name, false] as const)
+    graph.add(0, cites)
+  }
+  const passOn = (name: string, level: number, from: number): void => {
+    for (const { row } of graph.citersOf(name)) graph.raise(row, level, from)
+  }
+  for (const verdict of earlier) {
+    if (isClosed(packLevel(verdict))) passOn(verdict.name, packLevel(verdict), EARLIER_IMPORT)
+  }
+  graph.spread((at, level) => loaded[at]!.head.citedAs.forEach((name) => passOn(name, level, at)))
+  return graph
 }
 
 const OWNER_NAMES = new Map<number, keyof typeof OWNER>(

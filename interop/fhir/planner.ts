@@ -1,11 +1,12 @@
 /**
- * Takes the resources of an import one bundle at a time, and then decides across all files whose
- * each is, which are repetitions, and how closed each must be. Memory holds a few numbers for each
- * resource and each reference; everything else goes to the spool.
+ * Takes the resources of an import one bundle at a time. It then decides, across all files, which
+ * patient each belongs to, which are duplicates or versions, and how confidential each must be.
+ *
+ * A row is a resource's number in the input, and "closed" means above confidentiality N. Memory
+ * holds a few numbers for each row and each reference; everything else goes to the spool.
  */
 import { SteleError } from '../../primitives/error.ts'
 import { groupBy } from '../../primitives/group-by.ts'
-import { SHARED_TYPES } from '../labels/elements.ts'
 import type { Labeller } from '../labels/labeller.ts'
 import type { StayCopy } from '../labels/stay-copy.ts'
 import { describeResources, MentionList, type Described } from './describe.ts'
@@ -13,12 +14,15 @@ import { Citers } from './citers.ts'
 import { isCopyable } from './copyable.ts'
 import { Column, combineHashes, HashIndex, hashText } from './hash-index.ts'
 import { asObject, asText } from './json.ts'
-import { resolvePatients, type PlannedPatient, type ResolvedPatients } from './patients.ts'
+import { findOwners, noMention, OWNER } from './owners.ts'
+import { resolvePatients, type PlannedPatient } from './patients.ts'
 import { ResourceStore, type Head, type Spool } from './resource-store.ts'
 import { DIRECTORY_TYPES } from './sensitivity.ts'
 import { placeOf, type RawResource } from './source.ts'
 import { CitationGraph, isClosed, packLevel } from './spread.ts'
 import type { Warn } from './warnings.ts'
+
+export { OWNER }
 
 export interface ImportLimits {
   readonly resourceCountMax: number
@@ -48,22 +52,6 @@ export interface PlannerOptions {
   readonly judgesOwnFiles?: (row: number) => boolean
   readonly limits?: ImportLimits | undefined
 }
-
-/** Owners of a resource besides the patients, who count from 0. */
-export const OWNER = {
-  /** About nobody: a practitioner, a medication, or a device or file of several patients. */
-  nobody: -1,
-  /** Clinical, but the files do not say whose it is. */
-  unknown: -2,
-  /** Holds data of several patients. */
-  several: -3,
-} as const
-
-/** In the column of mentions, for a resource that names no patient. */
-const NO_MENTION = { provider: -1, shared: -2, clinical: -3 } as const
-
-/** Bounds the search for the patients of a device that other devices cite. */
-const DEVICE_PARTS_MAX = 256
 
 /** What the planner has decided, by row. */
 export interface Decisions {
@@ -98,15 +86,15 @@ export class Planner {
   readonly #firstMentions = new Column()
   readonly #laterMentions = new Map<number, readonly number[]>()
   /** The top-level JSON value that each row came from. */
-  readonly #values = new Column()
-  readonly #names = new Column(Float64Array)
-  readonly #contents = new Column(Float64Array)
+  readonly #valueIndexes = new Column()
+  readonly #nameHashes = new Column(Float64Array)
+  readonly #contentHashes = new Column(Float64Array)
   readonly #byKey = new HashIndex()
   readonly #bundles: { readonly start: number; readonly end: number }[] = []
-  readonly #awaiting: number[] = []
-  readonly #labelled: number[] = []
+  readonly #awaitingBinary: number[] = []
+  readonly #labelledBySender: number[] = []
   readonly #leftOut = new Set<number>()
-  readonly #foreign: number[] = []
+  readonly #fromOtherParts: number[] = []
   readonly #copyable = new Set<number>()
   /** The rows of each resource that has several versions, under its last row. */
   readonly #versions = new Map<number, number[]>()
@@ -124,7 +112,7 @@ export class Planner {
   }
 
   get count(): number {
-    return this.#values.length
+    return this.#valueIndexes.length
   }
 
   /** Adds the resources of one top-level JSON value. Throws `FHIR_TOO_LARGE`. */
@@ -151,13 +139,14 @@ export class Planner {
     check('patientCountMax', this.#mentions.all.length)
   }
 
-  /** As `add`, for a line of another part. It only passes on its labels, unless patients share it. */
+  /** Adds a line of another part of the export. It only passes on its labels, unless patients share it. */
   addForeign(resources: readonly RawResource[]): void {
     const start = this.count
     this.add(resources)
-    for (let row = start; row < this.count; row++) this.#foreign.push(row)
+    for (let row = start; row < this.count; row++) this.#fromOtherParts.push(row)
   }
 
+  /** Resolves the patients, assigns owners, finds duplicates, and spreads confidentiality. */
   finish(): Decisions {
     const { warn, isPart = false } = this.#options
     const resolved = resolvePatients(this.#mentions.all, warn, isPart)
@@ -167,10 +156,22 @@ export class Planner {
       const mentions = [this.#firstMentions.get(row), ...(this.#laterMentions.get(row) ?? [])]
       return [...new Set(mentions.flatMap((mention) => resolved.patientOf[mention] ?? []))]
     }
-    const owners = this.#findOwners(resolved, patientsOf)
-    for (const row of this.#foreign) if (owners[row] !== OWNER.nobody) this.#leftOut.add(row)
+    const { owners, firstMixedRow } = findOwners({
+      store: this.#store,
+      graph: this.#graph,
+      firstMentions: this.#firstMentions,
+      contents: this.#contentHashes,
+      byKey: this.#byKey,
+      bundles: this.#bundles,
+      copyable: this.#copyable,
+      patientsOf,
+      hasOnePatient: resolved.patients.length === 1 && !isPart,
+    })
+    if (firstMixedRow !== undefined && this.#options.isCohort !== true)
+      this.#refusal ??= severalPatients(this.#store.head(firstMixedRow))
+    for (const row of this.#fromOtherParts) if (owners[row] !== OWNER.nobody) this.#leftOut.add(row)
     const firstCopies = this.#findRepeats(owners)
-    const lacksBinary = this.#spread(owners, firstCopies)
+    const lacksBinary = this.#spreadLevels(owners, firstCopies)
     return {
       count: this.count,
       store: this.#store,
@@ -187,13 +188,18 @@ export class Planner {
       versions: [...this.#versions.values()].map((rows) => this.#newestFirst(rows)),
       stayCopyOf: (row, { stayCopy }) => {
         const isAtClosedPlace = stayCopy?.guards.some((name) => this.#closedProviders.has(name))
-        return isAtClosedPlace || this.#closedStays.has(this.#names.get(row)) ? undefined : stayCopy
+        return isAtClosedPlace || this.#closedStays.has(this.#nameHashes.get(row))
+          ? undefined
+          : stayCopy
       },
       refusal: this.#refusal ?? (isPart ? undefined : this.#nothingToRoute(owners)),
     }
   }
 
-  /** By time or version number; else a later file or entry is newer, except within a history. */
+  /**
+   * Sorts versions by time or number. Failing that, a later file or entry is newer, except in a
+   * history.
+   */
   #newestFirst(rows: readonly number[]): number[] {
     const versions = rows.map((row) => {
       const { changedMs, versionId, order } = this.#store.head(row)
@@ -203,13 +209,13 @@ export class Planner {
       (a, b) =>
         Number(b.changedMs) - Number(a.changedMs) ||
         Number(b.versionId) - Number(a.versionId) ||
-        this.#values.get(b.row) - this.#values.get(a.row) ||
+        this.#valueIndexes.get(b.row) - this.#valueIndexes.get(a.row) ||
         (a.order === 'newest-first' ? a.row - b.row : b.row - a.row),
     )
     return versions.map(({ row }) => row)
   }
 
-  /** A Group is left out of an export. On its own it is refused, as in a bundle. */
+  /** Refuses an input in which a resource, such as a Group, has several patients and none has just one. */
   #nothingToRoute(owners: Int32Array): SteleError | undefined {
     const row = owners.indexOf(OWNER.several)
     if (row < 0 || owners.some((owner) => owner >= 0)) return undefined
@@ -249,102 +255,20 @@ export class Planner {
     }
     this.#store.add(head, { description, naming, cites }, raw.bytes)
     this.#graph.add(packLevel(verdict), described.cites)
-    this.#values.push(this.#valueCount)
-    this.#names.push(hashText(naming.name))
-    this.#contents.push(Number.parseInt(naming.digest.slice(0, 13), 16))
+    this.#valueIndexes.push(this.#valueCount)
+    this.#nameHashes.push(hashText(naming.name))
+    this.#contentHashes.push(Number.parseInt(naming.digest.slice(0, 13), 16))
     this.#byKey.add(hashText(key), row)
     this.#firstMentions.push(mentions[0] ?? noMention(type))
     if (mentions.length > 1) this.#laterMentions.set(row, mentions.slice(1))
     if (raw.isLeftOut === true) this.#leftOut.add(row)
     if (this.#options.isCohort !== true && isCopyable(raw.json)) this.#copyable.add(row)
-    if (awaited.length > 0) this.#awaiting.push(row)
-    if (isClosed(senderLevel)) this.#labelled.push(row)
+    if (awaited.length > 0) this.#awaitingBinary.push(row)
+    if (isClosed(senderLevel)) this.#labelledBySender.push(row)
     if (isClosed(senderLevel) && DIRECTORY_TYPES.has(type))
       for (const name of described.labelledAs) this.#closedProviders.add(name)
     if (type === 'Encounter' && !head.stayCopy && isClosed(packLevel(verdict)))
-      this.#closedStays.add(this.#names.get(row))
-  }
-
-  #findOwners({ patients }: ResolvedPatients, patientsOf: (row: number) => number[]): Int32Array {
-    const owners = Int32Array.from({ length: this.count }, (_, row) => {
-      const [first, second] = patientsOf(row)
-      if (second !== undefined) return OWNER.several
-      if (first !== undefined) return first < 0 ? OWNER.unknown : first
-      return this.#firstMentions.get(row) === NO_MENTION.clinical ? OWNER.unknown : OWNER.nobody
-    })
-    const namesNobody = (row: number): boolean => this.#firstMentions.get(row) < NO_MENTION.provider
-    for (const { start, end } of this.#bundles) {
-      let patient: number | undefined
-      let isMixed = false
-      for (let row = start; row < end; row++) {
-        const owner = owners[row]!
-        if (owner >= 0) patient ??= owner
-        if (owner === OWNER.several || (owner >= 0 && owner !== patient)) {
-          isMixed ||= owner >= 0
-          if (this.#options.isCohort !== true)
-            this.#refusal ??= severalPatients(this.#store.head(row))
-        }
-      }
-      if (patient === undefined || isMixed) continue
-      for (let row = start; row < end; row++) if (namesNobody(row)) owners[row] = patient
-    }
-    const isOpen = (row: number): boolean => owners[row] === OWNER.unknown && namesNobody(row)
-    for (const row of this.#copyable) {
-      if (isOpen(row) && this.#isCitedBySeveral(row, owners) && !this.#hasNamesake(row))
-        owners[row] = OWNER.nobody
-    }
-    for (let row = 0; row < this.count; row++) {
-      if (isOpen(row))
-        owners[row] =
-          patients.length === 1 && !this.#options.isPart ? 0 : this.#ownerOfNeighbours(row, owners)
-    }
-    return owners
-  }
-
-  /** Whether records of several patients cite a row, be it through other devices. */
-  #isCitedBySeveral(row: number, owners: Int32Array): boolean {
-    const patients = new Set<number>()
-    const reached = new Set([row])
-    // The iteration also visits what it adds.
-    for (const cited of reached) {
-      for (const citer of this.#citersInOtherValues(cited)) {
-        if (owners[citer]! >= 0) patients.add(owners[citer]!)
-        else if (this.#copyable.has(citer) && reached.size < DEVICE_PARTS_MAX) reached.add(citer)
-        if (patients.size > 1) return true
-      }
-    }
-    return false
-  }
-
-  /** Two different files with one id may each be one patient's, and must not reach the other. */
-  #hasNamesake(row: number): boolean {
-    for (const other of this.#byKey.values(hashText(this.#store.head(row).key))) {
-      if (this.#contents.get(other) !== this.#contents.get(row)) return true
-    }
-    return false
-  }
-
-  *#citersInOtherValues(row: number): Generator<number> {
-    for (const name of this.#store.head(row).citedAs) {
-      for (const citer of this.#graph.citersOf(name)) if (!citer.isLocal) yield citer.row
-    }
-  }
-
-  /** A Binary belongs to the patient of its document, a Provenance to that of its targets. */
-  #ownerOfNeighbours(row: number, owners: Int32Array): number {
-    const { cites = [] } = this.#store.head(row)
-    const found = new Set<number>()
-    const isSettled = (other: number): boolean => {
-      if (owners[other]! >= 0) found.add(owners[other]!)
-      return found.size > 1
-    }
-    for (const citer of this.#citersInOtherValues(row)) if (isSettled(citer)) return OWNER.several
-    for (const name of cites) {
-      for (const cited of this.#byKey.values(hashText(name))) {
-        if (isSettled(cited)) return OWNER.several
-      }
-    }
-    return [...found][0] ?? OWNER.unknown
+      this.#closedStays.add(this.#nameHashes.get(row))
   }
 
   /** For each row the first one with the same owner, name and content. */
@@ -356,8 +280,8 @@ export class Planner {
     let firstRepeat = 0
     const firstCopies = owners.map((owner, row) => {
       if (this.#leftOut.has(row)) return row
-      const name = combineHashes(this.#names.get(row), owner)
-      const contentOf = (at: number): number => combineHashes(name, this.#contents.get(at))
+      const name = combineHashes(this.#nameHashes.get(row), owner)
+      const contentOf = (at: number): number => combineHashes(name, this.#contentHashes.get(at))
       const earlier = byName.newest(name)
       if (earlier !== undefined) {
         // Most names occur once, so a content is indexed only when its name comes again.
@@ -365,12 +289,16 @@ export class Planner {
           byContent.add(contentOf(earlier), earlier)
         for (const other of byContent.values(contentOf(row))) {
           const isSame = (column: Column): boolean => column.get(other) === column.get(row)
-          if (owners[other] !== owner || !isSame(this.#names) || !isSame(this.#contents)) continue
+          if (owners[other] !== owner || !isSame(this.#nameHashes) || !isSame(this.#contentHashes))
+            continue
           if (other !== earlier && owner !== OWNER.nobody && this.#mayRevert(row)) break
-          if (owner !== OWNER.nobody && repeatCount++ === 0) firstRepeat = row
+          if (owner !== OWNER.nobody) {
+            if (repeatCount === 0) firstRepeat = row
+            repeatCount++
+          }
           return other
         }
-        this.#compareVersions(earlier, row)
+        this.#recordVersion(earlier, row)
       }
       byName.add(name, row)
       return row
@@ -384,14 +312,14 @@ export class Planner {
     return firstCopies
   }
 
-  /** Without version marks, content that comes again after other content is the newest version. */
+  /** Whether a row has no version marks, so that repeating older content makes it the newest version. */
   #mayRevert(row: number): boolean {
     const { versionId, changedMs, order } = this.#store.head(row)
     return versionId === undefined && changedMs === undefined && order !== 'newest-first'
   }
 
-  /** Two contents under one name must be versions of one resource. */
-  #compareVersions(earlierRow: number, laterRow: number): void {
+  /** Records two contents under one name as versions, and refuses the import if they cannot be. */
+  #recordVersion(earlierRow: number, laterRow: number): void {
     const earlier = this.#store.head(earlierRow)
     const later = this.#store.head(laterRow)
     if (earlier.key !== later.key) return
@@ -402,7 +330,7 @@ export class Planner {
     const differs = (field: 'versionId' | 'changedMs'): boolean =>
       earlier[field] !== undefined && later[field] !== undefined && earlier[field] !== later[field]
     if (differs('versionId') || differs('changedMs')) return
-    const isOneValue = this.#values.get(earlierRow) === this.#values.get(laterRow)
+    const isOneValue = this.#valueIndexes.get(earlierRow) === this.#valueIndexes.get(laterRow)
     if (isOneValue && later.order === 'newest-first') return
     const isInBundle = this.#isInBundle(laterRow)
     const isOneExport = isOneValue || (earlier.file === later.file && !isInBundle)
@@ -434,11 +362,11 @@ export class Planner {
     return (this.#bundles[low]?.start ?? Infinity) <= row
   }
 
-  /** Returns the rows whose Binary is missing. */
-  #spread(owners: Int32Array, firstCopies: Int32Array): Uint8Array {
+  /** Spreads confidentiality along references. Returns a 1 for each row whose Binary is missing. */
+  #spreadLevels(owners: Int32Array, firstCopies: Int32Array): Uint8Array {
     const graph = this.#graph
     const lacksBinary = new Uint8Array(this.count)
-    for (const row of this.#awaiting) {
+    for (const row of this.#awaitingBinary) {
       for (const { name, path } of this.#store.head(row).awaited!) {
         if (this.#byKey.newest(hashText(name)) !== undefined) continue
         lacksBinary[row] = 1
@@ -446,12 +374,12 @@ export class Planner {
         graph.raise(row, packLevel(this.#options.labeller.judgeMissingAttachment(path)))
       }
     }
-    const citers = new Citers(graph, owners, (row) => this.#values.get(row))
+    const citers = new Citers(graph, owners, (row) => this.#valueIndexes.get(row))
     const passOn = (from: number, names: readonly string[], level: number): void => {
       for (const name of names) citers.raise(name, level, from)
     }
     const labelledPatients = new Map<number, { readonly row: number; readonly level: number }>()
-    for (const row of this.#labelled) {
+    for (const row of this.#labelledBySender) {
       const { type, labelled } = this.#store.head(row)
       const level = labelled!.level | (labelledPatients.get(owners[row]!)?.level ?? 0)
       if (type === 'Patient') labelledPatients.set(owners[row]!, { row, level })
@@ -489,11 +417,6 @@ export function severalPatients(head: Head): SteleError {
 
 function positionOf(head: Head): object {
   return { ...placeOf(head), entry: head.entry }
-}
-
-function noMention(type: string): number {
-  if (DIRECTORY_TYPES.has(type)) return NO_MENTION.provider
-  return SHARED_TYPES.has(type) ? NO_MENTION.shared : NO_MENTION.clinical
 }
 
 function orderOf({ bundle, request, isConverted }: RawResource): Head['order'] {

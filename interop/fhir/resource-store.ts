@@ -14,17 +14,23 @@ export interface Spool {
 
 export function memorySpool(): Spool {
   const parts: Uint8Array[] = []
-  return { append: (bytes) => parts.push(bytes) - 1, read: (position) => parts[position]! }
+  return {
+    append(bytes) {
+      parts.push(bytes)
+      return parts.length - 1
+    },
+    read: (position) => parts[position]!,
+  }
 }
 
-/** What planning and a preview need. */
+/** The facts about a resource that planning and a preview need. */
 export interface Head extends SourcePosition {
   readonly type: string
   readonly id?: string
   readonly entry: number
   readonly key: string
   readonly citedAs: readonly string[]
-  /** Only of a resource that names no patient. */
+  /** The names that it cites. Kept here only for a resource that names no patient. */
   readonly cites?: readonly string[]
   readonly reasons?: readonly Reason[]
   readonly unjudged?: readonly Unjudged[]
@@ -37,19 +43,20 @@ export interface Head extends SourcePosition {
   readonly order?: 'newest-first' | 'oldest-first' | 'converted'
   /** A hash of its main code and date, which a correction seldom changes. */
   readonly gist: number
-  /** Use `Decisions.stayCopyOf`, which also knows the other resources. */
+  /** An Encounter's copy for studies. Read it through `Decisions.stayCopyOf`, which can rule it out. */
   readonly stayCopy?: StayCopy
   /** The JSON text of a converted resource, if the plan is to show it. */
   readonly converted?: string
 }
 
-/** What storing needs besides. */
+/** The further facts that are needed to store the resource. */
 export interface Body {
   readonly description: Description
   readonly naming: Naming
   readonly cites: readonly string[]
 }
 
+/** Spools up to three parts for each row: its head, its body and its bytes. A preview keeps only heads. */
 export class ResourceStore {
   readonly #spool: Spool
   readonly #positions = new Column(Float64Array)
@@ -77,7 +84,7 @@ export class ResourceStore {
     return JSON.parse(this.#decoder.decode(this.#read(row, 1))) as Body
   }
 
-  /** A plain array with a buffer of its own, as `readBundle` has always given. */
+  /** The resource's bytes, copied into a plain array as the callers of `readBundle` expect. */
   bytes(row: number): Uint8Array {
     return new Uint8Array(this.#read(row, 2))
   }

@@ -26,6 +26,7 @@ const CHOICES: Readonly<Record<SearchParameter['type'], readonly string[]>> = {
   number: ['Decimal', 'Range'],
   uri: ['Uri'],
 }
+/** One step of FHIRPath: `.where(key='value')`, `.where(resolve() is Type)` or `.name.ofType(Type)`. */
 const STEP =
   /\.(?:where\((\w+) ?= ?'([^']+)'\)|where\(resolve\(\) is (\w+)\)|(\w+)(?:\.ofType\((\w+)\))?)\)?/g
 const DECEASED = '.deceased.exists() and Patient.deceased != false'
@@ -38,12 +39,32 @@ const extension = (guide: string, name: string): string =>
 /** What IHE's MHD and PDQm add, and the package lacks. */
 const IHE = (
   [
-    ['DocumentReference', 'creation', 'date', 'content.attachment.creation'],
-    ['List', 'sourceId', 'token', `${extension(MHD, 'ihe-sourceId')}Identifier`],
-    ['List', 'designationType', 'token', extension(MHD, 'ihe-designationType')],
-    ['Patient', 'mothersMaidenName', 'string', extension(HL7, 'patient-mothersMaidenName')],
+    {
+      owner: 'DocumentReference',
+      code: 'creation',
+      type: 'date',
+      expression: 'content.attachment.creation',
+    },
+    {
+      owner: 'List',
+      code: 'sourceId',
+      type: 'token',
+      expression: `${extension(MHD, 'ihe-sourceId')}Identifier`,
+    },
+    {
+      owner: 'List',
+      code: 'designationType',
+      type: 'token',
+      expression: extension(MHD, 'ihe-designationType'),
+    },
+    {
+      owner: 'Patient',
+      code: 'mothersMaidenName',
+      type: 'string',
+      expression: extension(HL7, 'patient-mothersMaidenName'),
+    },
   ] as const
-).map(([owner, code, type, expression]) => {
+).map(({ owner, code, type, expression }) => {
   const url =
     owner === 'Patient'
       ? `${HL7}/SearchParameter/patient-extensions-Patient-${code}`
@@ -51,7 +72,7 @@ const IHE = (
   return { base: [owner], code, type, expression, url, target: [] }
 })
 
-/** By resource type, then by name. A parameter that needs more of FHIRPath is left out. */
+/** Loads the parameters, by resource type and name. One that needs more of FHIRPath is left out. */
 export function readSearchParameters(): Map<string, Map<string, SearchParameter>> {
   const entries = ['search-parameters', 'search-parameters-uscore'].flatMap(
     (file) => (readJson(`fhir/r4/${file}.json`) as { entry: { resource: Definition }[] }).entry,
@@ -65,7 +86,7 @@ export function readSearchParameters(): Map<string, Map<string, SearchParameter>
       const own = parts
         .map((part) => (/^[a-z]/.test(part) ? `${owner}.${part}` : part))
         .filter((part) => part.startsWith(`${owner}.`))
-      const paths = own.map((part) => pathOf(part.slice(owner.length)))
+      const paths = own.map((part) => compilePath(part.slice(owner.length)))
       if (paths.length === 0 || !paths.every((path) => path !== undefined)) continue
       const targets = name === 'patient' ? ['Patient'] : target
       if (!byType.has(owner)) byType.set(owner, new Map())
@@ -75,7 +96,8 @@ export function readSearchParameters(): Map<string, Map<string, SearchParameter>
   return byType
 }
 
-function pathOf(expression: string): Step[] | undefined {
+/** Compiles a FHIRPath expression to steps. Returns undefined if it uses anything but `STEP`. */
+function compilePath(expression: string): Step[] | undefined {
   if (expression === DECEASED)
     return [({ deceasedBoolean, deceasedDateTime }) => Boolean(deceasedBoolean ?? deceasedDateTime)]
   // US Core's paths end at the bare code, which has neither a system nor a display.
@@ -90,7 +112,7 @@ function pathOf(expression: string): Step[] | undefined {
 
 /** The values that a parameter covers in a resource. */
 export function valuesOf({ paths, type }: SearchParameter, resource: unknown): unknown[] {
-  const take = (value: unknown, step: Step): readonly unknown[] => {
+  const applyStep = (value: unknown, step: Step): readonly unknown[] => {
     const object = asObject(value)
     if (object === undefined) return []
     if (typeof step !== 'string') return asList(step(object))
@@ -98,7 +120,7 @@ export function valuesOf({ paths, type }: SearchParameter, resource: unknown): u
   }
   return paths.flatMap((path) =>
     path.reduce<unknown[]>(
-      (values, step) => values.flatMap((each) => take(each, step)),
+      (values, step) => values.flatMap((each) => applyStep(each, step)),
       [resource],
     ),
   )

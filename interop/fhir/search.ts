@@ -9,7 +9,7 @@ export interface Identifier {
 
 export interface Search {
   readonly type: string
-  /** Of a search token without "|" the system is empty, and any system matches. */
+  /** A token without "|" has an empty system, which matches any. */
   readonly identifiers: readonly Identifier[]
   readonly id?: string
 }
@@ -35,7 +35,7 @@ export function decoded(text: string): string {
   )
 }
 
-/** `Type?identifier=system|value` or `Type?_id=id`, with or without a server and escapes. */
+/** Parses `Type?identifier=system|value` or `Type?_id=id`, with or without a server and escapes. */
 export function parseSearch(reference: string): Search | undefined {
   const isEscapedWhole = !reference.includes('?')
   const text = isEscapedWhole ? decoded(reference) : reference
@@ -55,7 +55,7 @@ export function parseSearch(reference: string): Search | undefined {
   return { type, identifiers, ...(id !== undefined && { id }) }
 }
 
-/** The spelling that `indexReferences` knows. */
+/** Writes a conditional reference in the spelling that `indexReferences` knows. */
 export function searchName(type: string, { system, value }: Identifier): string {
   return `${type}?identifier=${system}|${value}`
 }

@@ -4,7 +4,7 @@ import { RESOURCE_TYPES } from '../../primitives/resource-types.ts'
 import { arraySpans, objectSpans, wholeSpan, type Span } from './json-spans.ts'
 import { asList, asObject, asText, valuesAt, type JsonObject } from './json.ts'
 import { r5Element } from './r5.ts'
-import type { Warn } from './warnings.ts'
+import type { ImportWarning, Warn } from './warnings.ts'
 
 /** Bounds on untrusted input; the defaults take the largest published Synthea bundles. */
 export interface BundleLimits {
@@ -68,7 +68,7 @@ export interface SourceValue extends SourcePosition {
   readonly index: number
 }
 
-/** Every entry and inner bundle inherits the security labels of a bundle. */
+/** The most security labels of a bundle, since every entry and inner bundle inherits them. */
 const LABEL_COUNT_MAX = 256
 
 const TYPE_NAME = /^[A-Z][A-Za-z]{1,63}$/
@@ -80,7 +80,7 @@ export function placeOf({ file, line }: SourcePosition): SourcePosition {
   return { ...(file !== undefined && { file }), ...(line !== undefined && { line }) }
 }
 
-/** Throws `FHIR_NOT_JSON`, without the engine's message: that quotes the patient's record. */
+/** Parses JSON. Throws `FHIR_NOT_JSON` without the engine's message, which quotes the patient's record. */
 export function parseJson(text: string, place: SourcePosition): unknown {
   try {
     return JSON.parse(text)
@@ -140,20 +140,20 @@ export function unpack(
   const refuse = (code: string, message: string, details: object): SteleError =>
     new SteleError({ code, message, details: { ...place, ...details } })
 
-  const take = (json: JsonObject, span: Span, around: Envelope): void => {
+  const visitResource = (json: JsonObject, span: Span, envelope: Envelope): void => {
     const resourceType = isResource(json) ? (json['resourceType'] as string) : ''
     const element = r5Element(resourceType, json)
-    if (element !== undefined && !(keepsInvalid && around.bundle?.type === 'document')) {
+    if (element !== undefined && !(keepsInvalid && envelope.bundle?.type === 'document')) {
       const message = 'the file is FHIR R5; export it as FHIR R4'
-      throw refuse('FHIR_NOT_R4', message, { entry: around.entry, element })
+      throw refuse('FHIR_NOT_R4', message, { entry: envelope.entry, element })
     }
-    if (resourceType === 'Bundle') return takeBundle(json, span, around.bundle)
+    if (resourceType === 'Bundle') return visitBundle(json, span, envelope.bundle)
     if (resourceType === 'OperationOutcome') return warn(outcomeWarning(json, place))
     const bytes = Buffer.from(text.slice(span.start, span.end))
-    found.push({ resourceType, json, bytes, ...place, ...around })
+    found.push({ resourceType, json, bytes, ...place, ...envelope })
   }
 
-  const takeBundle = (json: JsonObject, span: Span, outer: SourceBundle | undefined): void => {
+  const visitBundle = (json: JsonObject, span: Span, outer: SourceBundle | undefined): void => {
     const entries = json['entry'] === undefined ? [] : json['entry']
     if (!Array.isArray(entries)) {
       const rule = 'entry must be an array'
@@ -178,12 +178,12 @@ export function unpack(
     const bundle = { ...(type !== undefined && { type }), security }
     const list = objectSpans(text, span).get('entry')
     const spans = list === undefined ? [] : arraySpans(text, list)
-    spans.forEach((each, entry) => takeEntry(entries[entry], each, { entry, bundle }))
+    spans.forEach((each, entry) => visitEntry(entries[entry], each, { entry, bundle }))
   }
 
-  const takeEntry = (item: unknown, span: Span, around: Envelope): void => {
-    const bad = (rule: string): void => {
-      const { entry } = around
+  const visitEntry = (item: unknown, span: Span, envelope: Envelope): void => {
+    const rejectEntry = (rule: string): void => {
+      const { entry } = envelope
       if (!keepsInvalid)
         throw refuse('FHIR_BAD_ENTRY', 'an entry of the bundle cannot be stored', { entry, rule })
       warn({
@@ -195,43 +195,35 @@ export function unpack(
       })
     }
     const entry = asObject(item)
-    if (entry === undefined) return bad('an entry must be an object')
+    if (entry === undefined) return rejectEntry('an entry must be an object')
     if (keepsInvalid && isResource(entry) && !('resource' in entry))
-      return take(entry, span, around)
+      return visitResource(entry, span, envelope)
     const resourceSpan = objectSpans(text, span).get('resource')
     const fullUrl = asText(entry['fullUrl'])
     const request = readRequest(entry['request'])
     const status = /^\d{3}/.exec(asText(valuesAt(entry, 'response.status')[0]) ?? '')?.[0]
     if (request?.method === 'DELETE') {
-      const reference = request.url ?? fullUrl ?? `entry ${around.entry}`
+      const reference = request.url ?? fullUrl ?? `entry ${envelope.entry}`
       const message =
         `the source deleted ${reference} (DELETE entry); ` +
         'an import deletes nothing, so its versions stay in the chart'
-      return warn({ kind: 'deleted', message, reference, entry: around.entry, ...place })
+      return warn({ kind: 'deleted', message, reference, entry: envelope.entry, ...place })
     }
     if (resourceSpan === undefined) {
-      if (request === undefined && status === undefined) return bad('an entry must have a resource')
-      const failed = Number(status) >= 400
-      const message = failed
-        ? `entry ${around.entry} is a request that failed with status ${status}; data may be missing`
-        : `entry ${around.entry} is a request or response without a resource and was skipped`
-      return warn({
-        kind: failed ? 'source-error' : 'no-resource',
-        message,
-        entry: around.entry,
-        ...place,
-      })
+      if (request === undefined && status === undefined)
+        return rejectEntry('an entry must have a resource')
+      return warn({ ...emptyEntryWarning(envelope.entry, status), ...place })
     }
     const json = asObject(entry['resource'])
-    if (json === undefined) return bad('resource must be an object')
+    if (json === undefined) return rejectEntry('resource must be an object')
     if (!isResource(json) && !keepsInvalid)
-      return bad('resourceType must be the name of a FHIR type')
+      return rejectEntry('resourceType must be the name of a FHIR type')
     if (request?.method === 'PATCH') {
-      const message = `entry ${around.entry} is a PATCH, which was not applied; export the whole resource`
-      return warn({ kind: 'no-resource', message, entry: around.entry, ...place })
+      const message = `entry ${envelope.entry} is a PATCH, which was not applied; export the whole resource`
+      return warn({ kind: 'no-resource', message, entry: envelope.entry, ...place })
     }
-    take(json, resourceSpan, {
-      ...around,
+    visitResource(json, resourceSpan, {
+      ...envelope,
       ...(fullUrl && { fullUrl }),
       ...(request && { request }),
     })
@@ -245,7 +237,7 @@ export function unpack(
   }
   const isBundle = json['resourceType'] === 'Bundle'
   const span = isBundle ? wholeSpan(text) : { start: 0, end: text.length }
-  take(json, span, { entry: value.index })
+  visitResource(json, span, { entry: value.index })
   return found
 }
 
@@ -265,8 +257,18 @@ function readRequest(value: unknown): EntryRequest | undefined {
   return { ...(method && { method }), ...(url && { url }), ...(ifNoneExist && { ifNoneExist }) }
 }
 
-/** Gives the codes of the issues and not their text, which may be about a patient. */
-function outcomeWarning(outcome: JsonObject, place: SourcePosition): Parameters<Warn>[0] {
+/** Reports an entry that has a request or a response, but no resource. */
+function emptyEntryWarning(entry: number, status: string | undefined): ImportWarning {
+  if (Number(status) >= 400) {
+    const message = `entry ${entry} is a request that failed with status ${status}; data may be missing`
+    return { kind: 'source-error', message, entry }
+  }
+  const message = `entry ${entry} is a request or response without a resource and was skipped`
+  return { kind: 'no-resource', message, entry }
+}
+
+/** Reports an OperationOutcome by its issues' codes. Their text is left out: it may be about a patient. */
+function outcomeWarning(outcome: JsonObject, place: SourcePosition): ImportWarning {
   const issues = asList(outcome['issue']).map(asObject)
   const failed = issues.some((issue) =>
     ['error', 'fatal'].includes(asText(issue?.['severity']) ?? ''),

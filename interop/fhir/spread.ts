@@ -1,4 +1,4 @@
-/** Raises the level of each resource to that of what it cites, through chains and circles. */
+/** Raises each resource's confidentiality to that of the resources it cites, through chains and cycles. */
 import { CONFIDENTIALITY_LEVELS, type Confidentiality } from '../labels/verdict.ts'
 import { Column, HashIndex, hashText } from './hash-index.ts'
 import { LEVEL_BY_SENSITIVITY, type Sensitivity } from './sensitivity-table.ts'
@@ -11,7 +11,7 @@ export interface Level {
 const SENSITIVITIES = (Object.keys(LEVEL_BY_SENSITIVITY) as Sensitivity[]).sort()
 const LEVEL_BITS = CONFIDENTIALITY_LEVELS.length - 1
 
-/** One bit for each step of the level and each category, so that joining two is a bitwise or. */
+/** Packs a level into bits, one for each step and each category, so that joining two is a bitwise or. */
 export function packLevel({ confidentiality, sensitivities }: Level): number {
   let bits = (1 << CONFIDENTIALITY_LEVELS.indexOf(confidentiality)) - 1
   for (const one of sensitivities) {
@@ -29,6 +29,7 @@ export function unpackLevel(bits: number): Level {
 
 const NORMAL = packLevel({ confidentiality: 'N', sensitivities: [] })
 
+/** Whether a packed level is above N, or has a sensitivity category. */
 export function isClosed(bits: number): boolean {
   return bits > NORMAL
 }
@@ -71,6 +72,7 @@ export class CitationGraph {
     }
   }
 
+  /** Joins `level` into a row's own. If the row has risen, it is queued for `spread`. */
   raise(row: number, level: number, by = -1): void {
     const before = this.#levels.get(row)
     if ((before | level) === before) return
@@ -89,7 +91,9 @@ export class CitationGraph {
       // In the order of the rows, which is that of their storage.
       const rows = Int32Array.from(this.#waiting).sort()
       this.#waiting.length = 0
-      rows.forEach((row, at) => row !== rows[at - 1] && passOn(row, this.#levels.get(row)))
+      for (const [at, row] of rows.entries()) {
+        if (row !== rows[at - 1]) passOn(row, this.#levels.get(row))
+      }
     }
   }
 }

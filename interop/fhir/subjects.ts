@@ -20,6 +20,7 @@ export interface Item {
   readonly links: readonly Link[]
 }
 
+/** The lookups within one bundle, and the import's list of mentions of patients. */
 export interface Scope {
   /** The entry that a reference in `from` names; none of another server, even with the same id. */
   readonly resolve: (reference: string, from: Item) => Item | undefined
@@ -38,7 +39,7 @@ export const SUBJECT_FIELDS = [
   'individual',
   'candidate',
 ] as const
-/** Of an appointment, its answer and a task; staff and rooms stand there too. */
+/** Where an Appointment, its response or a Task may name a patient, among staff and rooms. */
 const ACTOR_FIELDS = ['participant.actor', 'actor', 'for'] as const
 
 /** Roles in which a relative, who may be a patient too, appears in somebody else's data. */
@@ -53,7 +54,10 @@ export const SUBMITTED = { system: 'urn:ihe:event-type-code', code: 'ITI-65' }
 export const isSubmitted = (document: JsonObject): boolean =>
   valuesAt(document, 'meta.tag.code').includes(SUBMITTED.code)
 
-/** `FhirResource.subject`. It depends on the resource's own bundle alone: record names hold it. */
+/**
+ * Finds `FhirResource.subject`. It looks only in the resource's own bundle, because the result is
+ * part of the record's lasting name.
+ */
 export function findSubject(item: Item, { resolve, onlyPatient }: Scope): string | undefined {
   const { resourceType, reference, resource } = item
   if (resourceType === 'Patient') return reference
@@ -76,14 +80,14 @@ export function findSubject(item: Item, { resolve, onlyPatient }: Scope): string
   return entry.resourceType === 'Patient' ? entry.reference : undefined
 }
 
-/** The mentions of all patients whose data the resource holds, its subject first. */
+/** Registers a mention of each patient whose data the resource holds. Returns them, its subject first. */
 export function findMentions(item: Item, scope: Scope): number[] {
   const { resourceType, resource, links } = item
   if (resourceType === 'Patient') return [scope.numberOf(item)]
   const subjects = valuesIn(resource, SUBJECT_FIELDS).map((value) =>
     typeof value === 'string' ? { reference: value } : asObject(value),
   )
-  const found = subjects.flatMap((target) => mentionOf(target, true, item, scope) ?? [])
+  const found = subjects.flatMap((target) => registerReference(target, true, item, scope) ?? [])
   // In MHD, a contained `sourcePatientInfo` is the subject as the document's source knew her.
   if (found.length > 0 && resourceType === 'DocumentReference' && isSubmitted(resource)) {
     const info = asObject(valuesAt(resource, 'context.sourcePatientInfo')[0])
@@ -91,7 +95,7 @@ export function findMentions(item: Item, scope: Scope): number[] {
   }
   const others = links.filter(({ target, isUrl }) => !isUrl && !subjects.includes(target))
   const add = (target: JsonObject | undefined, isSubject: boolean): void => {
-    const number = mentionOf(target, isSubject, item, scope)
+    const number = registerReference(target, isSubject, item, scope)
     if (number !== undefined) found.push(number)
   }
   if (resourceType === 'Group' && resource['type'] === 'person') {
@@ -103,13 +107,13 @@ export function findMentions(item: Item, scope: Scope): number[] {
   for (const contained of containedPatients(resource)) {
     const reference = `#${asText(contained['id'])}`
     if (!links.some(({ target }) => target['reference'] === reference)) {
-      found.push(containedMention(contained, scope))
+      found.push(registerContained(contained, scope))
     }
   }
   return [...new Set(found)]
 }
 
-/** The mention that a Patient resource is. */
+/** Builds the mention that stands for a Patient resource. */
 export function patientMention(item: Item): Mention {
   const { raw, resource, reference, id } = item
   const addresses = new Set<string>()
@@ -136,13 +140,16 @@ export function patientLinks(item: Item, scope: Scope): NonNullable<Mention['lin
   return asList(item.resource['link']).flatMap((value) => {
     const link = asObject(value)
     const isMerge = link?.['type'] !== 'seealso'
-    const other = mentionOf(asObject(link?.['other']), isMerge, item, scope)
+    const other = registerReference(asObject(link?.['other']), isMerge, item, scope)
     return other === undefined ? [] : [{ other, isMerge }]
   })
 }
 
-/** With `isSubject`, a target that does not tell its type is taken for a patient. */
-function mentionOf(
+/**
+ * Registers a reference as a mention and returns its number, or undefined if it is not to a
+ * patient. With `isSubject`, a target that does not tell its type is taken for a patient.
+ */
+function registerReference(
   target: JsonObject | undefined,
   isSubject: boolean,
   item: Item,
@@ -152,7 +159,7 @@ function mentionOf(
   const reference = asText(target['reference'])
   if (reference?.startsWith('#')) {
     const contained = containedPatients(item.resource).find(({ id }) => id === reference.slice(1))
-    return contained && containedMention(contained, scope)
+    return contained && registerContained(contained, scope)
   }
   const entry = reference === undefined ? undefined : scope.resolve(reference, item)
   if (entry !== undefined) {
@@ -191,7 +198,7 @@ function mentionOf(
   })
 }
 
-function containedMention(patient: JsonObject, scope: Scope): number {
+function registerContained(patient: JsonObject, scope: Scope): number {
   const person = personOf(patient)
   const [identifier] = person.identifiers
   const label = identifier === undefined ? 'a contained Patient' : searchName('Patient', identifier)

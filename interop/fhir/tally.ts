@@ -1,4 +1,4 @@
-/** Counts the resources of an import by type and level, and words why one is closed. */
+/** Counts the resources of an import by type and confidentiality, and says why one is restricted. */
 import { compareConfidentiality } from '../labels/verdict.ts'
 import type { Confidentiality, Reason, Unjudged } from '../labels/verdict.ts'
 import type { ImportPlan, ResourceSummary } from './plan.ts'
@@ -23,10 +23,8 @@ export class ImportTally {
 
   add({ resourceType, confidentiality, unjudged }: ResourceSummary): void {
     const levels = this.counts.get(resourceType) ?? new Map<Confidentiality, number>()
-    this.counts.set(
-      resourceType,
-      levels.set(confidentiality, (levels.get(confidentiality) ?? 0) + 1),
-    )
+    levels.set(confidentiality, (levels.get(confidentiality) ?? 0) + 1)
+    this.counts.set(resourceType, levels)
     for (const { kind, value } of unjudged) {
       if (kind === 'unknown-label' && this.#unknownLabels.size < UNKNOWN_LABELS_MAX) {
         this.#unknownLabels.add(value)
@@ -45,6 +43,7 @@ export class ImportTally {
   }
 }
 
+/** Whether a resource is more confidential than normal. */
 export function isClosed({ confidentiality }: ResourceSummary): boolean {
   return compareConfidentiality(confidentiality, 'N') > 0
 }

@@ -4,14 +4,17 @@ import { placeOf, type SourcePosition } from './source.ts'
 
 export type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be'
 
-/** By the byte order mark, or else by the zero half of the first character, which is ASCII. */
+/** Detects the encoding by the byte order mark, or by the zero byte of the first, ASCII, character. */
 export function encodingOf([first, second]: Uint8Array): Encoding {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le'
   if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return 'utf-16be'
   return 'utf-8'
 }
 
-/** For a file that may be XML. A declared UTF encoding is often wrong, and the bytes tell. */
+/**
+ * Finds the encoding of a file that may be XML. A declared UTF is often wrong, so the bytes decide
+ * that.
+ */
 export function declaredEncodingOf(bytes: Uint8Array): string {
   const head = String.fromCharCode(...bytes.subarray(0, 200))
   const declared = /^\s*<\?xml[^>]*encoding\s*=\s*["'](?!utf|unicode)([\w.:-]+)/i.exec(head)?.[1]

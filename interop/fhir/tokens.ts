@@ -1,13 +1,16 @@
 /** The values that a FHIR search by token compares. */
 import { asList, asObject, asText } from './json.ts'
 
-/** An undefined part matches anything. An empty system matches only a value that has none. */
+/**
+ * A system and a code. An undefined part matches anything. An empty system matches only a value
+ * that has none.
+ */
 export interface Token {
   readonly system: string | undefined
   readonly code: string | undefined
 }
 
-/** Of a code, Coding, CodeableConcept or Identifier. A bare code has no system of its own. */
+/** Lists the tokens of a code, Coding, CodeableConcept or Identifier. A bare code has no system. */
 export function tokensOf(value: unknown): Token[] {
   if (typeof value === 'string' || typeof value === 'boolean')
     return [{ system: undefined, code: String(value) }]

@@ -21,7 +21,7 @@ export interface ImportWarning {
     | 'unmapped'
     | 'write'
   readonly message: string
-  /** What it shares with the warnings that it is counted with. The default is the message. */
+  /** The key by which similar warnings are counted together. The default is the message. */
   readonly rule?: string
   readonly file?: string
   readonly line?: number
@@ -88,7 +88,10 @@ export class WarningList {
     }))
   }
 
-  /** Without the kind `invalid`, which changes nothing: scripts take an empty list for success. */
+  /**
+   * Lists the kept warnings, and a count of the rest. The kind `invalid` is left out: such a
+   * resource is stored unchanged, and scripts take an empty list for success.
+   */
   list(): ImportWarning[] {
     const more = [...this.#counts].filter(([, count]) => count > LISTED_PER_KIND)
     return [

@@ -6,7 +6,7 @@ export type Assembly = (typeof ASSEMBLIES)[number]
 
 export const VARIANT_TYPES = ['SNP', 'MNP', 'INS', 'DEL', 'INDEL', 'DUP', 'INV', 'CNV', 'BND']
 
-/** Positions count from 0, and `end` is exclusive. */
+/** An allele in normal form. Positions count from 0, and `end` is exclusive. */
 export interface Allele {
   readonly start: number
   readonly end: number
@@ -26,7 +26,7 @@ const ASSEMBLY_NAMES: Readonly<Record<Assembly, RegExp>> = {
 export const assembliesNamed = (text: string): Assembly[] =>
   ASSEMBLIES.filter((each) => ASSEMBLY_NAMES[each].test(text))
 
-/** Undefined if the text names no assembly, or both. */
+/** The assembly that a text names. Undefined if it names none, or both. */
 export function assemblyNamed(text: string): Assembly | undefined {
   const named = assembliesNamed(text)
   return named.length === 1 ? named[0] : undefined
@@ -43,7 +43,10 @@ const ALIASES = new Map(
 /** GenBank's accessions of chromosomes 1 to Y are CM000663 to CM000686. */
 const GENBANK_BEFORE_FIRST = 662
 
-/** "chr7", "07", "NC_000007.14" and "CM000669.2" give "7". "23" gives "X". */
+/**
+ * Normalizes a chromosome's name. "chr7", "07", "NC_000007.14" and "CM000669.2" give "7". "23"
+ * gives "X".
+ */
 export function contigOf(name: string): string {
   const bare = name.replace(/^(refseq:|chr(om(osome)?)?_?)/i, '').toUpperCase()
   const accession = bare.replace(/\.\d+$/, '')
@@ -72,7 +75,8 @@ export function trimAllele(position: number, reference: string, alternate: strin
 
 function typeOf(ref: string, alt: string): string {
   if (ref.length === alt.length) return ref.length === 1 ? 'SNP' : 'MNP'
-  return ref === '' ? 'INS' : alt === '' ? 'DEL' : 'INDEL'
+  if (ref === '') return 'INS'
+  return alt === '' ? 'DEL' : 'INDEL'
 }
 
 /** The value of an INFO field for one ALT allele, counted from 0. */
@@ -81,12 +85,13 @@ function valueFor({ info }: Site, key: string, at: number): string | undefined {
   return values?.length === 1 ? values[0] : values?.[at]
 }
 
-/** Undefined for a placeholder such as `*` or `<NON_REF>`. `at` counts ALT alleles from 0. */
+/** Normalizes a site's ALT allele number `at`, from 0. Undefined for `*`, `<NON_REF>` and the like. */
 export function alleleOf(site: Site, at: number): Allele | undefined {
   const { pos, ref, alts } = site
   const alt = alts[at]!
   if (/^[ACGTN]+$/i.test(alt)) return trimAllele(pos - 1, ref, alt)
-  const type = alt.startsWith('<') ? /^<(\w+)/.exec(alt)?.[1] : alt === '*' ? undefined : 'BND'
+  if (alt === '*') return undefined
+  const type = alt.startsWith('<') ? /^<(\w+)/.exec(alt)?.[1] : 'BND'
   if (type === undefined || !VARIANT_TYPES.includes(type)) return undefined
   // POS is the base before a symbolic allele.
   const start = type === 'BND' ? pos - 1 : pos

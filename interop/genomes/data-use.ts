@@ -72,7 +72,7 @@ export interface DataUse {
 
 export const duoId = (term: DuoTerm): string => `DUO:${String(NUMBERS[term]).padStart(7, '0')}`
 
-/** Takes a shorthand such as HMB, or an id such as DUO:0000006. */
+/** Finds a term by its shorthand, such as HMB, or its id, such as DUO:0000006. */
 export function duoTermOf(text: string): DuoTerm | undefined {
   const name = text.toUpperCase().replace('_', ':')
   return (Object.keys(NUMBERS) as DuoTerm[]).find((term) => term === name || duoId(term) === name)
@@ -108,7 +108,10 @@ export function parseLimits(text: string): string[] {
 const isDate = (text: string): boolean => new Date(text).toJSON()?.startsWith(text) === true
 const nameOf = (term: string): string => term.split('=', 1)[0]!
 
-/** Any one permission must cover the use, and the use must meet every modifier. */
+/**
+ * Whether the limits allow a use. Any one permission must cover the use, and the use must meet
+ * every modifier.
+ */
 export function allowsUse(limits: readonly string[], use: DataUse, nowMs: number): boolean {
   const today = new Date(nowMs).toISOString().slice(0, 10)
   let isPermitted = false

@@ -20,7 +20,10 @@ export type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>
 const BGZF_END = Buffer.from('1f8b08040000000000ff0600424302001b0003000000000000000000', 'hex')
 const NEWLINE = 10
 
-/** Line ends and a byte order mark are removed. Throws `VCF_INVALID` and `VCF_TOO_LARGE`. */
+/**
+ * Calls `onLine` with each line and its number. Line ends and a byte order mark are removed. Throws
+ * `VCF_INVALID` and `VCF_TOO_LARGE`.
+ */
 export async function readLines(
   chunks: Chunks,
   onLine: (text: string, line: number) => void,
@@ -33,7 +36,7 @@ export async function readLines(
     genomicsError('VCF_INVALID', `line ${line}: ${cause}`, { line })
   const tooLarge = (cause: string): Error =>
     genomicsError('VCF_TOO_LARGE', `line ${line}: ${cause}`, { line })
-  const take = (bytes: Buffer): void => {
+  const appendToLine = (bytes: Buffer): void => {
     pending.push(bytes)
     pendingBytes += bytes.length
     if (pendingBytes > VCF_LIMITS.lineBytesMax) throw tooLarge('a line may have at most 16 MiB')
@@ -48,20 +51,24 @@ export async function readLines(
     total += chunk.length
     if (total > VCF_LIMITS.bytesMax) throw tooLarge('a file may hold at most 64 GiB of text')
     let start = 0
-    for (let end; (end = chunk.indexOf(NEWLINE, start)) >= 0; start = end + 1, line++) {
-      take(chunk.subarray(start, end))
+    for (let end = chunk.indexOf(NEWLINE); end >= 0; end = chunk.indexOf(NEWLINE, start)) {
+      appendToLine(chunk.subarray(start, end))
       let text = (pending.length === 1 ? pending[0]! : Buffer.concat(pending)).toString()
-      ;[pending, pendingBytes] = [[], 0]
+      pending = []
+      pendingBytes = 0
       if (line === 1 && text.startsWith('\ufeff')) text = text.slice(1)
       onLine(text.endsWith('\r') ? text.slice(0, -1) : text, line)
+      start = end + 1
+      line++
     }
-    if (start < chunk.length) take(chunk.subarray(start))
+    if (start < chunk.length) appendToLine(chunk.subarray(start))
   }
   if (pendingBytes === 0) return
   if (line === 1 && pending[0]!.includes('\r')) throw invalid('lines must end with LF or CRLF')
   throw invalid('the last line has no line end; add one if the file has not been cut off')
 }
 
+/** Unpacks gzip and bgzip, and passes other bytes through. A bgzip file must have its last block. */
 async function* decompress(
   chunks: Chunks,
   invalid: (cause: string) => Error,

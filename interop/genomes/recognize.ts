@@ -3,9 +3,10 @@ import { errorCode } from '../../primitives/error.ts'
 import { genomicsError } from './errors.ts'
 import { readLines, type Chunks } from './lines.ts'
 
+/** Thrown to stop reading at the end of the header. */
 class HeaderEnd extends Error {}
 
-/** Reads only the header, which need not be valid. Throws `GENOME_SAMPLES_INVALID`. */
+/** Throws `GENOME_SAMPLES_INVALID` if a VCF header lists several samples. The header need not be valid. */
 export async function refuseCohortVcf(chunks: Chunks): Promise<void> {
   let samples = 0
   try {

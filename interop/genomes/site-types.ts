@@ -9,7 +9,7 @@ export interface Call {
 
 export interface Site {
   readonly chrom: string
-  /** From 1. */
+  /** The position on the chromosome, counted from 1. */
   readonly pos: number
   readonly id: string
   readonly ref: string

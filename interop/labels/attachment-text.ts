@@ -2,13 +2,14 @@
 import { isPdf, readPdf } from './pdf-text.ts'
 import type { DecodedText } from './decoded-text.ts'
 
-/** Their content is compressed, encoded or a picture, even where the first bytes look like text. */
+/** Media types that are compressed, encoded or pictures, even where the first bytes look like text. */
 const BINARY_TYPES =
   /^(?:image|audio|video)\/|pdf|postscript|dicom|zip|officedocument|opendocument|pkcs|pgp/i
 const BINARY_START = /^\s*(?:%PDF-|%!PS|-----BEGIN )/
 // oxlint-disable-next-line no-control-regex -- text has none of these; 0x0b and 0x1c frame HL7 v2 messages
 const CONTROL_CHARACTER = /[\u0000-\u0008\u000e-\u0019]/
 
+/** Decodes `Attachment.data`, and extracts the text if it is a PDF. */
 export function decodeBase64(data: string, contentType: string): DecodedText {
   if (isPdf(Buffer.from(data.slice(0, 400), 'base64'))) {
     const bytes = Buffer.from(data, 'base64')
@@ -40,6 +41,7 @@ export function decodeDataUrl(url: string): DecodedText & { readonly contentType
   return { ...decoded, contentType }
 }
 
+/** Decodes bytes in their declared charset and also as plain text, so that both are searched. */
 function decodeBytes(bytes: Buffer, contentType: string): DecodedText {
   const declared =
     /charset\s*=\s*["']?([\w.:-]+)/i.exec(contentType)?.[1] ??
@@ -69,15 +71,15 @@ function decodeAs(charset: string, bytes: Buffer): string | undefined {
   }
 }
 
-/** By the byte order mark, or by the zero bytes that Latin text has in UTF-16. */
+/** Detects UTF-16 by the byte order mark, or by the zero bytes that Latin text has in it. */
 function sniffUtf16(bytes: Buffer): string | undefined {
   if (bytes[0] === 0xff && bytes[1] === 0xfe) return 'utf-16le'
   if (bytes[0] === 0xfe && bytes[1] === 0xff) return 'utf-16be'
   const head = bytes.subarray(0, 256)
-  const zeros = [0, 0]
-  head.forEach((byte, index) => (zeros[index % 2]! += byte === 0 ? 1 : 0))
-  if (zeros[1]! > head.length / 4) return 'utf-16le'
-  return zeros[0]! > head.length / 4 ? 'utf-16be' : undefined
+  const hasZerosAt = (parity: number): boolean =>
+    head.filter((byte, index) => byte === 0 && index % 2 === parity).length > head.length / 4
+  if (hasZerosAt(1)) return 'utf-16le'
+  return hasZerosAt(0) ? 'utf-16be' : undefined
 }
 
 function isText(text: string): boolean {

@@ -33,7 +33,7 @@ const BY_OID: ReadonlyMap<string, string> = new Map([
   [`${HL7}.5.25`, 'confidentiality'],
 ])
 
-/** WHO, US, Germany, Australia, France. Their editions are numbered below these. */
+/** The OIDs of ICD-10: WHO, US, Germany, Australia, France. Their editions are numbered below these. */
 const ICD_10_OIDS = [
   `${HL7}.6.3`,
   `${HL7}.6.90`,
@@ -117,7 +117,7 @@ const SHAPES: readonly (readonly [RegExp, CodeSystem])[] = [
 /** What the element that holds a code is meant for. */
 export type CodeUse = 'diagnosis' | 'procedure' | 'other'
 
-/** As on claims. Elsewhere than in a diagnosis these digits are more likely RxNorm or CPT. */
+/** ICD-9 as claims write it. Outside a diagnosis, these digits are more likely RxNorm or CPT. */
 const ICD_9_WITHOUT_DOT = /^(?:\d{4,5}|V\d{3,4}|E\d{4})$/
 
 /** The systems that an upper-case code may belong to, when it has a local system or none. */

@@ -26,7 +26,10 @@ export const CODE_TABLES: Readonly<Record<CodeSystem, CodeTable>> = {
   'icd-11': ICD_11,
 }
 
-/** `use` tells codes of one shape apart: ICD-9-CM has one URI for diagnoses and procedures. */
+/**
+ * Returns the sensitivity rules that apply to a code. `use` tells codes of one shape apart:
+ * ICD-9-CM has one URI for diagnoses and procedures.
+ */
 export type FindCode = (system: string | undefined, code: string, use: CodeUse) => Rule[]
 
 const PREFIX_LENGTH_MAX = 8
@@ -39,7 +42,7 @@ interface Index {
 const indexes = new Map<string, Index>()
 
 export function createCodeFinder(lists: readonly CodeList[]): FindCode {
-  const own = indexLists(lists)
+  const institutionIndexes = indexLists(lists)
   return (system, written, use) => {
     const procedure = use === 'procedure'
     const code = written.trim().toUpperCase()
@@ -49,12 +52,12 @@ export function createCodeFinder(lists: readonly CodeList[]): FindCode {
       systems.push(...guessSystems(code, named !== undefined, use))
     const rules: Rule[] = []
     for (const name of systems) {
-      for (const [table, part] of partsOf(name, code, procedure))
+      for (const { table, part } of splitCodes(name, code, procedure))
         for (const rule of lookUp(table, part)) rules.push(rule)
     }
-    for (const [name, index] of own) {
+    for (const [name, index] of institutionIndexes) {
       if (named !== undefined && !systems.includes(name)) continue
-      for (const [, part] of partsOf(name, code, procedure)) {
+      for (const { part } of splitCodes(name, code, procedure)) {
         rules.push(...(index.codes.get(part) ?? []))
         // Without a system, a short prefix would match nearly anything.
         if (!systems.includes(name)) continue
@@ -67,29 +70,33 @@ export function createCodeFinder(lists: readonly CodeList[]): FindCode {
 }
 
 /** The table and the bare form of each code in an upper-case value, which may combine several. */
-function partsOf(system: string, code: string, procedure: boolean): (readonly [string, string])[] {
-  if (system === 'snomed') return (code.match(/\d+/g) ?? []).map((part) => [system, part])
-  if (system === 'icd-9') {
+function splitCodes(
+  table: string,
+  code: string,
+  procedure: boolean,
+): { table: string; part: string }[] {
+  if (table === 'snomed') return (code.match(/\d+/g) ?? []).map((part) => ({ table, part }))
+  if (table === 'icd-9') {
     const isProcedure = /^\d\d\./.test(code) || (procedure && /^\d{2,4}$/.test(code))
+    if (isProcedure) return [{ table: 'icd-9-procedures', part: withoutPunctuation(table, code) }]
     // Spreadsheets drop the leading zero of 042.
-    return [
-      [
-        isProcedure ? 'icd-9-procedures' : system,
-        bare(system, !isProcedure && /^\d\d$/.test(code) ? `0${code}` : code),
-      ],
-    ]
+    const padded = /^\d\d$/.test(code) ? `0${code}` : code
+    return [{ table, part: withoutPunctuation(table, padded) }]
   }
-  if (system === 'icd-10' || system === 'icd-11')
-    return code.split(/[\s&/+,;]+/).map((part) => [system, bare(system, part)])
+  if (table === 'icd-10' || table === 'icd-11')
+    return code
+      .split(/[\s&/+,;]+/)
+      .map((part) => ({ table, part: withoutPunctuation(table, part) }))
   // A modifier may follow: 90834-95.
-  if (system === 'cpt') return [[system, code.slice(0, 5)]]
-  return [[system, bare(system, code)]]
+  if (table === 'cpt') return [{ table, part: code.slice(0, 5) }]
+  return [{ table, part: withoutPunctuation(table, code) }]
 }
 
-function bare(system: string, code: string): string {
+function withoutPunctuation(system: string, code: string): string {
   return system.startsWith('icd-') || system === 'atc' ? code.replace(/[^\dA-Z]/g, '') : code
 }
 
+/** Looks a code up in a built-in table: exactly, or else by its longest listed prefix. */
 function lookUp(system: string, code: string): readonly Rule[] {
   if (!Object.hasOwn(CODE_TABLES, system)) return []
   if (!indexes.has(system)) indexes.set(system, indexTable(CODE_TABLES[system as CodeSystem]))
@@ -126,7 +133,7 @@ function indexLists(lists: readonly CodeList[]): Map<string, Index> {
     if (!bySystem.has(system)) bySystem.set(system, { codes: new Map(), prefixes: new Map() })
     for (const kind of ['codes', 'prefixes'] as const) {
       for (const item of list[kind])
-        append(bySystem.get(system)![kind], bare(system, item.toUpperCase()), list)
+        append(bySystem.get(system)![kind], withoutPunctuation(system, item.toUpperCase()), list)
     }
   }
   return bySystem

@@ -1,4 +1,4 @@
-/** Judges a document's files in a thread of their own, with its own PDF reader, while the caller goes on. */
+/** Labels a document's attachments in a worker thread, so that reading a PDF does not block the caller. */
 import { once } from 'node:events'
 import { extname } from 'node:path'
 import { Worker } from 'node:worker_threads'
@@ -6,9 +6,13 @@ import { optionsOf, type Labeller } from './labeller.ts'
 import { joinVerdicts, type Verdict } from './verdict.ts'
 
 const TYPE = 'DocumentReference'
+/** A document with an unreadable file, whose verdict stands in after a timeout. */
 const UNREADABLE = { content: [{ attachment: { contentType: 'image/png', data: 'AAAA' } }] }
 
-/** Returns a labeller for this document alone. Files that take too long count as unreadable. */
+/**
+ * Judges a document, and returns a labeller for it alone that reuses the verdict on its
+ * attachments. Files that take longer than `waitMs` count as unreadable.
+ */
 export async function judgeInThread(
   labeller: Labeller,
   document: object,

@@ -4,7 +4,7 @@ import { asText, valuesAt, type JsonObject } from '../fhir/json.ts'
 const anyOf = (words: string): RegExp =>
   new RegExp(`(?<![a-z])(?:${words.trim().split(/\s+/).join('|')})(?![a-z])`, 'i')
 
-/** These lists are model-labelled. */
+/** Drugs that are screened for. This list and the next ones are model-labelled. */
 const DRUG = anyOf(`opi opiates? opioids? amph amphet (?:meth)?am(?:ph|f)etamines? methamph?
   benzos? benzodia[a-z]{0,9} bzo bzd barbs? barbit(?:urates?)? cannab[a-z]{0,9} thc coc fent
   (?:nor)?fentanyl oxycod (?:nor)?(?:oxy|hydro)(?:codone|morphone) morphine codeine tramadol
@@ -16,6 +16,7 @@ const FINDING = /^(?:presumptive |not |none )?(?:pos|neg|positive|negative|detec
 const PANEL = anyOf(`(?:drugs?|tox|doa|pcp).(?:scr|scrn|scn) (?:u|ur|urine).(?:drugs?|tox|pcp|doa)
   (?:pcp|toxicology),?.(?:ur|urine) (?:drugs?|tox|toxicology|doa).panel`)
 
+/** Whether a resource names a drug panel, or a drug together with a word or a result of testing. */
 export function isDrugTest(type: string, resource: JsonObject): boolean {
   if (!/^(?:Observation|DiagnosticReport|ServiceRequest)$/.test(type)) return false
   return [resource, ...valuesAt(resource, 'component')].some((part) => {

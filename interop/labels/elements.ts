@@ -2,7 +2,10 @@
 import { asObject, asText, valuesAt, type JsonObject } from '../fhir/json.ts'
 import { ORDER_SYSTEM, WRITER_SYSTEM } from '../../clinical/order-marks.ts'
 
-/** Resource types that carry nothing about a patient: public directories. Their own labels can still raise them. */
+/**
+ * Resource types that carry nothing about a patient: public directories. Their own labels can
+ * still raise them.
+ */
 export const PROVIDER_TYPES: ReadonlySet<string> = new Set([
   'Organization',
   'Practitioner',
@@ -49,7 +52,7 @@ export const TECHNICAL_KEYS: ReadonlySet<string> = new Set([
   'subscriberId',
 ])
 
-/** Identifiers, addresses and signatures. A vaccine's target disease is not a diagnosis. */
+/** Elements that are not searched: identifiers, addresses, signatures, and a vaccine's target disease. */
 export const UNREAD_KEYS: ReadonlySet<string> = new Set([
   'identifier',
   'masterIdentifier',
@@ -110,7 +113,10 @@ const PARTY_REFERENCE =
 const VISIT_TYPES = new Set(['Encounter', 'EpisodeOfCare', 'Appointment'])
 const PLACE_KEYS = new Set(['serviceProvider', 'location', 'managingOrganization'])
 
-/** Whether the `display` of this element is the name of a person or an organization. The place of a visit is not: it tells what the visit was for. */
+/**
+ * Whether the `display` of this element is the name of a person or an organization. The place of a
+ * visit is not: it tells what the visit was for.
+ */
 export function displaysName(resourceType: string, key: string, element: JsonObject): boolean {
   const system = asText(element['system']) ?? ''
   if (key === 'tag' && (system.startsWith(WRITER_SYSTEM) || system === ORDER_SYSTEM)) return true

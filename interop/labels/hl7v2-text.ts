@@ -6,8 +6,9 @@ const PDF_PIECE = /(?<=pdf\^base64\^)[a-z\d+/=]+(?=\||$)/i
 const PDF_START = 'JVBER'
 
 /**
- * The RXA segments of a vaccination record, and the other text. The segment names PID and ARV go,
- * because they are also medical abbreviations. Undefined if the text is not HL7 v2.
+ * Splits a message into the RXA segments of a vaccination, and the other text. The segment names
+ * PID and ARV are removed, because they are also medical abbreviations. Undefined if the text is
+ * not HL7 v2.
  */
 export function readHl7v2(text: string): { vaccines: string; rest: string } | undefined {
   const delimiters = delimitersOf(text)
@@ -32,7 +33,7 @@ export function readHl7v2(text: string): { vaccines: string; rest: string } | un
   return { vaccines: bothWays(vaccines), rest: bothWays(rest) }
 }
 
-/** Moves a PDF's later pieces to its first. Pieces that do not end as a PDF stay, and are unreadable. */
+/** Joins a PDF that was split over several OBX segments. Pieces that do not end as a PDF stay apart. */
 function withWholePdfs(segments: readonly string[]): string[] {
   const files: { at: number; data: string }[][] = []
   for (const [at, segment] of segments.entries()) {

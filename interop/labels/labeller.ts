@@ -20,9 +20,15 @@ export interface LabellerOptions {
 }
 
 export interface Labeller {
-  /** The highest of the default (N; U for directories), the minimum, and all that the resource shows. */
+  /**
+   * Judges a resource: the highest of the default (N, or U for a provider), the minimum, and its
+   * content.
+   */
   judge(resourceType: string, resource: JsonObject, follow?: FollowAttachment): Verdict
-  /** Only the resource's own security labels, U if it has none. For a Bundle, or a Patient whose label holds for the chart. */
+  /**
+   * Judges only a resource's security labels, giving U if it has none. This is for a Bundle, or a
+   * Patient whose label holds for the chart.
+   */
   judgeLabels(resource: JsonObject): Verdict
   /** The verdict on an attachment whose content is not in the import. */
   judgeMissingAttachment(path: string): Verdict
@@ -30,7 +36,7 @@ export interface Labeller {
 
 const madeFrom = new WeakMap<Labeller, { options: LabellerOptions; judges: Judges }>()
 
-/** What makes the same labeller in another process. Undefined for one that a program wrote itself. */
+/** The options that rebuild a labeller in another process. Undefined unless `createLabeller` made it. */
 export const optionsOf = (labeller: Labeller): LabellerOptions | undefined =>
   madeFrom.get(labeller)?.options
 
@@ -63,8 +69,10 @@ export function forSentText(labeller: Labeller, sent: readonly JsonObject[]): La
   const builtIn = createWordFinder([])
   const collector = labellerWith({ ...judges, findWords: (text) => void texts.add(text) })
   for (const each of sent) collector.judge(String(each['resourceType']), each)
-  const findWords: FindWords = (text, ...rest) =>
-    (texts.has(text) ? judges.findWords : builtIn)(text, ...rest)
+  const findWords: FindWords = (text, ...rest) => {
+    const find = texts.has(text) ? judges.findWords : builtIn
+    find(text, ...rest)
+  }
   return labellerWith({ ...judges, findWords }, options.minimum)
 }
 

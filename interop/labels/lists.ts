@@ -28,7 +28,7 @@ export interface LabelMapping extends Rule {
   readonly code: string
 }
 
-/** An institution's additions to the built-in tables. They never open what those close. */
+/** An institution's additions to the built-in tables. They never lower a level that those give. */
 export interface LabelLists {
   readonly codes: readonly CodeList[]
   readonly words: readonly WordList[]

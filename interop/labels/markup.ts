@@ -8,9 +8,12 @@ const TAG = /<\/?[A-Za-z][^<>]*>/g
 const RTF_TOKEN =
   /\\'([\da-f]{2})|\\u(-?\d{1,5}) ?(?:\\'[\da-f]{2}|\?)?|\\([a-z]{1,32})(?:-?\d{1,10})? ?|\\([^a-z])|[{}\r\n]/gi
 
-/** The ways to read a text. The format is told from the content, since declared types are often wrong. */
-export function readingsOf(source: string): string[] {
-  if (/^\s*\{\\rtf/.test(source)) return bothWays(rtfToText(source))
+/**
+ * Returns the texts to search: the visible text, with and without breaks at its formatting, and the
+ * tags. The format is told from the content, since declared types are often wrong.
+ */
+export function searchableTexts(source: string): string[] {
+  if (/^\s*\{\\rtf/.test(source)) return withAndWithoutBreaks(rtfToText(source))
   const text = source.includes('\\') ? unescapeBackslashes(source) : source
   // The tags are searched too: they hold CDA's display names, and plain text may have angle brackets.
   const tags: string[] = []
@@ -19,7 +22,7 @@ export function readingsOf(source: string): string[] {
     return INLINE_TAG.test(tag) ? SOFT_BREAK : '\n'
   })
   return [
-    ...bothWays(decodeEntities(visible)),
+    ...withAndWithoutBreaks(decodeEntities(visible)),
     ...(tags.length > 0 ? [decodeEntities(tags.join('\n'))] : []),
   ]
 }
@@ -41,13 +44,16 @@ export function* embeddedBase64(text: string): Generator<string> {
   for (const [, marked, bare] of text.matchAll(pattern)) yield (marked ?? bare!).replace(/\s+/g, '')
 }
 
-function bothWays(text: string): string[] {
+function withAndWithoutBreaks(text: string): string[] {
   return text.includes(SOFT_BREAK)
     ? [text.replaceAll(SOFT_BREAK, ''), text.replaceAll(SOFT_BREAK, ' ')]
     : [text]
 }
 
-/** Word matching ignores accents and punctuation, so a named entity is its base letter, nothing or a space. */
+/**
+ * Decodes character entities. Word matching ignores accents and punctuation, so a named entity is
+ * its base letter, nothing or a space.
+ */
 function decodeEntities(text: string): string {
   return text.replace(
     /&(?:amp;)?(?:#(\d{1,7});?|#x([\da-f]{1,6});?|([a-z]{2,8});)/gi,
@@ -57,14 +63,13 @@ function decodeEntities(text: string): string {
           Math.min(decimal === undefined ? parseInt(hex!, 16) : Number(decimal), 0x10ffff),
         )
       if (/^(?:shy|zwn?j)$/.test(name)) return ''
-      return name === 'szlig'
-        ? 'ß'
-        : (/^(.)(?:acute|grave|circ|uml|tilde|ring|cedil|caron)$/.exec(name)?.[1] ?? ' ')
+      if (name === 'szlig') return 'ß'
+      return /^(.)(?:acute|grave|circ|uml|tilde|ring|cedil|caron)$/.exec(name)?.[1] ?? ' '
     },
   )
 }
 
-/** JSON's escapes: without this, the `\n` before a word would become its first letter. */
+/** Decodes JSON's escapes. Without this, the `\n` before a word would become its first letter. */
 function unescapeBackslashes(text: string): string {
   return text.replace(/\\(?:u([\dA-Fa-f]{4})|[nrt])/g, (escape, hex?: string) =>
     hex === undefined ? `\n${escape[1]}${SOFT_BREAK}` : String.fromCharCode(parseInt(hex, 16)),

@@ -9,7 +9,7 @@ export const PDF_BYTES_MAX = 32_000_000
 const LIMITS = { startMs: 30_000, readMs: 5000, growthBytes: 400_000_000, idleMs: 60_000 }
 const UNREAD: DecodedText = { text: '', complete: false }
 
-/** An import judges a resource more than once. */
+/** Recent results by the file's hash, since an import judges a resource more than once. */
 const recent = new LRUCache<string, DecodedText>({
   maxSize: 4_000_000,
   sizeCalculation: ({ text }) => text.length + 1000,
@@ -50,7 +50,10 @@ function stop(): void {
   recent.clear()
 }
 
-/** Watches the memory of the process, because a heap limit does not cover unpacked streams. */
+/**
+ * Blocks until the thread answers. If time or memory runs out, it stops the thread and returns
+ * undefined. It watches the whole process, because a heap limit does not cover unpacked streams.
+ */
 function receive(waitMs: number): unknown {
   const { port, signal } = thread!
   const untilMs = performance.now() + waitMs
@@ -63,7 +66,8 @@ function receive(waitMs: number): unknown {
     Atomics.wait(signal, 0, seen, 10)
   }
   overruns = [overruns[1]!, performance.now()]
-  return stop()
+  stop()
+  return undefined
 }
 
 export function readPdf(bytes: Uint8Array): DecodedText {

@@ -19,19 +19,32 @@ const HARMLESS = /TT: |standardFontDataUrl|Indexing all|ICC|fake worker/
 const TEXT_ANNOTATIONS = /^(?:Link|Widget|Text|FreeText|Popup|Highlight|Underline|StrikeOut)$/
 const NAMES = new Map(Object.entries(OPS).map(([name, code]) => [code, name]))
 
+/** Whether the text found so far is all that the current file shows. It is reset for each file. */
 let complete = true
 // A warning is the only sign that PDF.js has skipped something.
-Object.assign(console, { warn: (message: string) => (complete &&= HARMLESS.test(message)) })
-process.on('unhandledRejection', () => (complete = false))
+Object.assign(console, {
+  warn(message: string): void {
+    if (!HARMLESS.test(message)) markIncomplete()
+  },
+})
+process.on('unhandledRejection', markIncomplete)
+
+function markIncomplete(): void {
+  complete = false
+}
 
 const count = (text: string, pattern: RegExp): number => text.match(pattern)?.length ?? 0
 
-/** A font without a map to Unicode gives control characters, or letters that make no words. */
+/**
+ * Whether extracted text is nonsense. A font without a map to Unicode gives control characters, or
+ * letters that make no words.
+ */
 const isGarbled = (text: string): boolean =>
   count(text, /(?![\s\uf0a7\uf0b7])[\p{Cc}\p{Co}\ufffd]/gu) > 2 ||
   count(text, /[aeiouy]/gi) < count(text, /[a-z]/gi) / 5 ||
   count(text, /[!"#$%&'+@]/g) > count(text, /\p{L}/gu) / 2
 
+/** Counts the curves and slanted lines of a path. */
 function strokesIn(path: ArrayLike<number>): number {
   let strokes = 0
   for (let at = 0; at < path.length; at += STEP_LENGTHS[path[at]!]!) {
@@ -41,6 +54,7 @@ function strokesIn(path: ArrayLike<number>): number {
   return strokes
 }
 
+/** Whether a page draws nothing but its extracted text, straight rules, and logos in its margins. */
 async function showsOnly(text: string, page: Page): Promise<boolean> {
   const { fnArray, argsArray } = await page.getOperatorList({ annotationMode: 0 })
   const { width, height, transform } = page.getViewport({ scale: 1 })
@@ -77,7 +91,8 @@ async function showsOnly(text: string, page: Page): Promise<boolean> {
   return isAllRead && logos <= LOGO.area && drawn <= STROKES_MAX && !isGarbled(glyphs)
 }
 
-async function read(pdf: Pdf, texts: unknown[]): Promise<void> {
+/** Yields the texts of the pages, annotations and metadata, and notes whatever it cannot read. */
+async function* extractTexts(pdf: Pdf): AsyncGenerator<unknown> {
   let characters = 0
   for (let number = 1; number <= Math.min(pdf.numPages, LIMITS.pages); number++) {
     const page = await pdf.getPage(number)
@@ -86,19 +101,19 @@ async function read(pdf: Pdf, texts: unknown[]): Promise<void> {
       .map((item) => ('str' in item ? item.str + (item.hasEOL ? '\n' : '') : ''))
       .join('')
     characters += text.trim().length
-    texts.push(text)
+    yield text
     for (const each of await page.getAnnotations({ intent: 'any' })) {
-      texts.push(each.contentsObj?.str, each.fieldValue, each.textContent?.join('\n'))
-      complete &&= TEXT_ANNOTATIONS.test(each.subtype) && !each.pushButton
+      yield* [each.contentsObj?.str, each.fieldValue, each.textContent?.join('\n')]
+      if (!TEXT_ANNOTATIONS.test(each.subtype) || each.pushButton) markIncomplete()
     }
-    if (complete && !(await showsOnly(text, page))) complete = false
+    if (complete && !(await showsOnly(text, page))) markIncomplete()
     page.cleanup()
   }
   const info = (await pdf.getMetadata()).info as Record<string, unknown>
-  texts.push(info['Title'], info['Subject'], info['Keywords'])
+  yield* [info['Title'], info['Subject'], info['Keywords']]
   const hidesMore =
     info['EncryptFilterName'] || info['IsXFAPresent'] || (await pdf.getAttachments())
-  complete &&= !hidesMore && characters > 0 && pdf.numPages <= LIMITS.pages
+  if (hidesMore || characters === 0 || pdf.numPages > LIMITS.pages) markIncomplete()
 }
 
 const { port, signal } = workerData as { port: MessagePort; signal: Int32Array }
@@ -113,11 +128,16 @@ port.on('message', async (data: Uint8Array) => {
   complete = true
   const texts: unknown[] = []
   const task = getDocument({ data, maxImageSize: LIMITS.imagePixels, useSystemFonts: true })
-  await task.promise.then((pdf) => read(pdf, texts)).catch(() => (complete = false))
+  try {
+    for await (const text of extractTexts(await task.promise)) texts.push(text)
+  } catch {
+    // The file counts as unreadable, and the text before the damage is still searched.
+    markIncomplete()
+  }
   const lines = texts.filter(Boolean).join('\n')
   // A hyphen at the end of a line may lie inside a word or between two, so both readings count.
-  const mended = lines.match(/\p{L}{1,40}[-\u00ad\u2010]\n\p{Ll}+/gu) ?? []
-  const text = [lines, ...mended.map((word) => word.replace(/.\n/, ''))].join('\n')
+  const hyphenated = lines.match(/\p{L}{1,40}[-\u00ad\u2010]\n\p{Ll}+/gu) ?? []
+  const text = [lines, ...hyphenated.map((word) => word.replace(/.\n/, ''))].join('\n')
   const result = {
     text: text.slice(0, LIMITS.characters),
     complete: complete && text.length <= LIMITS.characters,

@@ -1,4 +1,7 @@
-/** The warnings that a pharmacy prints for everybody who gets a drug say nothing of this patient. */
+/**
+ * Removes a pharmacy's standard warnings about alcohol and pregnancy before a medicine's text is
+ * searched for sensitive words. They are printed for everybody, and say nothing of this patient.
+ */
 
 const ALCOHOL =
   /\b(?:avoid|limit|do not|don['’]t|never)(?: (?:drink(?:ing)?|consum(?:e|ing)|take|use|mix))?(?:(?: this (?:drug|medicine|medication))? with)? (?:alcoholic (?:beverages?|drinks?)|(?:the )?use of alcohol)(?= ?(?:[.!<\r\n]|$)| (?:when|while|with|during) )/gi

@@ -16,7 +16,7 @@ import {
   withoutNames,
 } from './elements.ts'
 import { readHl7v2 } from './hl7v2-text.ts'
-import { codesInXml, embeddedBase64, readingsOf } from './markup.ts'
+import { codesInXml, embeddedBase64, searchableTexts } from './markup.ts'
 import { LABEL_EXTENSION, type SenderLabels } from './sender-labels.ts'
 import { ruleOf, type Confidentiality, type Findings, type Unjudged } from './verdict.ts'
 import type { FindWords } from './words.ts'
@@ -65,7 +65,7 @@ export class ResourceScan {
   readonly #judges: Judges
   readonly #findings: Findings
   readonly #follow: FollowAttachment | undefined
-  /** A list, not recursion: JSON inside an attachment can be nested to any depth. */
+  /** The elements still to visit. JSON inside an attachment can be nested too deep for recursion. */
   readonly #waiting: Element[] = []
 
   constructor(judges: Judges, findings: Findings, follow?: FollowAttachment) {
@@ -84,7 +84,7 @@ export class ResourceScan {
       if (typeof element.value === 'string') this.#visitString(element.value, element)
       else if (!Array.isArray(element.value))
         this.#visitObject(element.value as JsonObject, element)
-      else for (const value of element.value) this.#add({ ...element, value })
+      else for (const value of element.value) this.#enqueue({ ...element, value })
     }
   }
 
@@ -94,10 +94,10 @@ export class ResourceScan {
     this.#findings.addUnjudged(kind, path, mediaType)
   }
 
-  #add(element: Element): void {
+  #enqueue(element: Element): void {
     const { value, labelsOnly } = element
-    if (typeof value === 'string' ? !labelsOnly : typeof value === 'object' && value !== null)
-      this.#waiting.push(element)
+    const isText = typeof value === 'string' && !labelsOnly
+    if (isText || (typeof value === 'object' && value !== null)) this.#waiting.push(element)
   }
 
   #visitObject(object: JsonObject, element: Element): void {
@@ -128,11 +128,11 @@ export class ResourceScan {
         if (name === 'code' && hasStandardSystem(object)) continue
         if (name === 'display' && displaysName(owner.type, key, object)) continue
       }
-      const inner = path === '' ? name : path.length > 200 ? path : `${path}.${name}`
+      const inner = childPath(path, name)
       if (LABEL_KEYS.has(name) || (isLabel && name.startsWith('value')))
         this.#judges.labels.judge(value, inner, this.#findings)
       else
-        this.#add({
+        this.#enqueue({
           value,
           key: name,
           path: inner,
@@ -156,7 +156,7 @@ export class ResourceScan {
   }
 
   #judgeCode(system: string | undefined, code: string, path: string, owner: Owner): void {
-    for (const rule of this.#judges.findCode(system, code, useOf(path, owner.type)))
+    for (const rule of this.#judges.findCode(system, code, inferCodeUse(path, owner.type)))
       this.#findings.add('code', path, `${system ?? ''}|${code}`, rule)
   }
 
@@ -172,7 +172,7 @@ export class ResourceScan {
       this.#judgeCode('ICD-10', text, path, owner)
     if (!PERSON_TYPES.has(owner.type)) return this.#judgeText(text, path, owner)
     // A picture in a person's narrative is their photo.
-    for (const reading of readingsOf(text))
+    for (const reading of searchableTexts(text))
       this.#judgeWords(withoutNames(reading, owner.resource), path, owner)
   }
 
@@ -211,12 +211,12 @@ export class ResourceScan {
     if (message) this.#judgeText(message.vaccines, path, { ...owner, type: 'Immunization' })
     this.#judgeText(message?.rest ?? text, path, owner)
     for (const value of parseJsonValues(text))
-      this.#add({ value, key: '', path, owner, labelsOnly: false })
+      this.#enqueue({ value, key: '', path, owner, labelsOnly: false })
   }
 
   #judgeText(text: string, path: string, owner: Owner): void {
     if (!/[<&\\]/.test(text)) this.#judgeWords(text, path, owner)
-    else for (const reading of readingsOf(text)) this.#judgeWords(reading, path, owner)
+    else for (const reading of searchableTexts(text)) this.#judgeWords(reading, path, owner)
     if (owner.nesting === 0 && !text.includes(';base64,')) return
     for (const { system, code } of codesInXml(text)) {
       this.#judges.labels.judgeIfLabel(system, code, path, this.#findings)
@@ -239,7 +239,13 @@ export class ResourceScan {
   }
 }
 
-function useOf(path: string, type: string): CodeUse {
+/** Extends a path for the report. A very long one stops growing. */
+function childPath(path: string, name: string): string {
+  if (path === '') return name
+  return path.length > 200 ? path : `${path}.${name}`
+}
+
+function inferCodeUse(path: string, type: string): CodeUse {
   const isMainCode = path.endsWith('code.coding')
   if (/procedure|productOrService/i.test(path)) return 'procedure'
   if (isMainCode && /^(?:Procedure|ServiceRequest)$/.test(type)) return 'procedure'
@@ -248,7 +254,7 @@ function useOf(path: string, type: string): CodeUse {
   return isDiagnosis ? 'diagnosis' : 'other'
 }
 
-/** A local code is often a word, such as `hiv-viral-load`. A standard one is not. */
+/** Whether a code can be left out of the word search. A local one is often a word: `hiv-viral-load`. */
 function hasStandardSystem(coding: JsonObject): boolean {
   const system = asText(coding['system'])
   return (
@@ -258,6 +264,7 @@ function hasStandardSystem(coding: JsonObject): boolean {
   )
 }
 
+/** Whether an element holds only names, addresses or the like, and so is not searched. */
 function isUnread(key: string, value: unknown, owner: Owner, extensionUrl: string): boolean {
   if (UNREAD_KEYS.has(key)) return true
   if (key === 'name')

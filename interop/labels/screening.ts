@@ -47,14 +47,14 @@ const NEGATIVE = new RegExp(
   `${HEADING}(?:${STATEMENT})${WHEN}(?: \\((?:${TOOL}|${LOW_SCORE}|${WHO}feels safe${WHEN})\\))?(?:$|,? and |, | with a )`,
   'iy',
 )
-/** In the statement or the next. */
+/** Words that cast doubt on a negative answer, in its own statement or the next. */
 const DOUBT = new RegExp(
   `\\b${anyOf(`but\\b, however, (?:al)?though, despite, except, suspect, suspicio, bruis, inconsistent, declined,
   positive(?! for), endors, admits, last (?:use|drink), quit\\b(?! smoking| tobacco),
   (?:wife|husband|partner|mother|father|family) (?:reports|says|states)`)}`,
   'i',
 )
-/** Within two statements on either side. */
+/** Signs of danger, which keep a negative answer within two statements on either side. */
 const ALARM =
   /\b(?:bruise|fearful|unreliable|relapse|sober|unsafe|not (?:feel )?safe|safe at home\W+no\b(?! \w))/i
 /** A form's other box, or a table's next column. */
@@ -63,6 +63,7 @@ const SECOND_ANSWER = /^\W*(?:x\W+)?(?:yes\b|false\b|\d\d?(?:\/\d\d)?(?:\s*$| (?
 const WRAP = /\n(?=[a-z]|(?:(?:No|None|Never|Negative|NEGATIVE|Denie[sd])\.?|\d)(?:\n|$))/g
 const SENTENCE_CHARS_MAX = 300
 
+/** Whether the rest of a sentence consists only of negative screening statements. */
 function isNegativeFrom(sentence: string, start: number): boolean {
   NEGATIVE.lastIndex = start
   while (NEGATIVE.test(sentence)) if (NEGATIVE.lastIndex === sentence.length) return true

@@ -17,7 +17,10 @@ const LOCAL_LABELS: readonly (readonly [RegExp, Rule])[] = [
   [/^42CFR(?:PART)?2$/, ruleOf('SUD')],
 ]
 
-/** The URLs of extensions that hold a label, such as `extension-inline-sec-label` of HL7's Data Segmentation for Privacy. */
+/**
+ * The URLs of extensions that hold a label, such as `extension-inline-sec-label` of HL7's Data
+ * Segmentation for Privacy.
+ */
 export const LABEL_EXTENSION = /inline-?sec|security-?label|confidentiality/i
 
 export class SenderLabels {
@@ -29,7 +32,7 @@ export class SenderLabels {
     this.#findWords = findWords
   }
 
-  /** Judges a place that holds labels: Codings, CodeableConcepts or bare codes. An unknown label closes. */
+  /** Judges an element that holds labels: Codings, CodeableConcepts or codes. An unknown label gives R. */
   judge(labels: unknown, path: string, findings: Findings): void {
     for (const value of asList(labels)) {
       const label = asObject(value) ?? { code: value }
@@ -41,7 +44,7 @@ export class SenderLabels {
     }
   }
 
-  /** Judges a coding in a place that holds other things too, such as a tag or a category. Only a known label closes. */
+  /** Judges a coding that may not be a label, such as a tag or a category. Only a known label counts. */
   judgeIfLabel(system: string | undefined, code: string, path: string, findings: Findings): void {
     const name = system === undefined ? '' : normaliseSystem(system)
     const rules = this.#mapped(name, code).filter(

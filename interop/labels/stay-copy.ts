@@ -1,9 +1,11 @@
 /**
- * Makes the copy of an Encounter that a study reads if secondary diagnoses close the original.
+ * Makes a reduced copy of an Encounter for studies. A sensitive secondary diagnosis "closes" the
+ * Encounter, that is, raises it above confidentiality N. A study then reads the copy instead.
  *
- * A cited diagnosis may arrive or be closed long after its stay. So every stay that such a diagnosis
- * could close gets a copy, and the copy lists what must hold when a study uses it. This module
- * judges the stay's own content, and `add-ons/studies/custodian/closed-stays.ts` judges its references.
+ * A cited diagnosis may arrive or be closed long after its stay. So every stay that such a
+ * diagnosis could close gets a copy, and the copy lists what must hold when a study uses it. This
+ * module judges the stay's own content, and `add-ons/studies/custodian/closed-stays.ts` judges its
+ * references.
  */
 import { objectOf, textAt, textsAt, valuesAt, type Json } from '../../clinical/json.ts'
 import { utf8Bytes } from '../../primitives/bytes.ts'
@@ -27,10 +29,13 @@ export interface StayCopy {
   readonly isCarried?: boolean
 }
 
-/** Sealed, such a copy fills half of a descriptor. The label memo needs room there too. */
+/**
+ * The largest copy. Sealed, such a copy fills half of a descriptor. The label memo needs room there
+ * too.
+ */
 const COPY_BYTES_MAX = 24 * 1024
 
-/** `true` keeps a primitive value. */
+/** The fields to copy from an object. `true` keeps a primitive value. */
 interface Shape {
   readonly [field: string]: Shape | true
 }
@@ -78,14 +83,17 @@ function pick(value: unknown, shape: Shape | true): unknown {
   return Object.fromEntries(fields.map((field) => [field, pick(json[field], shape[field]!)]))
 }
 
-/** In FHIR's diagnosis roles, in SNOMED CT and in words. */
+/** The marks of a principal or secondary diagnosis: in FHIR's roles, in SNOMED CT and in words. */
 const PRINCIPAL_USE = /^(?:CC|8319008|63161005)$|princip|primary|\bmain\b|haupt/i
 const SECONDARY_USE = /^(?:CM|85097005)$|secondary|comorbid|neben/i
 
 const usesOf = (diagnosis: unknown): string[] =>
   ['use.coding.code', 'use.coding.display', 'use.text'].flatMap((path) => textsAt(diagnosis, path))
 
-/** Where neither rank nor role tells, the first diagnosis of each role is a principal one. */
+/**
+ * Lists the secondary diagnoses. Where neither rank nor role tells, the first diagnosis of each
+ * role is a principal one.
+ */
 function secondaryDiagnoses(stay: Json): unknown[] {
   const roles = new Set<string | undefined>()
   return valuesAt(stay, 'diagnosis').filter((diagnosis) => {
@@ -103,7 +111,7 @@ function secondaryDiagnoses(stay: Json): unknown[] {
 const LISTS = ['diagnosis', 'reasonCode', 'reasonReference', 'contained'] as const
 
 /** The stay's lists of diagnoses, each with only the items that pass. */
-const listsOf = (stay: Json, keeps: (item: unknown, list: string) => boolean): Json =>
+const filterLists = (stay: Json, keeps: (item: unknown, list: string) => boolean): Json =>
   Object.fromEntries(
     LISTS.map((list) => [list, valuesAt(stay, list).filter((item) => keeps(item, list))]),
   )
@@ -122,7 +130,7 @@ function secondaryItems(stay: Json): Set<unknown> {
   ])
   const citedIn = (json: Json): Set<string> => new Set(textsAt(citedDiagnoses(json), 'reference'))
   const all = citedIn(stay)
-  const principal = citedIn(listsOf(stay, (item) => !items.has(item)))
+  const principal = citedIn(filterLists(stay, (item) => !items.has(item)))
   for (const condition of valuesAt(stay, 'contained').filter(isCondition)) {
     const name = `#${textAt(condition, 'id')}`
     if (all.has(name) && !principal.has(name)) items.add(condition)
@@ -130,23 +138,23 @@ function secondaryItems(stay: Json): Set<unknown> {
   return items
 }
 
-/** A contained diagnosis that points at another record may be closed by that record. */
+/** Whether a contained diagnosis is tied to no other record, which could close it. */
 const standsAlone = (condition: Json): boolean =>
   !('identifier' in condition) &&
   linksOf(condition).every(({ root }) => /^(?:subject|encounter)$/.test(root))
 
-/** The id of a contained diagnosis that was removed may tell what it was. */
+/** Drops the references to contained diagnoses that were removed, whose ids may tell what they were. */
 function withoutLooseReferences(lists: Json): Json {
   const kept = new Set(textsAt(lists, 'contained.id').map((id) => `#${id}`))
-  return listsOf(lists, (item) => {
+  return filterLists(lists, (item) => {
     const reference = textAt(item, 'condition.reference', 'reference')
     return !reference.startsWith('#') || kept.has(reference)
   })
 }
 
 /**
- * Undefined if no secondary diagnosis can close the stay, if other content of it is sensitive, or if
- * the copy would be too large.
+ * Builds the copy of a stay. Undefined if no secondary diagnosis can close the stay, if other
+ * content of it is sensitive, or if the copy would be too large.
  */
 export function stayCopyOf(
   stay: Json,
@@ -157,22 +165,22 @@ export function stayCopyOf(
   if (secondary.size === 0 && stay['partOf'] === undefined) return undefined
   // The copy would lose an extension that changes the meaning of the rest.
   if (valuesAt([stay, ...valuesAt(stay, 'contained')], 'modifierExtension').length > 0) return
-  const levelOf = (json: Json): number =>
+  const judgeLevel = (json: Json): number =>
     packLevel(labeller.judge('Encounter', { ...json, resourceType: 'Encounter' }))
 
-  const rest = { ...stay, ...listsOf(stay, (item) => !secondary.has(item)) }
+  const rest = { ...stay, ...filterLists(stay, (item) => !secondary.has(item)) }
   // A generated narrative only repeats the other fields, the secondary diagnoses among them.
   const text = textAt(stay, 'text.status') === 'generated' ? undefined : stay['text']
-  if (isClosed(levelOf({ ...rest, text }))) return undefined
+  if (isClosed(judgeLevel({ ...rest, text }))) return undefined
 
-  const open = listsOf(stay, (item, list) => {
+  const harmless = filterLists(stay, (item, list) => {
     if (list === 'contained' && !isCondition(item)) return false
     if (!secondary.has(item)) return true
     if (list === 'contained' && !standsAlone(objectOf(item))) return false
-    return !isClosed(levelOf({ [list]: [item] }))
+    return !isClosed(judgeLevel({ [list]: [item] }))
   })
-  const json = objectOf(pick({ ...stay, ...withoutLooseReferences(open) }, ENCOUNTER))
-  if (isClosed(levelOf(json))) return undefined
+  const json = objectOf(pick({ ...stay, ...withoutLooseReferences(harmless) }, ENCOUNTER))
+  if (isClosed(judgeLevel(json))) return undefined
 
   const { cites, labelledAs } = citationsOf({ ...rest, partOf: undefined })
   const needs = [...citedDiagnoses(rest), ...valuesAt(stay, 'partOf')]
@@ -183,7 +191,7 @@ export function stayCopyOf(
     needs,
     guards: [...cites.keys(), ...labelledAs, PATIENT_LABEL],
     causes: [...citationsOf(stay).cites.keys()].filter((name) => !cites.has(name)),
-    level: levelOf(listsOf(stay, (item) => secondary.has(item))),
+    level: judgeLevel(filterLists(stay, (item) => secondary.has(item))),
   }
   return utf8Bytes(JSON.stringify(copy)).length <= COPY_BYTES_MAX ? copy : undefined
 }

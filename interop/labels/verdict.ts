@@ -161,7 +161,7 @@ export function joinVerdicts(a: Verdict, b: Verdict): Verdict {
   return findings.toVerdict()
 }
 
-/** Paths and values come from the file and end on a terminal. */
+/** Shortens a text from the file and replaces its control characters, since it is shown on a terminal. */
 function printable(text: string): string {
   return text.slice(0, 200).replace(/[\p{Cc}\p{Cf}]/gu, '?')
 }

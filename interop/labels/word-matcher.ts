@@ -31,22 +31,28 @@ const SEPARATOR = 1
 const LETTER = 2
 const DIGIT = 3
 const IDEOGRAPH = 4
-/** By UTF-16 code unit, filled on first use. */
+/** The kind and the lower case of each UTF-16 code unit, filled on first use. */
 const KINDS = new Uint8Array(0x10000)
 const LOWER_CASE = new Uint16Array(0x10000)
 
 function kindOf(unit: number): number {
-  return KINDS[unit] || learn(unit)
+  return KINDS[unit] || cacheUnit(unit)
 }
 
-function learn(unit: number): number {
+/** Fills both tables for a code unit, and returns its kind. */
+function cacheUnit(unit: number): number {
   const character = String.fromCharCode(unit)
+  const kind = classify(character)
   LOWER_CASE[unit] = character.toLowerCase().charCodeAt(0)
+  KINDS[unit] = kind
+  return kind
+}
+
+function classify(character: string): number {
   // These scripts do not separate words, so each character counts as one.
-  if (/[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Thai}]/u.test(character))
-    return (KINDS[unit] = IDEOGRAPH)
-  if (/\p{L}/u.test(character)) return (KINDS[unit] = LETTER)
-  return (KINDS[unit] = /\p{N}/u.test(character) ? DIGIT : SEPARATOR)
+  if (/[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Thai}]/u.test(character)) return IDEOGRAPH
+  if (/\p{L}/u.test(character)) return LETTER
+  return /\p{N}/u.test(character) ? DIGIT : SEPARATOR
 }
 
 /** Removes accents and invisible characters such as soft hyphens, and unfolds ligatures. */
@@ -54,7 +60,10 @@ function fold(text: string): string {
   return /[\u0080-\uffff]/.test(text) ? text.normalize('NFKD').replace(/[\p{M}\p{Cf}]/gu, '') : text
 }
 
-/** A word is a run of letters or a run of digits, so `HIV1` is the same as `HIV-1`. */
+/**
+ * Finds the end of a word. A word is a run of letters or a run of digits, so `HIV1` is the same as
+ * `HIV-1`.
+ */
 function wordEnd(text: string, start: number): number {
   const kind = kindOf(text.charCodeAt(start))
   let end = start + 1
@@ -78,7 +87,10 @@ function wordsOf(text: string): string[] {
   return words
 }
 
-/** Whether the capitals of a term stand in the text as written. Its lower-case words match any case unless it has no others. */
+/**
+ * Whether the capitals of a term stand in the text as written. Its lower-case words match any case
+ * unless it has no others.
+ */
 function hasCaseOf(term: Term, matched: string): boolean {
   const wanted = wordsOf(fold(term.text))
   const found = wordsOf(matched)
@@ -99,7 +111,9 @@ export class WordMatcher {
         if (!node.next.has(unit)) node.next.set(unit, { next: new Map() })
         node = node.next.get(unit)!
       }
-      ;(node[term.text.endsWith('*') ? 'stems' : 'whole'] ??= []).push(term)
+      const list = term.text.endsWith('*') ? 'stems' : 'whole'
+      node[list] ??= []
+      node[list].push(term)
     }
   }
 
@@ -109,8 +123,8 @@ export class WordMatcher {
    */
   scan(source: string, report: (match: WordMatch) => void): void {
     const text = fold(source)
-    const found: [Term, number][] = []
     let harmlessUntil = 0
+    // The last reported match, which hides the terms inside it.
     let cover: { readonly end: number; readonly rule: Rule } | undefined
     for (
       let next = wordStart(text, 0);
@@ -118,17 +132,18 @@ export class WordMatcher {
       next = wordStart(text, wordEnd(text, next))
     ) {
       const start = next
-      this.#termsAt(text, start, found)
+      const found = this.#termsAt(text, start)
       if (found.length === 0) continue
       const earlier = cover
-      const matches = found
-        .splice(0)
-        .filter(([term, end]) => !term.matchCase || hasCaseOf(term, text.slice(start, end)))
-      for (const [{ rule }, end] of matches) {
-        if (rule === undefined && !/[\n\r.,;:!?|()]/.test(text.slice(start, end)))
+      const matches = found.filter(
+        ({ term, end }) => !term.matchCase || hasCaseOf(term, text.slice(start, end)),
+      )
+      for (const { term, end } of matches) {
+        if (term.rule === undefined && !/[\n\r.,;:!?|()]/.test(text.slice(start, end)))
           harmlessUntil = Math.max(harmlessUntil, end)
       }
-      for (const [{ text: term, rule }, end] of matches) {
+      for (const { term, end } of matches) {
+        const { rule } = term
         if (rule === undefined || end <= harmlessUntil) continue
         if (
           earlier &&
@@ -138,7 +153,7 @@ export class WordMatcher {
           continue
         cover = { end, rule }
         report({
-          term,
+          term: term.text,
           rule,
           context: () => text.slice(Math.max(0, start - CONTEXT), end + CONTEXT),
         })
@@ -146,21 +161,23 @@ export class WordMatcher {
     }
   }
 
-  /** Adds the terms that start at `start`, each with its end, shortest first. */
-  #termsAt(text: string, start: number, found: [Term, number][]): void {
+  /** Finds the terms that start at `start`, each with its end, shortest first. */
+  #termsAt(text: string, start: number): { term: Term; end: number }[] {
+    const found: { term: Term; end: number }[] = []
     let node: TrieNode | undefined = this.#root
     let position = start
     while (position < text.length) {
       const end = wordEnd(text, position)
       for (; position < end; position++) {
         node = node.next.get(LOWER_CASE[text.charCodeAt(position)]!)
-        if (node === undefined) return
-        if (node.stems) for (const term of node.stems) found.push([term, end])
+        if (node === undefined) return found
+        if (node.stems) for (const term of node.stems) found.push({ term, end })
       }
-      if (node.whole) for (const term of node.whole) found.push([term, end])
+      if (node.whole) for (const term of node.whole) found.push({ term, end })
       node = node.next.get(GAP)
-      if (node === undefined) return
+      if (node === undefined) return found
       position = wordStart(text, end)
     }
+    return found
   }
 }

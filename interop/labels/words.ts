@@ -8,7 +8,10 @@ import { withoutNegativeScreening } from './screening.ts'
 import { ruleOf, type Rule } from './verdict.ts'
 import { WordMatcher, type Term } from './word-matcher.ts'
 
-/** `vaccination` says that the text belongs to an immunization record, `isNote` to a note, and `isMedicine` to a medicine. */
+/**
+ * Reports each sensitive term in a text. `vaccination` says that the text belongs to an
+ * immunization record, `isNote` to a note, and `isMedicine` to a medicine.
+ */
 export type FindWords = (
   text: string,
   vaccination: boolean,
@@ -17,7 +20,7 @@ export type FindWords = (
   isMedicine?: boolean,
 ) => void
 
-/** Its groups can spell "EDD" or "CD4". */
+/** A GUID is removed before the search, since its groups can spell "EDD" or "CD4". */
 const GUID = /\b[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}\b/gi
 
 let builtIn: WordMatcher | undefined
@@ -33,10 +36,7 @@ export function createWordFinder(lists: readonly WordList[]): FindWords {
   return (source, vaccination, report, isNote, isMedicine) => {
     const text = (isMedicine ? withoutPharmacyWarnings(source) : source).replace(GUID, '0')
     builtIn ??= new WordMatcher(builtInTerms())
-    let hasWords = false
-    if (isNote) builtIn.scan(text, () => (hasWords = true))
-    const rest = hasWords ? withoutNegativeScreening(text) : ''
-    builtIn.scan(isNote ? rest : text, ({ term, rule, context }) => {
+    builtIn.scan(isNote ? searchedPartOfNote(text, builtIn) : text, ({ term, rule, context }) => {
       if (vaccination && VACCINE_TARGETS.includes(term)) return
       if (HARMLESS_CONTEXTS.some(([terms, near]) => terms.includes(term) && near.test(context())))
         return
@@ -44,6 +44,15 @@ export function createWordFinder(lists: readonly WordList[]): FindWords {
     })
     own?.scan(source, ({ term, rule }) => report(term, rule))
   }
+}
+
+/** Removes negative screening from a note. That work is skipped for a note without any term. */
+function searchedPartOfNote(text: string, matcher: WordMatcher): string {
+  let hasTerms = false
+  matcher.scan(text, () => {
+    hasTerms = true
+  })
+  return hasTerms ? withoutNegativeScreening(text) : ''
 }
 
 export function builtInTerms(): Term[] {

@@ -17,7 +17,8 @@ export class ColumnSums {
       const cell = cells[at]!
       const value = NUMBER.test(cell) ? Number(cell.replace(',', '.')) : 0
       if (value === 0) continue
-      const { all, group } = (this.sums[at] ??= { all: emptySum(), group: emptySum() })
+      this.sums[at] ??= { all: emptySum(), group: emptySum() }
+      const { all, group } = this.sums[at]!
       all.total += value
       all.terms++
       group.total += value
@@ -26,7 +27,9 @@ export class ColumnSums {
   }
 
   startGroup(): void {
-    this.sums.forEach((column) => (column.group = emptySum()))
+    this.sums.forEach((column) => {
+      column.group = emptySum()
+    })
   }
 
   /** Whether the row has filled cells, and each is the sum of its column or of the current group. */
@@ -42,7 +45,7 @@ function emptySum(): Sum {
   return { total: 0, terms: 0 }
 }
 
-/** A value equals the sum of one or two others too often by chance. */
+/** Whether a cell equals a sum of at least three terms. With fewer, it too often does by chance. */
 function isSum(cell: string, sum: Sum | undefined): boolean {
   if (sum === undefined || sum.terms < 3) return false
   const readings = [cell.replaceAll(/[ ,]/g, ''), cell.replaceAll(/[ .]/g, '').replace(',', '.')]

@@ -36,9 +36,7 @@ const CODE = /^-?0\d|^\d{16,}$|^\d+E\d+$/
 export function parseColumn(sample: ColumnSample, file: FileContext): ParsedCells | undefined {
   const { name, expect, isDeclared, texts, weights } = sample
   const words = wordsOfName(name)
-  const total = weights.reduce((sum, weight) => sum + weight, 0)
-  const mostly = (test: (text: string) => boolean): boolean =>
-    texts.reduce((sum, text, at) => sum + (test(text) ? weights[at]! : 0), 0) * 2 > total
+  const mostly = (test: (text: string) => boolean): boolean => isMajority(sample, test)
   const serialRule = `if it is a spreadsheet's day number, pass --type ${name}=date`
   const dates = (partial = false): ParsedCells =>
     readDates(texts, {
@@ -77,6 +75,7 @@ export function parseColumn(sample: ColumnSample, file: FileContext): ParsedCell
       return withAgeGroups(numbers({ simplify: true, openEnds: true }), texts)
   }
 
+  // The command expects no particular type, so try postcodes, then dates, then numbers.
   const isGeneralised = expect === 'generalised'
   if (texts.length === 0) return undefined
   if (isPostal()) return readPostcodes(texts, weights, { name })
@@ -93,19 +92,32 @@ export function parseColumn(sample: ColumnSample, file: FileContext): ParsedCell
     return { type: 'date', cells: texts.map(() => problem), notes: [] }
   }
 
-  const isAge = AGE_NAME.test(words)
+  return parseIfNumeric(sample, file)
+}
+
+/** Whether the texts that pass the test fill more than half of the column's rows. */
+function isMajority({ texts, weights }: ColumnSample, test: (text: string) => boolean): boolean {
+  const total = weights.reduce((sum, weight) => sum + weight, 0)
+  const passing = texts.reduce((sum, text, at) => sum + (test(text) ? weights[at]! : 0), 0)
+  return passing * 2 > total
+}
+
+/** Reads a column as numbers if most cells are amounts and none looks like a code. */
+function parseIfNumeric(sample: ColumnSample, file: FileContext): ParsedCells | undefined {
+  const { name, expect, texts } = sample
+  const isGeneralised = expect === 'generalised'
+  const isAge = AGE_NAME.test(wordsOfName(name))
   if (!isAge && texts.some((text) => CODE.test(text))) return undefined
   const isAmount = (text: string): boolean =>
     isNumber(text) || (isGeneralised && splitUnit(text) !== undefined)
   const openEnds = isGeneralised || isAge
   const isOpenEnd = (text: string): boolean => openEnds && parseOpenEnd(text) !== undefined
-  if (!texts.some(isAmount) || !mostly((text) => isAmount(text) || isOpenEnd(text)))
+  if (!texts.some(isAmount) || !isMajority(sample, (text) => isAmount(text) || isOpenEnd(text)))
     return undefined
-  const parsed = numbers({ simplify: isGeneralised, openEnds })
+  const rules = { ...file, simplify: isGeneralised }
+  const parsed = readNumbers(texts, { ...rules, openEnds })
   // Only among whole numbers does "> 89" mean "90+".
-  return parsed.type === 'decimal' && !isAge && openEnds
-    ? numbers({ simplify: isGeneralised })
-    : parsed
+  return parsed.type === 'decimal' && !isAge && openEnds ? readNumbers(texts, rules) : parsed
 }
 
 function withAgeGroups(parsed: ParsedCells, texts: readonly string[]): ParsedCells {

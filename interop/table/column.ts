@@ -21,7 +21,10 @@ export interface ColumnValues {
   readonly reading: ColumnReading
 }
 
-/** Throws `TABLE_CELL_AMBIGUOUS` and `TABLE_CELL_INVALID`, which name the cell but do not quote it. */
+/**
+ * Reads one column: sets its missing cells aside, parses the rest, and respells each. Throws
+ * `TABLE_CELL_AMBIGUOUS` and `TABLE_CELL_INVALID`, which name the cell but do not quote it.
+ */
 export function readColumn(
   request: ColumnRequest & { readonly isDeclared: boolean },
   cells: ReadonlyMap<string, Occurrence>,
@@ -52,6 +55,7 @@ export function readColumn(
         typeof cell !== 'string' && cell.kind === (kind ?? cell.kind) && !listed.has(texts[at]!),
     ) ?? -1
 
+  // The column stays text if all its values are listed, or if it may and a cell does not parse.
   const isRespelled = (cell: string | Problem, at: number): boolean => cell !== texts[at]
   if (present.every((text) => listed.has(text)) && parsed?.cells.some(isRespelled) === true) {
     notes.push('as the hierarchy or definition lists it')
@@ -72,19 +76,14 @@ export function readColumn(
   }
 
   const values = Array.from({ length: cells.size }, () => '')
-  const set = (text: string, value: string): void => void (values[cells.get(text)!.code] = value)
-  const respell = spellingsOf(request, parsed, file)
+  const set = (text: string, value: string): void => {
+    values[cells.get(text)!.code] = value
+  }
+  const respell = createRespeller(request, parsed, file)
   if (parsed === undefined) {
-    const isInferred = (expect === 'generalised' || expect === 'published') && listed.size === 0
-    const common = isInferred ? commonSpellings(sampleOf(present)) : undefined
-    const merged = expect === 'generalised' ? common : undefined
-    if (common !== undefined && common.size < present.length) {
-      notes.push(merged ? 'letter case unified' : 'some values differ only in letter case or width')
-    }
-    if (merged !== undefined && present.some(isNumber)) {
-      notes.push(`taken as codes; --type ${name}=decimal reads numbers`)
-    }
-    for (const text of present) set(text, merged?.get(foldText(text)) ?? respell(text))
+    const unified = unifyLetterCase(sampleOf(present), listed)
+    notes.push(...unified.notes)
+    for (const text of present) set(text, unified.spellings?.get(foldText(text)) ?? respell(text))
   } else {
     notes.push(...parsed.notes)
     let unfit = 0
@@ -101,6 +100,22 @@ export function readColumn(
   return { values, reading: { name, type: parsed?.type ?? 'text', missing, notes } }
 }
 
+/** Picks one spelling for texts that differ only in case. In a published column it only reports them. */
+function unifyLetterCase(
+  sample: ColumnSample,
+  listed: ReadonlySet<string>,
+): { spellings?: Map<string, string>; notes: string[] } {
+  const { name, expect, texts } = sample
+  if ((expect !== 'generalised' && expect !== 'published') || listed.size > 0) return { notes: [] }
+  const spellings = commonSpellings(sample)
+  const hasVariants = spellings.size < texts.length
+  if (expect === 'published')
+    return { notes: hasVariants ? ['some values differ only in letter case or width'] : [] }
+  const notes = hasVariants ? ['letter case unified'] : []
+  if (texts.some(isNumber)) notes.push(`taken as codes; --type ${name}=decimal reads numbers`)
+  return { spellings, notes }
+}
+
 /** The most frequent spelling of each text, by its folded form. */
 export function commonSpellings({
   texts,
@@ -113,7 +128,7 @@ export function commonSpellings({
 }
 
 /** Maps a value to the listed one that means the same, if there is exactly one. */
-function spellingsOf(
+function createRespeller(
   { name, listed = [] }: ColumnRequest,
   parsed: ParsedCells | undefined,
   file: FileContext,

@@ -59,7 +59,7 @@ function monthOf(word: string): string | undefined {
   return word.length >= 3 && months.length === 1 ? String(months[0]) : undefined
 }
 
-function spellingOf(text: string): Spelling | undefined {
+function parseSpelling(text: string): Spelling | undefined {
   if (text.length > 64 || !/[\d０-９]/.test(text)) return undefined
   const lower = text.normalize('NFKC').toLowerCase().replaceAll(/ +/g, ' ')
   const time = TIME.exec(lower)
@@ -86,17 +86,23 @@ function namedSpelling(text: string): Spelling | undefined {
   if (/[^\p{L}\d ,./-]/u.test(bare)) return undefined
   const [a = '', b = '', c = '', more] = bare.match(/\d+|\p{L}+/gu) ?? []
   if (more !== undefined) return undefined
-  const [year, name, day] = /^\d{4}$/.test(a) ? [a, b, c] : /^\d/.test(a) ? [c, b, a] : [c, a, b]
+  const isYearFirst = /^\d{4}$/.test(a)
+  const isMonthFirst = !/^\d/.test(a)
+  const year = isYearFirst ? a : c
+  const name = isMonthFirst ? a : b
+  let day = a
+  if (isYearFirst) day = c
+  else if (isMonthFirst) day = b
   const month = /^\d\d(?:\d\d)?$/.test(year) && /^\d\d?$/.test(day) ? monthOf(name) : undefined
   return month === undefined ? undefined : { fixed: [year, month, day], note: 'month names' }
 }
 
 /** Whether the text is written like a date, even an impossible one. */
-export const isDateLike = (text: string): boolean => spellingOf(text) !== undefined
+export const isDateLike = (text: string): boolean => parseSpelling(text) !== undefined
 
 /** Whether the text is a date with a time other than midnight. */
 export function hasTimeOfDay(text: string): boolean {
-  const time = spellingOf(text)?.time
+  const time = parseSpelling(text)?.time
   return time !== undefined && !/^(?:[0:.,]+|12[0:.,]+ ?a.*)$/.test(time)
 }
 
@@ -125,24 +131,29 @@ const ORDER_NOTES = { dmy: 'day first', mdy: 'month first', ymd: 'year first' }
 const ORDER_RULE = 'name the order with --date-order dmy (day first), mdy (month first) or ymd'
 
 /** The orders that the column allows. Empty if its dates contradict each other. */
-function ordersOf(spellings: readonly (Spelling | undefined)[], latestYear: number): DateOrder[] {
-  const open = spellings.filter((spelling) => spelling?.orders !== undefined) as Spelling[]
+function possibleOrders(
+  spellings: readonly (Spelling | undefined)[],
+  latestYear: number,
+): DateOrder[] {
+  const undecided = spellings.filter((spelling) => spelling?.orders !== undefined) as Spelling[]
   let orders: DateOrder[] = ['dmy', 'mdy', 'ymd']
-  for (const { orders: ways = {} } of open) {
+  for (const { orders: ways = {} } of undecided) {
     const valid = (Object.keys(ways) as DateOrder[]).filter((order) =>
       isoDate(ways[order]!, latestYear),
     )
     if (valid.length > 0) orders = orders.filter((order) => valid.includes(order))
   }
   // Dates with dots are written day first wherever they are in use.
-  return orders.includes('dmy') && open.every(({ isDotted }) => isDotted) ? ['dmy'] : orders
+  return orders.includes('dmy') && undecided.every(({ isDotted }) => isDotted) ? ['dmy'] : orders
 }
 
+/** Reads a column's dates. The order of day and month is settled once, from all its cells. */
 export function readDates(texts: readonly string[], rules: DateRules): ParsedCells {
   const notes = new Set<string>()
   const latestYear = rules.latestYear ?? rules.thisYear + (rules.isBirth === true ? 0 : 1)
-  const spellings = texts.map(spellingOf)
-  let orders = rules.dateOrder === undefined ? ordersOf(spellings, latestYear) : [rules.dateOrder]
+  const spellings = texts.map(parseSpelling)
+  let orders =
+    rules.dateOrder === undefined ? possibleOrders(spellings, latestYear) : [rules.dateOrder]
   // 25/01/14 is not written year first in practice, but 25-01-14 is.
   if (orders.length > 1 && texts.some((text) => text.includes('/'))) {
     orders = orders.filter((order) => order !== 'ymd')
@@ -160,8 +171,9 @@ export function readDates(texts: readonly string[], rules: DateRules): ParsedCel
   }
 
   const read = ({ fixed, orders: ways = {}, note, time }: Spelling): string | Problem => {
-    const readings =
-      fixed === undefined ? orders.flatMap((order) => (ways[order] ? [ways[order]] : [])) : [fixed]
+    const readings = fixed
+      ? [fixed]
+      : orders.map((order) => ways[order]).filter((parts) => parts !== undefined)
     if (fixed === undefined && orders.length === 0) {
       return ambiguous('the column mixes dates with the day first and the month first', ORDER_RULE)
     }

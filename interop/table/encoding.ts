@@ -25,7 +25,7 @@ export class TableDecoder {
   private line = 1
   private readonly named: string | undefined
 
-  /** `start`: the first bytes of the file. `encoding` applies unless the file is UTF-8 or has a byte order mark. */
+  /** `start` is the file's first bytes. `encoding` applies unless it is UTF-8 or has a byte order mark. */
   constructor(start: Uint8Array, encoding?: string) {
     const isWide = encoding?.startsWith('utf-16') === true
     const known = encodingOfStart(start) ?? (isWide && start.includes(0) ? encoding : undefined)
@@ -73,7 +73,8 @@ export class TableDecoder {
     // Leave out a last character that may be cut off.
     if (!isLast) {
       while (whole > 0 && bytes.length - whole < 4 && bytes[whole - 1]! >= 0x80) {
-        if (bytes[--whole]! >= 0xc0) break
+        whole--
+        if (bytes[whole]! >= 0xc0) break
       }
     }
     const judged = bytes.subarray(0, whole)

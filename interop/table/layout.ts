@@ -58,7 +58,8 @@ export class TableLayout {
   add(cells: string[], line: number): void {
     if (this.head === undefined) return this.addBelowHeader({ cells, line })
     if (this.head.length === 0 && filledCount(cells) === 0) return this.skip('empty', line)
-    if (this.head.push({ cells, line }) === HEAD_ROWS) this.open(this.head)
+    this.head.push({ cells, line })
+    if (this.head.length === HEAD_ROWS) this.settleHeader(this.head)
   }
 
   /** Throws `TABLE_EMPTY` if the file had no rows at all. */
@@ -67,11 +68,12 @@ export class TableLayout {
       const details = { rule: 'a table has a header and at least one row' }
       throw new SteleError({ code: 'TABLE_EMPTY', message: 'the file is empty', details })
     }
-    if (this.head !== undefined) this.open(this.head)
+    if (this.head !== undefined) this.settleHeader(this.head)
     for (const { kind, line } of this.tail) this.skip(kind, line)
   }
 
-  private open(head: readonly Row[]): void {
+  /** Finds the header among the first rows, and then passes on the rows below it. */
+  private settleHeader(head: readonly Row[]): void {
     this.head = undefined
     const { columns, names } = this.options
     const rows = head.map(({ cells }) => cells)
@@ -113,7 +115,11 @@ export class TableLayout {
       return this.skip('totals', line)
     }
     const kind = this.tail.length < HEAD_ROWS ? this.closingKind(cells, label) : undefined
-    if (kind !== undefined) return void this.tail.push({ ...row, kind })
+    if (kind !== undefined) {
+      this.tail.push({ ...row, kind })
+      return
+    }
+    // Data follows the rows that were held back, so they were data too.
     for (const held of this.tail.splice(0)) {
       this.ordinaryLabels.add(held.cells.find((cell) => cell !== '')!)
       this.emit(held)
@@ -121,7 +127,10 @@ export class TableLayout {
     this.emit(row)
   }
 
-  /** "Total" may also start a value, so amid the data such a row must add up. */
+  /**
+   * Whether a row is a subtotal. "Total" may also start a value, so amid the data such a row must
+   * add up.
+   */
   private isSubtotal(cells: readonly string[], label: string): boolean {
     if (!cells.includes('') || !hasOnlyFigures(cells, label)) return false
     if (SUBTOTAL.test(label)) return true
@@ -143,7 +152,10 @@ export class TableLayout {
     return isApart || NOTE.test(label) ? 'footer' : undefined
   }
 
-  /** Rows may differ from the header in empty cells at the end, if the first row does too. */
+  /**
+   * Whether a row has the table's width. Rows may differ from the header in empty cells at the end,
+   * if the first row does too.
+   */
   private fits(cells: readonly string[], firstWidth: number): boolean {
     const { length } = this.header
     if (cells.length < this.namedWidth || cells.length > Math.max(length, firstWidth)) return false
@@ -151,7 +163,8 @@ export class TableLayout {
   }
 
   private emit({ cells, line }: Row): void {
-    if (!this.fits(cells, (this.firstWidth ??= cells.length))) {
+    this.firstWidth ??= cells.length
+    if (!this.fits(cells, this.firstWidth)) {
       throw new SteleError({
         code: 'CSV_MALFORMED',
         message: 'a record has another number of cells than the header',
@@ -163,7 +176,8 @@ export class TableLayout {
         },
       })
     }
-    if (++this.rows > CSV_LIMITS.rowsMax) {
+    this.rows++
+    if (this.rows > CSV_LIMITS.rowsMax) {
       throw new SteleError({
         code: 'CSV_TOO_LARGE',
         message: 'the table has more rows than the limit',

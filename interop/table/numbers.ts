@@ -60,10 +60,10 @@ export function provenMarks(texts: readonly string[]): DecimalMark[] {
         parseNumber(text, mark) !== undefined &&
         parseNumber(text, other) === undefined,
     )
-  return [
-    ...(proves('point', 'comma') ? (['point'] as const) : []),
-    ...(proves('comma', 'point') ? (['comma'] as const) : []),
-  ]
+  const marks: DecimalMark[] = []
+  if (proves('point', 'comma')) marks.push('point')
+  if (proves('comma', 'point')) marks.push('comma')
+  return marks
 }
 
 /** A number and its unit or currency, if the text has one. */
@@ -98,9 +98,11 @@ const placesOf = (number: string): number =>
   number.includes('.') ? number.length - number.indexOf('.') - 1 : 0
 const wholeDigitsOf = (number: string): number => /\d+/.exec(number)![0].length
 
+/** Reads a column's numbers. The decimal mark of a doubtful cell is settled by the other cells. */
 export function readNumbers(written: readonly string[], rules: NumberRules): ParsedCells {
   const notes = new Set<string>()
-  const texts = rules.simplify === true ? withoutUnit(written, notes) : written
+  const { texts, unit } = rules.simplify === true ? withoutUnit(written) : { texts: written }
+  if (unit !== undefined) notes.add(`unit ${unit} removed`)
   const proven = rules.decimal === undefined ? provenMarks(texts) : [rules.decimal]
   const notNumber = invalid(rules.wholeOnly === true ? 'a whole number' : 'a number')
   const read = (text: string): string | Problem => {
@@ -108,8 +110,8 @@ export function readNumbers(written: readonly string[], rules: NumberRules): Par
     const comma = rules.decimal === 'point' ? undefined : parseNumber(text, 'comma')
     let mark: DecimalMark | undefined = point === undefined ? 'comma' : 'point'
     if (point !== undefined && comma !== undefined && point !== comma) {
-      mark =
-        proven.length === 0 ? rules.assumed?.(text) : proven.length === 1 ? proven[0] : undefined
+      if (proven.length === 0) mark = rules.assumed?.(text)
+      else mark = proven.length === 1 ? proven[0] : undefined
     }
     if (mark === undefined) {
       return ambiguous(
@@ -123,7 +125,9 @@ export function readNumbers(written: readonly string[], rules: NumberRules): Par
     if ((mark === 'point' ? /[, '’]/ : /[. '’]/).test(text)) notes.add('thousands separators')
     return number
   }
-  let cells = evenPlaces(texts.map(read), texts, rules, notes)
+  const evened = evenPlaces(texts.map(read), texts, rules)
+  if (evened.wasRounded) notes.add('long fractions rounded')
+  let { cells } = evened
   const isFraction = (cell: string | Problem): boolean =>
     typeof cell === 'string' && /\.\d*[1-9]/.test(cell)
   if (rules.wholeOnly === true) cells = cells.map((cell) => (isFraction(cell) ? notNumber : cell))
@@ -143,16 +147,21 @@ export function readNumbers(written: readonly string[], rules: NumberRules): Par
 }
 
 /** Takes off the first unit that occurs, unless some number has none. Other units do not fit. */
-function withoutUnit(texts: readonly string[], notes: Set<string>): readonly string[] {
-  if (texts.some(isNumber)) return texts
+function withoutUnit(texts: readonly string[]): {
+  texts: readonly string[]
+  unit?: string | undefined
+} {
+  if (texts.some(isNumber)) return { texts }
   const singular = (unit: string): string => unit.replace(/(?<=..)s$/, '')
   let common: string | undefined
-  return texts.map((text) => {
-    const [number, unit] = splitUnit(text) ?? []
-    if (number === undefined || singular(unit!) !== singular((common ??= unit!))) return text
-    notes.add(`unit ${common} removed`)
-    return number
+  const bare = texts.map((text) => {
+    const amount = splitUnit(text)
+    if (amount === undefined) return text
+    const [number, unit] = amount
+    common ??= unit
+    return singular(unit) === singular(common) ? number : text
   })
+  return { texts: bare, unit: common }
 }
 
 /**
@@ -163,21 +172,21 @@ function evenPlaces(
   cells: readonly (string | Problem)[],
   texts: readonly string[],
   { typed }: NumberRules,
-  notes: Set<string>,
-): (string | Problem)[] {
+): { cells: (string | Problem)[]; wasRounded: boolean } {
   const most = (measure: (number: string) => number): number =>
     cells.reduce((max, cell) => (typeof cell === 'string' ? Math.max(max, measure(cell)) : max), 0)
-  const room = Math.max(0, DIGITS_MAX - most(wholeDigitsOf))
-  const isTooLong = most(placesOf) > room
+  const placesMax = Math.max(0, DIGITS_MAX - most(wholeDigitsOf))
+  const isTooLong = most(placesOf) > placesMax
+  let wasRounded = false
   const rounded = cells.map((cell) => {
     if (!isTooLong || typeof cell !== 'string' || !cell.includes('.')) return cell
-    if (placesOf(cell) <= Math.min(room, 9)) return cell
-    notes.add('long fractions rounded')
+    if (placesOf(cell) <= Math.min(placesMax, 9)) return cell
+    wasRounded = true
     const exact = Number(cell)
     const single = Number(exact.toPrecision(7))
     const short = Math.fround(single) === exact ? single : Number(exact.toPrecision(12))
     return short
-      .toFixed(Math.min(room, Math.max(0, 12 - wholeDigitsOf(cell))))
+      .toFixed(Math.min(placesMax, Math.max(0, 12 - wholeDigitsOf(cell))))
       .replace(/(\.\d*?)0+$/, '$1')
       .replace(/\.$/, '')
       .replace(/^-0$/, '0')
@@ -186,9 +195,10 @@ function evenPlaces(
     (min, cell) => (typeof cell === 'string' ? Math.min(min, placesOf(cell) || min) : min),
     Infinity,
   )
-  return rounded.map((cell, at) => {
+  const padded = rounded.map((cell, at) => {
     if (typeof cell !== 'string' || cell.includes('.') || fewest > 2) return cell
     const isRespelled = typed === true || cell !== cells[at] || /e/i.test(texts[at]!)
     return isRespelled ? `${cell}.${'0'.repeat(fewest)}` : cell
   })
+  return { cells: padded, wasRounded }
 }

@@ -21,7 +21,10 @@ export interface PostcodeRules {
   readonly zip?: 'expected' | 'declared' | undefined
 }
 
-/** `weights`: how many rows hold each text. */
+/**
+ * Reads a column as ZIP codes, British postcodes, or codes of one length, whichever fits most rows.
+ * `weights` says how many rows hold each text.
+ */
 export function readPostcodes(
   written: readonly string[],
   weights: readonly number[],

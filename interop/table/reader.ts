@@ -57,7 +57,8 @@ class IntegerList {
       grown.set(this.items)
       this.items = grown
     }
-    this.items[this.length++] = value
+    this.items[this.length] = value
+    this.length++
   }
 }
 
@@ -109,7 +110,8 @@ export async function readTable(
         const text = cells[column.position]!
         let seen = column.cells.get(text)
         if (seen === undefined) {
-          column.cells.set(text, (seen = { code: column.cells.size, count: 0, line, row }))
+          seen = { code: column.cells.size, count: 0, line, row }
+          column.cells.set(text, seen)
         }
         seen.count++
         column.codes.push(seen.code)
@@ -174,7 +176,10 @@ function chooseColumns(
   })
 }
 
-/** Names match in any letter case, so `mrn` could otherwise publish what `MRN` removes. */
+/**
+ * Refuses two names for one column. Names match in any letter case, so `mrn` could otherwise
+ * publish what `MRN` removes.
+ */
 function refuseSharedColumns(columns: readonly { name: string; position: number }[]): void {
   const nameAt = new Map<number, string>()
   for (const { name, position } of columns) {

@@ -16,11 +16,14 @@ export type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>
 /** The format and the separator are detected from this much of the file. */
 const SAMPLE_BYTES = 64 * 1024
 
-const OTHER_FORMATS: readonly (readonly [start: string, name: string])[] = [
-  ['\xd0\xcf\x11\xe0', 'an Excel 97-2003 workbook (.xls), or a workbook with a password'],
-  ['\x1f\x8b', 'compressed with gzip'],
-  ['PAR1\x15', 'a Parquet file'],
-  ['%PDF-', 'a PDF document'],
+const OTHER_FORMATS = [
+  {
+    start: '\xd0\xcf\x11\xe0',
+    name: 'an Excel 97-2003 workbook (.xls), or a workbook with a password',
+  },
+  { start: '\x1f\x8b', name: 'compressed with gzip' },
+  { start: 'PAR1\x15', name: 'a Parquet file' },
+  { start: '%PDF-', name: 'a PDF document' },
 ]
 
 /** Calls `onRecord` for every record, whatever its width. Throws `CSV_*` and `TABLE_*`. */
@@ -50,8 +53,13 @@ async function* withLargeStart(chunks: Chunks): AsyncGenerator<Uint8Array, undef
   let start: Uint8Array[] | undefined = []
   let size = 0
   for await (const chunk of chunks) {
-    if (start === undefined) yield chunk
-    else if (start.push(chunk) > 0 && (size += chunk.length) >= SAMPLE_BYTES) {
+    if (start === undefined) {
+      yield chunk
+      continue
+    }
+    start.push(chunk)
+    size += chunk.length
+    if (size >= SAMPLE_BYTES) {
       yield Buffer.concat(start)
       start = undefined
     }
@@ -63,7 +71,7 @@ function refuseOtherFormats(signature: string): void {
   const isMarkup = /^(?:\xef\xbb\xbf)?\s*<(?:\?xml|!doctype|html|table)/i.test(signature)
   const name = isMarkup
     ? 'HTML or XML, which some programs export as .xls'
-    : OTHER_FORMATS.find(([start]) => signature.startsWith(start))?.[1]
+    : OTHER_FORMATS.find(({ start }) => signature.startsWith(start))?.name
   if (name === undefined) return
   throw new SteleError({
     code: 'CSV_NOT_TEXT',
@@ -96,7 +104,7 @@ async function readText(
   return { format: 'csv', encoding: decoder.encoding, separator: delimiter }
 }
 
-/** Also undoes what protects a cell from spreadsheets: our apostrophe, and `="02134"`. */
+/** Cleans a cell, and undoes what protects it from spreadsheets: our apostrophe, and `="02134"`. */
 function cleanCell(cell: string): string {
   if (cell[0] === "'") return cleanText(restoreCell(cell))
   return cleanText(cell[0] === '=' ? (/^="([^"]*)"$/.exec(cell)?.[1] ?? cell) : cell)

@@ -41,7 +41,7 @@ export function checkedWorkbook(bytes: Uint8Array): Uint8Array {
     if (!part.includes('sheetData')) continue
     // Latin-1 maps bytes to characters one to one, so the text of cells is not touched.
     const xml = part.toString('latin1')
-    cells += areaOf(xml)
+    cells += countAllocatedCells(xml)
     if (cells > WORKBOOK_LIMITS.cellsMax)
       throw workbookTooLarge(`${WORKBOOK_LIMITS.cellsMax} cells`)
     parts.set(name, Buffer.from(asDisplayed(xml, formats), 'latin1'))
@@ -59,10 +59,12 @@ function listParts(bytes: Uint8Array): Set<string> {
   let size = 0
   unzipSync(bytes, {
     filter: ({ name, originalSize }) => {
-      if (++count > WORKBOOK_LIMITS.partsMax) throw workbookTooLarge(`${count - 1} parts`)
+      count++
+      if (count > WORKBOOK_LIMITS.partsMax) throw workbookTooLarge(`${count - 1} parts`)
       if (!/\.(?:xml|rels)$/.test(name)) return false
       names.add(name)
-      if ((size += originalSize) > WORKBOOK_LIMITS.unpackedBytesMax) throw unpackedTooLarge()
+      size += originalSize
+      if (size > WORKBOOK_LIMITS.unpackedBytesMax) throw unpackedTooLarge()
       return false
     },
   })
@@ -77,16 +79,19 @@ function listParts(bytes: Uint8Array): Set<string> {
   })
 }
 
-/** Counts the bytes as they are unpacked, because the sizes in the directory may be false. */
-function unpack(bytes: Uint8Array, names: Set<string>): Map<string, Buffer> {
+/** Unpacks each named part once. It counts the bytes, because the directory's sizes may be false. */
+function unpack(bytes: Uint8Array, names: ReadonlySet<string>): Map<string, Buffer> {
+  const remaining = new Set(names)
   const parts = new Map<string, Buffer>()
   let size = 0
   const archive = new Unzip((file) => {
-    if (!names.delete(file.name)) return
+    if (!remaining.has(file.name)) return
+    remaining.delete(file.name)
     const pieces: Uint8Array[] = []
     file.ondata = (error, piece, isLast) => {
       if (error !== null) throw error
-      if ((size += piece.length) > WORKBOOK_LIMITS.unpackedBytesMax) throw unpackedTooLarge()
+      size += piece.length
+      if (size > WORKBOOK_LIMITS.unpackedBytesMax) throw unpackedTooLarge()
       pieces.push(piece)
       if (isLast) parts.set(file.name, Buffer.concat(pieces.splice(0)))
     }
@@ -105,8 +110,10 @@ const TAG_END = /\s*(\/?)>/y
 /** The attribute `r` of the tag whose name ends at `from`. */
 function addressAt(xml: string, from: number): { address: string; isEmpty: boolean } {
   let address: string | undefined
-  ATTRIBUTE.lastIndex = TAG_END.lastIndex = from
-  for (let match; (match = ATTRIBUTE.exec(xml)) !== null; TAG_END.lastIndex = ATTRIBUTE.lastIndex) {
+  ATTRIBUTE.lastIndex = from
+  TAG_END.lastIndex = from
+  for (let match = ATTRIBUTE.exec(xml); match !== null; match = ATTRIBUTE.exec(xml)) {
+    TAG_END.lastIndex = ATTRIBUTE.lastIndex
     if (match[1] === 'xmlns:r' || !/(?:^|:)r$/.test(match[1]!)) continue
     if (address !== undefined) throw new Error('a row or cell has two addresses')
     address = match[2] ?? match[3]
@@ -116,8 +123,8 @@ function addressAt(xml: string, from: number): { address: string; isEmpty: boole
   return { address: address ?? '', isEmpty: end[1] === '/' }
 }
 
-/** The library fills the rectangle up to the last value, however few cells the sheet has. */
-function areaOf(xml: string): number {
+/** Counts the cells that the library will allocate: the whole rectangle up to the sheet's last value. */
+function countAllocatedCells(xml: string): number {
   let row = 0
   let rows = 0
   let columns = 0

@@ -58,7 +58,10 @@ async function parseSheets(bytes: Uint8Array, { decimal }: RecordOptions): Promi
   }
 }
 
-/** Sheets can share their data and cells their text, which the size of the file does not show. */
+/**
+ * Checks the size of the parsed sheets. Sheets can share their data and cells their text, which the
+ * size of the file does not show.
+ */
 function checkedSheets(found: readonly (Partial<Sheet> & Pick<Sheet, 'sheet'>)[]): Sheet[] {
   // A sheet that is only a chart has no data.
   const sheets = found.map(({ sheet, data = [] }) => ({ sheet, data }))

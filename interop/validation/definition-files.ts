@@ -22,7 +22,7 @@ export async function indexStructures(
 ): Promise<Map<string, () => StructureDefinition>> {
   const bytes = await readFile(pathOf(file))
   const readers = new Map<string, () => StructureDefinition>()
-  for (const [start, end] of entrySpans(bytes)) {
+  for (const { start, end } of entrySpans(bytes)) {
     const name = STRUCTURE.exec(bytes.toString('utf8', start, start + 200))?.[1]
     if (name !== undefined) readers.set(name, entryReader(pathOf(file), start, end))
   }
@@ -30,10 +30,11 @@ export async function indexStructures(
 }
 
 /** Each entry of a Bundle, without its opening brace. */
-function* entrySpans(bytes: Buffer): Generator<[start: number, end: number]> {
+function* entrySpans(bytes: Buffer): Generator<{ start: number; end: number }> {
   for (let start = bytes.indexOf(ENTRY_START); start >= 0;) {
     const next = bytes.indexOf(ENTRY_START, start + 1)
-    yield [start, bytes.lastIndexOf('}', next >= 0 ? next : bytes.lastIndexOf(']')) + 1]
+    const limit = next >= 0 ? next : bytes.lastIndexOf(']')
+    yield { start, end: bytes.lastIndexOf('}', limit) + 1 }
     start = next
   }
 }
@@ -54,16 +55,16 @@ function entryReader(path: string, start: number, end: number): () => StructureD
 /** The value sets whose codes can be listed, by URL. MIME types and UCUM, for example, cannot. */
 export async function readValueSets(): Promise<Map<string, Codes>> {
   const systems = new Map<string | undefined, string[]>()
-  const composed: [string, ValueSet['compose']][] = []
+  const composed: { url: string; compose: ValueSet['compose'] }[] = []
   for (const file of ['valuesets.json', 'v3-codesystems.json']) {
     const bytes = await readFile(pathOf(file))
     // One entry at a time, because a whole file takes more heap than a large import.
-    for (const span of entrySpans(bytes)) {
-      const { resource } = JSON.parse(`{${bytes.toString('utf8', ...span)}`) as {
+    for (const { start, end } of entrySpans(bytes)) {
+      const { resource } = JSON.parse(`{${bytes.toString('utf8', start, end)}`) as {
         resource: Resource
       }
       if (resource.resourceType === 'ValueSet' && resource.url !== undefined)
-        composed.push([resource.url, resource.compose])
+        composed.push({ url: resource.url, compose: resource.compose })
       if (
         resource.resourceType === 'CodeSystem' &&
         resource.content === 'complete' &&
@@ -73,7 +74,7 @@ export async function readValueSets(): Promise<Map<string, Codes>> {
     }
   }
   const valueSets = new Map<string, Codes>()
-  for (const [url, compose] of composed) {
+  for (const { url, compose } of composed) {
     const codes = expand(compose, systems)
     if (codes !== undefined) valueSets.set(url, codes)
   }

@@ -11,7 +11,7 @@ export interface Invariant {
   holds(element: TypedValue, resource: JsonObject, root: JsonObject): boolean
 }
 
-/** The walk over the resource checks these, because they need what it collects. */
+/** Invariants that the walk over the resource checks itself, because they need what it collects. */
 const CHECKED_ELSEWHERE = new Set(['ele-1', 'dom-3', 'ref-1', 'txt-1', 'txt-2'])
 
 /** Invariants that the FHIRPath engine gets wrong, or that are too frequent or slow for it. */
@@ -37,7 +37,10 @@ const IN_CODE: Readonly<Record<string, (element: JsonObject) => boolean>> = {
   },
 }
 
-/** The engine compares dates as text, which is wrong across zones and precisions. */
+/**
+ * Whether two dates are in order. The engine compares dates as text, which is wrong across zones
+ * and precisions.
+ */
 function isInOrder(first: unknown, last: unknown): boolean {
   return typeof first !== 'string' || typeof last !== 'string' || !(compareDates(first, last) > 0)
 }

@@ -1,3 +1,4 @@
+// One finding of the validator, which maps to an issue of an OperationOutcome.
 // The package's declarations reach this file, so it must not import Medplum's types.
 export interface Issue {
   readonly severity: 'error' | 'warning'

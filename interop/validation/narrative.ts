@@ -25,7 +25,9 @@ export function narrativeFault(xhtml: string): string | undefined {
   let hasContent = false
   parser.on('error', () => refuse(MALFORMED))
   parser.on('doctype', () => refuse(MALFORMED))
-  parser.on('text', (text) => void (hasContent ||= text.trim() !== ''))
+  parser.on('text', (text) => {
+    if (text.trim() !== '') hasContent = true
+  })
   parser.on('opentag', ({ name, attributes }) => {
     const colon = name.indexOf(':')
     const local = name.slice(colon + 1)

@@ -47,7 +47,8 @@ function integer(min: number): Check {
 
 function base64Fault(value: string): string | undefined {
   const packed = value.replace(/\s+/g, '')
-  const data = packed.slice(0, packed.endsWith('==') ? -2 : packed.endsWith('=') ? -1 : undefined)
+  const padding = /=*$/.exec(packed.slice(-2))![0]
+  const data = packed.slice(0, packed.length - padding.length)
   const isValid = data !== '' && packed.length % 4 === 0 && !/[^A-Za-z0-9+/]/.test(data)
   return isValid ? undefined : 'must be base64 with padding'
 }

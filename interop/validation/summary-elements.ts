@@ -3,6 +3,7 @@ import { memoize } from '../../primitives/memoize.ts'
 import { asObject, type JsonObject } from '../fhir/json.ts'
 import { indexStructures } from './definition-files.ts'
 
+/** Applies `_summary=true` or `_summary=text` to a resource. */
 export type Summarizer = (resource: JsonObject, mode: 'true' | 'text') => JsonObject
 
 interface Element {
@@ -39,6 +40,7 @@ export async function loadSummarizer(): Promise<Summarizer> {
       if (ALWAYS.includes(key)) return [[key, value]]
       if (mode === 'text') return key === 'text' || element?.isMandatory ? [[key, value]] : []
       if (!element?.isSummary && !element?.isMandatory) return []
+      // A primitive, whose type is in lower case, and a nested resource are kept whole.
       if (/^[a-z]|^Resource$/.test(element.inner)) return [[key, value]]
       const items = [value]
         .flat()

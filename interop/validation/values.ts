@@ -22,5 +22,6 @@ export function compareDates(a: string, b: string): number {
   const length = Math.min(a.length, b.length)
   const left = a.slice(0, length)
   const right = b.slice(0, length)
-  return left === right ? 0 : left < right ? -1 : 1
+  if (left === right) return 0
+  return left < right ? -1 : 1
 }

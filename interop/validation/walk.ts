@@ -30,8 +30,8 @@ export class Walk {
   readonly issues: Issue[] = []
   readonly #definitions: Definitions
   readonly #takesLongIds: boolean
-  #errors = 0
-  #values = 0
+  #errorCount = 0
+  #valueCount = 0
   #depth = 0
 
   constructor(definitions: Definitions, takesLongIds = false) {
@@ -48,7 +48,8 @@ export class Walk {
     }
     const path = at ?? type
     const shape = this.#definitions.shape(type)
-    if (outer && isContained) return this.#object(value, shape, path, { ...outer, resource: value })
+    if (outer && isContained)
+      return this.#checkObject(value, shape, path, { ...outer, resource: value })
 
     const scope: Scope = {
       resource: value,
@@ -60,41 +61,42 @@ export class Walk {
           : outer.entries,
       used: new Set(),
     }
-    this.#object(value, shape, path, scope)
-    if (this.#errors >= ERRORS_MAX) return
+    this.#checkObject(value, shape, path, scope)
+    if (this.#errorCount >= ERRORS_MAX) return
     objectsOf(value['contained']).forEach(({ id }, index) => {
       const rule = 'must be referred to from its container, or refer to it (dom-3)'
       if (!scope.used.has(id)) this.#error('invariant', `${path}.contained[${index}]`, rule)
     })
   }
 
-  #object(value: JsonObject, shape: Shape, path: string, scope: Scope, field?: Field): void {
+  #checkObject(value: JsonObject, shape: Shape, path: string, scope: Scope, field?: Field): void {
     if (this.#depth >= DEPTH_MAX) {
       return this.#error('too-costly', path, `is nested more than ${DEPTH_MAX} levels deep`)
     }
-    const errors = this.#errors
-    const values = this.#values
+    const errors = this.#errorCount
+    const values = this.#valueCount
     /** The property that each element was given as. */
     const present = new Map<string, string>()
     this.#depth++
     for (const key of Object.keys(value)) {
-      if (this.#errors >= ERRORS_MAX) break
+      if (this.#errorCount >= ERRORS_MAX) break
       if (value[key] === undefined || (key === 'resourceType' && value === scope.resource)) continue
-      this.#property(value, key, shape, path, scope, present)
+      this.#checkProperty(value, key, shape, path, scope, present)
     }
     this.#depth--
     for (const element of shape.required) {
       if (!present.has(element)) this.#error('required', `${path}.${element}`, 'is required')
     }
     // Invariants assume a sound structure.
-    if (this.#errors > errors) return
-    const size = this.#values - values
+    if (this.#errorCount > errors) return
+    const size = this.#valueCount - values
     for (const invariant of [...shape.invariants, ...(field?.invariants ?? [])]) {
-      this.#invariant(invariant, value, shape, path, scope, size)
+      this.#checkInvariant(invariant, value, shape, path, scope, size)
     }
   }
 
-  #property(
+  /** Checks one JSON property, and notes in `present` which element it gives. */
+  #checkProperty(
     parent: JsonObject,
     key: string,
     shape: Shape,
@@ -103,14 +105,14 @@ export class Walk {
     present: Map<string, string>,
   ): void {
     // `_birthDate` holds the id and extensions of the primitive `birthDate`.
-    const isExtra = key.startsWith('_')
-    const name = isExtra ? key.slice(1) : key
+    const isPrimitiveExtension = key.startsWith('_')
+    const name = isPrimitiveExtension ? key.slice(1) : key
     const field = shape.fields.get(name)
-    if (field === undefined || (isExtra && !PRIMITIVES.has(field.type))) {
+    if (field === undefined || (isPrimitiveExtension && !PRIMITIVES.has(field.type))) {
       // Inferno's test data has this slip. In an order or a coverage, a lost end could do harm.
-      const isSlip = key === 'stop' && shape.name === 'Period' && 'start' in parent
+      const isMisnamedEnd = key === 'stop' && shape.name === 'Period' && 'start' in parent
       const isResult = scope.resource['resourceType'] === 'Observation'
-      if (isSlip && isResult && typeof parent[key] === 'string')
+      if (isMisnamedEnd && isResult && typeof parent[key] === 'string')
         return this.#warn('structure', `${parentPath}.stop`, 'has no effect; R4 calls it end')
       const shown = key.slice(0, 64).replace(/\W/g, '?')
       return this.#error('structure', `${parentPath}.${shown}`, 'is not an element of FHIR R4')
@@ -123,15 +125,18 @@ export class Walk {
     present.set(field.element, name)
 
     const value = parent[key]
-    const partner = PRIMITIVES.has(field.type) ? parent[isExtra ? name : `_${name}`] : undefined
+    const partner = PRIMITIVES.has(field.type)
+      ? parent[isPrimitiveExtension ? name : `_${name}`]
+      : undefined
     const check = (item: unknown, at: string, beside: unknown): void => {
-      this.#values++
+      this.#valueCount++
       if (item === null || item === undefined) {
         // In a list, null keeps the values and their extensions aligned.
         const isFiller = field.repeats && beside !== null && beside !== undefined
         if (!isFiller) this.#error('structure', at, 'must not be null; leave it out')
-      } else if (isExtra) this.#element(item, 'Element', at, scope, undefined, beside)
-      else this.#value(item, field, at, scope)
+      } else if (isPrimitiveExtension)
+        this.#checkElement(item, 'Element', at, scope, undefined, beside)
+      else this.#checkValue(item, field, at, scope)
     }
     if (!field.repeats) {
       if (Array.isArray(value)) return this.#error('structure', path, 'must not be an array')
@@ -139,20 +144,20 @@ export class Walk {
     }
     if (!Array.isArray(value)) return this.#error('structure', path, 'must be an array')
     if (value.length === 0) this.#error('structure', path, 'must not be empty; leave it out')
-    for (let i = 0; i < value.length && this.#errors < ERRORS_MAX; i++) {
+    for (let i = 0; i < value.length && this.#errorCount < ERRORS_MAX; i++) {
       check(value[i], `${path}[${i}]`, Array.isArray(partner) ? partner[i] : undefined)
     }
   }
 
-  #value(value: unknown, field: Field, path: string, scope: Scope): void {
+  #checkValue(value: unknown, field: Field, path: string, scope: Scope): void {
     if (field.type === 'Resource') {
       return this.resource(value, path, scope, field.element === 'contained')
     }
     const isId = field.element === 'id' && typeof value === 'string'
     if (isId && this.#takesLongIds && LONG_ID.test(value)) return
-    const errors = this.#errors
+    const errors = this.#errorCount
     const primitive = PRIMITIVES.get(field.type)
-    if (primitive === undefined) this.#element(value, field.type, path, scope, field)
+    if (primitive === undefined) this.#checkElement(value, field.type, path, scope, field)
     else this.#error('value', path, primitive(value))
 
     if (typeof value === 'string' && value.startsWith('#')) {
@@ -162,12 +167,13 @@ export class Walk {
     } else if (typeof value === 'string' && field.type === 'xhtml') {
       for (const [, id] of value.matchAll(/=["']#([\w.-]{1,255})["']/g)) scope.used.add(id)
     }
-    if (this.#errors > errors) return
+    if (this.#errorCount > errors) return
     this.#error('code-invalid', path, bindingFault(value, field))
-    if (field.type === 'Reference' && isObject(value)) this.#reference(value, field, path, scope)
+    if (field.type === 'Reference' && isObject(value))
+      this.#checkReference(value, field, path, scope)
   }
 
-  #element(
+  #checkElement(
     value: unknown,
     type: string,
     path: string,
@@ -180,10 +186,10 @@ export class Walk {
     if (!Object.keys(value).some((k) => value[k] !== undefined && (k !== 'id' || mayHaveOnlyId))) {
       return this.#error('structure', path, 'must have a value or children; leave it out (ele-1)')
     }
-    this.#object(value, this.#definitions.shape(type), path, scope, field)
+    this.#checkObject(value, this.#definitions.shape(type), path, scope, field)
   }
 
-  #reference({ reference, type }: JsonObject, field: Field, path: string, scope: Scope): void {
+  #checkReference({ reference, type }: JsonObject, field: Field, path: string, scope: Scope): void {
     let target: unknown
     if (reference === '#' && scope.resource !== scope.root) target = scope.root['resourceType']
     else if (typeof reference === 'string' && reference.startsWith('#')) {
@@ -198,7 +204,7 @@ export class Walk {
     this.#error('structure', path, targetFault(types, field))
   }
 
-  #invariant(
+  #checkInvariant(
     invariant: Invariant,
     value: JsonObject,
     shape: Shape,
@@ -219,8 +225,11 @@ export class Walk {
     this.#error('invariant', path, `breaks the rule ${key}: ${human.replace(/\.$/, '')}`)
   }
 
+  /** Records an error, unless `rule` is undefined because the check has passed. */
   #error(code: string, expression: string, rule: string | undefined): void {
-    if (rule === undefined || this.#errors++ >= ERRORS_MAX) return
+    if (rule === undefined) return
+    this.#errorCount++
+    if (this.#errorCount > ERRORS_MAX) return
     this.issues.push({ severity: 'error', code, expression, message: `${expression} ${rule}.` })
   }
 

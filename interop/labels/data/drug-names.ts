@@ -1,5 +1,5 @@
 /**
- * Drug names that close a resource, in the format of words.ts. Generic names follow the classes in
+ * Drug names that are sensitive, in the format of words.ts. Generic names follow the classes in
  * atc.ts (WHO Collaborating Centre for Drug Statistics Methodology, ATC index 2026). The selection
  * and the brand names are model-labelled. Drugs given mostly for other reasons are left out, such
  * as opioid analgesics, midazolam, prochlorperazine, valproate and aciclovir.

@@ -1,5 +1,5 @@
 /**
- * Words that close a resource. The list is model-labelled. It was checked against the titles of
+ * Words that restrict a resource. The list is model-labelled. It was checked against the titles of
  * the codes in the other tables. It is English, with a few common terms of other languages.
  *
  * Terms are separated by commas. Case, accents and punctuation are ignored, except that a term
