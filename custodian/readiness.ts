@@ -16,11 +16,11 @@ const NOT_APPLIED = 'not applied yet; no key is released until they are'
 
 export async function checkReadiness(
   services: Services,
-  show: (readings: Omit<CustodianReadings, 'counts'>) => void,
+  updateMetrics: (readings: Omit<CustodianReadings, 'counts'>) => void,
 ): Promise<HealthCheck[]> {
   const { config, keyCheck } = services
   const node = await checkNode(services.client)
-  // Just after a start, these five are about to complete.
+  // Just after a start, the first comparisons with the ledger are about to end, so wait for them.
   const waitMs = node.ok ? PROBE_MS : 0
   const [tombstoneFault, isLacking, isApplied] = await Promise.all([
     services.tombstones.fault(waitMs),
@@ -35,7 +35,7 @@ export async function checkReadiness(
     ]),
   ])
   const hasFolder = existsSync(join(config.dataDir, 'keys', 'check'))
-  show({
+  updateMetrics({
     repair: services.repair.progress,
     unlinked: services.linker.unlinked,
     identity: services.identity.readings,
@@ -43,22 +43,32 @@ export async function checkReadiness(
     foreignCompactions: services.compactor.foreign,
     keysMissing: isLacking === true || keyCheck.isMissing === true,
   })
-  const found = isLacking ? PATIENTS_LOST : 'none found missing'
-  const patientsText = isLacking === undefined ? 'not compared with the ledger yet' : found
+
   return [
     node,
     await checkStorage(config.dataDir),
     { name: 'erasures', ok: isApplied, text: isApplied ? 'applied' : NOT_APPLIED },
-    { name: 'patients', ok: isLacking === false, text: patientsText },
+    checkPatients(isLacking),
     hasFolder ? keyCheck.result : { name: 'keys', ok: false, text: KEYS_GONE },
-    ...(tombstoneFault === undefined
-      ? []
-      : [{ name: 'tombstones', ok: false, text: tombstoneFault }]),
+    ...checkTombstones(tombstoneFault),
     ...checkSuccession(services),
   ]
 }
 
-/** A successor stays ready, because it serves its own patients meanwhile. */
+function checkPatients(isLacking: boolean | undefined): HealthCheck {
+  const name = 'patients'
+  if (isLacking === undefined) return { name, ok: false, text: 'not compared with the ledger yet' }
+  return { name, ok: !isLacking, text: isLacking ? PATIENTS_LOST : 'none found missing' }
+}
+
+function checkTombstones(fault: string | undefined): HealthCheck[] {
+  return fault === undefined ? [] : [{ name: 'tombstones', ok: false, text: fault }]
+}
+
+/**
+ * Reports a succession, if there is one. A successor stays ready, because it serves its own
+ * patients meanwhile.
+ */
 function checkSuccession({ custody, successionStatus }: Services): HealthCheck[] {
   const { passedTo } = custody.current
   const text = passedTo === undefined ? successionStatus() : custodyPassed(passedTo).message

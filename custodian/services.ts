@@ -66,7 +66,10 @@ interface ServiceParts {
 
 export type Services = ReturnType<typeof createServices>
 
-/** `respond` answers a request inside this process. Updates send theirs through it. */
+/**
+ * Builds all services, without starting them. They refer to each other through callbacks, which run
+ * only afterwards. `respond` answers a request inside this process. Updates send theirs through it.
+ */
 export function createServices(
   { config, masterKey, client, keys, addOns, logger, signal }: ServiceParts,
   respond: (request: Uint8Array) => Promise<Uint8Array>,
@@ -104,6 +107,7 @@ export function createServices(
     signal,
   }
 
+  // Custody: whose charts this member keeps, and whether its folder has them all.
   const inheritance: Inheritance = new Inheritance(options, {
     ...parts,
     successionKeys,
@@ -125,6 +129,7 @@ export function createServices(
   const custody = new CustodyWatch(options, { ...parts, inheritance, manual })
   const keyCheck = new KeyCheck({ ...options, ...parts })
   const patients = new PatientGuard({ ...options, client, packs }, parts)
+  // Backups of patient files.
   const isLeaving = (): boolean => custody.current.role === 'leaving'
   const backups = new Backups({ member }, { ...parts, isLeaving })
   keys.patients.restoreFile = async (account, isListed) => {
@@ -134,6 +139,7 @@ export function createServices(
   }
   keys.patients.settleEnrolment = (account) => backups.settleEnrolment(account)
   const addOnServices = createAddOnServices(addOns, { member, client, keys, logger, signal })
+  // Erasures, which reach every store and index.
   const erasures = new ErasureFollower(
     { ...options, pollMs: ERASURE_POLL_MS },
     {
@@ -160,6 +166,7 @@ export function createServices(
     },
   )
   const tombstones = new Tombstones({ client, keys, member, backups, mayAnswer, logger, signal })
+  // The three indexes: within a large chart, across charts by time, and for the network's search.
   const candidates = new CandidateIndex({
     ...parts,
     store: new FactStore(directory, masterKey),
@@ -173,6 +180,7 @@ export function createServices(
     logOf: (subject) => readLog(client, subject),
     read: (entries) => indexer.read(entries),
   })
+  /** Lets the other two indexes learn from the entries that the search indexer opens. */
   function onChart({
     chart: { subject },
     head,
@@ -187,6 +195,7 @@ export function createServices(
     { ...options, masterKey },
     { ...parts, onChart, isInheriting },
   )
+  // Services that write to charts. They send their requests as any other client of the custodian.
   const custodian = new CustodianDoorClient({ socket: config.socket }, async (request) => {
     updates.requireRunning()
     return respond(request)
@@ -196,7 +205,7 @@ export function createServices(
   const repair = new PackRepair({ ...options, packsPerSecond: config.repairPacksPerSecond }, parts)
   const compactor = new Compactor({ ...options, masterKey }, parts)
   const mergedErasures = new MergedErasures({ ...parts, member, door: custodian })
-  // It brings the update rules with it, which a start does not need.
+  // Loaded on first use, because it imports the update rules, which a start does not need.
   const loadMoves = () => import('./erasure/first-copies.ts')
   const followUps = {
     askAboutMerged: (log: ChartLog) => mergedErasures.ask(log),
@@ -220,6 +229,7 @@ export function createServices(
       },
     },
   )
+  // Planned changes of members.
   const departure = new Departure(options, { ...parts, backups, tombstones, custody })
   const confirmation = new PlanConfirmation(options, {
     ...parts,
@@ -283,7 +293,7 @@ export function createServices(
       await linker.open()
       await erasures.open()
     },
-    /** Call it once the background tasks have ended, and no request can come. */
+    /** Closes the indexes. Call it once the background tasks have ended, and no request can come. */
     async close(): Promise<void> {
       await timeline.close()
       await indexer.close()

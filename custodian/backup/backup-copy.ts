@@ -52,14 +52,14 @@ const fields = {
   replaces: array(fixedBytes(32), { max: 16_384 }),
 }
 const version1 = struct(fields)
-/** After the operator has cleared the labels: memos below that position of the chart do not count. */
+/** A copy made after labels were cleared. Memos below the chart position `memosFrom` do not count. */
 const version2 = struct({ ...fields, memosFrom: u32 })
 export type BackupCopy = Infer<typeof version1> & { readonly memosFrom?: number }
-const stored = variant({ version1, version2 })
+const storedCopy = variant({ version1, version2 })
 
 export function encodeCopy({ memosFrom = 0, ...value }: BackupCopy): Uint8Array {
   const plain = encode(
-    stored,
+    storedCopy,
     memosFrom === 0
       ? { kind: 'version1', value }
       : { kind: 'version2', value: { ...value, memosFrom } },
@@ -67,43 +67,57 @@ export function encodeCopy({ memosFrom = 0, ...value }: BackupCopy): Uint8Array 
   return new Uint8Array(deflateRawSync(plain))
 }
 
-/** One or more encoded files that each fit in a copy, and together hold the whole. */
+/**
+ * Encodes a patient file in as many parts as it takes for each to fit in a copy. Every part has the
+ * identity.
+ */
 export function divideFile(
   { identity, labels }: PatientFile,
   partBytes = PART_BYTES,
 ): Uint8Array[] {
   const parts: Item[][] = [[]]
-  let room = partBytes
+  let bytesLeft = partBytes
   for (const item of itemsOf(labels)) {
     const size = Buffer.byteLength(textOf(item))
-    if (size > room) {
+    if (size > bytesLeft) {
       parts.push([])
-      room = partBytes
+      bytesLeft = partBytes
     }
     parts.at(-1)!.push(item)
-    room -= size
+    bytesLeft -= size
   }
   return parts.map((items) => encodePatientFile({ identity, labels: labelsOf(items) }))
 }
 
 export function decodeCopy(content: Uint8Array): BackupCopy {
   const plain = new Uint8Array(inflateRawSync(content, { maxOutputLength: COPY_BYTES_MAX }))
-  return decode(stored, plain, { maxBytes: COPY_BYTES_MAX }).value
+  return decode(storedCopy, plain, { maxBytes: COPY_BYTES_MAX }).value
 }
 
-/** The note of a copy that is complete by itself. The secret tag key goes in, so it confirms no guess. */
-export const digestOf = ({
+/**
+ * Hashes a copy's content. A copy that is complete by itself has this hash as its entry's note. The
+ * secret tag key is hashed too, so the note cannot confirm a guess of the content.
+ */
+export function hashCopy({
   tagKey,
   file,
   memosFrom = 0,
-}: Omit<BackupCopy, 'replaces'>): Uint8Array =>
-  sha256(concatBytes(tagKey, file, ...(memosFrom === 0 ? [] : [u32Bytes(memosFrom)])))
+}: Omit<BackupCopy, 'replaces'>): Uint8Array {
+  const suffix = memosFrom === 0 ? [] : [u32Bytes(memosFrom)]
+  return sha256(concatBytes(tagKey, file, ...suffix))
+}
 
-/** What the label log notes of the last backup. */
-export const markDigest = (tagKey: Uint8Array, identity: PatientIdentity): string =>
-  toHex(digestOf({ tagKey, file: encodeIdentityFile(identity) }))
+/**
+ * Hashes a tag key and an identity. The label log keeps this hash of the last backup, to detect a
+ * change.
+ */
+export const identityDigest = (tagKey: Uint8Array, identity: PatientIdentity): string =>
+  toHex(hashCopy({ tagKey, file: encodeIdentityFile(identity) }))
 
-/** Each copy is a record of its own, so that an old one can be erased after the next is stored. */
+/**
+ * Draws the record id of a new copy. Each copy is a record of its own, so that an old one can be
+ * erased after the next is stored.
+ */
 export const newCopyId = (subject: Uint8Array, random: Pick<Random, 'bytes'>): Uint8Array =>
   idInChart(subject, concatBytes(COPY_KEY_PREFIX, random.bytes(16 - COPY_KEY_PREFIX.length)))
 
@@ -127,13 +141,13 @@ export const copyEntry = (
 })
 
 /** The copies that are not erased, oldest first. */
-export const copiesOf = (chart: Chart): ChartEntry[] =>
+export const listCopies = (chart: Chart): ChartEntry[] =>
   chart.entries.filter((entry) => entry.state !== 'erased' && isBackupCopy(entry))
 
 /** The copies that no later one replaces, oldest first. Usually one, with any increments. */
 export function copiesToApply(chart: Chart, opened: ReadonlyMap<string, BackupCopy>): BackupCopy[] {
   const replaced = new Set([...opened.values()].flatMap(({ replaces }) => replaces.map(toHex)))
-  return copiesOf(chart).flatMap((entry) => {
+  return listCopies(chart).flatMap((entry) => {
     const record = toHex(recordIdOf(chart, entry))
     return replaced.has(record) ? [] : (opened.get(record) ?? [])
   })
@@ -145,7 +159,7 @@ export const erasedRecords = ({ chart, rows }: ChartLog): Uint8Array[] =>
     change.kind === 'erasure' ? change.value.records.filter((id) => !isCopyRecord(chart, id)) : [],
   )
 
-/** The labels with remnants in place of erased records. No copy brings their names back. */
+/** Replaces the labels of erased records by remnants, so that no copy brings their names back. */
 export function withoutErased(labels: RememberedLabels, log: ChartLog): RememberedLabels {
   return log.chart.lastErasure < 0 ? labels : withoutRecords(labels, erasedRecords(log))
 }

@@ -1,7 +1,9 @@
 /**
- * Keeps in each subject's chart what no entry holds: the tag key, the identity, and labels without a
- * memo. The same key shares protect these copies as the records. Importers ask for one when it is
- * needed; a background task catches every other change.
+ * Backs up, into each subject's own chart, what a recovery cannot get from her records: the tag
+ * key, the identity, and the labels that no entry carries in its memo. The same key shares protect
+ * these copies as the records.
+ *
+ * Importers ask for a backup when they need one. A background task catches every other change.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { LRUCache } from 'lru-cache'
@@ -24,23 +26,23 @@ import { retry } from '../../primitives/retry.ts'
 import type { Transaction } from '../../primitives/transaction.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import {
-  copiesOf,
+  listCopies,
   copyEntry,
-  digestOf,
+  hashCopy,
   divideFile,
-  markDigest,
+  identityDigest,
   OLD_COPIES_MAX,
   withoutErased,
 } from './backup-copy.ts'
 import type { BackupCopy } from './backup-copy.ts'
 import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
-import { institutionTagKeyOf } from '../../institution/charts/institution-tag-key.ts'
-import type { AccountLabels, Mark } from '../labels/account-labels.ts'
+import { readInstitutionTagKey } from '../../institution/charts/institution-tag-key.ts'
+import type { AccountLabels, BackupMark } from '../labels/account-labels.ts'
 import { labelsOf } from '../../custodian-api/labels/items.ts'
 import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { enrolNewcomer, sendKeptEnrolment, stageNewcomer } from './enrol-newcomer.ts'
 import type { FirstBackup, StagedBackup } from './first-backup.ts'
-import { backupUnread, mayHaveLostFile, restoreLostFile } from './lost-file.ts'
+import { backupUnreadError, mayHaveLostFile, restoreLostFile } from './lost-file.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import { blocksOf, sealBlocks, type Block } from '../../custodian-api/patients/tombstone-blocks.ts'
 
@@ -60,12 +62,12 @@ export const BACKUP_TIMES = {
 const ATTEMPTS = 5
 /** With more labels than this in the copies, a change is stored as an increment. */
 const SMALL_COPY_ITEMS = 256
-/** Each caller stages for one newcomer at a time, and searches for at most 30 s. */
+/** Bounds the staged backups. A caller stages one at a time, and then searches for at most 30 s. */
 const STAGED = { max: 16, ttl: 40_000, ttlAutopurge: true } as const
 const NO_NOTE = new Uint8Array(0)
 
 /** Causes that concern one account, and that trying again does not cure. */
-const LASTING: ReadonlySet<unknown> = new Set([
+const PERMANENT_CAUSES: ReadonlySet<unknown> = new Set([
   'RPC_NOT_FOUND',
   'NOT_CUSTODIAN',
   'CHART_FULL',
@@ -75,7 +77,11 @@ const LASTING: ReadonlySet<unknown> = new Set([
 ])
 
 /** Of those, the causes that mean that this member has no chart to store a copy in. */
-const NO_CHART: ReadonlySet<unknown> = new Set(['RPC_NOT_FOUND', 'NOT_CUSTODIAN', 'CHART_ERASED'])
+const NO_CHART_CAUSES: ReadonlySet<unknown> = new Set([
+  'RPC_NOT_FOUND',
+  'NOT_CUSTODIAN',
+  'CHART_ERASED',
+])
 
 export interface BackupParts {
   readonly client: Client
@@ -93,17 +99,20 @@ type Content = Omit<BackupCopy, 'replaces'>
 const isAllSaved = ({ unsaved }: AccountLabels): boolean => unsaved.size === 0
 
 /** Whether the copies are still live, and know of no record that was erased since. */
-const stands = ({ copies, revision }: Mark, chart: Chart): boolean =>
+const isBackupIntact = ({ copies, revision }: BackupMark, chart: Chart): boolean =>
   chart.lastErasure < revision &&
   copies.every((id) => historyOf(chart, fromHex(id))[0]?.state === 'live')
 
-/** What to store, and the copies that it adds to, if it is an increment. Undefined if nothing. */
+/**
+ * Plans the next backup, or returns undefined if the last one is current. `base` lists the copies
+ * that an increment adds to, and is undefined for a full copy.
+ */
 function planBackup(state: AccountLabels, digest: string, { chart, head }: ChartLog) {
   const { mark, copied, epoch, unsaved, memosFrom } = state
-  const isStanding = mark !== undefined && stands(mark, chart)
-  if (isStanding && mark.digest === digest && isAllSaved(state)) return undefined
+  const isIntact = mark !== undefined && isBackupIntact(mark, chart)
+  if (isIntact && mark.digest === digest && isAllSaved(state)) return undefined
   const isIncrement =
-    isStanding && copied.size > SMALL_COPY_ITEMS && mark.copies.length < OLD_COPIES_MAX
+    isIntact && copied.size > SMALL_COPY_ITEMS && mark.copies.length < OLD_COPIES_MAX
   return {
     base: isIncrement ? mark.copies : undefined,
     labels: labelsOf(state.itemsToCopy(!isIncrement)),
@@ -123,7 +132,7 @@ export class Backups {
   readonly #failed = new Set<string>()
   /** By account, the first backups that wait for their enrolments. */
   readonly #staged = new LRUCache<string, StagedBackup>(STAGED)
-  #inBackground: { readonly name: string; readonly done: Promise<unknown> } | undefined
+  #backgroundBackup: { readonly name: string; readonly done: Promise<unknown> } | undefined
   #busyAt = performance.now()
   #isScanned = false
   #protocol = 0
@@ -141,12 +150,12 @@ export class Backups {
     this.background = [{ schedule, failure, pass: () => this.pass().catch(unlessBeforeUpgrade) }]
   }
 
-  /** An importer is at work, and will ask for its backups itself. */
+  /** Postpones background backups, because an importer is at work and will ask for its own. */
   busy(): void {
     this.#busyAt = performance.now()
   }
 
-  /** What the custodian knows about the subject may have changed. */
+  /** Schedules a background backup of a subject whose tag key, identity or labels may have changed. */
   changed(subject: Uint8Array): void {
     const name = toHex(subject)
     if (!this.#due.has(name)) this.#due.set(name, performance.now())
@@ -173,14 +182,17 @@ export class Backups {
     if (tagKey === undefined) return true
     return keys.patients.labels.read(
       subject,
-      (state) => state.mark?.digest === markDigest(tagKey, identity) && isSaved(state),
+      (state) => state.mark?.digest === identityDigest(tagKey, identity) && isSaved(state),
     )
   }
 
-  /** For `PatientStore.restoreFile`. */
+  /**
+   * Restores a missing patient file from its backup. `isListed` says whether the index of
+   * identifiers has the account. Throws `KEY_STORE_DAMAGED` if the backup's key is missing.
+   */
   async restoreFile(subject: Uint8Array, isListed: boolean): Promise<void> {
     // An enrolment is not listed yet, and so needs no node.
-    if (!(await this.#restoreFile(subject, isListed))) throw backupUnread()
+    if (!(await this.#restoreFile(subject, isListed))) throw backupUnreadError()
   }
 
   async #restoreFile(subject: Uint8Array, ifUnknown: boolean): Promise<boolean> {
@@ -208,7 +220,10 @@ export class Backups {
     if (staged !== undefined) this.#staged.set(backup.enrolment.key, staged)
   }
 
-  /** `enrolNewcomer`, in turn with the other backups of the account. It needs protocol 4. */
+  /**
+   * Enrols a patient together with her first backup, and returns the block height. Undefined means
+   * that the caller must take the steps one by one, as always before protocol 4.
+   */
   async enrol(enrolment: Transaction, claim: PatientIdentity): Promise<number | undefined> {
     if (!(await this.#hasRounds())) return undefined
     const staged = this.#staged.get(enrolment.key)
@@ -224,8 +239,10 @@ export class Backups {
   }
 
   /**
-   * Afterwards, the account's round has committed or never can. Its item needs an empty chart, so a
-   * backup without an identity either comes second and restores her file, or makes that item fail.
+   * Makes sure that the round which enrols this account has committed, or never can.
+   *
+   * The round's item needs an empty chart, so this stores a backup without an identity. That backup
+   * either comes second and restores her file, or comes first and makes the item fail.
    */
   async settleEnrolment(subject: Uint8Array): Promise<void> {
     const { client, keys, signal } = this.#parts
@@ -235,10 +252,16 @@ export class Backups {
     if (head.revision === 0) await this.backUp(subject)
   }
 
-  /** Call it before keeping a pack, so that a steady feed cannot outrun the background task. */
+  /**
+   * Waits briefly for a running background backup of this chart. Call it before keeping a pack, so
+   * that a steady feed cannot outrun the background task.
+   */
   async giveWay(subject: Uint8Array): Promise<void> {
-    if (this.#inBackground?.name !== toHex(subject)) return
-    await Promise.race([this.#inBackground.done, sleep(this.#times.yieldMs, null, { ref: false })])
+    if (this.#backgroundBackup?.name !== toHex(subject)) return
+    await Promise.race([
+      this.#backgroundBackup.done,
+      sleep(this.#times.yieldMs, null, { ref: false }),
+    ])
   }
 
   /** Has the background task look again at the accounts that it could not back up. */
@@ -276,7 +299,8 @@ export class Backups {
     }
     for await (const { id: subject } of keys.unsaved.flagged(onDamaged)) {
       this.#parts.signal.throwIfAborted()
-      if ((await this.#unflagIfCurrent(subject).catch(onDamaged)) === false) this.changed(subject)
+      const isCurrent = await this.#unflagIfCurrent(subject).catch(onDamaged)
+      if (isCurrent === false) this.changed(subject)
     }
   }
 
@@ -296,12 +320,12 @@ export class Backups {
     }
   }
 
-  /** False if the account stays due. */
+  /** Backs up one account for the background task. Returns false if the account stays due. */
   async #storeInBackground(name: string, changedMs: number): Promise<boolean> {
-    const update = this.#update(fromHex(name), false).finally(
-      () => (this.#inBackground = undefined),
-    )
-    this.#inBackground = { name, done: Promise.allSettled([update]) }
+    const update = this.#update(fromHex(name), false).finally(() => {
+      this.#backgroundBackup = undefined
+    })
+    this.#backgroundBackup = { name, done: Promise.allSettled([update]) }
     try {
       return await update
     } catch (error) {
@@ -309,16 +333,19 @@ export class Backups {
       const mayBeEnrolling =
         cause === 'RPC_NOT_FOUND' && performance.now() - changedMs < this.#times.quietMs
       if (resultOf(error) === 'CHART_CHANGED' || mayBeEnrolling) return false
-      if (!LASTING.has(cause)) throw error
+      if (!PERMANENT_CAUSES.has(cause)) throw error
       // A full chart or an account that was never enrolled must not hold up the others.
       this.#due.delete(name)
-      if (!NO_CHART.has(cause)) this.#failed.add(name)
+      if (!NO_CHART_CAUSES.has(cause)) this.#failed.add(name)
       this.#parts.logger.warn({ account: name, error }, 'a patient file was not backed up')
       return true
     }
   }
 
-  /** A new pack drops a running import of the chart, so only `mayInterrupt` allows that. */
+  /**
+   * Brings the subject's backup up to date, and returns false if it must wait. A new pack drops a
+   * running import of the chart, so the backup waits for one unless `mayInterrupt` is set.
+   */
   #update(subject: Uint8Array, mayInterrupt: boolean): Promise<boolean> {
     const name = toHex(subject)
     return this.#locks.run(name, async () => {
@@ -352,7 +379,7 @@ export class Backups {
     // Copies without keys are not replaced, so they need not hold this one up.
     await this.#restoreFile(subject, true)
     const identity = await keys.patients.identity(subject)
-    const digest = markDigest(tagKey, identity)
+    const digest = identityDigest(tagKey, identity)
     const plan = await keys.patients.labels.read(subject, (state) => planBackup(state, digest, log))
     if (plan === undefined) return true
     const { base, labels, snapshot } = plan
@@ -373,12 +400,15 @@ export class Backups {
     return true
   }
 
-  /** The blocks that no earlier copy has. Tags stay on the ledger when their copy is erased. */
+  /**
+   * Seals her tombstone's blocks as tags, leaving out those that an earlier copy has. Tags stay on
+   * the ledger when their copy is erased.
+   */
   async #tombstoneTags({ chart }: ChartLog, blocks: readonly Block[]): Promise<Uint8Array[]> {
     const { client, keys } = this.#parts
     if (equalBytes(chart.subject, client.signer().id)) return []
     const known = new Set(chart.entries.filter(isBackupCopy).flatMap(tagsOf).map(toHex))
-    const key = await institutionTagKeyOf(keys, client.signer())
+    const key = await readInstitutionTagKey(keys, client.signer())
     return sealBlocks(key, chart.subject, blocks).filter((tag) => !known.has(toHex(tag)))
   }
 
@@ -387,7 +417,10 @@ export class Backups {
     return this.#parts.client.nowMs() - Number(rows.at(-1)!.timeMs) < this.#times.overdueMs
   }
 
-  /** The erasures follow the new copy in the chain, so none is final before it. */
+  /**
+   * Stores a full copy, erases outdated ones, and returns the ids of the current ones. The erasures
+   * follow the new copy in the chain, so none is final before it.
+   */
   async #replaceAll(
     log: ChartLog,
     parts: readonly Content[],
@@ -395,7 +428,7 @@ export class Backups {
   ): Promise<Uint8Array[]> {
     const known = await this.#knownCopies(log)
     const newest = known.at(-1)
-    const note = parts.length === 1 ? digestOf(parts[0]!) : undefined
+    const note = parts.length === 1 ? hashCopy(parts[0]!) : undefined
     const isCurrent =
       note !== undefined && newest?.entry.state === 'live' && equalBytes(newest.note, note)
     const old = (isCurrent ? known.slice(0, -1) : known).map(({ entry }) => entry)
@@ -431,7 +464,7 @@ export class Backups {
   /** The copies that this custodian wrote or recovered. It never erases one that it has not read. */
   async #knownCopies({ chart }: ChartLog): Promise<{ entry: ChartEntry; note: Uint8Array }[]> {
     const found = await Promise.all(
-      copiesOf(chart).map(async (entry) => {
+      listCopies(chart).map(async (entry) => {
         const held = await this.#parts.keys.packs.getIntact(entry.pack.pack)
         const note = held?.entries.find(({ slot }) => slot === entry.slot)?.note
         return note === undefined ? [] : [{ entry, note }]
@@ -440,7 +473,7 @@ export class Backups {
     return found.flat()
   }
 
-  /** The parts become visible together. Returns their record ids. */
+  /** Stores the parts of a copy so that they become visible together. Returns their record ids. */
   async #store(
     { chart: { subject }, head }: ChartLog,
     parts: readonly Content[],

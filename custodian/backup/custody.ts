@@ -30,6 +30,7 @@ export interface Custody {
 
 export const NO_CHANGE: Custody = { passedTo: undefined, role: undefined, successions: [] }
 
+/** Reads who keeps the member's charts, its part in a planned departure, and whom it has succeeded. */
 export function readCustody(reader: Reader, member: number): Custody {
   const keeper = custodianMember(reader, member)
   if (keeper !== member) return { ...NO_CHANGE, passedTo: keeper }
@@ -64,7 +65,10 @@ export function readSuccessions(reader: Reader, member: number): Succession[] {
   })
 }
 
-/** The members whose patients a whole folder has: this one, and those whose succession has ended. */
+/**
+ * Lists the members whose patients this custodian's folder must have: the member itself, and the
+ * predecessors whose succession has ended. Empty if the member has handed its charts on.
+ */
 export function settledEnrollers(reader: Reader, member: number): number[] {
   if (reader.get(successors, member) !== undefined) return []
   const ended = readSuccessions(reader, member).filter(({ state }) => state === 'ended')

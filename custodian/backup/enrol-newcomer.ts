@@ -25,7 +25,7 @@ import { withSplitNumbers } from '../patients/joined-numbers.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import type { Client } from '../../client/create-client.ts'
 import type { Logger } from '../../primitives/ports.ts'
-import { markDigest } from './backup-copy.ts'
+import { identityDigest } from './backup-copy.ts'
 import { buildEntry, commitStaged, stageBackup } from './first-backup.ts'
 import type { FirstBackup, StagedBackup, StoredBackup } from './first-backup.ts'
 
@@ -50,8 +50,11 @@ export function stageNewcomer(
 }
 
 /**
- * The custodian must have the account's tag key. Returns the height. Without one, any of the steps
- * may have happened, and the caller finishes them one by one, which also names the fault.
+ * Takes the three steps above, and returns the height of the enrolment. The custodian must already
+ * have the account's tag key.
+ *
+ * Undefined means that any of the steps may have happened. The caller then finishes them one by
+ * one, which also names the fault.
  */
 export async function enrolNewcomer(
   parts: Parts,
@@ -64,7 +67,7 @@ export async function enrolNewcomer(
   if (tagKey === undefined) return undefined
   return keys.patients.reserve(enrolment.id, claim, (identity) =>
     tryInTime(parts, enrolment, 'an enrolment goes on outside a round', (signal) =>
-      store({ ...parts, signal }, { enrolment, tagKey, identity }, staged),
+      commitEnrolment({ ...parts, signal }, { enrolment, tagKey, identity }, staged),
     ),
   )
 }
@@ -87,7 +90,10 @@ async function tryInTime<T>(
   }
 }
 
-/** True once the ledger has the account. False if it has expired, or no round can have enrolled it. */
+/**
+ * Sends the account's stored enrolment again. Returns true once the ledger has the account, and
+ * false if the transaction has expired or no round can have enrolled it.
+ */
 export async function sendKeptEnrolment(
   { client, keys }: Pick<Parts, 'client' | 'keys'>,
   account: Uint8Array,
@@ -99,7 +105,8 @@ export async function sendKeptEnrolment(
   return (await finish(client, enrolment, 'patient')) !== undefined
 }
 
-async function store(
+/** Commits the round, writes her patient file, and notes the backup. Returns the height. */
+async function commitEnrolment(
   parts: Parts,
   { enrolment, tagKey, identity: stored }: FirstBackup,
   staged: StagedBackup | undefined,
@@ -112,7 +119,7 @@ async function store(
     unsaved: new Map(),
     memosFrom: 0,
   }))
-  const digest = markDigest(tagKey, identity)
+  const digest = identityDigest(tagKey, identity)
   const { record, height } =
     staged?.digest === digest
       ? await commitStaged(parts, staged)
@@ -123,6 +130,7 @@ async function store(
   return height
 }
 
+/** Stores a backup that was not staged, in a round that other writes may share. */
 async function joinRound(parts: Parts, backup: FirstBackup): Promise<StoredBackup> {
   const { client, keys, member, signal } = parts
   const { enrolment } = backup

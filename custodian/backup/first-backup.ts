@@ -18,13 +18,13 @@ import { buildTransaction } from '../../client/transaction.ts'
 import { NO_LABELS } from '../../custodian-api/patients/patient-file.ts'
 import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { blocksOf, sealBlocks } from '../../custodian-api/patients/tombstone-blocks.ts'
-import { institutionTagKeyOf } from '../../institution/charts/institution-tag-key.ts'
+import { readInstitutionTagKey } from '../../institution/charts/institution-tag-key.ts'
 import { newcomerOf } from '../../primitives/calls/newcomers.ts'
 import type { RoundArgs } from '../../primitives/calls/rounds.ts'
 import { GROUP_LIMITS } from '../../primitives/group-limits.ts'
 import type { Transaction } from '../../primitives/transaction.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
-import { copyEntry, digestOf, divideFile, markDigest } from './backup-copy.ts'
+import { copyEntry, hashCopy, divideFile, identityDigest } from './backup-copy.ts'
 
 interface Parts {
   readonly client: Client
@@ -39,7 +39,7 @@ export interface FirstBackup {
 }
 
 export interface StagedBackup {
-  /** The `markDigest` of its content. */
+  /** The `identityDigest` of its content. */
   readonly digest: string
   readonly record: Uint8Array
   readonly packKeys: PackKeys
@@ -51,17 +51,21 @@ export interface StoredBackup {
   readonly height: number
 }
 
-/** A round with a newcomer needs every holder's receipt, so it leaves no box for an absent one. */
+/**
+ * Sends no sealed key share to an absent holder: a round with a newcomer needs every holder's
+ * receipt.
+ */
 const sendBox: SendBox = async () => undefined
 
+/** Builds the chart entry that holds her tag key and identity. Its tags carry her tombstone. */
 export async function buildEntry(
   { client, keys }: Parts,
   { enrolment: { id: subject }, tagKey, identity }: FirstBackup,
 ): Promise<EntryInput> {
   const copy = { tagKey, file: divideFile({ identity, labels: NO_LABELS })[0]!, replaces: [] }
-  const key = await institutionTagKeyOf(keys, client.signer())
+  const key = await readInstitutionTagKey(keys, client.signer())
   const tags = sealBlocks(key, subject, blocksOf(identity))
-  return copyEntry(subject, copy, { tags, note: digestOf(copy) }, client.random)
+  return copyEntry(subject, copy, { tags, note: hashCopy(copy) }, client.random)
 }
 
 /** Stages the backup as a round of its own. Undefined if it does not fit, or a holder is missing. */
@@ -90,7 +94,7 @@ export async function stageBackup(
     if (round === undefined) group.forgetHolders()
   }
   if (round === undefined) return undefined
-  return { digest: markDigest(tagKey, identity), record: entry.record, packKeys: keys, round }
+  return { digest: identityDigest(tagKey, identity), record: entry.record, packKeys: keys, round }
 }
 
 /** Keeps the keys, and then commits the round. Throws `CLIENT_TX_FAILED` if the ledger refuses it. */

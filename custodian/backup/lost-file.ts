@@ -10,11 +10,17 @@ import { placeNumberOf, recordIdOf } from '../../primitives/calls/chart-log.ts'
 import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
-import { copiesOf, copiesToApply, COPY_BYTES_MAX, decodeCopy, markDigest } from './backup-copy.ts'
+import {
+  listCopies,
+  copiesToApply,
+  COPY_BYTES_MAX,
+  decodeCopy,
+  identityDigest,
+} from './backup-copy.ts'
 import type { BackupCopy } from './backup-copy.ts'
 import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
 import { settledEnrollers } from './custody.ts'
-import { readMark } from './recovery-mark.ts'
+import { readRecoveryMark } from './recovery-mark.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import { decodePatientFile } from '../../custodian-api/patients/patient-file.ts'
 import { mergeIdentities, NO_IDENTITY } from '../../custodian-api/patients/patient-identity.ts'
@@ -23,6 +29,9 @@ import {
   unlessDamaged,
   type ReadParts,
 } from '../../institution/charts/read-entries.ts'
+
+/** The error codes of a copy that does not inflate, is too large, or holds no patient file. */
+const UNDECODABLE_COPY = /^(?:Z_|ERR_BUFFER_TOO_LARGE$|KEY_STORE_DAMAGED$)/
 
 export interface LostFileParts extends Omit<ReadParts, 'packs'> {
   readonly keys: Pick<
@@ -33,13 +42,16 @@ export interface LostFileParts extends Omit<ReadParts, 'packs'> {
   readonly logger: Logger
 }
 
-export const backupUnread = (): SteleError =>
+export const backupUnreadError = (): SteleError =>
   new SteleError({
     code: 'KEY_STORE_DAMAGED',
     message: 'a patient file is missing, and the key of its backup is missing or damaged',
   })
 
-/** Whether her file is missing, and may be in a backup. `ifUnknown` counts if the folder cannot tell. */
+/**
+ * Whether the patient's file is missing, and a backup may have it. `ifUnknown` is the answer when
+ * the folder has no sign either way.
+ */
 export async function mayHaveLostFile(
   keys: LostFileParts['keys'],
   subject: Uint8Array,
@@ -48,17 +60,18 @@ export async function mayHaveLostFile(
   if (await keys.patients.hasFile(subject)) return false
   const tagKey = await keys.tagKey(subject)
   if (tagKey === undefined) return ifUnknown
-  return keys.patients.labels.read(subject, ({ mark, epoch, recovery }) =>
-    mark
-      ? mark.digest !== markDigest(tagKey, NO_IDENTITY)
-      : ifUnknown || epoch !== '' || recovery.isPartial,
-  )
+  return keys.patients.labels.read(subject, ({ mark, epoch, recovery }) => {
+    // The last backup shows whether she had an identity.
+    if (mark) return mark.digest !== identityDigest(tagKey, NO_IDENTITY)
+    return ifUnknown || epoch !== '' || recovery.isPartial
+  })
 }
 
 /**
- * Does nothing for a patient who has a file, or never had one. Returns false if copies that may say
- * more wait for a recovery of their keys. Throws `CLIENT_CHUNK_UNAVAILABLE` or `KEY_STORE_DAMAGED` if
- * one does not open although its key file is here, because a later backup would replace it unread.
+ * Writes a missing patient file from the backup copies that open. Does nothing for a patient who
+ * has a file, or never had one. Returns false if copies that may say more wait for a recovery of
+ * their keys. Throws `CLIENT_CHUNK_UNAVAILABLE` or `KEY_STORE_DAMAGED` if one does not open
+ * although its key file is here, because a later backup would replace it unread.
  */
 export async function restoreLostFile(parts: LostFileParts, subject: Uint8Array): Promise<boolean> {
   const { client, keys, signal, logger } = parts
@@ -66,36 +79,40 @@ export async function restoreLostFile(parts: LostFileParts, subject: Uint8Array)
     if (errorCode(error) !== 'RPC_NOT_FOUND') unlessBeforeUpgrade(error)
   })
   if (log === undefined) return true
-  // The chart grows in place.
+  // The followed chart grows in place, so its copies are listed only once.
   const { chart } = log
-  const copies = copiesOf(log.chart)
-  const nameOf = (entry: ChartEntry): string => toHex(recordIdOf(chart, entry))
-  const opened = await openCopies({ client, signal, packs: keys.packs }, copies, nameOf)
+  const copies = listCopies(log.chart)
+  const recordHex = (entry: ChartEntry): string => toHex(recordIdOf(chart, entry))
+  const opened = await openCopies({ client, signal, packs: keys.packs }, copies, recordHex)
   const replaced = new Set([...opened.values()].flatMap(({ replaces }) => replaces.map(toHex)))
-  const unread = copies.filter((each) => !opened.has(nameOf(each)) && !replaced.has(nameOf(each)))
+  const unread = copies.filter(
+    (each) => !opened.has(recordHex(each)) && !replaced.has(recordHex(each)),
+  )
   const awaited = await withoutAccepted(parts, log, unread)
   for (const { pack } of awaited) {
     if (await keys.packs.getIntact(pack.pack))
       throw clientError('CLIENT_CHUNK_UNAVAILABLE', { retryable: true })
-    if (await keys.packs.has(pack.pack)) throw backupUnread()
+    if (await keys.packs.has(pack.pack)) throw backupUnreadError()
   }
   // An unread copy may have corrected the ones before it.
-  for (const each of copies)
-    if (each.position < (unread.at(-1)?.position ?? 0)) opened.delete(nameOf(each))
+  const lastUnreadPosition = unread.at(-1)?.position ?? 0
+  for (const each of copies) if (each.position < lastUnreadPosition) opened.delete(recordHex(each))
   const identity = copiesToApply(chart, opened).reduce(
     (known, { file }) => mergeIdentities(decodePatientFile(file).identity, known),
     NO_IDENTITY,
   )
   const check = (): Promise<void> => keys.requireNotErased(subject)
-  if (opened.size > 0 && (await keys.patients.putIfMissing(subject, identity, check)))
+  const isRestored = opened.size > 0 && (await keys.patients.putIfMissing(subject, identity, check))
+  if (isRestored)
     logger.warn({ account: toHex(subject) }, 'a missing patient file was restored from its backup')
   return awaited.length === 0
 }
 
+/** Opens backup copies, and returns them by record id in hex. Damaged ones are left out. */
 async function openCopies(
   parts: ReadParts,
   copies: readonly ChartEntry[],
-  nameOf: (entry: ChartEntry) => string,
+  recordHex: (entry: ChartEntry) => string,
 ): Promise<Map<string, BackupCopy>> {
   const { client, signal } = parts
   const opened = new Map<string, BackupCopy>()
@@ -103,10 +120,9 @@ async function openCopies(
     try {
       const copy = decodeCopy(await entryContent(client, open(), COPY_BYTES_MAX, { signal }))
       decodePatientFile(copy.file)
-      opened.set(nameOf(entry), copy)
+      opened.set(recordHex(entry), copy)
     } catch (error) {
-      if (!/^(?:Z_|ERR_BUFFER_TOO_LARGE$|KEY_STORE_DAMAGED$)/.test(errorCode(error) ?? ''))
-        unlessDamaged(error)
+      if (!UNDECODABLE_COPY.test(errorCode(error) ?? '')) unlessDamaged(error)
     }
   }
   return opened
@@ -119,7 +135,7 @@ async function withoutAccepted(
   unread: ChartEntry[],
 ): Promise<ChartEntry[]> {
   if (unread.length === 0) return unread
-  const mark = await readMark(keys.directory)
+  const mark = await readRecoveryMark(keys.directory)
   if (mark === 'unfinished') return unread
   // The mark may be older than an unfinished succession, so the ledger must then show the loss too.
   const { member: enroller } = await provenAccount(client, subject, { signal })

@@ -1,4 +1,4 @@
-/** What the custodian's folder remembers of its last recovery. */
+/** The file `recovery` in the custodian's folder, which says how the last key recovery ended. */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { replaceFile } from '../../host/durable-file.ts'
@@ -10,13 +10,13 @@ export type RecoveryMark = 'unfinished' | bigint
 
 const pathIn = (directory: string): string => join(directory, 'recovery')
 
-/** A damaged mark counts as unfinished. */
-export async function readMark(directory: string): Promise<RecoveryMark> {
+/** Reads the mark, which is 0 if there was no recovery. A damaged mark counts as unfinished. */
+export async function readRecoveryMark(directory: string): Promise<RecoveryMark> {
   if (!exists(pathIn(directory))) return 0n
   const text = await readFile(pathIn(directory), 'utf8')
   return /^\d+\n$/.test(text) ? BigInt(text) : 'unfinished'
 }
 
-export function writeMark(directory: string, mark: RecoveryMark): Promise<void> {
+export function writeRecoveryMark(directory: string, mark: RecoveryMark): Promise<void> {
   return replaceFile(pathIn(directory), `${pathIn(directory)}.new`, utf8Bytes(`${mark}\n`))
 }

@@ -37,14 +37,19 @@ export async function newestRecovery(client: Client, member: number): Promise<Re
   return members.find((each) => each.member === member)?.recovery ?? null
 }
 
-export const approvalOf = (client: Client, member: number, { number, key }: Recovery): string =>
+/** Computes the text that members put in their ballots to waive this recovery's delay. */
+export const approvalText = (client: Client, member: number, { number, key }: Recovery): string =>
   toHex(recoveryApproval(client.chain.id, member, number, fromHex(key)))
 
 /** Ends the delay, if the members have voted for that. */
-async function afterVote(client: Client, member: number, recovery: Recovery): Promise<Recovery> {
+async function endDelayIfVoted(
+  client: Client,
+  member: number,
+  recovery: Recovery,
+): Promise<Recovery> {
   if (recovery.from <= client.nowMs()) return recovery
   const membership = await client.call('cluster_membership', {})
-  const approval = approvalOf(client, member, recovery)
+  const approval = approvalText(client, member, recovery)
   const voted = membership.proposals.find(
     ({ state, ballots }) =>
       state === 'passed' &&
@@ -76,7 +81,7 @@ export async function openRecovery(
   if (isOpen(newest, client.nowMs())) {
     const keys = recoveryKeys(governance, chain, newest.number)
     if (toHex(keys.publicKey) === newest.key)
-      return { recovery: await afterVote(client, member, newest), keys, isNew: false }
+      return { recovery: await endDelayIfVoted(client, member, newest), keys, isNew: false }
     throw new SteleError({
       code: 'CUSTODY_OTHER_RECOVERY',
       message: 'a recovery is open that this command did not start with this governance key',

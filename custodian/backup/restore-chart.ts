@@ -16,7 +16,7 @@ import { groupBy } from '../../primitives/group-by.ts'
 import { isPackFault, RECORD_LOST } from '../../primitives/pack-fault.ts'
 import type { SealKeyPair } from '../../privacy/seal.ts'
 import {
-  copiesOf,
+  listCopies,
   copiesToApply,
   COPY_BYTES_MAX,
   decodeCopy,
@@ -24,7 +24,7 @@ import {
 } from './backup-copy.ts'
 import type { BackupCopy } from './backup-copy.ts'
 import { firstInstitutionTagKey } from '../../institution/charts/institution-tag-key.ts'
-import { readMark } from './recovery-mark.ts'
+import { readRecoveryMark } from './recovery-mark.ts'
 import { itemsOf, labelsOf } from '../../custodian-api/labels/items.ts'
 import { readMemo, type MemoEntry } from '../../custodian-api/labels/memo.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
@@ -76,7 +76,10 @@ interface Opened {
   readonly missing: Map<ChartEntry, string>
 }
 
-/** A chart that lacks nothing costs no request, so a recovery can be run again. */
+/**
+ * Restores what the folder lacks of one chart. A chart that lacks nothing costs no request for
+ * access, so a recovery can be run again.
+ */
 export async function restoreChart(
   parts: RestoreParts,
   subject: Uint8Array,
@@ -90,23 +93,21 @@ export async function restoreChart(
   }
   const failed: RestoredChart['failed'][number][] = []
   let packs = 0
-  const lacksLabels = await beginLabels(parts, log)
-  for (const batch of batchesOf(await packsToOpen(keys, chart, lacksLabels))) {
-    const opened: Opened = { entries: new Map(), copies: new Map(), missing: new Map() }
-    const codes = await openPacks(parts, chart, batch, opened)
+  const lacksLabels = await beginLabelRecovery(parts, log)
+  for (const batch of divideIntoBatches(await packsToOpen(keys, chart, lacksLabels))) {
+    const { opened, faults } = await openPacks(parts, chart, batch)
     // The patient file comes first, because the keys of a pack mark it as read.
     await applyCopies(keys, log, opened)
     await applyMemos(keys, subject, opened)
     for (const pack of batch) {
-      const gaps = pack.entries.flatMap((each) => opened.missing.get(each) ?? [])
-      const code = codes.get(pack) ?? gaps.find((each) => each !== RECORD_LOST) ?? gaps[0]
-      const isGivenUp = code === RECORD_LOST && (await isBeforeMark(keys, pack))
-      if (code !== undefined && !isGivenUp) failed.push({ pack: toHex(pack.id), code })
-      const entries = pack.entries.flatMap((entry) => {
-        const found = opened.entries.get(entry)
-        return found ? [{ slot: entry.slot, key: found.key, note: found.note }] : []
-      })
-      if (code !== undefined || entries.length === 0 || !pack.lacksKeys) continue
+      const code = faults.get(pack) ?? findEntryFault(pack, opened)
+      if (code !== undefined) {
+        const isGivenUp = code === RECORD_LOST && (await isLossAccepted(keys, pack))
+        if (!isGivenUp) failed.push({ pack: toHex(pack.id), code })
+        continue
+      }
+      const entries = listOpenedKeys(pack, opened)
+      if (entries.length === 0 || !pack.lacksKeys) continue
       const restored = { subject, pack: pack.id, entries }
       await keys.packs.restore(restored, client.nowMs())
       parts.onPack?.(restored)
@@ -119,6 +120,19 @@ export async function restoreChart(
   const lacksTagKey = (await keys.tagKey(subject)) === undefined
   if (lacksTagKey) await keys.tombstones.add(subject)
   return { packs, failed, lacksTagKey }
+}
+
+/** Says why an entry of the pack did not open, if one did not. Any other cause goes before a loss. */
+function findEntryFault(pack: Pack, opened: Opened): string | undefined {
+  const codes = pack.entries.flatMap((entry) => opened.missing.get(entry) ?? [])
+  return codes.find((code) => code !== RECORD_LOST) ?? codes[0]
+}
+
+function listOpenedKeys(pack: Pack, opened: Opened): PackKeys['entries'] {
+  return pack.entries.flatMap((entry) => {
+    const found = opened.entries.get(entry)
+    return found ? [{ slot: entry.slot, key: found.key, note: found.note }] : []
+  })
 }
 
 /**
@@ -139,7 +153,7 @@ export async function inspectChart(
   const awaited: Pack[] = []
   for (const pack of lacking) {
     const isLost = pack.entries.some((entry) => lost?.has(placeNumberOf(entry)))
-    if (!isLost || !(await isBeforeMark(keys, pack))) awaited.push(pack)
+    if (!isLost || !(await isLossAccepted(keys, pack))) awaited.push(pack)
   }
   // A recovery that ended with a loss leaves the labels partial for good.
   const lacksLabels =
@@ -155,24 +169,30 @@ export async function inspectChart(
  * Whether this folder's operator has given up what was missing at the pack's time. A node's word that
  * a loss was accepted must not end a recovery, because a stolen operator key can declare one.
  */
-async function isBeforeMark({ directory }: CustodianKeys, { entries }: Pack): Promise<boolean> {
-  const mark = await readMark(directory)
+async function isLossAccepted({ directory }: CustodianKeys, { entries }: Pack): Promise<boolean> {
+  const mark = await readRecoveryMark(directory)
   return mark !== 'unfinished' && entries.some(({ changedAt }) => changedAt <= mark)
 }
 
-/** Whether the chart has a backup, and the folder's patient file is missing, damaged or partial. */
-async function beginLabels(
+/**
+ * Starts the recovery of the chart's labels, and returns whether they must be read. That is so if
+ * the chart has a backup, and the folder's patient file is missing, damaged or partial.
+ */
+async function beginLabelRecovery(
   { client, keys }: RestoreParts,
   { chart, rows }: ChartLog,
 ): Promise<boolean> {
-  if (copiesOf(chart).length === 0) return false
+  if (listCopies(chart).length === 0) return false
   await keys.patients.dropDamaged(chart.subject)
   // The log is the node's word, and a time in the future would void later erasures.
   const asOfMs = Math.min(Number(rows[chart.lastErasure]?.timeMs ?? 0), client.nowMs())
   return keys.patients.labels.beginRecovery(chart.subject, asOfMs)
 }
 
-/** Those that lack keys or, for their memos, all. */
+/**
+ * Lists the packs whose keys the folder lacks. If it lacks labels, all packs are needed, for their
+ * memos.
+ */
 async function packsToOpen(
   keys: CustodianKeys,
   chart: Chart,
@@ -189,8 +209,11 @@ async function packsToOpen(
   return packs
 }
 
-/** All copies are in the first batch, because memos open with their tag key. */
-function* batchesOf(packs: readonly Pack[]): Generator<Pack[]> {
+/**
+ * Divides the packs into batches. All copies are in the first batch, because memos open with their
+ * tag key.
+ */
+function* divideIntoBatches(packs: readonly Pack[]): Generator<Pack[]> {
   const hasCopy = ({ entries }: Pack): boolean => entries.some(isBackupCopy)
   const batch = packs.filter(hasCopy)
   const records = new Set<ChartEntry['history']>()
@@ -204,6 +227,7 @@ function* batchesOf(packs: readonly Pack[]): Generator<Pack[]> {
   if (batch.length > 0) yield batch
 }
 
+/** Restores the tag key, the identity and the labels that the backup copies hold. */
 async function applyCopies(keys: CustodianKeys, log: ChartLog, opened: Opened): Promise<void> {
   if (opened.copies.size === 0) return
   const { subject } = log.chart
@@ -220,6 +244,7 @@ async function applyCopies(keys: CustodianKeys, log: ChartLog, opened: Opened): 
   await patients.labels.add(subject, withoutErased(labels, log), 'copied')
 }
 
+/** Restores the labels that the entries carry in their own memos. */
 async function applyMemos(keys: CustodianKeys, subject: Uint8Array, opened: Opened): Promise<void> {
   const { labels } = keys.patients
   const tagKey = await keys.tagKey(subject)
@@ -232,38 +257,54 @@ async function applyMemos(keys: CustodianKeys, subject: Uint8Array, opened: Open
   await labels.add(subject, labelsOf(items), 'packed')
 }
 
-/** If the batch fails, it opens pack by pack, so that one loss stays one. Returns the error codes. */
+/**
+ * Opens a batch of packs. If that fails, it opens them one by one, so that a lost pack does not
+ * take the others with it. `faults` has the error code of each pack that failed.
+ */
 async function openPacks(
   parts: RestoreParts,
   chart: Chart,
   batch: readonly Pack[],
-  opened: Opened,
-): Promise<Map<Pack, string | undefined>> {
-  const attempt = (packs: readonly Pack[]): Promise<string | undefined> =>
-    openEntries(
-      parts,
-      chart,
-      packs.flatMap(({ entries }) => entries),
-      opened,
-    ).then(
-      () => undefined,
-      (error: unknown) => {
-        if (!isPackFault(error)) throw error
-        return error.code
-      },
-    )
-  const codes = new Map<Pack, string | undefined>()
-  if ((await attempt(batch)) === undefined) return codes
-  for (const pack of batch) codes.set(pack, await attempt([pack]))
-  return codes
+): Promise<{ readonly opened: Opened; readonly faults: Map<Pack, string | undefined> }> {
+  const opened: Opened = { entries: new Map(), copies: new Map(), missing: new Map() }
+
+  /** Returns the error code if the packs do not open. Entries that opened before that are kept. */
+  async function attempt(packs: readonly Pack[]): Promise<string | undefined> {
+    const entries = packs.flatMap((pack) => pack.entries)
+    try {
+      for await (const { logged, entry } of openEntries(parts, chart, entries)) {
+        if ('code' in entry) {
+          opened.missing.set(logged, entry.code)
+          continue
+        }
+        const { record, key, descriptor, body } = entry
+        // The bytes are copied, so that the page's buffers can be freed.
+        opened.entries.set(logged, {
+          record: record.slice(),
+          key: key.slice(),
+          descriptor,
+          note: body!.note.slice(),
+        })
+        if (!isBackupCopy(logged)) continue
+        const content = await entryContent(parts.client, entry, COPY_BYTES_MAX, signedOf(parts))
+        opened.copies.set(toHex(record), decodeCopy(content))
+      }
+      return undefined
+    } catch (error) {
+      if (!isPackFault(error)) throw error
+      return error.code
+    }
+  }
+
+  const faults = new Map<Pack, string | undefined>()
+  const batchFault = await attempt(batch)
+  if (batchFault === undefined) return { opened, faults }
+  for (const pack of batch) faults.set(pack, await attempt([pack]))
+  return { opened, faults }
 }
 
-async function openEntries(
-  parts: RestoreParts,
-  chart: Chart,
-  entries: readonly ChartEntry[],
-  opened: Opened,
-): Promise<void> {
+/** Yields each of these logged entries with what the node served for it. */
+async function* openEntries(parts: RestoreParts, chart: Chart, entries: readonly ChartEntry[]) {
   // A decision may name a compacted pack, whose slots are not those in the log.
   const nameOf = (record: Uint8Array, version: number): string => `${toHex(record)} ${version}`
   const wanted = new Map(
@@ -274,28 +315,11 @@ async function openEntries(
   )
   for await (const entry of openRecords(parts, chart.subject, records)) {
     const logged = wanted.get(nameOf(entry.record, entry.version))
-    if (logged === undefined) continue
-    if ('code' in entry) {
-      opened.missing.set(logged, entry.code)
-      continue
-    }
-    const { record, key, descriptor, body } = entry
-    // Copies of the bytes, so that the page's buffers can be freed.
-    opened.entries.set(logged, {
-      record: record.slice(),
-      key: key.slice(),
-      descriptor,
-      note: body!.note.slice(),
-    })
-    if (isBackupCopy(logged))
-      opened.copies.set(
-        toHex(record),
-        decodeCopy(await entryContent(parts.client, entry, COPY_BYTES_MAX, signedOf(parts))),
-      )
+    if (logged !== undefined) yield { logged, entry }
   }
 }
 
-/** Every version of these records that is not erased. */
+/** Opens every version of these records that is not erased, under the recovery's authority. */
 async function* openRecords(
   parts: RestoreParts,
   subject: Uint8Array,

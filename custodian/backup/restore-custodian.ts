@@ -36,7 +36,10 @@ export interface RestoreReport {
   readonly lostRecords: { readonly subject: string; readonly record: string }[]
 }
 
-/** Safe to repeat. Stops at the first error that would hit every chart, such as an outage. */
+/**
+ * Restores all charts, several at a time, and reports what is still missing. Safe to repeat. Stops
+ * at the first error that would hit every chart, such as an outage.
+ */
 export async function restoreCustodian(
   parts: RestoreParts & { readonly member: number },
   onProgress: (done: number, total: number) => void = () => {},
@@ -49,42 +52,53 @@ export async function restoreCustodian(
     withoutTagKey: [],
     lostRecords: [],
   }
+
+  async function restoreSubject(subject: string): Promise<void> {
+    const id = bytesOf('items', subject, 32)
+    const { packs, failed, lacksTagKey } = await restoreChart(parts, id)
+    report.packs += packs
+    report.failed.push(...failed.map((each) => ({ subject, ...each })))
+    if (lacksTagKey) report.withoutTagKey.push(subject)
+    for await (const record of findLostRecords(parts, id))
+      report.lostRecords.push({ subject, record })
+  }
+
   for await (const { items, total } of subjectPages(client)) {
     await forEachBounded(items, AT_ONCE, async (subject) => {
-      await restoreSubject(parts, subject, report).catch((error: unknown) => {
-        const code = errorCode(error)
-        const isOfOne = error instanceof SteleError && !error.retryable
-        // A denial means that the recovery has ended, or has not begun.
-        if (!isOfOne || code === 'CLIENT_ACCESS_DENIED') throw error
+      try {
+        await restoreSubject(subject)
+      } catch (error) {
+        if (!concernsOneChart(error)) throw error
         report.failed.push({ subject, pack: null, code: error.code })
-      })
-      onProgress(++report.charts, total)
+      }
+      report.charts++
+      onProgress(report.charts, total)
     })
   }
   return report
 }
 
-async function restoreSubject(
-  parts: RestoreParts & { readonly member: number },
-  subject: string,
-  report: RestoreReport,
-): Promise<void> {
-  const { client, keys, member } = parts
-  const id = bytesOf('items', subject, 32)
-  const { packs, failed, lacksTagKey } = await restoreChart(parts, id)
-  report.packs += packs
-  report.failed.push(...failed.map((each) => ({ subject, ...each })))
-  if (lacksTagKey) report.withoutTagKey.push(subject)
+function concernsOneChart(error: unknown): error is SteleError {
+  // A denial means that the recovery has ended, or has not begun.
+  if (errorCode(error) === 'CLIENT_ACCESS_DENIED') return false
+  return error instanceof SteleError && !error.retryable
+}
+
+/** Yields the ids, in hex, of the subject's format 1 records whose keys the folder lacks. */
+async function* findLostRecords(
+  { client, keys, member }: RestoreParts & { readonly member: number },
+  subject: Uint8Array,
+): AsyncGenerator<string> {
   const unpacked = await remoteState(client, 'final').read((reader) =>
-    formatOneOnly(reader, id, member),
+    formatOneOnly(reader, subject, member),
   )
   for (const { record, version, commitment } of unpacked) {
-    if ((await keys.sections.find(record, version, [commitment])) === undefined)
-      report.lostRecords.push({ subject, record: toHex(record) })
+    const found = await keys.sections.find(record, version, [commitment])
+    if (found === undefined) yield toHex(record)
   }
 }
 
-/** The live records in `member`'s custody that exist only in format 1. Absent rows are skipped. */
+/** Lists the live records in `member`'s custody that exist only in format 1. Absent rows are skipped. */
 export function formatOneOnly(
   reader: Reader,
   subject: Uint8Array,

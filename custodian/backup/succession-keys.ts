@@ -3,7 +3,10 @@ import { u32Bytes } from '../../primitives/bytes.ts'
 import { hash } from '../../primitives/hash.ts'
 import { sealPublicKey, type SealKeyPair } from '../../privacy/seal.ts'
 
-/** It follows from the master key, so it is stored nowhere, and never leaves the custodian. */
+/**
+ * Derives the pair from the master key, so the secret is stored nowhere and never leaves the
+ * custodian.
+ */
 export function deriveSuccessionKeys(
   masterKey: Uint8Array,
   chain: Uint8Array,

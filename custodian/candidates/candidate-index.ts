@@ -19,9 +19,9 @@ import { recordIdOf } from '../../primitives/calls/chart-log.ts'
 import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import type { ReadEntry } from '../../institution/charts/read-entries.ts'
-import { checkpointOf, proposeFromDisk, type CheckpointParts } from './checkpoint.ts'
+import { buildCheckpoint, proposeFromDisk, type CheckpointParts } from './checkpoint.ts'
 import { BLOCK_ENTRIES, type Block } from './fact-store.ts'
-import { factsOf, isCandidate, mayBeServed, outlinerFor, type Facts } from './facts.ts'
+import { extractFacts, isCandidate, mayBeServed, outlinerFor, type Facts } from './facts.ts'
 import { rank, type Match } from './rank.ts'
 
 /** The facts in memory. Each takes about 600 bytes. */
@@ -32,12 +32,13 @@ const SCHEDULE = { firstMs: 1_000, intervalMs: 1_000, retryMs: 5_000 } as const
 
 export interface CandidateParts extends CheckpointParts {
   readonly logOf: (subject: Uint8Array) => Promise<ChartLog>
-  /** Leaves out the entries that do not open. */
+  /** Opens entries, and leaves out those that do not open. */
   readonly read: (entries: readonly ChartEntry[]) => AsyncIterable<ReadEntry>
   readonly erasuresApplied: () => Promise<void>
 }
 
-interface Indexed {
+/** One chart's index in memory. */
+interface ChartIndex {
   readonly chart: Chart
   /** Parallel to the chart's first entries. Null for one that was not opened. */
   readonly facts: (Facts | null)[]
@@ -65,7 +66,7 @@ const withinLimit = (found: Candidate[]): Candidate[] | undefined =>
   found.length <= CANDIDATE_LIMITS.records ? found : undefined
 
 /** An answer that leaves no candidate out. */
-const answerWith = (revision: number, found: Candidate[] | undefined): RankedRecords => ({
+const unrankedAnswer = (revision: number, found: Candidate[] | undefined): RankedRecords => ({
   revision,
   candidates: candidatesAnswer.wrap(found && withinLimit(found)).value,
   first: [],
@@ -77,8 +78,11 @@ export class CandidateIndex {
   readonly background: readonly Task[]
   readonly #parts: CandidateParts
   readonly #lock = new KeyedLock()
-  /** Boxed, because the cache takes a new size only with a new value. */
-  readonly #charts = new LRUCache<string, { readonly indexed: Indexed }>({
+  /**
+   * The indexes in use, by subject. Each is boxed, because the cache takes a new size only with a
+   * new value.
+   */
+  readonly #charts = new LRUCache<string, { readonly indexed: ChartIndex }>({
     maxSize: CACHED_ENTRIES_MAX,
     sizeCalculation: ({ indexed }) =>
       Math.min(1 + indexed.chart.entries.length, CACHED_ENTRIES_MAX / 2),
@@ -102,15 +106,21 @@ export class CandidateIndex {
   }
 
   /**
-   * The result takes entries that were opened for another purpose, so that they are not fetched
-   * again. After an erasure, it keeps nothing more.
+   * Returns a callback for entries that were opened for another purpose, so that the index need not
+   * fetch them again. What the callback gets after an erasure is not used.
    */
   learner(): (read: ReadEntry) => void {
     const learned = this.#learned
-    return ({ entry, descriptor, bytes }) => void learned.set(entry, factsOf(descriptor, bytes))
+    return ({ entry, descriptor, bytes }) => {
+      learned.set(entry, extractFacts(descriptor, bytes))
+    }
   }
 
-  /** Undefined if the caller must list the chart. A listing also reports the lost records. */
+  /**
+   * Lists the records that may fit the question. Returns undefined if the caller must list the
+   * whole chart: there are too many, the index is not ready, or the chart has lost records, which
+   * only a listing reports.
+   */
   async propose(subject: Uint8Array, question: Question): Promise<Candidate[] | undefined> {
     const isLoaded = this.#charts.has(toHex(subject))
     const saved = isLoaded ? undefined : await proposeFromDisk(this.#parts, subject, question)
@@ -127,19 +137,23 @@ export class CandidateIndex {
     if (checkpoint && saved) {
       // Only the log has the labels. It is loaded for the next question.
       this.changed(subject)
-      return answerWith(checkpoint.revision, saved)
+      return unrankedAnswer(checkpoint.revision, saved)
     }
     const found = await this.#matchesInLog(subject, question)
-    if (found === undefined) return answerWith(0, undefined)
+    if (found === undefined) return unrankedAnswer(0, undefined)
     const { head, rows } = found.log
     // Labels that are newer than the revision must not form groups.
     if (rows.length !== head.revision)
-      return answerWith(head.revision, candidatesFrom(subject, found.matches))
+      return unrankedAnswer(head.revision, candidatesFrom(subject, found.matches))
     const { listed, ...ranked } = rank({ subject }, found.matches, ranking)
-    if (listed.length > CANDIDATE_LIMITS.records) return answerWith(0, undefined)
-    return { ...answerWith(head.revision, candidatesFrom(subject, listed)), ...ranked }
+    if (listed.length > CANDIDATE_LIMITS.records) return unrankedAnswer(0, undefined)
+    return { ...unrankedAnswer(head.revision, candidatesFrom(subject, listed)), ...ranked }
   }
 
+  /**
+   * Updates the index and searches it. Undefined if the time runs out, or the chart has lost
+   * records.
+   */
   async #matchesInLog(
     subject: Uint8Array,
     question: Question,
@@ -148,7 +162,7 @@ export class CandidateIndex {
     const log = await this.#parts.logOf(subject)
     const { chart, lost } = log
     if (lost !== undefined) return undefined
-    const indexed = this.#indexOf(chart)
+    const indexed = this.#getOrCreateIndex(chart)
     const { facts, unsaved } = indexed
     const end = chart.entries.length
     const pause = gently(this.#parts.signal, FULL_SPEED)
@@ -168,7 +182,10 @@ export class CandidateIndex {
     return { log, matches }
   }
 
-  /** Call it once the erased records' keys are destroyed, so that their facts cannot come back. */
+  /**
+   * Deletes these charts' indexes. Call it once the erased records' keys are destroyed, so that
+   * their facts cannot come back.
+   */
   erase(subjects: readonly Uint8Array[]): void {
     for (const subject of subjects) this.#charts.delete(toHex(subject))
     if (subjects.length > 0) this.#learned = new WeakMap()
@@ -185,13 +202,13 @@ export class CandidateIndex {
       const log = await logOf(fromHex(name))
       const { chart, head } = log
       if (head.erased) continue
-      const indexed = this.#indexOf(chart)
+      const indexed = this.#getOrCreateIndex(chart)
       const end = chart.entries.length
       // An erasure drops the chart from the cache. What was read before it must not be saved.
       while (this.#charts.get(name)?.indexed === indexed) {
         this.#save(indexed)
         if (indexed.facts.length >= end) {
-          const checkpoint = checkpointOf(log, indexed.facts)
+          const checkpoint = buildCheckpoint(log, indexed.facts)
           if (checkpoint) store.putCheckpoint(chart.subject, checkpoint)
           break
         }
@@ -204,17 +221,17 @@ export class CandidateIndex {
     this.#parts.store.close()
   }
 
-  #indexOf(chart: Chart): Indexed {
+  #getOrCreateIndex(chart: Chart): ChartIndex {
     const name = toHex(chart.subject)
     const known = this.#charts.get(name)?.indexed
-    const indexed: Indexed =
+    const indexed: ChartIndex =
       known?.chart === chart ? known : { chart, facts: [], times: [], unsaved: new Set() }
     this.#charts.set(name, { indexed })
     return indexed
   }
 
   /** Adds the facts up to the end of the next block: from the disk, or else from the packs. */
-  #extend({ chart, facts, times, unsaved }: Indexed): Promise<void> {
+  #extend({ chart, facts, times, unsaved }: ChartIndex): Promise<void> {
     const { store, read } = this.#parts
     return this.#lock.run(toHex(chart.subject), async () => {
       const done = facts.length % BLOCK_ENTRIES
@@ -225,18 +242,19 @@ export class CandidateIndex {
       const lacking = entries.filter((entry, at) => !known[at] && mayBeServed(entry))
       const opened = new Map<ChartEntry, Facts>()
       for await (const { entry, descriptor, bytes } of read(lacking))
-        opened.set(entry, factsOf(descriptor, bytes))
+        opened.set(entry, extractFacts(descriptor, bytes))
       entries.forEach((entry, at) => {
-        const own = entry.state === 'erased' ? null : (known[at] ?? opened.get(entry) ?? null)
-        if (own !== stored[at]) unsaved.add(block.start)
+        const entryFacts =
+          entry.state === 'erased' ? null : (known[at] ?? opened.get(entry) ?? null)
+        if (entryFacts !== stored[at]) unsaved.add(block.start)
         this.#learned.delete(entry)
-        facts.push(own)
-        times.push(own?.date ? parseRange(own.date)?.start : undefined)
+        facts.push(entryFacts)
+        times.push(entryFacts?.date ? parseRange(entryFacts.date)?.start : undefined)
       })
     })
   }
 
-  #save({ chart, facts, unsaved }: Indexed): void {
+  #save({ chart, facts, unsaved }: ChartIndex): void {
     for (const start of unsaved) {
       this.#parts.store.put(blockAt(chart, start), facts.slice(start, start + BLOCK_ENTRIES))
       unsaved.delete(start)

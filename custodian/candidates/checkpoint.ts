@@ -15,15 +15,18 @@ import { isCandidate, outlinerFor, type Facts } from './facts.ts'
 
 export interface CheckpointParts {
   readonly store: FactStore
-  /** At a linearizable state. */
+  /** Reads a chart's log from a position on, at a linearizable state. */
   readonly rowsFrom: (subject: Uint8Array, position: number) => Promise<FetchedRows>
   readonly signal: AbortSignal
 }
 
-const nameOf = ({ transaction, timeMs }: ChartRow): string => `${toHex(transaction)} ${timeMs}`
+const rowIdentity = ({ transaction, timeMs }: ChartRow): string => `${toHex(transaction)} ${timeMs}`
 
-/** Undefined if the log has gone beyond its head, or if a candidate has no facts. */
-export function checkpointOf(
+/**
+ * Describes the state of the log that a complete index covers. Undefined if the log has gone beyond
+ * its head, or if a candidate has no facts.
+ */
+export function buildCheckpoint(
   { head: { revision }, rows, chart: { entries } }: ChartLog,
   facts: readonly (Facts | null)[],
 ): Checkpoint | undefined {
@@ -33,10 +36,13 @@ export function checkpointOf(
     if (!isCandidate(entry)) closed.push(at)
     else if (!facts[at]) return undefined
   }
-  return { revision, lastRow: nameOf(rows.at(-1)!), entries: entries.length, closed }
+  return { revision, lastRow: rowIdentity(rows.at(-1)!), entries: entries.length, closed }
 }
 
-/** Undefined if the chart has changed, or if a part of its index is missing. */
+/**
+ * Finds the candidates in the saved index. Undefined if the chart has changed, or if a part of its
+ * index is missing.
+ */
 export async function proposeFromDisk(
   { store, rowsFrom, signal }: CheckpointParts,
   subject: Uint8Array,
@@ -46,7 +52,8 @@ export async function proposeFromDisk(
   if (saved === undefined) return undefined
   const { head, rows, lost } = await rowsFrom(subject, saved.revision - 1)
   if (head.erased || lost !== undefined || head.revision !== saved.revision) return undefined
-  if (nameOf(decode(chartRow, bytesOf('rows', rows[0]))) !== saved.lastRow) return undefined
+  const lastRow = decode(chartRow, bytesOf('rows', rows[0]))
+  if (rowIdentity(lastRow) !== saved.lastRow) return undefined
 
   const outlineOf = outlinerFor(question)
   const mayFit = (summary: Facts): boolean => outlineOf(summary) !== undefined

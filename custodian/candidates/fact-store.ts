@@ -1,4 +1,7 @@
-/** The facts of large charts on disk, in encrypted blocks. They can all be derived again. */
+/**
+ * Stores the search facts (`facts.ts`) of large charts in SQLite, in encrypted blocks. Each block
+ * has a summary, by which a search can skip it. All of this can be derived from the charts again.
+ */
 import { createHash } from 'node:crypto'
 import { join } from 'node:path'
 import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
@@ -7,7 +10,7 @@ import { errorCode } from '../../primitives/error.ts'
 import { fileExists } from '../../storage/disk.ts'
 import { fileCipher } from '../../storage/file-cipher.ts'
 import { IndexDb } from '../../storage/index-db.ts'
-import { summaryOf, type Facts } from './facts.ts'
+import { summarizeFacts, type Facts } from './facts.ts'
 
 const LAYOUT = {
   version: 2,
@@ -25,13 +28,13 @@ export interface Block {
   readonly entries: readonly ChartEntry[]
 }
 
-interface Stored {
+interface StoredBlock {
   readonly stamp: string
   readonly facts: (Facts | null)[]
   readonly places: (readonly [record: string, version: number, position: number])[]
 }
 
-interface Summary extends Pick<Stored, 'stamp'> {
+interface Summary extends Pick<StoredBlock, 'stamp'> {
   readonly start: number
   readonly count: number
   readonly facts: readonly Facts[]
@@ -40,18 +43,24 @@ interface Summary extends Pick<Stored, 'stamp'> {
 /** Says that the blocks held all of a chart at one revision. */
 export interface Checkpoint {
   readonly revision: number
-  /** After a recovery of the chain, the same revision may end in another row. */
+  /**
+   * Identifies the log's last row. After a recovery of the chain, the same revision may end in
+   * another row.
+   */
   readonly lastRow: string
   readonly entries: number
   /** The numbers of the entries that were no candidates. */
   readonly closed: readonly number[]
 }
 
-const selecting = (column: 'summary' | 'facts'): string =>
+const selectBlockSql = (column: 'summary' | 'facts'): string =>
   `SELECT ${column} AS value FROM blocks WHERE patient = ? AND start = ?`
 
-/** After a recovery of the chain, the same places in a chart may hold other entries. */
-function stampOf(entries: readonly ChartEntry[]): string {
+/**
+ * Hashes the packs and slots of a block's entries, to tell whether a stored block is theirs. After
+ * a recovery of the chain, the same places in a chart may hold other entries.
+ */
+function computeStamp(entries: readonly ChartEntry[]): string {
   const hash = createHash('sha256')
   for (const { pack } of new Set(entries.map((entry) => entry.pack))) hash.update(pack)
   return hash.update(String(entries.map(({ slot }) => slot))).digest('hex')
@@ -67,28 +76,35 @@ export class FactStore {
     this.#cipher = fileCipher(masterKey, BLOCK_BYTES_MAX)
   }
 
-  /** The facts of the block's first entries. Empty if the row is missing, damaged or of others. */
+  /**
+   * Reads the facts of the block's first entries. Empty if the row is missing, damaged or about
+   * other entries.
+   */
   get({ subject, start, entries }: Block): (Facts | null)[] {
-    const { stamp, facts = [] } = this.#read<Stored>(selecting('facts'), subject, start) ?? {}
-    return stamp === stampOf(entries.slice(0, facts.length)) ? facts : []
+    const { stamp, facts = [] } =
+      this.#read<StoredBlock>(selectBlockSql('facts'), subject, start) ?? {}
+    return stamp === computeStamp(entries.slice(0, facts.length)) ? facts : []
   }
 
-  /** A block of `count` entries, or none of them if its summary rules them out. Undefined if it is not there. */
+  /**
+   * Reads a block of `count` entries for a search. The result is empty if the block's summary rules
+   * them all out, and undefined if the block is not stored.
+   */
   search(
     { subject, start, count }: Omit<Block, 'entries'> & { readonly count: number },
     mayFit: (summary: Facts) => boolean,
-  ): Omit<Stored, 'stamp'> | undefined {
-    const summary = this.#read<Summary>(selecting('summary'), subject, start)
+  ): Omit<StoredBlock, 'stamp'> | undefined {
+    const summary = this.#read<Summary>(selectBlockSql('summary'), subject, start)
     if (summary?.start !== start || summary.count !== count) return undefined
     if (!summary.facts.some(mayFit)) return { facts: [], places: [] }
-    const stored = this.#read<Stored>(selecting('facts'), subject, start)
+    const stored = this.#read<StoredBlock>(selectBlockSql('facts'), subject, start)
     return stored?.stamp === summary.stamp ? stored : undefined
   }
 
-  /** It ends the chart's checkpoint. */
+  /** Stores a block, and deletes the chart's checkpoint, which no longer holds. */
   put({ subject, start, entries }: Block, facts: (Facts | null)[]): void {
     const known = entries.slice(0, facts.length)
-    const stamp = stampOf(known)
+    const stamp = computeStamp(known)
     const places = known.map(
       (entry) => [toHex(recordIdOf({ subject }, entry)), entry.version, entry.position] as const,
     )
@@ -96,7 +112,7 @@ export class FactStore {
       stamp,
       start,
       count: facts.length,
-      facts: summaryOf(facts),
+      facts: summarizeFacts(facts),
     })
     const value = this.#seal(subject, { stamp, facts, places })
     const patient = this.#cipher.mac('name', subject)
@@ -118,27 +134,31 @@ export class FactStore {
     )
   }
 
-  /** When this returns, the charts' rows are overwritten on disk. */
+  /** Deletes the charts' rows. They are overwritten on disk when this returns. */
   destroy(subjects: readonly Uint8Array[]): void {
-    const db = subjects.length === 0 ? undefined : this.#existing()
-    for (const subject of subjects)
-      for (const table of ['checkpoints', 'blocks'])
-        db?.run(`DELETE FROM ${table} WHERE patient = ?`, this.#cipher.mac('name', subject))
-    db?.sync()
+    if (subjects.length === 0) return
+    const db = this.#openIfExists()
+    if (db === undefined) return
+    for (const subject of subjects) {
+      const patient = this.#cipher.mac('name', subject)
+      db.run('DELETE FROM checkpoints WHERE patient = ?', patient)
+      db.run('DELETE FROM blocks WHERE patient = ?', patient)
+    }
+    db.sync()
   }
 
   close(): void {
     this.#db?.close()
   }
 
-  #seal(subject: Uint8Array, value: Stored | Summary | Checkpoint): Uint8Array {
+  #seal(subject: Uint8Array, value: StoredBlock | Summary | Checkpoint): Uint8Array {
     return this.#cipher.encrypt(subject, utf8Bytes(JSON.stringify(value)))
   }
 
-  /** Undefined if the row is missing or damaged. */
+  /** Reads and decrypts one value. Undefined if the row is missing or damaged. */
   #read<T>(sql: string, subject: Uint8Array, ...rest: number[]): T | undefined {
     const patient = this.#cipher.mac('name', subject)
-    const row = this.#existing()?.get<{ value: Uint8Array }>(sql, patient, ...rest)
+    const row = this.#openIfExists()?.get<{ value: Uint8Array }>(sql, patient, ...rest)
     if (row === undefined) return undefined
     try {
       const { value } = this.#cipher.decrypt(toHex(patient), row.value)
@@ -155,11 +175,12 @@ export class FactStore {
       this.#db.close()
       this.#db = undefined
     }
-    return (this.#db ??= IndexDb.open(this.#path, LAYOUT))
+    this.#db ??= IndexDb.open(this.#path, LAYOUT)
+    return this.#db
   }
 
-  /** An institution without a large chart has no file. */
-  #existing(): IndexDb | undefined {
+  /** Opens the database without creating it. An institution without a large chart has no file. */
+  #openIfExists(): IndexDb | undefined {
     return this.#db || fileExists(this.#path) ? this.#open() : undefined
   }
 }

@@ -1,4 +1,7 @@
-/** What the index of candidates knows about one version, and which questions that fits. */
+/**
+ * Extracts the facts that the index of candidates keeps about a record's version, and tests them
+ * against a search.
+ */
 import type { Descriptor } from '../../client/packs/descriptor.ts'
 import {
   checksumOf,
@@ -14,31 +17,41 @@ import { isInternal } from '../../primitives/calls/pack-labels.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { resourceIn } from '../search/item-terms.ts'
 
-/** Stored as JSON. A change needs a new version of the layout in `fact-store.ts`. */
+/**
+ * A version's type, date, codes and identifiers. Stored as JSON. A change needs a new version of
+ * the layout in `fact-store.ts`.
+ */
 export interface Facts extends NonNullable<Candidate['outline']> {
   readonly type: string
   /** It may be a plain file, which is served as a DocumentReference whatever its type. */
   readonly mayBeFile: boolean
-  /** Checksums. Null if the body was not read as a resource of this type. */
+  /** Checksums of its identifiers' values. Null if the body was not read as a resource of this type. */
   readonly identifiers: readonly number[] | null
+  /** Checksums of the resource's id and `fullUrl`. */
   readonly names: readonly number[]
 }
 
-/** A withdrawn record counts, because the withdrawal can be undone. */
+/**
+ * Whether the entry is a record's newest version, and neither erased nor internal. A withdrawn
+ * record counts, because the withdrawal can be undone.
+ */
 export const mayBeServed = (entry: ChartEntry): boolean =>
   entry.state !== 'erased' && newestOf(entry) === entry && !isInternal(flagsOf(entry))
 
 export const isCandidate = (entry: ChartEntry): boolean =>
   entry.state === 'live' && mayBeServed(entry)
 
-/** A search also reads these names with the suffix of a choice element. */
+/**
+ * Computes the checksums of a resource's identifiers, also in choice elements, as a search reads
+ * them.
+ */
 const identifiersIn = (json: JsonObject): number[] =>
   Object.keys(json)
     .filter((key) => IDENTIFIER_ELEMENTS.some((name) => key.startsWith(name)))
     .flatMap((key) => asList(json[key]).flatMap(tokensOf))
     .map(({ code }) => checksumOf(code!))
 
-export function factsOf(descriptor: Descriptor, content: Uint8Array | undefined): Facts {
+export function extractFacts(descriptor: Descriptor, content: Uint8Array | undefined): Facts {
   const { resourceType: type = '', codes, date = null, elements, id, fullUrl } = descriptor
   const json = resourceIn(content, type)
   return {
@@ -52,8 +65,11 @@ export function factsOf(descriptor: Descriptor, content: Uint8Array | undefined)
   }
 }
 
-/** A few facts, of which one fits every question that one of these versions fits. */
-export function summaryOf(versions: readonly (Facts | null)[]): Facts[] {
+/**
+ * Merges versions into one set of facts for each type. A question that fits a version also fits its
+ * summary.
+ */
+export function summarizeFacts(versions: readonly (Facts | null)[]): Facts[] {
   const known = versions.filter((each) => each !== null)
   return [...groupBy(known, ({ type }) => type)].map(([type, alike]) => ({
     type,
@@ -68,7 +84,12 @@ export function summaryOf(versions: readonly (Facts | null)[]): Facts[] {
   }))
 }
 
-/** Gives undefined for a version that cannot fit. One without facts fits every question. */
+/**
+ * Returns a test of versions against the question. The test gives:
+ * - undefined if the version cannot fit;
+ * - null if it may fit but has no outline, as for a version without facts;
+ * - otherwise its outline: the date, the elements, and those of its codes that were asked for.
+ */
 export function outlinerFor(
   question: Question,
 ): (facts: Facts | null) => Candidate['outline'] | undefined {
@@ -79,12 +100,13 @@ export function outlinerFor(
   return (facts) => {
     if (facts === null) return null
     const { mayBeFile, date, elements } = facts
-    if (type && type !== facts.type && !(mayBeFile && type === 'DocumentReference')) return
-    if (identifiers && facts.identifiers?.every((each) => !identifiers.has(each))) return
-    if (names && facts.names.every((each) => !names.has(each))) return
+    const fitsType = !type || type === facts.type || (mayBeFile && type === 'DocumentReference')
+    if (!fitsType) return undefined
+    if (identifiers && facts.identifiers?.every((each) => !identifiers.has(each))) return undefined
+    if (names && facts.names.every((each) => !names.has(each))) return undefined
     if (!type || mayBeFile) return null
     const asked = codes ? facts.codes.filter(({ code }) => codes.has(code)) : []
-    if (codes && asked.length === 0 && elements.includes('code')) return
+    if (codes && asked.length === 0 && elements.includes('code')) return undefined
     return { date, elements, codes: asked }
   }
 }

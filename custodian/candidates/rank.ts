@@ -18,7 +18,10 @@ export interface Match {
 
 type Subject = Pick<Chart, 'subject'>
 
-/** `listed` keeps the order of `matches`. */
+/**
+ * Picks the first page of matches by date. `listed` has that page and all matches that cannot be
+ * ranked, in the order of `matches`. The rest are only counted, in `groups`.
+ */
 export function rank(
   chart: Subject,
   matches: readonly Match[],
@@ -39,28 +42,34 @@ export function rank(
   }
 }
 
-/** An entry with link marks opens only with other records, so no sample can stand for it. */
+/**
+ * Whether the index knows the date by which the search sorts this match. An entry with link marks
+ * opens only with other records, so no sample can stand for it.
+ */
 function canBeRanked({ entry, outline, timeMs }: Match, { elements }: Ranking): boolean {
   if (outline === null || timeMs === undefined || marksOf(entry) !== undefined) return false
   return elements === null || outline.elements.some((name) => elements.includes(name))
 }
 
+/** Takes the first `count` matches behind the cursor `after`, ordered by time and then by record id. */
 function takeFirst(
   chart: Subject,
   matches: readonly Match[],
   { isDescending, after, count }: Ranking,
 ): { readonly first: Match[]; readonly hasMore: boolean } {
   const sign = isDescending ? -1 : 1
-  const rankOf = ({ timeMs }: Match): number => sign * timeMs!
+  const sortKey = ({ timeMs }: Match): number => sign * timeMs!
   const idOf = memoize(({ entry }: Match) => recordIdOf(chart, entry))
   const start = after === null ? -Infinity : sign * Number(after.timeMs)
   const rest = matches.filter((match) =>
-    rankOf(match) === start ? compareBytes(idOf(match), after!.record) > 0 : rankOf(match) > start,
+    sortKey(match) === start
+      ? compareBytes(idOf(match), after!.record) > 0
+      : sortKey(match) > start,
   )
   // Plain numbers sort fast, and only the few matches up to the bound then need their ids.
-  const bound = Float64Array.from(rest.map(rankOf)).sort()[count - 1] ?? Infinity
-  const near = rest.filter((match) => rankOf(match) <= bound)
-  near.sort((a, b) => rankOf(a) - rankOf(b) || compareBytes(idOf(a), idOf(b)))
+  const bound = Float64Array.from(rest.map(sortKey)).sort()[count - 1] ?? Infinity
+  const near = rest.filter((match) => sortKey(match) <= bound)
+  near.sort((a, b) => sortKey(a) - sortKey(b) || compareBytes(idOf(a), idOf(b)))
   return { first: near.slice(0, count), hasMore: rest.length > count }
 }
 

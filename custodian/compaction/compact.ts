@@ -51,7 +51,10 @@ interface Source extends PackChange {
   readonly entries: ReadonlyMap<number, ServedEntry>
 }
 
-/** Only the holder of the master key can make it. The operator key is not enough. */
+/**
+ * Computes the MAC that marks a compaction as this custodian's. It needs the master key, so a
+ * stolen operator key is not enough.
+ */
 export function compactionMac(
   masterKey: Uint8Array,
   { pack, root, dealing, blob, size }: BlobRef & Record<'pack' | 'root' | 'dealing', Uint8Array>,
@@ -62,7 +65,7 @@ export function compactionMac(
 }
 
 /** The packs whose ciphertext has the root in the log, and opens with the keys in the folder. */
-async function soundSources(
+async function loadIntactSources(
   { client, packs, signal }: ReadParts,
   state: RemoteState,
   subject: Uint8Array,
@@ -77,7 +80,7 @@ async function soundSources(
     return change ? [{ ...change, position, stored: reader.get(packRows, change.pack)! }] : []
   })
   const sources: Source[] = []
-  const lacking: Source[] = []
+  const lackingKeys: Source[] = []
   const check = async (each: (typeof logged)[number][number]): Promise<void> => {
     const held = await packs.getIntact(each.pack)
     if (held === undefined) return
@@ -87,18 +90,18 @@ async function soundSources(
     if (!isWhole || !equalBytes(loadPack(each.pack, blob).root, each.root)) return
     const keys = held.entries.filter(({ slot }) => each.slots.includes(slot))
     for (const { slot, key } of keys) openEntry(each.pack, entries.get(slot)!, 'body', key)
-    const list = keys.length === each.slots.length ? sources : lacking
-    list.push({ ...each, entries })
+    if (keys.length === each.slots.length) sources.push({ ...each, entries })
+    else lackingKeys.push({ ...each, entries })
   }
   await forEachBounded(logged.flat(), DOWNLOADS_AT_ONCE, (each) => check(each).catch(unlessDamaged))
   // A key may be absent only because its entry is erased.
-  const ids = lacking.map(({ pack }) => pack)
+  const ids = lackingKeys.map(({ pack }) => pack)
   const left = await keysToDeal(remoteState(client, 'rising', { signal }), packs, ids)
-  sources.push(...lacking.filter((_, i) => typeof left[i] !== 'string'))
+  sources.push(...lackingKeys.filter((_, i) => typeof left[i] !== 'string'))
   return sources.sort((a, b) => a.position - b.position)
 }
 
-/** Moves the packs at these positions of the log that are sound. Returns how many it moved. */
+/** Compacts the intact packs at these positions of the log. Returns how many it moved. */
 export async function compact(
   parts: CompactParts,
   subject: Uint8Array,
@@ -107,7 +110,7 @@ export async function compact(
   const { client, packs, signal, member, masterKey } = parts
   const state = remoteState(client, 'rising', { signal })
   const holders = await findHolders(client, { signal })
-  const sources = await soundSources(parts, state, subject, offered)
+  const sources = await loadIntactSources(parts, state, subject, offered)
   if (sources.length < 2) return 0
 
   const pack = idInChart(subject, client.random.bytes(16))
@@ -120,7 +123,7 @@ export async function compact(
 
   // Erasures before the plan are left out here. The holders apply later ones to both copies.
   const [keys] = await keysToDeal(state, packs, [pack])
-  if (typeof keys !== 'object') return 0
+  if (keys === undefined || keys === 'needless' || keys === 'missing') return 0
   const kept = new Set(keys.entries.map(({ slot }) => slot))
   const left = placed.filter(({ slot }) => kept.has(slot))
   const { blob: bytes, root } = joinEntries(pack, client.random.bytes(32), left)

@@ -16,7 +16,7 @@ import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
 import type { RepairParts } from '../repair/pack-repair.ts'
 import { compact, compactionMac } from './compact.ts'
 import type { CompactParts } from './compact.ts'
-import { openCompactions, queuesOf, settle } from './open-compactions.ts'
+import { openCompactions, readCompactionQueues, settle } from './open-compactions.ts'
 import type { OpenCompaction, Queue } from './open-compactions.ts'
 
 const SCHEDULE = { firstMs: 5_000, intervalMs: 5_000, retryMs: 10_000 } as const
@@ -46,7 +46,10 @@ export class Compactor {
     this.background = [{ schedule: SCHEDULE, failure: 'small packs could not be compacted', pass }]
   }
 
-  /** When there is nothing to do, this is one small request. */
+  /**
+   * Reviews the open compactions, and compacts until the node offers nothing more. When there is
+   * nothing to do, this is one small request.
+   */
   async pass(): Promise<void> {
     const { client, erasuresApplied, logger, signal } = this.#parts
     for (;;) {
@@ -68,6 +71,10 @@ export class Compactor {
     }
   }
 
+  /**
+   * Undoes foreign compactions, completes its own that are due, and sets the time of the next
+   * review.
+   */
   async #review(): Promise<void> {
     const { client, member, signal } = this.#parts
     const nowMs = client.nowMs()
@@ -75,17 +82,20 @@ export class Compactor {
       this.#checked = { untilMs: nowMs + HOUR_MS, counts: new Map() }
     const { counts } = this.#checked
     let nextMs = nowMs + REVIEW_MS
-    for (const queue of await queuesOf(client, member, { signal })) {
+    for (const queue of await readCompactionQueues(client, member, { signal })) {
       const first = Math.max(queue.first, counts.get(queue.enroller) ?? 0)
-      await this.#check({ ...queue, first })
+      await this.#detectForeign({ ...queue, first })
       counts.set(queue.enroller, queue.count)
       nextMs = Math.min(nextMs, await this.#completeDue(queue))
     }
     this.#reviewAtMs = nextMs
   }
 
-  /** A thief may have undone or completed his compaction, so a file counts those that were seen. */
-  async #check(queue: Queue): Promise<void> {
+  /**
+   * Looks for compactions that this custodian did not make. A thief of the operator key may already
+   * have undone or completed his, so settled ones are read too. A file counts those that were seen.
+   */
+  async #detectForeign(queue: Queue): Promise<void> {
     const { client, directory, signal } = this.#parts
     const path = join(directory, `compactions-${queue.enroller}`)
     const seen = await readFile(path, 'utf8').then(
@@ -102,7 +112,7 @@ export class Compactor {
     if (seen !== queue.count) await replaceFile(path, `${path}.new`, utf8Bytes(`${queue.count}\n`))
   }
 
-  /** Returns when the next one is due. */
+  /** Completes the queue's compactions whose delay has passed. Returns when the next one is due. */
   async #completeDue(queue: Queue): Promise<number> {
     const { client, signal } = this.#parts
     for await (const each of openCompactions(client, queue, { signal })) {
@@ -114,7 +124,10 @@ export class Compactor {
     return Infinity
   }
 
-  /** False for an activated compaction of its own. A predecessor's raises no alarm. */
+  /**
+   * Undoes a compaction, unless this custodian has activated it, in which case it returns false.
+   * One that another key activated is logged as an error, unless it is a predecessor's.
+   */
   async #undoUnlessOwn(stored: OpenCompaction, isInherited = false): Promise<boolean> {
     const { activation, pack, subject, state } = stored
     const { masterKey, logger } = this.#parts
@@ -133,7 +146,10 @@ export class Compactor {
     return true
   }
 
-  /** False if an operator was first, or block time is a little behind this clock. */
+  /**
+   * Undoes or completes a compaction. False if an operator was first, or block time is a little
+   * behind this clock.
+   */
   async #settle(call: Parameters<typeof settle>[1], pack: Uint8Array): Promise<boolean> {
     const { client, signal } = this.#parts
     try {

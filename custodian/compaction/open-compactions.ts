@@ -1,4 +1,4 @@
-/** Reads an institution's open compactions with proofs, and settles them. */
+/** Reads an institution's open compactions with proofs, and settles them: completes or undoes them. */
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import type { Client, SignedOptions } from '../../client/create-client.ts'
 import {
@@ -27,8 +27,8 @@ export interface OpenCompaction extends CompactionRow, BlobRef {
   readonly pack: Uint8Array
 }
 
-/** The member's own queue, and those of the members that it succeeds. */
-export function queuesOf(
+/** Reads the member's own queue, and those of the members that it succeeds. */
+export function readCompactionQueues(
   client: Client,
   member: number,
   options: SignedOptions = {},
@@ -42,7 +42,10 @@ export function queuesOf(
   })
 }
 
-/** Those that are planned or active, oldest first. From `allFrom` on, the settled ones too. */
+/**
+ * Yields the planned and active compactions, oldest first. From position `allFrom` on, it yields
+ * settled ones too.
+ */
 export async function* openCompactions(
   client: Client,
   { enroller, first, count }: Queue,

@@ -33,7 +33,7 @@ const PACKS_PER_PROOF = 512
 /** Each clean-up also checks this many older packs: the ledger can lose one that it had. */
 const RECHECKED = 8_192
 
-const reporter =
+const damageReporter =
   (logger: Logger) =>
   (error: unknown): void =>
     logger.error({ error }, 'a file of the key store is damaged')
@@ -43,20 +43,16 @@ export async function destroyErased(
   parts: DestroyParts,
   scopes: readonly ProvenErasure[],
 ): Promise<void> {
-  const { keys, state, logger, signal } = parts
+  const { keys, logger, signal } = parts
   for (const { subject, all, packs, records, timeMs } of scopes) {
     signal.throwIfAborted()
     // First, so that an import that is still running cannot store anything behind this work.
     if (all) await keys.markErased(subject)
     for (const { pack, slots } of packs) await keepOnly(parts, pack, new Set(slots))
     if (all) continue
-    for (const [i, latest] of (await latestVersions(state.values, records)).entries()) {
-      // One more, because a failed attempt to register the next version leaves its keys.
-      for (let version = 1; version <= latest + 1; version++) {
-        await keys.sections.erase({ subject, record: records[i]!, version })
-      }
-    }
-    if (await keys.patients.forgetRecords(subject, records, timeMs)) {
+    await destroyFormatOneKeys(parts, subject, records)
+    const wasFileDamaged = await keys.patients.forgetRecords(subject, records, timeMs)
+    if (wasFileDamaged) {
       const message = 'an erasure deleted a damaged patient file; see stele custody recover'
       logger.error({ account: toHex(subject) }, message)
     }
@@ -69,6 +65,20 @@ export async function destroyErased(
   for (const store of keys.stores) await store.purge()
 }
 
+async function destroyFormatOneKeys(
+  { keys, state }: DestroyParts,
+  subject: Uint8Array,
+  records: readonly Uint8Array[],
+): Promise<void> {
+  const latest = await latestVersions(state.values, records)
+  for (const [i, record] of records.entries()) {
+    // One more, because a failed attempt to register the next version leaves its keys.
+    for (let version = 1; version <= latest[i]! + 1; version++)
+      await keys.sections.erase({ subject, record, version })
+  }
+}
+
+/** Destroys a pack's keys except those of the `kept` slots. A damaged key file is destroyed whole. */
 async function keepOnly(
   { keys, logger }: DestroyParts,
   pack: Uint8Array,
@@ -84,6 +94,10 @@ async function keepOnly(
   }
 }
 
+/**
+ * Destroys the keys of unregistered packs that these erasures cover, as a failed import leaves
+ * them.
+ */
 async function destroyLeftOverPacks(
   { keys, state, logger, signal }: DestroyParts,
   scopes: readonly ErasureScope[],
@@ -91,7 +105,7 @@ async function destroyLeftOverPacks(
   const bySubject = groupBy(scopes, ({ subject }) => toHex(subject))
   const candidates: { pack: Uint8Array; afterMs: number }[] = []
   for (const [subject, own] of bySubject) {
-    for await (const { id, note } of keys.packs.find(subject, reporter(logger))) {
+    for await (const { id, note } of keys.packs.find(subject, damageReporter(logger))) {
       signal.throwIfAborted()
       const ending = own.find((each) => erasesUnregistered(each, BigInt(note.keptAtMs)))
       if (ending !== undefined) candidates.push({ pack: id, afterMs: ending.timeMs })
@@ -100,8 +114,8 @@ async function destroyLeftOverPacks(
   await destroyIfAbsent({ keys, state }, candidates)
 }
 
-/** What the tombstone gets from the files that are about to go. A damaged file stops no erasure. */
-async function lastBlocks(
+/** Reads what her tombstone keeps of her tag key and identity. A damaged file stops no erasure. */
+async function readIdentityBlocks(
   keys: CustodianKeys,
   subject: Uint8Array,
   onDamaged: (error: unknown) => void,
@@ -118,7 +132,7 @@ async function lastBlocks(
 }
 
 /** The levels that the chart's records pass on, for a patient who returns in a new account. */
-async function lastLevels(
+async function readLevelBlocks(
   keys: CustodianKeys,
   subject: Uint8Array,
   onDamaged: (error: unknown) => void,
@@ -135,17 +149,23 @@ async function lastLevels(
   }
 }
 
-/** Everything else that is kept under these accounts, also for another institution's patient. */
+/**
+ * Leaves a tombstone for each account, and destroys all else that is kept under it, also for
+ * another institution's patient.
+ */
 async function destroyPatients(
   { keys, logger, signal }: DestroyParts,
   subjects: readonly Uint8Array[],
 ): Promise<void> {
   if (subjects.length === 0) return
-  const onDamaged = reporter(logger)
+  const onDamaged = damageReporter(logger)
   for (const subject of subjects) {
     signal.throwIfAborted()
-    const blocks = await lastBlocks(keys, subject, onDamaged)
-    await keys.tombstones.add(subject, blocks.concat(await lastLevels(keys, subject, onDamaged)))
+    const blocks = await readIdentityBlocks(keys, subject, onDamaged)
+    await keys.tombstones.add(
+      subject,
+      blocks.concat(await readLevelBlocks(keys, subject, onDamaged)),
+    )
     await keys.eraseSections(subject, onDamaged)
   }
   for await (const { id: card } of keys.enrolments.find(subjects.map(toHex), onDamaged))
@@ -165,16 +185,21 @@ export async function destroyAbandoned(
   const { unconfirmed } = parts.keys.packs
   let destroyed = 0
   unconfirmed.flagNext(rechecked)
-  for await (const { id, note } of unconfirmed.flagged(reporter(parts.logger))) {
+  for await (const { id, note } of unconfirmed.flagged(damageReporter(parts.logger))) {
     parts.signal.throwIfAborted()
     const afterMs = note.keptAtMs + UNREGISTERED_KEPT_MS
-    if (afterMs <= nowMs && candidates.push({ pack: id, afterMs }) === PACKS_PER_PROOF)
+    if (afterMs > nowMs) continue
+    candidates.push({ pack: id, afterMs })
+    if (candidates.length === PACKS_PER_PROOF)
       destroyed += await destroyIfAbsent(parts, candidates.splice(0))
   }
   return destroyed + (await destroyIfAbsent(parts, candidates))
 }
 
-/** Absence counts only in a block from `afterMs` on: an older state lacks registered packs too. */
+/**
+ * Destroys the keys of the packs that the ledger provably lacks, and returns how many. Absence
+ * counts only in a block from `afterMs` on: an older state lacks registered packs too.
+ */
 async function destroyIfAbsent(
   { keys, state }: Pick<DestroyParts, 'keys' | 'state'>,
   candidates: readonly { readonly pack: Uint8Array; readonly afterMs: number }[],
@@ -182,8 +207,11 @@ async function destroyIfAbsent(
   const rows = await state.values(candidates.map(({ pack }) => erasureKeys.pack(pack)))
   let destroyed = 0
   for (const [i, { pack, afterMs }] of candidates.entries()) {
-    if (await keys.packs.unconfirmed.unflagIf(pack, async () => rows[i] !== undefined)) continue
-    if (((await state.absentAtMs(erasureKeys.pack(pack))) ?? -Infinity) < afterMs) continue
+    const isRegistered = rows[i] !== undefined
+    await keys.packs.unconfirmed.unflagIf(pack, async () => isRegistered)
+    if (isRegistered) continue
+    const absentAtMs = await state.absentAtMs(erasureKeys.pack(pack))
+    if (absentAtMs === undefined || absentAtMs < afterMs) continue
     await keys.packs.keepOnly(pack, NO_SLOTS)
     destroyed++
   }

@@ -19,15 +19,19 @@ const BATCH = 32
 const AT_ONCE = 4
 
 /**
- * When work on a batch starts. Held messages share one chart, all of whose packs each round of
- * erasures checks. So their routine erasures wait for another erasure, a full batch, or an hour.
+ * Computes when work on a batch starts. The routine (`quiet`) erasures of held HL7 messages wait
+ * for another erasure, a full batch, or an hour. Those messages share one chart, and each round of
+ * erasures checks all of its packs.
  */
-export function startOf(batch: readonly Pick<Announced, 'dueMs' | 'quiet' | 'state'>[]): number {
+export function batchStartMs(
+  batch: readonly Pick<Announced, 'dueMs' | 'quiet' | 'state'>[],
+): number {
   const oldest = batch.findIndex(({ state }) => state === 'waiting')
   if (oldest < 0) return 0
-  const latest = batch.map(
-    ({ dueMs, quiet }, at) => Number(dueMs) + (quiet && at < BATCH - 1 ? HOUR_MS : 0),
-  )
+  const latest = batch.map(({ dueMs, quiet }, at) => {
+    const mayWait = quiet && at < BATCH - 1
+    return Number(dueMs) + (mayWait ? HOUR_MS : 0)
+  })
   return Math.min(...latest.slice(oldest))
 }
 
@@ -63,19 +67,22 @@ export function dueErasuresTask(own: { readonly member: number }, parts: DueEras
       const batch = await proveQueued(client, next, end, options)
       const waiting = batch.filter(({ state }) => state === 'waiting')
       const left = new Set(waiting)
-      const startMs = startOf(batch)
+      const startMs = batchStartMs(batch)
       await forEachBounded(waiting, AT_ONCE, async (erasure) => {
         if (await complete(erasure, startMs)) left.delete(erasure)
       })
       const [oldest] = left
-      next = oldest === undefined ? end : next + batch.indexOf(oldest)
-      if (oldest === undefined) continue
+      if (oldest === undefined) {
+        next = end
+        continue
+      }
+      next += batch.indexOf(oldest)
       notBeforeMs = Math.max(Number(oldest.dueMs), startMs)
       return
     }
   }
 
-  /** False if the erasure still waits. */
+  /** Completes an erasure if it is due. Returns false if it still waits. */
   async function complete({ id, member, dueMs }: Announced, startMs: number): Promise<boolean> {
     const fromMs = Math.max(Number(dueMs), startMs) + (member === own.member ? 0 : OTHERS_LATER_MS)
     if (client.nowMs() < fromMs) return false

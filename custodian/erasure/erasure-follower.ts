@@ -31,7 +31,7 @@ import { ErasureCursor } from '../../storage/erasure-cursor.ts'
 import { destroyAbandoned, destroyErased } from './destroy-keys.ts'
 import type { DestroyParts } from './destroy-keys.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
-import { listedAt, proveErasures, provenStateOf } from './proven-erasures.ts'
+import { listedAt, proveErasures, createProvenState } from './proven-erasures.ts'
 import type { ProvenErasure, ProvenState } from './proven-erasures.ts'
 
 const CALL_MS = 10_000
@@ -40,6 +40,7 @@ const BATCH = 64
 /** The wait between attempts to confirm doubles up to this. */
 const CONFIRM_WAIT_MS_MAX = 60_000
 
+/** Whether the erasure covers only backup copies, to which no other record is linked. */
 export const erasesOnlyCopies = ({ all, records }: ErasureScope): boolean =>
   !all && records.every((id) => equalBytes(id.subarray(0, COPY_KEY_PREFIX.length), COPY_KEY_PREFIX))
 
@@ -85,7 +86,7 @@ export class ErasureFollower {
   /** For each erasure that leaves nothing more to erase: the count to apply before confirming it. */
   readonly #confirmFrom = new Map<string, number>()
   #isApplied = false
-  #confirming = { atMs: 0, waitMs: 0 }
+  #confirmBackoff = { atMs: 0, waitMs: 0 }
 
   constructor(options: ErasureFollowerOptions, parts: ErasureFollowerParts) {
     const { client, keys, logger, signal, state, changes } = parts
@@ -96,7 +97,7 @@ export class ErasureFollower {
     this.#beforeErase = parts.beforeErase
     this.#alsoErase = parts.alsoErase
     this.#eraseLinked = parts.eraseLinked
-    this.#parts = { keys, logger, signal, state: state ?? provenStateOf(client, this.#call) }
+    this.#parts = { keys, logger, signal, state: state ?? createProvenState(client, this.#call) }
     this.#cursor = new ErasureCursor(join(options.directory, 'erasures'), logger)
     const schedule = { firstMs: 0, intervalMs: options.pollMs, retryMs: options.pollMs }
     this.background = [
@@ -116,7 +117,7 @@ export class ErasureFollower {
     ]
   }
 
-  /** Call it once, before the background tasks run. The node need not be up. */
+  /** Loads the cursor. Call it once, before the background tasks run. The node need not be up. */
   async open(): Promise<void> {
     await this.#cursor.load()
   }
@@ -175,7 +176,7 @@ export class ErasureFollower {
     await this.#cursor.update(({ unconfirmed }) => ({
       unconfirmed: [...new Set([...unconfirmed, ...ids].map(toHex))].map(fromHex),
     }))
-    this.#confirming = { atMs: 0, waitMs: 0 }
+    this.#confirmBackoff = { atMs: 0, waitMs: 0 }
     this.#batches.notify()
   }
 
@@ -198,7 +199,7 @@ export class ErasureFollower {
     }
   }
 
-  /** A recovery of the chain may have discarded blocks, and with them the end of the list. */
+  /** Resets the cursor if a recovery of the chain has discarded the last erasure that was applied. */
   async #rewindIfReplaced(): Promise<void> {
     const { count } = this.#cursor.saved
     if (count === 0) return
@@ -222,23 +223,26 @@ export class ErasureFollower {
       last: ids.at(-1)!,
       unconfirmed: [...unconfirmed, ...ids],
     }))
-    this.#confirming = { atMs: 0, waitMs: 0 }
+    this.#confirmBackoff = { atMs: 0, waitMs: 0 }
     this.#batches.notify()
     this.#parts.logger.info({ count: ids.length }, 'erasures applied')
   }
 
   async #confirmWhenDue(): Promise<void> {
-    const turn = this.#confirming
-    if (this.#cursor.saved.unconfirmed.length === 0 || performance.now() < turn.atMs) return
+    const backoff = this.#confirmBackoff
+    if (this.#cursor.saved.unconfirmed.length === 0 || performance.now() < backoff.atMs) return
     try {
       await this.confirm()
     } finally {
-      turn.waitMs = Math.min(CONFIRM_WAIT_MS_MAX, Math.max(this.#options.pollMs, 2 * turn.waitMs))
-      turn.atMs = performance.now() + turn.waitMs
+      backoff.waitMs = Math.min(
+        CONFIRM_WAIT_MS_MAX,
+        Math.max(this.#options.pollMs, 2 * backoff.waitMs),
+      )
+      backoff.atMs = performance.now() + backoff.waitMs
     }
   }
 
-  /** True when nothing is left to send. */
+  /** Sends the confirmations that the ledger lacks of one erasure. Returns true when none is left. */
   async #confirmOne(erasure: Uint8Array): Promise<boolean> {
     const { member } = this.#options
     const found = await collectConfirmations(this.#client, erasure, this.#call)
@@ -253,7 +257,10 @@ export class ErasureFollower {
     return found.missing.length === 0
   }
 
-  /** True once this custodian has destroyed the keys of what goes with an erasure at once. */
+  /**
+   * Has the originals and files that go with an erasure erased too. Returns true once this
+   * custodian has destroyed the keys of those that are erased without a delay.
+   */
   async #destroyLinked(erasure: Uint8Array, subject: Uint8Array): Promise<boolean> {
     const id = toHex(erasure)
     if (!this.#confirmFrom.has(id)) {

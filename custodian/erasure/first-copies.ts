@@ -1,5 +1,7 @@
 /**
- * Erases the first copy of a moved record when its patient erases the second (ADR 0147).
+ * Follows an erasure back along a moved visit (ADR 0147). A move leaves each record twice: the
+ * first copy is withdrawn in the wrong patient's chart, and the second is in the right patient's.
+ * When she erases the second, this erases the first.
  *
  * It works from the wrong patient's side, because an erasure of everything destroys the right
  * patient's notes of the move. It remembers nothing, so it can be repeated at any time. After
@@ -66,9 +68,10 @@ export async function eraseFirstCopies(
   if (log === undefined || log.head.erased || log.chart.isClosed) return true
   const notes = movesNotedIn([await parts.keys.patients.identity(subject)])
   const accounts = [...new Set(notes.map(({ to }) => to))]
-  const destinations = (
-    await Promise.all(accounts.map((each) => readDestination(parts, each)))
-  ).filter(({ allHeight, charts }) => allHeight < Infinity || charts.length > 0)
+  const allDestinations = await Promise.all(accounts.map((each) => readDestination(parts, each)))
+  const destinations = allDestinations.filter(
+    ({ allHeight, charts }) => allHeight < Infinity || charts.length > 0,
+  )
   if (destinations.length === 0) return true
 
   const undos = indexUndos(log)
@@ -91,7 +94,10 @@ export async function eraseFirstCopies(
   return isComplete
 }
 
-/** Does at once what would take one background pass for each move: the farthest chart goes first. */
+/**
+ * Erases first copies along a whole chain of moves, the farthest chart first. The background task
+ * would need one pass for each move.
+ */
 export async function eraseAlongMoves(parts: FollowUpParts, subject: Uint8Array): Promise<void> {
   // The iteration also visits what it adds.
   const accounts = new Set([toHex(subject)])
@@ -133,17 +139,17 @@ function listErasureHeights(
   { account, allHeight, charts }: Destination,
 ): number[] {
   // A visit that has moved back is no longer hers.
-  const hasVisit = moves.some(
-    (move) => moves.find(({ visit }) => isSameVisit(visit, move.visit))!.to === account,
-  )
-  const single = charts.flatMap((chart) => {
+  const latestMove = ({ visit }: MoveNote): MoveNote =>
+    moves.find((each) => isSameVisit(each.visit, visit))!
+  const hasVisit = moves.some((move) => latestMove(move).to === account)
+  const recordHeights = charts.flatMap((chart) => {
     const named = findSecondCopies(copy, chart)
-    const entries = named.length === 0 && hasVisit ? findTwins(copy, chart) : named
+    const entries = named.length === 0 && hasVisit ? findByTypeCodeAndDay(copy, chart) : named
     return entries.flatMap(
       (entry) => chart.heights.get(bytesToText(recordIdOf(chart.log.chart, entry))) ?? [],
     )
   })
-  return hasVisit && allHeight < Infinity ? [allHeight, ...single] : single
+  return hasVisit && allHeight < Infinity ? [allHeight, ...recordHeights] : recordHeights
 }
 
 function findSecondCopies(
@@ -154,8 +160,11 @@ function findSecondCopies(
   return everTagged(log, tagOf(instanceOf(`${typeOf(resource)}/${copyId({ record, resource })}`)))
 }
 
-/** A move joins a record to one that came ahead of it. Once that is erased, only its tags tell. */
-function findTwins({ resource }: FirstCopy, { log, tagOf }: PartlyErased): ChartEntry[] {
+/**
+ * Finds the entries with the first copy's type, code and day. A move joins a record to one that
+ * came ahead of it. Once that is erased, only its tags tell.
+ */
+function findByTypeCodeAndDay({ resource }: FirstCopy, { log, tagOf }: PartlyErased): ChartEntry[] {
   if (resource === undefined || isOriginal(resource) || isReusable(typeOf(resource))) return []
   const type = typeOf(resource)
   const date = recordDate(type, resource)
@@ -184,8 +193,9 @@ function indexUndos({ rows }: ChartLog): Undos {
 }
 
 /**
- * A move can be a mistake too. The first copy stays if staff have undone its erasure, if they had
- * reopened it before she erased, or if the record has got a new version in its first chart.
+ * Whether staff meant the first copy to stay. A move can be a mistake too. The first copy stays if
+ * staff have undone its erasure, if they had reopened it before she erased, or if the record has
+ * got a new version in its first chart.
  */
 function isKeptOnPurpose({ record, entry }: FirstCopy, erasedAt: number, undos: Undos): boolean {
   const name = bytesToText(record)

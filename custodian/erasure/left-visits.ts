@@ -22,7 +22,7 @@ export interface FirstCopy extends WithdrawnVersion {
 }
 
 export interface LeftVisit {
-  /** Those that are not erased, and do not wait for that. */
+  /** The visit's records that are neither erased nor waiting for their erasure. */
   readonly copies: readonly FirstCopy[]
   /** The visit numbers in its records, from `visitName`. */
   readonly names: readonly string[]
@@ -30,7 +30,10 @@ export interface LeftVisit {
   readonly isIncomplete: boolean
 }
 
-/** What each withdrawal for the wrong patient closed, even if it was undone since. */
+/**
+ * Lists the versions that each withdrawal for the wrong patient closed, even if it was undone
+ * since.
+ */
 export function listMisfiled({ chart, rows }: ChartLog): WithdrawnVersion[][] {
   const withdrawals: WithdrawnVersion[][] = []
   // A large visit takes several calls, of which all but the last are full.
@@ -47,6 +50,7 @@ export function listMisfiled({ chart, rows }: ChartLog): WithdrawnVersion[][] {
   return withdrawals
 }
 
+/** Opens the versions of one such withdrawal, to learn which visit they belong to. */
 export async function readLeftVisit(
   { client, keys, signal }: FollowUpParts,
   { chart, lost }: ChartLog,
@@ -57,11 +61,12 @@ export async function readLeftVisit(
   const opened = new Map<ChartEntry, Resource | undefined>()
   for await (const { entry, bytes } of readEntries({ client, packs: keys.packs, signal }, entries))
     opened.set(entry, bytes && parseUnlessFile(bytes))
+  const resources = [...opened.values()].filter((each) => each !== undefined)
   return {
     copies: kept
       .filter(({ record }) => !chart.waiting.has(bytesToText(record)))
       .map((version) => ({ ...version, resource: opened.get(version.entry) })),
-    names: [...new Set([...opened.values()].flatMap((each) => (each ? listVisitNames(each) : [])))],
+    names: [...new Set(resources.flatMap(listVisitNames))],
     isIncomplete: entries.some((entry) => !opened.has(entry) && !lost?.has(placeNumberOf(entry))),
   }
 }

@@ -69,7 +69,7 @@ export class MergedErasures {
     if (!head.erased && !rows.some((row) => announcedBy(row)?.length === 0)) return
     return this.#lock.run('reviews', async () => {
       const undecided = (await readGroupErasure(this.#parts, chart.subject))?.undecided ?? []
-      for (const account of undecided) await this.#open(fromHex(account))
+      for (const account of undecided) await this.#openReview(fromHex(account))
     })
   }
 
@@ -89,7 +89,11 @@ export class MergedErasures {
     })
   }
 
-  /** Undefined if the question no longer stands. After a failure, the review is still pending. */
+  /**
+   * Carries out a decision: approval erases the account, and rejection undoes the merge. Returns
+   * the review. Undefined if the question no longer stands. After a failure, the review is still
+   * pending.
+   */
   decide(id: Uint8Array, status: ReviewDecision, nowMs: number): Promise<Review | undefined> {
     const { reviews } = this.#parts.keys
     return this.#lock.run('reviews', async () => {
@@ -105,7 +109,8 @@ export class MergedErasures {
     })
   }
 
-  async #open(account: Uint8Array): Promise<void> {
+  /** Opens a pending review of the account, in place of any that was decided before. */
+  async #openReview(account: Uint8Array): Promise<void> {
     const { patients, reviews } = this.#parts.keys
     const { identity } = splitNotes(await patients.identity(account))
     const doubt: Doubt = { reason: 'erased-merge', about: account, account, identity, others: [] }

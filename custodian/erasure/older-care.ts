@@ -13,10 +13,16 @@ import {
 } from '../../primitives/calls/chart-log.ts'
 import { createTagDictionary, type TagDictionary } from '../../privacy/tags.ts'
 
-/** Later care may cite these. A drug goes by itself once all records that cite it are erased. */
+/**
+ * These types do not count as care, because later care may cite them. A drug is erased by itself
+ * once all records that cite it are.
+ */
 const CITED_TYPES = ['Patient', 'Medication', ...PROVIDER_TYPES]
 
-/** A record is older only if no sender has written a version of it above this height. */
+/**
+ * Lists the records from before the erasure at `height`, and says whether the chart has newer ones.
+ * A record is older only if no sender has written a version of it above this height.
+ */
 export async function splitCare(
   stored: StoredChart,
   tagKey: Uint8Array | undefined,
@@ -30,6 +36,7 @@ export async function splitCare(
   return { older, hasNewer: older.length < care.length }
 }
 
+/** Lists the chart's records, except internal ones, erased ones and those of `CITED_TYPES`. */
 function listCare(stored: StoredChart, tags: TagDictionary | undefined): ChartRecord[] {
   const { log, originals } = stored
   const meanings = CITED_TYPES.flatMap((type) => typeAndCodes(type, []))
@@ -65,7 +72,10 @@ async function isWrittenSince(
   return versions.some(({ format, registeredAt }) => format !== 2 && registeredAt > height)
 }
 
-/** A repack, or the version before without the names of other records. False if that is unknown. */
+/**
+ * Whether the custodian wrote this version itself: as a repack, or to take the names of other
+ * records out of the version before. False if that is unknown.
+ */
 async function isCustodiansCopy(
   stored: StoredChart,
   entry: ChartEntry,
@@ -78,8 +88,8 @@ async function isCustodiansCopy(
     const bytes = each && (await stored.noteOf(each))
     return bytes && decodeNote(bytes)?.content
   }
-  const [now, then] = await Promise.all([readNote(entry), readNote(before)])
-  if (now?.kind === 'copyOf') return true
-  if (now === undefined || then?.kind !== 'digest' || tags === undefined) return false
-  return equalBytes(now.value, keyedDigest(tags, then.value))
+  const [content, previous] = await Promise.all([readNote(entry), readNote(before)])
+  if (content?.kind === 'copyOf') return true
+  if (content === undefined || previous?.kind !== 'digest' || tags === undefined) return false
+  return equalBytes(content.value, keyedDigest(tags, previous.value))
 }

@@ -35,13 +35,16 @@ export type Prove = (keys: readonly Uint8Array[]) => Promise<(Uint8Array | undef
 
 export interface ProvenState {
   readonly values: Prove
-  /** For the contracts' code. No row is older than one that was read before it. */
+  /**
+   * Returns a state that the contracts' code can read. No row is older than one that was read
+   * before it.
+   */
   rows(): RemoteState
   /** The time of a final block at which nothing was under the key. Undefined if something is. */
   absentAtMs(key: Uint8Array): Promise<number | undefined>
 }
 
-export function provenStateOf(client: Client, options: SignedOptions): ProvenState {
+export function createProvenState(client: Client, options: SignedOptions): ProvenState {
   return {
     async values(keys) {
       const found = new Map<string, Uint8Array | undefined>()
@@ -56,27 +59,30 @@ export function provenStateOf(client: Client, options: SignedOptions): ProvenSta
   }
 }
 
-async function required<T>(prove: Prove, schema: Schema<T>, keys: Uint8Array[]): Promise<T[]> {
+async function proveRequired<T>(prove: Prove, schema: Schema<T>, keys: Uint8Array[]): Promise<T[]> {
   return (await prove(keys)).map((value, i) => {
     if (value !== undefined) return decode(schema, value)
-    throw unproven(keys[i]!)
+    throw unprovenError(keys[i]!)
   })
 }
 
-const unproven = (key: Uint8Array): SteleError =>
+const unprovenError = (key: Uint8Array): SteleError =>
   new SteleError({
     code: 'CUSTODIAN_ERASURE_UNPROVEN',
     message: 'the node reports an erasure that the state does not have',
     details: { key: toHex(key) },
   })
 
-/** The erasure's row is read first, so all other rows are of a state that has it. */
+/**
+ * Proves which records and packs an erasure covers. The erasure's row is read first, so all other
+ * rows are of a state that has it.
+ */
 async function proveScope(
   state: RemoteState,
   { subject, position }: ErasureRow,
 ): Promise<Omit<ProvenErasure, 'id'>> {
   const row = await state.read((reader) => reader.get(logRows, subject, position))
-  if (row?.change.kind !== 'erasure') throw unproven(erasureKeys.chartRow(subject, position))
+  if (row?.change.kind !== 'erasure') throw unprovenError(erasureKeys.chartRow(subject, position))
   const scope = erasureScope(subject, row)
   const positions = await state.read((reader) =>
     erasedPositions(reader, subject, position, state.map),
@@ -88,7 +94,8 @@ async function proveScope(
       const kept = new KeptSlots(reader, subject)
       return state.map(page, (at) => {
         const pack = packAt(reader, subject, at)?.pack.slice()
-        return pack ? [{ pack, slots: scope.all ? [] : kept.logged(at) }] : []
+        if (pack === undefined) return []
+        return [{ pack, slots: scope.all ? [] : kept.logged(at) }]
       })
     })
     packs.push(...found.flat())
@@ -110,8 +117,8 @@ export async function proveErasures(
   to: number,
 ): Promise<ProvenErasure[]> {
   const positions = Array.from({ length: to - from }, (_, i) => erasureKeys.listed(from + i))
-  const ids = await required(state.values, fixedBytes(32), positions)
-  const rows = await required(state.values, erasureRow, ids.map(erasureKeys.erasure))
+  const ids = await proveRequired(state.values, fixedBytes(32), positions)
+  const rows = await proveRequired(state.values, erasureRow, ids.map(erasureKeys.erasure))
   const proven: ProvenErasure[] = []
   for (const [i, row] of rows.entries())
     proven.push({ ...(await proveScope(state.rows(), row)), id: ids[i]! })
@@ -124,7 +131,7 @@ export async function* erasedPatients(state: ProvenState): AsyncGenerator<Uint8A
     const keys = Array.from({ length: ERASURES_AT_ONCE }, (_, i) => erasureKeys.listed(from + i))
     const ids = (await state.values(keys)).flatMap((id) => (id ? [decode(fixedBytes(32), id)] : []))
     if (ids.length === 0) return
-    const rows = await required(state.values, erasureRow, ids.map(erasureKeys.erasure))
+    const rows = await proveRequired(state.values, erasureRow, ids.map(erasureKeys.erasure))
     const charts = state.rows()
     const found = await charts.read((reader) =>
       charts.map(rows, ({ subject }) => reader.get(heads, subject)),
@@ -134,12 +141,12 @@ export async function* erasedPatients(state: ProvenState): AsyncGenerator<Uint8A
 }
 
 /** The member that keeps a chart now, which may have inherited it. */
-export async function keeperOf(state: ProvenState, subject: Uint8Array): Promise<number> {
+export async function proveKeeper(state: ProvenState, subject: Uint8Array): Promise<number> {
   const keeper = await state.rows().read((reader) => {
     const account = reader.get(accounts, subject)
     return account && custodianMember(reader, account.member)
   })
-  if (keeper === undefined) throw unproven(accounts.keyOf(subject))
+  if (keeper === undefined) throw unprovenError(accounts.keyOf(subject))
   return keeper
 }
 

@@ -15,7 +15,7 @@ import type { Logger } from '../../primitives/ports.ts'
 import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
 import type { PackKeyStore } from '../keys/pack-key-store.ts'
 import type { HealthCheck } from '../../institution/core/health-checks.ts'
-import { readMark } from '../backup/recovery-mark.ts'
+import { readRecoveryMark } from '../backup/recovery-mark.ts'
 import { settledEnrollers } from '../backup/custody.ts'
 
 /** Charts compared at each end of the list: a new folder lacks the oldest, an old copy the newest. */
@@ -38,7 +38,7 @@ export interface KeyCheckParts {
 
 export class KeyCheck {
   readonly background: readonly Task[]
-  /** Undefined until a comparison has completed. */
+  /** Whether the folder lacks keys. Undefined until a comparison has completed. */
   isMissing: boolean | undefined
   readonly #parts: KeyCheckParts
   readonly #call: RequestOptions
@@ -73,7 +73,7 @@ export class KeyCheck {
     const state = remoteState(client, 'rising', this.#call)
     const hasCharts = listed !== undefined && listed.total > 0
     const settled = hasCharts ? await state.read((reader) => settledEnrollers(reader, member)) : []
-    const mark = await readMark(directory)
+    const mark = await readRecoveryMark(directory)
     this.isMissing =
       mark === 'unfinished' ||
       (await lacksSampledKeys(this.#parts, settled, this.#call, ({ height }) => height > mark))
@@ -89,15 +89,18 @@ export class KeyCheck {
 
 type SampledPack = PackChange & { readonly height: bigint }
 
-/** Whether the folder lacks a pack that `counts`, in the oldest or newest charts of these members. */
+/**
+ * Whether the folder lacks the keys of a required pack, in the oldest or newest charts of these
+ * members.
+ */
 export async function lacksSampledKeys(
   { client, packs }: Pick<KeyCheckParts, 'client' | 'packs'>,
   enrollers: readonly number[],
   call: RequestOptions,
-  counts: (pack: SampledPack) => boolean | Promise<boolean>,
+  isRequired: (pack: SampledPack) => boolean | Promise<boolean>,
 ): Promise<boolean> {
   for (const each of await samplePacks(client, enrollers, call))
-    if ((await packs.getIntact(each.pack)) === undefined && (await counts(each))) return true
+    if ((await packs.getIntact(each.pack)) === undefined && (await isRequired(each))) return true
   return false
 }
 
@@ -136,7 +139,8 @@ export function packsAtEnds(state: RemoteState, subject: Uint8Array): Promise<Sa
     const count = (head?.revision ?? 0) + (head?.pending?.packs.length ?? 0)
     const length = Math.min(count, 2 * ROWS)
     const kept = new KeptSlots(reader, subject)
-    return Array.from({ length }, (_, i) => (i < ROWS ? i : count - length + i))
+    const positionsAtEnds = Array.from({ length }, (_, i) => (i < ROWS ? i : count - length + i))
+    return positionsAtEnds
       .filter((at) => kept.logged(at).length > 0)
       .map((at) => ({
         ...packAt(reader, subject, at)!,

@@ -17,7 +17,7 @@ import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
 import { PATIENTS_LOST } from '../../custodian-api/errors.ts'
 import type { PackKeyStore } from '../keys/pack-key-store.ts'
 import { packsAtEnds, samplePacks } from './key-check.ts'
-import { readMark } from '../backup/recovery-mark.ts'
+import { readRecoveryMark } from '../backup/recovery-mark.ts'
 import { settledEnrollers } from '../backup/custody.ts'
 
 const SCHEDULE = { firstMs: 0, intervalMs: 5_000, retryMs: 500 }
@@ -30,12 +30,13 @@ export interface Folder {
 }
 
 /**
- * Looks for patient files and held messages, whose keys only this custodian can have kept. A damaged
- * file, a pack that a program stored by itself, and an unfinished succession do not count.
+ * Whether the folder lacks patients that the ledger shows. It samples the packs of patient files
+ * and held messages, whose keys only this custodian can have kept. A damaged file, a pack that a
+ * program stored by itself, and an unfinished succession do not count.
  */
 export async function lacksPatients(folder: Folder, call: RequestOptions = {}): Promise<boolean> {
   const { directory, member, client, packs } = folder
-  const mark = await readMark(directory)
+  const mark = await readRecoveryMark(directory)
   if (mark === 'unfinished') return true
   const listed = await client
     .callSigned('custody_subjects', { consistency: 'linearizable' }, call)
@@ -53,7 +54,10 @@ export async function lacksPatients(folder: Folder, call: RequestOptions = {}): 
   return false
 }
 
-/** Compares from the start until the folder is whole. Later, nothing on the ledger closes it again. */
+/**
+ * Repeats `lacksPatients` from the start until the folder is whole. After that, nothing on the
+ * ledger blocks requests again.
+ */
 export class PatientGuard {
   readonly background: readonly Task[]
   #isLacking: boolean | undefined
@@ -72,14 +76,21 @@ export class PatientGuard {
     this.background = [{ schedule: SCHEDULE, failure, pass, isDone: () => !this.#isLacking }]
   }
 
-  /** Undefined if the first comparison has not ended within `waitMs`. */
+  /**
+   * Whether the folder lacks patients. Undefined if the first comparison has not ended within
+   * `waitMs`.
+   */
   async isLacking(waitMs: number): Promise<boolean | undefined> {
     if (this.#isLacking === undefined)
       await Promise.race([this.#compared.promise, sleep(waitMs, undefined, { ref: false })])
-    return !exists(join(this.#folder.directory, 'keys', 'check')) || this.#isLacking
+    const isFolderGone = !exists(join(this.#folder.directory, 'keys', 'check'))
+    return isFolderGone || this.#isLacking
   }
 
-  /** Throws `CUSTODIAN_CATCHING_UP`, after which clients of every release try again. */
+  /**
+   * Throws `CUSTODIAN_CATCHING_UP` unless the folder has all patients. Clients of every release
+   * then try again.
+   */
   async requireAll(waitMs: number): Promise<void> {
     const isLacking = await this.isLacking(waitMs)
     if (isLacking === false) return

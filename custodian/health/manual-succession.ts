@@ -1,9 +1,12 @@
-/** Says until when a succession from before protocol 5 waits. Only a recovery brings its keys. */
+/**
+ * Tells the operator what to do about charts that were inherited before protocol 5. Their keys do
+ * not arrive by themselves, but only through `stele custody recover`.
+ */
 import { lossCounts } from '../../contracts/charts/losses.ts'
 import { packs, recoveries } from '../../contracts/charts/tables.ts'
 import { successionWaits } from '../../custodian-api/succession.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
-import { readMark } from '../backup/recovery-mark.ts'
+import { readRecoveryMark } from '../backup/recovery-mark.ts'
 import type { Succession } from '../backup/custody.ts'
 import { lacksSampledKeys, type KeyCheckParts } from './key-check.ts'
 
@@ -12,7 +15,10 @@ const COMMAND = '`stele custody recover`'
 
 export class ManualSuccessions {
   readonly #parts: KeyCheckParts
-  /** By departed member. A recovery stops the custodian, so one comparison is enough. */
+  /**
+   * Departed member → whether its keys are missing. A recovery stops the custodian, so one
+   * comparison is enough.
+   */
   readonly #lacksKeys = new Map<number, boolean>()
   #waiting:
     | { readonly departed: number; readonly fromMs: number; readonly untilMs: number }
@@ -33,16 +39,19 @@ export class ManualSuccessions {
     return successionWaits(departed, step).message
   }
 
-  /** Asks the node nothing once the folder is known to have the keys. */
+  /**
+   * Sets `status` from the first succession whose keys are missing. Asks the node nothing once the
+   * folder is known to have the keys.
+   */
   async follow(successions: readonly Succession[]): Promise<void> {
     const { client, member, logger, signal } = this.#parts
     for (const { departed, enrollers } of successions) {
       if (!this.#lacksKeys.has(departed))
-        this.#lacksKeys.set(departed, await this.#compare(enrollers))
+        this.#lacksKeys.set(departed, await this.#areKeysMissing(enrollers))
       if (!this.#lacksKeys.get(departed)) continue
       const state = remoteState(client, 'final', { timeoutMs: CALL_MS, signal })
-      const { from = 0n, until = 0n } =
-        (await state.read((reader) => reader.get(recoveries, member))) ?? {}
+      const recovery = await state.read((reader) => reader.get(recoveries, member))
+      const { from = 0n, until = 0n } = recovery ?? {}
       const before = this.status
       this.#waiting = { departed, fromMs: Number(from), untilMs: Number(until) }
       if (this.status !== before)
@@ -51,10 +60,10 @@ export class ManualSuccessions {
     }
   }
 
-  async #compare(enrollers: readonly number[]): Promise<boolean> {
+  async #areKeysMissing(enrollers: readonly number[]): Promise<boolean> {
     const { client, directory, signal } = this.#parts
     const call = { timeoutMs: CALL_MS, signal }
-    const mark = await readMark(directory)
+    const mark = await readRecoveryMark(directory)
     // The mark may be older than the succession, so the ledger must show a loss in that chart too.
     const hasLoss = (pack: Uint8Array): Promise<boolean> =>
       remoteState(client, 'final', call).read(

@@ -15,7 +15,7 @@ export interface CustodianReadings {
   readonly identity: IdentityReadings
 }
 
-/** Returns the function to call before each scrape. */
+/** Registers the metrics, and returns the function that updates them before each scrape. */
 export function createCustodianMetrics(register: MetricsRegister) {
   const keysMissing = register.gauge(
     'stele_custodian_keys_missing',

@@ -10,7 +10,10 @@ import { entryKeys } from '../../custodian-api/messages/pack-keys.ts'
 
 const fileSchema = struct({ subject: fixedBytes(32), keptAtMs: u64, entries: entryKeys })
 
-/** `keptAtMs` tells how long a pack that is not on the ledger has waited for its registration. */
+/**
+ * A pack's keys as they are stored. `keptAtMs` tells how long a pack that is not on the ledger has
+ * waited for its registration.
+ */
 export type KeptPackKeys = PackKeys & { readonly keptAtMs: bigint }
 
 /** An add-on starts its notes with a word such as `stele-genomics`, and finds its packs by that. */
@@ -49,7 +52,10 @@ export class PackKeyStore {
     return this.#files.start()
   }
 
-  /** On disk when this returns. The keys of a pack never change: others give `KEY_STORE_CONFLICT`. */
+  /**
+   * Stores a pack's keys durably. They never change: other keys for the same pack give
+   * `KEY_STORE_CONFLICT`.
+   */
   put({ subject, pack, entries: given }: PackKeys, nowMs: number): Promise<void> {
     return this.#locks.run(toHex(pack), async () => {
       const found = await this.get(pack)
@@ -87,7 +93,7 @@ export class PackKeyStore {
     })
   }
 
-  /** A damaged object counts as present. */
+  /** Whether the pack's keys are stored. A damaged object counts as present. */
   has(pack: Uint8Array): Promise<boolean> {
     return this.get(pack).then(Boolean, (error: unknown) => {
       if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error

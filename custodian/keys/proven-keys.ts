@@ -1,4 +1,4 @@
-/** Gathers the keys that a dealing of a pack must cover. */
+/** Gathers a pack's entry keys for a dealing, which splits them into shares for the nodes. */
 import type { PackKeys } from '../../client/packs/deal-keys.ts'
 import { origins } from '../../contracts/charts/compaction-tables.ts'
 import { keptFinder, packAt } from '../../contracts/charts/kept-packs.ts'
@@ -9,11 +9,14 @@ import { groupBy } from '../../primitives/group-by.ts'
 import type { Reader } from '../../contracts/runtime/table.ts'
 import type { ReadParts } from '../../institution/charts/read-entries.ts'
 
-/** `needless`: the pack is unknown, erased or retired. `missing`: the folder lacks one of its keys. */
+/**
+ * A pack's keys, or why there are none. `needless`: the pack is unknown, erased or retired.
+ * `missing`: the folder lacks one of its keys.
+ */
 export type KeysToDeal = PackKeys | 'needless' | 'missing'
 
 /** The kept slots of a pack, each with the logged pack and slot under which its key is stored. */
-function placesOf(reader: Reader, pack: Uint8Array, slots: readonly number[]) {
+function locateKeys(reader: Reader, pack: Uint8Array, slots: readonly number[]) {
   const subject = reader.get(packs, pack)?.subject
   const moved = reader.get(origins, pack)
   if (subject === undefined) return undefined
@@ -21,13 +24,15 @@ function placesOf(reader: Reader, pack: Uint8Array, slots: readonly number[]) {
   const places = slots.map((slot) => {
     const origin = bySlot?.get(slot)
     const logged = origin ? packAt(reader, subject, origin.position)!.pack : pack
-    return { slot, logged, from: origin?.slot ?? slot }
+    return { slot, logged, loggedSlot: origin?.slot ?? slot }
   })
   return places.length === 0 ? undefined : { subject, places }
 }
 
 /**
- * One answer for each pack. Keys are stored once, under the logged packs, so erasure and recovery
+ * Loads the keys of each pack's entries that are not erased, in the order of `ids`.
+ *
+ * Keys are stored once, under the logged packs, so erasure and recovery
  * need not know of compaction. Only a proven erasure leaves a slot out, so a lying node cannot make
  * a record unreadable.
  */
@@ -38,20 +43,19 @@ export async function keysToDeal(
 ): Promise<KeysToDeal[]> {
   const proven = await state.read((reader) => {
     const keptOf = keptFinder(reader)
-    return state.map(ids, (pack) => placesOf(reader, pack, keptOf(pack)))
+    return state.map(ids, (pack) => locateKeys(reader, pack, keptOf(pack)))
   })
-  const keysOf = async (pack: Uint8Array, i: number): Promise<KeysToDeal> => {
+  const loadKeys = async (pack: Uint8Array, i: number): Promise<KeysToDeal> => {
     if (proven[i] === undefined) return 'needless'
     const { subject, places } = proven[i]
     const entries: PackKeys['entries'][number][] = []
     for (const [logged, list] of groupBy(places, (place) => place.logged)) {
-      const held = new Map(
-        (await store.getIntact(logged))?.entries.map((each) => [each.slot, each]),
-      )
-      if (!list.every(({ from }) => held.has(from))) return 'missing'
-      for (const { slot, from } of list) entries.push({ ...held.get(from)!, slot })
+      const stored = await store.getIntact(logged)
+      const held = new Map(stored?.entries.map((each) => [each.slot, each]))
+      if (!list.every(({ loggedSlot }) => held.has(loggedSlot))) return 'missing'
+      for (const { slot, loggedSlot } of list) entries.push({ ...held.get(loggedSlot)!, slot })
     }
     return { subject, pack, entries: entries.sort((a, b) => a.slot - b.slot) }
   }
-  return Promise.all(ids.map(keysOf))
+  return Promise.all(ids.map(loadKeys))
 }

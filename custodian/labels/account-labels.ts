@@ -1,4 +1,10 @@
-/** The state that an account's label log folds to: the labels, and where each is backed up. */
+/**
+ * One account's labels in memory, built by replaying the frames of its label log.
+ *
+ * The labels say how confidential each resource is, and which others it cites. Each item must
+ * survive the loss of the custodian's folder, either in a memo, which is an encrypted note in the
+ * record's own entry, or in a backup copy. This class tracks which items are in neither yet.
+ */
 import { LabelGraph } from '../../custodian-api/labels/graph.ts'
 import {
   covers,
@@ -19,8 +25,8 @@ const ITEMS_PER_FRAME = 1_000
 export type BackupState = 'unsaved' | 'packed' | 'copied'
 
 /** The last complete backup. */
-export interface Mark {
-  /** Of the tag key and the identity, in hex. */
+export interface BackupMark {
+  /** The hash of the tag key and the identity, in hex. */
   readonly digest: string
   /** The chart's revision before it. It reflects every erasure below that. */
   readonly revision: number
@@ -36,6 +42,7 @@ export interface Recovery {
   readonly asOfMs: number
 }
 
+/** One change in a label log, which is stored as JSON. */
 export type Frame =
   | Recovery
   | { readonly kind: 'add'; readonly place: BackupState; readonly items: readonly ItemJson[] }
@@ -43,12 +50,13 @@ export type Frame =
   | {
       readonly kind: 'copied'
       readonly ids: readonly string[]
-      readonly mark: Mark
+      readonly mark: BackupMark
       readonly memosFrom: number
     }
   /** Something was taken back, which an increment cannot say. */
   | { readonly kind: 'epoch'; readonly epoch: string; readonly memosFrom: number | null }
 
+/** Groups items into `add` frames by their backup state. */
 export function* addFrames(
   items: Iterable<Item>,
   placeOf: (item: Item) => BackupState,
@@ -56,7 +64,8 @@ export function* addFrames(
   const waiting: Record<BackupState, ItemJson[]> = { copied: [], packed: [], unsaved: [] }
   for (const item of items) {
     const place = placeOf(item)
-    if (waiting[place].push(toJson(item)) === ITEMS_PER_FRAME)
+    waiting[place].push(toJson(item))
+    if (waiting[place].length === ITEMS_PER_FRAME)
       yield { kind: 'add', place, items: waiting[place].splice(0) }
   }
   for (const place of Object.keys(waiting) as BackupState[])
@@ -69,13 +78,14 @@ export class AccountLabels {
   readonly unsaved = new Map<string, Item>()
   /** The ids of the items that every full copy must hold. */
   readonly copied = new Set<string>()
+  /** Changes whenever the next backup must be a full copy. */
   epoch = ''
-  mark: Mark | undefined
+  mark: BackupMark | undefined
   /** Memos below this position of the chart were forgotten. Null until a backup has fixed it. */
   memosFrom: number | null = 0
   recovery: Recovery = { kind: 'recovery', isPartial: false, asOfMs: 0 }
 
-  /** Returns whether the log needs the item. */
+  /** Adds an item, and returns whether it must be appended to the log. */
   add(item: Item, place: BackupState): boolean {
     const id = idOf(item)
     const isNew = this.graph.add(item)
@@ -85,25 +95,29 @@ export class AccountLabels {
   }
 
   apply(frame: Frame): void {
-    if (frame.kind === 'add') {
-      for (const json of frame.items) this.add(fromJson(json), frame.place)
-      return
+    switch (frame.kind) {
+      case 'add':
+        for (const json of frame.items) this.add(fromJson(json), frame.place)
+        return
+      case 'recovery':
+        this.recovery = frame
+        return
+      case 'epoch':
+        this.epoch = frame.epoch
+        this.memosFrom = frame.memosFrom
+        this.mark = undefined
+        return
+      case 'packed':
+        for (const id of frame.ids) this.unsaved.delete(id)
+        return
+      case 'copied':
+        for (const id of frame.ids) {
+          this.unsaved.delete(id)
+          this.copied.add(id)
+        }
+        this.mark = frame.mark
+        this.memosFrom = frame.memosFrom
     }
-    if (frame.kind === 'recovery') {
-      this.recovery = frame
-      return
-    }
-    if (frame.kind === 'epoch') {
-      this.epoch = frame.epoch
-      this.memosFrom = frame.memosFrom
-      this.mark = undefined
-      return
-    }
-    for (const id of frame.ids) this.unsaved.delete(id)
-    if (frame.kind === 'packed') return
-    for (const id of frame.ids) this.copied.add(id)
-    this.mark = frame.mark
-    this.memosFrom = frame.memosFrom
   }
 
   /** The ids of the unsaved items that a recovery would find in memos with these labels. */
@@ -125,10 +139,14 @@ export class AccountLabels {
     )
   }
 
-  /** A verdict comes with the resources of its name, by which an erasure finds it in the copy. */
+  /**
+   * Lists the items for a full backup copy, or for an increment. A verdict comes with the resources
+   * of its name, by which an erasure finds it in the copy.
+   */
   itemsToCopy(isFull: boolean): Item[] {
     const ids = new Set([...(isFull ? this.copied : []), ...this.unsaved.keys()])
     const items: Item[] = []
+    // The iteration also visits the ids that it adds.
     for (const id of ids) {
       const item = this.graph.get(id)!
       items.push(item)

@@ -1,4 +1,9 @@
-/** Keeps each account's labels as a log on disk, and those in use folded in memory. */
+/**
+ * Keeps each account's labels (`account-labels.ts`) as a log on disk, and caches those in use.
+ *
+ * A write of records calls `begin` to add their labels and learn their levels, `finish` once they
+ * are stored, and `settle` once it has raised the levels of the records that cite them.
+ */
 import { randomUUID } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
 import { FULL_SPEED, gently } from '../../host/gently.ts'
@@ -8,7 +13,7 @@ import { diskError } from '../../storage/disk.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import type { RememberedLabels } from '../../custodian-api/patients/patient-file.ts'
 import { AccountLabels, addFrames } from './account-labels.ts'
-import type { Frame, Mark, BackupState } from './account-labels.ts'
+import type { Frame, BackupMark, BackupState } from './account-labels.ts'
 import { LabelGraph } from '../../custodian-api/labels/graph.ts'
 import {
   covers,
@@ -27,7 +32,10 @@ import type {
 } from '../../custodian-api/messages/labels.ts'
 import { isRemnant, remnantId, withoutRecords } from '../../custodian-api/labels/remnants.ts'
 
-/** In items, of about 800 bytes each. A larger log counts as `countedMax`, so that it stays. */
+/**
+ * The cache's bounds, in items of about 800 bytes each. A larger log counts as `countedMax`, so
+ * that it stays.
+ */
 const CACHE = { items: 400_000, countedMax: 100_000, perAccount: 120 } as const
 
 /** Patient files of version 1 hold labels, which move to the log before it first changes. */
@@ -41,12 +49,16 @@ interface LabelParts extends EarlierFiles {
   readonly beforeChange: (account: Uint8Array) => Promise<void>
 }
 
-interface Loaded {
+/** An account's open log. Only the holder of the account's lock uses it. */
+interface OpenLog {
   readonly account: Uint8Array
   readonly state: AccountLabels
   readonly generation: number
+  /** Labels of a version 1 patient file that have yet to move to the log. */
   readonly earlier: Item[]
+  /** The offset of the next frame. */
   end: number
+  /** The file's stamp when it was last read or written. */
   stamp: string | undefined
 }
 
@@ -59,7 +71,7 @@ const newEpoch = (memosFrom: number | null): Frame => ({
   memosFrom,
 })
 
-function* encoded(...lists: Iterable<Frame>[]): Generator<string> {
+function* encodeFrames(...lists: Iterable<Frame>[]): Generator<string> {
   for (const frames of lists) for (const frame of frames) yield JSON.stringify(frame)
 }
 
@@ -68,7 +80,7 @@ export class LabelStore {
   readonly #earlier: EarlierFiles
   readonly #beforeChange: LabelParts['beforeChange']
   readonly #locks = new KeyedLock()
-  readonly #cache = new LRUCache<string, Loaded>({
+  readonly #cache = new LRUCache<string, OpenLog>({
     maxSize: CACHE.items,
     sizeCalculation: ({ state }) => Math.min(CACHE.perAccount + state.graph.size, CACHE.countedMax),
   })
@@ -85,22 +97,25 @@ export class LabelStore {
   }
 
   read<T>(account: Uint8Array, read: (state: AccountLabels) => T): Promise<T> {
-    return this.#use(account, async ({ state }) => read(state))
+    return this.#withLog(account, async ({ state }) => read(state))
   }
 
-  /** Whether every memo must be read. `asOfMs` is the time of the chart's last erasure. */
+  /**
+   * Marks a missing log as partial, and returns whether the recovery must read every memo. `asOfMs`
+   * is the time of the chart's last erasure.
+   */
   beginRecovery(account: Uint8Array, asOfMs: number): Promise<boolean> {
-    return this.#use(account, async (loaded) => {
+    return this.#withLog(account, async (loaded) => {
       const { graph, recovery } = loaded.state
       if (graph.size === 0 && (loaded.end === 0 || recovery.isPartial))
-        await this.#note(loaded, { kind: 'recovery', isPartial: true, asOfMs })
+        await this.#applyAndAppend(loaded, { kind: 'recovery', isPartial: true, asOfMs })
       return loaded.state.recovery.isPartial
     })
   }
 
   setPartial(account: Uint8Array, isPartial: boolean): Promise<void> {
-    return this.#use(account, (loaded) =>
-      this.#note(loaded, { ...loaded.state.recovery, isPartial }),
+    return this.#withLog(account, (loaded) =>
+      this.#applyAndAppend(loaded, { ...loaded.state.recovery, isPartial }),
     )
   }
 
@@ -108,12 +123,12 @@ export class LabelStore {
     return this.read(account, ({ graph }) => labelsOf([...graph.items()]))
   }
 
-  /** On disk when this returns. */
+  /** Adds labels, which are on disk when this returns. */
   add(account: Uint8Array, labels: RememberedLabels, place: BackupState): Promise<void> {
-    return this.#use(account, (loaded) => this.#add(loaded, labels, place))
+    return this.#withLog(account, (loaded) => this.#add(loaded, labels, place))
   }
 
-  async #add(loaded: Loaded, labels: RememberedLabels, place: BackupState): Promise<void> {
+  async #add(loaded: OpenLog, labels: RememberedLabels, place: BackupState): Promise<void> {
     const added: Item[] = []
     const pause = gently(undefined, FULL_SPEED)
     for (const item of itemsOf(labels)) {
@@ -124,11 +139,13 @@ export class LabelStore {
     if (added.length > 0) await this.#append(loaded, frames, true)
   }
 
+  /** Adds a write's labels, and returns what is known about its resources. A preview stores nothing. */
   begin({ subject, labels, isPreview }: AddLabels): Promise<LabelsAdded> {
-    return this.#use(subject, async (loaded) => {
+    return this.#withLog(subject, async (loaded) => {
       const { graph } = loaded.state
-      if (!isPreview) await this.#add(loaded, labels, 'unsaved')
-      return (isPreview ? LabelGraph.of(labels, graph) : graph).about(labels.resources)
+      if (isPreview) return LabelGraph.of(labels, graph).about(labels.resources)
+      await this.#add(loaded, labels, 'unsaved')
+      return graph.about(labels.resources)
     })
   }
 
@@ -147,9 +164,12 @@ export class LabelStore {
     }
   }
 
-  /** As `begin`, in place of these resources' references and of the verdicts that are theirs alone. */
+  /**
+   * As `begin`, but the labels replace these resources' earlier references, and the verdicts that
+   * only they had.
+   */
   replace({ subject, labels, isPreview }: AddLabels): Promise<LabelsAdded> {
-    return this.#use(subject, async (loaded) => {
+    return this.#withLog(subject, async (loaded) => {
       const { graph, recovery } = loaded.state
       const known = labelsOf([...graph.items()])
       const ids = new Set([...labels.resources, ...labels.resources.map(remnantId)].map(idOf))
@@ -162,44 +182,54 @@ export class LabelStore {
         await this.#migrate(loaded)
         // The memos of stored entries would bring the old labels back in a recovery.
         const frames = addFrames(next.items(), () => 'copied')
-        await this.#rewrite(subject, encoded([newEpoch(null), recovery], frames))
+        await this.#rewrite(subject, encodeFrames([newEpoch(null), recovery], frames))
       }
       return next.about(labels.resources)
     })
   }
 
+  /**
+   * Notes which labels the stored entries carry in their memos. Returns the records that may need a
+   * higher level.
+   */
   finish({ subject, packed, others }: FinishLabels): Promise<Inherited[]> {
-    return this.#use(subject, async (loaded) => {
+    return this.#withLog(subject, async (loaded) => {
       const ids = loaded.state.savedBy(packed)
-      if (ids.length > 0) await this.#note(loaded, { kind: 'packed', ids })
+      if (ids.length > 0) await this.#applyAndAppend(loaded, { kind: 'packed', ids })
       return loaded.state.graph.needs(others && [...packed.resources, ...others])
     })
   }
 
-  /** In memory only, so the first write after a start checks every closed record again. */
+  /**
+   * Notes that these records have their inherited levels. This is kept in memory only, so the first
+   * write after a start checks every closed record again.
+   */
   settle(account: Uint8Array, inherited: readonly Inherited[]): Promise<void> {
-    return this.#use(account, async ({ state }) =>
+    return this.#withLog(account, async ({ state }) =>
       inherited.forEach((each) => state.graph.settle(each)),
     )
   }
 
-  /** After an undo, which may bring back records that were closed when their level rose. */
+  /**
+   * Forgets what `settle` has noted. An undo may bring back records that were closed when their
+   * level rose.
+   */
   unsettle(): void {
     this.#generation++
   }
 
-  /** What changed during the backup stays unsaved. */
+  /** Notes a finished backup. What changed during the backup stays unsaved. */
   backedUp(
     account: Uint8Array,
     { epoch, unsaved, memosFrom }: Snapshot,
-    mark: Mark,
+    mark: BackupMark,
   ): Promise<void> {
-    return this.#use(account, async (loaded) => {
+    return this.#withLog(account, async (loaded) => {
       const { state } = loaded
       if (state.epoch !== epoch) return
       const isSaved = (id: string): boolean =>
         state.unsaved.has(id) && covers(unsaved.get(id)!, state.unsaved.get(id)!)
-      await this.#note(loaded, {
+      await this.#applyAndAppend(loaded, {
         kind: 'copied',
         ids: [...unsaved.keys()].filter(isSaved),
         mark,
@@ -210,9 +240,9 @@ export class LabelStore {
 
   /** Makes the next backup a full copy. A recovery passes the `memosFrom` of the copies. */
   outdateCopies(account: Uint8Array, memosFrom = 0): Promise<void> {
-    return this.#use(account, (loaded) => {
+    return this.#withLog(account, (loaded) => {
       const own = loaded.state.memosFrom
-      return this.#note(loaded, newEpoch(own === null ? null : Math.max(own, memosFrom)))
+      return this.#applyAndAppend(loaded, newEpoch(own === null ? null : Math.max(own, memosFrom)))
     })
   }
 
@@ -222,7 +252,7 @@ export class LabelStore {
     records: readonly Uint8Array[],
     timeMs: number,
   ): Promise<void> {
-    return this.#use(account, async (loaded) => {
+    return this.#withLog(account, async (loaded) => {
       const { graph, unsaved, copied, memosFrom, recovery } = loaded.state
       // What a later recovery brought back belongs to versions that were stored after the erasure.
       if (timeMs <= recovery.asOfMs) return
@@ -237,7 +267,7 @@ export class LabelStore {
           : 'packed'
       await this.#rewrite(
         account,
-        encoded([newEpoch(memosFrom), recovery], addFrames(rest, placeOf)),
+        encodeFrames([newEpoch(memosFrom), recovery], addFrames(rest, placeOf)),
       )
     })
   }
@@ -246,7 +276,7 @@ export class LabelStore {
   clear(account: Uint8Array): Promise<void> {
     return this.#exclusive(account, async () => {
       await this.#earlier.dropLabels(account)
-      await this.#rewrite(account, encoded([newEpoch(null)]))
+      await this.#rewrite(account, encodeFrames([newEpoch(null)]))
     })
   }
 
@@ -254,16 +284,21 @@ export class LabelStore {
     return this.#exclusive(account, () => this.#files.delete(account))
   }
 
-  /** To lose a note of where items are costs no more than a backup, so it is not synced. */
-  #note(loaded: Loaded, frame: Frame): Promise<void> {
+  /**
+   * Applies a frame and appends it. One that only says where items are backed up is not synced,
+   * because its loss costs no more than another backup.
+   */
+  #applyAndAppend(loaded: OpenLog, frame: Frame): Promise<void> {
     loaded.state.apply(frame)
     return this.#append(loaded, [frame], frame.kind === 'epoch' || frame.kind === 'recovery')
   }
 
-  async #append(loaded: Loaded, frames: Iterable<Frame>, sync: boolean): Promise<void> {
+  async #append(loaded: OpenLog, frames: Iterable<Frame>, sync: boolean): Promise<void> {
     await this.#migrate(loaded)
     if (sync) await this.#beforeChange(loaded.account)
-    loaded.end = await this.#files.append(loaded.account, loaded.end, encoded(frames), { sync })
+    loaded.end = await this.#files.append(loaded.account, loaded.end, encodeFrames(frames), {
+      sync,
+    })
     loaded.stamp = this.#files.stamp(loaded.account)
   }
 
@@ -272,7 +307,8 @@ export class LabelStore {
     await this.#files.replace(account, frames)
   }
 
-  async #migrate(loaded: Loaded): Promise<void> {
+  /** Moves the labels of a version 1 patient file to the log. */
+  async #migrate(loaded: OpenLog): Promise<void> {
     const items = loaded.earlier.splice(0)
     if (items.length === 0) return
     await this.#append(
@@ -283,8 +319,11 @@ export class LabelStore {
     await this.#earlier.dropLabels(loaded.account)
   }
 
-  /** After a failure or a rewrite, memory may differ from the disk, and is not kept. */
-  #use<T>(account: Uint8Array, work: (loaded: Loaded) => Promise<T>): Promise<T> {
+  /**
+   * Runs `work` on the account's log, under its lock. After a failure or a rewrite, memory may
+   * differ from the disk, and is not kept.
+   */
+  #withLog<T>(account: Uint8Array, work: (loaded: OpenLog) => Promise<T>): Promise<T> {
     return this.#exclusive(account, async (cached) => {
       const stamp = this.#files.stamp(account)
       const loaded =
@@ -297,7 +336,10 @@ export class LabelStore {
     })
   }
 
-  #exclusive<T>(account: Uint8Array, work: (cached: Loaded | undefined) => Promise<T>): Promise<T> {
+  #exclusive<T>(
+    account: Uint8Array,
+    work: (cached: OpenLog | undefined) => Promise<T>,
+  ): Promise<T> {
     const name = toHex(account)
     return this.#locks.run(name, () => {
       const cached = this.#cache.get(name)
@@ -308,7 +350,7 @@ export class LabelStore {
     })
   }
 
-  async #load(account: Uint8Array, stamp: string | undefined): Promise<Loaded> {
+  async #load(account: Uint8Array, stamp: string | undefined): Promise<OpenLog> {
     const state = new AccountLabels()
     const apply = (text: string): void => state.apply(JSON.parse(text) as Frame)
     const end = stamp === undefined ? 0 : await this.#files.read(account, apply)

@@ -24,7 +24,7 @@ import { decryptOnce, encryptOnce } from '../../primitives/cipher.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { namesIn, withFile, writeFully } from '../../storage/disk.ts'
 
-/** The length, its complement, and a salt. */
+/** A frame's header has its length, the complement of that length, and a salt. */
 const HEADER_BYTES = 24
 const CHUNK_BYTES = 256 * 1024
 
@@ -34,7 +34,7 @@ export class LogFiles {
   readonly #files: string
   readonly #temporary: string
   readonly #masterKey: KeyObject
-  /** By account. One write needs its path a dozen times. */
+  /** Caches each account's path, which is an HMAC that one write needs a dozen times. */
   readonly #paths = new LRUCache<string, string>({ max: 1_024 })
 
   constructor(directory: string, masterKey: Uint8Array) {
@@ -51,13 +51,16 @@ export class LogFiles {
     for (const name of await namesIn(this.#temporary)) await destroy(join(this.#temporary, name))
   }
 
-  /** It changes whenever the file does. Undefined if there is none. */
+  /** Returns a text that changes whenever the account's file does, or undefined if there is no file. */
   stamp(account: Uint8Array): string | undefined {
     const found = statSync(this.#pathOf(account), { throwIfNoEntry: false })
     return found && `${found.ino} ${found.size} ${found.mtimeMs}`
   }
 
-  /** Returns where the last whole frame ends. Throws `KEY_STORE_DAMAGED`. */
+  /**
+   * Decrypts each frame and passes it to `onFrame`. Returns where the last whole frame ends. Throws
+   * `KEY_STORE_DAMAGED`.
+   */
   read(account: Uint8Array, onFrame: (text: string) => void): Promise<number> {
     return withFile(this.#pathOf(account), 'r', async (file) => {
       let end = 0
@@ -68,17 +71,19 @@ export class LogFiles {
       })) {
         rest = Buffer.concat([rest, chunk as Buffer])
         while (rest.length >= HEADER_BYTES) {
-          const isSound = rest.readInt32BE(0) === ~rest.readInt32BE(4)
-          const length = HEADER_BYTES + (isSound ? rest.readUInt32BE(0) : 0)
+          const hasValidLength = rest.readInt32BE(0) === ~rest.readInt32BE(4)
+          const length = HEADER_BYTES + (hasValidLength ? rest.readUInt32BE(0) : 0)
           if (rest.length < length) break
-          const text = isSound ? this.#open(account, end, rest.subarray(0, length)) : undefined
+          const text = hasValidLength
+            ? this.#decryptFrame(account, end, rest.subarray(0, length))
+            : undefined
           if (text === undefined) {
             // A power failure can leave zeros where the end of an append should be.
             if (rest.subarray(length - 1).every((byte) => byte === 0)) break
             throw new SteleError({
               code: 'KEY_STORE_DAMAGED',
               message: 'a label log does not open',
-              details: { file: this.#nameOf(account), offset: end },
+              details: { file: this.#fileName(account), offset: end },
             })
           }
           onFrame(text)
@@ -102,11 +107,11 @@ export class LogFiles {
     return next
   }
 
-  /** A crash leaves the old log or the new one. The old one is destroyed. */
+  /** Replaces the whole log. A crash leaves the old log or the new one. The old one is destroyed. */
   async replace(account: Uint8Array, frames: Iterable<string>): Promise<void> {
     const path = this.#pathOf(account)
-    const fresh = this.#newPath()
-    const old = this.#newPath()
+    const fresh = this.#newTemporaryPath()
+    const old = this.#newTemporaryPath()
     try {
       await this.#write(fresh, account, 0, frames, true)
       if (this.stamp(account) !== undefined) await link(path, old)
@@ -120,13 +125,16 @@ export class LogFiles {
 
   async delete(account: Uint8Array): Promise<void> {
     if (this.stamp(account) === undefined) return
-    const old = this.#newPath()
+    const old = this.#newTemporaryPath()
     await rename(this.#pathOf(account), old)
     await syncDirectory(this.#files)
     await destroy(old)
   }
 
-  /** Only the sync uses the thread pool, which costs more than a small write does. */
+  /**
+   * Encrypts and writes frames at offset `from`, and returns the new end. Only the sync uses the
+   * thread pool, which costs more than a small write does.
+   */
   async #write(
     path: string,
     account: Uint8Array,
@@ -141,7 +149,7 @@ export class LogFiles {
       for (const text of frames) {
         if (end > from) await setImmediate()
         const header = Buffer.from(drawRandomBytes(HEADER_BYTES))
-        const sealed = encryptOnce(this.#keyOf(account, end, header), Buffer.from(text))
+        const sealed = encryptOnce(this.#deriveFrameKey(account, end, header), Buffer.from(text))
         header.writeInt32BE(sealed.length, 0)
         header.writeInt32BE(~sealed.length, 4)
         appendFileSync(file, Buffer.concat([header, sealed]))
@@ -154,8 +162,8 @@ export class LogFiles {
     }
   }
 
-  #open(account: Uint8Array, offset: number, frame: Buffer): string | undefined {
-    const key = this.#keyOf(account, offset, frame)
+  #decryptFrame(account: Uint8Array, offset: number, frame: Buffer): string | undefined {
+    const key = this.#deriveFrameKey(account, offset, frame)
     try {
       return Buffer.from(decryptOnce(key, frame.subarray(HEADER_BYTES))).toString()
     } catch {
@@ -163,7 +171,7 @@ export class LogFiles {
     }
   }
 
-  #keyOf(account: Uint8Array, offset: number, header: Buffer): Uint8Array {
+  #deriveFrameKey(account: Uint8Array, offset: number, header: Buffer): Uint8Array {
     const salt = header.subarray(8, HEADER_BYTES)
     return this.#mac('frame', account).update(salt).update(String(offset)).digest()
   }
@@ -174,17 +182,17 @@ export class LogFiles {
       .update(account)
   }
 
-  #nameOf(account: Uint8Array): string {
+  #fileName(account: Uint8Array): string {
     return this.#mac('name', account).digest('hex')
   }
 
   #pathOf(account: Uint8Array): string {
     const key = toHex(account)
-    if (!this.#paths.has(key)) this.#paths.set(key, join(this.#files, this.#nameOf(account)))
+    if (!this.#paths.has(key)) this.#paths.set(key, join(this.#files, this.#fileName(account)))
     return this.#paths.get(key)!
   }
 
-  #newPath(): string {
+  #newTemporaryPath(): string {
     return join(this.#temporary, randomBytes(16).toString('hex'))
   }
 }

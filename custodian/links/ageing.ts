@@ -1,4 +1,7 @@
-/** Visits every chart once a day, because a course or a pregnancy also ends without a new record. */
+/**
+ * Visits every chart once a day, to check its current items. A course of medication or a pregnancy
+ * also ends without a new record.
+ */
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { sleep } from '../../primitives/retry.ts'
 import { DAY_MS } from '../../primitives/time.ts'

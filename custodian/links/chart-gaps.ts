@@ -1,4 +1,8 @@
-/** Tells from their labels what a patient's erased, withdrawn and unreadable records may have ended. */
+/**
+ * Finds the gaps in a patient's chart: records that are erased, withdrawn or unreadable. A gap may
+ * have ended a medication or a pregnancy, which must then not count as current. Only its labels can
+ * tell.
+ */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import { PREGNANCY_MS, type ChartHistory } from '../../clinical/current/current-items.ts'
 import { monthOf } from '../../clinical/current/pregnancy-ends.ts'
@@ -19,7 +23,10 @@ import type { StoredAccount } from './stored-account.ts'
 export const isRestricted = (entry: ChartEntry): boolean =>
   !isWithinConfidentiality(decodeFlags(flagsOf(entry)).confidentiality, 'N')
 
-/** A record that bears on a pregnancy has the summary's flag. One of release 0.3.0 may have only its level. */
+/**
+ * Whether a record may bear on a pregnancy. Such a record has the summary's flag, but one of
+ * release 0.3.0 may have only its level.
+ */
 export const mayBeOfPregnancy = (account: StoredAccount, entry: ChartEntry): boolean =>
   (decodeFlags(flagsOf(entry)).summary || isRestricted(entry)) &&
   account.isOf(PREGNANCY_TYPES, entry)
@@ -27,7 +34,10 @@ export const mayBeOfPregnancy = (account: StoredAccount, entry: ChartEntry): boo
 export const storedMsOf = ({ rows }: ChartLog, { position }: ChartEntry): number =>
   Number(rows[position]!.timeMs)
 
-/** Another patient's record ended nothing. The log also shows an erasure that waits as a withdrawal. */
+/**
+ * Whether the record was withdrawn as another patient's, and so ended nothing. An erasure that
+ * waits also shows as a withdrawal, and does not count.
+ */
 function wasMisfiled({ chart }: ChartLog, entry: ChartEntry): boolean {
   const awaitsErasure = chart.isClosed || chart.waiting.has(bytesToText(recordIdOf(chart, entry)))
   return entry.state === 'withdrawn' && entry.reason === 'wrong-patient' && !awaitsErasure
@@ -39,7 +49,10 @@ function monthsBetween(fromMs: number, untilMs: number): string[] {
   return [...months]
 }
 
-/** `erased` are the merged accounts that were erased altogether, whose tags say nothing any more. */
+/**
+ * Returns the tests for gaps that `findCurrentItems` needs. `erased` are the merged accounts that
+ * were erased altogether, whose tags say nothing any more.
+ */
 export function findGaps(
   accounts: readonly StoredAccount[],
   erased: readonly ChartLog[],

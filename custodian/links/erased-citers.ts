@@ -15,24 +15,25 @@ export const DOSE_TYPES = ['Administration', 'Dispense', 'Request', 'Statement']
 export type StoredFile = Pick<StoredResource, 'entry' | 'descriptor'>
 
 /**
- * The link will destroy the file, so this answers only on strong evidence from its own import.
- * `uncited` counts that import's uncited resources of the file's type.
+ * Returns the erased record that must have cited this file, if any. The link will destroy the file,
+ * so this answers only on strong evidence from the file's own import. `uncited` counts that
+ * import's uncited resources of the file's type.
  */
-export function erasedCiterOf(
+export function inferErasedCiter(
   account: StoredAccount,
   { entry, descriptor: { resourceType, codes } }: StoredFile,
   uncited: number,
   citesAny: (entry: ChartEntry) => boolean,
 ): ChartEntry | undefined {
   const types = resourceType === 'Binary' ? LETTER_TYPES : DOSE_TYPES
-  const possible = account.storedWith(entry).filter((each) => account.isOf(types, each))
-  const erased = possible.filter((each) => newestOf(each).state === 'erased')
+  const possibleCiters = account.storedWith(entry).filter((each) => account.isOf(types, each))
+  const erased = possibleCiters.filter((each) => newestOf(each).state === 'erased')
   if (resourceType === 'Medication' && codes.length > 0) {
     // A prescription is tagged with the codes of its drug.
     const tags = codes.map((code) => account.tagOf(typeAndCodes(resourceType, [code])[1]!))
     return erased.find((each) => tags.every((tag) => hasTag(each, tag)))
   }
   // This sender gives each such record a file, and enough of them are erased to explain all.
-  const isUsual = possible.every((each) => each.state === 'erased' || citesAny(each))
-  return isUsual && uncited <= erased.length ? erased[0] : undefined
+  const allOthersCite = possibleCiters.every((each) => each.state === 'erased' || citesAny(each))
+  return allOthersCite && uncited <= erased.length ? erased[0] : undefined
 }

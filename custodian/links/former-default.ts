@@ -9,7 +9,11 @@ import { remoteState } from '../../datasets/remote-state.ts'
 import { hasWithdrawnRestricted, isAllergyRefusal } from '../../primitives/calls/allergy-mark.ts'
 import { CURRENT_PROTOCOL } from '../../primitives/protocol.ts'
 
-/** Her refusals are carried to the new account. Her answer and her permits are not. */
+/**
+ * Whether the former account had the full default for emergencies, and neither it nor a merged
+ * account narrowed that. Her refusals are carried to the new account, but her answer and her
+ * permits are not.
+ */
 export function hadWholeDefault(reader: Reader, former: Uint8Array): boolean {
   const hasNarrowed = (account: Uint8Array): boolean => {
     const live = liveDirectives(reader, account).map(({ terms }) => terms)
@@ -28,7 +32,11 @@ export function hadWholeDefault(reader: Reader, former: Uint8Array): boolean {
   )
 }
 
-/** Call it before any record of the accounts in `group` is marked as current. Safe to repeat. */
+/**
+ * Sets her new accounts to ask her first, unless she has agreed or all her former ones had the full
+ * default. Call it before any record of the accounts in `group` is marked as current. Safe to
+ * repeat.
+ */
 export async function keepFormerDefault(
   { client, signal }: { readonly client: Client; readonly signal: AbortSignal },
   group: readonly Uint8Array[],

@@ -16,7 +16,7 @@ import { errorCode } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { retry } from '../../primitives/retry.ts'
 
-/** Few, because a call that costs too much holds up all of the institution's transactions. */
+/** Calls are small, because one that costs too much holds up all of the institution's transactions. */
 const RECORDS_PER_CALL = 16
 /** Outlasts the longest wait that a node imposes after such a call. */
 const THROTTLED = { attempts: 70, pauseMs: 1_000 } as const
@@ -39,7 +39,7 @@ export const hasErasure = ({ head, chart }: ChartLog): boolean =>
   head.erased || chart.lastErasure >= 0
 
 /** The records that wait for their erasure, or that an undo has saved since the chart's last one. */
-function decidedIn({ chart, rows }: ChartLog): Set<string> {
+function findWaitingOrSpared({ chart, rows }: ChartLog): Set<string> {
   const undone = undoneIn(rows.slice(chart.lastErasure + 1))
   const saved = rows
     .filter(({ transaction }) => undone.has(bytesToText(transaction)))
@@ -47,14 +47,17 @@ function decidedIn({ chart, rows }: ChartLog): Set<string> {
   return new Set([...chart.waiting.keys(), ...saved.map(bytesToText)])
 }
 
-/** One `added` record would make a whole call wait, so the two kinds never share a call. */
+/**
+ * Finds the records that go with erased ones, grouped into calls. One `added` record would make a
+ * whole call wait, so the two kinds never share a call.
+ */
 export function findLeftovers(logs: readonly ChartLog[]): Leftovers[] {
   if (!logs.some(hasErasure)) return []
   const folds = logs.map(({ chart }) => linkedFold(chart))
   return logs.flatMap((log, at) => {
     const { chart } = log
     const others = folds.toSpliced(at, 1)
-    const decided = decidedIn(log)
+    const decided = findWaitingOrSpared(log)
     const calls: Leftovers[] = []
     for (const history of chart.histories.values()) {
       const link = leftoverOf(folds[at]!, history, () => others)
@@ -70,8 +73,8 @@ export function findLeftovers(logs: readonly ChartLog[]): Leftovers[] {
 }
 
 /**
- * Goes on until nothing is left, since an erased document may leave its file over. A call fails
- * if the chart has changed under it, and the caller tries again.
+ * Erases a patient's leftovers until none is left, since an erased document may leave its file
+ * over. A call fails if the chart has changed under it, and the caller tries again.
  */
 export async function eraseLeftovers(parts: LeftoverParts, subject: Uint8Array): Promise<void> {
   for (;;) {
@@ -83,7 +86,10 @@ export async function eraseLeftovers(parts: LeftoverParts, subject: Uint8Array):
   }
 }
 
-/** Returns how many records it erased or announced. */
+/**
+ * Sends one call, and splits it if it costs too much. Returns how many records it erased or
+ * announced.
+ */
 async function erase(
   parts: LeftoverParts,
   { subject, records }: Omit<Leftovers, 'link'>,

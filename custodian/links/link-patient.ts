@@ -1,4 +1,9 @@
-/** Completes the labels of one patient's charts. It is safe to repeat after any interruption. */
+/**
+ * Completes the labels of one patient's charts. Each step plans relabellings, sends them, and
+ * returns false if it must be tried again. All are safe to repeat after any interruption.
+ *
+ * `logs` are those of her merged accounts, and `since` is the height up to which they are done.
+ */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import { followChartLog } from '../../client/charts/log-cache.ts'
@@ -25,43 +30,53 @@ export interface LinkParts extends LeftoverParts {
   readonly keys: Pick<CustodianKeys, 'packs' | 'tagKey'>
 }
 
+/** Links originals, files and drugs to the records that they belong with. */
 export function linkPatient(
   parts: LinkParts,
   logs: readonly ChartLog[],
   since: bigint,
 ): Promise<boolean> {
-  return carryOut(parts, logs, async (accounts) => {
+  return planAndRelabel(parts, logs, async (accounts) => {
     const { planLinks } = await import('./link-stored.ts')
     return planLinks(accounts, since)
   })
 }
 
-/** Call it after the labels are complete, because a new version takes them over. */
+/**
+ * Replaces the displays that name other records by placeholders. Call it after the labels are
+ * complete, because a new version takes them over.
+ */
 export function removeNames(
   parts: LinkParts & NameParts,
   logs: readonly ChartLog[],
   options: { readonly since: bigint; readonly canLimit: boolean },
 ): Promise<boolean> {
-  return carryOut(parts, logs, async (accounts) => {
+  return planAndRelabel(parts, logs, async (accounts) => {
     const { rewriteNames } = await import('./rewrite-names.ts')
     return rewriteNames(parts, accounts, options)
   })
 }
 
-/** For the first of the logs only, since a reference never leaves its account. */
+/**
+ * Flags the records of the emergency summary. It covers only the first log, since a reference never
+ * leaves its account.
+ */
 export function completeSummary(
   parts: LinkParts,
   logs: readonly ChartLog[],
   since: bigint,
 ): Promise<boolean> {
-  return carryOut(parts, logs.slice(0, 1), async ([account]) => {
+  return planAndRelabel(parts, logs.slice(0, 1), async ([account]) => {
     const { planSummary } = await import('./summary-stored.ts')
     return planSummary(account!, since)
   })
 }
 
-/** False if it must be tried again, because a record did not open or the chart is being written. */
-export async function carryOut(
+/**
+ * Runs a planner on the accounts that have FHIR resources, and sends its calls. False if it must be
+ * tried again, because a record did not open or the chart is being written.
+ */
+export async function planAndRelabel(
   parts: LinkParts,
   logs: readonly ChartLog[],
   plan: (accounts: readonly AccountToLink[]) => Promise<LinkPlan>,
@@ -79,8 +94,10 @@ export async function carryOut(
   if (accounts.length === 0) return true
   const { calls, isComplete } = await plan(accounts)
   const when = (error: unknown): boolean => resultOf(error) === 'CHART_CHANGED'
-  for (const call of calls)
-    if (!(await retry(() => relabel(parts, call), { when, attempts: ATTEMPTS }))) return false
+  for (const call of calls) {
+    const isSent = await retry(() => relabel(parts, call), { when, attempts: ATTEMPTS })
+    if (!isSent) return false
+  }
   // The logs advance in place, so the next plan starts from these labels.
   if (calls.length > 0) await mergedLogs(parts, calls[0]!.subject)
   return isComplete
@@ -111,7 +128,7 @@ async function* openRecords(
   }
 }
 
-/** Sends nothing, and returns false, if the call would undo a newer change or drop an import. */
+/** Sends one call. It returns false instead if the call would undo a newer change or drop an import. */
 async function relabel(
   { client, signal }: LinkParts,
   { subject, kinds, records }: LinkCall,

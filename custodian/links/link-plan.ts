@@ -1,4 +1,7 @@
-/** What a planner of missing labels takes, and what it returns. */
+/**
+ * The types and helpers of the planners in this folder. A planner reads stored records, and returns
+ * the `relabel` calls that give them the labels which they lack.
+ */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import type { Descriptor } from '../../client/packs/descriptor.ts'
 import { divideLabels, type EntryLabels } from '../../client/packs/plan-packs.ts'
@@ -18,20 +21,20 @@ export interface NameParts extends PackParts {
 export interface OpenedRecord {
   readonly entry: ChartEntry
   readonly descriptor: Descriptor
-  /** As it is stored. */
+  /** The entry's descriptor and note, undecoded. */
   readonly raw: {
     readonly descriptor: Uint8Array
     readonly note: Uint8Array
     readonly isInline: boolean
   }
-  /** Downloads a large one. Undefined if it is damaged. */
+  /** Returns the record's bytes, downloading them if it is large. Undefined if it is damaged. */
   content(): Promise<Uint8Array | undefined>
 }
 
 export interface AccountToLink {
   readonly log: ChartLog
   readonly tagKey: Uint8Array
-  /** Leaves out the entries whose key or blob is missing. */
+  /** Opens entries, and leaves out those whose key or blob is missing. */
   open(entries: readonly ChartEntry[]): AsyncIterable<OpenedRecord>
 }
 
@@ -49,18 +52,19 @@ export interface LinkPlan {
   readonly isComplete: boolean
 }
 
-/** As many calls as the records need, in their order. */
-export function callsOf(
+/** Divides the records, in their order, into as many calls as they need. */
+export function divideIntoCalls(
   subject: Uint8Array,
   kinds: LinkCall['kinds'],
   records: LinkCall['records'],
 ): LinkCall[] {
-  const left = [...records]
-  return divideLabels(records).map(({ length }) => ({
-    subject,
-    kinds,
-    records: left.splice(0, length),
-  }))
+  const calls: LinkCall[] = []
+  let start = 0
+  for (const { length } of divideLabels(records)) {
+    calls.push({ subject, kinds, records: records.slice(start, start + length) })
+    start += length
+  }
+  return calls
 }
 
 /** Whether a change of the chart would drop an import that is under way. */
@@ -73,7 +77,8 @@ export function relabelCalls(
   entries: readonly ChartEntry[],
   change: (entry: ChartEntry) => Partial<EntryLabels>,
 ): LinkCall[] {
-  return [...groupBy(entries, ({ labels }) => labels.kinds.join()).values()].flatMap((alike) => {
+  const byKinds = groupBy(entries, ({ labels }) => labels.kinds.join())
+  return [...byKinds.values()].flatMap((alike) => {
     const records = alike.map((entry) => ({
       ...decodeFlags(flagsOf(entry)),
       tags: tagsOf(entry),
@@ -82,6 +87,6 @@ export function relabelCalls(
       changedAt: entry.changedAt,
       ...change(entry),
     }))
-    return callsOf(chart.subject, alike[0]!.labels.kinds, records)
+    return divideIntoCalls(chart.subject, alike[0]!.labels.kinds, records)
   })
 }

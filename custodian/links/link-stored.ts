@@ -5,8 +5,12 @@
  * A file closes once it is marked, unless an open record cites it. So the calls tag all citers
  * first, and no file is marked while a record that may cite it does not open. A plan that was sent
  * only in part is completed by the next.
+ *
+ * Three kinds of record have links. An original, such as an HL7 message or a document, lists the
+ * records that were made from it. A file, which is a Binary or a Medication, has a mark. A citer
+ * has a tag for each file that it cites.
  */
-import { callsOf, type AccountToLink, type LinkCall, type LinkPlan } from './link-plan.ts'
+import { divideIntoCalls, type AccountToLink, type LinkCall, type LinkPlan } from './link-plan.ts'
 import { CITED_TYPES, ORIGINAL_TYPES } from '../../interop/fhir/originals.ts'
 import { bytesToText } from '../../primitives/bytes.ts'
 import { flagsOf, newestOf, recordIdOf, tagsOf } from '../../primitives/calls/chart-log.ts'
@@ -15,7 +19,7 @@ import { isLinkTag, linkTag, marksIn, originalMark } from '../../primitives/call
 import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { distinct, fitsInEntry, type ChartLinks } from '../../institution/links/chart-links.ts'
-import { DOSE_TYPES, erasedCiterOf, type StoredFile } from './erased-citers.ts'
+import { DOSE_TYPES, inferErasedCiter, type StoredFile } from './erased-citers.ts'
 import { importOf, StoredAccount, type StoredResource } from './stored-account.ts'
 
 /** Records of other types are opened only for a file or a drug that none of these cites. */
@@ -36,13 +40,22 @@ const madeCountIn = (tags: Tags): number => marksIn(tags)?.madeCount ?? 0
 const isFile = (tags: Tags): boolean => (marksIn(tags)?.citedBy.length ?? 0) > 0
 const isErased = ({ state }: ChartEntry): boolean => state === 'erased'
 
-/** Takes all accounts of a merged patient, and the height up to which they have been linked. */
-export const planLinks = (accounts: readonly AccountToLink[], since: bigint): Promise<LinkPlan> =>
-  new Planning(accounts).run(since)
+/** Orders the calls: records that only cite, then drugs that cite their ingredients, then other files. */
+function sendingOrder(tags: Tags): number {
+  if (!isFile(tags)) return 0
+  return tags.some(isCitation) ? 1 : 2
+}
 
-class Planning {
+/**
+ * Plans the links of all accounts of a merged patient. They are already linked up to height
+ * `since`.
+ */
+export const planLinks = (accounts: readonly AccountToLink[], since: bigint): Promise<LinkPlan> =>
+  new LinkPlanner(accounts).run(since)
+
+class LinkPlanner {
   readonly #accounts: readonly StoredAccount[]
-  /** By the newest version of each record, which alone can be relabelled. */
+  /** The planned labels, by the newest version of each record, which alone can be relabelled. */
   readonly #planned = new Map<ChartEntry, Planned>()
   readonly #read = new Set<ChartEntry>()
   /** The files and drugs that this plan marks, by their newest versions. */
@@ -66,7 +79,7 @@ class Planning {
     }
     if (this.#accounts.some((account) => account.hasErasure(since)))
       await this.#link((account) => this.#partlyListed(account))
-    return { calls: this.#calls(), isComplete: this.#isComplete }
+    return { calls: this.#buildCalls(), isComplete: this.#isComplete }
   }
 
   get #isComplete(): boolean {
@@ -84,7 +97,10 @@ class Planning {
     )
   }
 
-  /** An erased record may be among those that their labels had no room for. */
+  /**
+   * Lists the originals whose labels had no room for all their records. An erased one may be among
+   * the rest.
+   */
   #partlyListed(account: StoredAccount): ChartEntry[] {
     return account.ofTypes(ORIGINAL_TYPES, 0n).filter((entry) => {
       const tags = tagsOf(entry)
@@ -93,6 +109,7 @@ class Planning {
     })
   }
 
+  /** Opens the selected entries of each account, unless it has before, and plans their links. */
   async #link(select: (account: StoredAccount) => readonly ChartEntry[]): Promise<void> {
     for (const account of this.#accounts) {
       const due = new Set(select(account).filter((entry) => !this.#read.has(entry)))
@@ -123,11 +140,11 @@ class Planning {
     const mayListClosed =
       links.unknownNamesIn(resource).some((name) => name.startsWith('urn:')) &&
       (resource.madeInto !== undefined || account.storedWith(entry).some(isErased))
-    this.#add(account, newest, tags, madeCountIn(tags) + Number(mayListClosed))
+    this.#planTags(account, newest, tags, madeCountIn(tags) + Number(mayListClosed))
   }
 
   /** Joins a record's new tags with the links that it has, also from its other versions. */
-  #add(account: StoredAccount, newest: ChartEntry, given: Tags, madeCount = 0): void {
+  #planTags(account: StoredAccount, newest: ChartEntry, given: Tags, madeCount = 0): void {
     const before = this.#tagsOf(newest)
     const isKept = (tag: Uint8Array): boolean => !isLinkTag(tag, 'original')
     const joined = distinct([...before, ...given]).filter(isKept)
@@ -135,7 +152,8 @@ class Planning {
     const tags = fitsInEntry([...joined, originalMark(count)]) ? joined : given.filter(isKept)
     const listed = this.#recordsIn(tags).map(({ key }) => key)
     if (count > 0) tags.push(originalMark(count, listed))
-    if (distinct([...before, ...tags]).length === before.length) return
+    const hasNewTag = distinct([...before, ...tags]).length !== before.length
+    if (!hasNewTag) return
     const { version, changedAt } = newest
     const record = recordIdOf(account.log.chart, newest)
     const labels = { ...decodeFlags(flagsOf(newest)), account, record, version, changedAt }
@@ -143,7 +161,7 @@ class Planning {
     this.#planned.set(newest, { ...(this.#planned.get(newest) ?? labels), tags })
   }
 
-  /** Those that no record cites, or only an erased one. */
+  /** Lists those of the files that no record cites, or only an erased one. */
   #uncited(files: readonly ChartEntry[]): ChartEntry[] {
     if (files.length === 0) return []
     const planned = [...this.#planned.values()].flatMap(({ tags }) => tags.filter(isCitation))
@@ -153,6 +171,7 @@ class Planning {
     return files.filter((file) => !marksIn(this.#tagsOf(newestOf(file)))?.citedBy.some(isCited))
   }
 
+  /** Links each file that nothing cites to the erased record that must have cited it. */
   #linkUncited(): void {
     const files = this.#uncited([...this.#marked.keys()]).map((each) => this.#marked.get(each)!)
     const kindOf = ({ entry, descriptor }: StoredFile): string =>
@@ -166,29 +185,27 @@ class Planning {
       const { account, entry } = file
       const addTag = (to: ChartEntry, tag: Uint8Array): void => {
         const tags = [...this.#tagsOf(newestOf(to)), tag]
-        if (fitsInEntry(tags)) this.#add(account, newestOf(to), tags)
+        if (fitsInEntry(tags)) this.#planTags(account, newestOf(to), tags)
       }
-      const citer = erasedCiterOf(account, file, alike.get(kindOf(file))!.length, citesAny)
+      const citer = inferErasedCiter(account, file, alike.get(kindOf(file))!.length, citesAny)
       if (citer !== undefined) addTag(citer, linkTag('citation', entry.key))
       // With the mark of a file, a drug stays closed until a record cites it, and is not destroyed.
       if (hasErasedDose) addTag(entry, linkTag('file', entry.key))
     }
   }
 
-  #calls(): LinkCall[] {
-    // A drug may cite its ingredients.
-    const stepOf = (tags: Tags): number => (!isFile(tags) ? 0 : tags.some(isCitation) ? 1 : 2)
+  #buildCalls(): LinkCall[] {
     const due = [...this.#planned]
       .filter(([{ history }, { account }]) => !history.some((each) => account.unread.has(each)))
       .filter(([, { tags }]) => this.#isComplete || !isFile(tags))
       .map(([{ labels }, planned]) => ({ ...planned, kinds: labels.kinds }))
-      .sort((a, b) => stepOf(a.tags) - stepOf(b.tags))
+      .sort((a, b) => sendingOrder(a.tags) - sendingOrder(b.tags))
     const groups = groupBy(due, ({ account, kinds, tags }) =>
-      [stepOf(tags), this.#accounts.indexOf(account), kinds].join(),
+      [sendingOrder(tags), this.#accounts.indexOf(account), kinds].join(),
     )
     return [...groups.values()].flatMap((alike) => {
       const { account, kinds } = alike[0]!
-      return callsOf(account.log.chart.subject, kinds, alike)
+      return divideIntoCalls(account.log.chart.subject, kinds, alike)
     })
   }
 }

@@ -38,7 +38,10 @@ import { noProgress, ProgressFile } from './progress.ts'
 
 const SCHEDULE = { firstMs: 2_000, intervalMs: 5_000, retryMs: 10_000 } as const
 const AT_ONCE = 4
-/** So many failed charts are tried again so often. With `max` of them, all other work waits. */
+/**
+ * A `batch` of failed charts is tried again every `everyMs`. With `max` of them, all other work
+ * waits.
+ */
 const FAILED = { batch: 64, everyMs: 60_000, max: 10_000 } as const
 
 export interface LinkerOptions {
@@ -95,7 +98,10 @@ export class Linker {
     ]
   }
 
-  /** Call it once, before the background task runs and before erasures are applied. */
+  /**
+   * Loads the saved progress. Call it once, before the background task runs and before erasures are
+   * applied.
+   */
   async open(): Promise<void> {
     this.#progress = await this.#file.load()
   }
@@ -105,7 +111,10 @@ export class Linker {
     return { waiting: scan === null ? 0 : scan.total - scan.done, failed: failed.length }
   }
 
-  /** For an erasure, which does not wait for the scan to reach its chart. */
+  /**
+   * Links a chart now, and erases what goes with its erased records. An erasure cannot wait for the
+   * scan.
+   */
   async eraseLinked(subject: Uint8Array): Promise<void> {
     if ((await this.#readProtocol()) >= LINKS_PROTOCOL) await this.#linkNow(subject)
     // The ledger's changes leave out a chart that is erased altogether.
@@ -118,29 +127,29 @@ export class Linker {
   async #linkNow(subject: Uint8Array): Promise<void> {
     const { feed, scan, failed, hasLinks } = this.#progress
     const account = toHex(subject)
-    const since = hasLinks && scan === null && !failed.includes(account) ? (feed?.height ?? 0) : 0
+    const isCaughtUp = hasLinks && scan === null && !failed.includes(account)
+    const since = isCaughtUp ? (feed?.height ?? 0) : 0
     // The erasure is also a change, so `pass` comes back to whatever does not open now.
     await this.#withLogs(account, (logs) => this.#link(account, logs, since))
   }
 
-  /** For a write that must not be acknowledged while an earlier record still names it. */
+  /**
+   * Completes a chart now, for a write that must not be acknowledged while an earlier record still
+   * names it.
+   */
   async settleNow(subject: Uint8Array): Promise<void> {
     await this.#attempt(toHex(subject), this.#progress.feed?.height ?? 0)
   }
 
-  /** With nothing to do, this is one small request. */
+  /**
+   * Retries failed charts, follows the ledger's changes, and continues the scan. With nothing to
+   * do, this is one small request.
+   */
   async pass(): Promise<void> {
     for (let isDone = false; !isDone;) {
       const protocol = await this.#readProtocol()
       if (protocol < CHARTS_PROTOCOL) return
-      const hasLinks = protocol >= LINKS_PROTOCOL
-      const summaryRule = SUMMARY_RULE.value
-      const limitsVersions = protocol >= NAMES_PROTOCOL
-      const isSameWork =
-        hasLinks === this.#progress.hasLinks &&
-        summaryRule === this.#progress.summaryRule &&
-        limitsVersions === this.#progress.limitsVersions
-      if (!isSameWork) this.#progress = { ...noProgress(), hasLinks, summaryRule, limitsVersions }
+      this.#restartIfRulesChanged(protocol)
       await this.#retryFailed()
       if (this.#progress.failed.length >= FAILED.max) return
       const isAtEnd = await this.#followChanges()
@@ -163,13 +172,28 @@ export class Linker {
       this.#progress.ageing = ageing
   }
 
+  /** Discards the progress if a vote or a new summary rule has changed what every chart needs. */
+  #restartIfRulesChanged(protocol: number): void {
+    const hasLinks = protocol >= LINKS_PROTOCOL
+    const summaryRule = SUMMARY_RULE.value
+    const limitsVersions = protocol >= NAMES_PROTOCOL
+    const isSameWork =
+      hasLinks === this.#progress.hasLinks &&
+      summaryRule === this.#progress.summaryRule &&
+      limitsVersions === this.#progress.limitsVersions
+    if (!isSameWork) this.#progress = { ...noProgress(), hasLinks, summaryRule, limitsVersions }
+  }
+
   async #readProtocol(): Promise<number> {
     if (this.#protocol < NAMES_PROTOCOL)
       this.#protocol = (await this.#parts.client.call('node_info', {}, this.#call)).protocol ?? 1
     return this.#protocol
   }
 
-  /** Returns whether it has reached the newest block. */
+  /**
+   * Completes the charts in the next page of changes. Returns whether it has reached the newest
+   * block.
+   */
   async #followChanges(): Promise<boolean> {
     const { client } = this.#parts
     const { feed } = this.#progress
@@ -211,11 +235,14 @@ export class Linker {
     if (failed.length === before) this.#retryAtMs = performance.now() + FAILED.everyMs
   }
 
-  /** Notes a chart that fails, unless the fault is the network's. Only work since 0 clears that note. */
+  /**
+   * Runs `work` on a chart, and lists the chart as failed if that does not finish, unless the fault
+   * is the network's. Only work on the whole chart (`since` 0) takes it off the list.
+   */
   async #attempt(
     account: string,
     since: number,
-    work = () => this.#settle(account, since),
+    work = () => this.#completeChart(account, since),
   ): Promise<void> {
     const { logger, signal } = this.#parts
     const { failed } = this.#progress
@@ -235,7 +262,7 @@ export class Linker {
   }
 
   /** Completes the entries that changed above a height. Returns whether none is left. */
-  #settle(account: string, since: number): Promise<boolean> {
+  #completeChart(account: string, since: number): Promise<boolean> {
     return this.#withLogs(account, async (logs) => {
       const isFollowed = logs[0] === undefined || (await this.#followErasures(logs[0]))
       const isLinked = !this.#progress.hasLinks || (await this.#link(account, logs, since))
@@ -250,7 +277,10 @@ export class Linker {
     })
   }
 
-  /** False if this chart must be tried again. Another chart that must is noted as failed. */
+  /**
+   * Follows a chart's erasures to merged accounts and along moved visits. Returns false if this
+   * chart must be tried again. Another chart that must is listed as failed.
+   */
   async #followErasures(log: ChartLog): Promise<boolean> {
     const { followUps } = this.#parts
     // Before protocol 3, nothing is merged, and an erasure has no delay in which to undo it.
@@ -286,6 +316,10 @@ export class Linker {
     }
   }
 
+  /**
+   * Runs `work` on the logs of the account and those merged with it. False if one is still being
+   * inherited.
+   */
   async #withLogs(account: string, work: (logs: ChartLog[]) => Promise<boolean>): Promise<boolean> {
     const parts = this.#parts
     // An institution's own chart has no patient's records.

@@ -1,6 +1,9 @@
 /**
- * Guesses the levels that release 0.4.0 and earlier lost without a trace: those of records that were
- * never collected, and of erased ones under a name that no tag shows. It errs on the closed side.
+ * Guesses how confidential a missing record was, so that the records which cite it can be closed
+ * too.
+ *
+ * Release 0.4.0 and earlier kept no level for a record that was never collected, nor for an erased
+ * one under a name that no tag shows. The guess errs on the closed side.
  */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import { qualifierOf } from '../../custodian-api/labels/names.ts'
@@ -63,7 +66,10 @@ export interface DirectiveVersion {
   readonly isBinding: boolean
 }
 
-/** Takes all versions of one directive, oldest first. Each held until the next. */
+/**
+ * Lists the gaps that a consent directive has caused. Takes all versions of one directive, oldest
+ * first. Each held until the next.
+ */
 export function gapsOfVersions(versions: readonly DirectiveVersion[], tagOf: Tagger): Gap[] {
   return versions.flatMap(({ terms, sinceMs, isBinding }, at) => {
     const untilMs = versions[at + 1]?.sinceMs ?? Infinity
@@ -73,7 +79,10 @@ export function gapsOfVersions(versions: readonly DirectiveVersion[], tagOf: Tag
   })
 }
 
-/** A guess has no topic, which would be a false statement, and could forbid the record's updates. */
+/**
+ * Lists a gap for each closed level that the terms forbid to collect. A guess has no topic, which
+ * would be a false statement, and could forbid the record's updates.
+ */
 function gapsOfDirective({ active, rules }: DirectiveTerms, sinceMs: number, tagOf: Tagger): Gap[] {
   const conditions = rules
     .filter(({ effect, actions }) => active && effect === 'deny' && actions.includes('collect'))
@@ -88,6 +97,7 @@ function gapsOfDirective({ active, rules }: DirectiveTerms, sinceMs: number, tag
     .map((level) => ({ sinceMs, types: REASON_TYPES, level }))
 }
 
+/** Lists the gaps that erased records have left. */
 export function gapsOfErasures(log: ChartLog, tagOf: Tagger): Gap[] {
   return [...erasedEntries(log, tagOf).entries].map((entry) => ({
     sinceMs: closedMsOf(log, recordIdOf(log.chart, entry)) ?? 0,
@@ -95,6 +105,11 @@ export function gapsOfErasures(log: ChartLog, tagOf: Tagger): Gap[] {
     level: packedLevelOf(entry, undefined),
     hasFingerprints: hasTag(entry, fingerprintTag(fingerprintKeyOf({ tagOf }), HAS_FINGERPRINTS)),
   }))
+}
+
+export interface NamedLevel {
+  readonly name: string
+  readonly level: number
 }
 
 export interface GuessParts {
@@ -108,7 +123,7 @@ export interface GuessParts {
 export async function guessLevels(
   { chart, gaps, isDangling }: GuessParts,
   { keys, cites }: RememberedResource,
-): Promise<[name: string, level: number][]> {
+): Promise<NamedLevel[]> {
   const entry = keys.flatMap((key) => chart.stored.byKey(key)?.packed ?? []).at(-1)
   if (entry?.state !== 'live' || cites.includes(KEEPS_REMNANTS)) return []
   // A later version may only repeat a reference that was stored under the limit.
@@ -125,7 +140,7 @@ export async function guessLevels(
       .filter(({ types }) => types.includes(typeIn(name) ?? implied.get(name) ?? ''))
       .filter(({ hasFingerprints }) => !hasFingerprints || !name.includes('?'))
       .reduce((all, gap) => all | gap.level, 0)
-    return level === 0 ? [] : [[name, level]]
+    return level === 0 ? [] : [{ name, level }]
   })
 }
 

@@ -1,4 +1,7 @@
-/** Plans the relabellings that give the mark to a patient's current restricted records, and take it from all others. */
+/**
+ * Plans the relabellings that put `CURRENT_MARK` on a patient's current restricted records, so that
+ * break-glass opens them, and take it from all others.
+ */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import {
   findCurrentItems,
@@ -73,7 +76,10 @@ const isMarked = (entry: ChartEntry): boolean => hasTag(entry, CURRENT_MARK)
 const idOf = ({ log }: StoredAccount, entry: ChartEntry): string =>
   toHex(recordIdOf(log.chart, entry))
 
-/** An allergy with its own mark opens without this one. */
+/**
+ * Whether the record needs the mark to open in an emergency. An allergy with its own mark opens
+ * without this one.
+ */
 const isCandidate: Selector = (account, entry) =>
   isRestricted(entry) &&
   decodeFlags(flagsOf(entry)).summary &&
@@ -83,7 +89,8 @@ const isCandidate: Selector = (account, entry) =>
 const liveEntries = (account: StoredAccount): ChartEntry[] =>
   account.ofTypes(undefined, 0n).filter((each) => each.state === 'live' && newestOf(each) === each)
 
-function hasNews(account: StoredAccount, since: bigint): boolean {
+/** Whether anything that may change a mark has happened above this height. */
+function hasRelevantChange(account: StoredAccount, since: bigint): boolean {
   const bearsOnMarks = (entry: ChartEntry): boolean =>
     isRestricted(entry) || mayBeOfPregnancy(account, entry) || account.isOf(CONTEXT_TYPES, entry)
   return (
@@ -92,37 +99,38 @@ function hasNews(account: StoredAccount, since: bigint): boolean {
   )
 }
 
-/** Notes in the account's `unread` those that do not open. */
+/** Opens entries as FHIR resources. `unread` has those that do not open. */
 async function readEntries(
   source: AccountToLink,
   account: StoredAccount,
   entries: readonly ChartEntry[],
-): Promise<StoredRecord[]> {
+): Promise<{ readonly records: StoredRecord[]; readonly unread: ReadonlySet<ChartEntry> }> {
   const records: StoredRecord[] = []
-  for (const each of entries) account.unread.add(each)
+  const unread = new Set(entries)
   for await (const { entry, descriptor, content } of source.open(entries)) {
     const bytes = await content()
-    if (bytes !== undefined) account.unread.delete(entry)
+    if (bytes !== undefined) unread.delete(entry)
     const json = resourceOf(bytes)
     if (json === undefined) continue
     const place = { source: toHex(account.log.chart.subject), record: idOf(account, entry) }
     const storedMs = storedMsOf(account.log, entry.history[0]!)
     records.push({ ...place, fullUrl: descriptor.fullUrl, json, storedMs })
   }
-  return records
+  return { records, unread }
 }
 
 /** Selects the other records that decide whether these are current. */
-function contextFor(candidates: readonly StoredRecord[]): Selector {
-  const has = (element: string): boolean =>
+function selectContext(candidates: readonly StoredRecord[]): Selector {
+  const someMedicationHas = (element: string): boolean =>
     candidates.some(
       ({ json }) => element in json && textAt(json, 'resourceType').startsWith('Medication'),
     )
   const needsPregnancy = candidates.some(
     ({ json }) => emergencyKindOf(json) === 'pregnancy' || namesComplication(json),
   )
-  const needsVisits = needsPregnancy || has('encounter') || has('context')
-  const needsDrugs = has('medicationReference')
+  const needsVisits =
+    needsPregnancy || someMedicationHas('encounter') || someMedicationHas('context')
+  const needsDrugs = someMedicationHas('medicationReference')
   return (account, entry) => {
     if (isCandidate(account, entry)) return false
     if (needsVisits && account.isOf(VISIT, entry)) return true
@@ -132,15 +140,21 @@ function contextFor(candidates: readonly StoredRecord[]): Selector {
   }
 }
 
-/** The ledger cannot tell the kinds apart, so a pregnancy at level V or with a second topic gets no mark. */
+/**
+ * Whether a current record of this kind may get the mark. The ledger cannot tell the kinds apart,
+ * so a pregnancy at level V or with a second topic gets no mark.
+ */
 function mayOpenAs(kind: CurrentKind, { tagOf }: StoredAccount, entry: ChartEntry): boolean {
   if (kind !== 'pregnancy') return true
   const hasOtherTopic = OTHER_TOPICS.some((topic) => hasTag(entry, tagOf(topic)))
   return decodeFlags(flagsOf(entry)).confidentiality === 'R' && !hasOtherTopic
 }
 
-/** A record that still names another gets no mark. The version with placeholders will. */
-async function callsFor(
+/**
+ * Plans one account's changes of marks. A record that still names another gets no mark. The version
+ * with placeholders will.
+ */
+async function planAccountCalls(
   names: StoredNames,
   entries: readonly ChartEntry[],
   current: ReadonlyMap<string, CurrentKind>,
@@ -160,31 +174,33 @@ async function callsFor(
   }))
 }
 
-/** Takes all of a merged patient's accounts, since a record in one can end a pregnancy in another. */
+/**
+ * Finds a patient's current records, and plans their marks. Takes all of a merged patient's
+ * accounts, since a record in one can end a pregnancy in another.
+ */
 export async function planMarks(
   sources: readonly AccountToLink[],
   { since, nowMs, erased, refusedIn }: MarkOptions,
 ): Promise<MarkPlan> {
   const accounts = sources.map((source) => new StoredAccount(source))
   // A merge changes no log, so merged accounts are always judged.
-  if (accounts.length + erased.length === 1 && !hasNews(accounts[0]!, since))
+  if (accounts.length + erased.length === 1 && !hasRelevantChange(accounts[0]!, since))
     return { calls: [], isComplete: true, hasCurrent: false }
   // The logs advance in place, and a version that arrives meanwhile must not get an older one's mark.
   const entries = accounts.map(liveEntries)
 
   async function read(isWanted: Selector): Promise<StoredRecord[]> {
-    const lists = accounts.map((account, at) =>
-      readEntries(
-        sources[at]!,
-        account,
-        entries[at]!.filter((each) => isWanted(account, each)),
-      ),
-    )
+    const lists = accounts.map(async (account, at) => {
+      const wanted = entries[at]!.filter((each) => isWanted(account, each))
+      const { records, unread } = await readEntries(sources[at]!, account, wanted)
+      for (const entry of unread) account.unread.add(entry)
+      return records
+    })
     return (await Promise.all(lists)).flat()
   }
 
   const candidates = await read(isCandidate)
-  const records = [...candidates, ...(await read(contextFor(candidates)))]
+  const records = [...candidates, ...(await read(selectContext(candidates)))]
   const storedTimes = new Map(records.map(({ record, storedMs }) => [record, storedMs]))
   const storedMs = (record: string): number => storedTimes.get(record)!
   const current = findCurrentItems(
@@ -196,7 +212,9 @@ export async function planMarks(
     (source) =>
       new StoredNames([source, ...sources.filter((each) => each !== source)], refusedIn(source)),
   )
-  const calls = await Promise.all(names.map((each, at) => callsFor(each, entries[at]!, current)))
+  const calls = await Promise.all(
+    names.map((each, at) => planAccountCalls(each, entries[at]!, current)),
+  )
   return {
     calls: calls.flat(),
     isComplete:

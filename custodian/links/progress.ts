@@ -9,7 +9,10 @@ import { isMissing } from '../../storage/disk.ts'
 import { fileCipher } from '../../storage/file-cipher.ts'
 
 export interface LinkProgress {
-  /** The work that the other fields report on. When it changes, they start again. */
+  /**
+   * This field and the next two say which work the progress is of. When one changes, the work
+   * starts again.
+   */
   readonly hasLinks?: boolean
   readonly summaryRule?: string
   /** Release 0.4.0 did not write this, so its charts are scanned again after the upgrade. */
@@ -36,7 +39,7 @@ export const noProgress = (): LinkProgress => ({
   movedFrom: {},
 })
 
-/** It is encrypted, because it names accounts. */
+/** Stores the progress in one file, which is encrypted because it names accounts. */
 export class ProgressFile {
   readonly #path: string
   readonly #cipher: ReturnType<typeof fileCipher>

@@ -1,6 +1,6 @@
 /**
- * Closes the stored records that are too open because the custodian has no remnant of what they cite.
- * It only ever raises a level, and is safe to repeat.
+ * Raises the confidentiality of stored records that cite an erased or uncollected record whose
+ * level the custodian did not keep. It never lowers a level, and is safe to repeat.
  */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import { collectPages } from '../../client/pages.ts'
@@ -27,6 +27,7 @@ import {
   gapsOfVersions,
   guessLevels,
   REASON_TYPES,
+  type NamedLevel,
   type Gap,
 } from './lost-levels.ts'
 import type { RememberedResource } from '../../custodian-api/patients/patient-file.ts'
@@ -39,7 +40,10 @@ interface Account extends Required<LogKeys> {
   readonly log: ChartLog
 }
 
-/** For the first of the logs. The others are those of the accounts merged with it. */
+/**
+ * Restores the levels in the first log's chart. The other logs are those of the accounts merged
+ * with it.
+ */
 export async function restoreLevels(parts: Parts, logs: readonly ChartLog[]): Promise<void> {
   const [log] = logs
   if (log === undefined || log.head.erased || log.chart.isClosed) return
@@ -53,35 +57,31 @@ export async function restoreLevels(parts: Parts, logs: readonly ChartLog[]): Pr
   const route = { subject, tagKey }
   const chart = await readStoredChart(run.parts, subject, log)
   const listNames = (): string[] => resources.flatMap(({ cites }) => cites)
-  const levels = [
-    ...(await findErasedLevels(chart, run.scopeOf(route), listNames)),
-    ...(await guess(
-      parts,
-      new CurrentChart(run.parts, chart, run.scopeOf(route)),
-      logs,
-      resources,
-    )),
-  ]
+  const erasedLevels = await findErasedLevels(chart, run.scopeOf(route), listNames)
+  const current = new CurrentChart(run.parts, chart, run.scopeOf(route))
+  const guessedLevels = await guessDanglingLevels(parts, current, logs, resources)
+  const knownLevels = Array.from(erasedLevels, ([name, level]) => ({ name, level }))
+  const levels = [...knownLevels, ...guessedLevels]
   if (levels.length === 0) return
-  const verdicts = levels.map(([name, level]) => verdictUnder(hashName(name), level))
+  const verdicts = levels.map(({ name, level }) => verdictUnder(hashName(name), level))
   await labels.add(subject, { verdicts, resources: [] }, 'unsaved')
   await run.closeCiters(route)
 }
 
-/** Guesses only for the names that none of her records has, in any state. */
-async function guess(
+/** Guesses a level for each cited name that none of her records has, in any state. */
+async function guessDanglingLevels(
   parts: Parts,
   chart: CurrentChart,
   logs: readonly ChartLog[],
   resources: readonly RememberedResource[],
-): Promise<[name: string, level: number][]> {
+): Promise<NamedLevel[]> {
   const accounts: Account[] = []
   for (const log of logs) {
     const tagKey = await parts.keys.tagKey(log.chart.subject)
     const tags = tagKey && createTagDictionary(tagKey)
     if (tags) accounts.push({ log, tagOf: taggerOf(tags), fingerprintKey: fingerprintKeyOf(tags) })
   }
-  const gaps = (await Promise.all(accounts.map((each) => gapsOf(parts, each)))).flat()
+  const gaps = (await Promise.all(accounts.map((each) => readGaps(parts, each)))).flat()
   if (gaps.length === 0) return []
   const known = new Set<string>()
   for (const { log } of accounts) {
@@ -92,13 +92,17 @@ async function guess(
   const isLogged = (name: string): boolean =>
     accounts.some((each) => entriesNamed(each.log, each, REASON_TYPES, name).length > 0)
   const isDangling = (name: string): boolean => !known.has(termOf(name)) && !isLogged(name)
-  const guessed: [name: string, level: number][] = []
+  const guessed: NamedLevel[] = []
   for (const each of resources)
     guessed.push(...(await guessLevels({ chart, gaps, isDangling }, each)))
   return guessed
 }
 
-async function gapsOf({ client }: Parts, { log, tagOf }: Account): Promise<Gap[]> {
+/**
+ * Reads when records may have gone missing from an account: under her limits on collection, or by
+ * erasure.
+ */
+async function readGaps({ client }: Parts, { log, tagOf }: Account): Promise<Gap[]> {
   const patient = toHex(log.chart.subject)
   const directives = await collectPages((page) =>
     client.callSigned('consent_directives', { ...page, patient }),

@@ -1,9 +1,10 @@
 /**
- * Takes the names of other records out of a patient's stored records (ADR 0145).
+ * Takes the names of other records out of a patient's stored records (ADR 0145). A reference's
+ * `display` would otherwise reveal a diagnosis that she has closed.
  *
- * It first ties the versions that have a name to the named records, and then stores a version with
- * placeholders. A limit never binds the newest version, so the record is readable throughout, and
- * the next pass completes one that was interrupted.
+ * It first sends a limit, which ties the versions that have a name to the named records. Then it
+ * stores a version with placeholders. A limit never binds the newest version, so the record is
+ * readable throughout, and the next pass completes one that was interrupted.
  */
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import { resultOf } from '../../client/failed-call.ts'
@@ -30,8 +31,8 @@ import { groupBy } from '../../primitives/group-by.ts'
 import { memoize } from '../../primitives/memoize.ts'
 import type { Random } from '../../primitives/ports.ts'
 import { retry } from '../../primitives/retry.ts'
-import { createTagDictionary } from '../../privacy/tags.ts'
-import { callsOf, isBeingImported } from './link-plan.ts'
+import { createTagDictionary, type TagDictionary } from '../../privacy/tags.ts'
+import { relabelCalls, isBeingImported } from './link-plan.ts'
 import type { AccountToLink, LinkCall, LinkPlan, NameParts, OpenedRecord } from './link-plan.ts'
 import type { StoredAccount } from './stored-account.ts'
 import { StoredNames, type NamingVersion } from './stored-names.ts'
@@ -53,8 +54,11 @@ const mentionedIn = (versions: readonly NamingVersion[]): ChartEntry[] =>
 const namesRefused = (versions: readonly NamingVersion[]): boolean =>
   versions.some(({ mentions }) => mentions.some((each) => each?.entries.length === 0))
 
-/** Reads her limits only once a record is missing. */
-export function lazyFinder(parts: NameParts, { log, tagKey }: AccountToLink): FindRefused {
+/**
+ * Returns a finder of references to records that she refused. It reads her limits on collection at
+ * first use.
+ */
+export function lazyRefusedFinder(parts: NameParts, { log, tagKey }: AccountToLink): FindRefused {
   const { subject } = log.chart
   const load = memoize<void, Promise<FindRefused>>(async () => {
     const rules = await collectionRule(parts, subject)
@@ -64,7 +68,10 @@ export function lazyFinder(parts: NameParts, { log, tagKey }: AccountToLink): Fi
   return async (missing, kinds) => (await load())(missing, kinds)
 }
 
-/** Returns the relabellings that mark the versions whose named record may still come. */
+/**
+ * Limits and rewrites the versions that name another record. Returns the relabellings that mark the
+ * versions whose named record may still come.
+ */
 export async function rewriteNames(
   parts: NameParts,
   accounts: readonly AccountToLink[],
@@ -77,7 +84,7 @@ export async function rewriteNames(
     if (chart.isClosed) continue
     const names = new StoredNames(
       [source, ...accounts.filter((each) => each !== source)],
-      lazyFinder(parts, source),
+      lazyRefusedFinder(parts, source),
     )
     const records = await names.find(since)
     const naming = records.map((versions) => versions.filter(hasMention))
@@ -89,12 +96,15 @@ export async function rewriteNames(
     const due = naming.flat().filter((each) => isCurrent(each) && keepsItsLinks(source, each.entry))
     const areStored = await storeVersions(parts, source, due)
     isComplete &&= areStored && names.isComplete
-    calls.push(...planMarks(names.account, records.flat()))
+    calls.push(...planWaitingTags(names.account, records.flat()))
   }
   return { calls, isComplete }
 }
 
-/** An original goes by the versions that its records had then. A copy would go by newer ones. */
+/**
+ * Whether a new version of the entry would open to the same readers. An original goes by the
+ * versions that its records had when it was stored, and its new version would go by newer ones.
+ */
 function keepsItsLinks({ log }: AccountToLink, entry: ChartEntry): boolean {
   const made = [...madeFrom({ chart: linkedFold(log.chart), entry }, () => [])]
   return made.every(({ entry: then }) => {
@@ -132,14 +142,17 @@ async function sendLimits(
     })
     .filter(({ history, text }) => sentLimits.get(history) !== text)
   for (let at = 0; at < due.length; at += LIMITS_PER_CALL) {
-    const some = due.slice(at, at + LIMITS_PER_CALL)
-    const args = { subject: source.log.chart.subject, limits: some.map(({ limit }) => limit) }
+    const batch = due.slice(at, at + LIMITS_PER_CALL)
+    const args = { subject: source.log.chart.subject, limits: batch.map(({ limit }) => limit) }
     await sendAndWait(client, { contract: 'charts', call: 'limitVersions', args }, { signal })
-    for (const { history, text } of some) sentLimits.set(history, text)
+    for (const { history, text } of batch) sentLimits.set(history, text)
   }
 }
 
-/** False if a version is still missing, because its record did not open or was being written. */
+/**
+ * Stores a version with placeholders for each due one. False if a version is still missing, because
+ * its record did not open or was being written.
+ */
 async function storeVersions(
   parts: NameParts,
   source: AccountToLink,
@@ -150,17 +163,28 @@ async function storeVersions(
   for (const alike of groupBy(due, ({ entry }) => entry.labels.kinds.join()).values()) {
     const { kinds } = alike[0]!.entry.labels
     for (let at = 0; at < alike.length; at += VERSIONS_PER_IMPORT) {
-      const some = new Map(alike.slice(at, at + VERSIONS_PER_IMPORT).map((it) => [it.entry, it]))
+      const batch = new Map(alike.slice(at, at + VERSIONS_PER_IMPORT).map((it) => [it.entry, it]))
       const rewritten: Rewritten[] = []
-      for await (const opened of source.open([...some.keys()])) {
-        const next = await nextVersion(source, opened, some.get(opened.entry)!, parts.client.random)
+      for await (const opened of source.open([...batch.keys()])) {
+        const next = await nextVersion(
+          source,
+          opened,
+          batch.get(opened.entry)!,
+          parts.client.random,
+        )
         if (next !== undefined) rewritten.push(next)
       }
       const attempt = async (): Promise<void> => {
         const chart = await readStoredChart(parts, source.log.chart.subject)
         const entries = rewritten.filter((each) => followsNewest(chart, each))
         if (entries.length === 0 || isBeingImported(parts.client, chart.log)) return
-        await appendEntries(parts, chart, { kinds, entries, onStored: () => void stored++ })
+        await appendEntries(parts, chart, {
+          kinds,
+          entries,
+          onStored: () => {
+            stored++
+          },
+        })
       }
       await retry(attempt, { when, attempts: ATTEMPTS })
     }
@@ -168,13 +192,19 @@ async function storeVersions(
   return stored === due.length
 }
 
-/** False if the version would undo a correction, a relabelling, a withdrawal or an erasure. */
+/**
+ * Whether the record is unchanged since it was read. False if the version would undo a correction,
+ * a relabelling, a withdrawal or an erasure.
+ */
 function followsNewest({ log }: StoredChart, { record, version, changedAt }: Rewritten): boolean {
   const newest = historyOf(log.chart, record).at(-1)!
   return newest.state === 'live' && newest.version === version - 1 && newest.changedAt === changedAt
 }
 
-/** It has the present labels of the stored version, and its writer, time and memos. */
+/**
+ * Builds the version with placeholders. It has the present labels of the stored version, and its
+ * writer, time and memos.
+ */
 async function nextVersion(
   { log, tagKey }: AccountToLink,
   opened: OpenedRecord,
@@ -191,17 +221,16 @@ async function nextVersion(
   const tags = createTagDictionary(tagKey)
   const record = recordIdOf(log.chart, entry)
   const { descriptor, note } = opened.raw
-  const old = decodeNote(note)
-  const keyed = old?.content.kind === 'digest' && keyedDigest(tags, old.content.value)
+  const waitingTags = isWaiting ? [tags.tagOf(KEEPS_DISPLAY)] : []
   const plain: Rewritten = {
     ...decodeFlags(flagsOf(entry)),
     record,
     version: entry.version + 1,
     changedAt: entry.changedAt,
-    tags: distinct([...tagsOf(entry), ...(isWaiting ? [tags.tagOf(KEEPS_DISPLAY)] : [])]),
+    tags: distinct([...tagsOf(entry), ...waitingTags]),
     descriptor: Buffer.from(Buffer.from(descriptor).toString().replace(MEMOS, '')),
     content: withPlaceholders(bytes, json, named),
-    note: keyed ? encodeNote({ ...old, content: { kind: 'digest', value: keyed } }) : note,
+    note: withKeyedDigest(note, tags),
   }
   const next = hasStayCopy(tags, entry)
     ? stayCopySealer(tags, random)(plain, openStayCopy(tags, entry, descriptor), entry)
@@ -211,21 +240,22 @@ async function nextVersion(
   return { ...next, descriptor: withMemo(next, items, tagKey, random) ?? next.descriptor }
 }
 
-function planMarks(account: StoredAccount, versions: readonly NamingVersion[]): LinkCall[] {
-  const { chart } = account.log
+/** Replaces the note's digest by a keyed one, so that it confirms no guess of the removed names. */
+function withKeyedDigest(note: Uint8Array, tags: TagDictionary): Uint8Array {
+  const old = decodeNote(note)
+  if (old?.content.kind !== 'digest') return note
+  return encodeNote({
+    ...old,
+    content: { kind: 'digest', value: keyedDigest(tags, old.content.value) },
+  })
+}
+
+/** Plans the tag `KEEPS_DISPLAY` for the records that name one which may still come. */
+function planWaitingTags(account: StoredAccount, versions: readonly NamingVersion[]): LinkCall[] {
   const mark = account.tagOf(KEEPS_DISPLAY)
   const waiting = versions.filter((each) => each.isWaiting && !hasMention(each))
   const due = [...new Set(waiting.map(({ entry }) => newestOf(entry)))]
     .filter(({ state, history }) => state === 'live' && !history.some((it) => hasTag(it, mark)))
     .filter((entry) => fitsInEntry([...tagsOf(entry), mark]))
-  return [...groupBy(due, ({ labels }) => labels.kinds.join()).values()].flatMap((alike) => {
-    const records = alike.map((entry) => ({
-      ...decodeFlags(flagsOf(entry)),
-      tags: [...tagsOf(entry), mark],
-      record: recordIdOf(chart, entry),
-      version: entry.version,
-      changedAt: entry.changedAt,
-    }))
-    return callsOf(chart.subject, alike[0]!.labels.kinds, records)
-  })
+  return relabelCalls(account.log, due, (entry) => ({ tags: [...tagsOf(entry), mark] }))
 }

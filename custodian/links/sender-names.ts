@@ -17,13 +17,17 @@ import type { StoredAccount } from './stored-account.ts'
 export interface SenderNames {
   readonly byName: ReadonlyMap<string, readonly { readonly entry: ChartEntry }[]>
   readonly erased: readonly ChartEntry[]
-  /** False if one did not open. */
+  /** False if one of the records did not open. */
   readonly isComplete: boolean
 }
 
-/** Null for an entry that has its sender's own id. It lasts as long as the followed log. */
+/**
+ * Caches the client's names of each entry, for as long as the log is followed. Null if the entry is
+ * stored under its sender's own id.
+ */
 const namesRead = new WeakMap<ChartEntry, readonly string[] | null>()
 
+/** Indexes the records of one type by the names in their label memos. */
 export async function readSenderNames(
   { log, tagKey, open }: AccountToLink,
   account: StoredAccount,

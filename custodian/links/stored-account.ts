@@ -28,7 +28,8 @@ import { InputLinks, type Linkable } from '../../institution/links/input-links.t
 
 /** Small imports are read together, because one compacted pack holds many. */
 const ENTRIES_AT_ONCE = 64
-const UNREAD = utf8Bytes('{}')
+/** Stands in for the content of a Binary that need not be downloaded. */
+const SKIPPED_CONTENT = utf8Bytes('{}')
 const LINKED_TYPES = [...ORIGINAL_TYPES, ...CITED_TYPES]
 
 export interface StoredResource extends Linkable, Pick<OpenedRecord, 'entry' | 'descriptor'> {
@@ -50,8 +51,8 @@ export class StoredAccount {
     (types: Iterable<string>) =>
       new Set([...types].map((type) => bytesToText(this.tagOf(typeAndCodes(type, [])[0]!)))),
   )
-  /** One link shows that the pack's writer has given all. */
-  readonly #cameLinked = memoize((pack: ChartEntry['pack']) => hasLinkTag(pack.labels.tags))
+  /** Whether a pack was stored with its links. One link shows that its writer has given all. */
+  readonly #wasStoredLinked = memoize((pack: ChartEntry['pack']) => hasLinkTag(pack.labels.tags))
   #imports: Map<string, ChartEntry[]> | undefined
 
   constructor({ log, tagKey, open }: AccountToLink) {
@@ -71,7 +72,7 @@ export class StoredAccount {
   /** The versions of those records that may lack links. One relabelling links all of a record's. */
   unlinked(since: bigint, types?: Iterable<string>): ChartEntry[] {
     const mayLackLinks = (entry: ChartEntry): boolean =>
-      this.isKept(entry) && !this.#cameLinked(entry.pack) && !hasLinkTag(tagsOf(entry))
+      this.isKept(entry) && !this.#wasStoredLinked(entry.pack) && !hasLinkTag(tagsOf(entry))
     const records = new Set(this.ofTypes(types, since).filter(mayLackLinks).map(newestOf))
     return [...records]
       .filter((newest) => newest.labels === newest.pack.labels || !hasLinkTag(tagsOf(newest)))
@@ -103,7 +104,10 @@ export class StoredAccount {
     return this.#imports.get(importOf(entry))!
   }
 
-  /** For each import: these entries, and those of the import that their links depend on. */
+  /**
+   * Opens these entries, with those of the same import that their links depend on. Yields one list
+   * for each import.
+   */
   async *inputsOf(entries: readonly ChartEntry[]): AsyncGenerator<StoredResource[]> {
     let batch: ChartEntry[] = []
     for (const due of groupBy(entries, importOf).values()) {
@@ -145,7 +149,10 @@ export class StoredAccount {
     )
   }
 
-  /** A plain file has no label of the kind `instance`, and takes no links. */
+  /**
+   * Whether the entry is a FHIR resource that is neither erased nor lost. A plain file has no label
+   * of the kind `instance`, and takes no links.
+   */
   isKept(entry: ChartEntry): boolean {
     const isGone = entry.state === 'erased' || this.log.lost?.has(placeNumberOf(entry)) === true
     return !isGone && !isInternal(flagsOf(entry)) && entry.labels.kinds.includes('instance')
@@ -165,11 +172,11 @@ export class StoredAccount {
     const resources: StoredResource[] = []
     for await (const opened of this.#open([...missing])) {
       const isSkipped = opened.descriptor.resourceType === 'Binary' && !withFiles
-      const bytes = isSkipped ? UNREAD : await opened.content()
+      const bytes = isSkipped ? SKIPPED_CONTENT : await opened.content()
       if (bytes === undefined) continue
       missing.delete(opened.entry)
-      const json = objectIn(bytes)
-      if (json !== undefined) resources.push(resourceOf(opened, bytes, json))
+      const json = parseObject(bytes)
+      if (json !== undefined) resources.push(toStoredResource(opened, bytes, json))
     }
     for (const entry of missing) {
       if (this.unread.has(entry)) continue
@@ -180,8 +187,9 @@ export class StoredAccount {
 }
 
 /**
- * A converted message lists its records by ids that their tags show. Other originals take in parts
- * of their records or name them by `fullUrl`, and a letter beside an original may quote them.
+ * Whether the links of an import's originals can be found only by opening all its records. A
+ * converted message lists its records by ids that their tags show. Other originals take in parts of
+ * their records or name them by `fullUrl`, and a letter beside an original may quote them.
  */
 function needsRecords(resources: readonly StoredResource[]): boolean {
   const isOtherDocument = ({ resourceType, madeInto, reference, id }: StoredResource): boolean =>
@@ -190,8 +198,11 @@ function needsRecords(resources: readonly StoredResource[]): boolean {
   return resources.some(({ isOriginal }) => isOriginal) && resources.some(isOtherDocument)
 }
 
-/** A program may store any bytes under the labels of a resource. */
-function objectIn(bytes: Uint8Array): JsonObject | undefined {
+/**
+ * Parses a JSON object, or returns undefined. A program may store any bytes under the labels of a
+ * resource.
+ */
+function parseObject(bytes: Uint8Array): JsonObject | undefined {
   try {
     return asObject(JSON.parse(new TextDecoder().decode(bytes)))
   } catch (error) {
@@ -200,7 +211,7 @@ function objectIn(bytes: Uint8Array): JsonObject | undefined {
   }
 }
 
-function resourceOf(
+function toStoredResource(
   { entry, descriptor }: OpenedRecord,
   bytes: Uint8Array,
   json: JsonObject,

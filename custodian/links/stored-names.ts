@@ -53,8 +53,11 @@ interface Citing extends Citer {
   readonly references: readonly NamedReference[]
 }
 
-/** Spares opening a version again at each change of its chart. It lasts as long as the followed log. */
-const readBefore = new WeakMap<ChartEntry, Citing | null>()
+/**
+ * Caches each version's references that have a display, or null if it has none, so that it is not
+ * opened at each change of its chart. It lasts as long as the followed log.
+ */
+const referenceCache = new WeakMap<ChartEntry, Citing | null>()
 
 export class StoredNames {
   readonly account: StoredAccount
@@ -64,7 +67,7 @@ export class StoredNames {
   readonly #targets: readonly NamedTargets[]
   readonly #findRefused: FindRefused
 
-  /** It looks at the first of `sources`. The others are the accounts that are merged with it. */
+  /** Takes the account to examine first, and then the accounts that are merged with it. */
   constructor(sources: readonly AccountToLink[], findRefused: FindRefused) {
     this.account = new StoredAccount(sources[0]!)
     this.#sources = sources
@@ -74,22 +77,22 @@ export class StoredNames {
     this.#findRefused = findRefused
   }
 
-  /** Returns the versions with such displays, by record and oldest first. */
+  /** Finds the versions whose references have a display, by record and oldest first. */
   async find(since: bigint): Promise<NamingVersion[][]> {
     const records = [...new Set(this.#candidates(since).map(({ history }) => history))].map(
       (history) => history.filter((entry) => this.account.isKept(entry)),
     )
-    await this.#read(records.flat().filter((entry) => !readBefore.has(entry)))
+    await this.#cacheReferences(records.flat().filter((entry) => !referenceCache.has(entry)))
     const found: NamingVersion[][] = []
     for (const history of records) {
-      if (!history.every((entry) => readBefore.has(entry))) {
+      if (!history.every((entry) => referenceCache.has(entry))) {
         this.isComplete = false
         continue
       }
       const versions: NamingVersion[] = []
       for (const entry of history) {
-        const citing = readBefore.get(entry)
-        if (citing) versions.push(await this.#judge(entry, citing))
+        const citing = referenceCache.get(entry)
+        if (citing) versions.push(await this.#resolveMentions(entry, citing))
       }
       if (versions.length > 0) found.push(versions)
     }
@@ -98,19 +101,22 @@ export class StoredNames {
 
   /** Returns those of these versions that name another record, or may name one that does not open. */
   async findNaming(entries: readonly ChartEntry[]): Promise<Set<ChartEntry>> {
-    await this.#read(entries.filter((entry) => !readBefore.has(entry)))
-    const naming = new Set(entries.filter((entry) => !readBefore.has(entry)))
+    await this.#cacheReferences(entries.filter((entry) => !referenceCache.has(entry)))
+    const naming = new Set(entries.filter((entry) => !referenceCache.has(entry)))
     if (naming.size > 0) this.isComplete = false
     for (const entry of entries) {
-      const citing = readBefore.get(entry)
+      const citing = referenceCache.get(entry)
       if (!citing) continue
-      const { mentions, isWaiting } = await this.#judge(entry, citing)
+      const { mentions, isWaiting } = await this.#resolveMentions(entry, citing)
       if (mentions.some(Boolean) || (isWaiting && !this.isComplete)) naming.add(entry)
     }
     return naming
   }
 
-  /** Today's importer marks the versions that keep a display. Repacks and earlier releases do not. */
+  /**
+   * Lists the versions to look at. Today's importer marks the versions that keep a display. Repacks
+   * and earlier releases do not.
+   */
   #candidates(since: bigint): ChartEntry[] {
     const { account } = this
     const hasUndo = account.log.rows.some((row) => row.height > since && undoneBy(row))
@@ -124,7 +130,8 @@ export class StoredNames {
     return entries.filter((entry) => !account.isOf(FILE_TYPES, entry))
   }
 
-  async #read(entries: readonly ChartEntry[]): Promise<void> {
+  /** Opens these versions, and caches their references. */
+  async #cacheReferences(entries: readonly ChartEntry[]): Promise<void> {
     for await (const { entry, descriptor, raw, content } of this.#sources[0]!.open(entries)) {
       // A large entry that the importer did not write, such as a genome, is no resource.
       const mayBeResource = raw.isInline || decodeNote(raw.note) !== undefined
@@ -135,11 +142,12 @@ export class StoredNames {
       const writer = writerAccount
         ? writtenBy(writerAccount)
         : ({ kind: 'source', system: IMPORTER.system, value } as const)
-      readBefore.set(entry, references.length === 0 ? null : { references, writer, fullUrl })
+      referenceCache.set(entry, references.length === 0 ? null : { references, writer, fullUrl })
     }
   }
 
-  async #judge(entry: ChartEntry, citing: Citing): Promise<NamingVersion> {
+  /** Finds out which of the patient's records each reference of a version means. */
+  async #resolveMentions(entry: ChartEntry, citing: Citing): Promise<NamingVersion> {
     const mentions: (Mention | undefined)[] = []
     let isWaiting = false
     for (const named of citing.references) {
@@ -161,7 +169,10 @@ export class StoredNames {
     return { entry, mentions, isWaiting }
   }
 
-  /** Empty if the reference means no clinical record, and undefined if the chart lacks its record. */
+  /**
+   * Finds the records that a reference may mean. Empty if the reference means no clinical record,
+   * and undefined if the chart lacks its record.
+   */
   async #findTargets(
     named: NamedReference,
     from: ChartEntry,
@@ -176,7 +187,10 @@ export class StoredNames {
     return inImport ?? this.#findBySenderName(named, from, citer)
   }
 
-  /** If no record has the name, it may be that of an erased one. */
+  /**
+   * Resolves a reference by the id that a FHIR client gave its target. If no record has the name,
+   * it may be that of an erased one.
+   */
   async #findBySenderName(
     { reference, type, display }: NamedReference,
     from: ChartEntry,
@@ -219,13 +233,16 @@ export class StoredNames {
   /** Tells a record from another system's that has the same id. In doubt, it is the one meant. */
   async #mayHaveName({ subject, entry }: StoredTarget, display: string): Promise<boolean> {
     const source = this.#sources.find(({ log }) => equalBytes(log.chart.subject, subject))!
-    const descriptor = (await this.#describe(source, [entry])).get(entry)
+    const descriptor = (await this.#readDescriptors(source, [entry])).get(entry)
     if (descriptor?.title === undefined) return true
     const names = [descriptor.title, ...descriptor.codes.map((each) => each.display ?? each.code)]
     return names.some((name) => hasPhrase(name, display) || hasPhrase(display, name))
   }
 
-  /** A `fullUrl` is erased with its record, so an unknown one may mean any erased one of the import. */
+  /**
+   * Resolves a `fullUrl` among the records that were imported together with `from`. A `fullUrl` is
+   * erased with its record, so an unknown one may mean any erased one of the import.
+   */
   async #findInImport(fullUrl: string, from: ChartEntry): Promise<StoredTarget[] | undefined> {
     const { account } = this
     const together = account.storedWith(from)
@@ -238,11 +255,11 @@ export class StoredNames {
   }
 
   readonly #byFullUrl = memoize(async (entries: readonly ChartEntry[]) => {
-    const described = await this.#describe(this.#sources[0]!, entries)
+    const described = await this.#readDescriptors(this.#sources[0]!, entries)
     return new Map([...described].map(([entry, { fullUrl }]) => [fullUrl, entry]))
   })
 
-  async #describe(
+  async #readDescriptors(
     source: AccountToLink,
     entries: readonly ChartEntry[],
   ): Promise<Map<ChartEntry, Descriptor>> {

@@ -32,14 +32,20 @@ const isCurrent = (entry: ChartEntry): boolean =>
   entry.state === 'live' && newestOf(entry) === entry
 const hasFlag = (entry: ChartEntry): boolean => decodeFlags(flagsOf(entry)).summary
 
-/** Takes the height up to which the account is done. It opens nothing that an importer has settled. */
+/**
+ * Plans the flags of an account that is done up to height `since`. It opens no record that an
+ * importer has already judged by today's rule.
+ */
 export async function planSummary(source: AccountToLink, since: bigint): Promise<LinkPlan> {
   const account = new StoredAccount(source)
   const kept = new Map<ChartEntry, Stored>()
   const unread = new Set<ChartEntry>()
-  const leaving = new Set<ChartEntry>()
+  const flaggedAlerts = new Set<ChartEntry>()
 
-  /** A chart may be larger than memory, so ordinary results are dropped unless something cites them. */
+  /**
+   * Opens the entries that were not read yet, and returns those that it keeps. A chart may be
+   * larger than memory, so ordinary results are dropped unless something cites them.
+   */
   async function read(entries: readonly ChartEntry[], areCited: boolean): Promise<Stored[]> {
     const wanted = [...new Set(entries)].filter((each) => !kept.has(each) && !unread.has(each))
     for (const each of wanted) unread.add(each)
@@ -48,7 +54,7 @@ export async function planSummary(source: AccountToLink, since: bigint): Promise
       if (bytes !== undefined) unread.delete(entry)
       const json = resourceOf(bytes)
       if (json === undefined) continue
-      if (hasFlag(entry) && isAdministrativeAlert(json)) leaving.add(entry)
+      if (hasFlag(entry) && isAdministrativeAlert(json)) flaggedAlerts.add(entry)
       const isIncluded = isInSummary(json)
       const references = textsAt(summaryReferences(json, isIncluded || areCited), 'reference')
       const place = { source: '', record: toHex(entry.key), fullUrl: descriptor.fullUrl }
@@ -58,42 +64,47 @@ export async function planSummary(source: AccountToLink, since: bigint): Promise
     return wanted.flatMap((each) => kept.get(each) ?? [])
   }
 
-  let found = await read(unsettled(account, since), false)
+  let found = await read(listUnjudged(account, since), false)
   while (found.length > 0) found = await read(citedBy(account, found), true)
   const all = [...kept.values()]
   const needed = summaryRecords(
     all.filter(({ entry }) => mayBringOthers(decodeFlags(flagsOf(entry)))),
   )
   // What explains a record comes first, in case only some of the calls are sent.
-  const due = [
-    ...[...needed].filter(({ json }) => !isInSummary(json)),
-    ...all.filter(({ json }) => isInSummary(json)),
-  ].flatMap(({ entry }) => (hasFlag(entry) || !isCurrent(entry) ? [] : [entry]))
-  const calls = relabelCalls(account.log, [...due, ...leaving], (entry) => ({
-    summary: !leaving.has(entry),
+  const explaining = [...needed].filter(({ json }) => !isInSummary(json))
+  const included = all.filter(({ json }) => isInSummary(json))
+  const due = [...explaining, ...included]
+    .map(({ entry }) => entry)
+    .filter((entry) => !hasFlag(entry) && isCurrent(entry))
+  const calls = relabelCalls(account.log, [...due, ...flaggedAlerts], (entry) => ({
+    summary: !flaggedAlerts.has(entry),
   }))
   return { calls, isComplete: unread.size === 0 }
 }
 
-function unsettled(account: StoredAccount, since: bigint): ChartEntry[] {
+/** Lists the changed records whose flag may be wrong, with the flagged ones that may need them. */
+function listUnjudged(account: StoredAccount, since: bigint): ChartEntry[] {
   const isReading = (entry: ChartEntry): boolean =>
     decodeFlags(flagsOf(entry)).class === 'device' && account.isOf(OBSERVATION, entry)
   const changed = account.ofTypes(JUDGED_TYPES, since).filter(isCurrent)
   const settled = account.tagOf(SUMMARY_RULE)
-  const open = changed.filter((each) => !hasTag(each, settled) && !isReading(each))
+  const unjudged = changed.filter((each) => !hasTag(each, settled) && !isReading(each))
   // A new version that came alone does not show that another record needs it.
   const dropped = changed.filter(
     (each) => !hasFlag(each) && each.history.some(hasFlag) && account.isOf(RELATED_TYPES, each),
   )
-  if (dropped.length === 0) return open
+  if (dropped.length === 0) return unjudged
   return [
-    ...open,
+    ...unjudged,
     ...dropped,
     ...account.ofTypes(RELATED_TYPES, 0n).filter(isCurrent).filter(hasFlag),
   ]
 }
 
-/** A `urn:uuid:` is the target's id, or else a `fullUrl` within the same import. */
+/**
+ * Lists the current records that these cite. A `urn:uuid:` is the target's id, or else a `fullUrl`
+ * within the same import.
+ */
 function citedBy(account: StoredAccount, citers: readonly Stored[]): ChartEntry[] {
   const lists = new Set<readonly ChartEntry[]>()
   for (const { entry, references } of citers) {

@@ -5,10 +5,14 @@ import type { IndexedFiles } from './indexed-files.ts'
 
 type Stores = readonly IndexedFiles<unknown>[]
 
+/** How much of the lookups is built, from 0 to 1. */
 export const builtPart = (stores: Stores): number =>
   1 - stores.reduce((sum, { unread }) => sum + unread, 0) / stores.length
 
-/** Later passes purge the rows that were deleted without an erasure. */
+/**
+ * Returns the task whose first pass builds the lookups. Later passes purge the rows that were
+ * deleted without an erasure.
+ */
 export function lookupsTask(stores: Stores, logger: Logger): Task {
   async function pass(): Promise<void> {
     const built = builtPart(stores)

@@ -1,4 +1,4 @@
-/** Encrypted files that every write reads, with the small values last used in memory. */
+/** Encrypted files with an LRU cache of small values, for the stores that every write reads. */
 import { LRUCache } from 'lru-cache'
 import { toHex } from '../../primitives/bytes.ts'
 import { EncryptedFiles } from '../../storage/encrypted-files.ts'
@@ -8,7 +8,7 @@ const BYTES = { cache: 4 * 1024 * 1024, valueMax: 64 * 1024, overhead: 400 } as 
 
 export class CachedFiles extends EncryptedFiles {
   readonly #locks = new KeyedLock()
-  /** Only the process that has started the store sees every change. */
+  /** Undefined until `start`, because only the process that has started the store sees every change. */
   #cache: LRUCache<string, { readonly value: Uint8Array | undefined }> | undefined
 
   override async start(): Promise<void> {

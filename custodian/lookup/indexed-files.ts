@@ -21,7 +21,7 @@ import { Lookup, PAGE, type Description, type Row } from './lookup.ts'
 /** A build resumes at one of these parts of the store. */
 const BUCKETS = 256
 const FILES_PER_TRANSACTION = 32
-const IN_TURN: RoundLimits = {
+const EDIT_BATCH_LIMITS: RoundLimits = {
   itemsMax: 256,
   bytesMax: Infinity,
   patienceMs: 1_000,
@@ -40,7 +40,10 @@ export interface StoreLayout<Note> {
   readonly valueBytesMax?: number
   readonly appended?: boolean
   readonly cached?: boolean
-  /** `isTaken` tells whether another value has a term. */
+  /**
+   * Returns the terms that find a value, and the note to keep with them. `isTaken` tells whether
+   * another value has a term.
+   */
   describe(value: Uint8Array, id: Uint8Array, isTaken: (term: string) => boolean): Description<Note>
 }
 
@@ -48,10 +51,11 @@ export type Flags<Note = unknown> = Pick<
   IndexedFiles<Note>,
   'flag' | 'flagged' | 'flagNext' | 'unflagIf'
 >
+/** A change of the lookup. It returns `sync` if it must be on disk before its caller goes on. */
 type Edit = () => 'sync' | void
 type OnDamaged = (error: unknown) => void
 
-/** For a value that is only ever found by these accounts or other ids. */
+/** Describes a value that is only ever found by these accounts or other ids. */
 export const foundBy = (ids: readonly Uint8Array[]): Description<null> => ({
   terms: ids.map(toHex),
   note: null,
@@ -64,7 +68,7 @@ export class IndexedFiles<Note = null> {
   readonly #files: EncryptedFiles
   readonly #locks = new KeyedLock()
   /** Concurrent changes of the lookup share a transaction, and a sync if one of them needs it. */
-  readonly #edits = new Rounds<Edit, boolean>(IN_TURN, async (edits) => {
+  readonly #edits = new Rounds<Edit, boolean>(EDIT_BATCH_LIMITS, async (edits) => {
     const needs = this.#lookup.db.transaction(() => edits.map((edit) => edit() === 'sync'))
     if (needs.includes(true)) await this.#lookup.flush()
     return needs
@@ -78,7 +82,9 @@ export class IndexedFiles<Note = null> {
     this.#layout = layout
     this.#masterKey = masterKey
     const options = { ...layout, directory: join(folder.directory, layout.name) }
-    this.#files = new (layout.cached ? CachedFiles : EncryptedFiles)(options, masterKey)
+    this.#files = layout.cached
+      ? new CachedFiles(options, masterKey)
+      : new EncryptedFiles(options, masterKey)
   }
 
   get #lookup(): Lookup<Note> {
@@ -87,8 +93,9 @@ export class IndexedFiles<Note = null> {
   }
 
   /**
-   * A lookup is trusted only beside the very marker file that it was made with. A copied folder has
-   * another, and a release without lookups deletes it, because every start empties `temporary`.
+   * Opens the files and their lookup. A lookup is trusted only beside the very marker file that it
+   * was made with. A copied folder has another, and a release without lookups deletes it, because
+   * every start empties `temporary`.
    */
   async start(): Promise<void> {
     if (this.#opened !== undefined) return
@@ -120,16 +127,25 @@ export class IndexedFiles<Note = null> {
       return this.#open(stamp)
     }
     if (found === undefined) {
-      let isEmpty = true
-      if (!(await this.#files.entries(() => (isEmpty = false)).next()).done) isEmpty = false
+      const isEmpty = await this.#hasNoFiles()
       const { db } = this.#lookup
       db.transaction(() => {
         db.run('INSERT INTO state VALUES (?, 0)', stamp)
-        for (let bucket = isEmpty ? BUCKETS : 0; bucket < BUCKETS; bucket++)
+        if (isEmpty) return
+        for (let bucket = 0; bucket < BUCKETS; bucket++)
           db.run('INSERT INTO unread VALUES (?, 0)', bucket)
       })
     }
     await syncDirectory(dirname(path))
+  }
+
+  async #hasNoFiles(): Promise<boolean> {
+    let hasDamagedFile = false
+    const entries = this.#files.entries(() => {
+      hasDamagedFile = true
+    })
+    const first = await entries.next()
+    return first.done === true && !hasDamagedFile
   }
 
   stop(): void {
@@ -149,13 +165,14 @@ export class IndexedFiles<Note = null> {
     return this.#change(id, value, () => this.#files.put(id, value))
   }
 
-  /** An erasure must call `purge` afterwards. */
+  /** Deletes a value. An erasure must call `purge` afterwards. */
   delete(id: Uint8Array): Promise<boolean> {
     return this.#change(id, undefined, () => this.#files.delete(id))
   }
 
+  /** Destroys what the lookup still holds of deleted values. */
   async purge(): Promise<void> {
-    await this.#settle()
+    await this.#reindexChanging()
     this.#lookup.purge()
   }
 
@@ -190,18 +207,23 @@ export class IndexedFiles<Note = null> {
     return (this.#opened?.db.all('SELECT 1 FROM unread WHERE damaged = 0').length ?? 0) / BUCKETS
   }
 
-  /** Without `onDamaged`, it fails for as long as a file that was never indexed does not open. */
+  /**
+   * Indexes all files that the lookup does not cover yet. Without `onDamaged`, it fails for as long
+   * as a file that was never indexed does not open.
+   */
   async complete(onDamaged?: OnDamaged): Promise<void> {
     await this.#locks.run('build', async () => {
       const sql = 'SELECT bucket FROM unread WHERE damaged <= ?'
       for (const { bucket } of this.#lookup.db.all<{ bucket: number }>(sql, onDamaged ? 0 : 1))
-        await this.#readBucket(bucket, onDamaged).finally(() => (this.#touched = undefined))
+        await this.#readBucket(bucket, onDamaged).finally(() => {
+          this.#touched = undefined
+        })
     })
-    await this.#settle()
+    await this.#reindexChanging()
   }
 
   /** Reads the files whose change has failed, or is under way. A damaged one keeps its row. */
-  async #settle(): Promise<void> {
+  async #reindexChanging(): Promise<void> {
     for (const id of this.#lookup.changing()) {
       await this.#locks
         .run(toHex(id), async () => this.#index(id, await this.get(id)))
@@ -213,7 +235,8 @@ export class IndexedFiles<Note = null> {
 
   async #readBucket(bucket: number, onDamaged: OnDamaged | undefined): Promise<void> {
     const { db } = this.#lookup
-    const touched = (this.#touched = new Set(this.#lookup.changing().map(toHex)))
+    const touched = new Set(this.#lookup.changing().map(toHex))
+    this.#touched = touched
     const batch: { id: Uint8Array; value: Uint8Array }[] = []
     const commit = (): void => {
       for (const { id, value } of batch.splice(0))
@@ -221,7 +244,8 @@ export class IndexedFiles<Note = null> {
     }
     const damage: unknown[] = []
     for await (const entry of this.#files.entries((error) => damage.push(error), bucket)) {
-      if (batch.push(entry) < FILES_PER_TRANSACTION) continue
+      batch.push(entry)
+      if (batch.length < FILES_PER_TRANSACTION) continue
       db.transaction(commit)
       await this.#pause()
     }
@@ -247,7 +271,10 @@ export class IndexedFiles<Note = null> {
   /** The ids of the first `count` values with a term. */
   async first(term: string, count: number, onDamaged?: OnDamaged): Promise<Uint8Array[]> {
     const found: Uint8Array[] = []
-    for await (const { id } of this.find([term], onDamaged)) if (found.push(id) === count) break
+    for await (const { id } of this.find([term], onDamaged)) {
+      found.push(id)
+      if (found.length === count) break
+    }
     return found
   }
 
@@ -266,17 +293,22 @@ export class IndexedFiles<Note = null> {
     }
   }
 
-  /** A value is flagged when it is written or first indexed, until its owner has dealt with it. */
+  /**
+   * Yields the flagged values. A value is flagged when it is written or first indexed, until its
+   * owner has dealt with it.
+   */
   async *flagged(onDamaged?: OnDamaged): AsyncGenerator<Row<Note>> {
     await this.complete(onDamaged)
     yield* this.#read(this.#lookup.numbers('flags'))
   }
 
-  /** On disk when this returns. */
+  /** Flags a value. The flag is on disk when this returns. */
   async flag(id: Uint8Array): Promise<void> {
     await this.#edits.join(() => {
       const row = this.#lookup.rowOf(id)
-      return row !== undefined && this.#lookup.flag(row) === 1 ? 'sync' : undefined
+      if (row === undefined) return undefined
+      const timesFlagged = this.#lookup.flag(row)
+      return timesFlagged === 1 ? 'sync' : undefined
     }, 0)
   }
 
@@ -308,7 +340,8 @@ export class IndexedFiles<Note = null> {
     for (const row of rows) {
       const found = this.#lookup.read(row)
       if (found !== undefined) yield found
-      if (++count % PAGE === 0) await this.#pause()
+      count++
+      if (count % PAGE === 0) await this.#pause()
     }
   }
 

@@ -12,7 +12,7 @@ import { hkdfSha256, hmacSha256 } from '../../primitives/hmac.ts'
 import { IndexDb } from '../../storage/index-db.ts'
 import { RowKeys } from './row-keys.ts'
 
-/** Raise the version when a store's terms or notes change. */
+/** The database's schema. Raise the version when a store's terms or notes change. */
 const LAYOUT = {
   version: 1,
   schema: `
@@ -42,8 +42,8 @@ export class Lookup<Note> {
   readonly #path: string
   readonly #keys: Record<'terms' | 'names' | 'changing', Uint8Array>
   readonly #rowKeys: RowKeys
-  readonly #hide: Cipheriv
-  readonly #show: Decipheriv
+  readonly #entryCipher: Cipheriv
+  readonly #entryDecipher: Decipheriv
 
   constructor(path: string, masterKey: Uint8Array, store: string) {
     const key = (use: string) => hkdfSha256(masterKey, utf8Bytes(store), `stele/lookup/${use}/v1`)
@@ -53,8 +53,10 @@ export class Lookup<Note> {
     const used = this.db.get<{ seq: number }>('SELECT seq FROM sqlite_sequence')?.seq ?? 0
     this.#rowKeys = new RowKeys(`${path}-salts`, key('rows'), used)
     // An entry is a single block, and no two are equal, so it needs no mode.
-    this.#hide = createCipheriv('aes-256-ecb', key('entries'), null).setAutoPadding(false)
-    this.#show = createDecipheriv('aes-256-ecb', key('entries'), null).setAutoPadding(false)
+    this.#entryCipher = createCipheriv('aes-256-ecb', key('entries'), null).setAutoPadding(false)
+    this.#entryDecipher = createDecipheriv('aes-256-ecb', key('entries'), null).setAutoPadding(
+      false,
+    )
   }
 
   close(): void {
@@ -68,22 +70,22 @@ export class Lookup<Note> {
     await promisify(fdatasync)(file).finally(() => closeSync(file))
   }
 
-  /** The id is among `changing()` until the next `set`. */
+  /** Notes that a value is about to change. Its id is among `changing()` until the next `set`. */
   announce(id: Uint8Array): void {
     const sealed = seal(this.#keys.changing, id)
-    this.db.run('INSERT OR IGNORE INTO changing VALUES (?, ?)', this.#nameOf(id), sealed)
+    this.db.run('INSERT OR IGNORE INTO changing VALUES (?, ?)', this.#hashId(id), sealed)
   }
 
   changing(): Uint8Array[] {
     return this.db
       .all<{ sealed: Uint8Array }>('SELECT sealed FROM changing')
-      .map(({ sealed }) => new Uint8Array(this.#open(this.#keys.changing, sealed)))
+      .map(({ sealed }) => new Uint8Array(this.#unseal(this.#keys.changing, sealed)))
   }
 
   /** Replaces or deletes the row of an id. */
   set(id: Uint8Array, described: Description<Note> | undefined): void {
     const { db } = this
-    const name = this.#nameOf(id)
+    const name = this.#hashId(id)
     db.transaction(() => {
       db.run('DELETE FROM changing WHERE name = ?', name)
       const known = this.#rowNamed(name)
@@ -93,9 +95,12 @@ export class Lookup<Note> {
       if (known === undefined) db.run('INSERT INTO rows (name) VALUES (?)', name)
       const row = known ?? this.#rowNamed(name)!
       for (const term of [...before].filter((each) => !after.has(each)))
-        db.run('DELETE FROM lists WHERE token = ? AND entry = ?', ...this.#entry(term, row))
+        db.run(
+          'DELETE FROM lists WHERE token = ? AND entry = ?',
+          ...this.#listParameters(term, row),
+        )
       for (const term of [...after].filter((each) => !before.has(each)))
-        db.run('INSERT INTO lists VALUES (?, ?)', ...this.#entry(term, row))
+        db.run('INSERT INTO lists VALUES (?, ?)', ...this.#listParameters(term, row))
       if (described === undefined) {
         db.run('DELETE FROM rows WHERE row = ?', row)
         db.run('DELETE FROM flags WHERE row = ?', row)
@@ -108,7 +113,7 @@ export class Lookup<Note> {
     })
   }
 
-  /** Returns how often the row has been flagged since its flag was cleared. */
+  /** Flags a row. Returns how often the row has been flagged since its flag was cleared. */
   flag(row: number): number {
     const sql = 'INSERT INTO flags VALUES (?, 1) ON CONFLICT DO UPDATE SET count = count + 1'
     return this.db.all<{ count: number }>(`${sql} RETURNING count`, row)[0]!.count
@@ -124,7 +129,7 @@ export class Lookup<Note> {
   }
 
   rowOf(id: Uint8Array): number | undefined {
-    return this.#rowNamed(this.#nameOf(id))
+    return this.#rowNamed(this.#hashId(id))
   }
 
   #rowNamed(name: Uint8Array): number | undefined {
@@ -134,24 +139,25 @@ export class Lookup<Note> {
   read(row: number): Row<Note> | undefined {
     const found = this.db.get<{ sealed: Uint8Array }>('SELECT sealed FROM rows WHERE row = ?', row)
     if (found === undefined) return undefined
-    const plain = this.#open(this.#rowKeys.of(row), found.sealed).toString()
+    const plain = this.#unseal(this.#rowKeys.of(row), found.sealed).toString()
     const [id, terms, note] = JSON.parse(plain) as [string, string[], Note]
     return { row, id: fromHex(id), terms, note }
   }
 
-  /** Counts no further than `max`. */
+  /** Counts the rows with a term, up to `max`. */
   count(term: string, max: number): number {
     const sql = 'SELECT count(*) AS count FROM (SELECT 1 FROM lists WHERE token = ? LIMIT ?)'
-    return this.db.get<{ count: number }>(sql, this.#tokenOf(term), max)!.count
+    return this.db.get<{ count: number }>(sql, this.#hashTerm(term), max)!.count
   }
 
+  /** Yields the numbers of the rows with a term. */
   *listed(term: string): Generator<number> {
     const sql = 'SELECT entry FROM lists WHERE token = ? AND entry > ? ORDER BY entry LIMIT ?'
-    const token = this.#tokenOf(term)
+    const token = this.#hashTerm(term)
     for (let after: Uint8Array | undefined = Uint8Array.of(0); after !== undefined;) {
       const page: { entry: Uint8Array }[] = this.db.all(sql, token, after, PAGE)
       for (const { entry } of page) {
-        const block = this.#show.update(entry)
+        const block = this.#entryDecipher.update(entry)
         if (!block.subarray(0, BYTES.token).equals(token)) throw this.db.damaged()
         yield block.readUIntBE(BYTES.token, BYTES.row)
       }
@@ -159,6 +165,7 @@ export class Lookup<Note> {
     }
   }
 
+  /** Yields the numbers of all rows, or of the flagged ones, in order. */
   *numbers(table: 'rows' | 'flags'): Generator<number> {
     const sql = `SELECT row FROM ${table} WHERE row > ? ORDER BY row LIMIT ?`
     for (let after: number | undefined = 0; after !== undefined;) {
@@ -168,22 +175,26 @@ export class Lookup<Note> {
     }
   }
 
-  #nameOf(id: Uint8Array): Uint8Array {
+  #hashId(id: Uint8Array): Uint8Array {
     return hmacSha256(this.#keys.names, id).subarray(0, BYTES.name)
   }
 
-  #tokenOf(term: string): Uint8Array {
+  #hashTerm(term: string): Uint8Array {
     return hmacSha256(this.#keys.terms, Buffer.from(term, 'utf16le')).subarray(0, BYTES.token)
   }
 
-  #entry(term: string, row: number): [Uint8Array, Uint8Array] {
-    const token = this.#tokenOf(term)
+  /**
+   * Returns the SQL parameters that list a row under a term: the term's token, and the encrypted
+   * row number.
+   */
+  #listParameters(term: string, row: number): [Uint8Array, Uint8Array] {
+    const token = this.#hashTerm(term)
     const block = Buffer.concat([token], BYTES.token + BYTES.row)
     block.writeUIntBE(row, BYTES.token, BYTES.row)
-    return [token, this.#hide.update(block)]
+    return [token, this.#entryCipher.update(block)]
   }
 
-  #open(key: Uint8Array, sealed: Uint8Array): Buffer {
+  #unseal(key: Uint8Array, sealed: Uint8Array): Buffer {
     try {
       const nonce = sealed.subarray(0, BYTES.nonce)
       const options = { authTagLength: BYTES.tag }

@@ -22,6 +22,7 @@ export class RowKeys {
     this.#count = used + 1
   }
 
+  /** Derives a row's key from its salt. If the file has no salt for it yet, the file grows first. */
   of(row: number): Uint8Array {
     while (row >= this.#count) {
       this.#randomise(this.#count, AHEAD)
@@ -33,6 +34,7 @@ export class RowKeys {
     return hmacSha256(this.#secret, salt)
   }
 
+  /** Overwrites these rows' salts, so that their keys cannot be derived again. */
   destroy(rows: readonly number[]): void {
     for (const row of rows) this.#randomise(row, 1)
     fs.fdatasyncSync(this.#file)

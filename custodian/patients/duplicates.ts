@@ -1,4 +1,7 @@
-/** Accounts with one record number, as a custodian that had lost its patients used to make them. */
+/**
+ * Finds accounts that share a medical record number. A custodian that had lost its patients used to
+ * enrol them a second time.
+ */
 import { mergedAccounts } from '../../client/actions/merges.ts'
 import type { Client } from '../../client/create-client.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
@@ -13,16 +16,18 @@ async function pairsAmong(
   accounts: readonly Uint8Array[],
 ): Promise<Pair[]> {
   const known = await Promise.all(accounts.map((account) => patients.identity(account)))
-  return known.flatMap((a, i) =>
-    known.flatMap((b, j): Pair[] =>
-      i < j && (holds(a, mainNumber(b)) || holds(b, mainNumber(a)))
-        ? [[accounts[i]!, accounts[j]!]]
-        : [],
-    ),
-  )
+  const pairs: Pair[] = []
+  for (const [i, a] of known.entries()) {
+    for (let j = i + 1; j < known.length; j++) {
+      const b = known[j]!
+      if (holds(a, mainNumber(b)) || holds(b, mainNumber(a)))
+        pairs.push([accounts[i]!, accounts[j]!])
+    }
+  }
+  return pairs
 }
 
-/** Merged or not, in a stable order. */
+/** Lists all pairs of duplicates, merged or not, in a stable order. */
 export async function findDuplicates(patients: PatientStore): Promise<Pair[]> {
   const found = new Map<string, Pair>()
   for await (const accounts of patients.everyone.sharingNumbers())
@@ -30,14 +35,18 @@ export async function findDuplicates(patients: PatientStore): Promise<Pair[]> {
   return [...found.keys()].sort().map((key) => found.get(key)!)
 }
 
-/** Once duplicates are merged, their number must lead to one account again. */
+/**
+ * Keeps one account of each merged pair of duplicates. Once duplicates are merged, their number
+ * must lead to one account again.
+ */
 export async function withoutMergedDuplicates(
   client: Client,
   patients: PatientStore,
   accounts: Uint8Array[],
 ): Promise<Uint8Array[]> {
   const merged = new Set<Uint8Array>()
-  for (const [a, b] of accounts.length > 1 ? await pairsAmong(patients, accounts) : []) {
+  const pairs = accounts.length > 1 ? await pairsAmong(patients, accounts) : []
+  for (const [a, b] of pairs) {
     const group = await mergedAccounts(client, a)
     if (group.accounts.some((each) => equalBytes(each, b)))
       merged.add(equalBytes(group.survivor, b) ? a : b)

@@ -21,7 +21,11 @@ export const IDENTITY_CHECKS = {
 }
 
 /** These causes end a run although nothing is broken. */
-const EXPECTED = new Set([NO_OTHER_INDEX, 'UPGRADE_VOTE_MISSING', 'CLIENT_SEARCH_BUDGET_SPENT'])
+const HARMLESS_STOP_CAUSES = new Set([
+  NO_OTHER_INDEX,
+  'UPGRADE_VOTE_MISSING',
+  'CLIENT_SEARCH_BUDGET_SPENT',
+])
 
 type CheckerParts = Parameters<typeof checkDueAccounts>[0] & { readonly logger: Logger }
 
@@ -46,9 +50,17 @@ export class IdentityChecker {
     this.#reviews = reviews
     const { schedule, countSchedule } = IDENTITY_CHECKS
     this.background = [
-      { schedule, failure: 'the identity check failed', pass: () => this.#lookUp() },
-      { schedule, failure: 'identity disputes were not collected', pass: () => this.#collect() },
-      { schedule: countSchedule, failure: 'reviews were not counted', pass: () => this.#count() },
+      { schedule, failure: 'the identity check failed', pass: () => this.#lookUpDueIdentifiers() },
+      {
+        schedule,
+        failure: 'identity disputes were not collected',
+        pass: () => this.#collectDisputes(),
+      },
+      {
+        schedule: countSchedule,
+        failure: 'reviews were not counted',
+        pass: () => this.#countPendingReviews(),
+      },
     ]
   }
 
@@ -56,7 +68,7 @@ export class IdentityChecker {
     return { pendingReviews: this.#pendingReviews, isFailing: this.#failing.size > 0 }
   }
 
-  async #lookUp(): Promise<void> {
+  async #lookUpDueIdentifiers(): Promise<void> {
     const day = Math.floor(Date.now() / DAY_MS)
     if (day === this.#checkedDay) return
     const run = await checkDueAccounts(this.#parts, IDENTITY_CHECKS).catch((error: unknown) => {
@@ -65,7 +77,7 @@ export class IdentityChecker {
     })
     const { logger, signal } = this.#parts
     signal?.throwIfAborted()
-    const hasFailed = run.stoppedBy !== undefined && !EXPECTED.has(run.stoppedBy)
+    const hasFailed = run.stoppedBy !== undefined && !HARMLESS_STOP_CAUSES.has(run.stoppedBy)
     if (hasFailed) this.#failing.add('lookups')
     else this.#failing.delete('lookups')
     // The next pass repeats a failed run, unless that could ask a patient twice in one day.
@@ -73,7 +85,7 @@ export class IdentityChecker {
     logger[hasFailed ? 'warn' : 'info']({ event: 'identity-check', ...run }, 'identity check ended')
   }
 
-  async #collect(): Promise<void> {
+  async #collectDisputes(): Promise<void> {
     const untraced = await collectDisputes(this.#parts).catch((error: unknown): Uint8Array[] => {
       // Before the upgrade there are no claims.
       if (errorCode(error) === 'UPGRADE_VOTE_MISSING') return []
@@ -87,7 +99,7 @@ export class IdentityChecker {
     this.#untracedClaims = claims
   }
 
-  async #count(): Promise<void> {
+  async #countPendingReviews(): Promise<void> {
     const { revision } = this.#reviews
     if (revision === this.#countedRevision) return
     const all = await this.#reviews.list()

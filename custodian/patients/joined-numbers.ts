@@ -11,15 +11,21 @@ import {
 } from '../../custodian-api/patients/patient-identity.ts'
 import { HOLDERS_MAX, identifierKeys } from '../../custodian-api/patients/patient-keys.ts'
 
+/**
+ * Splits each joined value into its system and value, unless the patient already has that
+ * identifier.
+ */
 function splitNumbers({ identifiers }: PatientIdentity): Identifier[] {
   return identifiers.flatMap((each) => {
-    const [, root, value] = (each.system === '' && /^(2\.\d\d+\.\d+):(.+)$/.exec(each.value)) || []
+    if (each.system !== '') return []
+    const [, root, value] = /^(2\.\d\d+\.\d+):(.+)$/.exec(each.value) ?? []
     if (value === undefined) return []
     const split = { system: `urn:oid:${root}`, value }
     return identifiers.map(identifierKey).includes(identifierKey(split)) ? [] : split
   })
 }
 
+/** Adds today's form of each joined number to an identity. */
 export function withSplitNumbers(identity: PatientIdentity): PatientIdentity {
   const all = [...identity.identifiers, ...splitNumbers(identity)]
   return { ...identity, identifiers: all.slice(0, IDENTITY_LIMITS.valuesMax) }
@@ -29,7 +35,7 @@ export function withSplitNumbers(identity: PatientIdentity): PatientIdentity {
 export const joinedKeys = (identity: PatientIdentity): string[] =>
   identifierKeys({ ...identity, identifiers: splitNumbers(identity) })
 
-/** The accounts that an index key may mean. */
+/** Finds the accounts that have this index key's identifier in the joined form. */
 export async function joinedHolders(
   files: IndexedFiles<unknown>,
   key: string,

@@ -18,7 +18,10 @@ const START_LETTERS = 4
 /** Each is compared with so many others at most. It bounds the work for a default birth date. */
 const COMPARED_MAX = 16
 
-/** The pairs, in a stable order, from one year of birth back to the year after `next`. */
+/**
+ * Finds pairs in a stable order, going back from the year of birth `from`. `next` is the year with
+ * which to go on, or null at the end.
+ */
 export async function findLikelyDuplicates(
   everyone: PatientList,
   from: number,
@@ -26,7 +29,8 @@ export async function findLikelyDuplicates(
   const pairs = new Map<string, Uint8Array[]>()
   const blocks = new Map<string, Candidate[]>()
   let year = Math.min(from, YEARS.last)
-  for (let count = 0; year >= YEARS.first && count < PATIENTS_PER_REQUEST; year--) {
+  let count = 0
+  while (year >= YEARS.first && count < PATIENTS_PER_REQUEST) {
     for await (const { id: account, note } of everyone.bornIn(year)) {
       count++
       const identity = { ...NO_IDENTITY, names: [...note.names], birthDates: [...note.birthDates] }
@@ -40,14 +44,19 @@ export async function findLikelyDuplicates(
         blocks.set(key, [...block, patient].slice(-COMPARED_MAX))
       }
     }
+    year--
   }
   return { pairs: [...pairs.values()], next: year < YEARS.first ? null : year }
 }
 
-/** A birth date whose day and month are swapped gives the same keys. */
+/**
+ * Computes the blocking keys: only patients who share one are compared. A birth date whose day and
+ * month are swapped gives the same keys.
+ */
 function blockKeys({ identity }: Candidate): Set<string> {
   const date = identity.birthDates[0]?.split('-').sort() ?? []
-  const words = date.length < 3 || isUnnamed(identity) ? [] : identity.names.flatMap(wordsOf)
+  if (date.length < 3 || isUnnamed(identity)) return new Set()
+  const words = identity.names.flatMap(wordsOf)
   return new Set(words.map((word) => `${date.join()} ${word.slice(0, START_LETTERS)}`))
 }
 

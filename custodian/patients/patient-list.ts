@@ -65,7 +65,10 @@ export class PatientList {
     this.#files = files
   }
 
-  /** The first patients with this identifier value, name or account id prefix, or `NAME born DATE`. */
+  /**
+   * Finds the first patients with this identifier value, name or account id prefix. `NAME born
+   * DATE` narrows a name.
+   */
   async search(wanted: string): Promise<Match[]> {
     const lower = wanted.toLowerCase()
     const [, words = wanted, born] = /^(.+) born (\d{4}-\d\d-\d\d)$/.exec(wanted) ?? []
@@ -94,7 +97,8 @@ export class PatientList {
   /** Every account that fits under a present or former name, in ascending order. */
   async findByName(query: NameQuery): Promise<Uint8Array[]> {
     const found = new Set<string>()
-    for await (const { id, note } of this.#files.find(await this.#files.rarest(choicesFor(query))))
+    const terms = await this.#files.rarest(choicesFor(query))
+    for await (const { id, note } of this.#files.find(terms))
       if (fitsQuery(note, query)) found.add(toHex(id))
     return [...found].sort().map(fromHex)
   }

@@ -1,5 +1,6 @@
 /**
- * Stores each account's identity and label log, and an index from identifiers to accounts.
+ * Stores each account's identity and label log, and an index from identifiers to accounts. A claim
+ * is the identity that a sender states for a patient.
  *
  * The index holds nothing that the files do not. It is written first and checked against the file
  * on every lookup, so a crash between the two writes leaves no wrong answer.
@@ -62,7 +63,7 @@ import {
 const KEYS_AT_ONCE = 32
 
 export class PatientStore {
-  /** It takes an account's lock here, so never call it while holding one. */
+  /** The label store takes this store's lock on an account, so never call it while holding one. */
   readonly labels: LabelStore
   readonly everyone: PatientList
   readonly stores: readonly IndexedFiles<unknown>[]
@@ -89,7 +90,8 @@ export class PatientStore {
     beforeChange: (account: Uint8Array) => Promise<void> = async () => {},
   ) {
     this.#beforeChange = beforeChange
-    this.unchecked = this.#files = new IndexedFiles(folder, PATIENT_FILES, masterKey)
+    this.#files = new IndexedFiles(folder, PATIENT_FILES, masterKey)
+    this.unchecked = this.#files
     this.everyone = new PatientList(this.#files)
     const describe = (value: Uint8Array) => foundBy(decode(accountList, value))
     this.#index = new IndexedFiles(
@@ -100,10 +102,10 @@ export class PatientStore {
     this.stores = [this.#files, this.#index]
     this.labels = new LabelStore(join(folder.directory, 'labels'), masterKey, {
       beforeChange,
-      labels: async (account) => (await this.#file(account)).labels,
+      labels: async (account) => (await this.#readFile(account)).labels,
       dropLabels: (account) =>
         this.#locks.run(toHex(account), async () => {
-          const file = await this.#file(account)
+          const file = await this.#readFile(account)
           if (hasLabels(file)) await this.#files.put(account, encodeIdentityFile(file.identity))
         }),
     })
@@ -115,9 +117,9 @@ export class PatientStore {
     await this.labels.start()
   }
 
-  /** Empty for an account that the custodian knows nothing about. */
+  /** Reads an account's identity, which is empty if the custodian knows nothing about it. */
   async identity(account: Uint8Array): Promise<PatientIdentity> {
-    return withSplitNumbers((await this.#file(account)).identity)
+    return withSplitNumbers((await this.#readFile(account)).identity)
   }
 
   /** False if the custodian never knew anything about the owner, or has lost the file. */
@@ -135,7 +137,7 @@ export class PatientStore {
     return { identity: await this.identity(account), labels: await this.labels.all(account) }
   }
 
-  async #file(account: Uint8Array): Promise<PatientFile> {
+  async #readFile(account: Uint8Array): Promise<PatientFile> {
     const bytes = await this.#files.get(account)
     return bytes === undefined ? EMPTY_PATIENT_FILE : decodePatientFile(bytes)
   }
@@ -161,11 +163,11 @@ export class PatientStore {
     return this.#match(claim)
   }
 
-  /** A patient who has lost her file, or whose round is pending, would be enrolled again. */
+  /** Awaits pending enrolments and restores lost files, so that no patient is enrolled twice. */
   async #restoreListed(claim: PatientIdentity, claimant?: Uint8Array): Promise<void> {
     await Promise.all(this.#reservations(claim))
     if (this.restoreFile === undefined) return
-    const listed = await Promise.all(indexKeys(claim).map((key) => this.#listed(key)))
+    const listed = await Promise.all(indexKeys(claim).map((key) => this.#readIndex(key)))
     for (const account of distinctAccounts(listed.flat())) {
       if (claimant && !equalBytes(account, claimant)) await this.settleEnrolment?.(account)
       await this.restoreFile(account, true)
@@ -191,10 +193,10 @@ export class PatientStore {
   async spreadShared(account: Uint8Array): Promise<Uint8Array[]> {
     const { shared: numbers } = notesOf(await this.identity(account))
     const changed: Uint8Array[] = []
-    for (const other of await this.#candidates(
-      identifierKeys({ ...NO_IDENTITY, identifiers: numbers }),
-    )) {
-      const isMain = isAmong([mainNumber(other.identity) ?? []].flat())
+    const keys = identifierKeys({ ...NO_IDENTITY, identifiers: numbers })
+    for (const other of await this.#candidates(keys)) {
+      const main = mainNumber(other.identity)
+      const isMain = isAmong(main ? [main] : [])
       const shared = numbers.filter((each) => holds(other.identity, each) && !isMain(each))
       if (shared.length === 0) continue
       await this.#claim(other.account, withNotes(NO_IDENTITY, { shared }), 'add')
@@ -203,7 +205,7 @@ export class PatientStore {
     return changed
   }
 
-  /** By identifier value, name or account id prefix, or in the index by `system|value`. */
+  /** Finds patients by identifier value, name, account id prefix, or `system|value`. */
   async search(wanted: string): Promise<PatientMatches> {
     const [, system, value] = /^([^|]+)\|(.+)$/.exec(wanted) ?? []
     if (system === undefined || value === undefined) return this.everyone.search(wanted)
@@ -232,16 +234,14 @@ export class PatientStore {
   }
 
   #claim(account: Uint8Array, sent: PatientIdentity, mode: ClaimMode): Promise<ClaimResult> {
-    return this.#inTurn(account, sent, async () => {
-      const file = await this.#file(account)
+    return this.#withClaimLock(account, sent, async () => {
+      const file = await this.#readFile(account)
       const known = mode === 'replace' ? NO_IDENTITY : file.identity
-      const { claim, result } = await this.#judge(account, known, sent)
-      if (
-        mode === 'confirm' ||
-        mode === 'correct' ||
-        (mode !== 'check' && !isContradiction(result))
-      ) {
-        const merged = (mode === 'correct' ? correctIdentity : mergeIdentities)(known, claim)
+      const { claim, result } = await this.#assessClaim(account, known, sent)
+      const isForced = mode === 'confirm' || mode === 'correct'
+      if (isForced || (mode !== 'check' && !isContradiction(result))) {
+        const combine = mode === 'correct' ? correctIdentity : mergeIdentities
+        const merged = combine(known, claim)
         const deceased = merged.deceased && mode !== 'alive'
         await this.#writeIdentity(account, file, storedForm({ ...merged, deceased }))
       }
@@ -260,12 +260,11 @@ export class PatientStore {
     enrol: (identity: PatientIdentity) => Promise<T>,
   ): Promise<T | undefined> {
     await this.#restoreListed(sent, account)
-    let end = (): void => {}
-    const ended = new Promise<void>((resolve) => (end = resolve))
+    const { promise: ended, resolve: end } = Promise.withResolvers<void>()
     let keys: readonly string[] = []
     try {
-      const identity = await this.#inTurn(account, sent, async () => {
-        const { claim, result } = await this.#judge(account, NO_IDENTITY, sent)
+      const identity = await this.#withClaimLock(account, sent, async () => {
+        const { claim, result } = await this.#assessClaim(account, NO_IDENTITY, sent)
         if (isContradiction(result) || (await this.hasFile(account))) return undefined
         const stored = storedForm(mergeIdentities(NO_IDENTITY, claim))
         keys = [...new Set(indexKeys(stored))]
@@ -284,20 +283,24 @@ export class PatientStore {
     return indexKeys(claim).flatMap((key) => this.#reserved.get(key) ?? [])
   }
 
-  /** Claims take turns across all accounts, because two accounts may claim one identifier. */
-  async #inTurn<T>(account: Uint8Array, sent: PatientIdentity, work: () => Promise<T>): Promise<T> {
+  /** Runs one claim at a time across all accounts, because two may claim one identifier. */
+  async #withClaimLock<T>(
+    account: Uint8Array,
+    sent: PatientIdentity,
+    work: () => Promise<T>,
+  ): Promise<T> {
     for (;;) {
-      const done = await this.#locks.run('claims', async () =>
-        this.#reservations(sent).length > 0
-          ? undefined
-          : { value: await this.#locks.run(toHex(account), work) },
-      )
+      const done = await this.#locks.run('claims', async () => {
+        if (this.#reservations(sent).length > 0) return undefined
+        return { value: await this.#locks.run(toHex(account), work) }
+      })
       if (done !== undefined) return done.value
       await this.#restoreListed(sent, account)
     }
   }
 
-  async #judge(
+  /** Narrows a claim by other patients' numbers, and compares it with what is known. */
+  async #assessClaim(
     account: Uint8Array,
     known: PatientIdentity,
     sent: PatientIdentity,
@@ -306,7 +309,7 @@ export class PatientStore {
       sent.notes && (await this.#match(sent)).filter((each) => !equalBytes(each.account, account))
     const claim = others ? narrow(sent, others).claim : sent
     const compared = await this.#compare(account, known, claim)
-    const owners = await Promise.all(compared.owners.map((owner) => this.#file(owner)))
+    const owners = await Promise.all(compared.owners.map((owner) => this.#readFile(owner)))
     const isOwnerDead = owners.some((each) => each.identity.deceased)
     return { claim, result: { ...compared, isOwnerDead } }
   }
@@ -321,13 +324,13 @@ export class PatientStore {
   restoreIdentity(account: Uint8Array, recovered: PatientIdentity): Promise<void> {
     return this.#locks.run('claims', () =>
       this.#locks.run(toHex(account), async () => {
-        const file = await this.#file(account)
+        const file = await this.#readFile(account)
         await this.#writeIdentity(account, file, mergeIdentities(recovered, file.identity))
       }),
     )
   }
 
-  /** Returns whether it wrote the file. `check` runs in turn with an erasure of the account. */
+  /** Writes a missing file, and returns whether it did. `check` runs under an erasure's lock. */
   putIfMissing(
     account: Uint8Array,
     identity: PatientIdentity,
@@ -362,7 +365,7 @@ export class PatientStore {
       wasDamaged = true
       await store.delete(account)
     }
-    await this.#file(account).catch(destroyIn(this.#files))
+    await this.#readFile(account).catch(destroyIn(this.#files))
     await this.labels.read(account, () => undefined).catch(destroyIn(this.labels))
     if (wasDamaged) await this.labels.setPartial(account, true)
     return wasDamaged
@@ -428,11 +431,11 @@ export class PatientStore {
     const before = new Set(indexKeys(file.identity))
     const after = new Set(indexKeys(identity))
     const others = async (key: string): Promise<Uint8Array[]> =>
-      (await this.#listed(key)).filter((holder) => !equalBytes(holder, account))
+      (await this.#readIndex(key)).filter((holder) => !equalBytes(holder, account))
     const added = [...after].filter((key) => !before.has(key))
     await this.#listUnder(added, account)
     await this.#write(account, file, { ...file, identity })
-    for (const key of before) if (!after.has(key)) await this.#list(key, await others(key))
+    for (const key of before) if (!after.has(key)) await this.#writeIndex(key, await others(key))
   }
 
   async #write(account: Uint8Array, before: PatientFile, after: PatientFile): Promise<void> {
@@ -448,7 +451,7 @@ export class PatientStore {
     const holders: Uint8Array[][] = []
     for (const key of keys) {
       const listed = distinctAccounts([
-        ...(await this.#listed(key)),
+        ...(await this.#readIndex(key)),
         ...(await joinedHolders(this.#files, key)),
       ])
       for (const account of listed) {
@@ -460,21 +463,21 @@ export class PatientStore {
     return holders
   }
 
-  async #listed(key: string): Promise<Uint8Array[]> {
+  async #readIndex(key: string): Promise<Uint8Array[]> {
     const bytes = await this.#index.get(sha256(utf8Bytes(key)))
     return bytes === undefined ? [] : decode(accountList, bytes)
   }
 
-  /** Together, so that they share one sync. */
+  /** Adds the account under these index keys, concurrently so that they share one sync. */
   #listUnder(keys: readonly string[], account: Uint8Array): Promise<void> {
     return forEachBounded(keys, KEYS_AT_ONCE, async (key) => {
-      const listed = await this.#listed(key)
+      const listed = await this.#readIndex(key)
       if (!listed.some((each) => equalBytes(each, account)))
-        await this.#list(key, [...listed, account])
+        await this.#writeIndex(key, [...listed, account])
     })
   }
 
-  async #list(key: string, accounts: readonly Uint8Array[]): Promise<void> {
+  async #writeIndex(key: string, accounts: readonly Uint8Array[]): Promise<void> {
     const id = sha256(utf8Bytes(key))
     if (accounts.length === 0) await this.#index.delete(id)
     else await this.#index.put(id, encode(accountList, accounts.slice(0, HOLDERS_MAX)))

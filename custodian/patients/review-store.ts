@@ -21,8 +21,11 @@ import {
 
 const VALUE_BYTES_MAX = 8 * 1024 * 1024
 
-/** A decision covers these identifiers and this reason, and no others. */
-function keyOf({ reason, about, identity }: Doubt): Uint8Array {
+/**
+ * Computes a review's storage key, so that a decision covers these identifiers and this reason, and
+ * no others.
+ */
+function reviewKey({ reason, about, identity }: Doubt): Uint8Array {
   const terms = reason === 'disputed' || reason === 'erased-merge' ? [] : identityTerms(identity)
   return sha256(new TextEncoder().encode(JSON.stringify([reason, [...about], terms])))
 }
@@ -63,17 +66,18 @@ export class ReviewStore {
   /** The review of this doubt, which is added to the queue unless it is there already. */
   open(raised: Doubt, nowMs: number): Promise<Review> {
     return this.#lock.run('reviews', async () => {
-      const known = await this.#reviews.get(keyOf(raised))
+      const known = await this.#reviews.get(reviewKey(raised))
       const earlier = known === undefined ? undefined : decodeReview(known)
-      if (earlier !== undefined && (earlier.account !== null || raised.account === null))
-        return earlier
+      // A review that was opened before her enrolment gets her account, and keeps all else.
+      const gainsAccount = earlier?.account === null && raised.account !== null
+      if (earlier !== undefined && !gainsAccount) return earlier
       const id = new Uint8Array(randomBytes(REVIEW_ID_BYTES))
       const fresh = { id, status: 'pending', openedMs: BigInt(nowMs), decidedMs: null } as const
       return this.#put({ ...fresh, ...raised, ...earlier, account: raised.account })
     })
   }
 
-  /** Oldest first. */
+  /** Lists all reviews, oldest first. */
   async list(): Promise<Review[]> {
     const all: Review[] = []
     for await (const { value } of this.#reviews.entries()) all.push(decodeReview(value))
@@ -88,12 +92,15 @@ export class ReviewStore {
 
   remove(outdated: Doubt): Promise<void> {
     return this.#lock.run('reviews', async () => {
-      await this.#reviews.delete(keyOf(outdated))
+      await this.#reviews.delete(reviewKey(outdated))
       this.revision++
     })
   }
 
-  /** Undefined if there is no such review. A later decision replaces an earlier one. */
+  /**
+   * Records a decision, and returns the review. Undefined if there is no such review. A later
+   * decision replaces an earlier one.
+   */
   decide(id: Uint8Array, status: ReviewDecision, nowMs: number): Promise<Review | undefined> {
     return this.#lock.run('reviews', async () => {
       const found = await this.find(id)
@@ -102,6 +109,10 @@ export class ReviewStore {
     })
   }
 
+  /**
+   * Reads which of an account's identifiers were checked at other institutions, and the claims sent
+   * for it.
+   */
   async check(account: Uint8Array): Promise<IdentityCheck> {
     const known = await this.#checks.get(account)
     return known === undefined ? { terms: [], claims: [] } : decode(identityCheck, known)
@@ -116,7 +127,10 @@ export class ReviewStore {
     return (await this.#checks.first(toHex(claim), 1))[0]
   }
 
-  /** Also destroys other people's reviews that name these accounts: they hold their identifiers. */
+  /**
+   * Destroys these accounts' checks and reviews. Other people's reviews that name them go too,
+   * because they hold their identifiers.
+   */
   async erase(accounts: readonly Uint8Array[], onDamaged: (error: unknown) => void): Promise<void> {
     for (const account of accounts) await this.#checks.delete(account)
     await this.#lock.run('reviews', async () => {
@@ -128,7 +142,7 @@ export class ReviewStore {
   }
 
   async #put(value: Review): Promise<Review> {
-    await this.#reviews.put(keyOf(value), encode(review, value))
+    await this.#reviews.put(reviewKey(value), encode(review, value))
     this.revision++
     return value
   }

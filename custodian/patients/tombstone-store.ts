@@ -1,4 +1,7 @@
-/** The custodian's files of former accounts: those that were erased, or whose tag key is lost. */
+/**
+ * Stores a tombstone for each former account: one that was erased, or whose tag key is lost. Its
+ * blocks are short hashes by which `tombstones/tombstones.ts` recognizes the person again.
+ */
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
@@ -12,6 +15,7 @@ import type { Block } from '../../custodian-api/patients/tombstone-blocks.ts'
 const FILE_BYTES_MAX = 4 * 1024 * 1024
 const blockList = array(fixedBytes(16), { max: FILE_BYTES_MAX / 32 })
 
+/** What the ledger has of a tombstone. */
 const ledgerPart = struct({
   /** Null for an account that is not erased. */
   erasedMs: optional(u64),
@@ -44,8 +48,8 @@ export class TombstoneStore {
   }
 
   /**
-   * Call it once another store has accepted the master key. A file `check` that disagrees is then
-   * damaged, and is written again. Each tombstone is authenticated by itself.
+   * Opens the store. Call it once another store has accepted the master key. A file `check` that
+   * disagrees is then damaged, and is written again. Each tombstone is authenticated by itself.
    */
   async start(): Promise<void> {
     try {
@@ -57,7 +61,10 @@ export class TombstoneStore {
     }
   }
 
-  /** On disk when this returns. It needs no node, and a repetition loses no block. */
+  /**
+   * Adds blocks to an account's tombstone, durably. It needs no node, and a repetition loses no
+   * block.
+   */
   async add(account: Uint8Array, blocks: readonly Block[] = []): Promise<void> {
     await this.change(account, async (file) => ({
       blocks: [...new Set([...file.blocks.map(toHex), ...blocks])].map(fromHex),

@@ -13,7 +13,10 @@ import type { DecisionEvent } from '../../primitives/calls/access.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { retry } from '../../primitives/retry.ts'
 
-/** The newest block of a signed head is usually committed a few milliseconds later. */
+/**
+ * How to wait for a node that is behind. The newest block of a signed head is usually committed a
+ * few milliseconds later.
+ */
 const CATCH_UP = { attempts: 10, pauseMs: 20 } as const
 
 /**
@@ -31,7 +34,7 @@ export async function provenVerdict(
     const state = remoteState(client, { minHeight }, signed)
     const verdict = await state.read(
       () => recheck(state.view, permit, state.notBefore(client.nowMs())),
-      keysOf(permit),
+      expectedStateKeys(permit),
     )
     return verdict === 'ok' ? 'OK' : verdict.gone
   }
@@ -41,7 +44,8 @@ export async function provenVerdict(
   })
 }
 
-function keysOf(permit: DecisionEvent): Uint8Array[] {
+/** Lists the state keys that the check is expected to read, so that they are proven together. */
+function expectedStateKeys(permit: DecisionEvent): Uint8Array[] {
   const { requester, subject, record, version } = permit
   return [
     accounts.keyOf(requester),

@@ -32,9 +32,13 @@ export function tagKeysTask({ member }: { readonly member: number }, parts: Give
   /** The node lists one batch at a time, and a request may not be provable yet. */
   let hadRequests = false
 
-  /** The node only says who asks. Whether they may, and to which key, is proven. */
+  /**
+   * Answers the waiting requests. The node only says who asks. Whether they may, and to which key,
+   * is proven.
+   */
   async function answerRequests(): Promise<void> {
     const { items } = await client.callSigned('family_tagKeyRequests', {}, { signal, retries: 0 })
+    /** Whether to poll again. */
     hadRequests = items.length > 0
     for (const item of items) {
       const request = decode(tagKeyRequest, bytesOf('items', item))

@@ -19,7 +19,7 @@ import {
   type EntryContent,
 } from '../../institution/charts/resource-entry.ts'
 
-/** Format 1 does not keep the name of the source system. */
+/** The kinds of label that a resource gets. Format 1 does not keep the name of the source system. */
 const FHIR_KINDS = LABEL_KINDS.filter((kind) => kind !== 'source')
 /** A resource that was labelled on its own may lack the topic of something that it cites. */
 const LONE_KINDS = FHIR_KINDS.filter((kind) => kind !== 'topic')
@@ -36,7 +36,7 @@ export interface Relabelled extends EntryContent {
 }
 
 /**
- * One result for each record. It keeps its class and tags, and its level never falls. FHIR resources
+ * Computes each record's entry. It keeps its class and tags, and its level never falls. FHIR resources
  * are labelled together, as in an import. Any other content keeps its descriptor.
  */
 export function labelRecords(
@@ -44,12 +44,11 @@ export function labelRecords(
   tags: TagDictionary,
   labeller: Labeller,
 ): Relabelled[] {
-  const texts = new Map(
-    records.flatMap((each) => {
-      const text = resourceText(each)
-      return text === undefined ? [] : [[each, text] as const]
-    }),
-  )
+  const texts = new Map<OpenedRecord, string>()
+  for (const record of records) {
+    const text = resourceText(record)
+    if (text !== undefined) texts.set(record, text)
+  }
   const read = readResources(texts, labeller)
   const cited = new Set([...texts.values()].flatMap((text) => text.match(/urn:uuid:[\w-]+/g) ?? []))
   const labelling = {
@@ -105,20 +104,23 @@ function resourceText({ content, descriptor }: OpenedRecord): string | undefined
   }
 }
 
-interface Read {
+interface LabelledResource {
   readonly resource: FhirResource
   readonly kinds: readonly LabelKind[]
 }
 
-/** Leaves out what an import would refuse, such as a resource of FHIR R5. */
+/**
+ * Labels the resources as one Bundle. If that fails, it leaves out those that an import would
+ * refuse, such as a resource of FHIR R5.
+ */
 function readResources(
   texts: ReadonlyMap<OpenedRecord, string>,
   labeller: Labeller,
-): Map<OpenedRecord, Read> {
+): Map<OpenedRecord, LabelledResource> {
   const read = (
     records: readonly OpenedRecord[],
     kinds: readonly LabelKind[],
-  ): [OpenedRecord, Read][] | undefined => {
+  ): [OpenedRecord, LabelledResource][] | undefined => {
     const entries = records.map((each) => `{"resource":${texts.get(each)}}`)
     const bundle = utf8Bytes(
       `{"resourceType":"Bundle","type":"collection","entry":[${entries.join()}]}`,

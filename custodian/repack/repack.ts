@@ -21,7 +21,7 @@ import { requireTagKey } from '../../institution/enrolment/identity-check.ts'
 import type { Institution } from '../../institution/core/institution.ts'
 import type { StoredRecord } from '../../institution/writes/record-import.ts'
 import { IMPORTER } from '../../institution/charts/record-lookup.ts'
-import { labelRecords, type OpenedRecord } from './repack-labels.ts'
+import { labelRecords, type OpenedRecord, type Relabelled } from './repack-labels.ts'
 import { IMPORT_DEFAULTS, retry } from '../../institution/core/retry.ts'
 import { withScratchSpools } from '../../institution/writes/scratch-spool.ts'
 import {
@@ -64,13 +64,19 @@ export interface RepackResult {
   readonly left: readonly { readonly record: string; readonly reason: LeftReason }[]
 }
 
+type RepackedEntry = EntryInput &
+  Pick<Relabelled, 'kinds'> & { readonly oldLevel: EntryInput['confidentiality'] }
+
 interface Copy extends OpenedRecord {
   /** The record's highest version when it was read. */
   readonly latest: number
   readonly note: Uint8Array
 }
 
-/** Safe to repeat. Withdrawn and erased records are passed over, as are those that are in a pack. */
+/**
+ * Repacks one patient's format 1 records, and reports those that it had to leave. Safe to repeat.
+ * Withdrawn and erased records are passed over, as are those that are in a pack.
+ */
 export async function repackChart(
   parts: RepackParts,
   subject: Uint8Array,
@@ -91,26 +97,10 @@ export async function repackChart(
   let repacked = 0
   let raised = 0
   for (const group of groupBy(entries, ({ kinds }) => kinds.join()).values()) {
-    const stored = new Set<(typeof entries)[number]>()
-    await changeChart(parts, subject, (chart) =>
-      withScratchSpools((spool) =>
-        appendEntries(parts, chart, {
-          kinds: group[0]!.kinds,
-          entries: group.filter(
-            ({ record, version }) =>
-              isDue(chart, record) && latestVersion(chart.byId(record)) === version - 1,
-          ),
-          spool,
-          onStored(entry, result) {
-            stored.add(entry)
-            if (entry.confidentiality !== entry.oldLevel) raised++
-            options.onStored?.(result, entry.confidentiality)
-          },
-        }),
-      ),
-    )
-    repacked += stored.size
-    const missed = group.filter((entry) => !stored.has(entry))
+    const stored = await storeGroup(parts, subject, group, options)
+    repacked += stored.entries.size
+    raised += stored.raised
+    const missed = group.filter((entry) => !stored.entries.has(entry))
     if (missed.length === 0) continue
     const after = await readStoredChart(parts, subject)
     for (const { record } of missed)
@@ -119,16 +109,46 @@ export async function repackChart(
 
   // In format 1, a record that cites what a later import closed could only be listed.
   const scope = { subject, tags, source: IMPORTER }
-  await closeEntries(
-    parts,
-    scope,
-    await new EarlierLabels(scope, parts).needs(),
-    (count) => (raised += count),
-  )
+  const inherited = await new EarlierLabels(scope, parts).needs()
+  await closeEntries(parts, scope, inherited, (count) => {
+    raised += count
+  })
   await retry(parts.client, () => parts.door.backUp(subject))
   return { repacked, raised, left }
 }
 
+/** Stores entries with the same kinds of label, except those whose record has changed meanwhile. */
+async function storeGroup(
+  parts: RepackParts,
+  subject: Uint8Array,
+  group: readonly RepackedEntry[],
+  options: RepackOptions,
+): Promise<{ entries: Set<RepackedEntry>; raised: number }> {
+  const entries = new Set<RepackedEntry>()
+  let raised = 0
+  function onStored(entry: RepackedEntry, result: StoredRecord): void {
+    entries.add(entry)
+    if (entry.confidentiality !== entry.oldLevel) raised++
+    options.onStored?.(result, entry.confidentiality)
+  }
+  await changeChart(parts, subject, (chart) =>
+    withScratchSpools((spool) => {
+      const unchanged = group.filter(
+        ({ record, version }) =>
+          isDue(chart, record) && latestVersion(chart.byId(record)) === version - 1,
+      )
+      return appendEntries(parts, chart, {
+        kinds: group[0]!.kinds,
+        entries: unchanged,
+        spool,
+        onStored,
+      })
+    }),
+  )
+  return { entries, raised }
+}
+
+/** Whether the record is live, in an open chart, and in no pack yet. */
 function isDue(chart: StoredChart, record: Uint8Array): boolean {
   const { original, packed } = chart.byId(record)
   return (
@@ -158,12 +178,13 @@ async function readCopies(
   const keyUses = groupBy(due, ({ record }) => record.slice(0, 32))
   const results = new Map<Original, Copy | LeftReason>()
   await forEachBounded(due, IMPORT_DEFAULTS.atOnce, async (original) => {
-    const isFree =
+    // A pack names a record by the first half of its id, so only one record can have that half.
+    const isIdFree =
       keyUses.get(original.record.slice(0, 32))![0] === original &&
       chart.canContinue(chart.byId(fromHex(original.record)))
     results.set(
       original,
-      isFree ? await readCopy(parts, original, current.get(original.record)) : 'id-taken',
+      isIdFree ? await readCopy(parts, original, current.get(original.record)) : 'id-taken',
     )
     onProgress?.(results.size, due.length)
   })
@@ -177,6 +198,7 @@ async function readCopies(
   return { copies, left }
 }
 
+/** Downloads and decrypts a record's descriptor and content, or says why it must stay in format 1. */
 async function readCopy(
   { client, keys }: RepackParts,
   original: Original,
@@ -192,7 +214,7 @@ async function readCopy(
     version: current.version,
   }
 
-  const keyOf = async (section: number) => {
+  const loadKey = async (section: number) => {
     const kept = await keys.sections.get(place, section).catch((error: unknown) => {
       if (['KEY_STORE_NOT_FOUND', 'KEY_STORE_OTHER_SUBJECT'].includes(errorCode(error) ?? ''))
         return []
@@ -202,10 +224,10 @@ async function readCopy(
       ({ commitment }) => toHex(commitment) === current.sections[section]!.commitment,
     )
   }
-  const sectionKeys = [await keyOf(0), await keyOf(1)]
+  const sectionKeys = [await loadKey(0), await loadKey(1)]
   if (sectionKeys.includes(undefined)) return 'no-keys'
 
-  /** Checked against the commitment that the custodian kept with the key. */
+  /** Decrypts a section, checking it against the commitment that the custodian kept with the key. */
   const stream = (section: number): AsyncIterable<Uint8Array> => ({
     async *[Symbol.asyncIterator]() {
       const { commitment, key } = sectionKeys[section]!
@@ -227,7 +249,7 @@ async function readCopy(
     return 'large-descriptor'
   const bytes = BigInt(body.size) > READ_BYTES_MAX ? undefined : await read(1)
   // A scan is read a second time instead of being held with all the others.
-  const isKept =
+  const staysInMemory =
     bytes !== undefined && (bytes.length <= PACK_BYTES.inlineMax || bytes[0] === '{'.charCodeAt(0))
   return {
     record: place.record,
@@ -235,7 +257,7 @@ async function readCopy(
     confidentiality: highest(head.confidentiality, body.confidentiality),
     tags: body.tags.map(fromHex),
     descriptor,
-    content: isKept ? bytes : stream(1),
+    content: staysInMemory ? bytes : stream(1),
     latest: original.versions.length,
     note: encodeNote({
       content: { kind: 'copyOf', value: current.version },

@@ -1,6 +1,7 @@
 /**
- * Deals again over every dealing of this member that its custodian did not make. Such a dealing
- * was signed with the operator key, and its shares may open nothing (contracts/charts/redealing.ts).
+ * Replaces the key shares that were dealt in this member's name, but not by its custodian. Such a
+ * dealing was signed with the operator key, and its shares may open nothing
+ * (contracts/charts/redealing.ts).
  */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -39,17 +40,20 @@ export function foreignDealingsTask(
 
   async function pass(): Promise<void> {
     const count = await finalState().read((reader) => reader.get(redealCounts, member) ?? 0)
-    const checked = await load()
+    const checked = await loadCheckedCount()
     // A new folder got its keys from the present dealings, so those are sound.
-    if (checked === undefined) return save(count)
+    if (checked === undefined) return saveCheckedCount(count)
     for (let position = checked; position < count; position++) {
       isBehind = !(await check(position))
       if (isBehind) return
-      await save(position + 1)
+      await saveCheckedCount(position + 1)
     }
   }
 
-  /** False if a pack of this call has to be tried again. */
+  /**
+   * Checks one `deal` call, and replaces its foreign dealings. False if a pack of this call has to
+   * be tried again.
+   */
   async function check(position: number): Promise<boolean> {
     const state = finalState()
     const listed = await state.read((reader) => reader.get(redeals, member, position))
@@ -88,8 +92,11 @@ export function foreignDealingsTask(
     return remoteState(client, 'final', { signal })
   }
 
-  /** Undefined in a new folder. A damaged file has every call checked again. */
-  async function load(): Promise<number | undefined> {
+  /**
+   * Reads how many calls are checked. Undefined in a new folder. A damaged file has every call
+   * checked again.
+   */
+  async function loadCheckedCount(): Promise<number | undefined> {
     try {
       const text = await readFile(path, 'utf8')
       return /^\d{1,10}\n$/.test(text) ? Number(text) : 0
@@ -99,7 +106,7 @@ export function foreignDealingsTask(
     }
   }
 
-  function save(count: number): Promise<void> {
+  function saveCheckedCount(count: number): Promise<void> {
     return replaceFile(path, `${path}.new`, utf8Bytes(`${count}\n`))
   }
 

@@ -1,4 +1,7 @@
-/** What a custodian has dealt. It outlasts a restart, since a repair can take hours. */
+/**
+ * Records the progress of a repair of key shares. It outlasts a restart, since a repair can take
+ * hours.
+ */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { replaceFile } from '../../host/durable-file.ts'
@@ -8,12 +11,16 @@ import { KeyedLock } from '../../storage/keyed-lock.ts'
 import type { RepairPace } from '../../custodian-api/messages/repair-pace.ts'
 
 const MINUTE_MS = 60_000
-/** The hashes of dealings that never reached the ledger are not taken out. */
+/**
+ * Bounds the saved hashes, because those of dealings that never reached the ledger are not taken
+ * out.
+ */
 const SAVED_MAX = 8_192
 
 export class RepairJournal {
   /** The hashes, in hex, of the dealings that were sent. `foreignDealingsTask` takes them out. */
   readonly made = new Set<string>()
+  /** How many packs the running repair has dealt. */
   dealt = 0
   readonly #path: string
   readonly #lock = new KeyedLock()
@@ -23,7 +30,7 @@ export class RepairJournal {
     this.#path = join(directory, 'repairs')
   }
 
-  /** A damaged file costs no more than a false alarm and a second dealing. */
+  /** Reads the journal. A damaged file costs no more than a false alarm and a second dealing. */
   async load(): Promise<void> {
     if (!exists(this.#path)) return
     const [dealt = '', ...made] = (await readFile(this.#path, 'utf8')).split('\n')
@@ -31,7 +38,7 @@ export class RepairJournal {
     for (const hash of made) this.made.add(hash)
   }
 
-  /** `sending` packs count as dealt after a restart. */
+  /** Writes the journal. `sending` packs are about to be sent, and count as dealt after a restart. */
   save(sending = 0): Promise<void> {
     return this.#lock.run('file', () => {
       const lines = [this.dealt + sending, ...[...this.made].slice(-SAVED_MAX)]
@@ -39,12 +46,13 @@ export class RepairJournal {
     })
   }
 
-  /** The time includes the rest that follows the batch. */
+  /** Counts a batch of dealt packs. Its time span includes the rest that follows it. */
   count(count: number, fromMs: number, toMs: number): void {
     this.dealt += count
     this.#recent = [...this.#lastMinute(fromMs), { fromMs, toMs, count }]
   }
 
+  /** Returns the total so far, and the rate of the last minute. */
   pace(nowMs: number): RepairPace {
     const { dealt } = this
     const recent = this.#lastMinute(nowMs)

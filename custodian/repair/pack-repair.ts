@@ -1,4 +1,11 @@
-/** Deals fresh shares for the packs that the node lists as needing them (docs/operators/keys.md#key-shares-recovery-and-succession). */
+/**
+ * Deals fresh shares for the packs that the node lists as needing them
+ * (docs/operators/keys.md#key-shares-recovery-and-succession).
+ *
+ * A pack's keys are split into shares, one for each holding node, and such a split is a dealing.
+ * When holders leave or lose their shares, the custodian makes a new one from its own copy of the
+ * keys.
+ */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { LRUCache } from 'lru-cache'
 import { entriesUpTo } from '../../primitives/cache-limit.ts'
@@ -51,10 +58,22 @@ const BYTES = { call: 56_000, dealing: 100, holder: 130 } as const
 
 type Repair = Omit<RpcPackRepairs['items'][number], 'subject'>
 
-/** What a pass knows about the holders. Each dealing corrects it. */
-interface PassHolders {
+/** What a pass knows about the nodes that hold shares. It learns from each dealing. */
+class PassHolders {
   now: Holders
-  hasHandoff: boolean
+  /** False once a dealing has left a voter out, so shares cannot be left for absent ones. */
+  hasHandoff = true
+
+  constructor(holders: Holders) {
+    this.now = holders
+  }
+
+  /** Drops the nodes that did not store these shares, so that the pass waits for them no more. */
+  learnFrom(dealing: SignedDealing): void {
+    if (dealing.holders.length < this.now.voters.length) this.hasHandoff = false
+    const stored = new Set(signersOf(dealing).map(({ node }) => node))
+    this.now = { ...this.now, nodes: this.now.nodes.filter(({ node }) => stored.has(node)) }
+  }
 }
 
 export interface RepairParts {
@@ -81,8 +100,11 @@ const TIME = {
   sleep: (ms: number, signal: AbortSignal): Promise<void> => sleep(ms, undefined, { signal }),
 }
 
-/** The node lists the packs of one group together, in a stable order. */
-const groupOf = ({ number, threshold, holders, live }: Repair): string =>
+/**
+ * Names the group of packs whose dealings are in the same condition. The node lists the packs of
+ * one group together, in a stable order.
+ */
+const groupKey = ({ number, threshold, holders, live }: Repair): string =>
   JSON.stringify([number, threshold, holders, live])
 
 export class PackRepair {
@@ -160,21 +182,29 @@ export class PackRepair {
     const { state } = page
     this.hasPlan = page.hasPlan === true
     this.#hadPacks = page.items.length > 0
-    if (page.items.length === 0) return state === unless.unless ? undefined : this.#finish(state, 0)
+    if (page.items.length === 0) {
+      if (state === unless.unless) return
+      return this.#finish(state, 0)
+    }
     await erasuresApplied()
     const counts = { dealt: 0, left: 0 }
-    const holders = { now: await findHolders(client, { signal }), hasHandoff: true }
+    const holders = new PassHolders(await findHolders(client, { signal }))
     const toSkip = new Map(this.#withoutKeys)
     const dealtMax = PASS_SECONDS * this.#options.packsPerSecond
     // After a change of state the positions in the list mean nothing, so the next pass starts over.
     while (page.items.length > 0 && page.state === state && counts.dealt < dealtMax) {
       await this.#countLeft()
       const passedOver = this.#countWithoutKeys
-      const end = page.items.findIndex((item) => toSkip.has(groupOf(item)))
+      const end = page.items.findIndex((item) => toSkip.has(groupKey(item)))
       if (end === 0) {
-        counts.left += toSkip.get(groupOf(page.items[0]!))!
-        toSkip.delete(groupOf(page.items[0]!))
-      } else await this.#workOn(end < 0 ? page.items : page.items.slice(0, end), holders, counts)
+        counts.left += toSkip.get(groupKey(page.items[0]!))!
+        toSkip.delete(groupKey(page.items[0]!))
+      } else {
+        const items = end < 0 ? page.items : page.items.slice(0, end)
+        const { dealt, left } = await this.#repairInBatches(items, holders)
+        counts.dealt += dealt
+        counts.left += left
+      }
       // Inherited packs lead the list. Once past them, go back for those whose keys came meanwhile.
       if (this.#hasNewKeys && passedOver > 0 && this.#countWithoutKeys === passedOver) {
         this.#forgetMissingKeys()
@@ -186,20 +216,26 @@ export class PackRepair {
     }
     if (counts.dealt > 0)
       logger.info({ dealt: counts.dealt, left: this.#left.count }, 'key shares were dealt again')
-    const packs = this.#countWithoutKeys
-    const obstacle = this.#parts.successionStatus?.()
-    if (packs > 0 && obstacle !== undefined)
-      logger.info({ packs, obstacle }, 'packs are repaired once their keys have arrived')
-    else if (packs > 0)
-      logger.warn(
-        { packs },
-        'packs cannot be repaired without their keys; run stele custody recover',
-      )
+    this.#logMissingKeys()
     this.#stuck = undefined
     if (page.items.length === 0 && page.state === state) await this.#finish(state, counts.left)
   }
 
-  /** At the end of the list, of which `left` packs could not be repaired. */
+  #logMissingKeys(): void {
+    const { logger } = this.#parts
+    const packs = this.#countWithoutKeys
+    const obstacle = this.#parts.successionStatus?.()
+    if (packs === 0) return
+    if (obstacle !== undefined)
+      logger.info({ packs, obstacle }, 'packs are repaired once their keys have arrived')
+    else
+      logger.warn(
+        { packs },
+        'packs cannot be repaired without their keys; run stele custody recover',
+      )
+  }
+
+  /** Ends a pass that has reached the end of the list. If `left` packs failed, it schedules a retry. */
   async #finish(state: string, left: number): Promise<void> {
     this.#withoutKeys.clear()
     this.#left = { count: left, atMs: -Infinity }
@@ -220,12 +256,15 @@ export class PackRepair {
     this.#left.count = packsToRepair(status, this.#options.member)
   }
 
-  /** Stops after `SCHEDULE.intervalMs`, because packs in greater danger may have appeared. */
-  async #workOn(
+  /**
+   * Repairs packs in batches, and counts those dealt and those left. Stops after
+   * `SCHEDULE.intervalMs`, because packs in greater danger may have appeared.
+   */
+  async #repairInBatches(
     items: readonly Repair[],
     holders: PassHolders,
-    counts: { dealt: number; left: number },
-  ): Promise<void> {
+  ): Promise<{ dealt: number; left: number }> {
+    const counts = { dealt: 0, left: 0 }
     const named = holders.now.voters.length + (holders.now.planned?.incoming ? 1 : 0)
     const size = Math.min(
       this.#options.packsPerSecond,
@@ -240,13 +279,17 @@ export class PackRepair {
       counts.left += batch.length - dealt
       this.#left.count = Math.max(0, this.#left.count - dealt)
     }
+    return counts
   }
 
-  /** One pack can fail the whole transaction, so a batch that fails is tried in halves. */
+  /**
+   * Repairs a batch, and returns how many packs it dealt. One pack can fail the whole transaction,
+   * so a batch that fails is tried in halves.
+   */
   async #attempt(batch: readonly Repair[], holders: PassHolders): Promise<number> {
     try {
       const { dealt, withoutKeys } = await this.#repair(batch, holders)
-      for (const group of withoutKeys.map(groupOf))
+      for (const group of withoutKeys.map(groupKey))
         this.#withoutKeys.set(group, (this.#withoutKeys.get(group) ?? 0) + 1)
       return dealt
     } catch (error) {
@@ -267,8 +310,11 @@ export class PackRepair {
     }
   }
 
-  /** Waits for the turn of so many packs, and returns when that began. Idle time is not saved up. */
-  async #takeTurn(packs: number): Promise<number> {
+  /**
+   * Waits until the rate limit allows so many packs, and returns that time. Idle time is not saved
+   * up.
+   */
+  async #waitForRateLimit(packs: number): Promise<number> {
     const nowMs = this.#time.nowMs()
     const fromMs = Math.max(nowMs, this.#restUntilMs)
     this.#restUntilMs = fromMs + (1_000 * packs) / this.#options.packsPerSecond
@@ -276,7 +322,7 @@ export class PackRepair {
     return fromMs
   }
 
-  /** A full disk must not stop a repair. */
+  /** Saves the journal. A failure is only logged, because a full disk must not stop a repair. */
   #save(sending: number): Promise<void> {
     return this.journal
       .save(sending)
@@ -287,7 +333,7 @@ export class PackRepair {
 
   /** Whether the folder has all the keys of at least one of these packs. */
   async hasKeysOfAny(packs: readonly Uint8Array[]): Promise<boolean> {
-    const found = await this.#keysOf(packs.map((pack) => ({ pack: toHex(pack) })))
+    const found = await this.#loadKeys(packs.map((pack) => ({ pack: toHex(pack) })))
     return found.some((keys) => typeof keys !== 'string')
   }
 
@@ -295,17 +341,16 @@ export class PackRepair {
   async dealOver(packs: readonly { pack: Uint8Array; current: Dealing }[]): Promise<boolean> {
     const { client, erasuresApplied } = this.#parts
     await erasuresApplied()
-    const holders = {
-      now: await findHolders(client, { signal: this.#parts.signal }),
-      hasHandoff: true,
-    }
+    const holders = new PassHolders(await findHolders(client, { signal: this.#parts.signal }))
     let isDone = true
     for (const { pack, current } of packs) {
       const { number, threshold } = current
       const item = { pack: toHex(pack), number, threshold, holders: [], live: [] }
       // Without its keys, which an erasure may have destroyed, trying again does not help.
-      if (typeof (await this.#keysOf([item]))[0] === 'string') continue
-      if ((await this.#repair([item], holders)).dealt === 0) isDone = false
+      const [keys] = await this.#loadKeys([item])
+      if (typeof keys === 'string') continue
+      const { dealt } = await this.#repair([item], holders)
+      if (dealt === 0) isDone = false
     }
     return isDone
   }
@@ -322,24 +367,20 @@ export class PackRepair {
         hasHandoff: holders.hasHandoff,
       })
     const due = batch.filter(
-      (item) => helps(item, holders.now.nodes) && this.#countOf(item.pack) < DEALINGS_PER_HOUR_MAX,
+      (item) =>
+        helps(item, holders.now.nodes) &&
+        this.#countRecentDealings(item.pack) < DEALINGS_PER_HOUR_MAX,
     )
-    const found = await this.#keysOf(due)
+    const found = await this.#loadKeys(due)
     const withoutKeys = due.filter((_, i) => found[i] === 'missing')
     const ready = found.filter((keys) => typeof keys !== 'string').length
-    const fromMs = await this.#takeTurn(ready + (batch.length - ready) * PASSING_COST)
+    const fromMs = await this.#waitForRateLimit(ready + (batch.length - ready) * PASSING_COST)
     const dealings: { pack: Uint8Array; dealing: SignedDealing }[] = []
     await forEachBounded([...due.entries()], AT_ONCE, async ([i, item]) => {
       const keys = found[i]!
       if (typeof keys === 'string' || !helps(item, holders.now.nodes)) return
       const dealing = await dealKeys(client, keys, item.number + 1, holders.now, { signal })
-      if (dealing.holders.length < voters.length) holders.hasHandoff = false
-      // A holder that did not store these shares is not waited for in the rest of the pass.
-      const stored = new Set(signersOf(dealing).map(({ node }) => node))
-      holders.now = {
-        ...holders.now,
-        nodes: holders.now.nodes.filter(({ node }) => stored.has(node)),
-      }
+      holders.learnFrom(dealing)
       if (helps(item, signersOf(dealing))) dealings.push({ pack: keys.pack, dealing })
     })
     if (dealings.length === 0) return { dealt: 0, withoutKeys }
@@ -349,20 +390,23 @@ export class PackRepair {
     const call = { contract: 'charts', call: 'deal', args: { dealings } } as const
     await sendAndWait(client, call, { signal, until: 'committed' })
     for (const { pack } of dealings)
-      this.#dealt.counts.set(toHex(pack), this.#countOf(toHex(pack)) + 1)
+      this.#dealt.counts.set(toHex(pack), this.#countRecentDealings(toHex(pack)) + 1)
     this.journal.count(dealings.length, fromMs, Math.max(this.#time.nowMs(), this.#restUntilMs))
     return { dealt: dealings.length, withoutKeys }
   }
 
-  #keysOf(items: readonly Pick<Repair, 'pack'>[]): Promise<KeysToDeal[]> {
+  #loadKeys(items: readonly Pick<Repair, 'pack'>[]): Promise<KeysToDeal[]> {
     const { client, packs } = this.#parts
     const state = remoteState(client, 'rising', { signal: this.#parts.signal })
     const ids = items.map(({ pack }) => bytesOf('pack', pack, 32))
     return keysToDeal(state, packs, ids)
   }
 
-  /** The counts start again after a change of voters, which no single holder can cause. */
-  #countOf(pack: string): number {
+  /**
+   * Counts the pack's dealings in this hour. The counts start again after a change of voters, which
+   * no single holder can cause.
+   */
+  #countRecentDealings(pack: string): number {
     const { members } = this.#parts.client.chain
     const voters = members.voters.map(({ attestationKey }) => toHex(attestationKey)).join()
     if (this.#time.nowMs() - this.#dealt.since > HOUR_MS || voters !== this.#dealt.voters) {

@@ -30,7 +30,10 @@ export interface ConfirmationParts {
   readonly signal: AbortSignal
 }
 
-/** If a vote came between, a departure that all have confirmed needs one more call to move on. */
+/**
+ * Whether the plan waits for this member's call. If a vote came between, a departure that all have
+ * confirmed needs one more call to move on.
+ */
 function isConfirmationDue({ plan, open, underWay }: RpcMembership, member: number): boolean {
   if (plan === undefined) return false
   if (plan.awaited.length > 0) return plan.awaited.includes(member)
@@ -75,7 +78,7 @@ export class PlanConfirmation {
     this.obstacle = obstacle
   }
 
-  /** Returns the obstacle, if there is one. */
+  /** Confirms the plan if it is due and all is ready. Returns the obstacle, if there is one. */
   async #tryToConfirm(): Promise<string | undefined> {
     const { client, checks, logger, signal } = this.#parts
     const membership = await client.call('cluster_membership', {}, { signal })

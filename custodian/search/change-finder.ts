@@ -1,4 +1,7 @@
-/** Marks the charts that the index may lack something of: from the ledger's changes, or by a scan. */
+/**
+ * Finds the charts that the search index is behind on, and queues them: from the ledger's list of
+ * changes, or by a scan of all charts.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import type { Client } from '../../client/create-client.ts'
 import { toHex } from '../../primitives/bytes.ts'
@@ -83,12 +86,12 @@ export class ChangeFinder {
         progress.setGap(name, 'formatOne', await countFormatOne(client, name, signal))
     }
     if (page.next === null && kind !== 'sweep') await this.#markWithoutChart(page.items)
-    // It may have been started again meanwhile.
+    // The scan may have been started again meanwhile.
     if (isDeepStrictEqual(progress.noted('scan'), scan))
       progress.note('scan', { ...scan, from: page.next })
   }
 
-  /** Those that have only a tag key yet. */
+  /** Queues the accounts that have a tag key, but no indexed chart yet. */
   async #markWithoutChart(lastPage: readonly string[]): Promise<void> {
     const { keys, writer, logger, signal } = this.#parts
     const seen = new Set(lastPage)

@@ -16,15 +16,19 @@ const BYTES = { all: 32 * 1024 * 1024, overhead: 512 } as const
 const KEPT_MS = 60_000
 
 export class FreshEntries {
-  /** By pack and slot. */
+  /** The plaintexts, by pack and slot. */
   readonly #packs = new LRUCache<string, Map<number, Plaintext>>({
     maxSize: BYTES.all,
     ttl: KEPT_MS,
     ttlAutopurge: true,
   })
+  /** Counts the calls of `clear`, so that a running read notices an erasure. */
   #clearings = 0
 
-  /** Call it once the key store has accepted the keys, so that only their holder can give terms. */
+  /**
+   * Holds a pack's plaintexts. Call it once the key store has accepted the keys, so that only their
+   * holder can give terms.
+   */
   add({ pack, entries }: OpenPack): void {
     const slots = new Map<number, Plaintext>()
     let size = 0

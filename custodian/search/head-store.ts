@@ -1,14 +1,20 @@
-/** The custodian's copies of the heads of its segments, by blob id in hex. */
+/**
+ * Keeps the custodian's copies of segment heads, by blob id in hex. A large segment of the search
+ * index is stored in parts, and its head lists them, each with a filter of its terms.
+ */
 import { join } from 'node:path'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { SEARCH_LIMITS } from '../../primitives/calls/search.ts'
 import { Head } from '../../privacy/search/parts.ts'
 import type { Part, PartEntry } from '../../privacy/search/parts.ts'
 import { EncryptedFiles } from '../../storage/encrypted-files.ts'
-import { intact } from './index-files.ts'
+import { readIfIntact } from './index-files.ts'
 
-/** It copies what it reads, so that the list of parts does not keep the filters in memory. */
-const headIn = (bytes: Uint8Array): Promise<Head> =>
+/**
+ * Parses a head. It copies what it reads, so that the list of parts does not keep the filters in
+ * memory.
+ */
+const parseHead = (bytes: Uint8Array): Promise<Head> =>
   Head.open(async ({ at, length }) => new Uint8Array(bytes.subarray(at, at + length)))
 
 export class HeadStore {
@@ -26,23 +32,30 @@ export class HeadStore {
   async start(onDamaged: (error: unknown) => void): Promise<void> {
     await this.#files.start()
     for await (const { id, value } of this.#files.entries(onDamaged))
-      this.#parts.set(toHex(id), (await headIn(value)).parts)
+      this.#parts.set(toHex(id), (await parseHead(value)).parts)
   }
 
   parts(blob: string): readonly PartEntry[] | undefined {
     return this.#parts.get(blob)
   }
 
-  /** Undefined if the file is lost, in which case the head is forgotten. */
+  /**
+   * Reads a head's parts together with their filters. Undefined if the file is lost, in which case
+   * the head is forgotten.
+   */
   async withFilters(blob: string): Promise<Part[] | undefined> {
-    const bytes = await intact(this.#files, fromHex(blob))
-    if (bytes === undefined) await this.#delete(blob)
-    return bytes && (await headIn(bytes)).withFilters()
+    const bytes = await readIfIntact(this.#files, fromHex(blob))
+    if (bytes === undefined) {
+      await this.#delete(blob)
+      return undefined
+    }
+    const head = await parseHead(bytes)
+    return head.withFilters()
   }
 
   async add(blob: string, bytes: Uint8Array): Promise<void> {
     await this.#files.put(fromHex(blob), bytes)
-    this.#parts.set(blob, (await headIn(bytes)).parts)
+    this.#parts.set(blob, (await parseHead(bytes)).parts)
   }
 
   async keepOnly(blobs: readonly string[]): Promise<void> {

@@ -1,4 +1,4 @@
-/** The search keys, encrypted under the master key. */
+/** Stores the secret keys of the search index, encrypted under the master key. */
 import { hkdfSync } from 'node:crypto'
 import { join } from 'node:path'
 import { utf8Bytes } from '../../primitives/bytes.ts'
@@ -12,8 +12,14 @@ import { EncryptedFiles } from '../../storage/encrypted-files.ts'
 const KEYS = utf8Bytes('keys')
 const PROGRESS = utf8Bytes('progress')
 
-/** Everything in the index's folder can be made again, so a damaged file counts as missing. */
-export function intact(files: EncryptedFiles, id: Uint8Array): Promise<Uint8Array | undefined> {
+/**
+ * Reads a file of the index. Everything in the index's folder can be made again, so a damaged file
+ * counts as missing.
+ */
+export function readIfIntact(
+  files: EncryptedFiles,
+  id: Uint8Array,
+): Promise<Uint8Array | undefined> {
   return files.get(id).catch((error: unknown) => {
     if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
     return undefined
@@ -41,9 +47,9 @@ export class IndexFiles {
     await this.#files.delete(PROGRESS)
   }
 
-  /** One for each of `INDEX_FIELDS`. Undefined if they were never made, or are lost. */
+  /** Reads the keys, one for each of `INDEX_FIELDS`. Undefined if they were never made, or are lost. */
   async keys(): Promise<bigint[] | undefined> {
-    const value = await intact(this.#files, KEYS)
+    const value = await readIfIntact(this.#files, KEYS)
     return value && withKeyOfNames(decodeScalars(value))
   }
 

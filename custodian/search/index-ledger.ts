@@ -1,4 +1,7 @@
-/** The custodian's requests and transactions for its index: dealings and segments. */
+/**
+ * The custodian's calls to the network for its search index: it reads the index's state, deals
+ * shares of the search keys to the nodes, and uploads segments.
+ */
 import { followMembers } from '../../client/actions/follow-members.ts'
 import { uploadRecord } from '../../client/actions/register-record.ts'
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
@@ -50,7 +53,8 @@ export interface LedgerIndex {
 const parseRow = (row: string | null): SearchIndex | undefined =>
   row === null ? undefined : decode(indexRow, bytesOf('row', row))
 
-export async function areKeysOf(
+/** Whether these are the keys that the dealing commits to. */
+export async function keysMatchDealing(
   keys: readonly bigint[],
   row: Pick<SearchIndex, 'dealing'>,
 ): Promise<boolean> {
@@ -80,7 +84,7 @@ export class IndexLedger {
     return { row: parseRow(row), details, hasNameKey }
   }
 
-  /** Null for an account that is not to be indexed. */
+  /** Reads each account's chart state, which is null if the account is not to be indexed. */
   async charts(subjects: readonly string[]): Promise<Map<string, ChartState>> {
     const states = new Map<string, ChartState>()
     for (let at = 0; at < subjects.length; at += CHARTS_AT_ONCE) {
@@ -142,7 +146,10 @@ export class IndexLedger {
     return { args, recipients: digestRecipients(holders) }
   }
 
-  /** As for a pack's keys, so that the index can be searched after this machine is lost. */
+  /**
+   * Leaves sealed shares (boxes) for absent voters with the other nodes, so that the index can be
+   * searched after this machine is lost.
+   */
   async #leaveBoxes(params: RpcParams<'index_keep'>, needed: number): Promise<void> {
     try {
       const { keepers, refusals } = await this.#client.callSigned('index_keep', params, this.#call)
@@ -152,6 +159,7 @@ export class IndexLedger {
     }
   }
 
+  /** Stores a segment, a part or a head as a blob at the nodes, and returns their receipts. */
   async upload(id: Uint8Array, bytes: Uint8Array): Promise<StoredSegment> {
     const size = BigInt(bytes.length)
     const { chunkBytes } = BLOB_LIMITS
@@ -172,7 +180,10 @@ export class IndexLedger {
     return { id, blob, size, receipts: await uploadRecord(this.#client, upload, spool, this.#call) }
   }
 
-  /** Resolves when it is final, because searchers prove the row. */
+  /**
+   * Sends a call of the `search` contract. It resolves when that is final, because searchers prove
+   * the row.
+   */
   async send<C extends keyof typeof searchCalls>(
     call: C,
     args: Infer<(typeof searchCalls)[C]>,

@@ -1,4 +1,7 @@
-/** How far each chart is indexed, and which are due. If it is lost, a scan finds all that again. */
+/**
+ * A SQLite file that says how far each chart is in the search index, and queues those that are due.
+ * If it is lost, a scan finds all that again.
+ */
 import { join } from 'node:path'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
@@ -6,7 +9,7 @@ import type { RpcCustodySubjects } from '../../primitives/rpc-types.ts'
 import { fileCipher } from '../../storage/file-cipher.ts'
 import { IndexDb } from '../../storage/index-db.ts'
 
-/** `patient` is a keyed hash of the account, and `account` its encryption. */
+/** The schema. `patient` is a keyed hash of the account, and `account` its encryption. */
 const LAYOUT = {
   version: 1,
   schema: `
@@ -28,7 +31,7 @@ export interface Scan {
 
 export interface DealingNote {
   readonly number: number
-  /** As `digestRecipients` gives it. */
+  /** The digest of the nodes to which the shares were sent (`digestRecipients`). */
   readonly recipients: string
 }
 
@@ -49,12 +52,18 @@ type GapKind = 'unreadable' | 'formatOne' | 'identity'
 type Sealed = Readonly<Record<'patient' | 'account', Uint8Array>>
 
 export interface Due {
+  /** The account, in hex. */
   readonly name: string
+  /** Its position in the queue. */
   readonly turn: number
+  /** How often it was queued again while it waited. */
   readonly marks: number
 }
 
-/** Call it before changing the keys or patient files of a stopped custodian. */
+/**
+ * Makes the custodian compare every chart with the index when it starts. Call it before changing
+ * the keys or patient files of a stopped custodian.
+ */
 export function scanAtNextStart(dataDir: string, masterKey: Uint8Array): void {
   const progress = new IndexProgress(dataDir, masterKey)
   try {
@@ -64,7 +73,7 @@ export function scanAtNextStart(dataDir: string, masterKey: Uint8Array): void {
   }
 }
 
-/** Accounts are named in hex. */
+/** In all methods, `name` is an account's id in hex. */
 export class IndexProgress {
   readonly #path: string
   readonly #cipher: ReturnType<typeof fileCipher>
@@ -78,7 +87,8 @@ export class IndexProgress {
   }
 
   get #db(): IndexDb {
-    return (this.#opened ??= IndexDb.open(this.#path, LAYOUT))
+    this.#opened ??= IndexDb.open(this.#path, LAYOUT)
+    return this.#opened
   }
 
   close(): void {
@@ -114,25 +124,31 @@ export class IndexProgress {
   /** A revision at which the whole chart was indexed. */
   revisionOf(name: string): number | undefined {
     const sql = 'SELECT revision FROM charts WHERE patient = ?'
-    return this.#db.get<{ revision: number }>(sql, this.#patient(name))?.revision
+    return this.#db.get<{ revision: number }>(sql, this.#hashAccount(name))?.revision
   }
 
   setRevision(name: string, revision: number | undefined): void {
     if (revision === undefined)
-      this.#db.run('DELETE FROM charts WHERE patient = ?', this.#patient(name))
-    else this.#db.run('REPLACE INTO charts VALUES (?, ?)', this.#patient(name), revision)
+      this.#db.run('DELETE FROM charts WHERE patient = ?', this.#hashAccount(name))
+    else this.#db.run('REPLACE INTO charts VALUES (?, ?)', this.#hashAccount(name), revision)
   }
 
   setGap(name: string, kind: GapKind, count: number): void {
-    const patient = this.#patient(name)
+    const patient = this.#hashAccount(name)
     if (count === 0) this.#db.run('DELETE FROM gaps WHERE patient = ? AND kind = ?', patient, kind)
     else
-      this.#db.run('REPLACE INTO gaps VALUES (?, ?, ?, ?)', patient, kind, this.#seal(name), count)
+      this.#db.run(
+        'REPLACE INTO gaps VALUES (?, ?, ?, ?)',
+        patient,
+        kind,
+        this.#encryptAccount(name),
+        count,
+      )
   }
 
   hasGap(name: string, kind: GapKind): boolean {
     const sql = 'SELECT 1 FROM gaps WHERE patient = ? AND kind = ?'
-    return this.#db.get(sql, this.#patient(name), kind) !== undefined
+    return this.#db.get(sql, this.#hashAccount(name), kind) !== undefined
   }
 
   get hasGaps(): boolean {
@@ -147,19 +163,25 @@ export class IndexProgress {
     return this.#db.get<{ n: number }>('SELECT total(count) AS n FROM gaps WHERE kind = ?', kind)!.n
   }
 
-  /** Those that were tried longest ago. */
+  /** Lists accounts with records or an identity that did not open, those tried longest ago first. */
   unreadable(limit: number): string[] {
     const sql = "SELECT * FROM gaps WHERE kind <> 'formatOne' ORDER BY rowid LIMIT ?"
-    return this.#db.all<Sealed>(sql, limit).flatMap((row) => this.#open(row) ?? [])
+    return this.#db.all<Sealed>(sql, limit).flatMap((row) => this.#decryptAccount(row) ?? [])
   }
 
-  /** Flushes and searches wait for the urgent ones. */
+  /** Queues accounts for indexing. Flushes and searches wait for the urgent ones. */
   mark(names: readonly string[], isUrgent: boolean): void {
     const sql = `INSERT INTO due VALUES (NULL, ?, ?, ?, ?, 0)
       ON CONFLICT DO UPDATE SET marks = marks + 1, urgent = max(urgent, excluded.urgent)`
     this.#db.transaction(() => {
       for (const name of names)
-        this.#db.run(sql, this.#patient(name), this.#seal(name), +isUrgent, Date.now())
+        this.#db.run(
+          sql,
+          this.#hashAccount(name),
+          this.#encryptAccount(name),
+          Number(isUrgent),
+          Date.now(),
+        )
     })
   }
 
@@ -169,22 +191,26 @@ export class IndexProgress {
     this.#marked.add(name)
   }
 
-  /** 0 if none is due. */
+  /** Returns the last position in the urgent or the ordinary queue, or 0 if it is empty. */
   lastTurn(isUrgent: boolean): number {
     const sql = 'SELECT max(turn) AS n FROM due WHERE urgent = ?'
-    return this.#db.get<{ n: number | null }>(sql, +isUrgent)!.n ?? 0
+    return this.#db.get<{ n: number | null }>(sql, Number(isUrgent))!.n ?? 0
   }
 
+  /** Lists the first queued accounts, up to position `lastTurn`. */
   due(isUrgent: boolean, lastTurn: number, limit: number): Due[] {
     this.#marked.clear()
     const sql = 'SELECT * FROM due WHERE urgent = ? AND turn <= ? ORDER BY turn LIMIT ?'
-    return this.#db.all<Sealed & Due>(sql, +isUrgent, lastTurn, limit).flatMap((row) => {
-      const name = this.#open(row)
+    return this.#db.all<Sealed & Due>(sql, Number(isUrgent), lastTurn, limit).flatMap((row) => {
+      const name = this.#decryptAccount(row)
       return name === undefined ? [] : [{ name, turn: row.turn, marks: row.marks }]
     })
   }
 
-  /** An account that was marked again meanwhile goes to the end of the queue. */
+  /**
+   * Takes indexed accounts off the queue. An account that was marked again meanwhile goes to the
+   * end of the queue.
+   */
   finish(done: readonly Due[]): void {
     const sql = 'DELETE FROM due WHERE turn = ? RETURNING marks, urgent'
     this.#db.transaction(() => {
@@ -203,16 +229,16 @@ export class IndexProgress {
     return this.#db.get<{ sinceMs: number }>('SELECT sinceMs FROM due ORDER BY turn')?.sinceMs
   }
 
-  #patient(name: string): Uint8Array {
+  #hashAccount(name: string): Uint8Array {
     return this.#cipher.mac('name', fromHex(name))
   }
 
-  #seal(name: string): Uint8Array {
+  #encryptAccount(name: string): Uint8Array {
     return this.#cipher.encrypt(fromHex(name), new Uint8Array(0))
   }
 
-  /** A scan finds the account of a damaged row. */
-  #open({ patient, account }: Sealed): string | undefined {
+  /** Decrypts a row's account. A damaged row is deleted, and a scan is started to find its account. */
+  #decryptAccount({ patient, account }: Sealed): string | undefined {
     try {
       return toHex(this.#cipher.decrypt(toHex(patient), account).id)
     } catch (error) {

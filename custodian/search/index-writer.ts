@@ -26,7 +26,7 @@ import { unlessDamaged, type ReadEntry } from '../../institution/charts/read-ent
 import { countFormatOne } from './format-one.ts'
 import { FreshEntries } from './fresh-entries.ts'
 import { IndexFiles } from './index-files.ts'
-import { areKeysOf, IndexLedger } from './index-ledger.ts'
+import { keysMatchDealing, IndexLedger } from './index-ledger.ts'
 import type { ChartState, DeliveredKeys } from './index-ledger.ts'
 import { IndexProgress } from './index-progress.ts'
 import { weightOf } from './item-terms.ts'
@@ -47,7 +47,7 @@ const CHARTS_READ_AT_ONCE = 4
 /** A larger backlog of one chart takes several segments. */
 const RECORDS_PER_STEP = 20_000
 /** A step takes no further chart once its segment is this full. */
-const FILL = 0.9
+const FULL_RATIO = 0.9
 
 export interface WriterOptions {
   readonly directory: string
@@ -67,11 +67,12 @@ export interface WriterParts {
   readonly onChart?: (log: ChartLog) => ((read: ReadEntry) => void) | undefined
 }
 
-interface Missing extends PatientItems {
+/** What the index lacks of one account. */
+interface MissingItems extends PatientItems {
   /** More records follow these items. */
   readonly isPartial: boolean
   /** How many entries of the chart were looked at. */
-  readonly seen?: readonly [Chart, number]
+  readonly seen?: { readonly chart: Chart; readonly entries: number }
 }
 
 export class IndexWriter {
@@ -131,7 +132,7 @@ export class IndexWriter {
     this.progress.close()
   }
 
-  /** As of the last step. */
+  /** The index's row on the ledger, as of the last step. */
   get row(): SearchIndex | undefined {
     return this.#set.state.row
   }
@@ -149,13 +150,16 @@ export class IndexWriter {
     return (this.progress.revisionOf(name) ?? 0) === revision
   }
 
-  /** What the holders of the dealing would give a searcher. It may run during a step. */
+  /**
+   * Computes the tokens that the holders of the dealing would give a searcher. It may run during a
+   * step.
+   */
   async tokens(request: TokensRequest): Promise<Uint8Array[][] | undefined> {
     const keys = this.#keys
     // A copy of a retired segment may hold the terms of erased records.
     const current = new Set(this.row?.segments.map(toHex))
     if (!request.segments.every((id) => current.has(toHex(id)))) return undefined
-    if (keys === undefined || !(await areKeysOf(keys, request))) return undefined
+    if (keys === undefined || !(await keysMatchDealing(keys, request))) return undefined
     const group = await loadGroup()
     const tokens: Uint8Array[][] = []
     for (const { field, value } of request.terms) {
@@ -167,7 +171,10 @@ export class IndexWriter {
     return tokens
   }
 
-  /** It needs no node, and may run during a step. */
+  /**
+   * Destroys the terms of erased records, and queues their charts. It needs no node, and may run
+   * during a step.
+   */
   async erase(erasures: readonly Erasure[]): Promise<void> {
     if (erasures.length > 0) this.fresh.clear()
     await this.#set.terms.erase(erasures)
@@ -190,7 +197,7 @@ export class IndexWriter {
       this.progress.note('patients', patients)
     }
     if (row !== undefined) this.#group ??= await loadGroup()
-    if (row !== undefined && !(this.#keys && (await areKeysOf(this.#keys, row)))) {
+    if (row !== undefined && !(this.#keys && (await keysMatchDealing(this.#keys, row)))) {
       this.#parts.logger.warn({}, 'the search index starts again under new keys')
       await this.#reset()
       await this.#deal()
@@ -206,7 +213,7 @@ export class IndexWriter {
     await this.#segments.replace(lost, [])
   }
 
-  /** The next `sync` then starts an empty index. */
+  /** Draws new search keys. The next `sync` then starts an empty index. */
   async replaceKeys(): Promise<void> {
     this.#keys = await this.#files.newKeys(this.#parts.client.random)
   }
@@ -226,7 +233,10 @@ export class IndexWriter {
     return true
   }
 
-  /** Waits for the scan that adds the names, so that no search by name misses a patient unawares. */
+  /**
+   * Deals the key for searches by name, once the scan has added all names. No such search then
+   * misses a patient unawares.
+   */
   async addNameKey(): Promise<void> {
     await this.sync()
     const isScanned = this.progress.noted('scan')!.kind === 'sweep'
@@ -240,7 +250,8 @@ export class IndexWriter {
       await this.#segments.merge()
       return [...names]
     }
-    const erased = (this.#erased = new Set())
+    const erased = new Set<string>()
+    this.#erased = erased
     const states = await this.ledger.charts(names)
     const behind = names.filter((name) => {
       const state = states.get(name)
@@ -248,24 +259,7 @@ export class IndexWriter {
     })
     const logOf = readingAhead(behind, (name) => readLog(this.#parts.client, fromHex(name)))
     return this.#set.terms.reading(async () => {
-      const added: PatientItems[] = []
-      const left: string[] = []
-      const done = new Map<string, Missing>()
-      let weight = 0
-      await forEachBounded(names, CHARTS_READ_AT_ONCE, async (name) => {
-        const state = states.get(name)
-        if (weight >= this.#segments.blobWeight * FILL) return void left.push(name)
-        await this.#countFormatOne(name, state)
-        if (!state) {
-          this.progress.setGap(name, 'identity', 0)
-          return this.progress.setGap(name, 'unreadable', 0)
-        }
-        const missing = await this.#missing(name, state.revision, logOf)
-        const items = missing.items.filter((item) => (weight += weightOf(item)) <= WEIGHT_MAX)
-        if (items.length > 0) added.push({ ...missing, items })
-        if (missing.isPartial || items.length < missing.items.length) left.push(name)
-        else if (!this.progress.hasGap(name, 'unreadable')) done.set(name, missing)
-      })
+      const { added, left, done } = await this.#fillSegment(names, states, logOf)
       if (added.length > 0) {
         if (this.row === undefined) await this.#deal()
         await this.#segments.replace([], added)
@@ -273,10 +267,48 @@ export class IndexWriter {
       }
       for (const [name, { revision, seen }] of done) {
         if (!erased.has(name)) this.progress.setRevision(name, revision)
-        if (seen !== undefined) this.#cursors.set(...seen)
+        if (seen !== undefined) this.#cursors.set(seen.chart, seen.entries)
       }
       return left
     })
+  }
+
+  /**
+   * Collects the missing items of these accounts until a segment is full. `left` has the accounts
+   * that need another step, and `done` those that are complete once `added` is published.
+   */
+  async #fillSegment(
+    names: readonly string[],
+    states: ReadonlyMap<string, ChartState>,
+    logOf: (name: string) => Promise<ChartLog>,
+  ): Promise<{ added: PatientItems[]; left: string[]; done: Map<string, MissingItems> }> {
+    const added: PatientItems[] = []
+    const left: string[] = []
+    const done = new Map<string, MissingItems>()
+    let weight = 0
+    await forEachBounded(names, CHARTS_READ_AT_ONCE, async (name) => {
+      const state = states.get(name)
+      if (weight >= this.#segments.blobWeight * FULL_RATIO) {
+        left.push(name)
+        return
+      }
+      await this.#countFormatOne(name, state)
+      if (!state) {
+        this.progress.setGap(name, 'identity', 0)
+        this.progress.setGap(name, 'unreadable', 0)
+        return
+      }
+      const missing = await this.#readMissingItems(name, state.revision, logOf)
+      const items: IndexedItem[] = []
+      for (const item of missing.items) {
+        weight += weightOf(item)
+        if (weight <= WEIGHT_MAX) items.push(item)
+      }
+      if (items.length > 0) added.push({ ...missing, items })
+      if (missing.isPartial || items.length < missing.items.length) left.push(name)
+      else if (!this.progress.hasGap(name, 'unreadable')) done.set(name, missing)
+    })
+    return { added, left, done }
   }
 
   /** Carries out the next merge, if one is due. */
@@ -289,7 +321,7 @@ export class IndexWriter {
   async changedIdentity(name: string): Promise<IndexedItem | undefined> {
     const subject = fromHex(name)
     const held = (await this.#set.identityOf(subject))?.value
-    const identity = await this.#identityOf(name, held !== undefined).catch((error: unknown) => {
+    const identity = await this.#readIdentity(name, held !== undefined).catch((error: unknown) => {
       if (errorCode(error) === 'CHART_ERASED') return
       if (errorCode(error) !== 'KEY_STORE_DAMAGED') unlessDamaged(error)
       this.#parts.logger.error({ error }, 'a damaged or lost patient file is not indexed')
@@ -301,8 +333,11 @@ export class IndexWriter {
     return isSame ? undefined : { subject, key: PATIENT_KEY, version: 0, ...terms }
   }
 
-  /** Undefined without a file. The index then keeps what it has. */
-  async #identityOf(name: string, isHeld: boolean): Promise<PatientIdentity | undefined> {
+  /**
+   * Reads her identity, restoring a lost file first. Undefined without a file, and the index then
+   * keeps what it has.
+   */
+  async #readIdentity(name: string, isHeld: boolean): Promise<PatientIdentity | undefined> {
     const { patients } = this.#parts.keys
     const subject = fromHex(name)
     // An indexed chart without identifiers was looked at before.
@@ -310,7 +345,7 @@ export class IndexWriter {
     const isInDoubt = this.progress.hasGap(name, 'identity')
     if (isInDoubt || (await mayHaveLostFile(this.#parts.keys, subject, ifUnknown))) {
       const isWhole = await restoreLostFile({ ...this.#parts, member: this.#member }, subject)
-      this.progress.setGap(name, 'identity', +!isWhole)
+      this.progress.setGap(name, 'identity', isWhole ? 0 : 1)
     }
     return (await patients.hasFile(subject)) ? patients.identity(subject) : undefined
   }
@@ -319,11 +354,11 @@ export class IndexWriter {
     return !this.isIndexedAt(name, revision) || this.progress.hasGap(name, 'unreadable')
   }
 
-  async #missing(
+  async #readMissingItems(
     name: string,
     revision: number,
     logOf: (name: string) => Promise<ChartLog>,
-  ): Promise<Missing> {
+  ): Promise<MissingItems> {
     const { client, keys, signal } = this.#parts
     const subject = fromHex(name)
     const identity = await this.changedIdentity(name)
@@ -332,7 +367,7 @@ export class IndexWriter {
     const log = await logOf(name)
     const { chart, head } = log
     const onRead = this.#parts.onChart?.(log)
-    const seen = [chart, chart.entries.length] as const
+    const seen = { chart, entries: chart.entries.length }
     const entries = await this.#unindexed(name, chart)
     const parts = { client, packs: keys.packs, fresh: this.fresh, onRead, signal }
     const items = await readItems(parts, subject, entries, RECORDS_PER_STEP)
@@ -352,7 +387,7 @@ export class IndexWriter {
     return entries.filter((entry) => !held.has(versionName(entry)))
   }
 
-  /** A repack or an erasure lowers the count. */
+  /** Notes how many format 1 records the index lacks. A repack or an erasure lowers the count. */
   async #countFormatOne(name: string, state: ChartState | undefined): Promise<void> {
     const { client, signal } = this.#parts
     const isKnownEmpty = this.progress.revisionOf(name) && !this.progress.hasGap(name, 'formatOne')
@@ -378,7 +413,10 @@ export class IndexWriter {
     await this.#set.refresh()
   }
 
-  /** Call it before the ledger forgets segments, so that a crash cannot hide the gap. */
+  /**
+   * Forgets what is indexed, and tells searchers. Call it before the ledger forgets segments, so
+   * that a crash cannot hide the gap.
+   */
   async #reset(): Promise<void> {
     this.progress.reset()
     await this.#parts.onReset()

@@ -1,4 +1,10 @@
-/** Decides when the custodian indexes, merges and deals its search keys (docs/operators/storage.md#the-search-index). */
+/**
+ * Decides when the custodian indexes, merges and deals its search keys
+ * (docs/operators/storage.md#the-search-index).
+ *
+ * Changed charts wait in two queues. A flush indexes the urgent one, for which writers and searches
+ * wait. The background task works off the other, and merges segments. `IndexWriter` does each step.
+ */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { causeOf } from '../../client/failed-call.ts'
 import type { Task } from '../../host/tasks.ts'
@@ -53,7 +59,7 @@ const DEALINGS_PER_HOUR_MAX = 10
 const isLongAgo = (timeMs: number | undefined): boolean =>
   timeMs !== undefined && Date.now() - timeMs > TIMES.lateMs
 
-const failureOf = (error: unknown): string => (causeOf(error) ?? 'INTERNAL').slice(0, 64)
+const failureCode = (error: unknown): string => (causeOf(error) ?? 'INTERNAL').slice(0, 64)
 
 export interface IndexerParts extends Pick<
   WriterParts,
@@ -96,7 +102,7 @@ export class Indexer {
     this.#finder = new ChangeFinder({ ...parts, writer })
   }
 
-  /** Charts have changed without an importer. */
+  /** Looks for changes at once, because charts have changed without an importer. */
   rescan(): void {
     this.#flushWithin(0)
   }
@@ -127,27 +133,33 @@ export class Indexer {
     ]
   }
 
-  /** Call it once the background tasks have ended, and no erasure or importer can come. */
+  /**
+   * Closes the index's files. Call it once the background tasks have ended, and no erasure or
+   * importer can come.
+   */
   close(): Promise<void> {
     // A step may outlive the request that began it.
     return this.#lock.run('', () => this.#writer.close())
   }
 
-  /** An importer has handed over the keys of a pack, which it is about to register. */
+  /**
+   * Queues a chart whose importer has handed over the keys of a pack, which it is about to
+   * register.
+   */
   packKept(subject: Uint8Array, records: number): void {
     // The node may not list the change: it is old, or a recovery has made it use a height again.
     this.#progress.markWritten(toHex(subject))
     this.#imports = { atMs: performance.now(), records: this.#imports.records + records }
-    // Sooner than searchers would be warned of it.
+    // The flush comes before searchers would be warned of a backlog.
     this.#flushWithin(TIMES.quietMs)
   }
 
-  /** The pack's entries came with its keys. They count once the ledger lists them. */
+  /** Holds the entries that came with a pack's keys. They are indexed once the ledger lists them. */
   expect(pack: OpenPack): void {
     this.#writer.fresh.add(pack)
   }
 
-  /** Fetches only those entries that did not just come with their keys. */
+  /** Opens entries. It fetches only those that did not just come with their keys. */
   read(entries: readonly ChartEntry[]): AsyncIterable<ReadEntry> {
     return this.#writer.fresh.read({ ...this.#parts, packs: this.#parts.keys.packs }, entries)
   }
@@ -156,7 +168,10 @@ export class Indexer {
     return this.#writer.tokens(request)
   }
 
-  /** A write is committed. With `isSoon`, its writer will not flush. */
+  /**
+   * Queues a chart after a committed write. With `isSoon`, the writer will not flush, so the
+   * indexer does.
+   */
   written(subject: Uint8Array, isSoon: boolean): void {
     this.packKept(subject, 0)
     if (isSoon) this.#flushWithin(TIMES.gatherMs)
@@ -166,7 +181,7 @@ export class Indexer {
     this.#flushAtMs = Math.min(this.#flushAtMs, performance.now() + ms)
   }
 
-  /** The keys of an inherited chart have arrived. No writer's flush waits for it. */
+  /** Queues an inherited chart whose keys have arrived. No writer's flush waits for it. */
   restored(subject: Uint8Array): void {
     this.#progress.mark([toHex(subject)], false)
     this.#flushWithin(TIMES.gatherMs)
@@ -176,18 +191,20 @@ export class Indexer {
     this.packKept(subject, 0)
   }
 
-  /** When this returns, the terms are destroyed. The segments are rewritten in the background. */
+  /** Destroys the terms of erased records. Their segments are rewritten in the background. */
   async erase(erasures: readonly Erasure[]): Promise<void> {
     await this.#writer.erase(erasures)
   }
 
   async carryOut(command: IndexCommand): Promise<IndexStatus> {
     if (command === 'catchUp') {
-      const failure = await this.#within(TIMES.searchWaitMs, () => this.#catchUp())
+      const failure = await this.#awaitAtMost(TIMES.searchWaitMs, () => this.#catchUp())
       return { ...this.#status(), failure }
     }
     if (command === 'flush') {
-      this.#failure = await this.#within(TIMES.flushWaitMs, () => this.#noting(() => this.#flush()))
+      this.#failure = await this.#awaitAtMost(TIMES.flushWaitMs, () =>
+        this.#recordOutcome(() => this.#flush()),
+      )
     } else if (command !== 'status') {
       if (command === 'rebuild') await this.#step(() => this.#writer.replaceKeys())
       this.#progress.startScan('asked')
@@ -214,14 +231,17 @@ export class Indexer {
     }
   }
 
-  /** Returns the failure, if any. Late work goes on, for example while too few nodes can store it. */
-  async #within(waitMs: number, work: () => Promise<void>): Promise<string | null> {
+  /**
+   * Waits up to `waitMs` for `work`, and returns the code of its failure, if any. Late work goes
+   * on, for example while too few nodes can store it.
+   */
+  async #awaitAtMost(waitMs: number, work: () => Promise<void>): Promise<string | null> {
     const working = work().then(
       () => null,
       (error: unknown) => {
         if (!(error instanceof SteleError) && !this.#parts.signal.aborted)
           this.#parts.logger.error({ error }, 'the search index could not be updated')
-        return failureOf(error)
+        return failureCode(error)
       },
     )
     return Promise.race([working, sleep(waitMs, PENDING, { ref: false })])
@@ -254,12 +274,18 @@ export class Indexer {
     return this.#finder.follow()
   }
 
-  /** Later changes are left to the next round, so that this ends under a steady feed. */
+  /**
+   * Indexes the urgent queue. Later changes are left to the next round, so that this ends under a
+   * steady feed.
+   */
   async #indexUrgent(): Promise<void> {
     let lastTurn: number | undefined
-    const next = (): Promise<boolean> =>
-      this.#index(true, (lastTurn ??= this.#progress.lastTurn(true)))
-    for (let isLeft = this.#progress.lastTurn(true) > 0; isLeft;) isLeft = await this.#step(next)
+    const indexBatch = (): Promise<boolean> => {
+      lastTurn ??= this.#progress.lastTurn(true)
+      return this.#index(true, lastTurn)
+    }
+    let hasMore = this.#progress.lastTurn(true) > 0
+    while (hasMore) hasMore = await this.#step(indexBatch)
   }
 
   async #flushIfDue(): Promise<void> {
@@ -270,7 +296,7 @@ export class Indexer {
       isQuiet ||
       this.#imports.records >= BULK_RECORDS
     if (!isDue || now < this.#restUntilMs) return
-    await this.#noting(() => this.#flush())
+    await this.#recordOutcome(() => this.#flush())
     const end = performance.now()
     this.#gatherUntilMs = end + Math.min(GATHER_FACTOR * (end - now), TIMES.gatherMaxMs)
     // Without new keys, the next look at the ledger can wait.
@@ -285,7 +311,7 @@ export class Indexer {
     while (performance.now() >= this.#restUntilMs) {
       const work = this.#nextWork()
       if (work === undefined) return
-      await this.#noting(work)
+      await this.#recordOutcome(work)
     }
   }
 
@@ -293,7 +319,7 @@ export class Indexer {
     if (performance.now() >= this.#sweepAtMs) return () => this.#sweep()
     const isMergeDue = this.#writer.isMergeDue
     const lastTurn = this.#progress.lastTurn(false)
-    // They take turns, because a large merge is long.
+    // Merging and indexing alternate, because a large merge is long.
     if (isMergeDue || lastTurn > 0)
       return async () => {
         if (isMergeDue) await this.#step(() => this.#writer.merge())
@@ -342,13 +368,15 @@ export class Indexer {
     return this.#reported === 'backlog' && isLongAgo(this.#flushedAsOfMs)
   }
 
+  /** What searchers must be told that the index lacks, or null if nothing. */
   get #gap(): IndexGap | null {
     if (this.#parts.isInheriting?.() === true) return 'backlog'
     const { kind, sinceMs } = this.#progress.noted('scan')!
-    const goesOn =
+    const backlogContinues =
       this.#isBacklogUnflushed ||
       (this.#reported === 'backlog' && (!this.#isSynced || kind === 'needed'))
-    if (goesOn || this.#isLate || (kind === 'needed' && isLongAgo(sinceMs))) return 'backlog'
+    if (backlogContinues || this.#isLate || (kind === 'needed' && isLongAgo(sinceMs)))
+      return 'backlog'
     if (!this.#progress.hasGaps) return null
     // Only a backlog warns those who search by identifier.
     return this.#progress.lacksIdentities ? 'backlog' : 'records'
@@ -406,6 +434,7 @@ export class Indexer {
     this.#parts.logger.info({}, 'the search keys were dealt again')
   }
 
+  /** Runs one step of the writer at a time, once the erasures are applied. */
   async #step<T>(work: () => Promise<T>): Promise<T> {
     await this.#parts.erasuresApplied()
     return this.#lock.run('', () => {
@@ -414,13 +443,13 @@ export class Indexer {
     })
   }
 
-  /** Keeps the outcome for the status. */
-  async #noting(work: () => Promise<unknown>): Promise<void> {
+  /** Runs `work`, and keeps its outcome for the status. */
+  async #recordOutcome(work: () => Promise<unknown>): Promise<void> {
     try {
       await work()
       this.#failure = null
     } catch (error) {
-      this.#failure = failureOf(error)
+      this.#failure = failureCode(error)
       throw error
     }
   }

@@ -15,7 +15,10 @@ const DATE_CHARACTERS_MAX = 40
 
 export type ItemTerms = Pick<IndexedItem, 'terms' | 'date' | 'flagged'>
 
-/** `content` counts only if it is a FHIR resource of the descriptor's type. */
+/**
+ * Lists a record's type, categories and codes as terms. `content` counts only if it is a FHIR
+ * resource of the descriptor's type.
+ */
 export function recordTerms(
   { resourceType = '', codes, date }: Descriptor,
   content: Uint8Array | undefined,
@@ -42,10 +45,14 @@ export function recordTerms(
   }
 }
 
-/** A long term counts more, so that a segment's weight also bounds the file of its terms. */
+/**
+ * Estimates an item's size in a segment, as about one for each term. A long term counts more, so
+ * that a segment's weight also bounds the file of its terms.
+ */
 export const weightOf = ({ terms }: ItemTerms): number =>
-  terms.reduce((sum, { value }) => sum + 1 + (value.length >> 7), 1)
+  terms.reduce((sum, { value }) => sum + 1 + Math.floor(value.length / 128), 1)
 
+/** Parses the content, if it is a FHIR resource of this type. */
 export function resourceIn(content: Uint8Array | undefined, type: string): JsonObject | undefined {
   if (content === undefined) return undefined
   try {

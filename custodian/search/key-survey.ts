@@ -1,4 +1,4 @@
-/** Decides from the voters' answers whether the search keys need a new dealing. */
+/** Decides from the voters' answers whether the shares of the search keys must be dealt again. */
 import type { SearchIndex } from '../../primitives/calls/search.ts'
 import { isRepairable } from '../../primitives/pack-health.ts'
 import type { RpcIndexState } from '../../primitives/rpc-types.ts'
@@ -18,6 +18,10 @@ export interface KeySurvey {
   readonly helps: (signers: readonly number[], recipients: string | undefined) => boolean
 }
 
+/**
+ * Compares the ledger's dealing with the nodes that should hold it. `noted` is the custodian's note
+ * of its last dealing.
+ */
 export function judgeDealing(
   { holders, dealing }: Pick<SearchIndex, 'holders' | 'dealing'>,
   state: Omit<RpcIndexState, 'row'>,

@@ -1,4 +1,7 @@
-/** Chooses the segments to merge. Each one costs every search an evaluation for each term. */
+/**
+ * Chooses which segments of the search index to merge. Fewer are better, because a search evaluates
+ * each of its terms once for each segment.
+ */
 
 /** The weight of a segment is about its number of postings. This many always fit in a blob. */
 export const WEIGHT_MAX = 750_000
@@ -7,7 +10,7 @@ export const SMALL_SEGMENTS_MAX = 4
 /** A merge holds one file of each input in memory. */
 const INPUTS_MAX = 16
 
-/** The largest weights. */
+/** The largest weight of a part, and of a segment that consists of parts. */
 export interface PartSizes {
   readonly part: number
   readonly segment: number
@@ -21,7 +24,10 @@ export interface Mergeable {
   readonly stale: boolean
 }
 
-/** The segments that the next one replaces. Empty if the index is in good shape. */
+/**
+ * Returns the segments to rewrite as one: a stale one, or several small ones. Empty if none needs
+ * that.
+ */
 export function planMerge<T extends Mergeable>(
   segments: readonly T[],
   weightMax: number = WEIGHT_MAX,

@@ -1,4 +1,7 @@
-/** One patient's items in one segment, as the custodian keeps them for later merges. */
+/**
+ * Encodes one patient's items in one segment of the search index, as the custodian keeps them for
+ * later merges. An item is a record or the patient herself, with the terms that find it.
+ */
 import { bytesToText, equalBytes, fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { INDEX_FIELDS } from '../../primitives/calls/search.ts'
 import { bytes, fixedBytes, optional, struct, u32 } from '../../primitives/codec.ts'
@@ -10,6 +13,7 @@ import { weightOf } from './item-terms.ts'
 import type { ItemTerms } from './item-terms.ts'
 
 export const TERMS_FILE_BYTES_MAX: number = 384 * 1024 * 1024
+/** An entry key of 16 bytes, and a version number of 4. */
 const VERSION_BYTES = 20
 
 const part = bytes({ max: TERMS_FILE_BYTES_MAX })
@@ -28,7 +32,7 @@ export const patientBlock = struct({
 })
 export type PatientBlock = Infer<typeof patientBlock>
 
-/** Each term is the digit of its field, then its value. */
+/** An item as it is stored. Each term is the digit of its field, then its value. */
 type StoredItem = [key: string, version: number, date: string | null, flag: 0 | 1, terms: string[]]
 
 export const isPatientItem = ({ key }: Pick<Item, 'key'>): boolean => equalBytes(key, PATIENT_KEY)
@@ -39,18 +43,18 @@ export const identityDigest = ({ terms, flagged }: ItemTerms): Uint8Array =>
 export const versionName = ({ key, version }: Omit<Item, 'subject'>): string =>
   `${bytesToText(key)}${version}`
 
-export const recordsIn = ({ versions }: Pick<PatientBlock, 'versions'>): number =>
+export const countRecords = ({ versions }: Pick<PatientBlock, 'versions'>): number =>
   versions.length / VERSION_BYTES
 
 export function versionNames({ versions }: Pick<PatientBlock, 'versions'>): string[] {
   const view = new DataView(versions.buffer, versions.byteOffset, versions.length)
-  return Array.from({ length: recordsIn({ versions }) }, (_, i) => {
+  return Array.from({ length: countRecords({ versions }) }, (_, i) => {
     const at = i * VERSION_BYTES
     return versionName({ key: versions.subarray(at, at + 16), version: view.getUint32(at + 16) })
   })
 }
 
-export function blockOf(
+export function encodeBlock(
   subject: Uint8Array,
   revision: number,
   items: readonly IndexedItem[],
@@ -80,7 +84,7 @@ export function blockOf(
   }
 }
 
-export function itemsIn({ subject, items }: PatientBlock): IndexedItem[] {
+export function decodeItems({ subject, items }: PatientBlock): IndexedItem[] {
   const stored = JSON.parse(new TextDecoder().decode(items)) as StoredItem[]
   return stored.map(([key, version, date, flag, terms]) => ({
     subject,

@@ -18,25 +18,20 @@ const WORDS_MAX = 8
 const UNSPACED = /[\p{sc=Han}\p{sc=Hangul}\p{sc=Hiragana}\p{sc=Katakana}]/u
 
 /** The whole name, and the name as a card may give it: without titles or middle names. */
-function formsOf(name: string): string[][] {
+function listNameForms(name: string): string[][] {
   const words = wordsOf(name)
-  const [first, ...rest] = words.slice(
-    Math.max(
-      0,
-      words.findIndex((word) => !isCommonWord(word)),
-    ),
-  )
+  const afterTitles = words.findIndex((word) => !isCommonWord(word))
+  const [first, ...rest] = words.slice(Math.max(0, afterTitles))
   if (first === undefined || rest.length >= WORDS_MAX) return [words]
-  return [
-    words,
-    ...rest.map((_, at) => [first, ...rest.slice(at)]),
-    ...rest.filter((word) => !isCommonWord(word)).map((word) => [first, word]),
-    ...(UNSPACED.test(name) ? [[words.join('')], [words.toReversed().join('')]] : []),
-  ]
+  const shortened = rest.map((_, at) => [first, ...rest.slice(at)])
+  const pairs = rest.filter((word) => !isCommonWord(word)).map((word) => [first, word])
+  const unspaced = UNSPACED.test(name) ? [[words.join('')], [words.toReversed().join('')]] : []
+  return [words, ...shortened, ...pairs, ...unspaced]
 }
 
+/** Lists her identifiers as terms and, `withNames`, each form of her names with each birth date. */
 export function patientTerms(identity: PatientIdentity, withNames: boolean): ItemTerms {
-  const forms = withNames ? identity.names.slice(0, NAMES_MAX).flatMap(formsOf) : []
+  const forms = withNames ? identity.names.slice(0, NAMES_MAX).flatMap(listNameForms) : []
   const terms = [
     ...identityTerms(identity).map((value): Term => ({ field: 'identifier', value })),
     ...identifying(identity).flatMap(({ value }) => identifierTerms(OWN_NUMBER_SYSTEM, value)),

@@ -22,7 +22,10 @@ interface ItemParts extends ReadParts {
   readonly onRead?: ((read: ReadEntry) => void) | undefined
 }
 
-/** Stops after `limit` items. Leaves out the entries whose key or blob is missing or damaged. */
+/**
+ * Turns entries into items of the search index. Stops after `limit` items. Leaves out the entries
+ * whose key or blob is missing or damaged.
+ */
 export async function readItems(
   parts: ItemParts,
   subject: Uint8Array,
@@ -35,7 +38,8 @@ export async function readItems(
     const { key, version } = entry
     parts.onRead?.(read)
     parts.fresh.take(entry)
-    if (items.push({ subject, key, version, ...recordTerms(descriptor, bytes) }) === limit) break
+    items.push({ subject, key, version, ...recordTerms(descriptor, bytes) })
+    if (items.length === limit) break
   }
   return items
 }

@@ -3,11 +3,11 @@ import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import type { PartEntry } from '../../privacy/search/parts.ts'
 import { HeadStore } from './head-store.ts'
 import type { IndexLedger, LedgerIndex } from './index-ledger.ts'
-import type { Held } from './term-catalog.ts'
+import type { BlockField } from './term-catalog.ts'
 import { TermStore } from './term-store.ts'
 import type { KeptFile } from './term-store.ts'
 
-interface Listed {
+interface ListedSegment {
   readonly id: Uint8Array
   /** The blob id of its head, if it has parts. */
   readonly head: string | undefined
@@ -15,15 +15,15 @@ interface Listed {
   readonly files: readonly (Pick<PartEntry, 'id'> & Partial<PartEntry>)[]
 }
 
-export interface KeptSegment extends Listed, KeptFile {}
+export interface KeptSegment extends ListedSegment, KeptFile {}
 
 export class SegmentSet {
   readonly terms: TermStore
   readonly heads: HeadStore
-  /** As of the last `refresh`. */
+  /** The index's state on the ledger, as of the last `refresh`. */
   state: LedgerIndex = { row: undefined, details: undefined }
   readonly #ledger: Pick<IndexLedger, 'state'>
-  #listed: Listed[] = []
+  #listed: ListedSegment[] = []
   /** File id in hex → the position of its segment. */
   #positions = new Map<string, number>()
 
@@ -38,19 +38,22 @@ export class SegmentSet {
     await this.heads.start(onDamaged)
   }
 
+  /** Reads the list of segments from the ledger again. */
   async refresh(): Promise<void> {
-    const { row, details } = (this.state = await this.#ledger.state())
+    this.state = await this.#ledger.state()
+    const { row, details } = this.state
     this.#listed = (row?.segments ?? []).map((id, i) => {
       const blob = details?.blobs[i]
       const parts = blob === undefined ? undefined : this.heads.parts(blob)
-      return { id, head: parts && blob, files: parts ?? [{ id }] }
+      if (parts === undefined) return { id, head: undefined, files: [{ id }] }
+      return { id, head: blob, files: parts }
     })
     this.#positions = new Map(
       this.#listed.flatMap(({ files }, i) => files.map(({ id }) => [toHex(id), i] as const)),
     )
   }
 
-  /** Those that have all their files, oldest first. */
+  /** The published segments that have all their files, oldest first. */
   get kept(): KeptSegment[] {
     return this.#listed.flatMap((segment) => {
       const files = segment.files.flatMap(({ id }) => this.terms.get(id) ?? [])
@@ -62,6 +65,7 @@ export class SegmentSet {
     })
   }
 
+  /** The ids of the published segments of which a file is missing. */
   get lost(): Uint8Array[] {
     const { kept } = this
     return this.#listed
@@ -75,7 +79,7 @@ export class SegmentSet {
   }
 
   /** The digest of the patient item that searches go by. */
-  async identityOf(subject: Uint8Array): Promise<Held | undefined> {
+  async identityOf(subject: Uint8Array): Promise<BlockField | undefined> {
     return (await this.terms.held(subject, 'identity'))
       .filter(({ file }) => this.#position(file) >= 0)
       .sort((a, b) => this.#position(b.file) - this.#position(a.file))[0]

@@ -1,6 +1,10 @@
 /**
- * Adds, merges and rewrites segments. Each step handles about one part, and follows a `refresh` of
- * the set. The caller runs one at a time.
+ * Adds, merges and rewrites the segments of the search index. A small segment is one blob. A large
+ * one is built part by part, as a draft on the ledger, and is published with a head that lists its
+ * parts.
+ *
+ * Each step handles about one part, and follows a `refresh` of the set. The caller runs one at a
+ * time.
  */
 import { LRUCache } from 'lru-cache'
 import { entriesUpTo } from '../../primitives/cache-limit.ts'
@@ -17,7 +21,13 @@ import type { IndexLedger } from './index-ledger.ts'
 import { weightOf } from './item-terms.ts'
 import { planMerge, WEIGHT_MAX } from './merge-plan.ts'
 import type { PartSizes } from './merge-plan.ts'
-import { blockOf, isPatientItem, itemsIn, versionName, versionNames } from './patient-block.ts'
+import {
+  encodeBlock,
+  isPatientItem,
+  decodeItems,
+  versionName,
+  versionNames,
+} from './patient-block.ts'
 import type { PatientBlock } from './patient-block.ts'
 import { readingAhead } from './read-ahead.ts'
 import type { KeptSegment, SegmentSet } from './segment-set.ts'
@@ -61,17 +71,17 @@ const fileLost = (): Error =>
 
 export class SegmentWriter {
   readonly #sizes: PartSizes
-  readonly #with: SegmentWriterParts
+  readonly #services: SegmentWriterParts
   #draft: Draft | undefined
 
   constructor(sizes: PartSizes, parts: SegmentWriterParts) {
     this.#sizes = sizes
-    this.#with = parts
+    this.#services = parts
   }
 
   /** The weight up to which segments are merged into one blob. */
   get blobWeight(): number {
-    return this.#with.set.state.details === undefined ? WEIGHT_MAX : this.#sizes.part
+    return this.#services.set.state.details === undefined ? WEIGHT_MAX : this.#sizes.part
   }
 
   get isMergeDue(): boolean {
@@ -81,13 +91,14 @@ export class SegmentWriter {
   /** Carries out the next step of a merge or a rewrite, if one is due. */
   merge(): Promise<void> {
     this.#draft = this.#intactDraft()
-    return this.#with.set.terms.reading(async () => this.#nextStep()?.())
+    return this.#services.set.terms.reading(async () => this.#nextStep()?.())
   }
 
   /** The versions that are in the index, and that the running merge has not left out. */
   async versionsOf(subject: Uint8Array): Promise<Set<string>> {
-    const { set } = this.#with
+    const { set } = this.#services
     const draft = this.#intactDraft()
+    // If the merge has passed this account, its new parts count in place of its inputs.
     const passed = draft?.after && compareBytes(subject, draft.after) <= 0 ? draft : undefined
     const held = (await set.terms.held(subject, 'versions')).filter(({ file }) => {
       const segment = set.segmentOf(file)
@@ -99,7 +110,7 @@ export class SegmentWriter {
 
   /** Retires segments and adds one with these items, in one transaction. */
   async replace(retires: Uint8Array[], patients: PatientItems[]): Promise<Uint8Array | undefined> {
-    const { set, ledger, random } = this.#with
+    const { set, ledger, random } = this.#services
     let segment: StoredSegment | null = null
     if (patients.length > 0) {
       if (set.state.row!.segments.length - retires.length >= SEARCH_LIMITS.segmentsMax) {
@@ -107,27 +118,27 @@ export class SegmentWriter {
         throw new SteleError({ code: 'CUSTODIAN_INDEX_FULL', message })
       }
       const id = random.bytes(16)
-      const { blocks, items } = await this.#inOrder(patients)
-      segment = await ledger.upload(id, await buildSegment(id, items, this.#with))
+      const { blocks, items } = await this.#sortAndEncode(patients)
+      segment = await ledger.upload(id, await buildSegment(id, items, this.#services))
       await set.terms.add(id, blocks)
     }
     await ledger.send('publish', { revision: this.#revision, segment, retires })
-    await this.#settle()
+    await this.#refreshAndDropRetired()
     return segment?.id
   }
 
   get #revision(): number {
-    return this.#with.set.state.row!.revision
+    return this.#services.set.state.row!.revision
   }
 
-  async #settle(): Promise<void> {
-    await this.#with.set.refresh()
-    await this.#with.set.dropUnlisted(this.#draft?.parts ?? [])
+  async #refreshAndDropRetired(): Promise<void> {
+    await this.#services.set.refresh()
+    await this.#services.set.dropUnlisted(this.#draft?.parts ?? [])
   }
 
-  /** Undefined unless the ledger has just what the draft expects. */
+  /** Returns the running merge, unless the ledger differs from what it expects. */
   #intactDraft(): Draft | undefined {
-    const { state } = this.#with.set
+    const { state } = this.#services.set
     const draft = this.#draft
     if (draft === undefined) return undefined
     const { id, parts } = state.details?.draft ?? { id: toHex(draft.id), parts: 0 }
@@ -137,12 +148,15 @@ export class SegmentWriter {
     return isIntact ? draft : undefined
   }
 
-  /** Erasures come first, and small merges go on during a large one. */
+  /**
+   * Chooses the next step, if one is due. Erasures come first, and small merges go on during a
+   * large one.
+   */
   #nextStep(): (() => Promise<void>) | undefined {
-    const { kept, state } = this.#with.set
+    const { kept, state } = this.#services.set
     const draft = this.#intactDraft()
     const staged = state.details?.draft
-    if (staged && draft === undefined) return () => this.#giveUp(fromHex(staged.id))
+    if (staged && draft === undefined) return () => this.#abandonDraft(fromHex(staged.id))
     const free = kept.filter(({ id, stale }) => stale || !draft?.inputs.has(toHex(id)))
     const small = planMerge(free, this.blobWeight)
     if (small[0]?.stale && small[0].head !== undefined) return () => this.#amend(small[0]!)
@@ -153,32 +167,35 @@ export class SegmentWriter {
       kept.filter(({ weight }) => weight >= this.blobWeight / 2),
       this.#sizes.segment,
     )
-    return large.length === 0 ? undefined : () => this.#extend(this.#begin(large))
+    return large.length === 0 ? undefined : () => this.#extend(this.#beginDraft(large))
   }
 
-  async #giveUp(draft: Uint8Array): Promise<void> {
+  async #abandonDraft(draft: Uint8Array): Promise<void> {
     this.#draft = undefined
-    await this.#with.ledger.send('stage', { revision: this.#revision, draft, part: null })
-    await this.#settle()
+    await this.#services.ledger.send('stage', { revision: this.#revision, draft, part: null })
+    await this.#refreshAndDropRetired()
   }
 
   async #rewrite(chosen: readonly KeptSegment[]): Promise<void> {
     const ids = chosen.map(({ id }) => id)
     const draft = this.#intactDraft()
-    const added = await this.replace(ids, await this.#stillCurrent(await this.#read(chosen)))
+    const patients = await this.#stillCurrent(await this.#readBlocks(chosen))
+    const added = await this.replace(ids, patients)
+    if (!draft?.inputs.has(toHex(ids[0]!))) return
     // An erasure has met an input of the running merge, which goes on with what is left of it.
-    if (draft?.inputs.delete(toHex(ids[0]!)) && added !== undefined) draft.inputs.add(toHex(added))
+    draft.inputs.delete(toHex(ids[0]!))
+    if (added !== undefined) draft.inputs.add(toHex(added))
   }
 
   /** Rewrites one part after an erasure. It only removes items, so old tokens open nothing new. */
   async #amend(chosen: KeptSegment): Promise<void> {
-    const { set, ledger, random, outputOf } = this.#with
+    const { set, ledger, random, outputOf } = this.#services
     if (chosen.files.length === 1) return this.#rewrite([chosen])
     const parts = await set.heads.withFilters(chosen.head!)
     if (parts === undefined) throw fileLost()
     const at = parts.findIndex(({ id }) => set.terms.get(id)?.stale)
     if (at < 0) throw fileLost()
-    const patients = await this.#stillCurrent(await this.#read([{ files: [parts[at]!] }]))
+    const patients = await this.#stillCurrent(await this.#readBlocks([{ files: [parts[at]!] }]))
     const added =
       patients.length === 0 ? [] : [await this.#storePart({ id: chosen.id, outputOf }, patients)]
     const [dropped] = parts.splice(at, 1, ...added.map(({ part }) => part))
@@ -189,38 +206,32 @@ export class SegmentWriter {
       part: added[0]?.stored ?? null,
       drops: dropped!.id,
     })
-    await this.#settle()
+    await this.#refreshAndDropRetired()
   }
 
-  #begin(chosen: readonly KeptSegment[]): Draft {
+  #beginDraft(chosen: readonly KeptSegment[]): Draft {
     const outputs = new LRUCache<string, Uint8Array>(entriesUpTo(OUTPUTS_REMEMBERED))
     const outputOf: Draft['outputOf'] = (field, input) => {
       const name = field + bytesToText(input)
-      const output = outputs.get(name) ?? this.#with.outputOf(field, input)
+      const output = outputs.get(name) ?? this.#services.outputOf(field, input)
       if (field !== 'identifier') outputs.set(name, output)
       return output
     }
-    const id = this.#with.random.bytes(16)
+    const id = this.#services.random.bytes(16)
     const inputs = new Set(chosen.map((each) => toHex(each.id)))
-    return (this.#draft = {
-      id,
-      asOf: this.#revision,
-      inputs,
-      parts: [],
-      outputOf,
-      after: undefined,
-    })
+    this.#draft = { id, asOf: this.#revision, inputs, parts: [], outputOf, after: undefined }
+    return this.#draft
   }
 
   /** Stages the next patients, or publishes the draft after the last. */
   async #extend(draft: Draft): Promise<void> {
-    const { set, ledger } = this.#with
+    const { set, ledger } = this.#services
     const inputs = set.kept.filter(({ id }) => draft.inputs.has(toHex(id)))
     if (inputs.length < draft.inputs.size) throw fileLost()
-    const next = await this.#read(inputs, draft)
+    const next = await this.#readBlocks(inputs, draft)
     if (next.length === 0) return this.#assemble(draft)
     const parts: Part[] = []
-    for (const patients of inParts(await this.#stillCurrent(next), this.#sizes.part)) {
+    for (const patients of divideIntoParts(await this.#stillCurrent(next), this.#sizes.part)) {
       const { part, stored } = await this.#storePart(draft, patients)
       const revision = this.#revision + parts.length
       await ledger.send('stage', { revision, draft: draft.id, part: stored })
@@ -228,26 +239,26 @@ export class SegmentWriter {
     }
     draft.parts.push(...parts)
     draft.after = Uint8Array.from(next.at(-1)![0]!.subject)
-    await this.#settle()
+    await this.#refreshAndDropRetired()
   }
 
   async #assemble({ id, asOf, inputs, parts }: Draft): Promise<void> {
-    const { set, ledger } = this.#with
-    if (parts.some((part) => set.terms.get(part.id) === undefined)) return this.#giveUp(id)
+    const { set, ledger } = this.#services
+    if (parts.some((part) => set.terms.get(part.id) === undefined)) return this.#abandonDraft(id)
     const change = { revision: this.#revision, retires: [...inputs].map(fromHex) }
     if (parts.length === 0) await ledger.send('publish', { ...change, segment: null })
     else
       await ledger.send('assemble', { ...change, asOf, segment: await this.#storeHead(id, parts) })
     this.#draft = undefined
-    await this.#settle()
+    await this.#refreshAndDropRetired()
   }
 
   /** The blocks of each patient. For a draft, only of the next patients that fill a part. */
-  async #read(
+  async #readBlocks(
     segments: readonly Pick<KeptSegment, 'files'>[],
     draft?: Draft,
   ): Promise<FiledBlock[][]> {
-    const { terms } = this.#with.set
+    const { terms } = this.#services.set
     const isLeft = (subject: Uint8Array | undefined): boolean =>
       !subject || !draft?.after || compareBytes(subject, draft.after) > 0
     async function* blocksOf({
@@ -261,23 +272,24 @@ export class SegmentWriter {
     }
     const patients: FiledBlock[][] = []
     let weight = 0
-    for await (const own of byAccount(segments.map(blocksOf))) {
-      for (const block of own) weight += block.weight
+    for await (const patientBlocks of byAccount(segments.map(blocksOf))) {
+      for (const block of patientBlocks) weight += block.weight
       const isFull = weight > this.#sizes.part || patients.length === PATIENTS_PER_PART
       if (draft !== undefined && isFull && patients.length > 0) break
-      patients.push(own)
+      patients.push(patientBlocks)
     }
     return patients
   }
 
   /** The items that a search may still find. */
   async #stillCurrent(patients: readonly FiledBlock[][]): Promise<PatientItems[]> {
-    const { set, ledger, chartOf, pause } = this.#with
-    const nameOf = (own: readonly FiledBlock[]): string => toHex(own[0]!.subject)
+    const { set, ledger, chartOf, pause } = this.#services
+    const nameOf = (patientBlocks: readonly FiledBlock[]): string =>
+      toHex(patientBlocks[0]!.subject)
     const states = await ledger.charts(patients.map(nameOf))
-    const isChanged = (own: readonly FiledBlock[]): boolean => {
-      const state = states.get(nameOf(own))
-      return own.some(
+    const isChanged = (patientBlocks: readonly FiledBlock[]): boolean => {
+      const state = states.get(nameOf(patientBlocks))
+      return patientBlocks.some(
         ({ versions, revision }) => state && versions.length > 0 && revision !== state.revision,
       )
     }
@@ -285,15 +297,15 @@ export class SegmentWriter {
       chartOf(fromHex(name)),
     )
     const result: PatientItems[] = []
-    for (const own of patients) {
-      const { subject } = own[0]!
+    for (const patientBlocks of patients) {
+      const { subject } = patientBlocks[0]!
       const state = states.get(toHex(subject))
       if (!state) continue
-      const chart = isChanged(own) ? await read(nameOf(own)) : undefined
+      const chart = isChanged(patientBlocks) ? await read(nameOf(patientBlocks)) : undefined
       // The new segment ranks above the old ones, so it must not bring back an older identity.
       const newest = await set.identityOf(subject)
-      const current = own.flatMap((block) =>
-        itemsIn(block).filter((item) =>
+      const current = patientBlocks.flatMap((block) =>
+        decodeItems(block).filter((item) =>
           isPatientItem(item)
             ? newest !== undefined && equalBytes(block.file, newest.file)
             : (chart?.isCurrent(item) ?? true),
@@ -306,41 +318,46 @@ export class SegmentWriter {
     return result
   }
 
-  /** In a segment's own order, so that it has nothing left to sort in one long step. */
-  async #inOrder(
+  /** Encodes the patients' blocks in a segment's own order, so that building it needs no long sort. */
+  async #sortAndEncode(
     patients: PatientItems[],
   ): Promise<{ blocks: PatientBlock[]; items: IndexedItem[] }> {
-    const blocks = []
-    patients.sort((a, b) => compareBytes(a.subject, b.subject))
-    for (const { subject, revision, items } of patients) {
-      items.sort((a, b) => compareBytes(a.key, b.key))
-      blocks.push(blockOf(subject, revision, items))
-      await this.#with.pause()
+    const blocks: PatientBlock[] = []
+    const lists: IndexedItem[][] = []
+    const bySubject = patients.toSorted((a, b) => compareBytes(a.subject, b.subject))
+    for (const { subject, revision, items } of bySubject) {
+      const sorted = items.toSorted((a, b) => compareBytes(a.key, b.key))
+      lists.push(sorted)
+      blocks.push(encodeBlock(subject, revision, sorted))
+      await this.#services.pause()
     }
-    return { blocks, items: patients.flatMap(({ items }) => items) }
+    return { blocks, items: lists.flat() }
   }
 
   async #storePart(
     { id, outputOf }: Pick<Draft, 'id' | 'outputOf'>,
     patients: PatientItems[],
   ): Promise<{ part: Part; stored: StoredSegment }> {
-    const { blocks, items } = await this.#inOrder(patients)
-    const { part, bytes } = await buildPart(id, items, { ...this.#with, outputOf })
-    const stored = await this.#with.ledger.upload(part.id, bytes)
-    await this.#with.set.terms.add(part.id, blocks)
+    const { blocks, items } = await this.#sortAndEncode(patients)
+    const { part, bytes } = await buildPart(id, items, { ...this.#services, outputOf })
+    const stored = await this.#services.ledger.upload(part.id, bytes)
+    await this.#services.set.terms.add(part.id, blocks)
     return { part, stored }
   }
 
   async #storeHead(id: Uint8Array, parts: readonly Part[]): Promise<StoredSegment> {
     const bytes = buildHead(parts)
-    const stored = await this.#with.ledger.upload(id, bytes)
-    await this.#with.set.heads.add(toHex(stored.blob), bytes)
+    const stored = await this.#services.ledger.upload(id, bytes)
+    await this.#services.set.heads.add(toHex(stored.blob), bytes)
     return stored
   }
 }
 
-/** The patients fit in one part, unless there is only one, whose chart may need several. */
-function* inParts(patients: PatientItems[], weightMax: number): Generator<PatientItems[]> {
+/**
+ * Divides items into parts. Several patients always fit in one, but a single large chart may need
+ * more.
+ */
+function* divideIntoParts(patients: PatientItems[], weightMax: number): Generator<PatientItems[]> {
   if (patients.length > 1) yield patients
   if (patients.length !== 1) return
   let items: IndexedItem[] = []

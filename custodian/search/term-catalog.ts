@@ -1,9 +1,12 @@
-/** Which files of terms have which patient. It is derived from the files, and is encrypted too. */
+/**
+ * A SQLite catalog that says which files of `term-store.ts` hold which patient, so that no file is
+ * opened in vain. It is derived from those files, and is encrypted too.
+ */
 import { setImmediate } from 'node:timers/promises'
 import { toHex } from '../../primitives/bytes.ts'
 import { fileCipher } from '../../storage/file-cipher.ts'
 import { IndexDb } from '../../storage/index-db.ts'
-import { recordsIn, TERMS_FILE_BYTES_MAX } from './patient-block.ts'
+import { countRecords, TERMS_FILE_BYTES_MAX } from './patient-block.ts'
 import type { PatientBlock } from './patient-block.ts'
 
 const LAYOUT = {
@@ -27,7 +30,7 @@ export interface FileRow {
 }
 
 /** One field of a patient's block in a file. */
-export interface Held {
+export interface BlockField {
   readonly file: Uint8Array
   readonly value: Uint8Array
 }
@@ -45,11 +48,14 @@ export class TermCatalog {
     return this.db.all('SELECT * FROM files')
   }
 
-  /** After `KEY_STORE_DAMAGED`, the file has no stamp, and so is read again. */
-  held(subject: Uint8Array, field: 'identity' | 'versions'): Held[] {
+  /**
+   * Reads one field of the patient's block in each file that has her. After `KEY_STORE_DAMAGED`,
+   * the file has no stamp, and so is read again.
+   */
+  held(subject: Uint8Array, field: 'identity' | 'versions'): BlockField[] {
     const patient = this.#cipher.mac('name', subject)
     const sql = `SELECT file, ${field} AS value FROM held WHERE patient = ? AND ${field} NOT NULL`
-    return this.db.all<Held>(sql, patient).map(({ file, value }) => {
+    return this.db.all<BlockField>(sql, patient).map(({ file, value }) => {
       try {
         return { file, value: this.#cipher.decrypt(toHex(patient), value).value }
       } catch (error) {
@@ -59,6 +65,7 @@ export class TermCatalog {
     })
   }
 
+  /** Replaces a file's rows. The stamp is set last, so an interrupted call is repeated. */
   async put(
     { name, id, stamp }: Pick<FileRow, 'name' | 'id' | 'stamp'>,
     { stale, blocks }: { readonly stale: boolean; readonly blocks: readonly PatientBlock[] },
@@ -66,8 +73,15 @@ export class TermCatalog {
     const { db } = this
     const { mac, encrypt } = this.#cipher
     const weight = blocks.reduce((sum, block) => sum + block.weight, 0)
-    const records = blocks.reduce((sum, block) => sum + recordsIn(block), 0)
-    db.run('REPLACE INTO files VALUES (?, ?, NULL, ?, ?, ?)', name, id, weight, records, +stale)
+    const records = blocks.reduce((sum, block) => sum + countRecords(block), 0)
+    db.run(
+      'REPLACE INTO files VALUES (?, ?, NULL, ?, ?, ?)',
+      name,
+      id,
+      weight,
+      records,
+      Number(stale),
+    )
     db.run('DELETE FROM held WHERE file = ?', id)
     for (let at = 0; at < blocks.length; at += ROWS_AT_ONCE) {
       db.transaction(() => {
@@ -79,7 +93,7 @@ export class TermCatalog {
       await setImmediate()
     }
     db.run('UPDATE files SET stamp = ? WHERE name = ?', stamp, name)
-    return { name, id, stamp, weight, records, stale: +stale }
+    return { name, id, stamp, weight, records, stale: Number(stale) }
   }
 
   delete({ name, id }: Pick<FileRow, 'name' | 'id'>): void {

@@ -1,6 +1,7 @@
 /**
- * The terms behind each segment or part, in one encrypted file. The file is written before that is
- * published and destroyed after it is retired, so the ledger's list says which files count.
+ * Keeps the plain terms of each segment or part of the search index in one encrypted file, for
+ * merges and erasures. A file is written before its segment is published and destroyed after that
+ * is retired, so the ledger's list says which files count.
  */
 import { readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -15,20 +16,20 @@ import { namesIn, withFile } from '../../storage/disk.ts'
 import { EncryptedFiles } from '../../storage/encrypted-files.ts'
 import { fileCipher } from '../../storage/file-cipher.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
-import { intact } from './index-files.ts'
+import { readIfIntact } from './index-files.ts'
 import { WEIGHT_MAX } from './merge-plan.ts'
 import type { Mergeable } from './merge-plan.ts'
 import {
-  blockOf,
+  encodeBlock,
   isPatientItem,
-  itemsIn,
+  decodeItems,
   patientBlock,
   TERMS_FILE_BYTES_MAX,
   versionNames,
 } from './patient-block.ts'
 import type { PatientBlock } from './patient-block.ts'
 import { TermCatalog } from './term-catalog.ts'
-import type { FileRow, Held } from './term-catalog.ts'
+import type { FileRow, BlockField } from './term-catalog.ts'
 
 const termsFile = struct({ stale: boolean, blocks: array(patientBlock, { max: WEIGHT_MAX }) })
 type TermsFile = Infer<typeof termsFile>
@@ -65,7 +66,7 @@ export class TermStore {
     this.#cipher = fileCipher(masterKey, TERMS_FILE_BYTES_MAX)
   }
 
-  /** A file that does not open is removed, and its segment then counts as lost. */
+  /** Opens the store. A file that does not open is removed, and its segment then counts as lost. */
   async start(onDamaged: (error: unknown) => void): Promise<void> {
     await this.#files.start()
     this.#onDamaged = onDamaged
@@ -77,8 +78,8 @@ export class TermStore {
     return this.#lock.run('', async () => this.#catalog?.db.close())
   }
 
-  /** In every file, published or not. */
-  held(subject: Uint8Array, field: 'identity' | 'versions'): Promise<Held[]> {
+  /** Reads one field of the patient's block in every file that has her, published or not. */
+  held(subject: Uint8Array, field: 'identity' | 'versions'): Promise<BlockField[]> {
     return this.#locked(async () => this.#catalog!.held(subject, field))
   }
 
@@ -90,7 +91,10 @@ export class TermStore {
     return [...this.#kept.values()]
   }
 
-  /** Runs work that reads terms and then calls `add`. One at a time. */
+  /**
+   * Runs work that reads terms and then calls `add`, which leaves out what was erased meanwhile.
+   * Calls must not overlap.
+   */
   async reading<T>(work: () => Promise<T>): Promise<T> {
     this.#recent = []
     try {
@@ -100,14 +104,14 @@ export class TermStore {
     }
   }
 
-  /** Undefined if the file is lost, in which case the segment is forgotten. */
+  /** Reads a file's blocks. Undefined if the file is lost, in which case the segment is forgotten. */
   blocks(id: Uint8Array): Promise<PatientBlock[] | undefined> {
     return this.#locked(async () => (await this.#read(id))?.blocks)
   }
 
   add(id: Uint8Array, blocks: PatientBlock[]): Promise<void> {
     return this.#locked(() =>
-      this.#write(id, without({ stale: false, blocks }, this.#recent ?? [])),
+      this.#write(id, withoutErased({ stale: false, blocks }, this.#recent ?? [])),
     )
   }
 
@@ -128,12 +132,13 @@ export class TermStore {
         const { id } = same[0]!
         const own = same.map(({ erasure }) => erasure)
         const file = await this.#read(id)
-        if (file !== undefined) await this.#write(id, without(file, own))
+        if (file !== undefined) await this.#write(id, withoutErased(file, own))
       }
       this.#catalog!.db.sync()
     })
   }
 
+  /** Runs `work` under the store's lock. If it fails, the next call repairs the catalog first. */
   #locked<T>(work: () => Promise<T>): Promise<T> {
     return this.#lock.run('', async () => {
       if (!this.#isCatalogued) await this.#reconcile()
@@ -144,15 +149,21 @@ export class TermStore {
     })
   }
 
-  /** Reads only the files that differ from the catalog, as after a kill, an upgrade or a restore. */
+  /**
+   * Brings the catalog up to date. Reads only the files that differ from the catalog, as after a
+   * kill, an upgrade or a restore.
+   */
   async #reconcile(): Promise<void> {
     const unseen = new Map(this.#catalog!.files().map((row) => [row.name, row]))
     const root = join(this.#directory, 'terms', 'files')
     for (const bucket of await namesIn(root)) {
       for (const name of await namesIn(join(root, bucket))) {
         const known = unseen.get(name)
-        if (known?.stamp === (await this.#stampOf(name))) this.#remember(known)
-        else if (!(await this.#adopt(name))) continue
+        if (known?.stamp === (await this.#readStamp(name))) this.#remember(known)
+        else {
+          const isAdopted = await this.#adopt(name)
+          if (!isAdopted) continue
+        }
         unseen.delete(name)
       }
     }
@@ -160,10 +171,11 @@ export class TermStore {
     this.#isCatalogued = true
   }
 
+  /** Enters a file in the catalog. If it is damaged, this deletes it and returns false. */
   async #adopt(name: string): Promise<boolean> {
     try {
       const { id, value } = this.#cipher.decrypt(name, await readFile(this.#pathOf(name)))
-      await this.#enter(id, decode(termsFile, value, LIMITS))
+      await this.#addToCatalog(id, decode(termsFile, value, LIMITS))
       return true
     } catch (error) {
       if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
@@ -181,15 +193,15 @@ export class TermStore {
     return join(this.#directory, 'terms', 'files', name.slice(0, 2), name)
   }
 
-  /** A file begins with a salt, which every write draws anew. */
-  #stampOf(name: string): Promise<string> {
+  /** Reads the salt at the start of a file, which every write draws anew. */
+  #readStamp(name: string): Promise<string> {
     return withFile(this.#pathOf(name), 'r', async (file) =>
       toHex((await file.read(new Uint8Array(16))).buffer),
     )
   }
 
   async #read(id: Uint8Array): Promise<TermsFile | undefined> {
-    const value = await intact(this.#files, id)
+    const value = await readIfIntact(this.#files, id)
     if (value !== undefined) return decode(termsFile, value, LIMITS)
     await this.#destroy(id)
     return undefined
@@ -203,12 +215,12 @@ export class TermStore {
 
   async #write(id: Uint8Array, file: TermsFile): Promise<void> {
     await this.#files.put(id, encode(termsFile, file))
-    await this.#enter(id, file)
+    await this.#addToCatalog(id, file)
   }
 
-  async #enter(id: Uint8Array, file: TermsFile): Promise<void> {
+  async #addToCatalog(id: Uint8Array, file: TermsFile): Promise<void> {
     const name = this.#nameOf(id)
-    this.#remember(await this.#catalog!.put({ name, id, stamp: await this.#stampOf(name) }, file))
+    this.#remember(await this.#catalog!.put({ name, id, stamp: await this.#readStamp(name) }, file))
   }
 
   #remember({ id, weight, records, stale }: FileRow): void {
@@ -216,27 +228,31 @@ export class TermStore {
   }
 }
 
-const keysOf = ({ records }: Erasure): Set<string> =>
+const erasedEntryKeys = ({ records }: Erasure): Set<string> =>
   new Set(records.map((record) => bytesToText(firstHalf(record))))
 
 function affects(erasure: Erasure, held: Pick<PatientBlock, 'versions'>): boolean {
   if (erasure.all) return true
-  const keys = keysOf(erasure)
+  const keys = erasedEntryKeys(erasure)
   return versionNames(held).some((name) => keys.has(name.slice(0, 16)))
 }
 
-function without(file: TermsFile, erasures: readonly Erasure[]): TermsFile {
+/** Removes the erased items. The file becomes stale if it had any. */
+function withoutErased(file: TermsFile, erasures: readonly Erasure[]): TermsFile {
   let { stale, blocks } = file
   for (const erasure of erasures) {
     const name = toHex(erasure.subject)
-    const keys = keysOf(erasure)
+    const keys = erasedEntryKeys(erasure)
+    const affected = new Set(
+      blocks.filter((block) => toHex(block.subject) === name && affects(erasure, block)),
+    )
+    if (affected.size > 0) stale = true
     blocks = blocks.flatMap((block) => {
-      if (toHex(block.subject) !== name || !affects(erasure, block)) return [block]
-      stale = true
-      const rest = itemsIn(block).filter(
+      if (!affected.has(block)) return [block]
+      const rest = decodeItems(block).filter(
         (item) => !erasure.all && (isPatientItem(item) || !keys.has(bytesToText(item.key))),
       )
-      return rest.length === 0 ? [] : [blockOf(block.subject, block.revision, rest)]
+      return rest.length === 0 ? [] : [encodeBlock(block.subject, block.revision, rest)]
     })
   }
   return { stale, blocks }

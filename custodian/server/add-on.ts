@@ -1,4 +1,7 @@
-/** What an add-on brings to the custodian. */
+/**
+ * The interface through which an add-on, such as genomics or studies, answers requests in the
+ * custodian.
+ */
 import type { Client } from '../../client/create-client.ts'
 import type { PackKeys } from '../../client/packs/deal-keys.ts'
 import type { VariantQuery } from '../../custodian-api/messages/genomics.ts'

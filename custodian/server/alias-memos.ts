@@ -1,4 +1,7 @@
-/** Gives a gateway back the ids that it sealed into a chart's descriptors, and nothing else of them. */
+/**
+ * Gives a gateway back the senders' resource ids that it sealed into a chart's descriptors as
+ * `aliasMemo`. Nothing else of the descriptors leaves the custodian.
+ */
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { isInternalOf, tagsOf } from '../../primitives/calls/chart-log.ts'
@@ -13,9 +16,16 @@ import {
   type MemosAnswer,
 } from '../../custodian-api/messages/alias-memos.ts'
 
-/** A quotation mark inside a JSON string is escaped, so a record's own text cannot match. */
+/**
+ * Finds the memo in a descriptor. A quotation mark inside a JSON string is escaped, so a record's
+ * own text cannot match.
+ */
 const MEMO = /[{,]"aliasMemo":"([\w-]{1,2048})"/
 
+/**
+ * Reads one page of memos from the entries that changed above `height`. `unread` counts the entries
+ * that did not open although their keys are here.
+ */
 export async function readAliasMemos(
   parts: Omit<ReadParts, 'signal'>,
   { subject, tag, height, from }: MemosRequest,
@@ -29,19 +39,19 @@ export async function readAliasMemos(
     .slice(first, end)
     .filter(({ changedAt, state }) => changedAt > height && state !== 'erased')
     .filter((each) => isInternalOf('mark', each) || tagsOf(each).some((it) => equalBytes(it, tag)))
-  const left = new Set(wanted)
+  const unopened = new Set(wanted)
   const memos: MemosAnswer['memos'] = []
   for await (const { entry, open } of findEntries({ ...parts, signal }, wanted)) {
     try {
       const { record, descriptor } = open()
       const memo = MEMO.exec(new TextDecoder().decode(descriptor))?.[1]
       if (memo !== undefined) memos.push({ record, memo })
-      left.delete(entry)
+      unopened.delete(entry)
     } catch (error) {
       unlessDamaged(error)
     }
   }
   let unread = 0
-  for (const { pack } of left) if (await parts.packs.getIntact(pack.pack)) unread++
+  for (const { pack } of unopened) if (await parts.packs.getIntact(pack.pack)) unread++
   return { memos, unread, next: end < entries.length ? end : null }
 }

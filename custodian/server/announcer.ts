@@ -18,10 +18,10 @@ const SCHEDULE = { firstMs: 0, intervalMs: 30_000, retryMs: 2_000 }
 /** Without `announce`, there is at most an old record to withdraw. */
 const IDLE_SCHEDULE = { firstMs: 60_000, intervalMs: 600_000, retryMs: 600_000 }
 
-const bytesOf = (record: AddressRecord | null = null): Uint8Array =>
+const encodeRecord = (record: AddressRecord | null = null): Uint8Array =>
   encode(membershipCalls.announce, { record })
 
-/** Throws `TLS_INVALID`. */
+/** Returns the task that announces the addresses whenever the ledger's differ. Throws `TLS_INVALID`. */
 export function announceTask(
   { member, announce }: Pick<CustodianConfig, 'member' | 'announce'>,
   { client, logger, signal }: { client: Client; logger: Logger; signal: AbortSignal },
@@ -44,9 +44,9 @@ export function announceTask(
     const state = remoteState(client, 'final', { signal })
     const held = await state.read((reader) => reader.get(addresses, member))
     const before = seen
-    const found = bytesOf(held?.record)
+    const found = encodeRecord(held?.record)
     seen = found
-    if (equalBytes(found, bytesOf(record))) return
+    if (equalBytes(found, encodeRecord(record))) return
     if (before !== undefined && !equalBytes(before, found)) {
       const { node, portal } = held?.record ?? {}
       logger.error({ node, portal }, 'the address record was changed by someone else')
@@ -65,7 +65,7 @@ export function announceTask(
   async function send(record: AddressRecord | null): Promise<void> {
     const call = { contract: 'membership', call: 'announce', args: { record } } as const
     await sendAndWait(client, call, { signal })
-    seen = bytesOf(record)
+    seen = encodeRecord(record)
     logger.info({ node: record?.node, portal: record?.portal }, 'addresses announced')
   }
 

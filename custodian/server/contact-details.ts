@@ -16,13 +16,16 @@ import { readBodies } from '../../institution/updates/bodies.ts'
 
 const ADDRESS_PARTS = ['line', 'city', 'state', 'postalCode']
 
-const addressWords = (address: unknown): string =>
+const formatAddress = (address: unknown): string =>
   ADDRESS_PARTS.flatMap((part) => valuesAt(address, part)).join(', ') || textAt(address, 'text')
 
-const joined = (values: readonly string[]): string =>
+const joinForDisplay = (values: readonly string[]): string =>
   values.filter(Boolean).join('; ').slice(0, IDENTITY_LIMITS.charactersMax).toWellFormed()
 
-/** `shown` is empty for a Patient above the normal level. */
+/**
+ * Opens the chart's newest Patient. `shown` is what staff may see of it: nothing if it is above the
+ * normal level.
+ */
 async function readPatient(
   client: Client,
   keys: CustodianKeys,
@@ -32,14 +35,17 @@ async function readPatient(
   if (tagKey === undefined || !(await canPack(client, { subject }))) return undefined
   const log = await followChartLog(client, subject)
   const entry = newestTagged(log, createTagDictionary(tagKey).tagOf(typed('Patient')))
-  const body = entry && (await readBodies({ client, packs: keys.packs }, log, [entry])).get(entry)
-  if (!entry || !body) return undefined
+  if (!entry) return undefined
+  const bodies = await readBodies({ client, packs: keys.packs }, log, [entry])
+  const body = bodies.get(entry)
+  if (!body) return undefined
 
   const patient: unknown = JSON.parse(body.text)
   const shown = isWithinConfidentiality(levelOf(entry), 'N') ? patient : {}
   return { patient, shown }
 }
 
+/** Lists the names that her Patient marks as not in use. */
 export async function readUnusedNames(
   client: Client,
   keys: CustodianKeys,
@@ -49,7 +55,10 @@ export async function readUnusedNames(
   return found && listUnusedNames(found.shown, client.nowMs())
 }
 
-/** No consent covers this, so a Patient above the normal level gives only her sex. */
+/**
+ * Reads her sex, addresses and phone numbers. No consent covers this, so a Patient above the normal
+ * level gives only her sex.
+ */
 export async function readContactDetails(
   client: Client,
   keys: CustodianKeys,
@@ -60,8 +69,8 @@ export async function readContactDetails(
   const { patient, shown } = found
   const phones = valuesAt(shown, 'telecom').filter((each) => textAt(each, 'system') !== 'email')
   return {
-    sex: joined([textAt(patient, 'gender')]),
-    address: joined(valuesAt(shown, 'address').map(addressWords)),
-    phone: joined(phones.map((each) => textAt(each, 'value'))),
+    sex: joinForDisplay([textAt(patient, 'gender')]),
+    address: joinForDisplay(valuesAt(shown, 'address').map(formatAddress)),
+    phone: joinForDisplay(phones.map((each) => textAt(each, 'value'))),
   }
 }

@@ -42,7 +42,7 @@ export function dispatcher(core: Handlers, parts: HandlerParts): Dispatch {
   }
 }
 
-/** What the caller is told about an error. */
+/** Turns an error into the code and message that the caller gets. */
 export function refusalOf(error: unknown): Refusal {
   // The node is down or behind. Clients of every release repeat a request after this code.
   if (error instanceof BaseError && error.retryable) {

@@ -244,18 +244,24 @@ export const HANDLERS: Handlers = {
   reachesNode: async (_, { client }) => (await checkNode(client)).ok,
 }
 
+/** Has an account indexed again, together with those that now share one of its numbers. */
 async function identityChanged(
   subject: Uint8Array,
   isNoted: boolean,
   { keys, backups, indexer }: HandlerParts,
 ): Promise<void> {
-  for (const other of isNoted ? await keys.patients.spreadShared(subject) : []) {
+  const sharing = isNoted ? await keys.patients.spreadShared(subject) : []
+  for (const other of sharing) {
     backups.changed(other)
     indexer.identityChanged(other)
   }
   indexer.identityChanged(subject)
 }
 
+/**
+ * Compares a sender's identity of a patient with her file, and logs a correction or a
+ * contradiction.
+ */
 async function claim(
   request: RequestValue<'claimIdentity' | 'claimNoted'>,
   parts: HandlerParts,

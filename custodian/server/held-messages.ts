@@ -1,4 +1,7 @@
-/** Opens the gateway's held messages, the decisions on them and its marks, and no other record. */
+/**
+ * Opens the HL7 messages that the gateway holds for review in the institution's own chart, the
+ * decisions on them, and the gateway's marks. It opens no other record.
+ */
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import { entryContent } from '../../client/packs/open-entries.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
@@ -26,13 +29,12 @@ export async function readHeld(
   const signal = AbortSignal.timeout(60_000)
   const own = client.signer().id
   const { chart } = await followChartLog(client, own, { signal })
-  const entries = [...new Set(records.flatMap((id) => historyOf(chart, id).at(-1) ?? []))].filter(
-    (entry) =>
-      entry.state === 'live' &&
-      (isInternalOf('held', entry) || isInternalOf('mark', entry)
-        ? entry.version === 1
-        : !isContent && isInternalOf('seen', entry)),
-  )
+  const newest = new Set(records.flatMap((id) => historyOf(chart, id).at(-1) ?? []))
+  const entries = [...newest].filter((entry) => {
+    if (entry.state !== 'live') return false
+    if (isInternalOf('held', entry) || isInternalOf('mark', entry)) return entry.version === 1
+    return !isContent && isInternalOf('seen', entry)
+  })
   // The log is the node's word, and could pass a patient's pack off as the queue's.
   const getIntact = async (pack: Uint8Array) => {
     const keys = await parts.packs.getIntact(pack)
@@ -42,9 +44,10 @@ export async function readHeld(
   for await (const { open } of findEntries({ ...parts, packs: { getIntact }, signal }, entries)) {
     try {
       const opened = open()
-      const content =
-        isContent && (await entryContent(client, opened, HELD_LIMITS.bytesMax, { signal }))
-      found.push({ record: opened.record, bytes: content || opened.descriptor })
+      const bytes = isContent
+        ? await entryContent(client, opened, HELD_LIMITS.bytesMax, { signal })
+        : opened.descriptor
+      found.push({ record: opened.record, bytes })
     } catch (error) {
       unlessDamaged(error)
     }

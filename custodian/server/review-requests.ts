@@ -34,7 +34,7 @@ export async function answerReviewRequest(
       return { kind, value: all.filter(({ reason }) => reason !== 'erased-merge') }
     }
     case 'decide': {
-      if ((await reviews.find(value.id))?.reason === 'erased-merge') throw notOperator()
+      if ((await reviews.find(value.id))?.reason === 'erased-merge') throw notOperatorError()
       const decided = await reviews.decide(value.id, value.status, Date.now())
       if (decided !== undefined) logDecision(logger, decided)
       return { kind, value: decided ?? null }
@@ -45,7 +45,7 @@ export async function answerReviewRequest(
       await keys.requireNotErased(value.account)
       await reviews.keepCheck(value.account, value.check)
       await keys.patients.unchecked.flag(value.account)
-      await isChecked(keys, value.account)
+      await unflagIfChecked(keys, value.account)
       return { kind, value: {} }
     case 'claimant':
       return { kind, value: (await reviews.claimant(value.claim)) ?? null }
@@ -59,13 +59,13 @@ export async function decideErasureReview(
   { decision, signature }: SignedDecision,
 ): Promise<Review | null> {
   const { publicKey } = client.signer().signer
-  if (!verify(publicKey, decisionBytes(decision), signature)) throw notOperator()
+  if (!verify(publicKey, decisionBytes(decision), signature)) throw notOperatorError()
   const decided = await mergedErasures.decide(decision.id, decision.status, Date.now())
   if (decided !== undefined) logDecision(logger, decided)
   return decided ?? null
 }
 
-function notOperator(): SteleError {
+function notOperatorError(): SteleError {
   const message =
     "the review of an erasure takes only a decision that the custodian's operator key has signed"
   return new SteleError({ code: 'CUSTODIAN_NOT_OPERATOR', message })
@@ -75,7 +75,14 @@ function logDecision(logger: Logger, { id, reason, status }: Review): void {
   logger.warn({ review: toHex(id), reason, status }, 'the operator decided an identity review')
 }
 
-function isChecked({ patients, reviews }: CustodianKeys, account: Uint8Array): Promise<boolean> {
+/**
+ * Clears an account's flag if she has died or all her identifiers were looked up. Returns whether
+ * that is so.
+ */
+function unflagIfChecked(
+  { patients, reviews }: CustodianKeys,
+  account: Uint8Array,
+): Promise<boolean> {
   return patients.unchecked.unflagIf(account, async () => {
     const identity = await patients.identity(account)
     const { terms } = await reviews.check(account)
@@ -85,7 +92,9 @@ function isChecked({ patients, reviews }: CustodianKeys, account: Uint8Array): P
 
 async function uncheckedAccounts(keys: CustodianKeys): Promise<Uint8Array[]> {
   const accounts: Uint8Array[] = []
-  for await (const { id } of keys.patients.unchecked.flagged())
-    if (!(await isChecked(keys, id)) && (await keys.tagKey(id)) !== undefined) accounts.push(id)
+  for await (const { id } of keys.patients.unchecked.flagged()) {
+    const isDone = await unflagIfChecked(keys, id)
+    if (!isDone && (await keys.tagKey(id)) !== undefined) accounts.push(id)
+  }
   return accounts
 }

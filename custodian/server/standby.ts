@@ -14,7 +14,10 @@ import type { CustodianConfig } from '../../custodian-api/config/config.ts'
 const POLL_MS = 1_000
 const CONNECT_MS = 3_000
 
-/** The kernel also accepts connections for a frozen process, which could wake up and write. */
+/**
+ * Whether the address accepts connections. That includes a frozen process, which could wake up and
+ * write.
+ */
 function isListening(url: string): Promise<boolean> {
   const { hostname, port = 443 } = urlToHttpOptions(new URL(url))
   const socket = connect(Number(port), hostname!)
@@ -24,10 +27,14 @@ function isListening(url: string): Promise<boolean> {
     .finally(() => socket.destroy())
 }
 
-/** The folder's lock does not stop a second custodian that was given a copy of the folder. */
+/**
+ * Throws `CUSTODIAN_OTHER_ACTIVE` if one of the institution's custodians is listening. The folder's
+ * lock does not stop a second custodian that was given a copy of the folder.
+ */
 export async function requireNoOther({ listen }: CustodianConfig): Promise<void> {
   const urls = listen?.urls ?? []
-  const url = urls[(await Promise.all(urls.map(isListening))).indexOf(true)]
+  const listening = await Promise.all(urls.map(isListening))
+  const url = urls.find((_, at) => listening[at])
   if (url === undefined) return
   const message = 'another custodian of this institution is running'
   throw new SteleError({ code: 'CUSTODIAN_OTHER_ACTIVE', message, details: { url } })
@@ -45,7 +52,8 @@ export async function standBy<T>(
     check()
     onReload('standby', check)
   }
-  for (let logged = ''; ; await sleep(POLL_MS)) {
+  let logged = ''
+  for (;;) {
     let reason = 'the volume is not mounted'
     try {
       if ([keystore, join(dataDir, 'keys', 'check')].every(existsSync)) return await start()
@@ -55,5 +63,6 @@ export async function standBy<T>(
     }
     if (reason !== logged) logger.info({ reason }, 'standing by')
     logged = reason
+    await sleep(POLL_MS)
   }
 }

@@ -5,7 +5,10 @@ import { findEntries, unlessDamaged } from '../../institution/charts/read-entrie
 import type { ReadParts } from '../../institution/charts/read-entries.ts'
 import { historyOf, recordIdOf } from '../../primitives/calls/chart-log.ts'
 
-/** Leaves out a record that does not open, so that the writer keeps the name that it has. */
+/**
+ * Lists those of the records whose descriptor has a title. Leaves out a record that does not open,
+ * so that the writer keeps the name that it has.
+ */
 export async function findTitledRecords(
   parts: Omit<ReadParts, 'signal'>,
   subject: Uint8Array,

@@ -18,8 +18,8 @@ export interface KeyReader {
 }
 
 /**
- * It takes no lock and writes nothing, so the custodian can keep running. Throws
- * `CUSTODIAN_KEYS_UNREADABLE` for a user who has only the socket, and `KEYSTORE_*`.
+ * Opens the key store for reading. It takes no lock and writes nothing, so the custodian can keep
+ * running. Throws `CUSTODIAN_KEYS_UNREADABLE` for a user who has only the socket, and `KEYSTORE_*`.
  */
 export async function openKeyReader(
   {
@@ -29,11 +29,12 @@ export async function openKeyReader(
   }: Pick<CustodianConfig, 'keystore' | 'dataDir'> & MasterPassphraseSettings,
   operatorPassphrase: string,
 ): Promise<KeyReader> {
-  for (const path of [
+  const paths = [
     keystore,
     join(dataDir, 'keys', 'check'),
     settings.masterPassphraseFile ?? keystore,
-  ]) {
+  ]
+  for (const path of paths) {
     try {
       accessSync(path, constants.R_OK)
     } catch (cause) {

@@ -30,7 +30,10 @@ interface WatchParts {
   readonly signal: AbortSignal
 }
 
-/** An importer asks for a person's tombstones when it has found no account, just before it enrols her. */
+/**
+ * Whether the request is part of an enrolment. An importer asks for a person's tombstones when it
+ * has found no account, just before it enrols her.
+ */
 function isAboutNewPatient({ kind, value }: DoorRequest): boolean {
   if (kind === 'keepEnrolment') return value.tagKey !== null
   return kind === 'tombstones' && value.kind === 'person'
@@ -86,7 +89,10 @@ export class CustodyWatch {
     return { ...task, pass: async () => (isKeeping() ? task.pass() : undefined) }
   }
 
-  /** Throws `CUSTODIAN_LEAVING`, or `CUSTODIAN_CATCHING_UP` if the request must wait for a succession. */
+  /**
+   * Checks that custody allows a request. Throws `CUSTODIAN_LEAVING`, or `CUSTODIAN_CATCHING_UP` if
+   * the request must wait for a succession.
+   */
   async admit(request: DoorRequest, account: Uint8Array | undefined): Promise<void> {
     const { inheritance } = this.#parts
     const isNewPatient = isAboutNewPatient(request)
@@ -107,23 +113,26 @@ export class CustodyWatch {
     if (!isOnlyAsking || !inheritance.isDamaged(account)) inheritance.requireRestored(account)
   }
 
-  /** Throws `CUSTODIAN_LEAVING`. */
+  /** Throws `CUSTODIAN_LEAVING` if this member's charts have passed to a successor. */
   requireKeeping(): void {
     const { passedTo } = this.current
     if (passedTo !== undefined) throw custodyPassed(passedTo)
   }
 
-  /** Afterwards, `current` is at least as new as the node's state at this call. */
+  /**
+   * Reads custody from the ledger. Afterwards, `current` is at least as new as the node's state at
+   * this call.
+   */
   refresh(): Promise<void> {
     const read = async (): Promise<void> => {
       this.#nextRead = undefined
-      await this.#take(await this.#read())
+      await this.#applyCustody(await this.#read())
     }
     this.#nextRead ??= Promise.resolve().then(() => this.#lock.run('', read))
     return this.#nextRead
   }
 
-  async #take(custody: Custody): Promise<void> {
+  async #applyCustody(custody: Custody): Promise<void> {
     const { inheritance, manual, logger } = this.#parts
     await inheritance.follow(custody.successions.filter(({ state }) => state === 'open'))
     await manual.follow(custody.successions.filter(({ state }) => state === 'manual'))

@@ -44,7 +44,10 @@ export class Departure {
     this.#parts = parts
   }
 
-  /** A `PlanCheck`. It stores what it can by itself. */
+  /**
+   * Stores what a successor will need, and returns what the departure must still wait for, if
+   * anything.
+   */
   async findObstacle(plan: RpcPlannedChange): Promise<string | undefined> {
     const { client, backups, tombstones, signal } = this.#parts
     const isLeaving = plan.member === this.#member && plan.incoming === null
@@ -69,7 +72,10 @@ export class Departure {
     this.#proposal = proposal
   }
 
-  /** A record whose keys are already lost cannot be repacked, and does not count. */
+  /**
+   * Whether a format 1 record still has to be repacked. A record whose keys are already lost cannot
+   * be repacked, and does not count.
+   */
   async #hasFormatOne(): Promise<boolean> {
     const { client, keys, signal } = this.#parts
     while (this.#unchecked.length > 0) {

@@ -1,4 +1,7 @@
-/** The charts of one open succession that are not restored yet. After a start, that is all of them. */
+/**
+ * Tracks the charts that a departed member has left to this one, and that are not restored yet.
+ * After a start, that is all of them.
+ */
 import type { Client } from '../../client/create-client.ts'
 import { subjectCounts, subjects } from '../../contracts/charts/tables.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
@@ -8,10 +11,10 @@ import type { Succession } from '../backup/custody.ts'
 
 const LISTED_AT_ONCE = 1_024
 
-/** Accounts are named in hex. */
+/** The progress of one open succession. Accounts are named in hex. */
 export class Estate {
   readonly total: number
-  /** In the order in which they are tried. */
+  /** The charts that are not whole yet, in the order in which they are tried. */
   readonly pending: Set<string>
   /** The pending charts whose patient a lookup would not find yet. */
   readonly unidentified: Set<string>
@@ -36,7 +39,8 @@ export class Estate {
 
   /** Moves a chart to the end, so that it cannot hold up the others. */
   postpone(name: string): void {
-    if (this.pending.delete(name)) this.pending.add(name)
+    const wasPending = this.pending.delete(name)
+    if (wasPending) this.pending.add(name)
   }
 }
 

@@ -25,7 +25,7 @@ import type { Logger } from '../../primitives/ports.ts'
 import { HOUR_MS } from '../../primitives/time.ts'
 import type { SealKeyPair } from '../../privacy/seal.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
-import { readMark } from '../backup/recovery-mark.ts'
+import { readRecoveryMark } from '../backup/recovery-mark.ts'
 import { inspectChart, restoreChart, type RestoreParts } from '../backup/restore-chart.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import type { Succession } from '../backup/custody.ts'
@@ -50,7 +50,7 @@ export interface InheritanceParts extends Pick<RestoreParts, 'onPack'> {
   readonly signal: AbortSignal
 }
 
-/** 0 for a block that the node no longer has. */
+/** Reads a block's time, or returns 0 if the node no longer has the block. */
 async function blockTimeMs(client: Client, height: bigint, signal: AbortSignal): Promise<number> {
   try {
     return (await getBlock(client, { height: Number(height) }, { signal })).summary.timeMs
@@ -126,6 +126,7 @@ export class Inheritance {
     return this.#locks.run(toHex(subject), async () => {})
   }
 
+  /** Builds the error that tells a caller, or the operator, what the succession waits for. */
   #refusal({ succession, total, pending, damaged }: Estate): SteleError {
     const { departed, key } = succession
     if (this.#namedKeys(succession) === undefined) {
@@ -175,8 +176,9 @@ export class Inheritance {
   }
 
   /**
-   * No scan finds useless shares or a malformed copy, so the ledger never lists them as lost. A
-   * hostile member could otherwise keep its successor from ever enrolling a patient again.
+   * Counts charts that failed twice as restored, once the operator has accepted a loss. No scan
+   * finds useless shares or a malformed copy, so the ledger never lists them as lost. A hostile
+   * member could otherwise keep its successor from ever enrolling a patient again.
    */
   async #giveUpIfAccepted(estate: Estate, failedAgain: readonly string[]): Promise<void> {
     const { onChart, logger } = this.#parts
@@ -191,7 +193,7 @@ export class Inheritance {
   /** Whether the operator has accepted a loss since custody passed, and no node may still help. */
   async #isLossAccepted({ departed }: Succession): Promise<boolean> {
     const { client, keys, signal } = this.#parts
-    const mark = await readMark(keys.directory)
+    const mark = await readRecoveryMark(keys.directory)
     if (mark === 'unfinished' || mark === 0n) return false
     const { voters, answering, checking } = await client.callSigned(
       'custody_status',
@@ -204,14 +206,20 @@ export class Inheritance {
     return sinceMs !== undefined && (await blockTimeMs(client, mark, signal)) >= sinceMs
   }
 
-  /** Differs once a key is named, a node returns, or the operator accepts a loss. */
+  /**
+   * Returns a text that changes when a retry may help: a key is named, a node returns, or the
+   * operator accepts a loss.
+   */
   async #readSituation({ key }: Succession): Promise<string> {
     const { client, keys, signal } = this.#parts
     const { answering, checking } = await client.callSigned('custody_status', {}, { signal })
-    return [key, answering, checking, await readMark(keys.directory)].join(' ')
+    return [key, answering, checking, await readRecoveryMark(keys.directory)].join(' ')
   }
 
-  /** Throws only an error that may hit every chart, such as an outage. */
+  /**
+   * Tries to restore one chart, and notes a failure. Throws only an error that may hit every chart,
+   * such as an outage.
+   */
   async #attempt(estate: Estate, name: string): Promise<void> {
     const { logger, signal } = this.#parts
     signal.throwIfAborted()
@@ -228,7 +236,10 @@ export class Inheritance {
     }
   }
 
-  /** Without a named key, it can still find that `stele custody recover` has restored the chart. */
+  /**
+   * Restores a chart, and notes how far it got. Without a named key, it can still find that `stele
+   * custody recover` has restored the chart.
+   */
   async #restore(estate: Estate, name: string): Promise<void> {
     const subject = fromHex(name)
     const recoveryKeys = this.#namedKeys(estate.succession)

@@ -7,7 +7,7 @@ import { compareProgress, finishedBy, OTHER_HOLDERS } from '../../primitives/que
 import { progressRecord, type QueueProgress } from '../../primitives/queue-copies.ts'
 import type { RpcQueueHolding } from '../../primitives/rpc-types.ts'
 
-/** It asks the nodes, because the gateway may be stopped. */
+/** Whether messages are queued, or may be. It asks the nodes, because the gateway may be stopped. */
 export async function hasQueuedMessages(client: Client, signal: AbortSignal): Promise<boolean> {
   try {
     const { holders } = await client.callSigned('queue_list', {}, { signal })
@@ -23,7 +23,10 @@ function readProgress({ record }: RpcQueueHolding): QueueProgress | undefined {
   return record === null ? undefined : decode(progressRecord, fromHex(record)).progress
 }
 
-/** Only the gateway can tell whether a record is authentic, so no other member decides alone. */
+/**
+ * Judges the queue by this member's node and the others' copies. Only the gateway can tell whether
+ * a record is authentic, so no other member decides alone.
+ */
 function mayHoldMessages(own: RpcQueueHolding, others: readonly RpcQueueHolding[]): boolean {
   const progress = readProgress(own)
   // A new node knows nothing of the queue until the gateway has recovered it.

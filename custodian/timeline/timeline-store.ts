@@ -1,4 +1,7 @@
-/** The timeline on disk. All of it can be derived again from the ledger and the packs. */
+/**
+ * Stores the timeline (`timeline.ts`) in SQLite: an inverted index from terms to record versions,
+ * in order of time. All of it can be derived again from the ledger and the packs.
+ */
 import { join } from 'node:path'
 import { LRUCache } from 'lru-cache'
 import { TIMELINE_LIMITS } from '../../custodian-api/messages/timeline.ts'
@@ -14,8 +17,8 @@ import { IndexDb } from '../../storage/index-db.ts'
 import { ANY, type VersionFacts } from './version-facts.ts'
 
 /**
- * `patient` and `term` are keyed hashes. A `key` is a version's time, its `patient`, and its place
- * in the chart's log. `replacedMs` is the time of the record's next version.
+ * The schema. `patient` and `term` are keyed hashes. A `key` is a version's time, its `patient`,
+ * and its place in the chart's log. `replacedMs` is the time of the record's next version.
  */
 const LAYOUT = {
   version: 2,
@@ -47,13 +50,16 @@ const IN_LIST = 'IN (SELECT unhex(value) FROM json_each(?))'
 export interface Feed {
   /** Every chart that changed up to this height is indexed or due. */
   readonly height: number
-  /** If it changes, the heights no longer tell which charts did. */
+  /** The chain's epoch and the state of successions. If it changes, all charts must be compared. */
   readonly origin: string
 }
 
 export interface IndexedChart {
   readonly revision: number
-  /** After a recovery of the chain, the same revision may end in another row. */
+  /**
+   * Identifies the log's last row. After a recovery of the chain, the same revision may end in
+   * another row.
+   */
   readonly lastRow: string
 }
 
@@ -68,12 +74,12 @@ export interface NewVersion {
   readonly version: number
   readonly facts: VersionFacts
   readonly place: Place
-  /** Of the same record's neighbouring versions. */
+  /** The places of the same record's previous and next versions. */
   readonly previous: Place | undefined
   readonly next: Place | undefined
 }
 
-interface Stored extends VersionFacts {
+interface StoredVersion extends VersionFacts {
   readonly subject: string
   readonly record: string
   readonly version: number
@@ -82,7 +88,7 @@ interface Stored extends VersionFacts {
 type Keyed = { readonly key: Uint8Array }
 type Sealed = Keyed & { readonly sealed: Uint8Array }
 
-function keyOf(patient: Uint8Array, { timeMs, number }: Place): Uint8Array {
+function versionKey(patient: Uint8Array, { timeMs, number }: Place): Uint8Array {
   const key = Buffer.alloc(KEY_BYTES)
   key.writeUIntBE(timeMs, 0, BYTES.time)
   key.set(patient, BYTES.time)
@@ -90,11 +96,11 @@ function keyOf(patient: Uint8Array, { timeMs, number }: Place): Uint8Array {
   return key
 }
 
-/** It sorts after the keys of earlier times, and before those of this time. */
+/** Returns a bound that sorts after the keys of earlier times, and before those of this time. */
 const boundAt = (timeMs: bigint): Uint8Array =>
   fromHex(timeMs.toString(16).padStart(2 * BYTES.time, '0'))
 const timeIn = (key: Uint8Array): number => Buffer.from(key).readUIntBE(0, BYTES.time)
-const listOf = (values: readonly Uint8Array[]): string =>
+const toSqlList = (values: readonly Uint8Array[]): string =>
   JSON.stringify(values.map((each) => toHex(each)))
 
 export class TimelineStore {
@@ -105,7 +111,7 @@ export class TimelineStore {
     memoMethod: (name) => this.#cipher.mac('name', utf8Bytes(`term ${name}`)).slice(0, BYTES.term),
   })
 
-  /** It empties a file that has proved damaged. */
+  /** Opens the database, and empties it if it has proved damaged. */
   constructor(directory: string, masterKey: Uint8Array) {
     this.#db = IndexDb.open(join(directory, 'search', 'timeline.db'), LAYOUT)
     this.#cipher = fileCipher(masterKey, BYTES.sealedMax)
@@ -127,11 +133,11 @@ export class TimelineStore {
     this.#db.run('REPLACE INTO feed VALUES (1, ?, ?)', height, origin)
   }
 
-  /** Answers wait for the charts that are due at time 0. */
+  /** Queues charts for indexing at `atMs`. Answers wait for the charts that are due at time 0. */
   markDue(subjects: readonly string[], atMs = 0): void {
     this.#db.transaction(() => {
       for (const subject of subjects) {
-        const key = this.#patient(subject)
+        const key = this.#hashSubject(subject)
         this.#db.run('REPLACE INTO due VALUES (?, ?, ?)', key, atMs, this.#seal(key, subject))
       }
     })
@@ -144,12 +150,12 @@ export class TimelineStore {
 
   chart(subject: string): IndexedChart | undefined {
     const sql = 'SELECT revision, lastRow FROM charts WHERE patient = ?'
-    return this.#db.get(sql, this.#patient(subject))
+    return this.#db.get(sql, this.#hashSubject(subject))
   }
 
-  /** The chart is no longer due, or not before `retryAtMs`. */
+  /** Notes how far a chart is indexed, and takes it off the queue or postpones it to `retryAtMs`. */
   finish(subject: string, chart?: IndexedChart, retryAtMs?: number): void {
-    const patient = this.#patient(subject)
+    const patient = this.#hashSubject(subject)
     this.#db.transaction(() => {
       if (chart)
         this.#db.run('REPLACE INTO charts VALUES (?, ?, ?)', patient, chart.revision, chart.lastRow)
@@ -161,30 +167,31 @@ export class TimelineStore {
   /** The place numbers of the chart's entries that did not open. */
   unopened(subject: string): Set<number> {
     const sql = 'SELECT key FROM postings INDEXED BY by_patient WHERE patient = ? AND term = ?'
-    const rows = this.#db.all<Keyed>(sql, this.#patient(subject), this.#term(ANY, EVER))
+    const rows = this.#db.all<Keyed>(sql, this.#hashSubject(subject), this.#hashTerm(ANY, EVER))
     return new Set(
       rows.map(({ key }) => Buffer.from(key).readUIntBE(KEY_BYTES - BYTES.place, BYTES.place)),
     )
   }
 
+  /** Stores versions, and marks the postings of their predecessors as replaced. */
   put(subject: string, versions: readonly NewVersion[]): void {
     const db = this.#db
-    const patient = this.#patient(subject)
+    const patient = this.#hashSubject(subject)
     const post = 'REPLACE INTO postings VALUES (?, ?, ?, ?)'
     const replace = 'UPDATE postings SET replacedMs = ? WHERE term = ? AND key = ?'
     db.transaction(() => {
       for (const { record, version, facts, place, previous, next } of versions) {
-        const key = keyOf(patient, place)
-        const stored: Stored = { ...facts, subject, record: toHex(record), version }
-        for (const term of this.#termsOf(this.#stored(key), [EVER]))
+        const key = versionKey(patient, place)
+        const stored: StoredVersion = { ...facts, subject, record: toHex(record), version }
+        for (const term of this.#hashTerms(this.#readVersion(key), [EVER]))
           db.run('DELETE FROM postings WHERE term = ? AND key = ?', term, key)
         db.run('REPLACE INTO versions VALUES (?, ?)', key, this.#seal(key, stored))
-        for (const type of facts.types) db.run(post, this.#term(type, EVER), key, patient, null)
-        for (const term of this.#termsOf(facts))
+        for (const type of facts.types) db.run(post, this.#hashTerm(type, EVER), key, patient, null)
+        for (const term of this.#hashTerms(facts))
           db.run(post, term, key, patient, next?.timeMs ?? null)
         if (previous === undefined) continue
-        const older = keyOf(patient, previous)
-        for (const term of this.#termsOf(this.#stored(older)))
+        const older = versionKey(patient, previous)
+        for (const term of this.#hashTerms(this.#readVersion(older)))
           db.run(replace, place.timeMs, term, older)
       }
     })
@@ -193,7 +200,7 @@ export class TimelineStore {
   /** Deletes the chart's versions. */
   drop(subject: string): void {
     const db = this.#db
-    const patient = this.#patient(subject)
+    const patient = this.#hashSubject(subject)
     db.transaction(() => {
       db.run(
         'DELETE FROM versions WHERE key IN (SELECT key FROM postings WHERE patient = ?)',
@@ -204,7 +211,7 @@ export class TimelineStore {
     })
   }
 
-  /** When this returns, the charts' versions are overwritten on disk, and the charts are due. */
+  /** Overwrites the charts' versions on disk, and queues the charts. */
   destroy(subjects: readonly string[]): void {
     this.markDue(subjects)
     for (const subject of subjects) this.drop(subject)
@@ -212,35 +219,36 @@ export class TimelineStore {
     this.#db.sync()
   }
 
-  /** Keeps worklists from scanning long replaced versions. Returns whether more may be left. */
+  /**
+   * Deletes postings of long replaced versions, which worklists would scan. Returns whether more
+   * may be left.
+   */
   prune(beforeMs: number): boolean {
     const sql = `DELETE FROM postings WHERE (term, key) IN
       (SELECT term, key FROM postings INDEXED BY by_replacement WHERE replacedMs < ? LIMIT ?)`
     return this.#db.run(sql, beforeMs, PRUNED_AT_ONCE) === PRUNED_AT_ONCE
   }
 
-  /** It opens at most `limit` versions: those next in the rarest clause. */
+  /**
+   * Finds the next page of versions that may fit. It opens at most `limit` versions: those next in
+   * the rarest clause.
+   */
   page(question: TimelineQuestion): TimelinePage {
     const { type, isHistory, clauses } = question
     const limit = Math.max(1, Math.min(question.limit, TIMELINE_LIMITS.versions))
-    const base = isHistory ? EVER : NEWEST
-    const choices = (
-      clauses.length > 0
-        ? clauses.slice(0, COUNTED_MAX.clauses).map((each) => [...each, ANY])
-        : [[base]]
-    ).map((names) => [this.#term(ANY, base), ...names.map((name) => this.#term(type, name))])
-    const keys = this.#keys({ ...question, limit }, this.#rarest(choices))
+    const keys = this.#findKeys({ ...question, limit }, this.#rarest(this.#termChoices(question)))
     const wanted = clauses.map((names) => new Set([...names, ANY]))
     const versions: ProposedVersion[] = []
     let weight = 0
     for (const name of new Set(keys.map((key) => toHex(key)))) {
       const key = fromHex(name)
-      const stored = this.#required(key)
+      const stored = this.#requireVersion(key)
       const { types, terms, version, bytes, outline } = stored
       const isUnopened = types.includes(ANY)
       if (!isUnopened && !wanted.every((names) => terms.some((term) => names.has(term)))) continue
       const ids = { subject: fromHex(stored.subject), record: fromHex(stored.record) }
-      const newer = type === 'Patient' && !isHistory ? this.#newer(question, key, stored) : []
+      const newer =
+        type === 'Patient' && !isHistory ? this.#findNewerPatients(question, key, stored) : []
       versions.push({
         key,
         ...ids,
@@ -257,21 +265,35 @@ export class TimelineStore {
     return { versions, next: keys.length === limit ? keys.at(-1)! : null }
   }
 
+  /** Lists sets of terms, each of which finds every version that may fit. */
+  #termChoices({ type, isHistory, clauses }: TimelineQuestion): Uint8Array[][] {
+    const base = isHistory ? EVER : NEWEST
+    const counted = clauses.slice(0, COUNTED_MAX.clauses).map((names) => [...names, ANY])
+    const choices = counted.length > 0 ? counted : [[base]]
+    const unopened = this.#hashTerm(ANY, base)
+    return choices.map((names) => [unopened, ...names.map((name) => this.#hashTerm(type, name))])
+  }
+
   #rarest(choices: readonly Uint8Array[][]): Uint8Array[] {
     if (choices.length === 1) return choices[0]!
     const sql = `SELECT count(*) AS n FROM (SELECT 1 FROM postings WHERE term ${IN_LIST} LIMIT ?)`
     const counts = choices.map(
-      (terms) => this.#db.get<{ n: number }>(sql, listOf(terms), COUNTED_MAX.postings)!.n,
+      (terms) => this.#db.get<{ n: number }>(sql, toSqlList(terms), COUNTED_MAX.postings)!.n,
     )
     return choices[counts.indexOf(Math.min(...counts))]!
   }
 
-  /** A version comes once for each of the terms that it has. */
-  #keys(question: TimelineQuestion, terms: readonly Uint8Array[]): Uint8Array[] {
+  /**
+   * Finds the keys of the versions with one of the terms. A version comes once for each of the
+   * terms that it has.
+   */
+  #findKeys(question: TimelineQuestion, terms: readonly Uint8Array[]): Uint8Array[] {
     const { subjects, asOfMs, fromMs, toMs, isDescending, after, limit } = question
-    const bounds = [boundAt(fromMs), boundAt(toMs + 1n)]
-    if (after !== null) bounds[Number(isDescending)] = after
-    const patients = subjects ? [listOf(subjects.map((each) => this.#patient(toHex(each))))] : []
+    const lower = after !== null && !isDescending ? after : boundAt(fromMs)
+    const upper = after !== null && isDescending ? after : boundAt(toMs + 1n)
+    const patients = subjects
+      ? [toSqlList(subjects.map((each) => this.#hashSubject(toHex(each))))]
+      : []
     const seeks = (subjects?.length ?? 0) * terms.length
     // A unary plus keeps SQLite from using an index.
     const byPatient = seeks <= SEEKS_MAX ? 'INDEXED BY by_patient WHERE patient' : 'WHERE +patient'
@@ -280,50 +302,59 @@ export class TimelineStore {
       term ${IN_LIST} AND key > ? AND key < ? AND ifnull(replacedMs > ?, 1)
       ORDER BY key ${isDescending ? 'DESC' : 'ASC'} LIMIT ?`
     return this.#db
-      .all<Keyed>(sql, ...patients, listOf(terms), ...bounds, asOfMs, limit)
+      .all<Keyed>(sql, ...patients, toSqlList(terms), lower, upper, asOfMs, limit)
       .map(({ key }) => key)
   }
 
-  /** Of a chart's Patient records, the gateway serves the latest, and then the lowest id. */
-  #newer(question: TimelineQuestion, key: Uint8Array, own: Stored): ProposedVersion['newer'] {
+  /**
+   * Lists the chart's Patient records that take precedence over this one. Of a chart's Patient
+   * records, the gateway serves the latest, and then the lowest id.
+   */
+  #findNewerPatients(
+    question: TimelineQuestion,
+    key: Uint8Array,
+    own: StoredVersion,
+  ): ProposedVersion['newer'] {
     const since = { fromMs: BigInt(timeIn(key)), toMs: question.asOfMs, after: null }
     const inChart = { subjects: [fromHex(own.subject)], limit: TIMELINE_LIMITS.versions }
-    return this.#keys({ ...question, ...since, ...inChart }, [this.#term('Patient', NEWEST)])
+    return this.#findKeys({ ...question, ...since, ...inChart }, [
+      this.#hashTerm('Patient', NEWEST),
+    ])
       .filter((other) => Buffer.compare(other, key) !== 0)
       .flatMap((other) => {
-        const { record, version } = this.#required(other)
+        const { record, version } = this.#requireVersion(other)
         const isNewer = timeIn(other) > timeIn(key) || record < own.record
         return isNewer ? [{ record: fromHex(record), version }] : []
       })
   }
 
-  #termsOf(facts: VersionFacts | undefined, more: readonly string[] = []): Uint8Array[] {
+  #hashTerms(facts: VersionFacts | undefined, more: readonly string[] = []): Uint8Array[] {
     const { types = [], terms = [] } = facts ?? {}
     return types.flatMap((type) =>
-      [NEWEST, ...terms, ...more].map((name) => this.#term(type, name)),
+      [NEWEST, ...terms, ...more].map((name) => this.#hashTerm(type, name)),
     )
   }
 
-  #term(type: string, name: string): Uint8Array {
+  #hashTerm(type: string, name: string): Uint8Array {
     return this.#hashes.memo(`${type} ${name}`)
   }
 
-  #patient(subject: string): Uint8Array {
+  #hashSubject(subject: string): Uint8Array {
     return this.#cipher.mac('name', fromHex(subject)).slice(0, BYTES.patient)
   }
 
-  #stored(key: Uint8Array): Stored | undefined {
+  #readVersion(key: Uint8Array): StoredVersion | undefined {
     const row = this.#db.get<Sealed>('SELECT key, sealed FROM versions WHERE key = ?', key)
     return row && this.#unseal(row)
   }
 
-  #required(key: Uint8Array): Stored {
-    const stored = this.#stored(key)
+  #requireVersion(key: Uint8Array): StoredVersion {
+    const stored = this.#readVersion(key)
     if (stored === undefined) throw this.#db.damaged()
     return stored
   }
 
-  #seal(key: Uint8Array, value: Stored | string): Uint8Array {
+  #seal(key: Uint8Array, value: StoredVersion | string): Uint8Array {
     return this.#cipher.encrypt(key, utf8Bytes(JSON.stringify(value)))
   }
 

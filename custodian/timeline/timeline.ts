@@ -28,7 +28,7 @@ import type { RpcCustodySubjects } from '../../primitives/rpc-types.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import type { ReadEntry } from '../../institution/charts/read-entries.ts'
 import type { NewVersion, Place, TimelineStore } from './timeline-store.ts'
-import { UNOPENED, versionFactsOf, type VersionFacts } from './version-facts.ts'
+import { UNOPENED, extractVersionFacts, type VersionFacts } from './version-facts.ts'
 
 const SCHEDULE = { firstMs: 5_000, intervalMs: 5_000, retryMs: 5_000 } as const
 /** A question that has waited this long gets no answer, and the work goes on. */
@@ -43,19 +43,21 @@ const LOST: VersionFacts = { ...UNOPENED, types: [''] }
 export interface TimelineParts {
   readonly client: Pick<Client, 'callSigned'>
   readonly openStore: () => TimelineStore
-  /** At a linearizable state. */
+  /** Reads a chart's log at a linearizable state. */
   readonly logOf: (subject: Uint8Array) => Promise<ChartLog>
-  /** Leaves out the entries that do not open. */
+  /** Opens entries, and leaves out those that do not open. */
   readonly read: (entries: readonly ChartEntry[]) => AsyncIterable<ReadEntry>
   readonly erasuresApplied: () => Promise<void>
   readonly signal: AbortSignal
 }
 
-const nameOf = (row: ChartRow | undefined): string =>
+const rowIdentity = (row: ChartRow | undefined): string =>
   row ? `${toHex(row.transaction)} ${row.timeMs}` : ''
 
 /** Gives a version's time as reads serve it: that of the block in which it became visible. */
-function placesIn(rows: readonly ChartRow[]): (entry: ChartEntry | undefined) => Place | undefined {
+function createPlaceFinder(
+  rows: readonly ChartRow[],
+): (entry: ChartEntry | undefined) => Place | undefined {
   const timeAt = new Map(rows.map(({ height, timeMs }) => [height, Number(timeMs)]))
   const heights = visibleHeights(rows)
   return (entry) =>
@@ -86,22 +88,28 @@ export class Timeline {
   }
 
   /**
-   * Call it for a chart that has changed. The result takes entries that were opened for another
-   * purpose, so that they are not fetched again. After an erasure, it keeps nothing more.
+   * Wakes the background task, and returns a callback for entries that were opened for another
+   * purpose, so that they are not fetched again. What the callback gets after an erasure is not
+   * used.
    */
   learner(): (read: ReadEntry) => void {
     const learned = this.#learned
     this.#changes.notify()
-    return (read) => void learned.set(read.entry, versionFactsOf(read))
+    return (read) => {
+      learned.set(read.entry, extractVersionFacts(read))
+    }
   }
 
-  /** The keys of an inherited chart have arrived, so its entries open now. */
+  /** Queues an inherited chart, whose entries open now that its keys have arrived. */
   restored(subject: Uint8Array): void {
     this.#store().markDue([toHex(subject)])
     this.#changes.notify()
   }
 
-  /** Undefined while the timeline is behind the question's block. */
+  /**
+   * Returns a page of the versions that may fit. Undefined while the timeline is behind the
+   * question's block.
+   */
   async propose(question: TimelineQuestion): Promise<TimelinePage | undefined> {
     const isBehind = (): boolean => this.#opened?.isDamaged || this.#height < question.height
     // A recovery of the chain uses heights again, so a new list always looks at the ledger.
@@ -112,7 +120,10 @@ export class Timeline {
     return this.#store().page(question)
   }
 
-  /** Call it once the erased records' keys are destroyed, so that their facts cannot come back. */
+  /**
+   * Destroys these charts' versions, and queues the charts. Call it once the erased records' keys
+   * are destroyed, so that their facts cannot come back.
+   */
   erase(subjects: readonly Uint8Array[]): void {
     if (subjects.length === 0) return
     const names = subjects.map((subject) => toHex(subject))
@@ -133,43 +144,61 @@ export class Timeline {
       if (due.length > 0) await this.#indexCharts(store, due, nowMs)
       return due.length === AT_ONCE.retried
     }
-    while (await this.#lock.run('', retry)) signal.throwIfAborted()
-    // Twice as long, because the gateway has another clock.
-    while (this.#store().prune(nowMs - 2 * TIMELINE_LIMITS.pastMs))
+    for (;;) {
+      const hasMoreDue = await this.#lock.run('', retry)
+      if (!hasMoreDue) break
+      signal.throwIfAborted()
+    }
+    for (;;) {
+      // Versions are kept twice as long as needed, because the gateway has another clock.
+      const hasMoreToPrune = this.#store().prune(nowMs - 2 * TIMELINE_LIMITS.pastMs)
+      if (!hasMoreToPrune) break
       await setImmediate(undefined, { signal })
+    }
   }
 
-  /** Call it once the signal has aborted. A round may outlive the question that began it. */
+  /**
+   * Closes the store. Call it once the signal has aborted. A round may outlive the question that
+   * began it.
+   */
   close(): Promise<void> {
     return this.#lock.run('', async () => this.#opened?.close())
   }
 
-  /** A round that still holds a damaged store fails, and so notes no progress in the new one. */
+  /**
+   * Returns the store, and opens it anew if it is damaged. A round that still holds a damaged store
+   * fails, and so notes no progress in the new one.
+   */
   #store(): TimelineStore {
     if (this.#opened?.isDamaged) {
       this.#opened.close()
       this.#opened = undefined
       this.#height = -1
     }
-    return (this.#opened ??= this.#parts.openStore())
+    this.#opened ??= this.#parts.openStore()
+    return this.#opened
   }
 
   /** Indexes all that was committed before the call. */
   #catchUp(): Promise<void> {
-    return (this.#nextRound ??= this.#lock.run('', async () => {
+    this.#nextRound ??= this.#lock.run('', async () => {
       await setImmediate()
       this.#nextRound = undefined
       this.#parts.signal.throwIfAborted()
       await this.#parts.erasuresApplied()
       const store = this.#store()
       const height = await this.#markChanged(store)
-      for (let due; (due = store.due(0, AT_ONCE.due)).length > 0;)
+      for (;;) {
+        const due = store.due(0, AT_ONCE.due)
+        if (due.length === 0) break
         await this.#indexCharts(store, due)
+      }
       this.#height = height
-    }))
+    })
+    return this.#nextRound
   }
 
-  /** Returns the newest height. */
+  /** Queues the charts that have changed on the ledger. Returns the newest height. */
   async #markChanged(store: TimelineStore): Promise<number> {
     const { client, signal } = this.#parts
     for (;;) {
@@ -216,13 +245,14 @@ export class Timeline {
     })
   }
 
+  /** Adds a chart's new entries, and those that did not open before. */
   async #indexChart(store: TimelineStore, subject: string, nowMs: number): Promise<void> {
     const { logOf, signal } = this.#parts
     const { chart, head, rows: followed, lost } = await logOf(fromHex(subject))
     // The log advances in place, and ends with the rows of an incomplete import.
     const rows = followed.slice(0, head.revision)
     const known = store.chart(subject)
-    const isSameLog = known && nameOf(rows[known.revision - 1]) === known.lastRow
+    const isSameLog = known && rowIdentity(rows[known.revision - 1]) === known.lastRow
     // An earlier release may have applied an erasure, or the file may be an old copy.
     const from = isSameLog && chart.lastErasure < known.revision ? known.revision : 0
     if (from === 0) store.drop(subject)
@@ -234,13 +264,13 @@ export class Timeline {
     const entries = chart.entries.filter(
       (entry) => isDue(entry) && entry.state !== 'erased' && !isStoredAsInternal(entry),
     )
-    const placeOf = placesIn(rows)
+    const placeOf = createPlaceFinder(rows)
     const isLost = (entry: ChartEntry): boolean => lost?.has(placeNumberOf(entry)) === true
     let hasGaps = false
     while (entries.length > 0) {
-      const some = entries.splice(0, AT_ONCE.read)
-      const found = await this.#factsOf(some.filter((entry) => !isLost(entry)))
-      const versions = some.map((entry): NewVersion => {
+      const batch = entries.splice(0, AT_ONCE.read)
+      const found = await this.#readFacts(batch.filter((entry) => !isLost(entry)))
+      const versions = batch.map((entry): NewVersion => {
         const { version, history } = entry
         const at = version - history[0]!.version
         return {
@@ -261,15 +291,15 @@ export class Timeline {
     }
     if (this.#erased.has(subject)) return
     const retryAtMs = hasGaps ? Math.max(nowMs, Date.now()) + RETRY_MS : undefined
-    store.finish(subject, { revision: rows.length, lastRow: nameOf(rows.at(-1)) }, retryAtMs)
+    store.finish(subject, { revision: rows.length, lastRow: rowIdentity(rows.at(-1)) }, retryAtMs)
   }
 
-  async #factsOf(
+  async #readFacts(
     entries: readonly ChartEntry[],
   ): Promise<Map<ChartEntry, VersionFacts | undefined>> {
     const found = new Map(entries.map((entry) => [entry, this.#learned.get(entry)]))
     for await (const read of this.#parts.read(entries.filter((entry) => !found.get(entry))))
-      found.set(read.entry, versionFactsOf(read))
+      found.set(read.entry, extractVersionFacts(read))
     for (const entry of entries) this.#learned.delete(entry)
     return found
   }

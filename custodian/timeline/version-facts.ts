@@ -1,4 +1,7 @@
-/** What the timeline knows about the content of one version. */
+/**
+ * Extracts what the timeline keeps of one record version: its types, the terms by which worklists
+ * find it, and an outline, which is the part of the resource that their filters compare.
+ */
 import {
   LONG,
   referenceTerm,
@@ -14,12 +17,13 @@ import { tokensOf } from '../../interop/fhir/tokens.ts'
 import type { ReadEntry } from '../../institution/charts/read-entries.ts'
 import { resourceIn } from '../search/item-terms.ts'
 
-/** Stored as JSON. A change needs a new layout in `timeline-store.ts`. */
+/** The facts of one version. Stored as JSON. A change needs a new layout in `timeline-store.ts`. */
 export interface VersionFacts {
-  /** Those that it may be served as. */
+  /** The resource types that it may be served as. */
   readonly types: readonly string[]
   readonly terms: readonly string[]
   readonly outline: string | null
+  /** Its size, rounded up to a power of two. */
   readonly bytes: number
 }
 
@@ -29,6 +33,7 @@ const LARGE_FILE_BYTES = 2 ** 25
 const OUTLINE_CHARACTERS_MAX = 16_384
 const TERMS_MAX = 1_000
 
+/** The facts of an entry that did not open, which is proposed for every question. */
 export const UNOPENED: VersionFacts = { types: [ANY], terms: [], outline: null, bytes: 2 ** 20 }
 
 function dateTerms(value: unknown): string[] {
@@ -38,11 +43,11 @@ function dateTerms(value: unknown): string[] {
   const firstMs = first ? Date.parse(first) : -Infinity
   if (Number.isNaN(firstMs)) return [ANY]
   // A shorter text is a whole month or year.
-  const isShort = last!.length === 10 && Date.parse(last!) - firstMs < SHORT_MS
+  const isShort = last.length === 10 && Date.parse(last) - firstMs < SHORT_MS
   return [...termsOfDay(firstMs), ...(isShort ? [] : [LONG])]
 }
 
-function termsOf(field: ListField, value: unknown): string[] {
+function fieldTerms(field: ListField, value: unknown): string[] {
   if (field.searchType === 'date') return dateTerms(value)
   if (field.searchType === 'token')
     return tokensOf(value).map(({ code }) => valueTerm(field, code!))
@@ -50,8 +55,11 @@ function termsOf(field: ListField, value: unknown): string[] {
   return names.flatMap((name) => (typeof name === 'string' ? referenceTerm(field, name) : []))
 }
 
-/** Only those that `practitioner` or `location` covers, which leaves out the patient's name. */
-function participantsOf(actors: readonly unknown[]): unknown[] {
+/**
+ * Keeps the participants that a search by `practitioner` or `location` covers, which leaves out the
+ * patient's name.
+ */
+function searchableParticipants(actors: readonly unknown[]): unknown[] {
   return actors.flatMap((each) => {
     const actor = asObject(each) ?? {}
     const type = statedType(actor)
@@ -62,17 +70,19 @@ function participantsOf(actors: readonly unknown[]): unknown[] {
 }
 
 /** The part of a resource that a filter on this field compares. */
-function outlineOf({ searchType, path, hasText }: ListField, json: JsonObject): unknown {
+function fieldOutline({ searchType, path, hasText }: ListField, json: JsonObject): unknown {
   if (searchType === 'reference' && !hasText) return {}
-  if (path === 'participant.actor') return { participant: participantsOf(valuesAt(json, path)) }
+  if (path === 'participant.actor')
+    return { participant: searchableParticipants(valuesAt(json, path)) }
   const steps = path.split('.')
   const names = hasText ? ['display'] : ['system', 'code', 'start', 'end']
+  // With a list of names, `JSON.stringify` keeps only those members, at every depth.
   return JSON.parse(JSON.stringify({ [steps[0]!]: json[steps[0]!] }, [...steps, ...names]))
 }
 
-export function versionFactsOf(read: Omit<ReadEntry, 'entry'>): VersionFacts {
+export function extractVersionFacts(read: Omit<ReadEntry, 'entry'>): VersionFacts {
   try {
-    return factsOf(read)
+    return extractFacts(read)
   } catch (error) {
     // A plain file may be nested too deeply for the stack, and must not stop the index.
     if (!(error instanceof RangeError)) throw error
@@ -81,7 +91,7 @@ export function versionFactsOf(read: Omit<ReadEntry, 'entry'>): VersionFacts {
   }
 }
 
-function factsOf({ descriptor, bytes: content }: Omit<ReadEntry, 'entry'>): VersionFacts {
+function extractFacts({ descriptor, bytes: content }: Omit<ReadEntry, 'entry'>): VersionFacts {
   const { resourceType: type = '', id, fullUrl, elements } = descriptor
   const bytes = content ? 2 ** Math.ceil(Math.log2(content.length + 1)) : LARGE_FILE_BYTES
   const plain = { types: [type], terms: [], outline: '{}', bytes }
@@ -92,17 +102,18 @@ function factsOf({ descriptor, bytes: content }: Omit<ReadEntry, 'entry'>): Vers
   const json = resourceIn(content, type)
   if (json === undefined) {
     // A plain file is served as a DocumentReference, whatever its descriptor says.
-    const types = [
-      ...(mayBeFile && content ? [] : [type]),
-      ...(mayBeFile ? ['DocumentReference'] : []),
-    ]
+    const types: string[] = []
+    if (!mayBeFile || !content) types.push(type)
+    if (mayBeFile) types.push('DocumentReference')
     return { types, terms: [ANY], outline: null, bytes }
   }
   const terms = new Set(
-    fields.flatMap((field) => valuesAt(json, field.path).flatMap((each) => termsOf(field, each))),
+    fields.flatMap((field) =>
+      valuesAt(json, field.path).flatMap((each) => fieldTerms(field, each)),
+    ),
   )
   const outline = JSON.stringify(
-    Object.assign({}, ...fields.map((field) => outlineOf(field, json))),
+    Object.assign({}, ...fields.map((field) => fieldOutline(field, json))),
   )
   return {
     ...plain,

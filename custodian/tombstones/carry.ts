@@ -1,4 +1,7 @@
-/** Carries a patient's refusals from her former accounts to a new one (ADR 0146). */
+/**
+ * Carries a patient's refusals, which are her consent directives that deny, from her erased or lost
+ * accounts to a new one (ADR 0146).
+ */
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import type { Client } from '../../client/create-client.ts'
 import { sendMeanings } from '../../client/directives/meanings.ts'
@@ -23,14 +26,14 @@ import {
   allDirectives,
   createdHeightOf,
   isOwnPatient,
-  originOf,
+  deriveOrigin,
   readFormerRefusals,
 } from './former-refusals.ts'
 import type { CarryParts, FormerRefusal } from './former-refusals.ts'
-import { fileMeanings } from './kept-meanings.ts'
+import { saveMeanings } from './kept-meanings.ts'
 import { restate, type Restated } from './restate.ts'
 
-interface Copy extends Restated {
+interface RefusalCopy extends Restated {
   readonly origin: Uint8Array
 }
 
@@ -48,13 +51,20 @@ export async function carryRefusals(
   // An account without a tag key takes no records.
   if (tags === undefined) return true
   const state = remoteState(client, 'linearizable')
-  const binding = await state.read((reader) => bindingFormers(reader, client, patient, formers))
+  const binding = await state.read((reader) =>
+    selectBindingAccounts(reader, client, patient, formers),
+  )
   const refusals = await readFormerRefusals(parts, state, patient, binding)
   const nowMs = client.nowMs()
-  const copies = refusals.flatMap((refusal) => copiesOf(refusal, tags, nowMs))
+  const copies = refusals.flatMap((refusal) => restateRefusal(refusal, tags, nowMs))
   const due = await state.read((reader) => {
-    const fitting = withinRoom(reader, patient, neverHad(reader, patient, copies, nowMs), tags)
-    return neverHad(reader, patient, fitting, nowMs)
+    const fitting = fitToDirectiveLimit(
+      reader,
+      patient,
+      withoutAlreadyCarried(reader, patient, copies, nowMs),
+      tags,
+    )
+    return withoutAlreadyCarried(reader, patient, fitting, nowMs)
   })
   if (due.length === 0) return true
   const { protocol = 1 } = await client.call('node_info', {})
@@ -67,7 +77,7 @@ export async function carryRefusals(
     return false
   }
   // Her new wallet names the copies by these, and a second return needs them too.
-  const meanings = await fileMeanings(
+  const meanings = await saveMeanings(
     parts,
     patient,
     tags,
@@ -85,8 +95,11 @@ export async function carryRefusals(
   return true
 }
 
-/** A patient who already held this account when a former one was made has made her choices here. */
-function bindingFormers(
+/**
+ * Selects the former accounts whose refusals bind this one. A patient who already held this account
+ * when a former one was made has made her choices here.
+ */
+function selectBindingAccounts(
   reader: Reader,
   client: Client,
   patient: Uint8Array,
@@ -98,7 +111,8 @@ function bindingFormers(
   return formers.filter((former) => createdHeightOf(reader, former) < row.createdHeight)
 }
 
-function copiesOf(refusal: FormerRefusal, tags: TagDictionary, nowMs: number): Copy[] {
+/** Restates a refusal under the new account's tag key, as one or two directives. */
+function restateRefusal(refusal: FormerRefusal, tags: TagDictionary, nowMs: number): RefusalCopy[] {
   // A start in the past decides nothing, and would help to link the two accounts.
   const rules = refusal.terms.rules.map((rule) =>
     rule.from <= nowMs ? { ...rule, from: 0n } : rule,
@@ -106,7 +120,7 @@ function copiesOf(refusal: FormerRefusal, tags: TagDictionary, nowMs: number): C
   return restate({ ...refusal.terms, rules }, refusal.meanings, tags).map((each, part) => ({
     terms: each.terms,
     carried: refusal.isWidened ? 'widened' : each.carried,
-    origin: originOf(fingerprintKeyOf(tags), refusal.id, part),
+    origin: deriveOrigin(fingerprintKeyOf(tags), refusal.id, part),
   }))
 }
 
@@ -114,14 +128,14 @@ function copiesOf(refusal: FormerRefusal, tags: TagDictionary, nowMs: number): C
  * Leaves out the copies that were carried before, and the exact ones whose terms the account has had
  * from another source. Equal widened copies all stay, because each stands for a choice to make again.
  */
-function neverHad(
+function withoutAlreadyCarried(
   reader: Reader,
   patient: Uint8Array,
-  copies: readonly Copy[],
+  copies: readonly RefusalCopy[],
   nowMs: number,
-): Copy[] {
+): RefusalCopy[] {
   const had = allDirectives(reader, patient).map(({ terms }) => terms)
-  const due: Copy[] = []
+  const due: RefusalCopy[] = []
   for (const copy of copies) {
     if (reader.get(origins, patient, copy.origin) !== undefined) continue
     const isRepeat = had.some((terms) => meansTheSame(terms, copy.terms, nowMs))
@@ -132,24 +146,27 @@ function neverHad(
   return due
 }
 
-/** Several accounts can hold more refusals than one. A refusal of all reading stands in for the rest. */
-export function withinRoom(
+/**
+ * Selects the copies that fit in the account's list of directives. Several accounts can hold more
+ * refusals than one. A refusal of all reading stands in for the rest.
+ */
+export function fitToDirectiveLimit(
   reader: Reader,
   patient: Uint8Array,
-  due: Copy[],
+  due: RefusalCopy[],
   tags: TagDictionary,
-): Copy[] {
+): RefusalCopy[] {
   const listed = reader.get(liveLists, patient) ?? []
-  const fit = (copies: readonly Copy[]): boolean =>
+  const fit = (copies: readonly RefusalCopy[]): boolean =>
     leavesHerRoom([...listed, ...copies.map(({ terms }) => sizeOf(terms))])
-  const chosen: Copy[] = []
+  const chosen: RefusalCopy[] = []
   for (const copy of due) if (fit([...chosen, copy])) chosen.push(copy)
   if (chosen.length === due.length || hasStandIn(listed)) return chosen
-  const origin = originOf(fingerprintKeyOf(tags), patient)
+  const origin = deriveOrigin(fingerprintKeyOf(tags), patient)
   return [{ terms: STAND_IN, carried: 'widened', origin }, ...chosen]
 }
 
-async function sendCopy(client: Client, patient: Uint8Array, copy: Copy): Promise<void> {
+async function sendCopy(client: Client, patient: Uint8Array, copy: RefusalCopy): Promise<void> {
   const args = { ...copy, patient }
   try {
     await sendAndWait(client, { contract: 'consent', call: 'carryRefusal', args })
@@ -159,7 +176,10 @@ async function sendCopy(client: Client, patient: Uint8Array, copy: Copy): Promis
   }
 }
 
-/** Protocol 4 can carry only the opt-out from break-glass, and only to a blank account. */
+/**
+ * Carries her opt-out before protocol 5. Protocol 4 can carry only the opt-out from break-glass,
+ * and only to a blank account.
+ */
 async function carryOptOut(client: Client, state: RemoteState, patient: Uint8Array): Promise<void> {
   const isBlank = await state.read((reader) => {
     const row = reader.get(accounts, patient)!

@@ -16,7 +16,7 @@ import { hasWithdrawnRestricted } from '../../primitives/calls/allergy-mark.ts'
 import { isRefusal, type DirectiveTerms } from '../../primitives/calls/directives.ts'
 import { hmacSha256 } from '../../primitives/hmac.ts'
 import type { TagDictionary } from '../../privacy/tags.ts'
-import { fileMeanings, readMeanings, remainingTags, type MeaningParts } from './kept-meanings.ts'
+import { saveMeanings, readMeanings, remainingTags, type MeaningParts } from './kept-meanings.ts'
 
 /** What the custodian still has of an account. */
 export interface AccountRemains {
@@ -41,12 +41,16 @@ export interface FormerRefusal extends Refusal {
   readonly meanings: Meanings
 }
 
-interface Former extends AccountRemains {
+interface FormerAccount extends AccountRemains {
   readonly account: Uint8Array
 }
 
 /** Names a refusal in the account that it is carried to. Without that account's key it links nothing. */
-export const originOf = (fingerprintKey: Uint8Array, refusal: Uint8Array, part = 0): Uint8Array =>
+export const deriveOrigin = (
+  fingerprintKey: Uint8Array,
+  refusal: Uint8Array,
+  part = 0,
+): Uint8Array =>
   hmacSha256(fingerprintKey, concatBytes(utf8Bytes(`stele/origin/v1/${part}\0`), refusal))
 
 export const allDirectives = (reader: Reader, account: Uint8Array): ListedDirective[] =>
@@ -69,7 +73,7 @@ export async function readFormerRefusals(
   const all = await Promise.all(
     [...names].map(fromHex).map(async (account) => ({ account, ...(await remainsOf(account)) })),
   )
-  const areMerged = (a: Former, b: Former): boolean =>
+  const areMerged = (a: FormerAccount, b: FormerAccount): boolean =>
     logs.some(({ merged = [] }) => [a, b].every(({ account }) => merged.includes(toHex(account))))
   const nowMs = client.nowMs()
   const lists = await state.readEach(all, (reader, former) => {
@@ -77,13 +81,14 @@ export async function readFormerRefusals(
     const later = all.filter(
       (other) => createdHeightOf(reader, other.account) > since && !areMerged(former, other),
     )
-    return holdingRefusals(reader, former, nowMs).filter(
+    return listRefusalsInForce(reader, former, nowMs).filter(
       (refusal) => !later.some((other) => hasTakenOver(reader, other, refusal, nowMs)),
     )
   })
-  return (
-    await Promise.all(all.map((former, at) => withMeanings(parts, former, lists[at]!)))
-  ).flat()
+  const refusals = await Promise.all(
+    all.map((former, at) => withMeanings(parts, former, lists[at]!)),
+  )
+  return refusals.flat()
 }
 
 /** Files the meanings of an account's refusals before its erasure destroys the tag key. Safe to repeat. */
@@ -97,10 +102,10 @@ export async function keepLastMeanings(
   if (tags === undefined) return
   const refusals = await remoteState(client, 'final', { signal }).read((reader) =>
     isOwnPatient(reader, client, account)
-      ? holdingRefusals(reader, { account, erasedMs: BigInt(erasedMs) }, client.nowMs())
+      ? listRefusalsInForce(reader, { account, erasedMs: BigInt(erasedMs) }, client.nowMs())
       : [],
   )
-  await fileMeanings(
+  await saveMeanings(
     parts,
     account,
     tags,
@@ -108,6 +113,7 @@ export async function keepLastMeanings(
   )
 }
 
+/** Whether the account is a patient's, and this member keeps her chart. */
 export function isOwnPatient(
   reader: Reader,
   client: MeaningParts['client'],
@@ -118,9 +124,10 @@ export function isOwnPatient(
   return row?.kind === 'patient' && custodianMember(reader, row.member) === member
 }
 
-function holdingRefusals(
+/** Lists an account's refusals that are still in force, or that only its erasure has ended. */
+function listRefusalsInForce(
   reader: Reader,
-  { account, erasedMs }: Pick<Former, 'account' | 'erasedMs'>,
+  { account, erasedMs }: Pick<FormerAccount, 'account' | 'erasedMs'>,
   nowMs: number,
 ): Refusal[] {
   // Her erasure goes on to revoke each directive that also permits something.
@@ -156,18 +163,19 @@ function holdingRefusals(
 /** Whether a later account has had the refusal too. What she did with it there is her last choice. */
 function hasTakenOver(
   reader: Reader,
-  later: Former,
+  later: FormerAccount,
   { id, terms }: Refusal,
   nowMs: number,
 ): boolean {
   const { account, fingerprintKey } = later
-  if (fingerprintKey && reader.get(origins, account, originOf(fingerprintKey, id))) return true
+  if (fingerprintKey && reader.get(origins, account, deriveOrigin(fingerprintKey, id))) return true
   return allDirectives(reader, account).some((each) => meansTheSame(each.terms, terms, nowMs))
 }
 
+/** Adds what the refusals' tags stand for, as far as that is still known. */
 async function withMeanings(
   parts: MeaningParts,
-  { account, fingerprintKey, tags }: Former,
+  { account, fingerprintKey, tags }: FormerAccount,
   refusals: readonly Refusal[],
 ): Promise<FormerRefusal[]> {
   const hasTags = refusals.some(({ terms }) => tagsOfTerms(terms).length > 0)

@@ -1,7 +1,10 @@
 /**
- * Keeps what the tags of an account's refusals mean. The note at the nodes survives the loss of this
- * folder. The file here survives a change of the key that signed the note, and adds the types, topics
- * and dates that the tag key finds by trial, for an erasure in which her wallet takes no part.
+ * Keeps what the tags of an account's refusals mean. A tag is a keyed hash, so a refusal can be
+ * restated under a new account's key only if its meaning is known.
+ *
+ * There are two copies. The note at the nodes survives the loss of this folder. The file here
+ * survives a change of the key that signed the note. It also has the types, topics and dates that
+ * the tag key finds by trial, for an erasure in which her wallet takes no part.
  */
 import type { Client } from '../../client/create-client.ts'
 import { fetchMeanings, findMeanings, type Meanings } from '../../client/directives/meanings.ts'
@@ -21,7 +24,7 @@ export interface MeaningParts {
   readonly signal: AbortSignal
 }
 
-/** Those of the file and of the note together. */
+/** Reads the meanings in the nodes' note and in the custodian's file. */
 export async function readMeanings(
   parts: MeaningParts,
   account: Uint8Array,
@@ -35,7 +38,7 @@ export async function readMeanings(
 }
 
 /** Adds what `tags` can tell about the refusals to the account's file, and returns all that it has. */
-export async function fileMeanings(
+export async function saveMeanings(
   parts: MeaningParts,
   account: Uint8Array,
   tags: TagDictionary,
@@ -52,7 +55,7 @@ export async function fileMeanings(
   return all
 }
 
-/** Undefined if the tag key is gone or damaged. */
+/** Returns the account's tag dictionary, or undefined if its tag key is gone or damaged. */
 export async function remainingTags(
   parts: MeaningParts,
   account: Uint8Array,
@@ -61,7 +64,7 @@ export async function remainingTags(
   return tagKey && createTagDictionary(tagKey)
 }
 
-/** Without the file some meanings are unknown, and their refusals close more. */
+/** Treats a damaged file as missing. Some meanings are then unknown, and their refusals close more. */
 async function unlessDamaged<T>(
   { logger }: MeaningParts,
   reading: Promise<T>,

@@ -55,6 +55,9 @@ export async function rebuildDamaged(
   return left
 }
 
-/** For /readyz and `stele doctor`. It names a few files at a time. */
+/**
+ * Tells the operator what to do about damaged files, in /readyz and `stele doctor`. It names the
+ * first five.
+ */
 export const damageText = (paths: readonly string[]): string =>
   `${paths.length} damaged, so nobody is enrolled and no record is stored; restore from a copy, or delete to keep only what the ledger has: ${paths.slice(0, 5).join(' ')}`

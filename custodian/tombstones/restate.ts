@@ -13,7 +13,7 @@ export interface Restated {
   readonly carried: 'exact' | 'widened'
 }
 
-const READING = ['query', 'read', 'export', 'reshare', 'decrypt'] as const
+const READ_ACTIONS = ['query', 'read', 'export', 'reshare', 'decrypt'] as const
 
 /**
  * Returns one exact copy if every tag has a meaning. Otherwise the first copy closes the whole chart
@@ -68,18 +68,21 @@ function widen(path: readonly Rule[], isKnown: (each: Condition) => boolean): Ru
   // An exception for storing must not become one for reading.
   const isAboutStoring =
     namesCollection(rule) && !denials.every(({ actions }) => String(actions) === 'collect')
-  const isLost = denials.length > 0 && (isInDoubt || isAboutStoring)
-  const actions = rule.actions.flatMap((action) => (action === 'collect' ? READING : [action]))
+  const dropsException = denials.length > 0 && (isInDoubt || isAboutStoring)
+  const actions = rule.actions.flatMap((action) => (action === 'collect' ? READ_ACTIONS : [action]))
   return {
     ...rule,
-    effect: isLost ? 'deny' : rule.effect,
+    effect: dropsException ? 'deny' : rule.effect,
     actions: [...new Set(actions)],
     labels: rule.labels !== null && isKnown(rule.labels) ? rule.labels : null,
     filters: rule.filters.filter(isKnown),
   }
 }
 
-/** An unknown tag becomes one that no record has. The old tag would link the two accounts. */
+/**
+ * Replaces a rule's tags by those of the new account. An unknown tag becomes one that no record
+ * has. The old tag would link the two accounts.
+ */
 function retag(rule: Rule, meanings: Meanings, tags: TagDictionary): Rule {
   const newTag = (tag: Uint8Array): Uint8Array => {
     const meaning = meanings.get(toHex(tag))

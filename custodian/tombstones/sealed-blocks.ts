@@ -1,4 +1,7 @@
-/** Reads a former account's sealed blocks from the ledger, and adds those that it lacks. */
+/**
+ * Reads a former account's tombstone from the ledger, and adds what the ledger lacks of it. There,
+ * the tombstone's blocks are sealed under the institution's key, as tags of internal entries.
+ */
 import { getChartLog, type ChartLog } from '../../client/actions/get-chart-log.ts'
 import { storeEntries } from '../../client/actions/store-entries.ts'
 import { followChartLog } from '../../client/charts/log-cache.ts'
@@ -18,17 +21,20 @@ import type { PackKeyStore } from '../keys/pack-key-store.ts'
 import type { LedgerPart } from '../patients/tombstone-store.ts'
 
 /** The record in an institution's own chart that holds what the patient's backup copies lack. */
-const supplementOf = (keeper: Uint8Array, account: Uint8Array): Uint8Array =>
+const supplementRecordId = (keeper: Uint8Array, account: Uint8Array): Uint8Array =>
   idInChart(keeper, concatBytes(utf8Bytes('tomb'), account.subarray(0, 12)))
 
 /** When the chart closed. An erasure that waited has an earlier row, which announced it. */
-function erasedMsOf({ head, rows }: ChartLog): bigint | null {
+function findErasureTimeMs({ head, rows }: ChartLog): bigint | null {
   if (!head.erased) return null
   const { transaction } = rows[head.revision - 1]!
   return rows.find((row) => equalBytes(row.transaction, transaction))!.timeMs
 }
 
-/** Undefined for an account whose chart another institution keeps. */
+/**
+ * Collects the sealed blocks from her backup copies and from the institutions' supplements.
+ * Undefined for an account whose chart another institution keeps.
+ */
 export async function readTombstone(
   client: Client,
   account: Uint8Array,
@@ -47,9 +53,9 @@ export async function readTombstone(
   const entries = log.chart.entries.filter(isBackupCopy)
   for (const keeper of keepers) {
     const { chart } = await followChartLog(client, keeper, options)
-    entries.push(...historyOf(chart, supplementOf(keeper, account)))
+    entries.push(...historyOf(chart, supplementRecordId(keeper, account)))
   }
-  return { erasedMs: erasedMsOf(log), keepers, sealed: distinct(entries.flatMap(tagsOf)) }
+  return { erasedMs: findErasureTimeMs(log), keepers, sealed: distinct(entries.flatMap(tagsOf)) }
 }
 
 function withSuccessors(reader: Reader, member: number): number[] {
@@ -63,6 +69,7 @@ const distinct = (list: readonly Uint8Array[]): Uint8Array[] =>
 /** So many tags fit in one entry. */
 const TAGS_PER_ENTRY = 1_000
 
+/** Stores sealed blocks of a former account in the institution's own chart. */
 export async function storeSupplement(
   parts: { client: Client; packs: PackKeyStore; member: number },
   account: Uint8Array,
@@ -81,7 +88,7 @@ async function storeVersion(
 ): Promise<void> {
   const subject = client.signer().id
   const { head, chart } = await followChartLog(client, subject, { signal })
-  const record = supplementOf(subject, account)
+  const record = supplementRecordId(subject, account)
   const entry: EntryInput = {
     record,
     version: historyOf(chart, record).length + 1,

@@ -35,7 +35,7 @@ import { createTagDictionary } from '../../privacy/tags.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import type { Backups } from '../backup/backups.ts'
 import {
-  institutionTagKeyOf,
+  readInstitutionTagKey,
   isInstitutionChart,
 } from '../../institution/charts/institution-tag-key.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
@@ -86,8 +86,8 @@ export class Tombstones {
   readonly #byAccount = new Map<string, Tombstone>()
   readonly #accountsByBlock = new Map<Block, string[]>()
   /** Account → the blocks that the ledger lacks. */
-  readonly #unsecured = new Map<string, Block[]>()
-  /** Each names an account and the former ones whose choice it has been given. */
+  readonly #notOnLedger = new Map<string, Block[]>()
+  /** The finished transfers of refusals, each named by the new account and its former ones. */
   readonly #carried = new Set<string>()
   /** By the same names, the accounts whose refusals wait for the vote on a protocol. */
   readonly #awaitingVote = new Map<string, { subject: Uint8Array; formers: readonly Tombstone[] }>()
@@ -99,7 +99,7 @@ export class Tombstones {
   #beyondRepair: readonly Uint8Array[] | undefined
   /** The network's protocol when the waiting refusals were last tried. */
   #protocol = 0
-  #isSwept = false
+  #hasCarriedAll = false
 
   constructor(parts: Parts) {
     this.#parts = parts
@@ -110,13 +110,13 @@ export class Tombstones {
         schedule: VOTE_SCHEDULE,
         failure: 'the refusals of patients who have returned could not be carried over',
         pass: () => this.#carryAfterVote(),
-        isDone: () => this.#isSwept,
+        isDone: () => this.#hasCarriedAll,
       },
     ]
   }
 
   #pass(): Promise<void> {
-    return this.#locks.run('secure', () => this.#secure())
+    return this.#locks.run('secure', () => this.#backUpToLedger())
   }
 
   /** Why nobody can be enrolled, if the files are the cause. It looks again, in case of a repair. */
@@ -148,21 +148,24 @@ export class Tombstones {
       await mayAnswer()
       // One account that fails must not keep the others waiting.
       const failures: unknown[] = []
-      const onFailure = (error: unknown): void => void failures.push(error)
+      const onFailure = (error: unknown): void => {
+        failures.push(error)
+      }
       for await (const { subject } of keys.tagKeys(onFailure)) {
         signal.throwIfAborted()
-        if (!isInstitutionChart(client, subject)) await this.#precede([subject]).catch(onFailure)
+        if (!isInstitutionChart(client, subject))
+          await this.#findFormersAndCarryRefusals([subject]).catch(onFailure)
       }
       if (failures.length > 0) throw failures[0]
       await writeDurably(mark, '')
     }
-    this.#isSwept = true
+    this.#hasCarriedAll = true
   }
 
   /** Stores all that a successor needs to recognize those who are erased, now or later. */
   async prepareHandover(): Promise<void> {
     await this.#keepInstitutionKey()
-    await this.#locks.run('secure', () => this.#secure())
+    await this.#locks.run('secure', () => this.#backUpToLedger())
   }
 
   /** Opens every tombstone again, because the tag key of a predecessor has arrived. */
@@ -172,13 +175,17 @@ export class Tombstones {
     })
   }
 
+  /**
+   * Lists the erased accounts that fit a person's identity, or that came before a group of merged
+   * accounts.
+   */
   async answer({ kind, value }: TombstoneRequest): Promise<TombstoneAnswer> {
     await this.#catchUp()
     if (this.#byAccount.size === 0) return []
     const found =
       kind === 'person'
-        ? this.#fitting({ ...value.identity, notes: value.notes })
-        : await this.#precede(value)
+        ? this.#findByIdentity({ ...value.identity, notes: value.notes })
+        : await this.#findFormersAndCarryRefusals(value)
     return found.flatMap(({ account, erasedMs, blocks }) =>
       erasedMs === null
         ? []
@@ -198,27 +205,28 @@ export class Tombstones {
   async findFormerAccounts(group: readonly Uint8Array[]): Promise<Uint8Array[]> {
     await this.#catchUp()
     if (this.#byAccount.size === 0) return []
-    return (await this.#precede(group)).map(({ account }) => account)
+    return (await this.#findFormersAndCarryRefusals(group)).map(({ account }) => account)
   }
 
-  #fitting(claim: PatientIdentity): Tombstone[] {
+  #findByIdentity(claim: PatientIdentity): Tombstone[] {
     const accounts = searchBlocks(claim).flatMap((block) => this.#accountsByBlock.get(block) ?? [])
     return [...new Set(accounts)]
       .map((account) => this.#byAccount.get(account)!)
       .filter(({ blocks }) => fitsClaim(blocks, claim))
   }
 
-  /** The former accounts of a merged group. Each account gets the refusals of its own. */
-  async #precede(group: readonly Uint8Array[]): Promise<Tombstone[]> {
+  /** Finds the former accounts of a merged group, and gives each account the refusals of its own. */
+  async #findFormersAndCarryRefusals(group: readonly Uint8Array[]): Promise<Tombstone[]> {
     const subject = group[0]!
     const identities = await Promise.all(group.map((id) => this.#parts.keys.patients.identity(id)))
     const isOther = ({ account }: Tombstone): boolean => !equalBytes(account, subject)
-    const fitting = identities.map((identity) => this.#fitting(identity).filter(isOther))
+    const fitting = identities.map((identity) => this.#findByIdentity(identity).filter(isOther))
     for (const [at, formers] of fitting.entries()) await this.#carry(group[at]!, formers)
     const merged = group.slice(1).flatMap((id) => this.#byAccount.get(toHex(id)) ?? [])
     return [...new Set([...fitting.flat(), ...merged])]
   }
 
+  /** Carries refusals once, or notes that they wait for a vote. */
   async #carry(subject: Uint8Array, formers: readonly Tombstone[]): Promise<void> {
     if (formers.length === 0) return
     const { logger } = this.#parts
@@ -227,7 +235,7 @@ export class Tombstones {
       if (this.#carried.has(name)) return
       const parts = {
         ...this.#parts,
-        remainsOf: (account: Uint8Array) => this.#remainsOf(account),
+        remainsOf: (account: Uint8Array) => this.#readRemains(account),
       }
       const accounts = formers.map(({ account }) => account)
       if (await carryRefusals(parts, subject, accounts)) {
@@ -243,7 +251,7 @@ export class Tombstones {
     })
   }
 
-  async #remainsOf(account: Uint8Array): Promise<AccountRemains> {
+  async #readRemains(account: Uint8Array): Promise<AccountRemains> {
     const { erasedMs = null, blocks = [] } = this.#byAccount.get(toHex(account)) ?? {}
     const tagKey = await this.#parts.keys.tagKey(account)
     const tags = tagKey && createTagDictionary(tagKey)
@@ -293,9 +301,10 @@ export class Tombstones {
     const ledger = await readTombstone(client, account, { signal })
     // Only the file of an erased account has blocks of its own.
     if (ledger === undefined || ledger.erasedMs === null) return true
-    return (await this.#open(account, ledger)).some(isKeyBlock)
+    return (await this.#unsealBlocks(account, ledger)).some(isKeyBlock)
   }
 
+  /** Indexes the tombstones that were added since the last call, or all of them the first time. */
   #catchUp(): Promise<void> {
     const { added } = this.#parts.keys.tombstones
     return this.#locks.run('index', async () => {
@@ -312,6 +321,7 @@ export class Tombstones {
     })
   }
 
+  /** Reads an account's tombstone from its file and the ledger, and indexes it by its blocks. */
   async #index(account: Uint8Array): Promise<void> {
     const { client, keys } = this.#parts
     const file = await keys.tombstones.change(account, async (before) => {
@@ -321,20 +331,20 @@ export class Tombstones {
     })
     if (!file?.ledger) return
     const name = toHex(account)
-    const onLedger = new Set(await this.#open(account, file.ledger))
+    const onLedger = new Set(await this.#unsealBlocks(account, file.ledger))
     const lacking = file.blocks.map(toHex).filter((block) => !onLedger.has(block))
     // The file's own key is certain, so it comes first.
     const blocks = new Set([...file.blocks.map(toHex), ...onLedger])
     this.#byAccount.set(name, { account, erasedMs: file.ledger.erasedMs, blocks })
     for (const block of blocks)
       this.#accountsByBlock.set(block, [...(this.#accountsByBlock.get(block) ?? []), name])
-    if (lacking.length > 0) this.#unsecured.set(name, lacking)
+    if (lacking.length > 0) this.#notOnLedger.set(name, lacking)
   }
 
-  async #open(account: Uint8Array, { keepers, sealed }: LedgerPart): Promise<Block[]> {
+  async #unsealBlocks(account: Uint8Array, { keepers, sealed }: LedgerPart): Promise<Block[]> {
     const { client, keys } = this.#parts
     const institutionKeys = await Promise.all([
-      institutionTagKeyOf(keys, client.signer()),
+      readInstitutionTagKey(keys, client.signer()),
       ...keepers.slice(1).map((predecessor) => keys.tagKey(predecessor)),
     ])
     return openBlocks(
@@ -349,7 +359,7 @@ export class Tombstones {
     const { client, keys, backups, mayAnswer } = this.#parts
     const own = client.signer()
     await mayAnswer()
-    const key = await institutionTagKeyOf(keys, own)
+    const key = await readInstitutionTagKey(keys, own)
     if ((await keys.tagKey(own.id)) === undefined) {
       await keys.putTagKey(own.id, key)
       backups.changed(own.id)
@@ -358,20 +368,20 @@ export class Tombstones {
   }
 
   /** Makes each tombstone survive the loss of this folder. */
-  async #secure(): Promise<void> {
+  async #backUpToLedger(): Promise<void> {
     const { client, keys, member, signal } = this.#parts
     await this.#catchUp()
-    if (this.#unsecured.size === 0) return
+    if (this.#notOnLedger.size === 0) return
     // A fingerprint key alone waits until something else has begun the institution's own chart.
-    const hasOnlyKeys = [...this.#unsecured.values()].flat().every(isKeyBlock)
+    const hasOnlyKeys = [...this.#notOnLedger.values()].flat().every(isKeyBlock)
     if (hasOnlyKeys && (await keys.tagKey(client.signer().id)) === undefined) return
     const key = await this.#keepInstitutionKey()
-    for (const [name, lacking] of this.#unsecured) {
+    for (const [name, lacking] of this.#notOnLedger) {
       const account = fromHex(name)
       const tags = sealBlocks(key, account, inStoringOrder(lacking))
       await storeSupplement({ client, packs: keys.packs, member }, account, tags, signal)
       await keys.tombstones.add(account)
-      this.#unsecured.delete(name)
+      this.#notOnLedger.delete(name)
     }
   }
 }

@@ -1,4 +1,7 @@
-/** How much the ledger takes: in one chart before protocol 3, and in one import. */
+/**
+ * Measures packs against the ledger's size limits: that of one import and, before protocol 3, that
+ * of a whole chart.
+ */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import type { Client } from '../../client/create-client.ts'
 import { packLabelsOf, type EntryInput } from '../../client/packs/plan-packs.ts'
@@ -15,8 +18,8 @@ import { retry } from '../core/retry.ts'
 type Pack = readonly EntryInput[]
 
 /** Ledger bytes besides the labels, at most: of a row, of an entry, and of a format 1 record's id. */
-const SPARE_BYTES = { pack: 1024, entry: 8, original: 54 } as const
-/** Of each import, when an input needs several. */
+const OVERHEAD_BYTES = { pack: 1024, entry: 8, original: 54 } as const
+/** The size of each import, when an input needs several. */
 const PART_BYTES = 1_000_000
 
 const protocols = new WeakMap<Client, number>()
@@ -35,20 +38,21 @@ export const hasChartLimit = async (client: Client): Promise<boolean> =>
 
 const sum = (sizes: readonly number[]): number => sizes.reduce((total, size) => total + size, 0)
 
-const labelBytesOf = ({ random }: Client, pack: Pack, kinds: readonly LabelKind[]): number =>
+const measureLabelBytes = ({ random }: Client, pack: Pack, kinds: readonly LabelKind[]): number =>
   encode(packLabels, packLabelsOf(pack, kinds, random)).length
 
+/** Estimates a pack's bytes on the ledger besides its labels, from above. */
 export const spareBytesOf = (entries: Pack): number =>
-  SPARE_BYTES.pack +
+  OVERHEAD_BYTES.pack +
   sum(
     entries.map(
-      ({ continues }) => SPARE_BYTES.entry + (continues === true ? SPARE_BYTES.original : 0),
+      ({ continues }) => OVERHEAD_BYTES.entry + (continues === true ? OVERHEAD_BYTES.original : 0),
     ),
   )
 
 /** Whether so many packs fit, whatever they hold; by default, in one import. */
-export const surelyFit = (packs: number, room: number = CHART_LIMITS.bytesMax): boolean =>
-  packs * TRANSACTION_LIMITS.transactionBytesMax <= room
+export const surelyFit = (packs: number, freeBytes: number = CHART_LIMITS.bytesMax): boolean =>
+  packs * TRANSACTION_LIMITS.transactionBytesMax <= freeBytes
 
 /** Refuses before any upload if the labels, and `spareBytes` besides, would not fit. */
 export async function requireRoom(
@@ -58,12 +62,14 @@ export async function requireRoom(
   kinds: readonly LabelKind[],
   spareBytes = 0,
 ): Promise<void> {
-  const room = CHART_LIMITS.bytesMax - log.head.bytes - spareBytes
-  if (packs.length === 0 || surelyFit(packs.length, room) || !(await hasChartLimit(client))) return
-  if (sum(packs.map((pack) => labelBytesOf(client, pack, kinds))) > room) throw chartFull(log)
+  const freeBytes = CHART_LIMITS.bytesMax - log.head.bytes - spareBytes
+  if (packs.length === 0 || surelyFit(packs.length, freeBytes) || !(await hasChartLimit(client)))
+    return
+  if (sum(packs.map((pack) => measureLabelBytes(client, pack, kinds))) > freeBytes)
+    throw chartFull(log)
 }
 
-/** The packs of each import. What fits in one import stays together, and so appears at once. */
+/** Divides packs into imports. What fits in one stays together, and so becomes visible at once. */
 export async function divideImports<P extends Pack>(
   client: Client,
   packs: readonly P[],
@@ -71,7 +77,7 @@ export async function divideImports<P extends Pack>(
 ): Promise<P[][]> {
   const isMeasured = !surelyFit(packs.length) && !(await hasChartLimit(client))
   const sizes = packs.map((pack) =>
-    isMeasured ? labelBytesOf(client, pack, kinds) + spareBytesOf(pack) : 0,
+    isMeasured ? measureLabelBytes(client, pack, kinds) + spareBytesOf(pack) : 0,
   )
   const bytesMax = sum(sizes) <= CHART_LIMITS.bytesMax ? Infinity : PART_BYTES
   const imports: P[][] = []
@@ -89,7 +95,10 @@ export async function divideImports<P extends Pack>(
   return imports
 }
 
-/** Whether the chart will have an index, to which the last transaction adds only some of the packs. */
+/**
+ * Whether the ledger's index of this chart will lag after the import. Only a large chart has one,
+ * and the import's last transaction adds only some of the packs to it.
+ */
 export async function leavesBacklog(
   client: Client,
   { head }: ChartLog,
@@ -99,7 +108,7 @@ export async function leavesBacklog(
   if (packs.length <= 2) return false
   let { bytes } = head
   for (const pack of packs) {
-    bytes += labelBytesOf(client, pack, kinds) + spareBytesOf(pack)
+    bytes += measureLabelBytes(client, pack, kinds) + spareBytesOf(pack)
     if (bytes > VOLUME_LIMITS.undividedBytes) return !(await hasChartLimit(client))
   }
   return false

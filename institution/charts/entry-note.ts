@@ -29,7 +29,7 @@ export type EntryNote = Infer<typeof noteSchema>
 
 export const encodeNote = (note: EntryNote): Uint8Array => encode(noteSchema, note)
 
-/** Undefined for a note that another program wrote. */
+/** Decodes a note, or returns undefined if another program wrote it. */
 export function decodeNote(bytes: Uint8Array): EntryNote | undefined {
   try {
     return decode(noteSchema, bytes)

@@ -7,8 +7,9 @@ import { genesisAccountId } from '../../primitives/genesis.ts'
 import { hash } from '../../primitives/hash.ts'
 
 /**
- * It is derived from the operator's seal key, so the first import need not wait for its backup. The
- * custodian keeps it and backs it up soon after, because the operator key may be rotated.
+ * Derives the first tag key from the operator's seal key, so the first import need not wait for its
+ * backup. The custodian keeps it and backs it up soon after, because the operator key may be
+ * rotated.
  */
 export function firstInstitutionTagKey({ id, sealKeys }: Account): Uint8Array {
   invariant(sealKeys !== undefined, "the account has the institution's seal key")
@@ -16,7 +17,7 @@ export function firstInstitutionTagKey({ id, sealKeys }: Account): Uint8Array {
 }
 
 /** The tag key of the institution's own chart, or the one that it would get now. */
-export async function institutionTagKeyOf(
+export async function readInstitutionTagKey(
   keys: { tagKey(subject: Uint8Array): Promise<Uint8Array | undefined> },
   institution: Account,
 ): Promise<Uint8Array> {

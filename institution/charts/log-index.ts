@@ -1,4 +1,7 @@
-/** Look-ups in a followed log. Each index is built on first use, and then reads only new rows. */
+/**
+ * Finds a chart's entries by tag, and the times at which its records were closed. Each index is
+ * built on first use, and then reads only the log's new rows.
+ */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
 import { tagsOf, type Chart, type ChartEntry } from '../../primitives/calls/chart-log.ts'
@@ -20,16 +23,17 @@ class LogIndex {
   /** The entries that have or had a tag. Most tags have only one. */
   readonly #byTag = new Map<string, ChartEntry | ChartEntry[]>()
   readonly #closedMs = new Map<string, number>()
+  /** How many entries, or rows, each index has read. */
   readonly #done = { entries: 0, relabellings: 0, closings: 0 }
 
   everTagged({ chart, rows, head }: ChartLog, tag: Uint8Array): readonly ChartEntry[] {
     const done = this.#done
-    while (done.entries < chart.entries.length) {
-      const entry = chart.entries[done.entries++]!
+    for (; done.entries < chart.entries.length; done.entries++) {
+      const entry = chart.entries[done.entries]!
       for (const each of firstTagsOf(entry)) this.#add(each, entry)
     }
-    while (done.relabellings < head.revision) {
-      const { change } = rows[done.relabellings++]!
+    for (; done.relabellings < head.revision; done.relabellings++) {
+      const { change } = rows[done.relabellings]!
       if (change.kind === 'relabel') this.#addRelabelled(chart, change.value)
     }
     const found = this.#byTag.get(bytesToText(tag)) ?? []
@@ -38,8 +42,8 @@ class LogIndex {
 
   /** Record → when a withdrawal or an erasure last named it. */
   closings({ rows, head }: ChartLog): ReadonlyMap<string, number> {
-    while (this.#done.closings < head.revision) {
-      const { change, timeMs } = rows[this.#done.closings++]!
+    for (; this.#done.closings < head.revision; this.#done.closings++) {
+      const { change, timeMs } = rows[this.#done.closings]!
       if (change.kind !== 'withdrawal' && change.kind !== 'erasure') continue
       for (const each of change.value.records) this.#closedMs.set(bytesToText(each), Number(timeMs))
     }
@@ -65,14 +69,14 @@ class LogIndex {
 
 const indexes = new WeakMap<Chart, LogIndex>()
 
-function indexOf({ chart }: ChartLog): LogIndex {
+function getOrCreateIndex({ chart }: ChartLog): LogIndex {
   if (!indexes.has(chart)) indexes.set(chart, new LogIndex())
   return indexes.get(chart)!
 }
 
 /** The entries, in any state, that have or had a tag. The list only grows at its end. */
 export const everTagged = (log: ChartLog, tag: Uint8Array): readonly ChartEntry[] =>
-  indexOf(log).everTagged(log, tag)
+  getOrCreateIndex(log).everTagged(log, tag)
 
 /** Of the live entries with a tag, the one that got it last. */
 export const newestTagged = (log: ChartLog, tag: Uint8Array): ChartEntry | undefined =>
@@ -82,8 +86,11 @@ export const newestTagged = (log: ChartLog, tag: Uint8Array): ChartEntry | undef
 
 /** When a withdrawal or an erasure last named a record. */
 export const closedMsOf = (log: ChartLog, record: Uint8Array): number | undefined =>
-  indexOf(log).closings(log).get(bytesToText(record))
+  getOrCreateIndex(log).closings(log).get(bytesToText(record))
 
-/** False only if no entry is closed. It spares most charts the index of tags. */
+/**
+ * Whether a record may be withdrawn or erased. This cheap test spares most charts the index of
+ * tags.
+ */
 export const hasClosedRecords = (log: ChartLog): boolean =>
-  log.head.erased || log.chart.isClosed || indexOf(log).closings(log).size > 0
+  log.head.erased || log.chart.isClosed || getOrCreateIndex(log).closings(log).size > 0

@@ -77,8 +77,11 @@ export async function findDamagedPacks(
   }
 }
 
-/** Adds what the nodes cannot know: whether the custodian still has the keys. */
-export async function lossOf(
+/**
+ * Works out which entries of a damaged pack do not open. The nodes cannot know whether the
+ * custodian still has the keys.
+ */
+export async function assessLoss(
   client: Client,
   custodian: CustodianFiles,
   damaged: DamagedPack,
@@ -89,10 +92,8 @@ export async function lossOf(
     entry: historyOf(chart, fromHex(each.record)).find(({ version }) => version === each.version)!,
   }))
   let lacksKeys = false
-  for (const [{ pack }, list] of groupBy(
-    damaged.lacksShares ? all : [],
-    ({ entry }) => entry.pack,
-  )) {
+  const withoutShares = damaged.lacksShares ? all : []
+  for (const [{ pack }, list] of groupBy(withoutShares, ({ entry }) => entry.pack)) {
     const held = new Set((await custodian.packNotes(pack)).map(({ slot }) => slot))
     lacksKeys ||= list.some(({ entry }) => !held.has(entry.slot))
   }
@@ -100,25 +101,43 @@ export async function lossOf(
   return { damaged, lacksKeys, entries }
 }
 
-/** A version that was sent again, corrected or withdrawn is no longer missed. Nor is a backup copy. */
+/**
+ * Whether the loss of this version matters. A version that was sent again, corrected or withdrawn
+ * is no longer missed. Nor is a backup copy.
+ */
 const isMissed = (entry: ChartEntry): boolean =>
   entry.state === 'live' &&
   newestOf(entry) === entry &&
   (!isInternal(flagsOf(entry)) || isInternalOf('held', entry))
 
+function lossState(damaged: DamagedPack, isAccepted: boolean): LostRecord['state'] {
+  if (isAccepted) return 'accepted'
+  return damaged.awaited.length > 0 || damaged.undoable ? 'unreachable' : 'lost'
+}
+
+interface NamedTag {
+  readonly name: string
+  readonly meaning: TagMeaning
+}
+
 /** Returns a function that gives the first of these names whose tag an entry has. */
-function namer(
+function createTagNamer(
   tagKey: Uint8Array | undefined,
-  names: readonly (readonly [string, TagMeaning])[],
+  names: readonly NamedTag[],
 ): (entry: ChartEntry) => string | null {
   if (tagKey === undefined) return () => null
   const { tagOf } = createTagDictionary(tagKey)
-  const ranks = new Map(names.map(([, meaning], at) => [toHex(tagOf(meaning)), at]))
-  return (entry) =>
-    names[Math.min(...tagsOf(entry).flatMap((tag) => ranks.get(toHex(tag)) ?? []))]?.[0] ?? null
+  const ranks = new Map(names.map(({ meaning }, at) => [toHex(tagOf(meaning)), at]))
+  return (entry) => {
+    const found = tagsOf(entry).flatMap((tag) => ranks.get(toHex(tag)) ?? [])
+    return found.length === 0 ? null : names[Math.min(...found)]!.name
+  }
 }
 
-/** By patient, and then by time. A tag can only be recognised, so `importers` must name further sources. */
+/**
+ * Describes the lost records, ordered by patient and time. A tag can be tested against a name but
+ * not read, so `importers` must name any further sources.
+ */
 export async function describeLosses(
   { client, member }: Institution,
   custodian: CustodianFiles,
@@ -126,14 +145,18 @@ export async function describeLosses(
   importers: readonly string[],
 ): Promise<LostRecord[]> {
   const [directory] = await getDirectories(client, { members: [member] })
-  const writers = (directory?.staff ?? []).map(
-    ({ name, account }) => [name, writtenBy(toHex(account))] as const,
-  )
-  const types = RESOURCE_TYPES.map((type) => [type, typeAndCodes(type, [])[0]!] as const)
-  const imported = (value: string) => [value, { kind: 'source', ...IMPORTER, value }] as const
+  const writers = (directory?.staff ?? []).map(({ name, account }) => ({
+    name,
+    meaning: writtenBy(toHex(account)),
+  }))
+  const types = RESOURCE_TYPES.map((type) => ({ name: type, meaning: typeAndCodes(type, [])[0]! }))
+  const imported = (value: string): NamedTag => ({
+    name: value,
+    meaning: { kind: 'source', ...IMPORTER, value },
+  })
   const sources = [
     ...[...importers, 'FHIR gateway', 'portal'].map(imported),
-    ['HL7 v2 or C-CDA', HAS_KEYS] as const,
+    { name: 'HL7 v2 or C-CDA', meaning: HAS_KEYS },
     imported(IMPORTER.value),
   ]
   const records: LostRecord[] = []
@@ -142,11 +165,10 @@ export async function describeLosses(
     const { chart, rows } = await followChartLog(client, fromHex(subject))
     const tagKey = await custodian.tagKey(chart.subject)
     const identity = tagKey && (await custodian.identity(chart.subject))
-    const typeOf = namer(tagKey, types)
-    const sourceOf = namer(tagKey, sources)
-    const writerOf = namer(tagKey, writers)
+    const typeOf = createTagNamer(tagKey, types)
+    const sourceOf = createTagNamer(tagKey, sources)
+    const writerOf = createTagNamer(tagKey, writers)
     for (const { damaged, entries } of own) {
-      const isAwaited = damaged.awaited.length > 0 || damaged.undoable
       for (const { entry, accepted } of entries.filter((each) => isMissed(each.entry))) {
         records.push({
           subject,
@@ -158,7 +180,7 @@ export async function describeLosses(
           source: sourceOf(entry),
           writer: writerOf(entry),
           storedAt: new Date(Number(rows[entry.position]!.timeMs)).toISOString(),
-          state: accepted ? 'accepted' : isAwaited ? 'unreachable' : 'lost',
+          state: lossState(damaged, accepted),
         })
       }
     }

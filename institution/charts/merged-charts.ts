@@ -6,7 +6,7 @@ import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { readStoredChart, type PackParts } from './stored-chart.ts'
 
-/** Leaves out those that are being erased. */
+/** Lists the accounts that are merged with this one, except those that are erased or about to be. */
 export async function otherAccounts(parts: PackParts, subject: Uint8Array): Promise<Uint8Array[]> {
   const { merged = [] } = (await readStoredChart(parts, subject)).log
   const others: Uint8Array[] = []

@@ -45,20 +45,23 @@ export function unlessDamaged(error: unknown): undefined {
   throw error
 }
 
-/** Leaves out the entries whose key or blob is missing or damaged. */
+/**
+ * Yields each entry's descriptor and content. Leaves out the entries whose key or blob is missing
+ * or damaged.
+ */
 export async function* readEntries(
   parts: ReadParts,
   entries: readonly ChartEntry[],
 ): AsyncGenerator<ReadEntry> {
   const pause = gently(parts.signal, FULL_SPEED)
   for await (const { entry, open } of findEntries(parts, entries)) {
-    const read = await contentOf(parts, open).catch(unlessDamaged)
+    const read = await readContent(parts, open).catch(unlessDamaged)
     if (read !== undefined) yield { entry, ...read }
     await pause()
   }
 }
 
-async function contentOf(
+async function readContent(
   { client, signal }: ReadParts,
   open: () => OpenedEntry,
 ): Promise<Omit<ReadEntry, 'entry'>> {
@@ -88,12 +91,12 @@ export async function* findEntries(
   const { client, packs, signal } = parts
   const lists = [...groupBy(entries, (entry) => toHex(entry.pack.pack))]
   // Packs that follow each other are usually in the same compacted pack.
-  const blobs = new LRUCache<string, Promise<Lookup | undefined>>({ max: DOWNLOADS_AT_ONCE })
+  const blobs = new LRUCache<string, Promise<EntryFinder | undefined>>({ max: DOWNLOADS_AT_ONCE })
   const load = async (list: readonly ChartEntry[], row: PackBlobs | null | undefined) => {
     const held = await packs.getIntact(list[0]!.pack.pack)
     if (!held || !row) return []
     const { blob } = row.compacted ?? row
-    if (!blobs.has(blob)) blobs.set(blob, lookupIn(parts, row).catch(unlessDamaged))
+    if (!blobs.has(blob)) blobs.set(blob, downloadPack(parts, row).catch(unlessDamaged))
     const find = await blobs.get(blob)
     const { pack } = held
     const keys = new Map(held.entries.map(({ slot, key }) => [slot, key]))
@@ -114,17 +117,21 @@ export async function* findEntries(
     const params = { packs: page.map(([pack]) => pack) }
     const { items } = await client.callSigned('index_packs', params, { signal })
     for (let at = 0; at < page.length; at += DOWNLOADS_AT_ONCE) {
-      const some = page.slice(at, at + DOWNLOADS_AT_ONCE)
-      yield* (await Promise.all(some.map(([, list], i) => load(list, items[at + i])))).flat()
+      const batch = page.slice(at, at + DOWNLOADS_AT_ONCE)
+      const found = await Promise.all(batch.map(([, list], i) => load(list, items[at + i])))
+      yield* found.flat()
     }
   }
 }
 
 type PackBlobs = NonNullable<RpcIndexPacks['items'][number]>
-type Lookup = (entry: ChartEntry) => ServedEntry | undefined
+type EntryFinder = (entry: ChartEntry) => ServedEntry | undefined
 
-/** In a compacted pack an entry has another slot, and is found by its record and version. */
-async function lookupIn({ client, signal }: ReadParts, row: PackBlobs): Promise<Lookup> {
+/**
+ * Downloads a pack, and returns a function that finds an entry in it. In a compacted pack an entry
+ * has another slot, and is found by its record and version.
+ */
+async function downloadPack({ client, signal }: ReadParts, row: PackBlobs): Promise<EntryFinder> {
   const { blob, size } = row.compacted ?? row
   const stored = { blob: bytesOf('blob', blob, 32), size: BigInt(size) }
   const bySlot = entriesInPack(await download(client, stored, signal))
@@ -135,7 +142,7 @@ async function lookupIn({ client, signal }: ReadParts, row: PackBlobs): Promise<
   return ({ key, version }) => byVersion.get(toHex(key) + version)
 }
 
-/** The bytes are not checked here: each entry is authenticated by its key. */
+/** Downloads a whole blob. The bytes are not checked here: each entry is authenticated by its key. */
 export async function download(
   client: Client,
   stored: BlobRef,

@@ -19,11 +19,14 @@ export interface RecordScope {
   readonly source: { readonly system: string; readonly value: string }
 }
 
-/** Each step of a write looks a name up again. The ids last only as long as that write's scope. */
+/** Caches ids for as long as a write's scope lasts, because each of its steps looks a name up again. */
 const derivedIds = new WeakMap<RecordScope, Map<string, Uint8Array>>()
 const DERIVED_IDS_MAX = 1024
 
-/** A resource takes the first of its ids, counted by `attempt`, that nobody else has registered. */
+/**
+ * Derives a format 1 record id from a resource's name. A resource takes the first of its ids,
+ * counted by `attempt`, that nobody else has registered.
+ */
 export function recordIdOf(scope: RecordScope, name: string, attempt: number): Uint8Array {
   if (attempt > 0) return deriveRecordId(scope, name, attempt)
   let ids = derivedIds.get(scope)
@@ -55,6 +58,7 @@ export function hasContent(tags: TagDictionary, known: RpcRecordVersion, digest:
   )
 }
 
+/** Whether this institution registered the version, for this subject. */
 export function isOwn(client: Client, subject: Uint8Array, known: RpcRecordVersion): boolean {
   return known.subject === toHex(subject) && known.registrar === toHex(client.signer().id)
 }
@@ -75,8 +79,9 @@ export async function findRecord(
 }
 
 /**
- * Oldest first, and none of a patient whom another institution enrolled. The institution's own node
- * needs no proof: proofs need a certificate, and writes go on without one.
+ * Reads a record's versions, oldest first. It finds none of a patient whom another institution
+ * enrolled. No proof is asked of the institution's own node: proofs need a certificate, and writes
+ * go on without one.
  */
 export async function versionsOf(client: Client, record: Uint8Array): Promise<RpcRecordVersion[]> {
   const asked = { record: toHex(record), order: 'oldest', consistency: 'linearizable' } as const
@@ -96,7 +101,10 @@ export async function hasRecords(client: Client, subject: Uint8Array): Promise<b
   return items.length > 0
 }
 
-/** Its tag is the same each time, and reveals nothing to a party without the tag key. */
+/**
+ * Builds a tag meaning from any values. Its tag is the same each time, and reveals nothing to a
+ * party without the tag key.
+ */
 export function secretOf(
   kind: 'resource' | 'content' | 'import' | 'link' | 'stay',
   parts: readonly (string | number)[],

@@ -14,11 +14,16 @@ export class RecordNames {
     this.#resources = resources
   }
 
-  /** A rule that names a record by its sender's id must still hold where the record id is used. */
+  /**
+   * Adds the senders' names of a resource, and of those that it cites, to its `otherNames`. A rule
+   * that names a record by its sender's id must still hold where the record id is used.
+   */
   withFormerNames(resource: PlannedResource): PlannedResource {
     const otherNames = { ...resource.otherNames }
     const add = (name: string, record: string): void => {
-      const former = this.#named(record).filter((each) => recordIdIn(each.name) === undefined)
+      const former = this.#findByRecordId(record).filter(
+        (each) => recordIdIn(each.name) === undefined,
+      )
       if (former.length === 0) return
       otherNames[name] = [...new Set([...(otherNames[name] ?? []), ...former.flatMap(tagNames)])]
     }
@@ -27,7 +32,8 @@ export class RecordNames {
     return Object.keys(otherNames).length === 0 ? resource : { ...resource, otherNames }
   }
 
-  #named(name: string): readonly RememberedResource[] {
+  /** Finds the remembered resources of the record that a name such as `Type/recordId` means. */
+  #findByRecordId(name: string): readonly RememberedResource[] {
     const key = entryKeyIn(name)
     if (key === undefined) return []
     if (this.#byKey === undefined) {

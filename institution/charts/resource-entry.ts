@@ -25,8 +25,8 @@ export type EntryContent = Omit<EntryInput, 'record' | 'version' | 'continues' |
 export type Tagger = (meaning: TagMeaning) => Uint8Array
 
 /**
- * Derives each tag once. The dictionary, which may be a wallet's, remembers only types and codes:
- * the other kinds grow with every resource.
+ * Returns a function that derives tags and caches them. The dictionary, which may be a wallet's, is
+ * told only of types and codes, because the other kinds grow with every resource.
  */
 export function taggerOf(tags: TagDictionary): Tagger {
   // By system, kind and value. Joining them into one key would cost more than the look-ups.
@@ -44,7 +44,7 @@ export function taggerOf(tags: TagDictionary): Tagger {
   }
 }
 
-/** What the tag says by which a rule names one resource, such as `Condition/7`. */
+/** The meaning of the tag that names one resource, such as `Condition/7`, as a consent rule may. */
 export const instanceOf = (value: string): TagMeaning => ({
   kind: 'instance',
   system: REFERENCE_SYSTEM,
@@ -85,13 +85,23 @@ export function withAllergyMark<T extends Pick<EntryInput, 'tags' | 'confidentia
   return { ...labels, tags: isDue ? [...tags, ALLERGY_MARK] : tags }
 }
 
+/** Repeats a tag that names a resource for each other name of that resource. */
+function underOtherNames(facet: TagMeaning, { otherNames }: FhirResource): TagMeaning[] {
+  if (facet.system !== REFERENCE_SYSTEM) return []
+  const names = otherNames?.[facet.value]
+  return Array.isArray(names) ? names.map((value: string) => ({ ...facet, value })) : []
+}
+
 function pregnancyEndTags({ resourceType, bytes }: FhirResource): TagMeaning[] {
   if (!PREGNANCY_TYPES.includes(resourceType)) return []
   const month = findEndMonth(resourceOf(bytes) ?? {})
   return month === undefined ? [] : [endsPregnancyIn(month)]
 }
 
-/** With a `source`, it looks for every kind of label. Throws `IMPORT_RESOURCE_TOO_LARGE`. */
+/**
+ * Builds a resource's entry. With a `source`, it has every kind of label. Throws
+ * `IMPORT_RESOURCE_TOO_LARGE`.
+ */
 export function resourceEntry(
   resource: FhirResource & {
     readonly moreTags?: readonly TagMeaning[]
@@ -123,15 +133,12 @@ export function resourceEntry(
     ...typeAndCodes(resourceType, codes),
     ...facets,
     ...(resource.moreTags ?? []),
-    ...facets.flatMap((facet) => {
-      const names = facet.system === REFERENCE_SYSTEM && resource.otherNames?.[facet.value]
-      return Array.isArray(names) ? names.map((value: string) => ({ ...facet, value })) : []
-    }),
-    ...(isSettled && JUDGED_TYPES.includes(resourceType) ? [SUMMARY_RULE] : []),
-    ...(summary ? pregnancyEndTags(resource) : []),
-    ...(source === undefined ? [] : [{ kind: 'source', ...source } as const]),
-    ...(by?.writerAccount === undefined ? [] : [writtenBy(by.writerAccount)]),
+    ...facets.flatMap((facet) => underOtherNames(facet, resource)),
   ]
+  if (isSettled && JUDGED_TYPES.includes(resourceType)) meanings.push(SUMMARY_RULE)
+  if (summary) meanings.push(...pregnancyEndTags(resource))
+  if (source !== undefined) meanings.push({ kind: 'source', ...source })
+  if (by?.writerAccount !== undefined) meanings.push(writtenBy(by.writerAccount))
   const tags = [...new Set(meanings.map(tagOf))]
   if (resourceType === 'AllergyIntolerance' && confidentiality === 'R') tags.push(ALLERGY_MARK)
   if (tags.length > ENTRY_TAGS_MAX) throw tooManyTags()
@@ -162,7 +169,7 @@ export function resourceEntry(
   }
 }
 
-/** Also flags the entries that others among them need in the emergency summary. */
+/** Adds to the emergency summary the entries that those in it need, such as a culture's specimen. */
 export function withSummaryFlags<T extends EntryContent & { readonly known: KnownResource }>(
   entries: readonly T[],
 ): readonly T[] {

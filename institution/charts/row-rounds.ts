@@ -1,4 +1,7 @@
-/** Asks the institution's own node for the rows of all concurrent requests, in one `visit_rows`. */
+/**
+ * Batches reads of the ledger: what concurrent requests ask of the institution's own node leaves in
+ * one `visit_rows` call, a round.
+ */
 import { setImmediate } from 'node:timers/promises'
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import { followChartLog, followWith } from '../../client/charts/log-cache.ts'
@@ -18,7 +21,7 @@ export type AskNode = <T>(
 type Question = Partial<RpcParams<'visit_rows'>>
 type Answer = RpcResult<'visit_rows'>
 
-/** The number of open requests bounds the queue. */
+/** Rounds without limits of their own. The number of open requests bounds their queue. */
 export const UNBOUNDED_ROUNDS = {
   itemsMax: Infinity,
   bytesMax: Infinity,
@@ -70,7 +73,10 @@ export class RowRounds {
     this.#ask = ask
   }
 
-  /** Of at most `ROW_LIMITS.keysEach` state keys, in hex. Undefined without the own node. */
+  /**
+   * Reads at most `ROW_LIMITS.keysEach` state keys, given in hex. Undefined if the own node cannot
+   * be asked.
+   */
   async values(keys: readonly string[]): Promise<Answer | undefined> {
     return (
       (await this.#join({ keys })) ??
@@ -78,11 +84,12 @@ export class RowRounds {
     )
   }
 
-  /** False also if the node did not say. */
+  /** Whether the node confirms the account's read-back approval. False if it did not say. */
   async confirmsReadBack(account: string): Promise<boolean> {
     return (await this.#join({ readBack: [account] }))?.readBack?.includes(account) === true
   }
 
+  /** Follows a chart's log. Callers share one read until its question leaves. */
   log(id: Uint8Array): Promise<ChartLog> {
     const subject = toHex(id)
     const log: Promise<ChartLog> =
@@ -99,9 +106,12 @@ export class RowRounds {
     return log
   }
 
-  /** The questions of one turn of the event loop leave together. */
+  /** Adds a question to the next round. The questions of one turn of the event loop leave together. */
   async #join(question: Question, beforeLeaving?: () => void): Promise<Answer | undefined> {
-    await (this.#gathering ??= setImmediate().then(() => (this.#gathering = undefined)))
+    this.#gathering ??= setImmediate().then(() => {
+      this.#gathering = undefined
+    })
+    await this.#gathering
     beforeLeaving?.()
     return performance.now() < this.#unsupportedUntilMs ? undefined : this.#rounds.join(question, 0)
   }

@@ -1,7 +1,10 @@
 /**
- * Seals the copy of a stay into the descriptor of the version that it was made from
- * (docs/reference/spec/packs.md#copies-of-stays). The copy is no record, so nothing lists or counts
- * it, and it is replicated, replaced and erased with that version.
+ * Studies read a copy of a hospital stay that leaves out its sensitive secondary diagnoses. This
+ * seals that copy into the descriptor of the Encounter's version
+ * (docs/reference/spec/packs.md#copies-of-stays).
+ *
+ * The copy is no record, so nothing lists or counts it, and it is replicated, replaced and erased
+ * with that version.
  */
 import { hkdfSync } from 'node:crypto'
 import type { EntryInput } from '../../client/packs/plan-packs.ts'
@@ -48,7 +51,11 @@ export const revokesStayCopy = (
   stored?.state === 'live' &&
   hasStayCopy(tags, stored)
 
-function keyOf(tags: TagDictionary, { key, version }: Version, salt: Uint8Array): Uint8Array {
+function deriveCopyKey(
+  tags: TagDictionary,
+  { key, version }: Version,
+  salt: Uint8Array,
+): Uint8Array {
   const secret = tags.tagOf(secretOf('stay', ['key', toHex(key), version]))
   return new Uint8Array(hkdfSync('sha256', secret, salt, '', KEY_BYTES))
 }
@@ -70,7 +77,7 @@ export function stayCopySealer(tags: TagDictionary, random: Pick<Random, 'bytes'
     const padded = Buffer.alloc(Math.ceil(plain.length / STEP_BYTES) * STEP_BYTES, ' ')
     plain.copy(padded)
     const salt = random.bytes(SALT_BYTES)
-    const sealed = Buffer.concat([salt, encryptOnce(keyOf(tags, place, salt), padded)])
+    const sealed = Buffer.concat([salt, encryptOnce(deriveCopyKey(tags, place, salt), padded)])
     const member = Buffer.from(`,"stayMemo":"${sealed.toString('base64url')}"}`)
     const descriptor = concatBytes(entry.descriptor.subarray(0, -1), member)
     if (descriptor.length + MEMO_ROOM_BYTES > PACK_BYTES.descriptorMax) return entry
@@ -80,7 +87,10 @@ export function stayCopySealer(tags: TagDictionary, random: Pick<Random, 'bytes'
   }
 }
 
-/** For an entry that `hasStayCopy`. Throws if its descriptor does not hold the copy. */
+/**
+ * Decrypts the copy of an entry for which `hasStayCopy` holds. Throws if its descriptor lacks the
+ * copy.
+ */
 export function openStayCopy(
   tags: TagDictionary,
   entry: Version,
@@ -88,7 +98,7 @@ export function openStayCopy(
 ): StayCopy {
   const [, text = ''] = /,"stayMemo":"([\w-]+)"/.exec(Buffer.from(descriptor).toString()) ?? []
   const sealed = Buffer.from(text, 'base64url')
-  const key = keyOf(tags, entry, sealed.subarray(0, SALT_BYTES))
+  const key = deriveCopyKey(tags, entry, sealed.subarray(0, SALT_BYTES))
   const plain = decryptOnce(key, sealed.subarray(SALT_BYTES))
   return JSON.parse(Buffer.from(plain).toString()) as StayCopy
 }

@@ -1,4 +1,8 @@
-/** What one account holds in both formats, as the importer needs to know it. */
+/**
+ * An importer's view of one account's records in both formats: entries of packs, and the older
+ * format 1 records, which are called originals here. It finds the record that a resource belongs
+ * to.
+ */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import type { Client } from '../../client/create-client.ts'
 import type { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
@@ -87,7 +91,10 @@ export async function canPack(
   }
 }
 
-/** One request unless `log` is given, and one more for each thousand format 1 records. */
+/**
+ * Reads a chart, once for all steps of a write. One request unless `log` is given, and one more for
+ * each thousand format 1 records.
+ */
 export const readStoredChart = (
   parts: PackParts,
   subject: Uint8Array,
@@ -161,6 +168,7 @@ export class StoredChart {
     return entry && this.byId(recordIdInChart(this.log.chart, entry))
   }
 
+  /** Finds the record that a source's name for a resource leads to, or the place for a new one. */
   byName(scope: RecordScope, name: string): ChartRecord {
     const named = this.#namedById(scope, name)
     if (named !== undefined) return named
@@ -181,19 +189,15 @@ export class StoredChart {
 
   /** As `byName`, but a resource that release 0.1.0 stored under another name keeps that record. */
   find(scope: RecordScope, { name, former }: Naming): ChartRecord {
-    const id =
-      former === undefined || former.name === name
-        ? undefined
-        : this.#formatOneId(scope, former.name)
-    if (id !== undefined) {
-      const found = this.byId(id)
-      const newest = found.original!.versions.findLastIndex(
-        ({ registrar }) => registrar === this.#self,
-      )
-      if (former!.isUnique || hasDigest(scope, found.original!, newest + 1, [former!.digest]))
-        return found
-    }
-    return this.byName(scope, name)
+    if (former === undefined || former.name === name) return this.byName(scope, name)
+    const id = this.#formatOneId(scope, former.name)
+    if (id === undefined) return this.byName(scope, name)
+    const found = this.byId(id)
+    const original = found.original!
+    const newest = original.versions.findLastIndex(({ registrar }) => registrar === this.#self)
+    const isSameResource =
+      former.isUnique || hasDigest(scope, original, newest + 1, [former.digest])
+    return isSameResource ? found : this.byName(scope, name)
   }
 
   /**
@@ -234,23 +238,27 @@ export class StoredChart {
         : original !== undefined && hasDigest(scope, original, content.value, digests)
     // Closed versions are the oldest of their record.
     const firstLive = isCurrent ? packed.findIndex(({ state }) => state === 'live') : -1
-    for (const entry of firstLive < 0 ? packed : [...packed.slice(0, firstLive), packed.at(-1)!]) {
-      const noteBytes = () => this.noteOf(entry)
-      add(entry.state, {
-        level: levelOf(entry),
-        async isSame() {
-          const bytes = await noteBytes()
-          const note = bytes && decodeNote(bytes)
-          return note !== undefined && isSame(note)
-        },
-        async findKeys() {
-          const bytes = await noteBytes()
-          const changedMs = (bytes && decodeNote(bytes)?.changedMs) ?? undefined
-          return bytes && (changedMs === undefined ? {} : { changedMs: Number(changedMs) })
-        },
-      })
-    }
+    const compared = firstLive < 0 ? packed : [...packed.slice(0, firstLive), packed.at(-1)!]
+    for (const entry of compared) add(entry.state, this.#packedVersion(entry, isSame))
     return { live, closed }
+  }
+
+  /** Describes an entry for the version rules. Its note is read only if they ask. */
+  #packedVersion(entry: ChartEntry, hasSameContent: (note: EntryNote) => boolean): StoredVersion {
+    return {
+      level: levelOf(entry),
+      isSame: async () => {
+        const bytes = await this.noteOf(entry)
+        const note = bytes && decodeNote(bytes)
+        return note !== undefined && hasSameContent(note)
+      },
+      findKeys: async () => {
+        const bytes = await this.noteOf(entry)
+        if (bytes === undefined) return undefined
+        const changedMs = decodeNote(bytes)?.changedMs ?? null
+        return changedMs === null ? {} : { changedMs: Number(changedMs) }
+      },
+    }
   }
 
   /** Whether the loss of this version was accepted. */
@@ -267,7 +275,7 @@ export class StoredChart {
     return (await this.notesOf(entry.pack.pack)).get(entry.slot)
   }
 
-  /** By slot, for the entries whose keys the custodian has. */
+  /** Asks the custodian for a pack's notes, by slot. It has them for the entries whose keys it has. */
   notesOf(pack: Uint8Array): Promise<Map<number, Uint8Array>> {
     const { client, door: custodian } = this.parts
     const name = bytesToText(pack)

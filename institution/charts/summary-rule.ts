@@ -18,14 +18,20 @@ export const JUDGED_TYPES: readonly string[] = [
   ...'CarePlan Condition Consent Flag Immunization RelatedPerson ServiceRequest'.split(' '),
 ]
 
-/** A specimen that opened without its restricted culture would give that culture away. */
+/**
+ * Whether a record may bring related ones into the summary. A restricted one may not. A specimen
+ * that opened without its restricted culture would give that culture away.
+ */
 export const mayBringOthers = (labels: { readonly confidentiality: Confidentiality }): boolean =>
   labels.confidentiality !== 'R' && labels.confidentiality !== 'V'
 
 /** The types that can state a pregnancy or its end. */
 export const PREGNANCY_TYPES: readonly string[] = ['Condition', 'Observation', 'Procedure']
 
-/** Outlives the record, so that its erasure does not bring a pregnancy back. '' is an unknown month. */
+/**
+ * The tag of a record that ends a pregnancy in this month, or '' if that is unknown. The tag
+ * outlives the record, so that an erasure does not bring the pregnancy back.
+ */
 export const endsPregnancyIn = (month: string): TagMeaning => ({
   kind: 'source',
   system: 'urn:stele:pregnancy-end',

@@ -22,17 +22,21 @@ import { hasTag } from '../../primitives/calls/record-links.ts'
 
 const AUTHOR_TYPES = ['Practitioner', 'PractitionerRole', 'Organization', 'Device', 'RelatedPerson']
 
-/** Part of the format. If a key of `keysOf` changes, so must the version: older entries are then opened. */
+/**
+ * The tag of a match key, by which a later HL7 message finds a record. It is part of the format: if
+ * the keys change, so must the version in `system`, and older entries are then opened instead.
+ */
 export const keyed = (value: string): TagMeaning => ({
   kind: 'source',
   system: 'urn:stele:key:1',
   value,
 })
+/** Tags every entry that has tags for its match keys. */
 export const HAS_KEYS = keyed('all')
 const DOCUMENT_ONLY = keyed('document only')
 export const typed = (type: string): TagMeaning => typeAndCodes(type, [])[0]!
 
-/** What lets a later message find the resource without opening any other. */
+/** Lists the tags that let a later message find the resource without opening any other. */
 export const keyTagsOf = (resource: Resource): TagMeaning[] => [
   HAS_KEYS,
   ...(isDocumentOnly(resource) ? [DOCUMENT_ONLY] : []),
@@ -68,7 +72,10 @@ export class TaggedChart {
     return newest([this.tagged(instanceOf(reference)), own], 1)
   }
 
-  /** The tags of a closed record still tell whether it had one of the keys. */
+  /**
+   * Whether this id belongs to a closed record of the update rules that had none of these keys. A
+   * closed record's tags still tell that.
+   */
   isRetired(reference: string, keys: readonly string[]): boolean {
     const versions = this.tagged(instanceOf(reference))
     if (!versions.some((each) => newestOf(each).state !== 'live' && this.isMerged(each)))
@@ -77,6 +84,7 @@ export class TaggedChart {
     return !versions.some((entry) => meanings.some((each) => this.has(entry, each)))
   }
 
+  /** Whether a withdrawn or erased record had this match key. */
   hasClosed(type: string, key: string): boolean {
     return this.tagged(keyed(`${type} ${key}`)).some((each) => newestOf(each).state !== 'live')
   }
@@ -101,7 +109,10 @@ export class TaggedChart {
     return newest([this.tagged(typed(type))], type === 'Patient' ? 1 : Infinity)
   }
 
-  /** Also if it was closed since. If its key is lost, it should be stored again. */
+  /**
+   * Whether `Type/id` was stored, even if it was closed since. False if its key is lost, so that it
+   * is stored again.
+   */
   async wasStored(reference: string): Promise<boolean> {
     const entry = this.tagged(instanceOf(reference)).at(-1)
     if (entry?.state !== 'live') return entry !== undefined
@@ -157,7 +168,7 @@ export const jsonOf = ({ bytes }: { readonly bytes: Uint8Array }): Resource =>
 
 /** Raises a resource to a packed level, and through the custodian all that cites it. */
 export function atLeast<T extends PlannedResource>(given: T, floor: number): T {
-  const stayCopy = given.stayCopy && isClosed(floor) && carriedCopy(given.stayCopy)
+  const stayCopy = given.stayCopy && isClosed(floor) ? carriedCopy(given.stayCopy) : undefined
   const resource = stayCopy ? { ...given, stayCopy } : given
   const bits = packLevel(resource) | floor
   if (bits === packLevel(resource)) return resource

@@ -7,9 +7,12 @@ import { groupBy } from '../../primitives/group-by.ts'
 /** A version that this institution has stored, compared with the resource at hand. */
 export interface StoredVersion {
   readonly level: Confidentiality
-  /** It has the same content. */
+  /** Whether it has the same content as the resource. */
   isSame(): Promise<boolean>
-  /** Undefined if the custodian has no keys for it. */
+  /**
+   * Returns the sender's time of change, which is kept with the keys. Undefined if the custodian
+   * has none.
+   */
   findKeys(): Promise<{ readonly changedMs?: number } | undefined>
 }
 

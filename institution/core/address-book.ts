@@ -41,39 +41,49 @@ const snapshot = struct({
   items: array(item, { max: 64 }),
 })
 type Snapshot = Infer<typeof snapshot>
-type Place = Pick<Snapshot, 'epoch' | 'height'>
+type LedgerPosition = Pick<Snapshot, 'epoch' | 'height'>
 
-const isBefore = (a: Place, b: Place): boolean =>
+const isBefore = (a: LedgerPosition, b: LedgerPosition): boolean =>
   a.epoch === b.epoch ? a.height < b.height : a.epoch < b.epoch
 
-/** The ledger admits a few hosts that are no URL, such as `999.1.1.1`. One would stop the portal. */
+/**
+ * Whether a record's addresses are valid origins. The ledger admits a few hosts that are no URL,
+ * such as `999.1.1.1`. One would stop the portal.
+ */
 const isUsable = ({ node, portal }: AddressRecord): boolean =>
   [node, portal ?? node].every((text) => URL.canParse(text) && new URL(text).origin === text)
 
 export class AddressBook {
-  /** These members' records are ignored. */
+  /** Addresses from the configuration. They replace these members' records on the ledger. */
   configured: readonly MemberAddress[] = []
   readonly #options: AddressBookOptions
   #snapshot: Snapshot
-  /** By the bytes of member and record, so that an unchanged one keeps its connections. */
+  /** The addresses, keyed by their encoded records, so that an unchanged one keeps its connections. */
   #entries = new Map<string, Entry>()
 
   constructor(options: AddressBookOptions) {
     this.#options = options
     this.#snapshot = { chain: options.chain, epoch: 0, height: 0n, items: [] }
-    this.#take(this.#snapshot)
+    this.#applySnapshot(this.#snapshot)
   }
 
   list(): MemberAddress[] {
     return [...this.configured, ...this.#announced().map(({ address }) => address)]
   }
 
-  /** Returns whether the records changed. Any node may answer, but none can bring old ones back. */
+  /**
+   * Reads the members' records with proofs. Returns whether the records changed. Any node may
+   * answer, but none can bring old ones back.
+   */
   async refresh(client: Client, options: SignedOptions = {}): Promise<boolean> {
-    const places: Place[] = []
+    const places: LedgerPosition[] = []
     const prove = async (keys: Uint8Array[]): Promise<(Uint8Array | undefined)[]> => {
       const values = new Map<string, Uint8Array | undefined>()
-      const keep = (key: Uint8Array, value: Uint8Array | undefined, place: Place): void => {
+      const keep = (
+        key: Uint8Array,
+        value: Uint8Array | undefined,
+        place: LedgerPosition,
+      ): void => {
         values.set(toHex(key), value)
         places.push(place)
       }
@@ -89,17 +99,17 @@ export class AddressBook {
     })
     if (places.some((place) => isBefore(place, this.#snapshot))) return false
     const { epoch, height } = places.reduce((a, b) => (isBefore(a, b) ? b : a))
-    return this.#take({ chain: client.chain.id, epoch, height, items })
+    return this.#applySnapshot({ chain: client.chain.id, epoch, height, items })
   }
 
-  /** For `load` at the next start, when the own node may be down. */
+  /** Encodes the records, so that `load` has them at the next start even if the own node is down. */
   save(): string {
     return toHex(encode(snapshot, this.#snapshot))
   }
 
   load(saved: string): void {
     const found = decode(snapshot, fromHex(saved))
-    if (equalBytes(found.chain, this.#options.chain)) this.#take(found)
+    if (equalBytes(found.chain, this.#options.chain)) this.#applySnapshot(found)
   }
 
   /** The `given` nodes and then the announced ones, which `combine` joins anew after a change. */
@@ -131,12 +141,13 @@ export class AddressBook {
     )
   }
 
-  #take(next: Snapshot): boolean {
+  /** Switches to a snapshot, and returns whether any usable record changed. */
+  #applySnapshot(next: Snapshot): boolean {
     this.#snapshot = next
     const entries = new Map<string, Entry>()
     for (const each of this.#withOwn(next.items).filter(({ record }) => isUsable(record))) {
       const key = toHex(encode(item, each))
-      entries.set(key, this.#entries.get(key) ?? this.#entryOf(each.member, each.record))
+      entries.set(key, this.#entries.get(key) ?? this.#createEntry(each.member, each.record))
     }
     if (String([...entries.keys()]) === String([...this.#entries.keys()])) return false
     this.#entries = entries
@@ -152,7 +163,7 @@ export class AddressBook {
     return [...others, { member: own, record }].toSorted((a, b) => a.member - b.member)
   }
 
-  #entryOf(member: number, { node, portal, authorities }: AddressRecord): Entry {
+  #createEntry(member: number, { node, portal, authorities }: AddressRecord): Entry {
     const { chain, ca } = this.#options
     const to = (kind: 'node' | 'portal', origin: string): typeof fetch =>
       memberFetch({ kind, origin, chain: toHex(chain), member, authorities }, ca)

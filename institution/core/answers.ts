@@ -1,6 +1,6 @@
 /** Lets the steps of one write share what they ask of the node. The ledger refuses what is stale. */
 export interface SharedAnswers {
-  /** By question. Without it, every step asks for itself. */
+  /** The cached answers, by question. Without this map, every step asks for itself. */
   readonly answers?: Map<string, unknown>
 }
 
@@ -9,6 +9,7 @@ export const withAnswers = <Parts extends object>(parts: Parts): Parts & SharedA
   answers: new Map(),
 })
 
+/** Returns the cached answer to a question, and calls `ask` only the first time. */
 export function askOnce<T>({ answers }: SharedAnswers, question: string, ask: () => T): T {
   if (answers === undefined) return ask()
   if (!answers.has(question)) answers.set(question, ask())

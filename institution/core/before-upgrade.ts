@@ -1,4 +1,7 @@
-/** Lets work on charts rest while the network has none. */
+/**
+ * Ignores the errors that calls about charts give until the members have voted for protocol 2,
+ * which brings charts.
+ */
 import { errorCode } from '../../primitives/error.ts'
 
 /** Rethrows, unless the upgrade vote is missing or the node still runs release 0.1.0. */

@@ -3,7 +3,7 @@ import type { Client } from '../../client/create-client.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import { freeBytesOf } from '../../storage/disk-space.ts'
 
-/** `text` never holds personal data: probes need no token. */
+/** One result of /readyz. `text` never holds personal data: probes need no token. */
 export interface HealthCheck {
   readonly name: string
   readonly ok: boolean
@@ -40,6 +40,7 @@ export async function checkNode(client: Client): Promise<HealthCheck> {
   }
 }
 
+/** Explains an error to the operator, if the node's TLS certificate caused it. */
 export function certificateProblem(error: unknown): string | undefined {
   const isOurs = error instanceof SteleError && error.code === 'CLIENT_UNREACHABLE'
   const code = isOurs ? error.details['certificate'] : undefined
@@ -48,7 +49,10 @@ export function certificateProblem(error: unknown): string | undefined {
   return `the node's TLS certificate cannot be verified (${code}); ${next}`
 }
 
-/** Leaves room for the writes that are under way, and for erasures. */
+/**
+ * Below this, the storage check fails. Leaves room for the writes that are under way, and for
+ * erasures.
+ */
 const FREE_MIB_MIN = 64
 
 export function judgeStorage(freeBytes: bigint): HealthCheck {

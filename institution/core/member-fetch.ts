@@ -12,7 +12,7 @@ import { SteleError } from '../../primitives/error.ts'
 export interface AnnouncedServer {
   readonly kind: 'node' | 'portal'
   readonly origin: string
-  /** In hex. */
+  /** The chain's id, in hex. */
   readonly chain: string
   readonly member: number
   readonly authorities: readonly Uint8Array[]
@@ -23,7 +23,7 @@ interface Identity {
   readonly member?: unknown
 }
 
-const QUESTIONS = {
+const IDENTITY_REQUESTS = {
   node: { path: '/rpc', method: 'POST', content: { body: encodeRequest(1, 'node_info', {}) } },
   portal: { path: '/settings.json', method: 'GET', content: {} },
 } as const
@@ -32,28 +32,32 @@ const TIMEOUT_MS = 10_000
 
 const toPem = (der: Uint8Array): string => new X509Certificate(der).toString()
 
-/** `ca` is the file of the authorities that this institution trusts for every member. */
+/**
+ * Returns a `fetch` for one announced server. `ca` is the file of the authorities that this
+ * institution trusts for every member.
+ */
 export function memberFetch(server: AnnouncedServer, ca: string | undefined): typeof fetch {
-  let trusting: typeof fetch | undefined
+  let tlsFetch: typeof fetch | undefined
   let isConfirmed = false
   const send: typeof fetch = (input, init) => {
-    trusting ??= connectionOptions({ ca, authorities: server.authorities.map(toPem) }).fetch
-    return trusting(input, { ...init, redirect: 'error' })
+    tlsFetch ??= connectionOptions({ ca, authorities: server.authorities.map(toPem) }).fetch
+    return tlsFetch(input, { ...init, redirect: 'error' })
   }
   return async (input, init) => {
-    if (new URL(String(input)).origin !== server.origin) throw foreign(server)
+    if (new URL(String(input)).origin !== server.origin) throw foreignServerError(server)
     if (!isConfirmed) await confirm(server, send, init?.signal)
     isConfirmed = true
     return send(input, init)
   }
 }
 
+/** Asks the server whose it is, and throws unless it names the expected chain and member. */
 async function confirm(
   server: AnnouncedServer,
   send: typeof fetch,
   signal?: AbortSignal | null,
 ): Promise<void> {
-  const { path, method, content } = QUESTIONS[server.kind]
+  const { path, method, content } = IDENTITY_REQUESTS[server.kind]
   const request = {
     url: server.origin + path,
     method,
@@ -65,14 +69,17 @@ async function confirm(
   try {
     answer = JSON.parse(new TextDecoder().decode((await exchange(request, send)).body))
   } catch (error) {
-    throw error instanceof SyntaxError || error instanceof SteleError ? foreign(server) : error
+    throw error instanceof SyntaxError || error instanceof SteleError
+      ? foreignServerError(server)
+      : error
   }
   const said = server.kind === 'node' ? answer?.result : answer
-  if (said?.chain !== server.chain || said.member !== server.member) throw foreign(server)
+  if (said?.chain !== server.chain || said.member !== server.member)
+    throw foreignServerError(server)
 }
 
 /** Fails as `fetch` does, so that callers count the member as unreachable and try the next. */
-function foreign({ member, origin }: AnnouncedServer): Error {
+function foreignServerError({ member, origin }: AnnouncedServer): Error {
   const cause = new SteleError({
     code: 'CUSTODIAN_ADDRESS_FOREIGN',
     message: 'the server does not belong to the member that announced it',

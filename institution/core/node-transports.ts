@@ -18,8 +18,8 @@ export const tlsFromEnvironment = (): NodeAccess => ({
 })
 
 /**
- * The configuration wins over the environment. Only the first node gets the token, since the
- * others belong to other institutions.
+ * Creates a transport for each URL. The configuration wins over the environment. Only the first
+ * node gets the token, since the others belong to other institutions.
  */
 export function nodeTransports(
   urls: readonly string[],

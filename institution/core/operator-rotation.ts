@@ -14,8 +14,11 @@ import type { CustodianConfig } from '../../custodian-api/config/config.ts'
 
 const SCHEDULE = { firstMs: 1_000, intervalMs: 1_000, retryMs: 5_000 }
 
-/** Changes when the file is replaced, written or given another mode. Undefined if it is unreadable. */
-function versionOf(path: string): Promise<string | undefined> {
+/**
+ * Returns a text that changes when the file is replaced, written or given another mode. Undefined
+ * if it is unreadable.
+ */
+function readFileVersion(path: string): Promise<string | undefined> {
   return stat(path).then(
     ({ ino, size, ctimeMs }) => `${ino} ${size} ${ctimeMs}`,
     // Reading the file then reports the cause.
@@ -36,7 +39,7 @@ export function operatorKeyTask(
   /** The version of the file that was found to hold the key in use. */
   let inUse: string | undefined
   async function pass(): Promise<void> {
-    const version = await versionOf(config.operator)
+    const version = await readFileVersion(config.operator)
     if (version !== undefined && version === inUse) return
     const installed = String(parseKeystore(await readKeystore(config.operator)).public['sign'])
     if (installed === toHex(account.signer.publicKey)) {

@@ -62,7 +62,7 @@ export interface PolicyDraft {
   readonly gains: readonly string[]
 }
 
-const names = (text: string, role: Role): boolean => text.includes(`"${role}"`)
+const namesRole = (text: string, role: Role): boolean => text.includes(`"${role}"`)
 
 /** The rule after its effect, for `roles` in place of `model`, and only within `scope`. */
 function copyConditions(rule: PolicyRule, model: Role, { roles, scope }: Addition): string {
@@ -71,7 +71,7 @@ function copyConditions(rule: PolicyRule, model: Role, { roles, scope }: Additio
   const copied = rule.text
     .slice(effect.at - rule.at + effect.text.length, -1)
     .replaceAll(ROLE_TEST, (test, operator: string) => {
-      if (!names(test, model)) return test
+      if (!namesRole(test, model)) return test
       return operator === '!=' ? `!(${isNewRole})` : isNewRole
     })
     // What remains tests the role in another way, as in `[…].contains(principal.role)`.
@@ -97,7 +97,29 @@ function canApply(
   })
 }
 
-/** Undefined if there is nothing to add. A role that a permit already names is left as it is. */
+/** Copies the rules that name `model`, for the new roles. Empty if no permit would apply to them. */
+function copyRules(
+  rules: readonly PolicyRule[],
+  model: Role,
+  addition: Addition,
+  declared: readonly DeclaredAttribute[],
+  network: Network,
+): string[] {
+  const copies = rules
+    .filter(({ text }) => namesRole(text, model))
+    .map((rule) => ({ effect: rule.effect, conditions: copyConditions(rule, model, addition) }))
+    .filter(
+      ({ effect, conditions }) =>
+        effect === 'forbid' || canApply(conditions, addition.roles[0]!, declared, network),
+    )
+  if (copies.every(({ effect }) => effect === 'forbid')) return []
+  return copies.map(({ effect, conditions }) => `${effect}${conditions};`)
+}
+
+/**
+ * Appends the rules for the new roles to a policy. Undefined if there is nothing to add. A role
+ * that a permit already names is left as it is.
+ */
 export function draftPolicyUpgrade(
   policy: ConsortiumPolicy,
   network: Network,
@@ -105,20 +127,7 @@ export function draftPolicyUpgrade(
   const source = formatPolicyFile(policy)
   const { rules } = parsePolicyFile(source)
   const isDecided = (role: Role): boolean =>
-    rules.some(({ effect, text }) => effect === 'permit' && names(text, role))
-  const copiesFrom = (model: Role, addition: Addition): string[] => {
-    const copies = rules
-      .filter(({ text }) => names(text, model))
-      .map((rule) => ({ effect: rule.effect, conditions: copyConditions(rule, model, addition) }))
-      .filter(
-        ({ effect, conditions }) =>
-          effect === 'forbid' ||
-          canApply(conditions, addition.roles[0]!, policy.attributes, network),
-      )
-    if (copies.every(({ effect }) => effect === 'forbid')) return []
-    return copies.map(({ effect, conditions }) => `${effect}${conditions};`)
-  }
-
+    rules.some(({ effect, text }) => effect === 'permit' && namesRole(text, role))
   const ids = new Set(rules.map(({ id }) => id))
   const added: string[] = []
   const gains: string[] = []
@@ -126,7 +135,7 @@ export function draftPolicyUpgrade(
     const roles = addition.roles.filter((role) => !isDecided(role))
     if (roles.length === 0) continue
     const copies = addition.models
-      .map((model) => copiesFrom(model, { ...addition, roles }))
+      .map((model) => copyRules(rules, model, { ...addition, roles }, policy.attributes, network))
       .find(({ length }) => length > 0)
     if (copies === undefined) continue
     gains.push(`${addition.words}: ${roles.join(', ').replaceAll('-', ' ')}`)

@@ -16,7 +16,7 @@ export interface Reachability {
 
 export interface Preflight {
   readonly safe: boolean
-  /** Why not, one sentence each. */
+  /** Why the change is not safe, one sentence each. */
   readonly reasons: readonly string[]
   readonly before: Quorums
   readonly after: Quorums
@@ -80,10 +80,40 @@ function quorums(voters: readonly number[], up: ReadonlySet<number>): Quorums {
   }
 }
 
+/** Says why the present voters, of which `up` answer, might not make the change final. */
+function findFinalityObstacle(
+  change: MembershipChange,
+  membership: RpcMembership,
+  status: Reachability,
+  up: ReadonlySet<number>,
+): string | undefined {
+  const { voters, reachable, finality } = quorums(membership.voters, up)
+  if (reachable < finality)
+    return `the change cannot become final: ${reachable} of ${voters.length} voters answer, finality needs ${finality}`
+  if (status.finalHeight < membership.asOf.height)
+    return `the change cannot become final: block ${membership.asOf.height} is not either, so of the voters that answer too few attest`
+  if (change.kind !== 'remove') return undefined
+
+  // The present voters certify a removal, and no later block is final before it. The removed node
+  // may never attest, so the others must suffice. With two voters, both are needed in any case.
+  const leaving = leavingNode(change, membership)
+  const others = voters.filter((node) => node !== leaving && up.has(node)).length
+  if (others >= Math.min(finality, voters.length - 1)) return undefined
+  return (
+    `the change becomes final only if node ${leaving} itself attests to it: ` +
+    `${others} of the others answer, finality needs ${finality}; ` +
+    'first start, replace or remove those that are down'
+  )
+}
+
 /**
- * What a change of voters does to the quorums, with the nodes that answer now and have a vote. Unsafe: when the present voters cannot make the change final, or the voters after
- * it could not go on; a node that is to join counts as up once it is (it becomes a voter only when it has caught up). An answer is no attestation: `status` is to be of a time when the
- * block that `membership` is of should be final.
+ * Works out what a change of voters does to the quorums, counting the nodes that answer and whose
+ * votes count. The change is unsafe if the present voters cannot make it final, or those after it
+ * could not go on. A joining node counts as up, because it becomes a voter only when it has caught
+ * up.
+ *
+ * A node that answers may still not attest. So read `status` when the block of `membership` should
+ * be final.
  */
 export function preflight(
   change: MembershipChange,
@@ -108,21 +138,10 @@ export function preflight(
     ...(joining === undefined ? [] : [joining]),
   ]
   const after = quorums(voters, joining === undefined ? up : new Set([...up, joining]))
-  const others = before.voters.filter((node) => node !== leaving && up.has(node)).length
+
   const reasons: string[] = []
-  if (before.reachable < before.finality)
-    reasons.push(
-      `the change cannot become final: ${before.reachable} of ${before.voters.length} voters answer, finality needs ${before.finality}`,
-    )
-  else if (status.finalHeight < membership.asOf.height)
-    reasons.push(
-      `the change cannot become final: block ${membership.asOf.height} is not either, so of the voters that answer too few attest`,
-    )
-  // The voters before a removal certify it, and nothing above it is final earlier: whom it sends away may keep silent for good. Of two voters it takes both all the same.
-  else if (change.kind === 'remove' && others < Math.min(before.finality, before.voters.length - 1))
-    reasons.push(
-      `the change becomes final only if node ${leaving} itself attests to it: ${others} of the others answer, finality needs ${before.finality}; first start, replace or remove those that are down`,
-    )
+  const obstacle = findFinalityObstacle(change, membership, status, up)
+  if (obstacle !== undefined) reasons.push(obstacle)
   if (voters.length === 0) reasons.push('no voter would be left')
   else if (after.reachable < Math.max(after.commit, after.finality))
     reasons.push(

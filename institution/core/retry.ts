@@ -18,7 +18,10 @@ export const IMPORT_DEFAULTS = {
   pauseMs: 250,
 } as const
 
-/** A recovery needs people, and a succession may take hours, so no request waits for either. */
+/**
+ * Whether the error lasts until a recovery or a succession has ended. A recovery needs people, and
+ * a succession may take hours, so no request waits for either.
+ */
 export const awaitsRecovery = (error: unknown): boolean =>
   awaitsSuccession(error) ||
   (error instanceof SteleError && error.details['reason'] === 'CUSTODIAN_KEYS_MISSING') ||
@@ -48,7 +51,10 @@ export async function retryUnawaited<T>(client: Client, attempt: () => Promise<T
   }
 }
 
-/** For an import, which outlasts a busy custodian. Every request to the custodian may be repeated. */
+/**
+ * Wraps a custodian's client so that a request which times out is sent again. An import thus
+ * outlasts a busy custodian. Every request is safe to repeat.
+ */
 export function waitingCustodian(custodian: Institution['door']): Institution['door'] {
   return new Proxy(custodian, {
     get(target, name) {
@@ -57,7 +63,7 @@ export function waitingCustodian(custodian: Institution['door']): Institution['d
       return (...args: unknown[]) => {
         const untilMs = performance.now() + IMPORT_DEFAULTS.patienceMs
         return retryStep(async (): Promise<unknown> => Reflect.apply(member, target, args), {
-          when: (error) => isSilent(error) && performance.now() < untilMs,
+          when: (error) => isTimeout(error) && performance.now() < untilMs,
           pauseMs: IMPORT_DEFAULTS.pauseMs,
         })
       }
@@ -65,5 +71,5 @@ export function waitingCustodian(custodian: Institution['door']): Institution['d
   })
 }
 
-const isSilent = (error: unknown): boolean =>
+const isTimeout = (error: unknown): boolean =>
   error instanceof SteleError && ['SILENT', 'ETIMEDOUT'].includes(String(error.details['reason']))

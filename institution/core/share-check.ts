@@ -24,7 +24,11 @@ export const lossTexts = (losses: readonly Loss[]): string[] => [
 export const losingMembers = (losses: readonly Loss[]): number[] =>
   [...new Set(losses.map(({ member }) => member))].sort((a, b) => a - b)
 
-function unchecked({ members }: RpcMembership, cause: string, isUncertain: boolean): ShareEffects {
+function assumeAllLost(
+  { members }: RpcMembership,
+  cause: string,
+  isUncertain: boolean,
+): ShareEffects {
   const text = `the key shares could not be checked (${cause}), so any member's packs could be lost: first try again, until \`stele custody status --all\` lists them`
   return { ...NO_EFFECTS, losses: members.map(({ member }) => ({ member, text, isUncertain })) }
 }
@@ -35,15 +39,19 @@ async function askOnce(
 ): Promise<ShareEffects> {
   try {
     const custody = await client.callSigned('custody_status', {})
-    if (custody.isPartial) return unchecked(membership, 'the node is still listing its packs', true)
+    if (custody.isPartial)
+      return assumeAllLost(membership, 'the node is still listing its packs', true)
     return assess({ membership, custody, nowMs: client.nowMs() })
   } catch (error) {
     if (!(error instanceof SteleError)) throw error
-    return unchecked(membership, error.code, false)
+    return assumeAllLost(membership, error.code, false)
   }
 }
 
-/** A loss that the operator accepts is returned as a risk. */
+/**
+ * Works out which packs a change of members would endanger or lose. A loss that the operator
+ * accepts is returned as a risk.
+ */
 export async function checkShares(client: Client, question: ShareQuestion): Promise<ShareEffects> {
   const { membership, acceptLoss = [], shouldSettle } = question
   if (!runsProtocol(membership, CHARTS_PROTOCOL)) return NO_EFFECTS

@@ -8,6 +8,7 @@ import type { RpcCustodyStatus, RpcMembership } from '../../primitives/rpc-types
 import { releaseQuorum } from '../../primitives/signed-head.ts'
 import { leavingNode } from './preflight.ts'
 
+/** Packs of one custodian that have the same holders. */
 type Group = RpcCustodyStatus['groups'][number]
 
 export interface Loss {
@@ -172,6 +173,7 @@ function absentCustodians({ groups, members }: RpcCustodyStatus): string[] {
     )
 }
 
+/** Lists the losses and risks that a proposed change of members would bring. */
 export function changeEffects(
   change: MembershipChange,
   { isPlanned, successor }: ChangeTerms,

@@ -2,7 +2,10 @@
 import { SteleError } from '../../primitives/error.ts'
 import type { RpcClusterStatus } from '../../primitives/rpc-types.ts'
 
-/** Returns the error that names such nodes, because one without the protocol would stop at its first block. */
+/**
+ * Returns an error that names the outdated and unreachable nodes, if there are any. A node without
+ * the protocol would stop at its first block.
+ */
 export function findUnreadyNodes(
   { nodes, protocol }: RpcClusterStatus,
   version: number,
@@ -29,7 +32,7 @@ export function findUnreadyNodes(
   })
 }
 
-/** Throws `UPGRADE_NODES_NOT_READY`. */
+/** Throws `UPGRADE_NODES_NOT_READY` unless every node answers and has the protocol. */
 export function requireReady(status: RpcClusterStatus, version: number): void {
   const error = findUnreadyNodes(status, version)
   if (error !== undefined) throw error

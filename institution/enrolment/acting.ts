@@ -3,8 +3,9 @@ import type { Card } from './card-file.ts'
 import { enrol, type EnrolDesk } from './enrolment.ts'
 
 /**
- * On the ledger the account looks like any patient's. The custodian keeps no tag key for it, so it
- * cannot get a chart. Safe to repeat.
+ * Enrols a representative, such as a parent, and returns the account. On the ledger the account
+ * looks like any patient's. The custodian keeps no tag key for it, so it cannot get a chart. Safe
+ * to repeat.
  */
 export async function enrolActing(
   { member, client, door: custodian }: EnrolDesk,

@@ -34,7 +34,10 @@ export const patientOf = ({ bundle }: Pick<Conversion, 'bundle'>): Readonly<Reso
 export const resourcesOf = ({ bundle }: Pick<Conversion, 'bundle'>): Resource[] =>
   valuesAt(JSON.parse(new TextDecoder().decode(bundle)), 'entry.resource') as Resource[]
 
-/** Its only `decided` is the digest under which a decision about these details is remembered. */
+/**
+ * Builds the claim: the identity that a message states for its patient. Its `notes.decided` has one
+ * digest, under which a decision of staff about these details is remembered.
+ */
 export function claimOf({ bundle, patient: facts, sender }: Conversion): PatientIdentity {
   const patient = patientOf({ bundle })
   const person = personOf(patient)
@@ -58,20 +61,23 @@ export function claimOf({ bundle, patient: facts, sender }: Conversion): Patient
 }
 
 /** The other side of each merge, unmerge or change of number. */
-export const othersOf = ({ patient }: Conversion): PatientIdentity[] =>
+export const readOtherPatients = ({ patient }: Conversion): PatientIdentity[] =>
   (patient?.others ?? [])
     .map(({ identifiers, roles }) => toIdentity({ identifiers, notes: roles }))
     .filter(mainNumber)
 
 /** The patient from whom a visit is moved. */
-export const sourceOf = ({ from, name }: VisitMove): PatientIdentity =>
+export const readMoveSource = ({ from, name }: VisitMove): PatientIdentity =>
   toIdentity({ identifiers: from.identifiers, notes: from.roles, names: [name] })
 
-/** Messages that have one of these numbers in common must be applied in order. */
+/**
+ * Collects the record numbers of all patients that a message concerns. Messages that share one must
+ * be applied in order.
+ */
 export function recordNumbersOf(conversion: Conversion): PatientIdentity {
   const claim = claimOf(conversion)
-  const sources = (conversion.moves ?? []).map(sourceOf)
-  const identifiers = [claim, ...othersOf(conversion), ...sources].flatMap((each) =>
+  const sources = (conversion.moves ?? []).map(readMoveSource)
+  const identifiers = [claim, ...readOtherPatients(conversion), ...sources].flatMap((each) =>
     [mainNumber(each) ?? [], recordNumbers(each)].flat(),
   )
   const byDetails = [...claim.sourceIds, { source: 'details', id: claim.notes!.decided[0]! }]
@@ -79,10 +85,14 @@ export function recordNumbersOf(conversion: Conversion): PatientIdentity {
 }
 
 const { rawJSON } = JSON as JSON & { rawJSON(text: string): object }
+/** A JSON reviver that keeps each number as it was written, such as 1.50. */
 const keepDigits = (_key: string, value: unknown, context?: { source: string }): unknown =>
   typeof value === 'number' ? rawJSON(context!.source) : value
 
-/** `change` edits a copy of the conversion's Patient. The original message stays as it is. */
+/**
+ * Returns the conversion with a Patient that `change` has edited. It gets a copy, and the original
+ * message stays as it is.
+ */
 export function withPatient(
   conversion: Conversion,
   change: (patient: Resource) => void,

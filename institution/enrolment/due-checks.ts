@@ -1,7 +1,7 @@
 /** Works through the accounts whose identifiers are not yet checked at the other institutions. */
 import { checkElsewhere } from './identity-elsewhere.ts'
 
-/** These concern one account. Any other cause would fail for the next ones too. */
+/** The causes of a deferral that concern one account. Any other would stop the next ones too. */
 const OF_ONE_ACCOUNT = new Set(['CLAIM_PENDING', 'HANDLE_INVALID', 'CLIENT_SEARCH_TOO_LARGE'])
 
 export interface DueChecks {

@@ -15,8 +15,9 @@ import {
 } from './identity-review.ts'
 
 /**
- * Throws `PATIENT_MISMATCH` for a contradiction, unless `mode` is `confirm`. Another account's
- * identifier goes to the review queue, and passes once that is approved.
+ * Compares an identity with an account's and, as `mode` says, has the custodian remember it. Throws
+ * `PATIENT_MISMATCH` for a contradiction, unless `mode` is `confirm`. Another account's identifier
+ * goes to the review queue, and passes once that is approved.
  */
 export async function claimIdentity(
   custodian: Pick<CustodianDoorClient, 'claimIdentity' | 'reviews'>,
@@ -28,7 +29,7 @@ export async function claimIdentity(
   const result = await custodian.claimIdentity(account, identity, samePerson ? 'check' : mode)
   if (!samePerson && !isContradiction(result)) return result
   const isMixUp = result.differing.length > 0 || identityTerms(identity).length === 0
-  if (!samePerson && isMixUp) throw mismatch(result, account)
+  if (!samePerson && isMixUp) throw mismatchError(result, account)
   const reason = reasonToStop(result, samePerson)
   if (reason !== undefined) {
     const doubt = { reason, about: account, account, identity, others: result.owners }
@@ -55,8 +56,11 @@ export async function wouldAccept(
   return (await findReview(custodian, { reason, about: account, identity }))?.status === 'approved'
 }
 
-/** Names fields and accounts but no values, because errors end up in logs. */
-function mismatch(
+/**
+ * Builds the error for a contradiction. Names fields and accounts but no values, because errors end
+ * up in logs.
+ */
+function mismatchError(
   { differing, owners }: Pick<ClaimResult, 'differing' | 'owners'>,
   account: Uint8Array,
 ): SteleError {

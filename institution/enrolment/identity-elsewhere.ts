@@ -30,7 +30,7 @@ export interface CheckParts {
   readonly signal?: AbortSignal
 }
 
-/** Somebody is waiting at the desk, and the check can be done later. */
+/** A lookup's timeout. Somebody is waiting at registration, and the check can be done later. */
 const LOOKUP_MS = 30_000
 
 /** In place of an error code: no other institution has an index yet. */
@@ -43,11 +43,11 @@ export interface Lookup extends Matches {
 export interface CheckResult {
   /** Patients who were told. */
   readonly claims: number
-  /** If set, the check stays due. */
+  /** Why the check stays due, if it does. */
   readonly deferred: string | undefined
 }
 
-/** A client signs for one institution. */
+/** The shared search of each client, and so of each institution. */
 const searches = new WeakMap<Client, SharedSearch>()
 
 /** Searches for the identifiers that were not checked for her account, if she has one. A failure only defers. */
@@ -65,12 +65,14 @@ export async function lookElsewhere(
   const late = new AbortController()
   const timer = setTimeout(() => late.abort(), LOOKUP_MS)
   const limit = signal === undefined ? late.signal : AbortSignal.any([late.signal, signal])
-  return {
-    terms,
-    ...(await shared.find(terms, limit, minHeight).finally(() => clearTimeout(timer))),
-  }
+  const matches = await shared.find(terms, limit, minHeight).finally(() => clearTimeout(timer))
+  return { terms, ...matches }
 }
 
+/**
+ * Searches the other institutions' indexes for these identifiers. Matches from before a failure are
+ * kept.
+ */
 async function searchOthers(
   client: Client,
   own: number,
@@ -84,7 +86,8 @@ async function searchOthers(
   let isRefused = false
   let lookupsLeft: number | undefined
 
-  async function look(): Promise<string | undefined> {
+  /** Collects the matches, and returns why the search is incomplete, if it is. */
+  async function collectMatches(): Promise<string | undefined> {
     signal.throwIfAborted()
     const others = (await provenHospitals(client, undefined, { signal }, false, minHeight)).filter(
       ({ source, index, gap }) =>
@@ -114,7 +117,7 @@ async function searchOthers(
     if (error instanceof SteleError) return causeOf(error)
     throw error
   }
-  const deferred = await look().catch(onFailure)
+  const deferred = await collectMatches().catch(onFailure)
   const living = handles.filter(({ flagged }) => !flagged)
   const deadAt = handles.filter(({ flagged }) => flagged).map(({ member }) => member)
   return { living, isDead: deadAt.length > 0, deferred, isRefused, deadAt, failedAt, lookupsLeft }
@@ -128,7 +131,10 @@ export async function tellPatients(
 ): Promise<CheckResult> {
   if (living.length === 0 && (unsearched !== undefined || terms.length === 0))
     return { claims: 0, deferred: unsearched }
-  /** Reads before each write, because the custodian and a desk may check one account together. */
+  /**
+   * Changes the account's check. It reads first, because the custodian and staff may check one
+   * account at once.
+   */
   async function update(change: (stored: IdentityCheck) => IdentityCheck): Promise<IdentityCheck> {
     const check = change(await custodian.reviews('check', { account }))
     await custodian.reviews('keepCheck', { account, check })
@@ -191,15 +197,14 @@ export async function checkElsewhere(
     review.account !== null &&
     equalBytes(review.account, account) &&
     lookup.terms.every((term) => identityTerms(review.identity).includes(term))
-  const review = lookup.isDead
-    ? ((await parts.door.reviews('list', {})).find(covers) ??
-      (await parts.door.reviews('open', deathElsewhere(account, account, identity))))
-    : undefined
-  return {
-    ...(await tellPatients(parts, account, lookup)),
-    review,
-    lookupsLeft: lookup.lookupsLeft,
+  let review: Review | undefined
+  if (lookup.isDead) {
+    const reviews = await parts.door.reviews('list', {})
+    review = reviews.find(covers)
+    review ??= await parts.door.reviews('open', deathElsewhere(account, account, identity))
   }
+  const told = await tellPatients(parts, account, lookup)
+  return { ...told, review, lookupsLeft: lookup.lookupsLeft }
 }
 
 /**

@@ -15,7 +15,10 @@ export const REASON_TEXT: Readonly<Record<ReviewReason, string>> = {
   'erased-merge': 'this account is merged with that of a patient who has had everything erased',
 }
 
-/** `samePerson` answers for a duplicate, but not for a death. */
+/**
+ * Says why a claim needs a review, if it does. Staff's `samePerson` excuses a duplicate, but not a
+ * death.
+ */
 export function reasonToStop(
   { owners, isOwnerDead }: ClaimResult,
   samePerson: boolean,
@@ -48,7 +51,7 @@ export async function requireApproval(
   })
 }
 
-/** Unlike `requireApproval`, it opens no review. */
+/** Finds the review of a doubt, without opening one. */
 export async function findReview(
   custodian: Pick<CustodianDoorClient, 'reviews'>,
   { reason, about, identity }: Pick<Doubt, 'reason' | 'about' | 'identity'>,

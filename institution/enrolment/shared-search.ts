@@ -39,7 +39,7 @@ interface Question {
   readonly minHeight: number
 }
 
-/** Sizes count terms. */
+/** The bounds of a shared search. `bytesMax` counts terms here. */
 const LIMITS = {
   itemsMax: SEARCH_LIMITS.termsMax,
   bytesMax: SEARCH_LIMITS.termsMax,
@@ -48,21 +48,24 @@ const LIMITS = {
   waitingMax: 32,
 } as const
 /** A repeated term counts twice in the day's budget. So after a match, this many terms go alone. */
-const ALONE_TERMS = 16 * SEARCH_LIMITS.termsMax
+const UNSHARED_TERMS_AFTER_MATCH = 16 * SEARCH_LIMITS.termsMax
 
-const isConclusive = ({ living, isDead, isRefused }: Searched): boolean =>
+const clearsAllPatients = ({ living, isDead, isRefused }: Searched): boolean =>
   living.length === 0 && !isDead && isRefused !== true
 
 export class SharedSearch {
   readonly #search: Search
   readonly #rounds: Rounds<Question, { found: Searched; isOwn: boolean }>
-  #aloneTerms = 0
+  /** How many more terms are searched without sharing. */
+  #unsharedTermsLeft = 0
 
   /** `search` reports its failures, and an aborted signal, as `deferred`. */
   constructor(search: Search) {
     this.#search = async (terms, signal, isShared, minHeight) => {
       const found = await search(terms, signal, isShared, minHeight)
-      this.#aloneTerms = isConclusive(found) ? this.#aloneTerms - terms.length : ALONE_TERMS
+      this.#unsharedTermsLeft = clearsAllPatients(found)
+        ? this.#unsharedTermsLeft - terms.length
+        : UNSHARED_TERMS_AFTER_MATCH
       return found
     }
     this.#rounds = new Rounds(LIMITS, async (all, signal) => {
@@ -80,14 +83,14 @@ export class SharedSearch {
     minHeight = Infinity,
   ): Promise<Matches> {
     // A death that the first of several searches finds must outlast a timeout in a later one.
-    if (this.#aloneTerms > 0 || terms.length > LIMITS.bytesMax)
+    if (this.#unsharedTermsLeft > 0 || terms.length > LIMITS.bytesMax)
       return this.#search(terms, signal, false, minHeight)
     const shared = await this.#rounds
       .join({ terms, minHeight }, terms.length, signal)
       .catch((error: unknown) => {
         if (!signal.aborted && errorCode(error) !== 'CLIENT_BUSY') throw error
       })
-    if (shared && (shared.isOwn || isConclusive(shared.found))) return shared.found
+    if (shared && (shared.isOwn || clearsAllPatients(shared.found))) return shared.found
     const own = await this.#search(terms, signal)
     // The death may be hers, until the members that reported it have cleared her.
     const isUncleared =

@@ -24,7 +24,10 @@ type Parts = Pick<Institution, 'client' | 'door' | 'member'> & Pick<CheckParts, 
 /** How many enrolments each client has under way. */
 const running = new WeakMap<Client, number>()
 
-/** The same details give the same account. `isConfirmed` allows numbers that another account has. */
+/**
+ * Enrols a patient, backs up her file, and returns her account. The same details give the same
+ * account. `isConfirmed` allows numbers that another account has.
+ */
 export async function enrolUnclaimed(
   institution: Parts,
   identity: PatientIdentity,
@@ -40,8 +43,10 @@ export async function enrolUnclaimed(
     tagKey: new Uint8Array(randomBytes(32)),
   }
   let height: number | undefined
-  const inRound = async (enrolment: Transaction): Promise<number | undefined> =>
-    (height = await enrolInRound(institution, enrolment, identity))
+  const inRound = async (enrolment: Transaction): Promise<number | undefined> => {
+    height = await enrolInRound(institution, enrolment, identity)
+    return height
+  }
   const { client } = institution
   const others = running.get(client) ?? 0
   running.set(client, others + 1)
@@ -84,7 +89,10 @@ async function enrolInRound(
   return height === undefined ? undefined : Number(height)
 }
 
-/** The custodian gives an account the refusals of her former ones before it names those. */
+/**
+ * Has the refusals of her former accounts carried to this one. The custodian does so whenever it is
+ * asked for an account's tombstones.
+ */
 export async function carryRefusals(
   { client, door: custodian }: Parts,
   account: Uint8Array,
@@ -96,8 +104,9 @@ export const isUnclaimed = async (client: Client, account: Uint8Array): Promise<
   (await signKeysOf(client, account)).length === 0
 
 /**
- * Safe to repeat with the same keys. The wallet then calls `finishRecovery` and `fetchTagKey`.
- * Throws `CLIENT_TX_FAILED` with the result `ACCOUNT_CLAIMED` if the account has other keys.
+ * Gives an unclaimed account the keys of the patient's wallet. Safe to repeat with the same keys.
+ * The wallet then calls `finishRecovery` and `fetchTagKey`. Throws `CLIENT_TX_FAILED` with the
+ * result `ACCOUNT_CLAIMED` if the account has other keys.
  */
 export async function claimAccount(
   client: Client,

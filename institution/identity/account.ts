@@ -48,8 +48,9 @@ export interface AccountOptions {
 }
 
 /**
- * Throws `PATIENT_MISMATCH` if the details contradict the account, or need a review. Safe to repeat
- * if the patient has an identifier or a source id. Enrol each patient in one call at a time.
+ * Returns the patient's account, which may be new, or the reason why she gets none. Throws
+ * `PATIENT_MISMATCH` if the details contradict the account, or need a review. Safe to repeat if the
+ * patient has an identifier or a source id. Enrol each patient in one call at a time.
  */
 export async function findOrEnrol(
   parts: Parts,
@@ -106,7 +107,10 @@ export function noAccountError({ reason, accounts }: NoAccount): SteleError {
   return new SteleError({ code: 'PATIENT_MISMATCH', message, details: { account, otherAccounts } })
 }
 
-/** An export of the FHIR API calls the patient by the account id, which contradicts no source. */
+/**
+ * Drops a source id that is the account's own. An export of the FHIR API calls the patient so,
+ * which contradicts no source.
+ */
 export function withoutAccountId(identity: PatientIdentity, account: Uint8Array): PatientIdentity {
   return { ...identity, sourceIds: identity.sourceIds.filter(({ id }) => id !== toHex(account)) }
 }

@@ -25,7 +25,7 @@ const MESSAGES = {
   'one-account': 'both numbers of the unmerge belong to one account',
 } as const
 
-/** It holds no personal data. */
+/** Why a message is held for staff. It has no personal data. */
 export interface PatientDoubt {
   readonly reason: keyof typeof MESSAGES
   readonly message: string
@@ -39,6 +39,7 @@ export type Doubted = { readonly doubt: PatientDoubt }
 /** Where a message is filed. It never confirms a doubtful merge. */
 export type PatientDecision = { readonly account: Uint8Array } | 'new'
 
+/** Builds a doubt about these candidate accounts and differing fields. */
 export function doubted(
   reason: PatientDoubt['reason'],
   among: readonly { readonly account: Uint8Array }[] = [],

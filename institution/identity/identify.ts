@@ -19,22 +19,28 @@ import {
 } from '../../custodian-api/patients/patient-matching.ts'
 import { doubted, type Doubted } from './doubt.ts'
 
+/** What one HL7 message or document says about its patient. */
 export interface Statement {
   readonly claim: PatientIdentity
   /** Whether the sender is the registration system, and may correct. */
   readonly leads: boolean
+  /** The HL7 trigger event, such as A08. */
   readonly event: string
-  /** 0 if the message does not say. */
+  /** When the event happened, or 0 if the message does not say. */
   readonly atMs: number
 }
 
-/** These introduce a person, so other details under a used number are no correction. */
+/** The events that introduce a person. In them, other details under a used number are no correction. */
 const ADMISSION = /^(?:A0[145]|A14|A28)$/
 
+/** Whether the message is older than the details that are known. */
 export const isLate = ({ atMs }: Statement, known: PatientIdentity): boolean =>
   atMs > 0 && atMs < notesOf(known).asOfMs
 
-/** Of two messages with one time, the one whose details are history is the resend. */
+/**
+ * Whether the message repeats one that was applied. Of two messages with one time, the one whose
+ * details are history is the resend.
+ */
 export const isResend = ({ claim, atMs }: Statement, known: PatientIdentity): boolean =>
   atMs > 0 &&
   BigInt(atMs) === notesOf(known).asOfMs &&
@@ -44,6 +50,7 @@ export const isResend = ({ claim, atMs }: Statement, known: PatientIdentity): bo
 export const hasOtherBirthDate = (known: PatientIdentity, claim: PatientIdentity): boolean =>
   compareIdentities(known, claim).differing.includes('birthDate')
 
+/** Picks the patient among the likely accounts, or says that she is new or in doubt. */
 export function identify(
   statement: Statement,
   likely: readonly Candidate[],
@@ -71,18 +78,15 @@ export function identify(
     return doubted('mismatch', likely, ['identifier', ...fields])
   if (!isHolder && !isSameName && fields.length === 0) return doubted('mismatch', likely, ['name'])
   // In an A45, other details may mean that the visit is about to be misfiled a second time.
-  if (leads && isHolder && /^A\d\d$/.test(event) && event !== 'A45') {
-    if (!ADMISSION.test(event) || (isUnnamed(known) && !isUnnamed(claim))) return found
-    if (isLate(statement, known)) {
-      if (isUnnamed(claim) || fields.length < 2) return found
-    } else if (
-      statement.atMs > notesOf(known).asOfMs &&
-      isUnnamed(claim) &&
-      hasOtherBirthDate(known, claim)
-    ) {
-      // The stand-in of a patient who has been named since is in use again.
-      return doubted('mismatch', likely, ['birthDate'])
-    }
+  const mayCorrect = leads && isHolder && /^A\d\d$/.test(event) && event !== 'A45'
+  if (mayCorrect) {
+    const getsHerName = isUnnamed(known) && !isUnnamed(claim)
+    if (!ADMISSION.test(event) || getsHerName) return found
+    if (isLate(statement, known) && (isUnnamed(claim) || fields.length < 2)) return found
+    // The placeholder of a patient who has been named since is in use again.
+    const isPlaceholderReused =
+      statement.atMs > notesOf(known).asOfMs && isUnnamed(claim) && hasOtherBirthDate(known, claim)
+    if (isPlaceholderReused) return doubted('mismatch', likely, ['birthDate'])
   }
   return fields.length === 0 ? found : doubted('mismatch', likely, fields)
 }
@@ -98,15 +102,17 @@ export function isCorrection(statement: Statement, known: PatientIdentity): bool
 }
 
 /**
- * Duplicates come from typing errors and stand-ins, so a merge allows for those. Each side is all
- * the accounts of a patient, and a stand-in hides no name that one of them has had.
+ * Whether two patients are alike enough to merge. Duplicates come from typing errors and
+ * placeholder names, so this allows for those. Each side is all the accounts of a patient, and a
+ * placeholder hides no name that one of them has had.
  */
-export function mayBeOnePerson(...sides: [PatientIdentity[], PatientIdentity[]]): boolean {
-  if (sides[0].some((a) => sides[1].some((b) => isOtherTwin(a, b) || isOtherTwin(b, a))))
-    return false
-  const [a, b] = sides.map((side) =>
-    side.flatMap((each) => realDetails(each) ?? []).reduce(mergeIdentities, NO_IDENTITY),
-  ) as [PatientIdentity, PatientIdentity]
+export function mayBeOnePerson(one: PatientIdentity[], other: PatientIdentity[]): boolean {
+  const areTwins = one.some((a) => other.some((b) => isOtherTwin(a, b) || isOtherTwin(b, a)))
+  if (areTwins) return false
+  const combine = (side: PatientIdentity[]): PatientIdentity =>
+    side.flatMap((each) => realDetails(each) ?? []).reduce(mergeIdentities, NO_IDENTITY)
+  const a = combine(one)
+  const b = combine(other)
   if (a.names.length === 0 || b.names.length === 0 || hasSameName(a, b)) return true
   const { differing } = compareIdentities(a, b)
   const fields = differences(a, b)

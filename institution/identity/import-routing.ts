@@ -71,9 +71,10 @@ export async function findRoutes(
   const addRoute = async (subject: Uint8Array, patient?: PlannedPatient): Promise<void> => {
     routes.push({ subject, patient, tagKey: await requireTagKey(custodian, subject) })
   }
-  if (given !== undefined) requirePatient(client, given)
-  if (given !== undefined) await addRoute(given, plan.requireOnePatient())
-  else if (plan.patients.length === 0) {
+  if (given !== undefined) {
+    requirePatient(client, given)
+    await addRoute(given, plan.requireOnePatient())
+  } else if (plan.patients.length === 0) {
     const message = 'the input names no patient; give the account with --subject'
     throw new SteleError({ code: 'PATIENT_NO_ACCOUNT', message })
   } else {
@@ -87,8 +88,9 @@ export async function findRoutes(
 }
 
 /**
- * When this returns, the custodian has accepted and remembered every routed patient.
- * Throws `FHIR_SEVERAL_PATIENTS`, `PATIENT_MISMATCH` or `USAGE_SUBJECT`.
+ * Finds each patient's account and, with `enrolment`, enrols the unknown ones. When this returns,
+ * the custodian has accepted and remembered every routed patient. Throws `FHIR_SEVERAL_PATIENTS`,
+ * `PATIENT_MISMATCH` or `USAGE_SUBJECT`.
  */
 export async function routePatients(
   parts: Parts,
@@ -106,8 +108,8 @@ export async function routePatients(
     const identity = withoutAccountId(identityOf(patient, source.value), subject)
     const result = await retry(client, () => claimIdentity(custodian, subject, identity, mode))
     const isFirst = !result.wasKnown && !(await hasRecords(client, subject))
-    const doubt = doubtOf(result, isFirst)
-    if (doubt !== undefined) warnings.push(`account ${toHex(subject)}: ${doubt}`)
+    const warning = warningFor(result, isFirst)
+    if (warning !== undefined) warnings.push(`account ${toHex(subject)}: ${warning}`)
   }
   for (const { subject, patient } of known.routes) if (patient) await remember(subject, patient)
   if (enrolment === undefined) return { ...known, warnings }
@@ -176,8 +178,9 @@ export function resourceSelector(
 }
 
 /**
- * A chart's copy of a Medication or the like tells what its patient takes, so it follows her label,
- * as it does in a bundle. It also cites the label, which may come in an earlier or later import.
+ * Raises a chart's shared resources to the level of its Patient's security label. A chart's copy of
+ * a Medication or the like tells what its patient takes, so it follows her label, as it does in a
+ * bundle. It also cites the label, which may come in an earlier or later import.
  */
 function withPatientLabel(chart: readonly PlannedResource[]): PlannedResource[] {
   const floor = chart
@@ -200,7 +203,7 @@ export function identityOf(patient: PlannedPatient, source: string): PatientIden
 }
 
 /** What the operator should know about a claim that was accepted. */
-function doubtOf(result: ClaimResult, isFirstImport: boolean): string | undefined {
+function warningFor(result: ClaimResult, isFirstImport: boolean): string | undefined {
   const { differing, agreeing, owners, namesakes, wasKnown } = result
   if (differing.length > 0)
     return `accepted as the same person despite another ${differing.join(', ')}`

@@ -21,8 +21,11 @@ export interface MergeDone {
   readonly isWaiting: boolean
 }
 
-/** Undefined if there is nothing to do: the message is a repeat, or a newer one has overtaken it. */
-export async function changeLink(
+/**
+ * Merges the other account into the message's own, or unmerges them for an A37. Undefined if there
+ * is nothing to do: the message is a repeat, or a newer one has overtaken it.
+ */
+export async function mergeOrUnmerge(
   { client, door: custodian }: Pick<Institution, 'client' | 'door'>,
   { claim, event, atMs }: Statement,
   own: Candidate,
@@ -35,29 +38,30 @@ export async function changeLink(
     ...notesOf(own.identity).links.filter((link) => link.other === from),
     ...notesOf(other.identity).links.filter((link) => link.other === into),
   ]
-  if (
-    earlier.some(
-      (link) => link.atMs > atMs || (Number(link.atMs) === atMs && link.isMerge === isMerge),
-    )
-  )
-    return undefined
+  const isOvertaken = earlier.some((link) => link.atMs > atMs)
+  const isRepeat = earlier.some((link) => Number(link.atMs) === atMs && link.isMerge === isMerge)
+  if (isOvertaken || isRepeat) return undefined
 
   const pair = { from: other.account, into: own.account }
   const { accounts } = await mergedAccounts(client, own.account)
   const isMerged = accounts.map(toHex).includes(from)
-  const last = (await listMergeHistory(client, own.account)).findLast(
+  const history = await listMergeHistory(client, own.account)
+  const lastChange = history.findLast(
     (entry) => entry.change !== 'released' && [entry.from, entry.into].includes(from),
   )?.change
-  const isDue = isMerge ? !isMerged : isMerged || last === 'asked'
+  const isDue = isMerge ? !isMerged : isMerged || lastChange === 'asked'
   if (isDue && isMerge) {
     const newest = earlier.toSorted((a, b) => Number(a.atMs - b.atMs)).at(-1)
-    const isUndone = last === 'declined' || (last === 'unmerged' && newest?.isMerge !== false)
+    const isUndone =
+      lastChange === 'declined' || (lastChange === 'unmerged' && newest?.isMerge !== false)
     if (isUndone) return doubted('merge-undone', [own, other])
-    const detailsOf = (ids: readonly Uint8Array[]) =>
+    const readIdentities = (ids: readonly Uint8Array[]) =>
       Promise.all(ids.map(async (id) => (await custodian.patient(id)).identity))
-    const others = await detailsOf((await mergedAccounts(client, other.account)).accounts)
+    const otherGroup = await mergedAccounts(client, other.account)
+    const others = await readIdentities(otherGroup.accounts)
     // The stored details count too, or a PID with the other's details would merge anybody.
-    if (![await detailsOf(accounts), [claim]].every((each) => mayBeOnePerson(each, others)))
+    const stored = await readIdentities(accounts)
+    if (!mayBeOnePerson(stored, others) || !mayBeOnePerson([claim], others))
       return doubted('merge-mismatch', [own, other], ['name', 'birthDate'])
   }
   let isWaiting = false
@@ -72,5 +76,6 @@ export async function changeLink(
   }
   const links = [{ other: from, atMs: BigInt(atMs), isMerge }]
   await custodian.claimIdentity(own.account, withNotes(NO_IDENTITY, { links }), 'add')
-  return isDue ? { from, into, action: isMerge ? 'merge' : 'unmerge', isWaiting } : undefined
+  if (!isDue) return undefined
+  return { from, into, action: isMerge ? 'merge' : 'unmerge', isWaiting }
 }

@@ -3,7 +3,7 @@ import { differences, holds, mainNumber } from '../../custodian-api/patients/pat
 import type { VisitMove } from '../../interop/conversion.ts'
 import { canPack } from '../charts/stored-chart.ts'
 import type { Institution } from '../core/institution.ts'
-import { sourceOf } from '../enrolment/claim.ts'
+import { readMoveSource } from '../enrolment/claim.ts'
 import type { PatientDoubt } from './doubt.ts'
 
 /** The moves with their accounts, or why none of them may be made. */
@@ -15,7 +15,7 @@ export async function findSources(
   const found: VisitMove[] = []
   for (const move of moves) {
     if (!mayMove) return 'move-forbidden'
-    const source = sourceOf(move)
+    const source = readMoveSource(move)
     const [account, second] = await custodian.findAccounts(source)
     if (!account || second || !move.visit) return 'move-unclear'
     const { identity } = await custodian.patient(account)

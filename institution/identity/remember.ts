@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { fold } from '../../clinical/names.ts'
 import {
+  type PatientIdentity,
   mergeIdentities,
   NO_IDENTITY,
   notesOf,
@@ -19,16 +20,51 @@ import { hasOtherBirthDate, isLate, isResend, type Statement } from './identify.
 
 type Parts = Pick<Institution, 'client' | 'door' | 'member'>
 
-export async function remember(
+/** Which of a message's differences from the known details take effect. */
+interface IdentityChanges {
+  readonly changesName: boolean
+  readonly changesBirthDate: boolean
+  readonly revives: boolean
+  readonly dies: boolean
+}
+
+const hasOtherName = (known: PatientIdentity, claim: PatientIdentity): boolean =>
+  claim.names.length > 0 && fold(claim.names[0]!) !== fold(known.names[0] ?? '')
+
+/** Updates her patient file. `flush` stores the caller's earlier messages before her chart is read. */
+export async function rememberIdentity(
   parts: Parts,
-  { account, identity: known }: Candidate,
+  patient: Candidate,
   statement: Statement,
   facts: PatientFacts = {},
   flush?: () => Promise<void>,
 ): Promise<void> {
-  const { claim, leads, event, atMs } = statement
+  const { account, identity: known } = patient
+  const changes = await findChanges(parts, patient, statement, facts, flush)
+  const learnt = buildLearntIdentity(known, statement, changes)
+  if (changes.revives) await parts.door.claimIdentity(account, NO_IDENTITY, 'alive')
+  if (changes.changesName || changes.changesBirthDate) {
+    await parts.door.claimIdentity(account, learnt, 'correct')
+    return
+  }
+  const isKnown = isDeepStrictEqual(storedForm(mergeIdentities(known, learnt)), storedForm(known))
+  if (!isKnown) await parts.door.claimIdentity(account, learnt, 'confirm')
+}
+
+/**
+ * Decides what the message changes. Any sender can report a death, but only registration can take
+ * one back, or correct a name or birth date. A newer message in the chart overrules each change.
+ */
+async function findChanges(
+  parts: Parts,
+  { account, identity: known }: Candidate,
+  statement: Statement,
+  facts: PatientFacts,
+  flush: (() => Promise<void>) | undefined,
+): Promise<IdentityChanges> {
+  const { claim, leads, atMs } = statement
   const { readmits, isAlive = false } = facts
-  const { asOfMs, wasRevived } = notesOf(known)
+  const { wasRevived } = notesOf(known)
   // A message that repeats the details costs the custodian no write, so only the chart has its time.
   const isNewest = async (field: string): Promise<boolean> => {
     if (atMs === 0 || !(await canPack(parts.client, { subject: account }))) return true
@@ -38,12 +74,11 @@ export async function remember(
     return !(await inCustodian({ run, subject: account }, 'isOutdated', asked))
   }
   const isOtherDate = hasOtherBirthDate(known, claim)
-  const isOtherName = claim.names.length > 0 && fold(claim.names[0]!) !== fold(known.names[0] ?? '')
+  const isOtherName = hasOtherName(known, claim)
   const isCurrent = leads && !isLate(statement, known)
   const mayChange = isCurrent && !isResend(statement, known)
-  const renames = mayChange && isOtherName && (await isNewest('name'))
-  const redates = mayChange && isOtherDate && (await isNewest('birthDate'))
-  const corrects = renames || redates
+  const changesName = mayChange && isOtherName && (await isNewest('name'))
+  const changesBirthDate = mayChange && isOtherDate && (await isNewest('birthDate'))
   const revives =
     isCurrent &&
     (isAlive || readmits !== undefined) &&
@@ -54,20 +89,36 @@ export async function remember(
     !known.deceased &&
     !(isLate(statement, known) && wasRevived) &&
     (await isNewest('deceased'))
-  const isNews = corrects || revives || dies || (isCurrent && (event === 'A31' || asOfMs === 0n))
+  return { changesName, changesBirthDate, revives, dies }
+}
+
+/** Reduces the message's claim to what the custodian should keep of it. */
+function buildLearntIdentity(
+  known: PatientIdentity,
+  statement: Statement,
+  { changesName, changesBirthDate, revives, dies }: IdentityChanges,
+): PatientIdentity {
+  const { claim, leads, event, atMs } = statement
+  const { asOfMs } = notesOf(known)
+  const isCurrent = leads && !isLate(statement, known)
+  const isNews =
+    changesName ||
+    changesBirthDate ||
+    revives ||
+    dies ||
+    (isCurrent && (event === 'A31' || asOfMs === 0n))
   let learnt = withNotes(
     { ...claim, deceased: dies },
     { asOfMs: BigInt(isNews && leads ? atMs : 0), wasRevived: revives },
   )
-  if (isOtherDate && !redates)
+  if (hasOtherBirthDate(known, claim) && !changesBirthDate)
     learnt = withNotes(
       { ...learnt, birthDates: [] },
       { formerBirthDates: leads ? claim.birthDates : [] },
     )
-  if (isOtherName && !renames) learnt = { ...learnt, names: mergeIdentities(known, claim).names }
+  if (hasOtherName(known, claim) && !changesName)
+    learnt = { ...learnt, names: mergeIdentities(known, claim).names }
   // Another sender's "A Lima" would let every later Ana or Alba Lima pass.
   if (!leads && known.names.length > 0) learnt = { ...learnt, names: [] }
-  if (revives) await parts.door.claimIdentity(account, NO_IDENTITY, 'alive')
-  if (corrects || !isDeepStrictEqual(storedForm(mergeIdentities(known, learnt)), storedForm(known)))
-    await parts.door.claimIdentity(account, learnt, corrects ? 'correct' : 'confirm')
+  return learnt
 }

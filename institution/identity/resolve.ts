@@ -25,12 +25,12 @@ import type { CheckParts } from '../enrolment/identity-elsewhere.ts'
 import type { Institution } from '../core/institution.ts'
 import { isErasedPerson } from '../tombstones/consult.ts'
 import { enrolUnclaimed, isUnclaimed } from '../enrolment/unclaimed.ts'
-import { claimOf, othersOf, resourcesOf, withoutNumbers } from '../enrolment/claim.ts'
+import { claimOf, readOtherPatients, resourcesOf, withoutNumbers } from '../enrolment/claim.ts'
 import { doubted, type Doubted, type PatientDecision } from './doubt.ts'
 import { identify, isCorrection, mayBeOnePerson, type Statement } from './identify.ts'
-import { changeLink, type MergeDone } from './merge-accounts.ts'
+import { mergeOrUnmerge, type MergeDone } from './merge-accounts.ts'
 import { findSources } from './move-sources.ts'
-import { remember } from './remember.ts'
+import { rememberIdentity } from './remember.ts'
 import { withFullName } from './short-name.ts'
 
 type Parts = Pick<Institution, 'client' | 'door' | 'member' | 'senders'>
@@ -67,82 +67,186 @@ export interface Resolved {
   readonly warnings: readonly string[]
 }
 
-/** Safe to repeat. Run one call at a time for each of `recordNumbersOf`. */
+/** A patient whom MRG, or the other PID of an unmerge, names. */
+interface OtherPatient {
+  readonly numbers: PatientIdentity
+  /** The accounts that have her record numbers. */
+  readonly holders: readonly Candidate[]
+}
+
+/** What a message says about its patients, and the accounts that this leads to. */
+interface Evidence {
+  readonly statement: Statement
+  /** The message, without the patient's name if its sender has cut that short. */
+  readonly conversion: Conversion
+  /** Every account that the custodian matches with the patient. */
+  readonly candidates: readonly Candidate[]
+  /** Those of them that may be hers. */
+  readonly likely: readonly Candidate[]
+  /** The account to which staff have assigned the same details before. */
+  readonly decided: Candidate | undefined
+  readonly others: readonly OtherPatient[]
+  /** The holders of all `others`. */
+  readonly otherAccounts: readonly Candidate[]
+}
+
+type Match = Candidate | 'new' | Doubted
+
+/**
+ * Finds or enrols a message's patient, applies its merges, and updates her details. Returns a doubt
+ * if staff must decide. Safe to repeat. Run one call at a time for each of `recordNumbersOf`.
+ */
 export async function resolvePatient(
   parts: Parts,
   conversion: Conversion,
   options: ResolveOptions = {},
 ): Promise<Resolved | Doubted> {
-  const { door: custodian } = parts
-  const { decision, onCompared, mayMerge = true, mayCorrect = true } = options
+  const { decision, mayMerge = true } = options
+  const evidence = await gatherEvidence(parts, conversion)
+  const { statement, likely, others, otherAccounts } = evidence
+  const matched = await matchAccount(parts, evidence, options)
+
+  if (others.length > 0 && !statement.leads && !decision)
+    return doubted('merge-forbidden', [...likely, ...otherAccounts])
+  const moves = await findSources(parts, conversion.moves ?? [], statement.leads && mayMerge)
+  if (typeof moves === 'string' && !decision) return doubted(moves, likely)
+
+  const { match, isTrusted } = await applyDecision(parts, evidence, matched, decision)
+  const own = match === 'new' ? await enrolIfAllowed(parts, conversion, evidence, options) : match
+  if (isDoubt(own)) return own
+
+  const merged = await applyMerges(parts, evidence, own, options)
+  if (isDoubt(merged)) return merged
+
+  const { identity, foreignNumbers } = separateNumbers(evidence, own, decision)
+  const claim = isTrusted
+    ? identity
+    : { ...NO_IDENTITY, identifiers: identity.identifiers, notes: notesOf(identity) }
+  const leads = statement.leads && isTrusted
+  await rememberIdentity(
+    parts,
+    own,
+    { ...statement, claim, leads },
+    conversion.patient,
+    options.flush,
+  )
+
+  const withFacts = { ...evidence.conversion, patient: { ...conversion.patient, leads } }
+  const resolved = typeof moves === 'string' ? withFacts : { ...withFacts, moves }
+  return { account: own.account, conversion: withoutNumbers(resolved, foreignNumbers), ...merged }
+}
+
+async function gatherEvidence(parts: Parts, conversion: Conversion): Promise<Evidence> {
   const { event, patient: facts } = conversion
   const sent = claimOf(conversion)
-  const candidates = await custodian.matchPatients(sent)
+  const candidates = await parts.door.matchPatients(sent)
   const leads = isRegistration(parts.senders, conversion)
   const asSent = { claim: sent, conversion }
   // Registration may mean to shorten a name when it announces a change of the person.
   const named =
     leads && facts?.announcesChange ? asSent : await withFullName(parts, asSent, candidates)
   const { claim, likely } = narrow(named.claim, candidates, leads || conversion.type === 'CDA')
-  const statement = { claim, leads, event, atMs: Math.max(0, Date.parse(facts?.time ?? '') || 0) }
+  const atMs = Math.max(0, Date.parse(facts?.time ?? '') || 0)
   const others = await findOthers(parts, conversion)
-  const holders = others.flatMap((each) => each.holders)
-
-  const decided = candidates.find(({ identity }) =>
-    notesOf(identity).decided.includes(notesOf(sent).decided[0]!),
-  )
-  let found = decided ?? (await choose(parts, statement, likely, holders))
-  const known = decided || found === 'new' || isDoubt(found) ? undefined : found
-  if (known && !mayCorrect && isCorrection(statement, known.identity))
-    found = doubted('correction-forbidden', [known], differences(known.identity, claim))
-  for (const { account, identity } of decided ? [] : [...likely, ...holders]) {
-    const fields = differences(identity, claim)
-    await onCompared?.(
-      account,
-      claim,
-      fields.includes('birthDate') || (isDoubt(found) && fields.length > 0),
-    )
+  const digest = notesOf(sent).decided[0]!
+  return {
+    statement: { claim, leads, event, atMs },
+    conversion: named.conversion,
+    candidates,
+    likely,
+    decided: candidates.find(({ identity }) => notesOf(identity).decided.includes(digest)),
+    others,
+    otherAccounts: others.flatMap((each) => each.holders),
   }
-  if (others.length > 0 && !leads && !decision)
-    return doubted('merge-forbidden', [...likely, ...holders])
-  const moves = await findSources(parts, conversion.moves ?? [], leads && mayMerge)
-  if (typeof moves === 'string' && !decision) return doubted(moves, likely)
-  // Details that staff had to place say nothing reliable about the patient.
-  let isTrusted = !decided || (leads && holds(decided.identity, mainNumber(claim)))
+}
+
+/** Picks the patient's account, and tells `onCompared` of each account that it has compared. */
+async function matchAccount(
+  parts: Parts,
+  { statement, likely, decided, otherAccounts }: Evidence,
+  { onCompared, mayCorrect = true }: ResolveOptions,
+): Promise<Match> {
+  if (decided !== undefined) return decided
+  const { claim } = statement
+  let match = await chooseAccount(parts, statement, likely, otherAccounts)
+  if (match !== 'new' && !isDoubt(match) && !mayCorrect && isCorrection(statement, match.identity))
+    match = doubted('correction-forbidden', [match], differences(match.identity, claim))
+
+  for (const { account, identity } of [...likely, ...otherAccounts]) {
+    const fields = differences(identity, claim)
+    const differs = fields.includes('birthDate') || (isDoubt(match) && fields.length > 0)
+    await onCompared?.(account, claim, differs)
+  }
+  return match
+}
+
+/**
+ * Lets a decision of staff overrule the match. `isTrusted` says whether the message's details may
+ * update the account: those that staff had to place usually say nothing reliable about her.
+ */
+async function applyDecision(
+  parts: Parts,
+  { statement: { claim, leads }, likely, decided }: Evidence,
+  match: Match,
+  decision: PatientDecision | undefined,
+): Promise<{ readonly match: Match; readonly isTrusted: boolean }> {
   if (typeof decision === 'object') {
     requirePatient(parts.client, decision.account)
-    await requireTagKey(custodian, decision.account)
-    found = await custodian.patient(decision.account)
-    isTrusted = leads && (likely.length === 0 || holds(found.identity, mainNumber(claim)))
-  } else if (isDoubt(found) && decision === 'new') found = 'new'
-  if (isDoubt(found)) return found
-
-  const notes = { ...notesOf(claim), decided: decision ? notesOf(claim).decided : [] }
-  if (found === 'new') {
-    if (await isErasedPerson(parts, claim, () => resourcesOf(conversion), options.receivedMs))
-      return doubted('erased')
-    if (options.enrols === false) return doubted('unknown')
-    const identifiers = decision && !leads ? ownNumbers(claim, likely) : claim.identifiers
-    found = await enrol(
-      { ...parts, minHeight: options.minHeight },
-      { ...claim, identifiers, notes: { ...notes, asOfMs: BigInt(leads ? statement.atMs : 0) } },
-      likely,
-    )
-    if (isDoubt(found)) return found
+    await requireTagKey(parts.door, decision.account)
+    const chosen = await parts.door.patient(decision.account)
+    const isTrusted = leads && (likely.length === 0 || holds(chosen.identity, mainNumber(claim)))
+    return { match: chosen, isTrusted }
   }
-  const own = found
-  const isOther = ({ account }: Candidate): boolean => !equalBytes(account, own.account)
+  const isTrusted = !decided || (leads && holds(decided.identity, mainNumber(claim)))
+  return { match: decision === 'new' && isDoubt(match) ? 'new' : match, isTrusted }
+}
 
+/** Returns a claim's notes. The digest of its details stays only if staff have decided on them. */
+function notesToKeep(
+  claim: PatientIdentity,
+  decision: PatientDecision | undefined,
+): ReturnType<typeof notesOf> {
+  const notes = notesOf(claim)
+  return { ...notes, decided: decision ? notes.decided : [] }
+}
+
+/** Enrols the patient, unless she was erased and has had no new care, or the caller enrols nobody. */
+async function enrolIfAllowed(
+  parts: Parts,
+  conversion: Conversion,
+  { statement, likely }: Evidence,
+  { decision, enrols, receivedMs, minHeight }: ResolveOptions,
+): Promise<Candidate | Doubted> {
+  const { claim, leads, atMs } = statement
+  if (await isErasedPerson(parts, claim, () => resourcesOf(conversion), receivedMs))
+    return doubted('erased')
+  if (enrols === false) return doubted('unknown')
+  const identifiers = decision && !leads ? ownNumbers(claim, likely) : claim.identifiers
+  const notes = { ...notesToKeep(claim, decision), asOfMs: BigInt(leads ? atMs : 0) }
+  return enrol({ ...parts, minHeight }, { ...claim, identifiers, notes }, likely)
+}
+
+/** Carries out registration's merges and unmerges. Once staff have decided, a doubt is only a warning. */
+async function applyMerges(
+  parts: Parts,
+  { statement, others }: Evidence,
+  own: Candidate,
+  { decision, mayMerge = true }: ResolveOptions,
+): Promise<Pick<Resolved, 'merges' | 'warnings'> | Doubted> {
   const merges: MergeDone[] = []
   const warnings: string[] = []
-  for (const { holders: all } of leads ? others : []) {
-    const [other, second] = all.filter(isOther)
-    if (other === undefined) continue
-    const done = second
-      ? doubted('several', all)
-      : mayMerge
-        ? await changeLink(parts, statement, own, other)
-        : doubted('merge-forbidden', [own, other])
+  if (!statement.leads) return { merges, warnings }
+
+  async function applyOne({ holders }: OtherPatient): Promise<MergeDone | Doubted | undefined> {
+    const [other, second] = holders.filter(({ account }) => !equalBytes(account, own.account))
+    if (other === undefined) return undefined
+    if (second !== undefined) return doubted('several', holders)
+    if (!mayMerge) return doubted('merge-forbidden', [own, other])
+    return mergeOrUnmerge(parts, statement, own, other)
+  }
+
+  for (const other of others) {
+    const done = await applyOne(other)
     if (done === undefined) continue
     if (!isDoubt(done)) merges.push(done)
     else if (decision === undefined) return done
@@ -151,51 +255,53 @@ export async function resolvePatient(
   if (merges.some(({ isWaiting }) => isWaiting))
     warnings.push('the merge waits until the patient has agreed with both wallets')
   // Each of an unmerge's two parts answers for its own account.
-  if (event === 'A37' && leads) {
+  if (statement.event === 'A37') {
     const { kept } = await getMergeStatus(parts.client, own.account, {
       consistency: 'linearizable',
     })
     if (kept > 0) warnings.push(REFUSALS_KEPT)
   }
+  return { merges, warnings }
+}
 
-  // Each number stays with its account, so that an unmerge has nothing to take back.
+/**
+ * Separates the message's numbers into those of this account and those of others. Each number
+ * stays with its account, so that an unmerge has nothing to take back.
+ */
+function separateNumbers(
+  { statement, candidates, others }: Evidence,
+  own: Candidate,
+  decision: PatientDecision | undefined,
+): { readonly identity: PatientIdentity; readonly foreignNumbers: Identifier[] } {
+  const { claim, leads, event } = statement
+  const isOther = ({ account }: Candidate): boolean => !equalBytes(account, own.account)
   const former = event === 'A37' ? [] : others
-  const isTaken = isAmong([
-    ...candidates
-      .filter(isOther)
-      .flatMap(({ identity }) => identifying(claim).filter(isAmong(identifying(identity)))),
-    ...former
-      .flatMap((each) => (!leads || each.holders.some(isOther) ? each.numbers.identifiers : []))
-      .filter((each) => !isAmong(claim.identifiers)(each)),
-  ])
+  const heldByOthers = candidates
+    .filter(isOther)
+    .flatMap(({ identity }) => identifying(claim).filter(isAmong(identifying(identity))))
+  const notTakenOver = former
+    .filter(({ holders }) => !leads || holders.some(isOther))
+    .flatMap(({ numbers }) => numbers.identifiers)
+    .filter((each) => !isAmong(claim.identifiers)(each))
+  const isTaken = isAmong([...heldByOthers, ...notTakenOver])
   const isForeign = (number: Identifier): boolean =>
     isTaken(number) && !isAmong(own.identity.identifiers)(number)
-  const all = former.reduce<PatientIdentity>((sum, { numbers }) => mergeIdentities(sum, numbers), {
-    ...claim,
-    notes,
-  })
+
+  let all: PatientIdentity = { ...claim, notes: notesToKeep(claim, decision) }
+  for (const { numbers } of former) all = mergeIdentities(all, numbers)
   const identifiers = all.identifiers.filter((each) => !isForeign(each))
-  const learnt = { ...(isTrusted ? all : NO_IDENTITY), identifiers, notes: notesOf(all) }
-  await remember(
-    parts,
-    own,
-    { ...statement, claim: learnt, leads: leads && isTrusted },
-    facts,
-    options.flush,
-  )
-  const patient = { ...facts, leads: leads && isTrusted }
-  const resolved = { ...named.conversion, patient, ...(typeof moves !== 'string' && { moves }) }
   return {
-    account: own.account,
-    conversion: withoutNumbers(resolved, all.identifiers.filter(isForeign)),
-    merges,
-    warnings,
+    identity: { ...all, identifiers, notes: notesOf(all) },
+    foreignNumbers: all.identifiers.filter(isForeign),
   }
 }
 
 const isDoubt = (result: object | 'new'): result is Doubted => result !== 'new' && 'doubt' in result
 
-/** Until the settings name a registration system, it is whoever sends ADT. */
+/**
+ * Whether the sender is the registration system. Until the settings name one, every sender of ADT
+ * is.
+ */
 export function isRegistration(senders: Senders, { sender, type }: Conversion): boolean {
   return sender.registration ?? (type === 'ADT' && !senders.some((each) => each.registration))
 }
@@ -204,9 +310,9 @@ export function isRegistration(senders: Senders, { sender, type }: Conversion): 
 async function findOthers(
   { door: custodian }: Parts,
   conversion: Conversion,
-): Promise<{ numbers: PatientIdentity; holders: readonly Candidate[] }[]> {
+): Promise<OtherPatient[]> {
   const found = []
-  for (const numbers of othersOf(conversion)) {
+  for (const numbers of readOtherPatients(conversion)) {
     const wanted = [mainNumber(numbers), ...recordNumbers(numbers)]
     const candidates = await custodian.matchPatients(numbers)
     found.push({
@@ -217,12 +323,16 @@ async function findOthers(
   return found
 }
 
-async function choose(
+/**
+ * Extends `identify` by what needs the ledger or MRG: changed numbers, claimed accounts and merged
+ * ones.
+ */
+async function chooseAccount(
   parts: Parts,
   statement: Statement,
   likely: readonly Candidate[],
   others: readonly Candidate[],
-): Promise<Candidate | 'new' | Doubted> {
+): Promise<Match> {
   const { client, door: custodian } = parts
   const { claim, event } = statement
   const main = mainNumber(claim)
@@ -262,7 +372,10 @@ async function choose(
   return isDoubt(identify(statement, [{ ...chosen, identity }])) ? found : chosen
 }
 
-/** A department's slip must not make another patient's number find two people. */
+/**
+ * Leaves out the numbers that other patients have, if the main one is her own. A department's slip
+ * must not make another patient's number find two people.
+ */
 function ownNumbers(claim: PatientIdentity, others: readonly Candidate[]): Identifier[] {
   const main = mainNumber(claim)
   const isTaken = isAmong(others.flatMap(({ identity }) => identifying(identity)))

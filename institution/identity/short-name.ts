@@ -24,13 +24,19 @@ interface Sent {
 
 const isDay = (date: string): boolean => date.length === 'YYYY-MM-DD'.length
 
-/** Twins who were once mixed up have each other's names among their former ones. */
-const asNow = (identity: PatientIdentity): PatientIdentity => ({
+/**
+ * Drops a patient's former names. Twins who were once mixed up have each other's names among their
+ * former ones.
+ */
+const withPresentNameOnly = (identity: PatientIdentity): PatientIdentity => ({
   ...identity,
   names: identity.names.slice(0, 1),
 })
 
-/** Changes nothing unless the record number and the full birth date agree. */
+/**
+ * Reconciles the sent name with the stored one, if either is the other cut short. Changes nothing
+ * unless the record number and the full birth date agree.
+ */
 export async function withFullName(
   parts: Parts,
   sent: Sent,
@@ -89,7 +95,9 @@ async function fitsAnother(
   if (found === undefined) return true
   // A duplicate or a namesake has her full name too, so the cut hides no difference.
   const patients = await Promise.all(found.map((each) => custodian.patient(each)))
-  const others = patients.filter((each) => !hasSameName(asNow(each.identity), asNow(identity)))
+  const others = patients.filter(
+    (each) => !hasSameName(withPresentNameOnly(each.identity), withPresentNameOnly(identity)),
+  )
   if (others.length === 0) return false
   const own = (await mergedAccounts(client, account)).accounts.map(toHex)
   return others.some((each) => !own.includes(toHex(each.account)))

@@ -3,7 +3,8 @@ import { mkdir, readFile, rm } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import { extname, join } from 'node:path'
 import { writeWhole } from '../../host/durable-file.ts'
-import { listInputFiles } from '../../host/input-files.ts'
+import { listInputFiles, type ListedFile } from '../../host/input-files.ts'
+import type { InputFile } from '../../interop/fhir/input.ts'
 import { Thread } from '../../host/thread.ts'
 import { WarningList, type WarningGroup } from '../../interop/fhir/warnings.ts'
 import { toHex } from '../../primitives/bytes.ts'
@@ -17,6 +18,7 @@ import { SortedExport } from './sorted-export.ts'
 import { storeParts, type Checkpoint, type Counts, type Progress } from './store-parts.ts'
 import type { Skipped, Storer, StoreSettings } from './store-thread.ts'
 
+/** How many parts one thread stores at a time. */
 const LANES_PER_THREAD = 16
 /** A thread takes about as long to start as this many resources take to store. */
 const LINES_PER_THREAD = 1000
@@ -31,13 +33,16 @@ export interface LoadOptions extends Omit<StoreSettings, 'receivedMs'> {
   readonly onSkipped: (skipped: Skipped) => void
 }
 
-/** The counts include earlier, interrupted runs. The warnings are of this run. */
+/**
+ * Sorts the files by patient, and stores them from the last checkpoint on. The counts include
+ * earlier, interrupted runs. The warnings are of this run.
+ */
 export async function firstLoad(
   institution: Institution,
   paths: readonly string[],
   {
     stateDirectory,
-    threads: most = availableParallelism(),
+    threads: threadsMax = availableParallelism(),
     onRead,
     onProgress,
     onSkipped,
@@ -51,27 +56,17 @@ export async function firstLoad(
   const receivedMs = client.nowMs()
   await mkdir(stateDirectory, { recursive: true, mode: 0o700 })
   const files = await listInputFiles(paths)
-  const total = files.reduce((sum, { size = Infinity }) => sum + size, 0)
-  let read = 0
-  const watched = files.map((file) => ({
-    ...file,
-    async *open() {
-      for await (const chunk of file.open()) {
-        yield chunk
-        onRead((read += chunk.length), total)
-      }
-    },
-  }))
+
   const sorted = new SortedExport<Origin>()
   const warnings = new WarningList()
   const threads: Thread<Storer>[] = []
   try {
-    await sortFiles(watched, sorted, warnings.add)
+    await sortFiles(withReadProgress(files, onRead), sorted, warnings.add)
     const size = await sorted.finish()
     const job = [toHex(client.chain.id), member, settings.source, settings.labelling, size]
     const path = join(stateDirectory, `${sha256Hex(Buffer.from(JSON.stringify(job)))}.json`)
     const module = new URL(`./store-thread${extname(import.meta.filename)}`, import.meta.url)
-    while (threads.length < Math.min(most, size.lines / LINES_PER_THREAD))
+    while (threads.length < Math.min(threadsMax, size.lines / LINES_PER_THREAD))
       threads.push(new Thread(module, { ...settings, receivedMs }))
     const counts = await storeParts(institution, {
       sorted,
@@ -94,6 +89,25 @@ export async function firstLoad(
   } finally {
     await Promise.all([sorted, ...threads].map((each) => each.close()))
   }
+}
+
+/** Wraps the files, so that reading them reports the bytes so far. */
+function withReadProgress(
+  files: readonly ListedFile[],
+  onRead: LoadOptions['onRead'],
+): InputFile[] {
+  const total = files.reduce((sum, { size = Infinity }) => sum + size, 0)
+  let read = 0
+  return files.map((file) => ({
+    ...file,
+    async *open() {
+      for await (const chunk of file.open()) {
+        yield chunk
+        read += chunk.length
+        onRead(read, total)
+      }
+    },
+  }))
 }
 
 async function readCheckpoint(path: string): Promise<Checkpoint | undefined> {

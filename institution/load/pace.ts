@@ -10,30 +10,30 @@ const OUTAGE_MS_MAX = 15 * 60_000
 
 /** The number of parts in flight: one more after a quick probe, and half after a slow one. */
 export class Pace {
-  readonly #most: number
+  readonly #lanesMax: number
   #bestMs = Infinity
   lanes: number
 
-  constructor(most: number) {
-    this.#most = most
-    this.lanes = Math.min(4, most)
+  constructor(lanesMax: number) {
+    this.#lanesMax = lanesMax
+    this.lanes = Math.min(4, lanesMax)
   }
 
-  /** Infinity for a probe that failed. */
+  /** Adjusts `lanes` to the duration of a probe, which is Infinity if it failed. */
   observe(ms: number): void {
     this.#bestMs = Math.min(this.#bestMs, ms)
     const isQuick = ms < this.#bestMs + DELAY_MS_MAX
-    this.lanes = isQuick ? Math.min(this.#most, this.lanes + 1) : Math.ceil(this.lanes / 2)
+    this.lanes = isQuick ? Math.min(this.#lanesMax, this.lanes + 1) : Math.ceil(this.lanes / 2)
   }
 }
 
 /** Repeats a step while the node or the custodian is away. */
 export function throughOutage<T>(step: () => Promise<T>, signal?: AbortSignal): Promise<T> {
   let untilMs: number | undefined
-  const when = (error: unknown): boolean =>
-    isRetryable(error) &&
-    !isDiskFull(error) &&
-    !awaitsRecovery(error) &&
-    performance.now() < (untilMs ??= performance.now() + OUTAGE_MS_MAX)
+  const when = (error: unknown): boolean => {
+    if (!isRetryable(error) || isDiskFull(error) || awaitsRecovery(error)) return false
+    untilMs ??= performance.now() + OUTAGE_MS_MAX
+    return performance.now() < untilMs
+  }
   return retry(step, { when, pauseMs: 1000, signal })
 }

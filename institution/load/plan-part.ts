@@ -21,7 +21,10 @@ export interface Part extends Omit<IndexedPart, 'lines'> {
   readonly lines: readonly { note: Origin; bytes: Uint8Array; role: Role }[]
 }
 
-/** Throws what `readBatches` throws, and `USAGE_INPUT` for a bundle or a message. */
+/**
+ * Feeds every resource of the files to the sorter. Throws what `readBatches` throws, and
+ * `USAGE_INPUT` for a bundle or a message.
+ */
 export async function sortFiles(
   files: readonly InputFile[],
   sorted: SortedExport<Origin>,
@@ -52,7 +55,10 @@ export function placesOf({ lines }: Part): SourcePosition[] {
   return (patients.length > 0 ? patients : own.slice(0, 1)).map(placeOf)
 }
 
-/** The plan also lists the patients whom the part only cites; they have no resources in it. */
+/**
+ * Validates and labels a part's resources. The plan also lists the patients whom the part only
+ * cites; they have no resources in it.
+ */
 export function planPart(
   { lines, isCutShort }: Part,
   { labeller, validator, warn }: { labeller: Labeller; validator: Validator; warn: Warn },

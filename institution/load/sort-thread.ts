@@ -1,6 +1,17 @@
 /**
  * The index that divides an export into parts. It is a temporary database, which SQLite unlinks at
  * once, and holds names only as keyed hashes. Building it blocks for minutes, hence the thread.
+ *
+ * A line is one resource, and a part is what is stored together, usually one patient's lines. The
+ * tables are:
+ *
+ * - `line`: where each line is stored, and whose chart it is in;
+ * - `offer` and `need`: the names by which a line can be cited, and those that it cites;
+ * - `person`: which of the names for patients lead to one chart;
+ * - `nickname`: further names of a patient, which count only if a line uses them;
+ * - `content`: the contents seen so far, to drop repeats;
+ * - `witness`: the neighbours that decided the chart of a line without a patient;
+ * - `part`: the result.
  */
 import { hash, randomBytes } from 'node:crypto'
 import { DatabaseSync, type StatementSync } from 'node:sqlite'
@@ -13,7 +24,10 @@ export interface Location {
   readonly length: number
 }
 
-/** `shared` is about nobody. `foreign` belongs to another part, and only passes on its labels. */
+/**
+ * Why a line is in a part. `shared` is about nobody. `foreign` belongs to another part, and only
+ * passes on its labels.
+ */
 export type Role = 'own' | 'shared' | 'foreign'
 
 export interface IndexedPart {
@@ -23,7 +37,10 @@ export interface IndexedPart {
   readonly isCutShort: boolean
 }
 
-/** In the order of storing. `referred` is for patients without a Patient resource. */
+/**
+ * The kinds of part, in the order of storing. `referred` is for patients without a Patient
+ * resource.
+ */
 const STAGES = ['directory', 'patient', 'referred', 'rest'] as const
 const KIND = { patient: 0, clinical: 1, shared: 2, directory: 3 } as const
 /** A number that joins more patients than this is a placeholder. */
@@ -37,7 +54,7 @@ const SQLITE_DISK_ERRORS = [10, 13, 14]
 type Row = Record<'id' | 'kind' | 'chart' | 'name' | 'holders' | 'position' | 'length', bigint>
 
 const key = randomBytes(16).toString('base64')
-const hashOf = (name: string): bigint => hash('sha256', key + name, 'buffer').readBigInt64LE()
+const hashName = (name: string): bigint => hash('sha256', key + name, 'buffer').readBigInt64LE()
 
 const database = new DatabaseSync('', { readBigInts: true })
 database.exec(`
@@ -60,14 +77,14 @@ function sql(text: string): StatementSync {
 }
 const rows = (text: string, ...values: (bigint | number)[]): IteratorObject<Row> =>
   sql(text).iterate(...values) as IteratorObject<Row>
-const first = (text: string, ...values: (bigint | number)[]): Row | undefined =>
+const firstRow = (text: string, ...values: (bigint | number)[]): Row | undefined =>
   sql(text).get(...values) as Row | undefined
 
 /** Puts two names of a patient into one part. Whether they are one person is decided there. */
 function join(own: bigint, other: bigint): void {
   const find = (name: bigint, chart: bigint): Row => {
     sql('INSERT OR IGNORE INTO person VALUES (?, ?, 0)').run(name, chart)
-    return first('SELECT chart, holders FROM person WHERE name = ?', name)!
+    return firstRow('SELECT chart, holders FROM person WHERE name = ?', name)!
   }
   const { chart } = find(own, own)
   const found = find(other, chart)
@@ -80,8 +97,9 @@ const CITED = `need CROSS JOIN offer USING (name) CROSS JOIN line ON id = offer.
 const CITING = `offer CROSS JOIN need USING (name) CROSS JOIN line ON id = need.line`
 
 /**
- * A Binary goes with its document. If other patients cite it too, its part must see that. Returns
- * whether a line has found a chart, which its own neighbours may then follow.
+ * Gives each line without a patient the chart of a line that it cites or is cited by. A Binary goes
+ * with its document. If other patients cite it too, its part must see that. Returns whether a line
+ * has found a chart, which its own neighbours may then follow.
  */
 function adoptOrphans(): boolean {
   let hasAdopted = false
@@ -90,7 +108,7 @@ function adoptOrphans(): boolean {
     SELECT id, chart FROM ${CITING} WHERE offer.line = ? UNION
     SELECT id, chart FROM ${CITED} WHERE need.line = ?
   ) WHERE chart IS NOT NULL ORDER BY row_number() OVER (PARTITION BY chart ORDER BY id), id LIMIT 8`
-  for (let orphan = first(next, 0); orphan !== undefined; orphan = first(next, orphan.id)) {
+  for (let orphan = firstRow(next, 0); orphan !== undefined; orphan = firstRow(next, orphan.id)) {
     const found = [...rows(neighbours, orphan.id, orphan.id)]
     if (found[0]) sql('UPDATE line SET chart = ? WHERE id = ?').run(found[0].chart, orphan.id)
     for (const { id } of found) sql('INSERT INTO witness VALUES (?, ?)').run(orphan.id, id)
@@ -99,7 +117,10 @@ function adoptOrphans(): boolean {
   return hasAdopted
 }
 
-/** The order follows the input and not the hashes, so that a resumed load finds the same parts. */
+/**
+ * Fills the table `part`. The order follows the input and not the hashes, so that a resumed load
+ * finds the same parts.
+ */
 const LIST_PARTS = `
   INSERT INTO part SELECT NULL, 0, NULL, min(id), count(*) FROM (
     SELECT id, (row_number() OVER (ORDER BY id) - 1) / ${PROVIDER_LINES} AS page
@@ -128,25 +149,27 @@ const index = {
 
   add(lines: readonly (Ties & Location)[]): void {
     for (const { kind, people, nicknames = [], content, offers, needs, ...at } of lines) {
-      const seen = sql('INSERT OR IGNORE INTO content VALUES (?)')
-      if (content !== undefined && Number(seen.run(hashOf(content)).changes) === 0) {
-        dropped++
-        continue
+      if (content !== undefined) {
+        const { changes } = sql('INSERT OR IGNORE INTO content VALUES (?)').run(hashName(content))
+        if (Number(changes) === 0) {
+          dropped++
+          continue
+        }
       }
-      const [chart = null, ...others] = people.map(hashOf)
+      const [chart = null, ...others] = people.map(hashName)
       const insert = sql('INSERT INTO line VALUES (NULL, ?, ?, ?, ?)')
       const id = insert.run(BigInt(KIND[kind]), chart, at.position, at.length).lastInsertRowid
       for (const other of others) join(chart!, other)
       for (const name of nicknames)
-        sql('INSERT INTO nickname VALUES (?, ?)').run(hashOf(name), chart)
+        sql('INSERT INTO nickname VALUES (?, ?)').run(hashName(name), chart)
       for (const name of offers)
-        sql('INSERT OR IGNORE INTO offer VALUES (?, ?)').run(id, hashOf(name))
+        sql('INSERT OR IGNORE INTO offer VALUES (?, ?)').run(id, hashName(name))
       for (const name of needs)
-        sql('INSERT OR IGNORE INTO need VALUES (?, ?)').run(id, hashOf(name))
+        sql('INSERT OR IGNORE INTO need VALUES (?, ?)').run(id, hashName(name))
     }
   },
 
-  /** Returns the number of parts, and of their own lines. */
+  /** Divides the lines into parts. Returns the number of parts, and of their own lines. */
   finish(): { parts: number; lines: number } {
     const used = 'SELECT * FROM nickname WHERE name IN (SELECT chart FROM line)'
     for (const { chart, name } of rows(used)) join(chart, name)
@@ -156,22 +179,27 @@ const index = {
       CREATE INDEX line_chart ON line (chart, kind);
       CREATE INDEX offer_name ON offer (name);
       CREATE INDEX need_name ON need (name)`)
-    for (let pass = 0; pass < ORPHAN_CHAIN_MAX; pass++) if (!adoptOrphans()) break
+    for (let pass = 0; pass < ORPHAN_CHAIN_MAX; pass++) {
+      const hasAdopted = adoptOrphans()
+      if (!hasAdopted) break
+    }
     database.exec(LIST_PARTS)
-    const { id, length } = first('SELECT count(*) AS id, total(length) AS length FROM part')!
+    const { id, length } = firstRow('SELECT count(*) AS id, total(length) AS length FROM part')!
     return { parts: Number(id), lines: Number(length) }
   },
 
-  /** Its own lines and all that they cite, through any chain, in the order of the input. */
+  /** Lists a part's own lines and all that they cite, through any chain, in the order of the input. */
   part(number: number, linesMax: number): IndexedPart {
-    const part = first('SELECT * FROM part WHERE id = ?', number + 1)!
+    const part = firstRow('SELECT * FROM part WHERE id = ?', number + 1)!
     const found = new Map<bigint, Row & { role: Role }>()
-    for (const row of ownLines(part))
-      if (found.set(row.id, { ...row, role: 'own' }).size > linesMax) break
+    for (const row of ownLines(part)) {
+      found.set(row.id, { ...row, role: 'own' })
+      if (found.size > linesMax) break
+    }
     const stage = STAGES[Number(part.kind)]!
     let foreign = 0
     const isCutShort = (): boolean => foreign > FOREIGN_MAX || found.size > linesMax
-    const take = (cited: Iterable<Row>): void => {
+    const addCited = (cited: Iterable<Row>): void => {
       for (const row of cited) {
         if (found.has(row.id)) continue
         const role = row.kind >= KIND.shared ? 'shared' : 'foreign'
@@ -183,16 +211,18 @@ const index = {
     // The iteration also visits what it adds. What no patient takes goes line by line, or it could
     // pass for one patient's resources.
     for (const { id, chart, role } of stage === 'rest' ? [] : found.values()) {
-      take(rows(`SELECT line.* FROM ${CITED} WHERE need.line = ?`, id))
-      take(rows('SELECT line.* FROM witness JOIN line ON id = other WHERE witness.line = ?', id))
+      addCited(rows(`SELECT line.* FROM ${CITED} WHERE need.line = ?`, id))
+      addCited(
+        rows('SELECT line.* FROM witness JOIN line ON id = other WHERE witness.line = ?', id),
+      )
       // The label of a Patient holds for all her resources.
       if (role === 'foreign')
-        take(rows(`SELECT * FROM line WHERE chart = ? AND kind = ${KIND.patient}`, chart))
+        addCited(rows(`SELECT * FROM line WHERE chart = ? AND kind = ${KIND.patient}`, chart))
       if (isCutShort()) break
     }
     // One cited line is enough to show that it says something about a patient.
     if (stage === 'rest')
-      take(
+      addCited(
         rows(
           `SELECT line.* FROM ${CITED} WHERE need.line = ? AND chart NOT NULL LIMIT 1`,
           part.position,

@@ -8,6 +8,7 @@ import { Thread } from '../../host/thread.ts'
 import type { Ties } from '../../interop/fhir/export-ties.ts'
 import type { IndexedPart, Location, SortIndex } from './sort-thread.ts'
 
+const NEWLINE = 0x0a
 const LINES_PER_CALL = 1000
 /** A part is held in memory. */
 const PART_LINES_MAX = 1_000_000
@@ -17,13 +18,13 @@ const RESERVE_BYTES = 2 ** 30
 export interface ExportSize {
   readonly parts: number
   readonly lines: number
-  /** Of all lines, in their order. */
+  /** The SHA-256 of all lines, in their order. */
   readonly digest: string
 }
 
 /** `Note` is JSON that stays with a line, such as its number. */
 export class SortedExport<Note> {
-  /** A patient's lines are far apart, so reading ahead would be wasted. */
+  /** Holds the lines on disk. A patient's lines are far apart, so reading ahead would be wasted. */
   readonly #scratch = new ScratchStore(undefined, 0)
   readonly #index = new Thread<SortIndex>(
     new URL(`./sort-thread${extname(import.meta.filename)}`, import.meta.url),
@@ -33,7 +34,10 @@ export class SortedExport<Note> {
   #indexing: Promise<void> | undefined
   #nextCheck = RESERVE_BYTES
 
-  /** Await each call. Throws `OUTPUT_UNWRITABLE` when temporary space runs out. */
+  /**
+   * Adds a line, with the names that tie it to a patient and to other lines. Await each call.
+   * Throws `OUTPUT_UNWRITABLE` when temporary space runs out.
+   */
   async add(bytes: Uint8Array, note: Note, ties: Ties): Promise<void> {
     const stored = Buffer.concat([Buffer.from(`${JSON.stringify(note)}\n`), bytes])
     const position = this.#scratch.append(stored)
@@ -47,6 +51,7 @@ export class SortedExport<Note> {
     if (this.#pending.length === LINES_PER_CALL) await this.#flush()
   }
 
+  /** Divides the lines into parts. Call it after the last `add`. */
   async finish(): Promise<ExportSize> {
     await this.#flush()
     await this.#indexing
@@ -58,14 +63,14 @@ export class SortedExport<Note> {
     return this.#index.call('countDropped')
   }
 
-  /** From 0. The same input gives the same parts. */
+  /** Lists the lines of a part. Parts count from 0, and the same input gives the same parts. */
   part(number: number, linesMax: number = PART_LINES_MAX): Promise<IndexedPart> {
     return this.#index.call('part', number, linesMax)
   }
 
   read({ position, length }: Location): { readonly note: Note; readonly bytes: Uint8Array } {
     const stored = this.#scratch.read(position, length)
-    const end = stored.indexOf(10)
+    const end = stored.indexOf(NEWLINE)
     const note = JSON.parse(Buffer.from(stored.subarray(0, end)).toString()) as Note
     return { note, bytes: new Uint8Array(stored.subarray(end + 1)) }
   }
@@ -78,7 +83,7 @@ export class SortedExport<Note> {
   async #flush(): Promise<void> {
     await this.#indexing
     this.#indexing = this.#index.call('add', this.#pending)
-    // The next flush throws it.
+    // The next flush awaits this call, and throws its error.
     this.#indexing.catch(() => {})
     this.#pending = []
   }

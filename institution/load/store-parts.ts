@@ -8,14 +8,14 @@ import type { IndexedPart } from './sort-thread.ts'
 import type { ExportSize, SortedExport } from './sorted-export.ts'
 
 const TICK_MS = 500
-/** Of the parts in flight. A larger part runs alone. */
+/** The total size of the parts in flight. A larger part runs alone. */
 const BYTES_MAX = 128 * 2 ** 20
 /** How far the others may get ahead of a slow part, and so how much a resume can repeat. */
 const AHEAD_MAX = 2000
 
 export type Counts = Record<string, number>
 
-/** It holds no personal data. */
+/** Where an interrupted load resumes. It holds no personal data. */
 export interface Checkpoint {
   /** All parts before this one are stored. `lines` and `counts` are their sums. */
   readonly next: number
@@ -38,7 +38,7 @@ export interface LoadJob {
   readonly lanesMax: number
   readonly saved: Checkpoint | undefined
   readonly save: (checkpoint: Checkpoint) => Promise<void>
-  /** It must be safe to repeat. */
+  /** Stores one part. It must be safe to repeat. */
   readonly store: (part: IndexedPart) => Promise<Counts>
   readonly onProgress: (progress: Progress) => void
   readonly tickMs?: number
@@ -46,38 +46,110 @@ export interface LoadJob {
 
 type Parts = Pick<Institution, 'client' | 'door'>
 
-/** Returns the sums of all counts, earlier runs included. A failure lets the running parts end. */
-export async function storeParts(
-  { client, door: custodian }: Parts,
-  job: LoadJob,
-): Promise<Counts> {
-  const { size, saved, tickMs = TICK_MS } = job
-  const start =
-    saved && (await isOnChain(client, saved)) ? saved : { next: 0, lines: 0, counts: {} }
-  let { next, lines, counts } = start
-  const pace = new Pace(job.lanesMax)
-  const startedMs = performance.now()
-  const finished = new Map<number, { lines: number; counts: Counts }>()
-  const failures: unknown[] = []
-  const flight = { parts: 0, bytes: 0, stage: '', wake: (): void => {} }
-  const until = async (isReady: () => boolean): Promise<void> => {
-    while (!isReady()) await new Promise<void>((wake) => (flight.wake = wake))
-  }
-  const fail = (error: unknown): void => void failures.push(error)
+type Totals = Omit<Checkpoint, 'block'>
 
-  async function store(number: number, part: IndexedPart): Promise<void> {
-    const own = part.lines.filter(({ role }) => role === 'own')
-    finished.set(number, { counts: await job.store(part), lines: own.length })
-    for (let each; (each = finished.get(next)); finished.delete(next++)) {
-      lines += each.lines
-      counts = sumOf(counts, each.counts)
+/**
+ * Stores all parts after the checkpoint, and returns the sums of their counts, earlier runs
+ * included. After a failure, it lets the running parts end and then throws.
+ */
+export async function storeParts(parts: Parts, job: LoadJob): Promise<Counts> {
+  const { saved } = job
+  const canResume = saved && (await isOnChain(parts.client, saved))
+  const { next, lines, counts } = canResume ? saved : { next: 0, lines: 0, counts: {} }
+  return new Load(parts, job, { next, lines, counts }).run()
+}
+
+class Load {
+  readonly #parts: Parts
+  readonly #job: LoadJob
+  readonly #pace: Pace
+  readonly #startedMs = performance.now()
+  readonly #linesAtStart: number
+  /** By number, the stored parts that are ahead of an unfinished one. */
+  readonly #ahead = new Map<number, Omit<Totals, 'next'>>()
+  readonly #failures: unknown[] = []
+  readonly #inFlight = { parts: 0, bytes: 0, stage: '' }
+  /** The sums up to the first unfinished part. */
+  #totals: Totals
+  #savedNext: number
+  #onPartEnded: (() => void) | undefined
+
+  constructor(parts: Parts, job: LoadJob, start: Totals) {
+    this.#parts = parts
+    this.#job = job
+    this.#pace = new Pace(job.lanesMax)
+    this.#totals = start
+    this.#linesAtStart = start.lines
+    this.#savedNext = start.next
+  }
+
+  async run(): Promise<Counts> {
+    this.#reportProgress()
+    let ticking: Promise<void> | undefined
+    const timer = setInterval(() => {
+      this.#reportProgress()
+      ticking ??= this.#probeAndSave()
+        .catch(this.#noteFailure)
+        .finally(() => {
+          ticking = undefined
+        })
+    }, this.#job.tickMs ?? TICK_MS)
+    await this.#startParts().catch(this.#noteFailure)
+    await this.#waitUntil(() => this.#inFlight.parts === 0)
+    clearInterval(timer)
+    await ticking
+    if (this.#failures.length > 0) throw this.#failures[0]
+    return this.#totals.counts
+  }
+
+  /** Starts the parts in order, each as soon as the limits allow. */
+  async #startParts(): Promise<void> {
+    const inFlight = this.#inFlight
+    for (let number = this.#totals.next; number < this.#job.size.parts; number++) {
+      const part = await this.#job.sorted.part(number)
+      const bytes = part.lines.reduce((sum, { length }) => sum + length, 0)
+      // A stage may refer to the ones before it, and the institution chart is a single chart.
+      const mayJoin = part.stage === inFlight.stage && part.stage !== 'directory'
+      const hasCapacity = (): boolean =>
+        inFlight.parts < this.#pace.lanes &&
+        inFlight.bytes + bytes <= BYTES_MAX &&
+        number < this.#totals.next + AHEAD_MAX
+      await this.#waitUntil(() => inFlight.parts === 0 || (mayJoin && hasCapacity()))
+      if (this.#failures.length > 0) return
+      inFlight.stage = part.stage
+      inFlight.parts++
+      inFlight.bytes += bytes
+      void this.#store(number, part)
+        .catch(this.#noteFailure)
+        .finally(() => {
+          inFlight.parts--
+          inFlight.bytes -= bytes
+          this.#onPartEnded?.()
+        })
     }
   }
 
-  let savedNext = next
-  /** The same two requests tell how busy the others are, and which block to note. */
-  async function tick(): Promise<void> {
-    const reached = { next, lines, counts }
+  /** Stores a part, and advances the totals over all parts that are now stored without a gap. */
+  async #store(number: number, part: IndexedPart): Promise<void> {
+    const own = part.lines.filter(({ role }) => role === 'own')
+    const partCounts = await this.#job.store(part)
+    this.#ahead.set(number, { counts: partCounts, lines: own.length })
+    while (this.#ahead.has(this.#totals.next)) {
+      const { next, lines, counts } = this.#totals
+      const stored = this.#ahead.get(next)!
+      this.#ahead.delete(next)
+      this.#totals = {
+        next: next + 1,
+        lines: lines + stored.lines,
+        counts: addCounts(counts, stored.counts),
+      }
+    }
+  }
+
+  /** Times a request to the node and the custodian, and saves a checkpoint with the node's block. */
+  async #probeAndSave(): Promise<void> {
+    const { client, door: custodian } = this.#parts
+    const reached = this.#totals
     const askedMs = performance.now()
     try {
       const account = client.signer().id
@@ -85,62 +157,38 @@ export async function storeParts(
         client.call('chain_head', {}),
         custodian.tagKey(account),
       ])
-      pace.observe(performance.now() - askedMs)
+      this.#pace.observe(performance.now() - askedMs)
       const { height, hash } = committed
-      if (reached.next > savedNext) await job.save({ ...reached, block: { height, hash } })
-      savedNext = reached.next
+      if (reached.next > this.#savedNext)
+        await this.#job.save({ ...reached, block: { height, hash } })
+      this.#savedNext = reached.next
     } catch (error) {
       if (!isRetryable(error)) throw error
-      pace.observe(Infinity)
+      this.#pace.observe(Infinity)
     }
   }
 
-  function report(): void {
-    const msPerLine = (performance.now() - startedMs) / (lines - start.lines)
-    const remainingMs = msPerLine * (size.lines - lines)
-    job.onProgress({ done: lines, total: size.lines, remainingMs })
+  #reportProgress(): void {
+    const done = this.#totals.lines
+    const total = this.#job.size.lines
+    const msPerLine = (performance.now() - this.#startedMs) / (done - this.#linesAtStart)
+    this.#job.onProgress({ done, total, remainingMs: msPerLine * (total - done) })
   }
 
-  async function dispatch(): Promise<void> {
-    for (let number = next; number < size.parts; number++) {
-      const part = await job.sorted.part(number)
-      const bytes = part.lines.reduce((sum, { length }) => sum + length, 0)
-      // A stage may refer to the ones before it, and the institution chart is a single chart.
-      const mayJoin = part.stage === flight.stage && part.stage !== 'directory'
-      const hasRoom = (): boolean =>
-        flight.parts < pace.lanes && flight.bytes + bytes <= BYTES_MAX && number < next + AHEAD_MAX
-      await until(() => flight.parts === 0 || (mayJoin && hasRoom()))
-      if (failures.length > 0) return
-      flight.stage = part.stage
-      flight.parts++
-      flight.bytes += bytes
-      void store(number, part)
-        .catch(fail)
-        .finally(() => {
-          flight.parts--
-          flight.bytes -= bytes
-          flight.wake()
-        })
-    }
+  /** Tests the condition now, and again whenever a part ends. */
+  async #waitUntil(isReady: () => boolean): Promise<void> {
+    while (!isReady())
+      await new Promise<void>((resolve) => {
+        this.#onPartEnded = resolve
+      })
   }
 
-  report()
-  let ticking: Promise<void> | undefined
-  const timer = setInterval(() => {
-    report()
-    ticking ??= tick()
-      .catch(fail)
-      .finally(() => (ticking = undefined))
-  }, tickMs)
-  await dispatch().catch(fail)
-  await until(() => flight.parts === 0)
-  clearInterval(timer)
-  await ticking
-  if (failures.length > 0) throw failures[0]
-  return counts
+  readonly #noteFailure = (error: unknown): void => {
+    this.#failures.push(error)
+  }
 }
 
-function sumOf(a: Readonly<Counts>, b: Readonly<Counts>): Counts {
+function addCounts(a: Readonly<Counts>, b: Readonly<Counts>): Counts {
   const sums = Object.entries(b).map(([name, count]) => [name, count + (a[name] ?? 0)])
   return { ...a, ...Object.fromEntries(sums) }
 }
@@ -166,5 +214,6 @@ export const progressText = ({ done, total, remainingMs }: Progress): string =>
 export function remainingText(ms: number): string {
   if (!Number.isFinite(ms)) return ''
   const minutes = Math.ceil(ms / 60_000)
-  return `, about ${minutes < 60 ? '' : `${Math.floor(minutes / 60)} h `}${minutes % 60} min left`
+  const hours = minutes < 60 ? '' : `${Math.floor(minutes / 60)} h `
+  return `, about ${hours}${minutes % 60} min left`
 }

@@ -48,7 +48,7 @@ lowerThreadPriority()
 
 const { config, passphrase, rpc, source, labelling, receivedMs } = workerData as StoreSettings
 const institution = await openInstitution(loadCustodianConfig(config), passphrase, rpc)
-const judges = { labeller: createLabeller(labelling), validator: await loadValidator() }
+const checkers = { labeller: createLabeller(labelling), validator: await loadValidator() }
 
 class PartImport {
   readonly outcome: Outcome = { counts: {}, warnings: [], skipped: [] }
@@ -59,18 +59,25 @@ class PartImport {
   }
 
   async run(): Promise<void> {
-    const warn = (warning: ImportWarning): void => void this.outcome.warnings.push(warning)
-    const plan = planPart(this.#part, { ...judges, warn })
+    const warn = (warning: ImportWarning): void => {
+      this.outcome.warnings.push(warning)
+    }
+    const plan = planPart(this.#part, { ...checkers, warn })
     if (this.#part.stage === 'directory') return this.#storeProviders(plan)
     if (this.#part.stage === 'rest') return this.#count('withoutPatient', 1)
     this.#count('withoutPatient', plan.unassigned().length)
     const select = resourceSelector(plan, true)
     for (const patient of plan.patients.filter((each) => plan.countOf(each) > 0)) {
-      const alone = { patients: [patient], requireOnePatient: () => patient }
+      const singlePatientPlan = { patients: [patient], requireOnePatient: () => patient }
       await this.#attempt(plan, async (run) => {
         // The sort puts all that shares a number or an id into one part, so this needs no lock.
         const enrolment = { plan, onEnrolled: run.countEnrolled }
-        const routing = await routePatients(institution, alone, { source, receivedMs }, enrolment)
+        const routing = await routePatients(
+          institution,
+          singlePatientPlan,
+          { source, receivedMs },
+          enrolment,
+        )
         for (const message of routing.warnings) warn({ kind: 'write', message })
         const [route] = routing.routes
         if (route === undefined) throw noAccountError(routing.unrouted[0]!)
@@ -80,6 +87,10 @@ class PartImport {
     }
   }
 
+  /**
+   * Reports a patient, or the whole part, as skipped. Rethrows an error that would hit the next one
+   * too.
+   */
   skip(error: unknown, patient?: PlannedPatient): void {
     if (!(error instanceof SteleError) || !OF_ONE_PATIENT.test(error.code)) throw error
     const { code, message, details } = error

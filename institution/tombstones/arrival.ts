@@ -1,4 +1,7 @@
-/** A resource that is about to be stored, and what it says about its own age. */
+/**
+ * Describes an arrival: a resource that is about to be stored, with the fingerprints and dates by
+ * which the tombstone rules tell a resend of closed data from new care.
+ */
 import { textAt } from '../../clinical/json.ts'
 import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
 import { mainCodings, recordDate } from '../../interop/fhir/fields.ts'
@@ -10,7 +13,7 @@ import { identityForm } from '../../interop/updates/identity-form.ts'
 import { originOf } from '../../interop/updates/keys.ts'
 import { stateOf } from '../../interop/updates/state.ts'
 import { DAY_MS } from '../../primitives/time.ts'
-import { fingerprintsOf, type Fingerprints } from './fingerprints.ts'
+import { computeFingerprints, type Fingerprints } from './fingerprints.ts'
 import { firstApplicationOf } from '../../clinical/origin.ts'
 
 /** When something was written down. A doctor may record today what happened years ago. */
@@ -38,7 +41,7 @@ export interface Arrival extends Fingerprints, Pick<FhirResource, 'codes'> {
   readonly files?: () => readonly Fingerprints[]
 }
 
-export function arrivalOf(
+export function describeArrival(
   json: JsonObject,
   codes: Arrival['codes'] = [],
   updated = textAt(json, 'meta.lastUpdated'),
@@ -46,10 +49,13 @@ export function arrivalOf(
   const type = typeOf(json)
   const isConverted = originOf(json) !== undefined || stateOf(json) !== undefined
   const date = recordDate(type, withoutEventTime(json))
-  return { ...fingerprintsOf(json, codes), json, type, codes, date, updated, isConverted }
+  return { ...computeFingerprints(json, codes), json, type, codes, date, updated, isConverted }
 }
 
-/** A converted resource is also checked in the form in which an earlier release stored it. */
+/**
+ * Lists the forms in which to check an arrival. A converted resource is also checked in the form in
+ * which an earlier release stored it.
+ */
 export function withIdentityForm(arrival: Arrival): Arrival[] {
   if (originOf(arrival.json) === undefined) return [arrival]
   const json = identityForm(arrival.json)
@@ -58,7 +64,7 @@ export function withIdentityForm(arrival: Arrival): Arrival[] {
   const codes =
     json['category'] === arrival.json['category'] ? arrival.codes : mainCodings(type, json)
   const date = recordDate(type, json)
-  return [arrival, { ...arrival, ...fingerprintsOf(json, codes), json, codes, date }]
+  return [arrival, { ...arrival, ...computeFingerprints(json, codes), json, codes, date }]
 }
 
 /**
@@ -68,13 +74,17 @@ export function withIdentityForm(arrival: Arrival): Arrival[] {
 export function withUntagged(arrival: Arrival): Arrival[] {
   if (firstApplicationOf(arrival.json) === undefined) return [arrival]
   const json = { ...arrival.json, meta: { ...asObject(arrival.json['meta']), tag: [] } }
-  return [arrival, { ...arrival, ...fingerprintsOf(json, arrival.codes), json }]
+  return [arrival, { ...arrival, ...computeFingerprints(json, arrival.codes), json }]
 }
 
-/** `around`: the time is too coarse to tell, as is the very day of an erasure. */
+/**
+ * How a time relates to an erasure or a withdrawal. `around`: the time is too coarse to tell, as is
+ * the very day of an erasure.
+ */
 export type Age = 'before' | 'around' | 'after' | 'unknown'
 
-export function ageOf(time: string | undefined, closedMs: number): Age {
+/** Compares a FHIR date or time, at its own precision, with the moment `closedMs`. */
+export function ageRelativeTo(time: string | undefined, closedMs: number): Age {
   const fromMs = msOf(time)
   if (time === undefined || fromMs === undefined) return 'unknown'
   if (fromMs > closedMs) return 'after'
@@ -84,10 +94,12 @@ export function ageOf(time: string | undefined, closedMs: number): Age {
   return untilMs > closedMs ? 'around' : 'before'
 }
 
-/** By the latest of the times at which the care took place, ended or was recorded. */
+/** As `ageRelativeTo`, for the latest of the times at which the care took place, ended or was recorded. */
 export function ageOfCare({ json, type, date }: Arrival, closedMs: number): Age {
   const paths = type === 'Encounter' ? ['period.end'] : RECORDED
-  const ages = [date, ...paths.map((path) => textAt(json, path))].map((at) => ageOf(at, closedMs))
+  const ages = [date, ...paths.map((path) => textAt(json, path))].map((at) =>
+    ageRelativeTo(at, closedMs),
+  )
   return (['after', 'around', 'before'] as const).find((age) => ages.includes(age)) ?? 'unknown'
 }
 
@@ -96,7 +108,7 @@ export function ageOfCare({ json, type, date }: Arrival, closedMs: number): Age 
  * that is years ahead, as in data whose dates were shifted, shows nothing.
  */
 export const isDatedAfter = ({ date }: Arrival, closedMs: number): boolean =>
-  ageOf(date, closedMs) === 'after' && ageOf(date, Date.now() + YEAR_MS) !== 'after'
+  ageRelativeTo(date, closedMs) === 'after' && ageRelativeTo(date, Date.now() + YEAR_MS) !== 'after'
 
 /**
  * Whether a resource, as it was sent, may be an erased one that no fingerprint finds. The stored

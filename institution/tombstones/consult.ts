@@ -1,4 +1,8 @@
-/** Gathers a person's tombstones, and asks them before a record is stored or an account is made. */
+/**
+ * Keeps withdrawn and erased data from coming back in a resend. It gathers a person's tombstones,
+ * which are the fingerprints that such records leave, and consults them before a record is stored
+ * or an account is made.
+ */
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import { splitNotes, type PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import type { TombstoneRequest } from '../../custodian-api/messages/tombstones.ts'
@@ -16,15 +20,16 @@ import type { RecordScope } from '../charts/record-lookup.ts'
 import { retry } from '../core/retry.ts'
 import { readStoredChart, type PackParts, type StoredChart } from '../charts/stored-chart.ts'
 import {
-  ageOf,
+  ageRelativeTo,
   ageOfCare,
-  arrivalOf,
+  type Arrival,
+  describeArrival,
   mayBeResent,
   withIdentityForm,
   withUntagged,
 } from './arrival.ts'
 import {
-  fingerprintsOf,
+  computeFingerprints,
   isOriginal,
   isReusable,
   parseResource,
@@ -34,16 +39,22 @@ import { ClosedRecords, ErasedChart, type Closure, type Tombstones } from './rul
 import { addedBy } from '../charts/resource-entry.ts'
 import { termOf } from '../../custodian-api/labels/names.ts'
 
-/** For the sender of data that `isErasedPerson` has stopped. */
+/** The message for a sender whose data `isErasedPerson` has stopped. */
 export const ERASED_PERSON =
   "this patient's records were erased, and only care that is dated after the erasure makes a new account"
 
-/** These say nothing by themselves, and are stored for the records that cite them. */
+/**
+ * Whether resources of this type say nothing by themselves, and are stored for the records that
+ * cite them.
+ */
 const isAccessory = (type: string): boolean =>
   type === 'Binary' || (isReusable(type) && type !== 'Patient')
 
-/** An account from before an erasure, such as the right one of two duplicates, keeps its past. */
-async function erasedCharts(
+/**
+ * Reads the person's erased charts. `sinceMs` is when her present account began. One from before an
+ * erasure, such as the right one of two duplicates, keeps its past.
+ */
+async function readErasedCharts(
   parts: PackParts,
   asked: TombstoneRequest,
   sinceMs = Infinity,
@@ -58,25 +69,32 @@ async function erasedCharts(
   )
 }
 
-const questionOf = (subject: Uint8Array): string => `tombstones ${toHex(subject)}`
-const erasedAmong = (accounts: Uint8Array[]): string => `erased ${accounts.map(toHex).join()}`
+const tombstonesCacheKey = (subject: Uint8Array): string => `tombstones ${toHex(subject)}`
+const erasedChartsCacheKey = (accounts: Uint8Array[]): string =>
+  `erased ${accounts.map(toHex).join()}`
 
 /** The shared answers that follow from an account's tombstones, and are forgotten with them. */
 export const afterTombstones = (parts: SharedAnswers, subject: Uint8Array): SharedAnswers =>
-  askOnce(parts, questionOf(subject), () => withAnswers({}))
+  askOnce(parts, tombstonesCacheKey(subject), () => withAnswers({}))
 
-/** Call it when an account may have been given identifiers, such as those of an erased one. */
+/**
+ * Drops an account's cached tombstones. Call it when an account may have been given identifiers,
+ * such as those of an erased one.
+ */
 export function forgetTombstones({ parts, log }: StoredChart): void {
-  parts.answers?.delete(questionOf(log.chart.subject))
+  parts.answers?.delete(tombstonesCacheKey(log.chart.subject))
 }
 
 /** Takes the custodian's empty answer about one account. A merged account is asked about again. */
 export function noteNoErasedCharts(parts: PackParts, subject: Uint8Array): void {
-  afterTombstones(parts, subject).answers?.set(erasedAmong([subject]), [])
+  afterTombstones(parts, subject).answers?.set(erasedChartsCacheKey([subject]), [])
 }
 
-/** Those of the chart, of the accounts merged with it, and of her former accounts. Usually none. */
-async function tombstonesOf(
+/**
+ * Reads the tombstones of the chart, of the accounts merged with it, and of her former accounts.
+ * Usually there are none.
+ */
+async function readTombstones(
   { log, parts }: StoredChart,
   { subject, tags }: RecordScope,
 ): Promise<Tombstones[]> {
@@ -85,21 +103,23 @@ async function tombstonesOf(
   const others = (log.merged ?? []).filter((id) => id !== toHex(subject)).map(fromHex)
   for (const account of others) {
     const other = (await readStoredChart(parts, account)).log
-    const tagKey =
-      hasClosedRecords(other) && (await retry(client, async () => custodian.tagKey?.(account)))
+    if (!hasClosedRecords(other)) continue
+    const tagKey = await retry(client, async () => custodian.tagKey?.(account))
     if (tagKey) all.push(new ClosedRecords(other, createTagDictionary(tagKey)))
   }
   const sinceMs = Number(log.rows[0]?.timeMs ?? Infinity)
   const accounts = [subject, ...others]
-  const erased = await askOnce(afterTombstones(parts, subject), erasedAmong(accounts), () =>
-    erasedCharts(parts, { kind: 'accounts', value: accounts }, sinceMs),
+  const erased = await askOnce(
+    afterTombstones(parts, subject),
+    erasedChartsCacheKey(accounts),
+    () => readErasedCharts(parts, { kind: 'accounts', value: accounts }, sinceMs),
   )
   return [...all, ...erased]
 }
 
 /** Whether a whole chart of this person was erased. */
 export const hasErasedChart = async (chart: StoredChart, scope: RecordScope): Promise<boolean> =>
-  (await tombstonesOf(chart, scope)).some((each) => each instanceof ErasedChart)
+  (await readTombstones(chart, scope)).some((each) => each instanceof ErasedChart)
 
 /**
  * The packed levels that a person's erased records pass on under these names, as far as the label log
@@ -112,7 +132,7 @@ export async function findErasedLevels(
 ): Promise<Map<string, number>> {
   const { client, door: custodian } = chart.parts
   const found = new Map<string, number>()
-  const tombstones = await tombstonesOf(chart, scope)
+  const tombstones = await readTombstones(chart, scope)
   const names = tombstones.length === 0 ? [] : [...new Set(listNames())]
   if (names.length === 0) return found
   const lists = tombstones.map((each) => each.levels(names))
@@ -133,6 +153,9 @@ interface Sent {
   readonly moreTags?: readonly TagMeaning[]
 }
 
+/** The resources that stay out, each with the reason. */
+type Barred = Map<KnownResource, Closure>
+
 export interface Moved {
   /** It comes with a visit that registration has given to this patient. */
   readonly isMoved?: boolean
@@ -140,13 +163,13 @@ export interface Moved {
   readonly movedFrom?: Uint8Array
 }
 
-/** Those of the chart from which the resources of a late message have followed their visit. */
+/** Reads the tombstones of the chart for which a late message was sent, before its visit moved. */
 async function formerTombstones(
   { parts }: StoredChart,
   { movedFrom }: Moved,
 ): Promise<Tombstones | undefined> {
-  const tagKey =
-    movedFrom && (await retry(parts.client, async () => parts.door.tagKey?.(movedFrom)))
+  if (!movedFrom) return undefined
+  const tagKey = await retry(parts.client, async () => parts.door.tagKey?.(movedFrom))
   if (!tagKey) return undefined
   const chart = await readStoredChart(parts, movedFrom)
   return new ClosedRecords(chart.log, createTagDictionary(tagKey))
@@ -157,11 +180,11 @@ export async function findBarred(
   chart: StoredChart,
   scope: RecordScope,
   resources: readonly KnownResource[],
-): Promise<Map<KnownResource, Closure>> {
+): Promise<Barred> {
   const barred = new Map<KnownResource, Closure>()
   if (resources.length === 0 || equalBytes(scope.subject, chart.parts.client.signer().id))
     return barred
-  const tombstones = await tombstonesOf(chart, scope)
+  const tombstones = await readTombstones(chart, scope)
   const former = await formerTombstones(chart, resources[0]!.resource as Moved)
   if (tombstones.length === 0 && !former) return barred
   const accessories: KnownResource[] = []
@@ -170,33 +193,40 @@ export async function findBarred(
   for (const known of resources) {
     const { record, packed, original } = chart.find(scope, known)
     if ((packed.at(-1) ?? original)?.state === 'live') continue
-    const resource: KnownResource['resource'] & Moved & Sent = known.resource
+    const { resource } = known
     if (isAccessory(resource.resourceType)) accessories.push(known)
     if (resource.resourceType === 'Device') devices.push(known)
     if (isReusable(resource.resourceType)) continue
-    const arrival = arrivalOf(parseResource(resource), resource.codes, resource.sentUpdated)
-    const files = (): Fingerprints[] => citedFiles(arrival.json, binaries)
-    const isLoneFile = binaries.length === resources.length
-    const asked = { ...arrival, files, isLoneFile, isMoved: resource.isMoved === true }
-    const isByApplication = resource.moreTags?.some(({ system }) => system === addedBy('').system)
-    const closure = (isByApplication ? [asked] : withUntagged(asked).flatMap(withIdentityForm))
+    const closure = listArrivalForms(resource, binaries, binaries.length === resources.length)
       .flatMap((form) => [...tombstones.map((each) => each.bars(form, record)), former?.bars(form)])
       .find(Boolean)
     if (closure !== undefined) barred.set(known, closure)
   }
-  if (barred.size > 0 && devices.length > 0) barImplants(devices, barred)
-  if (barred.size > 0 && accessories.length > 0) barOrphans(resources, accessories, barred)
-  return barred
+  if (barred.size === 0) return barred
+  return withOrphans(resources, accessories, withImplants(devices, barred))
 }
 
-/** For a plain file, which has no date and so stays out only by its fingerprints. */
+/** Lists the forms in which a resource is checked. `binaries` are those that came with it. */
+function listArrivalForms(
+  resource: KnownResource['resource'] & Moved & Sent,
+  binaries: readonly KnownResource[],
+  isLoneFile: boolean,
+): Arrival[] {
+  const arrival = describeArrival(parseResource(resource), resource.codes, resource.sentUpdated)
+  const files = (): Fingerprints[] => citedFiles(arrival.json, binaries)
+  const asSent = { ...arrival, files, isLoneFile, isMoved: resource.isMoved === true }
+  const isByApplication = resource.moreTags?.some(({ system }) => system === addedBy('').system)
+  return isByApplication ? [asSent] : withUntagged(asSent).flatMap(withIdentityForm)
+}
+
+/** Says why a plain file stays out, if it does. It has no date, so only its fingerprints count. */
 export async function findFileBar(
   chart: StoredChart,
   scope: RecordScope,
   fingerprints: Fingerprints,
 ): Promise<Closure | undefined> {
-  const arrival = { ...arrivalOf({ resourceType: 'Binary' }), ...fingerprints }
-  return (await tombstonesOf(chart, scope)).map((each) => each.bars(arrival)).find(Boolean)
+  const arrival = { ...describeArrival({ resourceType: 'Binary' }), ...fingerprints }
+  return (await readTombstones(chart, scope)).map((each) => each.bars(arrival)).find(Boolean)
 }
 
 /** The names by which the other resources of its input cite a resource. */
@@ -209,14 +239,17 @@ function citedFiles(json: JsonObject, binaries: readonly KnownResource[]): Finge
   const cited = new Set(linksOf(json).map(({ target }) => localName(String(target['reference']))))
   return binaries
     .filter((binary) => citedAs(binary).some((name) => cited.has(name)))
-    .map(({ resource }) => fingerprintsOf(parseResource(resource), []))
+    .map(({ resource }) => computeFingerprints(parseResource(resource), []))
 }
 
 /**
- * The Device that a C-CDA's procedure gives stays out with that procedure, whose `usedCode` is its
- * type. Unlike a supplied device, it is `active` or `inactive`.
+ * Adds the implants of barred procedures. The Device that a C-CDA's procedure gives stays out with
+ * that procedure, whose `usedCode` is its type. Unlike a supplied device, it is `active` or
+ * `inactive`.
  */
-function barImplants(devices: readonly KnownResource[], barred: Map<KnownResource, Closure>): void {
+function withImplants(devices: readonly KnownResource[], alreadyBarred: Barred): Barred {
+  if (devices.length === 0) return alreadyBarred
+  const barred = new Map(alreadyBarred)
   const closures = new Map<string, Closure>()
   for (const [{ resource }, closure] of barred) {
     if (resource.resourceType !== 'Procedure') continue
@@ -227,17 +260,21 @@ function barImplants(devices: readonly KnownResource[], barred: Map<KnownResourc
     const json = parseResource(device.resource)
     const isImplant =
       originOf(json) === 'document' && /^(?:in)?active$/.test(String(json['status']))
-    const closure = isImplant && closures.get(JSON.stringify(json['type']))
+    if (!isImplant) continue
+    const closure = closures.get(JSON.stringify(json['type']))
     if (closure) barred.set(device, closure)
   }
+  return barred
 }
 
-/** A drug or a file stays out if all that cites it does. */
-function barOrphans(
+/** Adds each drug or file that only barred resources cite. */
+function withOrphans(
   resources: readonly KnownResource[],
   accessories: readonly KnownResource[],
-  barred: Map<KnownResource, Closure>,
-): void {
+  alreadyBarred: Barred,
+): Barred {
+  if (accessories.length === 0) return alreadyBarred
+  const barred = new Map(alreadyBarred)
   const citers = groupBy(
     resources.flatMap((known) =>
       linksOf(parseResource(known.resource)).map(({ target }) => ({ known, target })),
@@ -250,6 +287,7 @@ function barOrphans(
       .map(({ known }) => barred.get(known))
     if (closures.length > 0 && closures.every(Boolean)) barred.set(accessory, closures[0]!)
   }
+  return barred
 }
 
 /**
@@ -263,18 +301,18 @@ export async function isErasedPerson(
   read: () => readonly JsonObject[],
   receivedMs = Infinity,
 ): Promise<boolean> {
-  const charts = await erasedCharts(parts, { kind: 'person', value: splitNotes(identity) })
+  const charts = await readErasedCharts(parts, { kind: 'person', value: splitNotes(identity) })
   if (charts.length === 0) return false
   const erasedMs = Math.max(...charts.map((chart) => chart.erasedMs))
   if (receivedMs <= erasedMs) return true
-  const arrivals = read().map((json) => arrivalOf(json))
+  const arrivals = read().map((json) => describeArrival(json))
   const care = arrivals.filter(
     ({ type, json }) => type !== 'Patient' && !isAccessory(type) && !isOriginal(json),
   )
   if (care.length === 0) {
     const ages = arrivals
       .filter(({ type, json }) => type === 'Patient' || isOriginal(json))
-      .map(({ date, updated }) => ageOf(date ?? updated, erasedMs))
+      .map(({ date, updated }) => ageRelativeTo(date ?? updated, erasedMs))
     return !ages.includes('after')
   }
   const admitted = care.filter(

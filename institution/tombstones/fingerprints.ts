@@ -55,7 +55,10 @@ export const fingerprintTag = (key: Uint8Array, text: string): Uint8Array =>
 export const parseResource = ({ bytes }: Pick<FhirResource, 'bytes'>): JsonObject =>
   parseOnce(bytes)
 
-/** New care names the same patient, drugs and doctors again, so these have no fingerprints. */
+/**
+ * Whether new care may name such a resource again, as it does the patient, drugs and doctors. These
+ * have no fingerprints.
+ */
 export const isReusable = (type: string): boolean =>
   type === 'Patient' || SHARED_TYPES.has(type) || PROVIDER_TYPES.has(type)
 
@@ -67,15 +70,18 @@ export function fingerprintTags(key: Uint8Array, resource: FhirResource): Uint8A
   const texts = [HAS_FINGERPRINTS]
   if (!isReusable(resource.resourceType)) {
     const json = parseResource(resource)
-    const { content, identifiers } = fingerprintsOf(json, resource.codes)
+    const { content, identifiers } = computeFingerprints(json, resource.codes)
     texts.push(content, ...identifiers)
     if (stageOf(json) !== 'final') texts.push(stageOf(json))
   }
   return texts.map((text) => fingerprintTag(key, text))
 }
 
-/** `codes` include those of the Medication that the resource cites, where that is known. */
-export function fingerprintsOf(resource: JsonObject, codes: readonly Coding[]): Fingerprints {
+/**
+ * Builds the texts that identify a resource by its content and by its identifiers. `codes` include
+ * those of the Medication that the resource cites, where that is known.
+ */
+export function computeFingerprints(resource: JsonObject, codes: readonly Coding[]): Fingerprints {
   const json = withoutEventTime(resource)
   const type = typeOf(json)
   const date = recordDate(type, json)
@@ -83,7 +89,7 @@ export function fingerprintsOf(resource: JsonObject, codes: readonly Coding[]): 
   const numbers = isOriginal(json) ? [] : IDENTIFIERS.flatMap((name) => identifiersOf(json[name]))
   const identifiers = [...new Set(numbers.map(identifierKey))].slice(0, IDENTIFIERS_MAX)
   const isResult = type === 'Observation' && date !== undefined && Object.keys(json).some(isValue)
-  const content = isResult ? resultOf(json, date) : statementOf(json, date, codes)
+  const content = isResult ? canonicalResult(json, date) : canonicalContent(json, date, codes)
   // Otherwise an application could keep the hospital's record out, or test for an erased one.
   const application = firstApplicationOf(json)
   const kind = application === undefined ? type : `${type}@${application}`
@@ -104,8 +110,11 @@ export async function fileFingerprints(
   return { content: JSON.stringify([name, ...labels]), identifiers: [name] }
 }
 
-/** One test, time and value are one result, in whichever format they were written. */
-function resultOf(json: JsonObject, date: string): unknown[] {
+/**
+ * Reduces an Observation to its time, site, codes and values. One test, time and value are one
+ * result, in whichever format they were written.
+ */
+function canonicalResult(json: JsonObject, date: string): unknown[] {
   const measurements = [json, ...valuesAt(json, 'component')].map((each) => {
     const part = asObject(each) ?? {}
     const value = part[Object.keys(part).find((name) => name.startsWith('value')) ?? '']
@@ -116,8 +125,11 @@ function resultOf(json: JsonObject, date: string): unknown[] {
   return [msOf(date) ?? date, textAt(json, 'bodySite.coding.code', 'bodySite.text'), measurements]
 }
 
-/** The less a resource says about its time, the more else is needed to tell it from a new one. */
-function statementOf(
+/**
+ * Reduces any other resource to what stays the same in a resend. The less a resource says about its
+ * time, the more else is needed to tell it from a new one.
+ */
+function canonicalContent(
   json: JsonObject,
   date: string | undefined,
   codes: readonly Coding[],
@@ -133,7 +145,10 @@ function statementOf(
   ]
 }
 
-/** With members in order, and without references, which each route rewrites in its own way. */
+/**
+ * Normalizes JSON: it sorts the members, and drops references, which each route rewrites in its own
+ * way.
+ */
 function withoutLinks(value: unknown, keepsUrls: boolean): unknown {
   if (Array.isArray(value)) return value.map((each) => withoutLinks(each, keepsUrls))
   const object = asObject(value)

@@ -36,23 +36,29 @@ export interface ErasedEntries {
   readonly types: readonly string[]
 }
 
-const known = new WeakMap<Chart, ErasedEntries & { readonly asOf: string }>()
+const erasedEntriesCache = new WeakMap<Chart, ErasedEntries & { readonly asOf: string }>()
 
-/** A chart whose erasure waits counts as erased, because merged accounts no longer consult it. */
+/**
+ * Lists a chart's erased restricted records, and their types. A chart whose erasure waits counts as
+ * erased, because merged accounts no longer consult it.
+ */
 export function erasedEntries({ chart }: ChartLog, tagOf: Tagger | undefined): ErasedEntries {
   const asOf = `${chart.lastErasure} ${chart.isClosed} ${tagOf === undefined}`
-  if (known.get(chart)?.asOf === asOf) return known.get(chart)!
+  if (erasedEntriesCache.get(chart)?.asOf === asOf) return erasedEntriesCache.get(chart)!
   const entries = chart.entries
     .filter((entry) => (entry.state === 'erased' || chart.isClosed) && newestOf(entry) === entry)
     .filter((entry) => !isInternal(flagsOf(entry)) && !isWithinConfidentiality(levelOf(entry), 'N'))
   const types = tagOf
     ? RESOURCE_TYPES.filter((type) => entries.some((entry) => hasTag(entry, tagOf(typed(type)))))
     : NUMBERED_TYPES
-  known.set(chart, { asOf, entries: new Set(entries), types })
-  return known.get(chart)!
+  erasedEntriesCache.set(chart, { asOf, entries: new Set(entries), types })
+  return erasedEntriesCache.get(chart)!
 }
 
-/** Of a chart that was erased altogether, only the fingerprint key may be left. */
+/**
+ * The keys with which a log's tags can be tested. Of a chart that was erased altogether, only the
+ * fingerprint key may be left.
+ */
 export interface LogKeys {
   readonly fingerprintKey: Uint8Array | null
   readonly tagOf?: Tagger
@@ -73,7 +79,10 @@ export function loggedLevels(log: ChartLog, keys: LogKeys, names: readonly strin
   })
 }
 
-/** Any other level was set by the sender. */
+/**
+ * Whether one of the level's topics accounts for its confidentiality. Any other level was set by
+ * the sender.
+ */
 function isExplainedByTopic(level: number): boolean {
   const { confidentiality, sensitivities } = unpackLevel(level)
   return sensitivities.some((each) => LEVEL_BY_SENSITIVITY[each] === confidentiality)

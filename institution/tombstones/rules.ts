@@ -27,7 +27,7 @@ import type { TagDictionary } from '../../privacy/tags.ts'
 import { closedMsOf, everTagged } from '../charts/log-index.ts'
 import { instanceOf, taggerOf, typeAndCodes, type Tagger } from '../charts/resource-entry.ts'
 import type { ClosedVersion } from '../charts/version-rules.ts'
-import { ageOf, ageOfCare, isDatedAfter, type Arrival } from './arrival.ts'
+import { ageRelativeTo, ageOfCare, isDatedAfter, type Arrival } from './arrival.ts'
 import { fingerprintTag, HAS_FINGERPRINTS, isOriginal, stageOf, STAGES } from './fingerprints.ts'
 import { loggedLevels } from './logged-levels.ts'
 import { keyed } from '../charts/tagged-chart.ts'
@@ -49,7 +49,10 @@ const isClosed = ({ state }: ChartEntry): boolean => state !== 'live'
 const hasTag = (entry: ChartEntry, tag: Uint8Array): boolean =>
   tagsOf(entry).some((each) => equalBytes(each, tag))
 
-/** With no time and no number, the same words may be a new statement, as of an allergy found again. */
+/**
+ * Whether equal content means the same event. With no time and no number, the same words may be a
+ * new statement, as of an allergy found again.
+ */
 const isOneEvent = ({ type, date, updated, identifiers, isConverted }: Arrival): boolean =>
   type === 'Binary' || isConverted || date !== undefined || updated !== '' || identifiers.length > 0
 
@@ -59,7 +62,7 @@ export class ClosedRecords implements Tombstones {
   readonly #key: Uint8Array
   readonly #tagOf: Tagger
   /** Type → its closed entries without fingerprints. */
-  readonly #unprinted = new Map<string, ChartEntry[]>()
+  readonly #legacyByType = new Map<string, ChartEntry[]>()
 
   constructor(log: ChartLog, tags: TagDictionary) {
     this.#log = log
@@ -69,21 +72,24 @@ export class ClosedRecords implements Tombstones {
 
   bars(arrival: Arrival, record?: Uint8Array): Closure | undefined {
     // The version rules know more about the record's own versions, and let a correction in.
-    const isJudged = (entry: ChartEntry): boolean =>
+    const isOwnVersion = (entry: ChartEntry): boolean =>
       !arrival.isConverted && record !== undefined && equalBytes(this.#recordOf(entry), record)
-    const holds = (entry: ChartEntry): boolean => !arrival.isMoved || !this.#wasMisplaced(entry)
+    const appliesHere = (entry: ChartEntry): boolean =>
+      !arrival.isMoved || !this.#wasMisplaced(entry)
     const isNoNewer = (entry: ChartEntry): boolean =>
-      holds(entry) && !isJudged(entry) && !isDatedAfter(arrival, this.#closedMs(entry))
+      appliesHere(entry) && !isOwnVersion(entry) && !isDatedAfter(arrival, this.#closedMs(entry))
+    const sameContent = this.#withFingerprint(arrival.content)
+      .filter(isClosed)
+      .filter(appliesHere)
+      .filter((entry) => !this.#isCorrectedBy(entry, arrival))
+      .filter((entry) => isOneEvent(arrival) || !this.#mayBeCorrected(entry))
+    const barsItsFile = (citer: ChartEntry): boolean =>
+      appliesHere(citer) && (arrival.isLoneFile || !this.#mayBeCorrected(citer))
+
+    // The first rule that finds a closed entry decides.
     const found =
-      this.#printed(arrival.content)
-        .filter(isClosed)
-        .filter(holds)
-        .filter((entry) => !this.#isCorrectedBy(entry, arrival))
-        .filter((entry) => isOneEvent(arrival) || !this.#mayBeCorrected(entry))
-        .find((entry) => entry.state === 'erased' || !isJudged(entry)) ??
-      this.#closedCiters(arrival).find(
-        (each) => holds(each) && (arrival.isLoneFile || !this.#mayBeCorrected(each)),
-      ) ??
+      sameContent.find((entry) => entry.state === 'erased' || !isOwnVersion(entry)) ??
+      this.#closedCiters(arrival).find(barsItsFile) ??
       this.#withIdentifier(arrival).find(isNoNewer) ??
       this.#mergedFrom(arrival).find(isNoNewer) ??
       this.#erasedVersions(arrival, record).find(isNoNewer) ??
@@ -112,22 +118,28 @@ export class ClosedRecords implements Tombstones {
     }
     // An order's date is that of its last change. Any other correction shows only in its message's time.
     const isOld = (entry: ChartEntry): boolean =>
-      (isOrder && date !== undefined) || ageOf(updated, this.#closedMs(entry)) !== 'after'
+      (isOrder && date !== undefined) || ageRelativeTo(updated, this.#closedMs(entry)) !== 'after'
     return tags
       .flatMap((tag) => everTagged(this.#log, tag))
       .filter((entry) => entry.history.length > 1 && isClosed(newestOf(entry)))
       .filter((entry) => entry.reason !== 'duplicate' && isSame(entry) && isOld(entry))
   }
 
-  /** A stored file is closed with the last record that cites it, although its own entry lives. */
+  /**
+   * Lists the records that cite a stored copy of this Binary, if all are closed. A stored file is
+   * closed with the last record that cites it, although its own entry lives.
+   */
   #closedCiters({ type, content }: Arrival): ChartEntry[] {
-    const citers = (type === 'Binary' ? this.#printed(content) : [])
+    const citers = (type === 'Binary' ? this.#withFingerprint(content) : [])
       .flatMap((file) => marksOf(file)?.citedBy ?? [])
       .flatMap((tag) => everTagged(this.#log, tag))
     return citers.every(isClosed) ? citers : []
   }
 
-  /** A later message about an erased result, such as its final value, has a new stamp but is no new care. */
+  /**
+   * Lists the record's own erased versions with the same code and day. A later message about an
+   * erased result, such as its final value, has a new stamp but is no new care.
+   */
   #erasedVersions(arrival: Arrival, record: Uint8Array | undefined): ChartEntry[] {
     const own = record === undefined ? [] : historyOf(this.#log.chart, record)
     // A moved record has another name in each chart, but keeps its id.
@@ -138,7 +150,10 @@ export class ClosedRecords implements Tombstones {
     )
   }
 
-  /** Such a withdrawal says nothing against the record itself, so its visit can bring it back. */
+  /**
+   * Whether the entry was withdrawn as another patient's, or as a duplicate. Such a withdrawal says
+   * nothing against the record itself, so its visit can bring it back.
+   */
   #wasMisplaced(entry: ChartEntry): boolean {
     const isForPlace = entry.reason === 'wrong-patient' || entry.reason === 'duplicate'
     return isForPlace && this.#closureOf(entry) === 'withdrawn'
@@ -149,17 +164,20 @@ export class ClosedRecords implements Tombstones {
     return this.#closureOf(entry) === 'withdrawn' && entry.reason !== 'wrong-patient'
   }
 
-  /** A fingerprint ignores a result's status and flags, and which file a letter cites. */
+  /**
+   * Whether the arrival corrects a withdrawn entry, by a later status or a new file. A fingerprint
+   * ignores a result's status and flags, and which file a letter cites.
+   */
   #isCorrectedBy(entry: ChartEntry, { json, files }: Arrival): boolean {
     if (!this.#mayBeCorrected(entry)) return false
     const stage = STAGES.find((each) => hasTag(entry, fingerprintTag(this.#key, each))) ?? 'final'
     if (STAGES.indexOf(stageOf(json)) > STAGES.indexOf(stage)) return true
-    return files?.().some(({ content }) => this.#printed(content).length === 0) ?? false
+    return files?.().some(({ content }) => this.#withFingerprint(content).length === 0) ?? false
   }
 
   #withIdentifier(arrival: Arrival): ChartEntry[] {
     return arrival.identifiers.flatMap((identifier) => {
-      const entries = this.#printed(identifier)
+      const entries = this.#withFingerprint(identifier)
       // All results of an order may bear its number, and documents repeat the ids of templates.
       const mayBeShared = arrival.isConverted || !entries.map(newestOf).every(isClosed)
       return entries
@@ -170,40 +188,47 @@ export class ClosedRecords implements Tombstones {
     })
   }
 
-  /** For records of release 0.3.0 and earlier. This is a guess, which `meta.lastUpdated` can overrule. */
+  /**
+   * Matches closed records of release 0.3.0 and earlier by type, code and day. This is a guess,
+   * which `meta.lastUpdated` can overrule.
+   */
   #alikeWithoutFingerprints(arrival: Arrival): ChartEntry[] {
     const { type, json, codes, date, updated, isConverted } = arrival
     // No application wrote these, and a refusal would confirm its guess at an erased code.
     if (type === 'Binary' || applicationOf(json) !== undefined) return []
     if (isOriginal(json)) return this.#alikeDocuments(arrival)
     const mayOverrule = !isConverted || (codes.length === 0 && date === undefined)
-    return this.#unprintedOf(type).filter(
+    return this.#listLegacyClosed(type).filter(
       (entry) =>
         this.#isAlike(entry, arrival) &&
-        !(mayOverrule && ageOf(updated, this.#closedMs(entry)) === 'after'),
+        !(mayOverrule && ageRelativeTo(updated, this.#closedMs(entry)) === 'after'),
     )
   }
 
-  /** A message has one id in every release, but that of a C-CDA document changes with its converter. */
+  /**
+   * Makes that guess for a C-CDA document. A message has one id in every release, but that of a
+   * C-CDA document changes with its converter.
+   */
   #alikeDocuments(arrival: Arrival): ChartEntry[] {
     if (originOf(arrival.json) !== 'document') return []
     const created = textAt(arrival.json, 'content.attachment.creation')
-    return this.#unprintedOf(arrival.type).filter(
-      (entry) => this.#isAlike(entry, arrival) && ageOf(created, this.#closedMs(entry)) !== 'after',
+    return this.#listLegacyClosed(arrival.type).filter(
+      (entry) =>
+        this.#isAlike(entry, arrival) && ageRelativeTo(created, this.#closedMs(entry)) !== 'after',
     )
   }
 
-  #unprintedOf(type: string): ChartEntry[] {
-    if (!this.#unprinted.has(type)) {
+  #listLegacyClosed(type: string): ChartEntry[] {
+    if (!this.#legacyByType.has(type)) {
       const marker = fingerprintTag(this.#key, HAS_FINGERPRINTS)
       const entries = everTagged(this.#log, this.#tagOf(typeAndCodes(type, [])[0]!))
         .filter(
           (entry) => entry.state === 'erased' || (isClosed(entry) && entry.reason !== 'duplicate'),
         )
         .filter((entry) => lacksFingerprints(entry, marker))
-      this.#unprinted.set(type, entries)
+      this.#legacyByType.set(type, entries)
     }
-    return this.#unprinted.get(type)!
+    return this.#legacyByType.get(type)!
   }
 
   /** Whether the entry has a code and the day of the resource, as far as that has any. */
@@ -217,13 +242,13 @@ export class ClosedRecords implements Tombstones {
 
   #hasCode(entry: ChartEntry, { type, codes, json }: Arrival): boolean {
     // Release 0.3.0 stored each half of a blood pressure under its own code.
-    const halves = codeOf(json) === PANEL ? halvesOf(json) : []
-    const all = [...codes, ...halves.flatMap((half) => mainCodings(type, half))]
+    const components = codeOf(json) === PANEL ? halvesOf(json) : []
+    const all = [...codes, ...components.flatMap((component) => mainCodings(type, component))]
     const codeTags = typeAndCodes(type, all).slice(1).map(this.#tagOf)
     return codeTags.length === 0 || codeTags.some((tag) => hasTag(entry, tag))
   }
 
-  #printed(text: string): readonly ChartEntry[] {
+  #withFingerprint(text: string): readonly ChartEntry[] {
     return everTagged(this.#log, fingerprintTag(this.#key, text))
   }
 
@@ -235,7 +260,10 @@ export class ClosedRecords implements Tombstones {
     return closedMsOf(this.#log, this.#recordOf(entry)) ?? Infinity
   }
 
-  /** The log shows an entry whose erasure waits as withdrawn. */
+  /**
+   * Says whether a closed entry counts as erased or as withdrawn. The log shows an entry whose
+   * erasure waits as withdrawn.
+   */
   #closureOf(entry: ChartEntry): Closure {
     const { waiting, isClosed: waitsWhole } = this.#log.chart
     const waits = waitsWhole || waiting.has(bytesToText(this.#recordOf(entry)))
@@ -243,7 +271,10 @@ export class ClosedRecords implements Tombstones {
   }
 }
 
-/** Plain files and device readings are not labelled by day, and have no marker in any release. */
+/**
+ * Whether a resource was stored before imports gave fingerprints. Plain files and device readings
+ * are not labelled by day, and have no marker in any release.
+ */
 function lacksFingerprints({ pack: { labels } }: ChartEntry, marker: Uint8Array | null): boolean {
   const hasMarker = marker !== null && labels.tags.some((tag) => equalBytes(tag, marker))
   return labels.kinds.includes('day') && !hasMarker
@@ -255,7 +286,7 @@ export class ErasedChart implements Tombstones {
   readonly #log: ChartLog
   readonly #key: Uint8Array | null
   readonly #barsByAge: boolean
-  #unprintedClasses: ReadonlySet<string> | undefined
+  #legacyClasses: ReadonlySet<string> | undefined
 
   /** Without `barsByAge`, only the chart's own records stay out, and not all data of its time. */
   constructor(log: ChartLog, key: Uint8Array | null, erasedMs: number, barsByAge: boolean) {
@@ -283,23 +314,28 @@ export class ErasedChart implements Tombstones {
     return loggedLevels(this.#log, { fingerprintKey: this.#key }, names)
   }
 
-  /** What tells nothing of its age counts as new only if a fingerprint would have caught it. */
+  /**
+   * Whether the resource is from before the erasure. What tells nothing of its age counts as new
+   * only if a fingerprint would have caught it.
+   */
   #isOld(arrival: Arrival): boolean {
     if (arrival.type === 'Binary') return false
     const care = ageOfCare(arrival, this.erasedMs)
     if (care === 'before' || care === 'after') return care === 'before'
-    const update = ageOf(arrival.updated, this.erasedMs)
+    const update = ageRelativeTo(arrival.updated, this.erasedMs)
     if (update !== 'unknown') return update === 'before'
-    return this.#log.originals > 0 || this.#hadUnprinted(coarseClass(arrival.type, arrival.json))
+    return (
+      this.#log.originals > 0 || this.#hadLegacyRecords(coarseClass(arrival.type, arrival.json))
+    )
   }
 
-  #hadUnprinted(wanted: string): boolean {
+  #hadLegacyRecords(wanted: string): boolean {
     const marker = this.#key && fingerprintTag(this.#key, HAS_FINGERPRINTS)
-    this.#unprintedClasses ??= new Set(
+    this.#legacyClasses ??= new Set(
       this.#log.chart.entries
         .filter((entry) => lacksFingerprints(entry, marker))
         .map((entry) => decodeFlags(flagsOf(entry)).class),
     )
-    return this.#unprintedClasses.has(wanted)
+    return this.#legacyClasses.has(wanted)
   }
 }

@@ -10,7 +10,7 @@ import { WorkingView } from '../../institution/updates/working-view.ts'
 import { resourceEntry, taggerOf } from '../../institution/charts/resource-entry.ts'
 import { keyTagsOf } from '../../institution/charts/tagged-chart.ts'
 import { resourcesOf } from '../../institution/enrolment/claim.ts'
-import { arrivalOf } from '../../institution/tombstones/arrival.ts'
+import { describeArrival } from '../../institution/tombstones/arrival.ts'
 import { findBarred } from '../../institution/tombstones/consult.ts'
 import { ClosedRecords } from '../../institution/tombstones/rules.ts'
 import { convertCcda } from '../../interop/ccda/convert.ts'
@@ -71,7 +71,7 @@ class Released extends ConsentWorld {
     const args = { subject: this.patient.account, records: records.sort(Buffer.compare) }
     assert.equal(this.send(this.patient, 'charts', 'erase', args).code, 'OK')
     const closed = new ClosedRecords(this.log, tags)
-    return (json) => closed.bars(arrivalOf(json, mainCodings(json.resourceType, json)))
+    return (json) => closed.bars(describeArrival(json, mainCodings(json.resourceType, json)))
   }
 
   /** The types of the resources that the tombstones keep out, if all of them are new. */

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { readChart } from '../../contracts/charts/read.ts'
 import { foreignDealingsTask } from '../../custodian/repair/foreign-dealings.ts'
-import { writeMark } from '../../custodian/backup/recovery-mark.ts'
+import { writeRecoveryMark } from '../../custodian/backup/recovery-mark.ts'
 import { PackRepair } from '../../custodian/repair/pack-repair.ts'
 import { RECORD_LOST } from '../../primitives/pack-fault.ts'
 import { ChartWorld } from '../helpers/chart-world.ts'
@@ -59,9 +59,9 @@ t.test('a recovery passes over a pack only if its own folder has given all of it
     return failed.map(({ code }) => code)
   }
   t.same(await failures(RECORD_LOST, RECORD_LOST), [RECORD_LOST])
-  await writeMark(directory, 'unfinished')
+  await writeRecoveryMark(directory, 'unfinished')
   t.same(await failures(RECORD_LOST, RECORD_LOST), [RECORD_LOST])
-  await writeMark(directory, 1_000n)
+  await writeRecoveryMark(directory, 1_000n)
   t.same(await failures(RECORD_LOST, RECORD_LOST), [])
   t.same(await failures(RECORD_LOST, 'CLIENT_SHARES_TOO_FEW'), ['CLIENT_SHARES_TOO_FEW'])
 })

@@ -7,7 +7,7 @@ import { ManualSuccessions } from '../../custodian/health/manual-succession.ts'
 import { readSuccessions } from '../../custodian/backup/custody.ts'
 import { silentLogger as logger } from '../../primitives/ports.ts'
 import { lacksPatients } from '../../custodian/health/lost-patients.ts'
-import { writeMark } from '../../custodian/backup/recovery-mark.ts'
+import { writeRecoveryMark } from '../../custodian/backup/recovery-mark.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { ChartWorld, DAY_MS } from '../helpers/chart-world.ts'
 import { testDirectory } from '../helpers/directory.ts'
@@ -59,7 +59,7 @@ t.test(
 
     storeFile('forged')
     t.ok(await lacks())
-    await writeMark(directory, world.height)
+    await writeRecoveryMark(directory, world.height)
     t.notOk(await lacks(), 'an accepted loss')
 
     storeFile('later')

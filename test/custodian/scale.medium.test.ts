@@ -2,7 +2,7 @@
 import { readdirSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { digestOf } from '../../custodian/backup/backup-copy.ts'
+import { hashCopy } from '../../custodian/backup/backup-copy.ts'
 import { Backups } from '../../custodian/backup/backups.ts'
 import { destroyAbandoned, destroyErased } from '../../custodian/erasure/destroy-keys.ts'
 import { findDuplicates } from '../../custodian/patients/duplicates.ts'
@@ -58,7 +58,7 @@ async function admit(keys, n) {
     { subject, pack: subject, entries: [{ slot: 0, key: tagKey, note: tagKey }] },
     0,
   )
-  const digest = toHex(digestOf({ tagKey, file: encodeIdentityFile(identity) }))
+  const digest = toHex(hashCopy({ tagKey, file: encodeIdentityFile(identity) }))
   const snapshot = await keys.patients.labels.read(subject, (state) => state)
   await keys.patients.labels.backedUp(subject, snapshot, { digest, revision: 0, copies: [] })
 }

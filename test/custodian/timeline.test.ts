@@ -7,7 +7,7 @@ import t from 'tap'
 import { valueTerm, WORKLISTS } from '../../custodian-api/messages/timeline.ts'
 import { TimelineStore } from '../../custodian/timeline/timeline-store.ts'
 import { Timeline } from '../../custodian/timeline/timeline.ts'
-import { ANY, versionFactsOf } from '../../custodian/timeline/version-facts.ts'
+import { ANY, extractVersionFacts } from '../../custodian/timeline/version-facts.ts'
 import { toTimelineClauses } from '../../gateway/fhir/search/list-question.ts'
 import { dateTest, DATE_PREFIXES } from '../../gateway/fhir/search/matching.ts'
 import { toHex, u32Bytes, utf8Bytes } from '../../primitives/bytes.ts'
@@ -252,11 +252,14 @@ t.test('a deeply nested file and a long stay have facts', async (t) => {
   const bytes = utf8Bytes(
     `{"resourceType":"Task","status":${'['.repeat(50_000)}${']'.repeat(50_000)}}`,
   )
-  t.same(versionFactsOf({ descriptor: { resourceType: 'Task' }, bytes }).terms, [ANY])
+  t.same(extractVersionFacts({ descriptor: { resourceType: 'Task' }, bytes }).terms, [ANY])
   const location = Array.from({ length: 100 }, (_, n) => ({ location: { display: `Ward ${n}` } }))
-  t.same(JSON.parse(versionFactsOf(contentOf({ resourceType: 'Encounter', location })).outline), {
-    location,
-  })
+  t.same(
+    JSON.parse(extractVersionFacts(contentOf({ resourceType: 'Encounter', location })).outline),
+    {
+      location,
+    },
+  )
 })
 
 t.test('a damaged file fails one question, and is built again', async (t) => {
@@ -311,7 +314,7 @@ t.test('a date that passes the filters has a term of their clause', async (t) =>
     async (a, b, shape, lists) => {
       const [start, end] = [a, b].sort()
       const period = [{ start }, { end }][shape] ?? { start, end }
-      const { terms } = versionFactsOf(contentOf({ resourceType: 'Encounter', period }))
+      const { terms } = extractVersionFacts(contentOf({ resourceType: 'Encounter', period }))
       const filters = lists.map((values) => ({ parameter: { name: 'date' }, values }))
       const clauses = await toTimelineClauses(undefined, { type: 'Encounter', filters })
       const passes = lists.every((values) => values.some((each) => dateTest(each)(period)))
@@ -328,8 +331,8 @@ t.test('the facts hold no other text, and fit everything where the body is unkno
     class: { code: 'IMP', display: 'x' },
     type: [{ text: 'x' }],
   })
-  t.equal(versionFactsOf(stay).outline, '{"status":"planned","class":{"code":"IMP"}}')
-  t.has(versionFactsOf({ descriptor: stay.descriptor }), {
+  t.equal(extractVersionFacts(stay).outline, '{"status":"planned","class":{"code":"IMP"}}')
+  t.has(extractVersionFacts({ descriptor: stay.descriptor }), {
     types: ['Encounter'],
     terms: [ANY],
     outline: null,
@@ -338,9 +341,9 @@ t.test('the facts hold no other text, and fit everything where the body is unkno
     actor: { reference: `${type}/a`, display: 'x' },
   }))
   t.equal(
-    versionFactsOf(contentOf({ resourceType: 'Appointment', participant })).outline,
+    extractVersionFacts(contentOf({ resourceType: 'Appointment', participant })).outline,
     '{"participant":[{"actor":{"type":"Location","display":"x"}}]}',
   )
   const scan = { descriptor: { resourceType: 'Observation' }, bytes: utf8Bytes('%PDF-') }
-  t.same(versionFactsOf(scan).types, ['DocumentReference'])
+  t.same(extractVersionFacts(scan).types, ['DocumentReference'])
 })

@@ -5,13 +5,13 @@ import t from 'tap'
 import { readStatus } from '../../cli/commands/custody/repair-status.ts'
 import { startChild } from '../../cli/devnet/children.ts'
 import { getChartLog, sendAndWait } from '../../client/actions/index.ts'
-import { copiesOf, OLD_COPIES_MAX } from '../../custodian/backup/backup-copy.ts'
+import { listCopies, OLD_COPIES_MAX } from '../../custodian/backup/backup-copy.ts'
 import { IndexProgress } from '../../custodian/search/index-progress.ts'
 import { Backups } from '../../custodian/backup/backups.ts'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { itemsOf, textOf } from '../../custodian-api/labels/items.ts'
 import { CustodianKeys, masterKeyOf } from '../../custodian/stores/master-key.ts'
-import { keeperOf, provenStateOf } from '../../custodian/erasure/proven-erasures.ts'
+import { proveKeeper, createProvenState } from '../../custodian/erasure/proven-erasures.ts'
 import { withImportPlan } from '../../institution/ingest/fhir-import-plan.ts'
 import { importChart } from '../../institution/ingest/fhir-import.ts'
 import { openInstitution } from '../../institution/core/institution.ts'
@@ -359,7 +359,7 @@ t.test("a custodian's whole folder is recovered, without what was erased", async
   await startCustodian(1)
   t.same(await put(1, 'ana', ['a1', 'a2', 'a3', 'practitioner']), [], 'the notes are back')
   const { chart } = await getChartLog(hospital.client, fromHex(ana))
-  t.equal(copiesOf(chart).length, 1, 'the copies that knew the erased record are erased')
+  t.equal(listCopies(chart).length, 1, 'the copies that knew the erased record are erased')
 })
 
 t.test('after a node is replaced and a fifth member joins, five hold every pack', async (t) => {
@@ -444,9 +444,9 @@ t.test(
       [false, false, true],
     )
 
-    const state = provenStateOf(hospital.client, {})
-    t.equal(await keeperOf(state, fromHex(bo)), 1)
-    await t.rejects(keeperOf(state, new Uint8Array(32)), { code: 'CUSTODIAN_ERASURE_UNPROVEN' })
+    const state = createProvenState(hospital.client, {})
+    t.equal(await proveKeeper(state, fromHex(bo)), 1)
+    await t.rejects(proveKeeper(state, new Uint8Array(32)), { code: 'CUSTODIAN_ERASURE_UNPROVEN' })
     const settledGap = async () => {
       await hospital.door.index('flush')
       await eventually(
@@ -490,7 +490,7 @@ t.test('a change that a crash left without a backup is found, and old copies go'
     { member: 1, quietMs: 0 },
     { client, keys, logger: silentLogger, signal: new AbortController().signal },
   )
-  const copies = async () => copiesOf((await getChartLog(client, subject)).chart).length
+  const copies = async () => listCopies((await getChartLog(client, subject)).chart).length
   const learn = (name) => {
     const verdicts = [{ name, confidentiality: 'R', sensitivities: [] }]
     return keys.patients.rememberLabels(subject, { verdicts, resources: [] })
@@ -504,6 +504,6 @@ t.test('a change that a crash left without a backup is found, and old copies go'
     await backups.backUp(subject)
   }
   const { chart } = await getChartLog(client, subject)
-  const live = copiesOf(chart).filter(({ state }) => state === 'live')
+  const live = listCopies(chart).filter(({ state }) => state === 'live')
   t.same([live.length, chart.waiting.size], [1, OLD_COPIES_MAX], 'the replaced copies wait')
 })

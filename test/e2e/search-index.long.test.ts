@@ -6,10 +6,10 @@ import { DatabaseSync } from 'node:sqlite'
 import t from 'tap'
 import * as stele from '../../client/index.ts'
 import { indexes, segments } from '../../contracts/search/tables.ts'
-import { copiesOf } from '../../custodian/backup/backup-copy.ts'
+import { listCopies } from '../../custodian/backup/backup-copy.ts'
 import { Backups } from '../../custodian/backup/backups.ts'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
-import { writeMark } from '../../custodian/backup/recovery-mark.ts'
+import { writeRecoveryMark } from '../../custodian/backup/recovery-mark.ts'
 import { CustodianKeys, openMasterKey } from '../../custodian/stores/master-key.ts'
 import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { IndexFiles } from '../../custodian/search/index-files.ts'
@@ -331,7 +331,7 @@ t.test('a lost patient file makes no search short without a warning', async (t) 
   await Promise.all([number(di, 'di'), number(ed, 'ed')])
   const gap = async () => (await client.callSigned('index_state', {})).details.gap
   const outcome = async () => [(await postings('identifier', 'urn:mrn|cy')).length, await gap()]
-  const copies = async () => copiesOf((await stele.getChartLog(client, cy.account)).chart)
+  const copies = async () => listCopies((await stele.getChartLog(client, cy.account)).chart)
   await withIndexer(
     () => {},
     async (indexer, idle, keys) => {
@@ -362,7 +362,7 @@ t.test('a lost patient file makes no search short without a warning', async (t) 
       await lose(cy)
       await keys.packs.keepOnly((await copies()).at(-1).pack.pack, new Set())
       t.same(await after('rebuild'), [0, 'backlog'], 'without the keys of its backup')
-      await writeMark(config.dataDir, (await copies()).at(-1).changedAt)
+      await writeRecoveryMark(config.dataDir, (await copies()).at(-1).changedAt)
       t.same(await after('scan'), [0, null], 'after the loss is accepted')
       t.notOk(await keys.patients.hasFile(cy.account), 'a number that was replaced stays away')
       await Promise.all([lose(di), lose(ed), keys.patients.labels.delete(ed.account)])

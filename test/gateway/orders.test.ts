@@ -9,7 +9,7 @@ import { summarize } from '../../clinical/summary/summarize.ts'
 import { checkContent } from '../../gateway/fhir/write/app-content.ts'
 import { rulesFor } from '../../gateway/fhir/write/app-rules.ts'
 import { attributeToWriter, withoutAttribution } from '../../gateway/fhir/write/orders.ts'
-import { fingerprintsOf } from '../../institution/tombstones/fingerprints.ts'
+import { computeFingerprints } from '../../institution/tombstones/fingerprints.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { ROLES } from '../../primitives/calls/attributes.ts'
 
@@ -89,7 +89,7 @@ t.test('an order is confirmed only in her own name and within her role', async (
     assert.deepEqual(strict, isValid ? stored : 403)
     if (party && !isValid) assert.deepEqual([stored[element]].flat(), [{ display: writer.name }])
     assert.deepEqual(withoutAttribution(stored), sent)
-    assert.deepEqual(fingerprintsOf(stored, []), fingerprintsOf(sent, []))
+    assert.deepEqual(computeFingerprints(stored, []), computeFingerprints(sent, []))
   }
   await fc.assert(fc.asyncProperty(...inputs, holds), { seed: 150, numRuns: 500 })
 

@@ -19,7 +19,7 @@ import { entryMakerOf, planVersions } from '../../institution/writes/pack-import
 import { resourcesOf } from '../../institution/enrolment/claim.ts'
 import { resourceEntry } from '../../institution/charts/resource-entry.ts'
 import { readStoredChart } from '../../institution/charts/stored-chart.ts'
-import { ageOf } from '../../institution/tombstones/arrival.ts'
+import { ageRelativeTo } from '../../institution/tombstones/arrival.ts'
 import { isErasedPerson } from '../../institution/tombstones/consult.ts'
 import { readBundle } from '../../interop/fhir/bundle.ts'
 import { recognise } from '../../interop/fhir/record.ts'
@@ -277,8 +277,8 @@ await t.test('an admission on the day of the erasure needs no time of day', asyn
   t.same((await send(newChart(), [visit('morning')])).closed, ['erased'])
   t.same((await send(newChart(), [visit('evening')])).closed, [])
   const eveningMs = Date.parse('2025-06-01T18:00:00-07:00')
-  t.equal(ageOf('2025-06-01', eveningMs), 'around', 'also when that day has ended in UTC')
-  t.equal(ageOf('2025-05-31', eveningMs), 'before')
+  t.equal(ageRelativeTo('2025-06-01', eveningMs), 'around', 'also when that day has ended in UTC')
+  t.equal(ageRelativeTo('2025-05-31', eveningMs), 'before')
 })
 
 await t.test('a drug stays out with its prescription, and comes with a new one', async (t) => {

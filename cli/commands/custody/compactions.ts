@@ -41,12 +41,12 @@ No record is lost. A running custodian undoes by itself every compaction that it
 }
 
 async function list(options: CustodyOptions): Promise<void> {
-  const { openCompactions, queuesOf } =
+  const { openCompactions, readCompactionQueues } =
     await import('../../../custodian/compaction/open-compactions.ts')
   const desk = await openDesk(options)
   const items = []
   try {
-    for (const queue of await queuesOf(desk.client, desk.member)) {
+    for (const queue of await readCompactionQueues(desk.client, desk.member)) {
       for await (const { pack, subject, state, activation } of openCompactions(
         desk.client,
         queue,

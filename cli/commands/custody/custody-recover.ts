@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Command } from 'commander'
 import type { CustodianConfig } from '../../../custodian-api/config/config.ts'
-import { writeMark } from '../../../custodian/backup/recovery-mark.ts'
+import { writeRecoveryMark } from '../../../custodian/backup/recovery-mark.ts'
 import type { CustodianKeys } from '../../../custodian/stores/master-key.ts'
 import { endRecovery, openRecovery } from '../../../custodian/backup/recovery.ts'
 import { takeLock } from '../../../host/lock.ts'
@@ -130,11 +130,11 @@ async function recover(options: GovernanceOptions): Promise<void> {
       await sleep(Math.max(0, from + CLOCK_MARGIN_MS - Date.now()))
       // The custodian compares only a sample, which a folder that is half restored could pass.
       if (await lacksPatients({ directory, member, client, packs: keys.packs }))
-        await writeMark(directory, 'unfinished')
+        await writeRecoveryMark(directory, 'unfinished')
       scanAtNextStart(directory, masterKey)
       const height = await heightNow(desk)
       const restored = await restoreCustodian({ client, member, keys, recoveryKeys }, progress())
-      if (restored.failed.length === 0) await writeMark(directory, height)
+      if (restored.failed.length === 0) await writeRecoveryMark(directory, height)
       return restored
     })
     const isComplete = report.failed.length === 0

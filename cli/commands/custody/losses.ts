@@ -3,7 +3,7 @@ import { mkdir } from 'node:fs/promises'
 import type { Command } from 'commander'
 import { sendAndWait } from '../../../client/actions/wait-for-receipt.ts'
 import type { CustodianConfig } from '../../../custodian-api/config/config.ts'
-import { writeMark } from '../../../custodian/backup/recovery-mark.ts'
+import { writeRecoveryMark } from '../../../custodian/backup/recovery-mark.ts'
 import { mustOwnData } from '../../../host/files.ts'
 import { openInstitution, type Institution } from '../../../institution/core/institution.ts'
 import type {
@@ -94,11 +94,11 @@ async function withLosses<T>(
   damaged: readonly DamagedPack[],
   task: (losses: readonly Loss[], custodian: CustodianFiles) => Promise<T>,
 ): Promise<T> {
-  const { lossOf } = await import('../../../institution/charts/lost-records.ts')
+  const { assessLoss } = await import('../../../institution/charts/lost-records.ts')
   const run = async (custodian: CustodianFiles): Promise<T> => {
     const losses: Loss[] = []
     await forEachBounded(damaged, AT_ONCE, async (each) => {
-      losses.push(await lossOf(client, custodian, each))
+      losses.push(await assessLoss(client, custodian, each))
     })
     return task(losses, custodian)
   }
@@ -200,7 +200,7 @@ async function accept(options: CustodyOptions & { readonly yes?: boolean }): Pro
     if (remedies.length > 0)
       throw new SteleError({ code: 'CUSTODY_LOSS_UNCERTAIN', message: remedies.join('; ') })
     await mkdir(dataDir, { recursive: true, mode: 0o700 })
-    await writeMark(dataDir, height)
+    await writeRecoveryMark(dataDir, height)
     const packs = await withLosses(site, damaged ?? [], async (losses, custodian) => {
       await giveUpAccounts(custodian, losses)
       return publish(institution, losses)

@@ -1,5 +1,5 @@
 /** Lets the vote on a replacement also end the delay of that member's key recovery. */
-import { approvalOf, isOpen, newestRecovery } from '../../../custodian/backup/recovery.ts'
+import { approvalText, isOpen, newestRecovery } from '../../../custodian/backup/recovery.ts'
 import type { Institution } from '../../../institution/core/institution.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
 import type { MembershipChange } from '../../../primitives/calls/membership.ts'
@@ -51,7 +51,7 @@ export async function ballotText(
     say(`member ${member} has no open key recovery, so this vote ends no delay`)
     return null
   }
-  const approval = approvalOf(client, member, recovery)
+  const approval = approvalText(client, member, recovery)
   if (voter !== member && approval !== asked)
     throw usage(
       `member ${member} has not asked for that for its open recovery; vote with --keep-delay`,

@@ -3,8 +3,8 @@ import { homedir } from 'node:os'
 import { join } from 'node:path'
 import {
   erasedPatients,
-  keeperOf,
-  provenStateOf,
+  proveKeeper,
+  createProvenState,
 } from '../../../custodian/erasure/proven-erasures.ts'
 import { readTombstone } from '../../../custodian/tombstones/sealed-blocks.ts'
 import type { Institution } from '../../../institution/core/institution.ts'
@@ -44,9 +44,9 @@ interface Options extends ImportOptions {
 
 /** An erasure by release 0.3.0 or earlier left no tombstone, so only the operator can keep her out. */
 async function requireNoneErased({ client, member }: Institution): Promise<void> {
-  const state = provenStateOf(client, {})
+  const state = createProvenState(client, {})
   for await (const patient of erasedPatients(state)) {
-    if ((await keeperOf(state, patient)) !== member) continue
+    if ((await proveKeeper(state, patient)) !== member) continue
     if ((await readTombstone(client, patient))?.sealed.length) continue
     const message =
       'patients were erased here by an earlier release, and an older export would bring them back; take them out of it, and add --without-erased'

@@ -8,7 +8,7 @@ import { STAND_IN } from '../../../contracts/consent/carried-room.ts'
 import { revokedTerms } from '../../../contracts/consent/directives.ts'
 import { refusalsOf } from '../../../contracts/guardians/oversight.ts'
 import { sourcesAt } from '../../../contracts/index.ts'
-import { withinRoom } from '../../../custodian/tombstones/carry.ts'
+import { fitToDirectiveLimit } from '../../../custodian/tombstones/carry.ts'
 import { restate } from '../../../custodian/tombstones/restate.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { hasWithdrawnRestricted } from '../../../primitives/calls/allergy-mark.ts'
@@ -84,7 +84,8 @@ t.test('carried refusals leave her room, and a full list takes the stand-in', as
     3,
   )
   const tags = createTagDictionary(bytes32('cleo'))
-  const due = () => withinRoom(world.reader, cleo.account, [{ terms: termsOf(NOT_OTHER) }], tags)
+  const due = () =>
+    fitToDirectiveLimit(world.reader, cleo.account, [{ terms: termsOf(NOT_OTHER) }], tags)
   t.same(
     due().map(({ terms }) => terms),
     [STAND_IN],

@@ -3,7 +3,7 @@ import { copyFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { recordTerms } from '../../../custodian/search/item-terms.ts'
-import { blockOf, itemsIn } from '../../../custodian/search/patient-block.ts'
+import { encodeBlock, decodeItems } from '../../../custodian/search/patient-block.ts'
 import { TermCatalog } from '../../../custodian/search/term-catalog.ts'
 import { TermStore } from '../../../custodian/search/term-store.ts'
 import { concatBytes, utf8Bytes } from '../../../primitives/bytes.ts'
@@ -26,7 +26,7 @@ const first = item(ana, filled(16, 3), '|é1')
 const second = item(ana, filled(16, 4), '|a2')
 const patient = item(ana, PATIENT_KEY, 'mrn|1')
 const other = item(ben, filled(16, 3), '|b1')
-const blocks = () => [blockOf(ana, 1, [patient, first, second]), blockOf(ben, 1, [other])]
+const blocks = () => [encodeBlock(ana, 1, [patient, first, second]), encodeBlock(ben, 1, [other])]
 const ofFirst = { subject: ana, all: false, records: [concatBytes(first.key, filled(16, 1))] }
 
 async function open(directory) {
@@ -35,13 +35,13 @@ async function open(directory) {
   return store
 }
 const valuesIn = async (store) =>
-  (await store.blocks(id)).flatMap(itemsIn).map(({ terms }) => terms[0].value)
+  (await store.blocks(id)).flatMap(decodeItems).map(({ terms }) => terms[0].value)
 
 t.test('an erasure destroys its terms only, and the mark outlasts a restart', async (t) => {
   const directory = testDirectory(t)
   const store = await open(directory)
   await store.add(id, blocks())
-  t.same(itemsIn(blocks()[0]), [patient, first, second])
+  t.same(decodeItems(blocks()[0]), [patient, first, second])
   await store.erase([{ ...ofFirst, records: [filled(32, 8)] }])
   t.equal(store.get(id).stale, false, 'a record that is not indexed changes nothing')
   await store.erase([ofFirst])
@@ -92,7 +92,7 @@ t.test('a start reads only the files that its catalog does not know as they are'
   const copy = join(directory, 'copy')
   let store = await open(directory)
   await store.add(id, blocks())
-  await store.add(filled(16, 8), [blockOf(ben, 1, [other])])
+  await store.add(filled(16, 8), [encodeBlock(ben, 1, [other])])
   const entered = t.capture(TermCatalog.prototype, 'put', TermCatalog.prototype.put)
   async function restart(meanwhile) {
     await store.close()
