@@ -19,6 +19,7 @@ const stopping = (): SteleError =>
 export class Updates {
   readonly #parts: UpdateParts
   readonly #locks = new KeyedLock()
+  /** The function that rejects each unfinished request. */
   readonly #running = new Set<(error: unknown) => void>()
   readonly #signal: AbortSignal
 
@@ -29,19 +30,19 @@ export class Updates {
     signal.addEventListener('abort', () => this.#running.forEach((reject) => reject(stopping())))
   }
 
-  /** The updates of one account take turns, so a repeated request waits for the first. */
+  /**
+   * Serves an encoded request. Those of one account run one at a time, so a repeated one waits for
+   * the first.
+   */
   run(subject: Uint8Array, request: Uint8Array): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
       this.requireRunning()
       this.#running.add(reject)
       void this.#locks
-        .run(toHex(subject), async () =>
-          (await import('../../institution/updates/serve.ts')).serveUpdate(
-            this.#parts,
-            subject,
-            request,
-          ),
-        )
+        .run(toHex(subject), async () => {
+          const { serveUpdate } = await import('../../institution/updates/serve.ts')
+          return serveUpdate(this.#parts, subject, request)
+        })
         .then(resolve, reject)
         .finally(() => this.#running.delete(reject))
     })

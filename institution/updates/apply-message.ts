@@ -14,10 +14,10 @@ import { isForInstitutionChart } from '../writes/institution-chart.ts'
 import { requireTagKey } from '../enrolment/identity-check.ts'
 import type { ImportRun } from '../writes/import-run.ts'
 import { canPack, NO_PACKS } from '../charts/stored-chart.ts'
-import { draftOrCount } from './resends.ts'
-import { storeDrafts, type Update } from './apply-updates.ts'
+import { storeDrafts, type UpdateContext } from './apply-updates.ts'
 import type { DraftedMessage } from './drafts.ts'
 import type { AppliedMessage, AuthoredUpdate } from './messages.ts'
+import { draftUnlessResent } from './resends.ts'
 import { isOrdinaryMessage, isRestricted, mayJoin, takesEveryDraft } from './shared-pack.ts'
 import { nameOf, type WorkingView } from './working-view.ts'
 
@@ -27,12 +27,12 @@ import { nameOf, type WorkingView } from './working-view.ts'
  */
 const storedProviders = new LRUCache<string, string>({ max: 20_000, ttl: 60_000 })
 
-/** Without `by`, its author is that of the run. */
+/** A message to apply. Without `by`, its author is that of the run. */
 type Message = Pick<AuthoredUpdate, 'conversion'> & Partial<AuthoredUpdate>
 
 /** Applies the first message, and as many after it as may share its pack. Returns their outcomes. */
 export async function applyMessages(
-  update: Update,
+  update: UpdateContext,
   messages: readonly Message[],
 ): Promise<AppliedMessage[]> {
   const { run, subject } = update
@@ -40,8 +40,10 @@ export async function applyMessages(
   try {
     return await storeInPacks(update, messages)
   } catch (error) {
-    if (!NO_PACKS.includes(errorCode(error) ?? '') || (await canPack(parts.client, { subject })))
-      throw error
+    const needsFormatOne =
+      NO_PACKS.includes(errorCode(error) ?? '') && !(await canPack(parts.client, { subject }))
+    if (!needsFormatOne) throw error
+    // The update rules need packs. Without them, the message replaces the records that it names.
     const { conversion } = messages[0]!
     const route = { subject, tagKey: await requireTagKey(parts.door, subject) }
     await run.storeFormatOne(route, (await planAsSent(update, conversion)).allResources())
@@ -50,7 +52,7 @@ export async function applyMessages(
 }
 
 async function storeInPacks(
-  update: Update,
+  update: UpdateContext,
   messages: readonly Message[],
 ): Promise<AppliedMessage[]> {
   const { run } = update
@@ -60,10 +62,11 @@ async function storeInPacks(
   const applied: AppliedMessage[] = []
   for (const [at, drafted] of drafts.entries()) {
     const { conversion, by } = messages[at]!
-    // Also after a resend: the first delivery may have ended before the institution chart.
-    const shared = (drafted?.fresh ?? (await planAsSent(update, conversion)).shared())
+    // Providers are stored after a resend too, since the first delivery may have ended before that.
+    const candidates = drafted?.fresh ?? (await planAsSent(update, conversion)).shared()
+    const shared = candidates
       .filter((each) => isForInstitutionChart(each) && !run.placed.has(each.name))
-      .map((each) => ({ ...each, ...(by && { by }) }))
+      .map((each) => (by ? { ...each, by } : each))
     const storedBefore = run.counts.stored
     const refusal = await storeShared(run, shared)
     const inChart = drafted?.changed.filter(({ draft }) => storedNames.has(draft.name)) ?? []
@@ -75,21 +78,22 @@ async function storeInPacks(
 
 /** Drafts the messages in order, up to the first that needs a new pack. A resend has no draft. */
 async function draftPack(
-  { run, labeller }: Update,
+  { run, labeller }: UpdateContext,
   [first, ...following]: readonly Message[],
   view: WorkingView,
 ): Promise<(DraftedMessage | undefined)[]> {
-  const drafts = [await draftOrCount(run)(first!.conversion, view, labeller)]
+  const drafts = [await draftUnlessResent(run, first!.conversion, view, labeller)]
   if (following.length === 0 || !isOrdinaryMessage(first!.conversion)) return drafts
   if (drafts[0] !== undefined && isRestricted(drafts[0])) return drafts
   if (!(await takesEveryDraft(view))) return drafts
   for (const { conversion, by } of following) {
     if (!isOrdinaryMessage(conversion)) break
+    // The next message must not take the last one's providers for records of this patient.
     for (const { resource, draft, record } of drafts.at(-1)?.changed ?? [])
       if (record === undefined && isForInstitutionChart(draft)) view.forget(nameOf(resource))
     // The custodian's other work must not wait for a whole batch.
     await setImmediate()
-    const next = await draftOrCount(run)(conversion, view, labeller)
+    const next = await draftUnlessResent(run, conversion, view, labeller)
     const earlier = drafts.filter((each) => each !== undefined)
     if (next !== undefined && !mayJoin(earlier, next)) break
     drafts.push(next && by ? withAuthor(next, by) : next)
@@ -102,7 +106,10 @@ function withAuthor(drafted: DraftedMessage, by: AuthoredUpdate['by']): DraftedM
   return { ...drafted, changed }
 }
 
-function planAsSent({ labeller }: Update, { bundle }: Conversion): ReturnType<typeof planImport> {
+function planAsSent(
+  { labeller }: UpdateContext,
+  { bundle }: Conversion,
+): ReturnType<typeof planImport> {
   const open = async function* (): AsyncGenerator<Uint8Array> {
     yield bundle
   }
@@ -110,7 +117,10 @@ function planAsSent({ labeller }: Update, { bundle }: Conversion): ReturnType<ty
   return planImport(files, { labeller, spool: memorySpool() })
 }
 
-/** The rules' warnings stay out: they tell of the chart, which the sender may have no right to read. */
+/**
+ * Lists the warnings for the sender. The rules' warnings stay out: they tell of the chart, which
+ * the sender may have no right to read.
+ */
 function listWarnings(run: ImportRun, conversion: Conversion, refusal?: string): string[] {
   const warnings = new WarningList()
   warningsOf(conversion).forEach(warnings.add)
@@ -121,7 +131,10 @@ function listWarnings(run: ImportRun, conversion: Conversion, refusal?: string):
   return warnings.groups().flatMap(groupLines)
 }
 
-/** Returns why the institution chart took nothing, if so. */
+/**
+ * Stores providers in the institution chart, unless it got them lately. Returns the reason if it
+ * refuses.
+ */
 async function storeShared(
   run: ImportRun,
   shared: readonly PlannedResource[],

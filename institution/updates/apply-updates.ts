@@ -8,17 +8,22 @@
  * 2. Draft the inputs in order. Each sees the drafts before it, and a resend gives no draft.
  * 3. Store each chart's drafts against the revision of step 1. If another writer has come between,
  *    start again from step 1, until a timeout.
- * 4. Pass levels between the merged accounts.
+ * 4. Pass confidentiality levels between the merged accounts.
  *
  * Step 3 is not atomic across charts. The chart that takes the original messages must be stored
- * last, because a stored original makes the next delivery count as a resend. `draftOf` runs again
- * in each attempt, so it must store nothing.
+ * last, because a stored original makes the next delivery count as a resend. Step 2 runs again in
+ * each attempt, so it must store nothing.
  */
 import { setImmediate } from 'node:timers/promises'
 import type { PatientFacts } from '../../interop/conversion.ts'
 import { fullUrlOf, resolverOf } from '../../interop/fhir/facets.ts'
 import type { Labeller } from '../../interop/labels/labeller.ts'
-import { diedIn, isCopy, registeredMs, wasRevived } from '../../interop/updates/patient.ts'
+import {
+  diedIn,
+  isFromNonRegistrar,
+  registeredMs,
+  wasRevived,
+} from '../../interop/updates/patient-stamps.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { withAnswers } from '../core/answers.ts'
 import { collectable, collectionRule } from '../writes/collection.ts'
@@ -28,37 +33,49 @@ import { otherAccounts } from '../charts/merged-charts.ts'
 import { untilStored } from '../writes/chart-writes.ts'
 import { retry } from '../core/retry.ts'
 import { readStoredChart } from '../charts/stored-chart.ts'
-import { draftOrCount } from './resends.ts'
-import { keepBody } from './bodies.ts'
+import { cacheBody } from './bodies.ts'
 import { CurrentChart } from './current-chart.ts'
 import type { Drafted } from './drafts.ts'
 import type { SentConversion } from './messages.ts'
+import { draftUnlessResent } from './resends.ts'
 import { WorkingView } from './working-view.ts'
 import { entryMakerOf, type ResourceDraft } from '../writes/pack-import.ts'
 
-export interface Update {
+/** What every operation on one patient's account needs. `run` counts what is stored. */
+export interface UpdateContext {
   readonly run: ImportRun
   readonly subject: Uint8Array
   readonly labeller: Labeller
 }
 
-/** Returns the names of the new versions, and the rules' warnings, which name only types. */
-export async function applyConversions(update: Update, conversions: readonly SentConversion[]) {
-  const drafted = await applyUpdates(update, conversions, draftOrCount(update.run))
+/**
+ * Applies the messages or documents of a file import. Returns the names of the new versions, and
+ * the rules' warnings, which name only resource types.
+ */
+export async function applyConversions(
+  update: UpdateContext,
+  conversions: readonly SentConversion[],
+): Promise<{ names: string[]; warnings: string[] }> {
+  const drafted = await applyUpdates(update, conversions, (conversion, view, labeller) =>
+    draftUnlessResent(update.run, conversion, view, labeller),
+  )
   return {
     names: drafted.flatMap(({ changed }) => changed.map(({ draft }) => draft.name)),
     warnings: drafted.flatMap(({ warnings }) => warnings),
   }
 }
 
-/** Whether registration has stated this field of the Patient since then, or the source may not change it. */
+/**
+ * Whether registration has stated this field of the Patient after `atMs`, or the source may not
+ * change it.
+ */
 export async function isOutdated(
-  { run, subject }: Update,
+  { run, subject }: UpdateContext,
   { field, atMs, ...source }: PatientFacts & { readonly field: string; readonly atMs: number },
 ): Promise<boolean> {
   const { chart } = await openChart(run, subject)
   const [patient] = await chart.read(chart.ofType('Patient'))
-  const leads = source.leads && !isCopy(patient?.resource, source)
+  const leads = source.leads && !isFromNonRegistrar(patient?.resource, source)
   const isOfDeath = field === 'deceased'
   if (isOfDeath && source.readmits !== undefined && !diedIn(patient?.resource, source.readmits))
     return true
@@ -66,18 +83,18 @@ export async function isOutdated(
   return atMs < registeredMs(patient?.resource, field)
 }
 
-/** Returns what became of the inputs that were no resends. */
+/** Drafts and stores each input. Returns the drafts of those that were no resends. */
 export async function applyUpdates<Input>(
-  update: Update,
+  update: UpdateContext,
   inputs: readonly Input[],
-  draftOf: (input: Input, view: WorkingView, labeller: Labeller) => Promise<Drafted | undefined>,
+  draftInput: (input: Input, view: WorkingView, labeller: Labeller) => Promise<Drafted | undefined>,
 ): Promise<Drafted[]> {
   const { drafts } = await storeDrafts(update, async (view) => {
     const drafted: Drafted[] = []
     for (const input of inputs) {
       // The custodian's other work must not wait for a whole batch.
       await setImmediate()
-      const each = await draftOf(input, view, update.labeller)
+      const each = await draftInput(input, view, update.labeller)
       if (each !== undefined) drafted.push(each)
     }
     return drafted
@@ -85,59 +102,40 @@ export async function applyUpdates<Input>(
   return drafts
 }
 
-/** Runs the steps above. Returns the last attempt's drafts, and the names of the records that got a version. */
+/**
+ * Opens the charts, drafts and stores, until no other writer comes between. Returns the last
+ * attempt's drafts, and the names of the records that got a version.
+ */
 export function storeDrafts<Draft extends Drafted | undefined>(
-  { run, subject }: Update,
+  { run, subject }: UpdateContext,
   draftAll: (view: WorkingView) => Promise<Draft[]>,
 ): Promise<{ readonly drafts: Draft[]; readonly storedNames: ReadonlySet<string> }> {
   return untilStored(run.parts.client, async () => {
     const parts = withAnswers(run.parts)
-    // Storing will need the rule.
+    // Storing will need the patient's collection rule, so it is fetched meanwhile.
     const [first] = await Promise.all([
       openChart(run, subject, parts),
       collectionRule(parts, subject),
     ])
-    const homes = [first]
+    const accounts = [first]
     const others = await otherAccounts(parts, subject)
-    for (const other of others) homes.push(await openChart(run, other, parts))
-    const view = new WorkingView(homes.map(({ chart }) => chart))
+    for (const other of others) accounts.push(await openChart(run, other, parts))
+
+    const view = new WorkingView(accounts.map(({ chart }) => chart))
     const drafts = await draftAll(view)
     const drafted = drafts.flatMap((each): Drafted[] => (each === undefined ? [] : [each]))
-    const storedNames = new Set<string>()
     const resolve = resolverOf(drafted.flatMap(({ planned }) => planned))
-    // An original also holds what changes no record, which storing would never look at.
-    const forbidden = new Set<ResourceDraft>()
-    for (const { planned, changed } of drafted) {
-      const options = { format: 2, resolve } as const
-      const allowed = new Set(await collectable(parts, view.home.scope, planned, options))
-      for (const [at, { draft }] of changed.entries())
-        if (draft.resourceType === 'DocumentReference' && !allowed.has(planned[at]!))
-          forbidden.add(draft)
-    }
+    const forbidden = await findForbiddenDocuments(parts, view.receivingChart, drafted, resolve)
     const changed = drafted.flatMap((each) => each.changed)
+
     // The originals go last, because they make a second delivery a resend.
-    homes.sort((a, b) => Number(a.chart === view.home) - Number(b.chart === view.home))
-    for (const { chart, route } of homes) {
-      const own = changed.filter((each) => each.chart === chart).map(({ draft }) => draft)
-      const kept = own.filter((draft) => !forbidden.has(draft))
-      const newestFirst = [...groupBy(kept, ({ name }) => name).values()].flatMap((versions) =>
-        versions.reverse(),
-      )
-      // Even with nothing to store, it finishes a relabelling that a crash cut short.
-      await run.storePacks(route, newestFirst, {
-        parts,
-        scope: chart.scope,
-        sharesLater: true,
-        forbidden: own.filter((draft) => forbidden.has(draft)),
-        atRevision: chart.stored.log.head.revision,
-        resolve: (reference) => resolve(reference) ?? chart.authorOf(reference),
-        onStored(resource, stored) {
-          storedNames.add((resource as ResourceDraft).name)
-          if (resource.resourceType === 'DocumentReference') return
-          const text = Buffer.from(resource.bytes).toString()
-          keepBody(route.subject, stored, { text, fullUrl: fullUrlOf(resource) })
-        },
-      })
+    accounts.sort(
+      (a, b) => Number(a.chart === view.receivingChart) - Number(b.chart === view.receivingChart),
+    )
+    const storedNames = new Set<string>()
+    for (const account of accounts) {
+      const names = await storeInChart(run, account, { changed, forbidden, resolve })
+      for (const name of names) storedNames.add(name)
     }
     run.refused += forbidden.size
     await run.shareLabels([subject, ...others])
@@ -145,6 +143,66 @@ export function storeDrafts<Draft extends Drafted | undefined>(
   })
 }
 
+type OpenedChart = Awaited<ReturnType<typeof openChart>>
+
+interface Changes extends Pick<Drafted, 'changed'> {
+  readonly forbidden: ReadonlySet<ResourceDraft>
+  readonly resolve: ReturnType<typeof resolverOf>
+}
+
+/**
+ * Finds the documents that hold something which the patient has forbidden to collect. An original
+ * also holds resources that change no record, and storing would never look at those.
+ */
+async function findForbiddenDocuments(
+  parts: OpenedChart['parts'],
+  { scope }: CurrentChart,
+  drafted: readonly Drafted[],
+  resolve: Changes['resolve'],
+): Promise<Set<ResourceDraft>> {
+  const forbidden = new Set<ResourceDraft>()
+  for (const { planned, changed } of drafted) {
+    const allowed = new Set(await collectable(parts, scope, planned, { format: 2, resolve }))
+    for (const [at, { draft }] of changed.entries())
+      if (draft.resourceType === 'DocumentReference' && !allowed.has(planned[at]!))
+        forbidden.add(draft)
+  }
+  return forbidden
+}
+
+/**
+ * Stores the changes that belong to one chart. Returns the names of the records that got a version.
+ */
+async function storeInChart(
+  run: ImportRun,
+  { parts, route, chart }: OpenedChart,
+  { changed, forbidden, resolve }: Changes,
+): Promise<Set<string>> {
+  const own = changed.filter((each) => each.chart === chart).map(({ draft }) => draft)
+  const kept = own.filter((draft) => !forbidden.has(draft))
+  const newestFirst = [...groupBy(kept, ({ name }) => name).values()].flatMap((versions) =>
+    versions.reverse(),
+  )
+  const storedNames = new Set<string>()
+  // Even with nothing to store, it finishes a relabelling that a crash cut short.
+  await run.storePacks(route, newestFirst, {
+    parts,
+    scope: chart.scope,
+    sharesLater: true,
+    forbidden: own.filter((draft) => forbidden.has(draft)),
+    atRevision: chart.stored.log.head.revision,
+    resolve: (reference) => resolve(reference) ?? chart.authorOf(reference),
+    onStored(resource, stored) {
+      storedNames.add((resource as ResourceDraft).name)
+      if (resource.resourceType === 'DocumentReference') return
+      const text = Buffer.from(resource.bytes).toString()
+      cacheBody(route.subject, stored, { text, fullUrl: fullUrlOf(resource) })
+    },
+  })
+  return storedNames
+}
+
+/** Reads an account's chart log and tag key. No record is decrypted yet. */
 export async function openChart(
   run: ImportRun,
   subject: Uint8Array,

@@ -20,7 +20,7 @@ export interface Body {
   readonly fullUrl: string | undefined
 }
 
-/** Only the custodian has `packs`. */
+/** What reading needs. Only the custodian has `packs`. */
 export type BodyParts = Pick<ReadParts, 'client'> & Partial<Pick<ReadParts, 'packs'>>
 
 type Version = Omit<StoredRecord, 'height'>
@@ -33,16 +33,23 @@ const cache = new LRUCache<string, Body>({
   ttlAutopurge: true,
 })
 
-/** A ledger that was recovered may give a version's number to other content. */
+/**
+ * Keys a version by its transaction too. A ledger that was recovered may give a version's number to
+ * other content.
+ */
 const keyOf = (subject: Uint8Array, { record, version, transaction }: Version): string =>
   `${toHex(subject)} ${toHex(transaction)} ${toHex(record)} ${version}`
 
-export const keepBody = (subject: Uint8Array, version: Version, body: Body): void =>
-  void cache.set(keyOf(subject, version), body)
+export function cacheBody(subject: Uint8Array, version: Version, body: Body): void {
+  cache.set(keyOf(subject, version), body)
+}
+
+const OPENING_BRACE = 0x7b
 
 /**
- * Leaves out what is closed, what is no resource, what is lost, and what has no key here.
- * Throws `IMPORT_UPDATE_PENDING` if a pack is out of reach: a merge without it would lose data.
+ * Reads the JSON text of each entry, from memory or from its pack. Leaves out what is closed, what
+ * is no resource, what is lost, and what has no key here. Throws `IMPORT_UPDATE_PENDING` if a pack
+ * is out of reach: a merge without it would lose data.
  */
 export async function readBodies(
   { client, packs }: BodyParts,
@@ -75,19 +82,31 @@ export async function readBodies(
     const parts = { client, packs: { getIntact }, signal: new AbortController().signal }
     for await (const { entry, descriptor, bytes } of readEntries(parts, [...missing])) {
       missing.delete(entry)
-      const text = bytes?.[0] === 0x7b ? Buffer.from(bytes).toString() : ''
+      const text = bytes?.[0] === OPENING_BRACE ? Buffer.from(bytes).toString() : ''
       if (!text.includes('"resourceType"')) continue
       bodies.set(entry, { text, fullUrl: descriptor.fullUrl })
-      keepBody(chart.subject, versionOf(entry), bodies.get(entry)!)
+      cacheBody(chart.subject, versionOf(entry), bodies.get(entry)!)
     }
   })
   const unread = [...missing].filter((entry) => !isLost(entry))
+  await requireNoneOutOfReach(client, packs, unread)
+  return bodies
+}
+
+/**
+ * Throws if an unread entry could be read later, because its key is here or its nodes are only
+ * away.
+ */
+async function requireNoneOutOfReach(
+  client: BodyParts['client'],
+  packs: ReadParts['packs'],
+  unread: readonly ChartEntry[],
+): Promise<void> {
   for (const [{ pack }, list] of groupBy(unread, (entry) => entry.pack)) {
     const held = new Set((await packs.getIntact(pack))?.entries.map(({ slot }) => slot))
     if (list.some(({ slot }) => held.has(slot)) || (await awaitsNodes(client, pack)))
       throw updatePending('a record is out of reach')
   }
-  return bodies
 }
 
 /** Whether a pack opens only with nodes that are away. A node of an earlier release cannot tell. */

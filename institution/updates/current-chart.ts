@@ -1,18 +1,21 @@
-/** Opens the current resources of one account. It finds them by its log, which is never late. */
+/**
+ * Finds and opens the current resources of one account. It searches the tags in the chart's log,
+ * which unlike the search index is never behind.
+ */
 import { textAt } from '../../clinical/json.ts'
 import { parseWithDecimals } from '../../interop/fhir/decimals.ts'
 import { dateFacets } from '../../interop/fhir/facets.ts'
 import { recordDate } from '../../interop/fhir/fields.ts'
 import { isDocumentOnly } from '../../interop/fhir/originals.ts'
 import { codingIn, DOCUMENTS_KEY, isFixed, originOf } from '../../interop/updates/keys.ts'
-import { citeAsBefore, resume } from '../../interop/updates/resume.ts'
+import { citeAsBefore, restoreUpdateState } from '../../interop/updates/resume.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { bytesToText, equalBytes, toHex } from '../../primitives/bytes.ts'
 import { newestOf, recordIdOf } from '../../primitives/calls/chart-log.ts'
 import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
 import type { RecordScope } from '../charts/record-lookup.ts'
 import { instanceOf, typeAndCodes, type Tagger } from '../charts/resource-entry.ts'
-import { type StoredChart } from '../charts/stored-chart.ts'
+import type { StoredChart } from '../charts/stored-chart.ts'
 import { keyed, keyTagsOf, newest, TaggedChart, typed } from '../charts/tagged-chart.ts'
 import { readBodies, type BodyParts } from './bodies.ts'
 
@@ -20,35 +23,41 @@ const READ_AT_ONCE = 512
 /** So many of one day's documents are opened to recognize a resend. */
 const COMPARED_DOCUMENTS_MAX = 32
 
-export interface Current {
+export interface CurrentRecord {
   readonly record: Uint8Array
   readonly entry: ChartEntry
   readonly resource: Resource
   readonly fullUrl: string | undefined
 }
 
-/** The key tags that the entries of one type would have, if they were stored without. */
-class Untagged {
+/**
+ * Indexes the entries of one type that were stored without key tags, by the tags that they would
+ * have.
+ */
+class LegacyKeyIndex {
   readonly byTag = new Map<string, ChartEntry[]>()
   /** The imports with a DocumentReference. No other holds a converted message or document. */
   readonly imports = new Set<string>()
   readonly done = { documents: 0, entries: 0 }
 }
 
-/** It lives as long as the followed log, and holds no content. */
-const untagged = new WeakMap<Chart, Map<string, Untagged>>()
+/**
+ * The indexes of each chart, by type. They live as long as its followed log, and hold no content.
+ */
+const legacyIndexes = new WeakMap<Chart, Map<string, LegacyKeyIndex>>()
 
 export class CurrentChart extends TaggedChart {
   readonly #parts: BodyParts
   /** A current version → the one that stands in for it during a resend, if there is one. */
   readonly #rewound = new Map<ChartEntry, ChartEntry | undefined>()
-  readonly #scans = new Map<string, Promise<Untagged>>()
+  readonly #scans = new Map<string, Promise<LegacyKeyIndex>>()
 
   constructor(parts: BodyParts, stored: StoredChart, scope: RecordScope, tagOf?: Tagger) {
     super(stored, scope, tagOf)
     this.#parts = parts
   }
 
+  /** Finds the newest entries with one of the update rules' lookup keys. */
   async withKey(type: string, key: string, limit: number): Promise<ChartEntry[]> {
     const coding = codingIn(key)
     if (coding) {
@@ -56,12 +65,15 @@ export class CurrentChart extends TaggedChart {
       return newest([coded.filter((entry) => this.has(entry, typed(type)))], limit)
     }
     const meaning = keyed(`${type} ${key}`)
-    if (!this.#scans.has(type)) this.#scans.set(type, this.#untagged(type))
+    if (!this.#scans.has(type)) this.#scans.set(type, this.#updateLegacyIndex(type))
     const older = (await this.#scans.get(type)!).byTag.get(bytesToText(this.tagOf(meaning)))
     return newest([this.tagged(meaning), older ?? []], limit)
   }
 
-  /** A message that stayed a document is new again when it comes with the scopes for its records. */
+  /**
+   * Whether the chart has this original already. A message that stayed a document is new again when
+   * it comes with the scopes for its records.
+   */
   async isResend(original: Resource): Promise<boolean> {
     const name = `${original['resourceType']}/${original['id']}`
     const awaitsRecords = this.named(name).some((entry) => this.isDocumentOnly(entry))
@@ -107,8 +119,11 @@ export class CurrentChart extends TaggedChart {
     return true
   }
 
-  /** A FHIR write over a converted record comes with the id and state that the record had before. */
-  async read(entries: readonly ChartEntry[]): Promise<Current[]> {
+  /**
+   * Opens entries. A FHIR write over a converted record comes with the id and state that the record
+   * had before.
+   */
+  async read(entries: readonly ChartEntry[]): Promise<CurrentRecord[]> {
     const found = await this.#open(entries)
     const bases = found.map((each) => this.#beforeFhirWrite(each))
     const opened = await this.#open(bases.filter((each) => each !== undefined))
@@ -123,13 +138,16 @@ export class CurrentChart extends TaggedChart {
       return {
         ...each,
         fullUrl,
-        resource: resume(citeAsBefore(each.resource, resource, recordOf), resource),
+        resource: restoreUpdateState(citeAsBefore(each.resource, resource, recordOf), resource),
       }
     })
   }
 
-  /** A file keeps the converter's id and has no key tags. The gateway gives an id of its own. */
-  #beforeFhirWrite({ record, entry, resource }: Current): ChartEntry | undefined {
+  /**
+   * If the current version is a FHIR write, finds the last version that the update rules made. A
+   * file keeps the converter's id and has no key tags. The gateway gives an id of its own.
+   */
+  #beforeFhirWrite({ record, entry, resource }: CurrentRecord): ChartEntry | undefined {
     if (entry.version === 1 || isFixed(resource)) return undefined
     const hasOwnId = resource['id'] === toHex(record)
     if (!hasOwnId && this.isMerged(entry)) return undefined
@@ -144,7 +162,7 @@ export class CurrentChart extends TaggedChart {
       )
   }
 
-  async #open(entries: readonly ChartEntry[]): Promise<Current[]> {
+  async #open(entries: readonly ChartEntry[]): Promise<CurrentRecord[]> {
     const { log } = this.stored
     const sourceOf = (entry: ChartEntry): ChartEntry | undefined =>
       this.#rewound.has(entry) ? this.#rewound.get(entry) : entry
@@ -160,12 +178,15 @@ export class CurrentChart extends TaggedChart {
     })
   }
 
-  /** Opens each such entry once. Two calls at once only repeat work. */
-  async #untagged(type: string): Promise<Untagged> {
+  /**
+   * Brings a type's index up to date, and opens each entry only once. Two calls at once only repeat
+   * work.
+   */
+  async #updateLegacyIndex(type: string): Promise<LegacyKeyIndex> {
     const { chart } = this.stored.log
-    if (!untagged.has(chart)) untagged.set(chart, new Map())
-    const index = untagged.get(chart)!.get(type) ?? new Untagged()
-    untagged.get(chart)!.set(type, index)
+    if (!legacyIndexes.has(chart)) legacyIndexes.set(chart, new Map())
+    const index = legacyIndexes.get(chart)!.get(type) ?? new LegacyKeyIndex()
+    legacyIndexes.get(chart)!.set(type, index)
     const { byTag, imports, done } = index
     const importOf = ({ pack }: ChartEntry): string => bytesToText(pack.import)
     for (;;) {
@@ -178,15 +199,18 @@ export class CurrentChart extends TaggedChart {
       if (page.length === 0) return index
       const due = page.filter((entry) => imports.has(importOf(entry))).map(newestOf)
       for (const { entry, resource } of await this.read(due)) {
-        for (const tag of keyTagsOf(resource).slice(1).map(this.tagOf).map(bytesToText))
-          (byTag.get(tag) ?? byTag.set(tag, []).get(tag)!).push(entry)
+        const tags = keyTagsOf(resource).slice(1).map(this.tagOf).map(bytesToText)
+        for (const tag of tags) {
+          if (!byTag.has(tag)) byTag.set(tag, [])
+          byTag.get(tag)!.push(entry)
+        }
       }
       done.entries = Math.max(done.entries, from + page.length)
     }
   }
 }
 
-/** A program may store any bytes under the tag of a type. */
+/** Parses a resource, or gives undefined. A program may store any bytes under the tag of a type. */
 function resourceIn(text: string): Resource | undefined {
   try {
     return parseWithDecimals(text) as Resource

@@ -1,6 +1,7 @@
 /**
- * Judges a message that its sender's scopes keep a document by the records that it would have made.
- * Otherwise fewer rights would let a sender store what the patient has closed.
+ * Drafts a message that is kept only as a document, because its sender lacks the scopes for its
+ * records. It is judged by the records that it would have made. Otherwise fewer rights would let a
+ * sender store what the patient has closed.
  */
 import { resourcesOf } from '../enrolment/claim.ts'
 import { findBarred } from '../tombstones/consult.ts'
@@ -12,10 +13,14 @@ import { recognise } from '../../interop/fhir/record.ts'
 import { packLevel } from '../../interop/fhir/spread.ts'
 import type { Labeller } from '../../interop/labels/labeller.ts'
 import { isFixed } from '../../interop/updates/keys.ts'
-import { draftUpdate, isPatient, plan, urnOf, type DraftedMessage } from './drafts.ts'
+import { draftUpdate, isPatient, urnOf, type DraftedMessage } from './drafts.ts'
+import { planResources } from './plan-resources.ts'
 import { nameOf, type WorkingView } from './working-view.ts'
 
-/** As `draftUpdate`. If one of those records would stay out, so does the original, and `run` counts it. */
+/**
+ * Works like `draftUpdate`. If one of the records would stay out, so does the original, and `run`
+ * counts it.
+ */
 export async function draftDocumentOnly(
   run: ImportRun,
   conversion: SentConversion,
@@ -24,7 +29,7 @@ export async function draftDocumentOnly(
 ): Promise<DraftedMessage | undefined> {
   const resources = resourcesOf({ ...conversion, bundle: conversion.fullBundle! })
   const patient = resources.find(isPatient)!
-  const planned = plan(resources, urnOf, urnOf(patient), labeller)
+  const planned = planResources(resources, urnOf, urnOf(patient), labeller)
   const moved = conversion.movedFrom && { isMoved: true, movedFrom: conversion.movedFrom }
   const records = resources.flatMap((each, at) =>
     isFixed(each) ? [] : { ...planned[at]!, ...moved, name: `${nameOf(patient)} ${nameOf(each)}` },
@@ -36,12 +41,13 @@ export async function draftDocumentOnly(
   const drafted = await draftUpdate({ ...conversion, floors }, view, labeller)
   if (drafted === undefined) return undefined
 
-  const { stored, scope } = view.home
+  const { stored, scope } = view.receivingChart
   const [closure] = (await findBarred(stored, scope, recognise(records))).values()
   const options = { format: 2, resolve: resolverOf(planned) } as const
   const allowed = await collectable(run.parts, scope, records, options)
-  if (closure !== undefined) run.skipped[closure]++
-  else if (allowed.length < records.length) run.refused++
-  else return drafted
+  if (closure === undefined && allowed.length >= records.length) return drafted
+
+  if (closure === undefined) run.refused++
+  else run.skipped[closure]++
   return { ...drafted, changed: drafted.changed.filter(({ resource }) => isPatient(resource)) }
 }

@@ -11,14 +11,14 @@ import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { Overtaken, untilStored } from '../writes/chart-writes.ts'
 import { instanceOf } from '../charts/resource-entry.ts'
 import { findBar } from '../charts/version-rules.ts'
-import { openChart, type Update } from './apply-updates.ts'
-import { type CurrentChart } from './current-chart.ts'
+import { openChart, type UpdateContext } from './apply-updates.ts'
+import type { CurrentChart } from './current-chart.ts'
 import { atLeast, jsonOf, keyTagsOf } from '../charts/tagged-chart.ts'
 import type { ResourceDraft } from '../writes/pack-import.ts'
 
 /** For each result, whether it would replace a newer one. */
 export async function findLate(
-  { run, subject }: Update,
+  { run, subject }: UpdateContext,
   results: readonly Readonly<Record<'record' | 'bytes', Uint8Array>>[],
 ): Promise<boolean[]> {
   const { chart } = await openChart(run, subject)
@@ -32,21 +32,30 @@ export async function findLate(
   })
 }
 
-/** Stores the resources of a FHIR request, with its Patient merged into the stored one. False if overtaken. */
+/**
+ * Stores the resources of a FHIR request, with its Patient merged into the stored one. Returns
+ * false if another writer came between.
+ */
 export async function storeJoined(
-  { run, subject }: Update,
+  { run, subject }: UpdateContext,
   sent: readonly ResourceDraft[],
 ): Promise<boolean> {
   const { parts, route, chart } = await openChart(run, subject)
-  const resources = await Promise.all(sent.map((each) => written(chart, each)))
+  const resources = await Promise.all(sent.map((each) => mergeWrittenPatient(chart, each)))
   return run.storePacks(route, resources, { parts }).then(
     () => true,
     (error: unknown) => (error instanceof Overtaken ? false : Promise.reject(error)),
   )
 }
 
-/** It keeps the digest of what was sent: whether it makes a version must not tell what is stored. */
-async function written(chart: CurrentChart, sent: ResourceDraft): Promise<ResourceDraft> {
+/**
+ * Merges a request's Patient into the stored one. The draft keeps the digest of what was sent, so
+ * that the writer cannot learn what is stored from whether it makes a version.
+ */
+async function mergeWrittenPatient(
+  chart: CurrentChart,
+  sent: ResourceDraft,
+): Promise<ResourceDraft> {
   if (sent.joins === undefined) return sent
   const [current] = await chart.read(chart.stored.find(chart.scope, sent).packed.slice(-1))
   if (current?.resource['resourceType'] !== 'Patient') return sent
@@ -63,47 +72,59 @@ async function written(chart: CurrentChart, sent: ResourceDraft): Promise<Resour
 }
 
 /** Merges a file's Patient into the stored one. False if the importer is to store it as it is. */
-export function joinPatient({ run, subject }: Update, sent: PlannedResource): Promise<boolean> {
+export function joinPatient(
+  { run, subject }: UpdateContext,
+  sent: PlannedResource,
+): Promise<boolean> {
   return untilStored(run.parts.client, async () => {
     const { parts, route, chart } = await openChart(run, subject)
-    const patient = await joined(chart, sent, parts.client.nowMs())
-    if (patient === sent) return false
+    const patient = await mergeImportedPatient(chart, sent, parts.client.nowMs())
+    if (patient === 'as sent') return false
     const atRevision = chart.stored.log.head.revision
-    if (patient === undefined) run.countOffered(subject, [sent])
+    if (patient === 'unchanged') run.countOffered(subject, [sent])
     else await run.storePacks(route, [patient], { parts, atRevision })
     return true
   })
 }
 
-/** The Patient as it was sent, unless the chart would lose something. Undefined if it is no news. */
-async function joined(
+/**
+ * Drafts the merge of a file's Patient, if the chart would lose something by storing it as it was
+ * sent.
+ */
+async function mergeImportedPatient(
   chart: CurrentChart,
   sent: PlannedResource,
   nowMs: number,
-): Promise<ResourceDraft | undefined> {
+): Promise<ResourceDraft | 'as sent' | 'unchanged'> {
   const { stored, scope } = chart
   const place = stored.find(scope, sent)
   const incoming = jsonOf(sent)
   const [current] = await chart.read(chart.ofType('Patient'))
-  if (current === undefined) return sent
+  if (current === undefined) return 'as sent'
   const numbersOf = (patient: Resource): string[] =>
     identifiersOf(patient['identifier']).map((each) => searchName('Patient', each))
   const isOwn = equalBytes(place.record, current.record)
-  const loses =
-    chart.isMerged(current.entry) ||
-    numbersOf(current.resource).some((each) => !numbersOf(incoming).includes(each)) ||
-    (!isOwn && Object.keys(current.resource).some((key) => !(key in incoming || key === 'meta')))
+  const losesNumber = numbersOf(current.resource).some(
+    (each) => !numbersOf(incoming).includes(each),
+  )
+  const losesElement =
+    !isOwn && Object.keys(current.resource).some((key) => !(key in incoming || key === 'meta'))
+  const needsMerge = chart.isMerged(current.entry) || losesNumber || losesElement
   const { live, closed } = stored.compare(scope, place, sent)
-  if (!loses || (await findBar(sent, closed, nowMs))) return sent
+  if (!needsMerge || (await findBar(sent, closed, nowMs))) return 'as sent'
+
   const floor = chart.levelOf(current.entry)
   const isStricter = (packLevel(sent) | floor) !== floor
-  let isOld = (sent.changedMs ?? Infinity) < ((await live.at(-1)?.findKeys())?.changedMs ?? 0)
-  for (const each of [...live, ...stored.compare(scope, stored.byId(current.record), sent).live])
-    isOld ||= await each.isSame()
+  // A Patient that is older than the stored one, or was stored before, can only raise the level.
+  const storedMs = (await live.at(-1)?.findKeys())?.changedMs ?? 0
+  const versions = [...live, ...stored.compare(scope, stored.byId(current.record), sent).live]
+  let isOld = (sent.changedMs ?? Infinity) < storedMs
+  for (const version of versions) if (!isOld) isOld = await version.isSame()
   const merged = isOld
     ? current.resource
     : mergePatient(current.resource, incoming, { fhir: isOwn ? 'update' : 'create' })
-  if (merged === current.resource && !isStricter) return undefined
+  if (merged === current.resource && !isStricter) return 'unchanged'
+
   const { former: _former, ...raised } = atLeast(sent, floor)
   const id = String(current.resource['id'] ?? toHex(scope.subject))
   return {

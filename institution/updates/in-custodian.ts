@@ -15,7 +15,7 @@ import { decodeMessage, encodeMessage, passBytes, UNKNOWN_LABELLER } from './mes
 import type { Outline, UpdateRequest, UpdateResponse } from './messages.ts'
 import type { Operations } from './serve.ts'
 
-export interface Asker {
+export interface UpdateCaller {
   readonly run: ImportRun
   readonly subject: Uint8Array
   readonly labelling?: LabellerOptions | undefined
@@ -23,38 +23,42 @@ export interface Asker {
   readonly sentAs?: (name: string) => PlannedResource | undefined
 }
 
-/** For what the writer has labelled itself. */
+/** The default options, for input that the writer has labelled itself. */
 const BUILT_IN: LabellerOptions = { unreadable: 'N' }
 const digests = new WeakMap<LabellerOptions, string>()
 
-/** Every operation is safe to repeat, so it waits for a custodian that restarts. */
+/**
+ * Runs one of the operations of serve.ts in the custodian. Every operation is safe to repeat, so it
+ * waits for a custodian that restarts.
+ */
 export async function inCustodian<Name extends keyof Operations>(
-  asker: Asker,
+  caller: UpdateCaller,
   operation: Name,
   input: Parameters<Operations[Name]>[1],
 ): Promise<Awaited<ReturnType<Operations[Name]>>> {
-  const { run, subject, labelling = BUILT_IN } = asker
+  const { run, subject, labelling = BUILT_IN } = caller
   const { parts } = run
   const { source, by, indexSoon } = run.options
   const pass = parts.client.signer().signer.sign(passBytes(subject))
   const ask = async (labeller: UpdateRequest['labeller']): Promise<unknown> => {
     const request = encodeMessage({ pass, operation, input, source, by, indexSoon, labeller })
     const response = await retry(parts.client, () => parts.door.update(subject, request))
+    if (response) return decodeMessage(response)
     // With a custodian of an earlier release it runs here, where no stored record can be opened.
-    return decodeMessage(
-      response ?? (await (await import('./serve.ts')).serveUpdate(parts, subject, request)),
-    )
+    const { serveUpdate } = await import('./serve.ts')
+    return decodeMessage(await serveUpdate(parts, subject, request))
   }
   if (!digests.has(labelling)) digests.set(labelling, sha256Hex(encodeMessage(labelling)))
   const first = await ask(digests.get(labelling)!)
   const response = (first === UNKNOWN_LABELLER ? await ask(labelling) : first) as UpdateResponse
   if (response.stored.length > 0) forgetStoredChart(parts, subject)
-  report(asker, response)
+  addToRun(caller, response)
   if (response.error !== undefined) throw new SteleError(response.error)
   return response.result as Awaited<ReturnType<Operations[Name]>>
 }
 
-function report({ run, sentAs }: Asker, response: UpdateResponse): void {
+/** Adds what the custodian has stored or skipped to the writer's own counts. */
+function addToRun({ run, sentAs }: UpdateCaller, response: UpdateResponse): void {
   const { offered, stored, skipped } = response
   run.stillOpen.push(...response.stillOpen)
   run.relabelled += response.relabelled
@@ -66,13 +70,17 @@ function report({ run, sentAs }: Asker, response: UpdateResponse): void {
     const topics = topicsOf(level.sensitivities)
     return { ...(sentAs?.(outline.name) ?? withoutContent(outline)), ...level, topics }
   }
-  if (stored.length > 0) run.countSent(stored.at(-1)![0].subject, stored.length, stored.length)
+  const [lastStored] = stored.at(-1) ?? []
+  if (lastStored) run.countSent(lastStored.subject, stored.length, stored.length)
   for (const [each, version] of stored) run.countStored(each.subject, resourceOf(each), version)
   for (const list of groupBy(offered, ({ subject }) => toHex(subject)).values())
     run.countOffered(list[0]!.subject, list.map(resourceOf))
 }
 
-/** For a record that the input does not have under that name, such as a cancelled order's result. */
+/**
+ * Stands in for a record that the input does not have under that name, such as a cancelled order's
+ * result.
+ */
 const withoutContent = ({ name, resourceType }: Outline) => ({
   name,
   resourceType,

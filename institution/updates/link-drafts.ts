@@ -1,44 +1,49 @@
-/** Tells the drafts of one message or document which records they repeat. */
+/**
+ * Links each draft with the records whose content it repeats, as an original message repeats its
+ * results. An erasure of those records then reaches the draft's record too.
+ */
 import { textAt } from '../../clinical/json.ts'
 import type { PlannedResource } from '../../interop/fhir/plan.ts'
 import { citedIds } from '../../interop/updates/elements.ts'
 import { originOf } from '../../interop/updates/keys.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { InputLinks } from '../links/input-links.ts'
-import type { Known, WorkingView } from './working-view.ts'
-import type { ResourceDraft } from '../writes/pack-import.ts'
-
-type Changed = Omit<Known, 'draft'> & { draft: ResourceDraft }
+import type { ChangedRecord } from './drafts.ts'
+import type { KnownRecord, WorkingView } from './working-view.ts'
 
 /**
- * Storing sees only what changes in one account. `planned` also has the unchanged records and those
- * of merged accounts, and starts with one resource for each of `changed`.
+ * Returns the changes with their links. Storing cannot find all of these, because it sees only what
+ * changes in one account. `planned` starts with one resource for each of `changed`, and also has
+ * the unchanged records and those of merged accounts.
  */
 export function linkDrafts(
-  changed: readonly Changed[],
+  changed: readonly ChangedRecord[],
   planned: readonly PlannedResource[],
   view: WorkingView,
-): void {
+): ChangedRecord[] {
   const { made } = new InputLinks(planned)
-  changed.forEach((each, at) => {
+  return changed.map((each, at) => {
     const { inside = [], outside = [] } = made.get(planned[at]!) ?? {}
     const names = [
       ...inside.map(({ resourceType, id }) => `${resourceType}/${id}`),
       ...quotedParents(each),
     ]
     const madeInto = [...names.map((name) => referenceTo(name, each, view)), ...outside]
-    if (madeInto.length > 0) each.draft = { ...each.draft, madeInto }
+    return madeInto.length > 0 ? { ...each, draft: { ...each.draft, madeInto } } : each
   })
 }
 
-/** A susceptibility has the name of its organism, which is that result's value. */
-const quotedParents = ({ resource }: Known): string[] =>
+/** Lists the results whose value this one repeats, as a susceptibility names its organism. */
+const quotedParents = ({ resource }: KnownRecord): string[] =>
   textAt(resource, 'derivedFrom.display') && originOf(resource) === 'message'
     ? citedIds(resource, 'derivedFrom').map((id) => `Observation/${id}`)
     : []
 
-/** A record that is not stored together with `from` goes by its record id. */
-function referenceTo(name: string, from: Known, view: WorkingView): string {
+/**
+ * Names the target of a link. A record that is not stored together with `from` goes by its record
+ * id.
+ */
+function referenceTo(name: string, from: KnownRecord, view: WorkingView): string {
   const known = view.known.get(name)
   if (known === undefined) return name
   const { chart, draft, resource } = known

@@ -31,11 +31,13 @@ export interface Outline {
   readonly subject: Uint8Array
   readonly name: string
   readonly resourceType: string
-  /** From `packLevel`. */
+  /** Its confidentiality level and topics, as the bits of `packLevel`. */
   readonly level: number
 }
 
-/** Nothing here may hold or quote stored content: no audit entry records it. */
+/**
+ * The custodian's answer. Nothing here may hold or quote stored content: no audit entry records it.
+ */
 export interface UpdateResponse extends Pick<
   ImportRun,
   'stillOpen' | 'skipped' | 'placed' | 'relabelled' | 'refused'
@@ -74,17 +76,23 @@ export interface AppliedMessage {
 /** The warnings if only the first message was applied, or else the outcomes of the first few. */
 export type AppliedMessages = string[] | { readonly together: readonly AppliedMessage[] }
 
-/** The sender's tables have thousands of rows, and only the converter needs them. */
+/**
+ * Makes a conversion small enough to send. The sender's tables have thousands of rows, and only the
+ * converter needs them.
+ */
 export function withoutTables(conversion: Conversion): Conversion {
   const { codes: _codes, units: _units, ...sender }: Sender = conversion.sender
   return { ...conversion, sender }
 }
 
-/** JSON, with bytes, maps and sets. */
+/** Encodes a request or a response as JSON that can also hold bytes, maps and sets. */
 export const encodeMessage = (message: unknown): Uint8Array =>
   Buffer.from(JSON.stringify(toJson(message)))
 
-/** A replacer would get a Buffer only after its `toJSON` has listed every byte. */
+/**
+ * Replaces what JSON cannot hold. A replacer would get a Buffer only after its `toJSON` has listed
+ * every byte.
+ */
 function toJson(value: unknown): unknown {
   invariant(typeof value !== 'function', 'a message holds only data')
   // The details of an error may hold one.

@@ -7,106 +7,157 @@ import { valuesAt } from '../../interop/fhir/json.ts'
 import type { Labeller } from '../../interop/labels/labeller.ts'
 import { codeOf, idOf, isSameTime, typeOf } from '../../interop/updates/elements.ts'
 import { identityKeys, isFixed, originOf, timeKey } from '../../interop/updates/keys.ts'
-import { inferState, mergeVersion, stampOf } from '../../interop/updates/merge.ts'
+import { inferState, mergeVersion, lastWriterStamp } from '../../interop/updates/merge.ts'
 import { digestOf, stateOf, withState } from '../../interop/updates/state.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { uuidOf } from '../../interop/uuid.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { plan, type Drafted } from './drafts.ts'
+import type { Drafted } from './drafts.ts'
 import { linkDrafts } from './link-drafts.ts'
+import { planResources } from './plan-resources.ts'
 import { nameOf, type WorkingView } from './working-view.ts'
-import { visitsNamedIn, type Stored, type VisitRecords } from './visit-records.ts'
+import { visitsNamedIn, type RecordInChart, type VisitRecords } from './visit-records.ts'
 
 /** What to store for each record that moves, and the moved records that its content repeats. */
 export type Copies = ReadonlyMap<
-  Stored,
-  { readonly resource: Resource; readonly repeats: readonly Stored[] }
+  RecordInChart,
+  { readonly resource: Resource; readonly repeats: readonly RecordInChart[] }
 >
 
-/** A record gives the same name each time, so a repeated move copies nothing twice. */
-const copyName = ({ record, resource }: Stored): string =>
+/**
+ * Names the copy of a record. A record gives the same name each time, so a repeated move copies
+ * nothing twice.
+ */
+const copyName = ({ record, resource }: RecordInChart): string =>
   `${typeOf(resource)}/moved-${uuidOf(toHex(record))}`
 
-/** Any other id may be taken, or name the old account. Its layout must not be a converter's. */
-export const copyId = ({ record, resource }: Pick<Stored, 'record' | 'resource'>): string =>
+/**
+ * Gives a copy its resource id. A converter's id stays. Any other may be taken, or name the old
+ * account, so it is replaced by a version 4 UUID, which cannot pass for a converter's.
+ */
+export const copyId = ({ record, resource }: Pick<RecordInChart, 'record' | 'resource'>): string =>
   originOf(resource) ? idOf(resource) : uuidOf(toHex(record)).replace(/(?<=^.{14})5/, '4')
 
+/** How the moved records are called in the new chart. */
+interface Renaming {
+  readonly ids: ReadonlyMap<RecordInChart, string>
+  /** From the group of a moved report to that of its counterpart in the new chart. */
+  readonly groups: ReadonlyMap<string | undefined, string>
+  /** The reference to the new patient. */
+  readonly patient: string
+}
+
+interface MovedVisit {
+  readonly visit: VisitRecords
+  readonly copies: Copies
+}
+
+/**
+ * Drafts the copies that the new chart lacks. A copy is merged into its counterpart, if there is
+ * one.
+ */
 export async function draftCopies(
-  { visit, copies }: { readonly visit: VisitRecords; readonly copies: Copies },
+  moved: MovedVisit,
   view: WorkingView,
   labeller: Labeller,
 ): Promise<Drafted> {
-  const { home } = view
+  const { copies } = moved
+  const { receivingChart } = view
   const patients = await view.all('Patient')
   const referenceOf = (each: Resource): string => {
     const known = view.known.get(nameOf(each))
     return known ? (known.fullUrl ?? nameOf(each)) : `urn:uuid:${idOf(each)}`
   }
-  const patient = patients.map(referenceOf).at(-1) ?? `Patient/${toHex(home.scope.subject)}`
-  const ids = new Map([...copies.keys()].map((each) => [each, copyId(each)]))
-  const groups = new Map<string | undefined, string>()
-  const rewrite = (source: Stored): Resource => {
-    const copy = relinked(copies.get(source)!.resource, visit, ids, patient)
-    const group = groups.get(stateOf(copy)?.group)
-    return { ...(group ? withState(copy, { ...stateOf(copy), group }) : copy), id: ids.get(source) }
-  }
+  const patient =
+    patients.map(referenceOf).at(-1) ?? `Patient/${toHex(receivingChart.scope.subject)}`
 
   // A result is found through its report, so the reports come first.
-  const isResult = ({ resource }: Stored): number => Number(stateOf(resource)?.group !== undefined)
+  const isResult = ({ resource }: RecordInChart): number =>
+    Number(stateOf(resource)?.group !== undefined)
   const due = [...copies.keys()]
-    .filter((each) => latestVersion(home.stored.byName(home.scope, copyName(each))) === 0)
+    .filter(
+      (each) =>
+        latestVersion(receivingChart.stored.byName(receivingChart.scope, copyName(each))) === 0,
+    )
     .sort((a, b) => isResult(a) - isResult(b))
-  const taken = new Set(ids.values())
-  for (const source of due) {
-    const twin = await findTwin(rewrite(source), view, visit, taken)
-    if (twin === undefined) continue
-    taken.add(idOf(twin))
-    ids.set(source, idOf(twin))
-    groups.set(digestOf(String(source.resource['id'])), digestOf(idOf(twin)))
-  }
+  const renaming = await matchCounterparts(due, moved, patient, view)
   const resources = due
-    .map(rewrite)
-    .map((copy) => joined(view.known.get(nameOf(copy))?.resource, copy))
-  const planned = plan([...resources, ...patients], referenceOf, patient, labeller)
+    .map((source) => rewrite(source, moved, renaming))
+    .map((copy) => mergeCopy(view.known.get(nameOf(copy))?.resource, copy))
+  const planned = planResources([...resources, ...patients], referenceOf, patient, labeller)
 
   const changed = due.map((source, at) => {
     const resource = resources[at]!
-    const twin = view.known.get(nameOf(resource))
+    const counterpart = view.known.get(nameOf(resource))
     const { former: _former, ...own } = planned[at]!
-    const floor = source.chart.levelOf(source.entry) | (twin ? twin.chart.levelOf(twin.entry!) : 0)
+    const floor =
+      source.chart.levelOf(source.entry) |
+      (counterpart ? counterpart.chart.levelOf(counterpart.entry!) : 0)
     const draft = {
       ...atLeast(own, floor),
-      name: twin ? `${own.resourceType}/${toHex(twin.record!)}` : copyName(source),
+      name: counterpart ? `${own.resourceType}/${toHex(counterpart.record!)}` : copyName(source),
       moreTags: keyTagsOf(resource),
       isCurrent: true,
       isMoved: true,
-      isChange: twin !== undefined,
+      isChange: counterpart !== undefined,
     }
     const madeInto = copies
       .get(source)!
-      .repeats.map((each) => `${typeOf(each.resource)}/${ids.get(each)}`)
+      .repeats.map((each) => `${typeOf(each.resource)}/${renaming.ids.get(each)}`)
     return {
-      chart: home,
-      ...twin,
+      chart: receivingChart,
+      ...counterpart,
       resource,
       draft: madeInto.length > 0 ? { ...draft, madeInto } : draft,
     }
   })
   for (const each of changed) view.put(each)
-  linkDrafts(changed, planned, view)
-  return { changed, planned, fresh: [], warnings: [] }
+  return { changed: linkDrafts(changed, planned, view), planned, fresh: [], warnings: [] }
+}
+
+/** Gives each record the id of its counterpart in the new chart, or else its `copyId`. */
+async function matchCounterparts(
+  due: readonly RecordInChart[],
+  moved: MovedVisit,
+  patient: string,
+  view: WorkingView,
+): Promise<Renaming> {
+  const ids = new Map([...moved.copies.keys()].map((each) => [each, copyId(each)]))
+  const groups = new Map<string | undefined, string>()
+  const taken = new Set(ids.values())
+  for (const source of due) {
+    const copy = rewrite(source, moved, { ids, groups, patient })
+    const counterpart = await findCounterpart(copy, view, moved.visit, taken)
+    if (counterpart === undefined) continue
+    taken.add(idOf(counterpart))
+    ids.set(source, idOf(counterpart))
+    groups.set(digestOf(String(source.resource['id'])), digestOf(idOf(counterpart)))
+  }
+  return { ids, groups, patient }
+}
+
+function rewrite(
+  source: RecordInChart,
+  { visit, copies }: MovedVisit,
+  { ids, groups, patient }: Renaming,
+): Resource {
+  const copy = relinked(copies.get(source)!.resource, visit, ids, patient)
+  const group = groups.get(stateOf(copy)?.group)
+  const regrouped = group ? withState(copy, { ...stateOf(copy), group }) : copy
+  return { ...regrouped, id: ids.get(source) }
 }
 
 /** Points references at the copies. One to the patient is replaced whole, since it may have her name. */
 function relinked(
   resource: Resource,
   visit: VisitRecords,
-  ids: ReadonlyMap<Stored, string>,
+  ids: ReadonlyMap<RecordInChart, string>,
   patient: string,
 ): Resource {
   const replace = (key: string, value: unknown): unknown => {
     if (typeof value === 'string') {
-      const id = (key === 'reference' || key === 'url') && ids.get(visit.find(value)!)
+      if (key !== 'reference' && key !== 'url') return value
+      const id = ids.get(visit.find(value)!)
       return id ? `urn:uuid:${id}` : value
     }
     const reference = Array.isArray(value) ? '' : textAt(value, 'reference')
@@ -119,8 +170,11 @@ function relinked(
   return parseWithDecimals(JSON.stringify(resource, replace)) as Resource
 }
 
-/** The same record, from a department that learnt of the move before we did. */
-async function findTwin(
+/**
+ * Finds the same record in the new chart, sent by a department that learnt of the move before we
+ * did.
+ */
+async function findCounterpart(
   copy: Resource,
   view: WorkingView,
   visit: VisitRecords,
@@ -137,25 +191,28 @@ async function findTwin(
     (visitsNamedIn(other).length === 0 || visit.isOwn(other))
   for (const key of group ? [timeKey(group, copy)] : identityKeys(copy)) {
     const free = (await view.find(type, key)).filter((each) => !taken.has(idOf(each)))
-    const twin = type === 'Encounter' ? free[0] : free.find(isSame)
-    if (twin) return twin
+    const counterpart = type === 'Encounter' ? free[0] : free.find(isSame)
+    if (counterpart) return counterpart
   }
   return undefined
 }
 
-/** The copy counts as one more message about its twin, with the time at which it was written. */
-function joined(twin: Resource | undefined, copy: Resource): Resource {
-  if (twin === undefined || isFixed(copy)) return copy
+/**
+ * Merges a copy into its counterpart like one more message, with the time at which it was written.
+ */
+function mergeCopy(counterpart: Resource | undefined, copy: Resource): Resource {
+  if (counterpart === undefined || isFixed(copy)) return copy
   const { written, facts, claims = [] } = inferState(copy)
-  const stamp = stampOf(copy, 'value') ?? stampOf(copy, 'status') ?? written?.[0]?.[0] ?? {}
+  const stamp =
+    lastWriterStamp(copy, 'value') ?? lastWriterStamp(copy, 'status') ?? written?.[0]?.[0] ?? {}
   const hints = facts ? { facts: facts as Record<string, boolean> } : {}
-  const state = inferState(twin)
+  const state = inferState(counterpart)
   const informed =
     claims.length > 0
-      ? withState(twin, { ...state, claims: [...(state.claims ?? []), ...claims] })
-      : twin
+      ? withState(counterpart, { ...state, claims: [...(state.claims ?? []), ...claims] })
+      : counterpart
   const merged = mergeVersion(informed, { resource: copy, stamp, hints })
-  const results = new Set([twin, copy].flatMap((each) => valuesAt(each, 'result.reference')))
+  const results = new Set([counterpart, copy].flatMap((each) => valuesAt(each, 'result.reference')))
   return results.size === 0
     ? merged
     : { ...merged, result: [...results].map((reference) => ({ reference })) }

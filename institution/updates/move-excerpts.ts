@@ -19,26 +19,34 @@ const MOVED_TAG = {
 export const isMessage = (resource: Resource): boolean =>
   textAt(resource, 'type.coding.system') === 'urn:stele:hl7v2:message-type'
 
-/** Senders copy a patient's allergies from her file into the messages of any visit. */
+/**
+ * Whether a record stays with the person when a visit moves. Senders copy a patient's allergies
+ * from her file into the messages of any visit.
+ */
 export const isOfPerson = (resource: Resource): boolean => typeOf(resource) === 'AllergyIntolerance'
 
-/** Latin-1 keeps each byte, whatever the message's character set. */
-const segmentsOf = (original: Resource): string[] =>
+/**
+ * Splits a stored message into its segments. Latin-1 keeps each byte, whatever the message's
+ * character set.
+ */
+const readSegments = (original: Resource): string[] =>
   Buffer.from(textAt(original, 'content.attachment.data'), 'base64')
     .toString('latin1')
     .split(/[\r\n]+/)
 
 /** The number in each PV1-19, for a message that made no record with a visit. */
 export function visitNumbersIn(original: Resource): string[] {
-  const [header = '', ...segments] = segmentsOf(original)
+  const [header = '', ...segments] = readSegments(original)
   const [field = '|', component = '^'] = header.slice(header.indexOf('MSH') + 'MSH'.length)
   return segments
     .filter((segment) => segment.startsWith('PV1'))
     .flatMap((pv1) => pv1.split(field)[19]?.split(component)[0] || [])
 }
 
-/** The original with only the segments of one side, listing only the records `related`. */
-export function excerptOf(
+/**
+ * Copies an original with only the segments of one side. The copy lists only the `related` records.
+ */
+export function makeExcerpt(
   original: Resource,
   side: 'person' | 'visit',
   related: readonly Resource[],
@@ -46,11 +54,12 @@ export function excerptOf(
   const kept: string[] = []
   const dropped: string[] = []
   let isPersonal = false
-  for (const segment of segmentsOf(original)) {
+  for (const segment of readSegments(original)) {
     isPersonal = OF_PERSON.test(segment) || (isPersonal && CONTINUES.test(segment))
     if (ENVELOPE.test(segment) || isPersonal === (side === 'person')) kept.push(segment)
     else dropped.push(segment)
   }
+  // The visit keeps the message's clinical codes, apart from those that only the person's side has.
   const event = valuesAt(original, 'context.event').filter((concept) => {
     const hasCode = (segment: string): boolean => segment.includes(textAt(concept, 'coding.code'))
     return side === 'visit' && (kept.some(hasCode) || !dropped.some(hasCode))

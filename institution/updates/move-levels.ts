@@ -1,4 +1,7 @@
-/** Takes a visit's level along in a move, even if the visit itself was erased or never collected. */
+/**
+ * Takes a visit's confidentiality level along in a move, even if the visit itself was erased or
+ * never collected.
+ */
 import { verdictUnder } from '../../custodian-api/labels/items.ts'
 import { hashName } from '../../custodian-api/labels/names.ts'
 import { namesOf } from '../../interop/fhir/citations.ts'
@@ -10,12 +13,16 @@ import { openChart } from './apply-updates.ts'
 /** The names that cite a visit by this number. Any two numbers give them in the same order. */
 function namesFor(identifier: unknown): string[] {
   const visit = { resourceType: 'Encounter', resource: { identifier: [identifier] } }
+  // The first name is the empty reference. The next two come from the identifier.
   return namesOf({ ...visit, reference: '', key: '', id: undefined })
     .slice(1, 3)
     .flatMap((name) => [name, `labelled ${name}`])
 }
 
-/** The next write to `to` closes the records there that cite the visit. */
+/**
+ * Copies the level that the custodian remembers for a visit to the new account. The next write to
+ * `to` closes the records there that cite the visit.
+ */
 export async function moveVisitLevel(
   run: ImportRun,
   from: readonly Uint8Array[],
@@ -41,11 +48,10 @@ export async function moveVisitLevel(
     const { inherited } = await retry(client, () =>
       custodian.addLabels({ subject, labels, isPreview: true }),
     )
-    const verdicts = inherited.flatMap(({ resource: { name }, level }) =>
-      [name, newNames[names.indexOf(name)] ?? name].map((each) =>
-        verdictUnder(hashName(each), level),
-      ),
-    )
+    const verdicts = inherited.flatMap(({ resource: { name }, level }) => {
+      const newName = newNames[names.indexOf(name)] ?? name
+      return [name, newName].map((each) => verdictUnder(hashName(each), level))
+    })
     const added = { subject: to, labels: { verdicts, resources: [] }, isPreview: false }
     if (verdicts.length > 0) await retry(client, () => custodian.addLabels(added))
   }

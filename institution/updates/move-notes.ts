@@ -24,18 +24,20 @@ const NO_AUTHORITY = 'urn:stele:hl7v2:facility:'
 export interface MoveNote {
   /** From `visitName`. */
   readonly visit: string
-  /** The account, in hex. */
+  /** The account that got the visit, in hex. */
   readonly to: string
   readonly atMs: number
-  /** Its digest tells a resend from another move of the same time. */
+  /** The digest of the A45, which tells a resend from another move of the same time. */
   readonly message: string
 }
 
-const turns = new KeyedLock()
+const moveLock = new KeyedLock()
 
-/** A move and a late message each write beyond the account that they have locked, so they take turns. */
-export const inTurn = <T>({ client }: Parts, task: () => Promise<T>): Promise<T> =>
-  turns.run(toHex(client.signer().id), task)
+/**
+ * Runs an institution's moves and late messages one at a time, since each writes to two accounts.
+ */
+export const withMoveLock = <T>({ client }: Parts, task: () => Promise<T>): Promise<T> =>
+  moveLock.run(toHex(client.signer().id), task)
 
 /** Digests of a visit's number and of its authority, if it has one. */
 export function visitName(identifier: unknown): string {
@@ -44,10 +46,16 @@ export function visitName(identifier: unknown): string {
   return `${digestOf(textAt(identifier, 'value'))}/${authority}`
 }
 
-/** Departments leave the authority out, so within one chart only two stated ones can differ. */
+/**
+ * Compares two results of `visitName`. Departments leave the authority out, so within one chart
+ * only two stated ones can differ.
+ */
 export const isSameVisit = (a: string, b: string): boolean => a.startsWith(b) || b.startsWith(a)
 
-/** Newest first. Of two with one time, that is the one that arrived last. */
+/**
+ * Reads the moves that concern these accounts, newest first. Of two with one time, the later
+ * arrival is first.
+ */
 export async function readMoves(
   { door }: Parts,
   accounts: readonly Uint8Array[],
@@ -67,7 +75,9 @@ export function movesNotedIn(identities: readonly PatientIdentity[]): MoveNote[]
     .sort((a, b) => b.atMs - a.atMs)
 }
 
-/** Returns whether any of the notes is new. They are on the network when it returns. */
+/**
+ * Adds notes to a patient's file, and backs it up to the network. Returns whether any note is new.
+ */
 export async function noteMoves(
   { door }: Parts,
   account: Uint8Array,
@@ -87,17 +97,18 @@ export async function noteMoves(
 }
 
 /** The account that has a visit now, after any number of moves. Undefined if it is this patient's. */
-export async function findNewHome(
+export async function findVisitDestination(
   parts: Parts,
   subject: Uint8Array,
   visit: string,
 ): Promise<Uint8Array | undefined> {
   const passed = new Set<string>()
-  for (let home: Uint8Array | undefined; ;) {
-    const { accounts } = await mergedAccounts(parts.client, home ?? subject)
+  let destination: Uint8Array | undefined
+  for (;;) {
+    const { accounts } = await mergedAccounts(parts.client, destination ?? subject)
     for (const account of accounts) passed.add(toHex(account))
     const last = (await readMoves(parts, accounts)).find((each) => isSameVisit(each.visit, visit))
-    if (last === undefined || passed.has(last.to)) return home
-    home = fromHex(last.to)
+    if (last === undefined || passed.has(last.to)) return destination
+    destination = fromHex(last.to)
   }
 }

@@ -22,13 +22,13 @@ import { newestOf } from '../../primitives/calls/chart-log.ts'
 import { CHART_LIMITS } from '../../primitives/calls/charts.ts'
 import { linkedFold, madeFrom } from '../../primitives/calls/record-links.ts'
 import { groupBy } from '../../primitives/group-by.ts'
-import { applyUpdates, openChart, type Update } from './apply-updates.ts'
+import { applyUpdates, openChart, type UpdateContext } from './apply-updates.ts'
 import { draftCopies, type Copies } from './move-copies.ts'
-import { excerptOf, isMessage, isOfPerson } from './move-excerpts.ts'
-import { VisitRecords, visitsNamedIn, type Stored } from './visit-records.ts'
+import { makeExcerpt, isMessage, isOfPerson } from './move-excerpts.ts'
+import { VisitRecords, visitsNamedIn, type RecordInChart } from './visit-records.ts'
 import {
-  findNewHome,
-  inTurn,
+  findVisitDestination,
+  withMoveLock,
   isSameVisit,
   noteMoves,
   visitName,
@@ -50,40 +50,44 @@ interface Move extends Pick<MoveNote, 'atMs' | 'message'> {
   readonly newNumber: Identifier | undefined
 }
 
-/** `update.subject` is the wrong patient. Returns what staff must check. */
-export function moveVisit(update: Update, move: Move): Promise<string[]> {
+/** Moves one visit. `update.subject` is the wrong patient. Returns what staff must check. */
+export function moveVisit(update: UpdateContext, move: Move): Promise<string[]> {
   const { parts } = update.run
-  return inTurn(parts, async () => {
+  return withMoveLock(parts, async () => {
     const warnings = new Set<string>()
     const accounts = [update.subject, ...(await otherAccounts(parts, update.subject))]
     if (accounts.map(toHex).includes(toHex(move.to))) return [WARNINGS.same]
-    const all = await readAll(update, accounts, warnings)
+    const { all, hasUnread } = await readAll(update, accounts)
+    if (hasUnread) warnings.add(WARNINGS.unread)
     const visit = new VisitRecords(all, move.visit)
 
     const names = [...visit.names, visitName(move.newNumber ?? move.visit)]
     const notes = names.map((name) => ({ ...move, to: toHex(move.to), visit: name }))
-    for (const account of [move.to, ...accounts])
-      if ((await noteMoves(parts, account, notes)) && visit.members.size === 0)
-        warnings.add(WARNINGS.empty)
+    for (const account of [move.to, ...accounts]) {
+      const isNew = await noteMoves(parts, account, notes)
+      if (isNew && visit.members.size === 0) warnings.add(WARNINGS.empty)
+    }
     // A newer A45 may have sent the visit on, or back.
-    const home = await findNewHome(parts, update.subject, visitName(move.visit))
-    if (home === undefined) return []
+    const destination = await findVisitDestination(parts, update.subject, visitName(move.visit))
+    if (destination === undefined) return []
 
-    await moveVisitLevel(update.run, accounts, home, move)
-    const copies = copiesOf(visit, all, move, warnings)
-    await applyUpdates({ ...update, subject: home }, [{ visit, copies }], draftCopies)
+    await moveVisitLevel(update.run, accounts, destination, move)
+    const { copies, leftBehind } = planCopies(visit, all, move)
+    await applyUpdates({ ...update, subject: destination }, [{ visit, copies }], draftCopies)
     await withdraw(update, visit, all)
-    return [...warnings]
+    return [...warnings, ...leftBehind]
   })
 }
 
-/** Earlier releases tagged no record by all that ties it to a visit, so each one is opened. */
+/**
+ * Opens every current record, because earlier releases did not tag all that ties one to a visit.
+ */
 async function readAll(
-  { run }: Update,
+  { run }: UpdateContext,
   accounts: Uint8Array[],
-  warnings: Set<string>,
-): Promise<Stored[]> {
-  const all: Stored[] = []
+): Promise<{ all: RecordInChart[]; hasUnread: boolean }> {
+  let hasUnread = false
+  const all: RecordInChart[] = []
   for (const account of accounts) {
     const { chart } = await openChart(run, account)
     const unread = new Set(newest([chart.stored.log.chart.entries], Infinity))
@@ -94,20 +98,22 @@ async function readAll(
     const hasFormatOne = [...chart.stored.originals.values()].some(
       ({ record, state }) => state === 'live' && !all.some((each) => toHex(each.record) === record),
     )
-    if (hasFormatOne || [...unread].some((entry) => chart.isMerged(entry)))
-      warnings.add(WARNINGS.unread)
+    if (hasFormatOne || [...unread].some((entry) => chart.isMerged(entry))) hasUnread = true
   }
-  return all
+  return { all, hasUnread }
 }
 
-/** Leaves out what repeats a record that is closed, or that stays with the wrong patient. */
-function copiesOf(
+/**
+ * Decides what to copy. It leaves out what repeats a record that is closed, or that stays with the
+ * wrong patient. `leftBehind` has the warnings about the latter.
+ */
+function planCopies(
   visit: VisitRecords,
-  all: readonly Stored[],
+  all: readonly RecordInChart[],
   move: Move,
-  warnings: Set<string>,
-): Copies {
-  const copies = new Map<Stored, { resource: Resource; repeats: Stored[] }>()
+): { copies: Copies; leftBehind: Set<string> } {
+  const leftBehind = new Set<string>()
+  const copies = new Map<RecordInChart, { resource: Resource; repeats: RecordInChart[] }>()
   const byEntry = new Map(all.map((each) => [each.entry, each]))
   const charts = new Map(all.map(({ chart }) => [chart, linkedFold(chart.stored.log.chart)]))
   // The iteration also visits what it adds.
@@ -115,30 +121,27 @@ function copiesOf(
   for (const source of sources) {
     const { resource, entry } = source
     const linked = [...madeFrom({ chart: charts.get(source.chart)!, entry }, () => charts.values())]
-    const held = [
-      ...new Set([
-        ...visit.listedBy(source),
-        ...linked.map((each) => byEntry.get(newestOf(each.entry))),
-      ]),
-    ]
-    if (!held.every((each) => each !== undefined)) continue
+    const linkedRecords = linked.map((each) => byEntry.get(newestOf(each.entry)))
+    const repeated = [...new Set([...visit.listedBy(source), ...linkedRecords])]
+    if (!repeated.every((each) => each !== undefined)) continue
 
-    const repeats = held.filter((each) => visit.members.has(each))
-    const staying = held.filter((each) => !visit.members.has(each))
+    const repeats = repeated.filter((each) => visit.members.has(each))
+    const staying = repeated.filter((each) => !visit.members.has(each))
     const isDivisible = isMessage(resource) && staying.every((each) => isOfPerson(each.resource))
-    if (staying.length > 0) warnings.add(isDivisible ? WARNINGS.allergies : WARNINGS.mixed)
+    if (staying.length > 0) leftBehind.add(isDivisible ? WARNINGS.allergies : WARNINGS.mixed)
     if (staying.length > 0 && !isDivisible) continue
 
     const related = repeats.map((each) => each.resource)
     const content = isDivisible
-      ? excerptOf(resource, 'visit', related)
+      ? makeExcerpt(resource, 'visit', related)
       : renumbered(resource, visit, move)
     copies.set(source, { resource: content, repeats })
-    for (const each of visit.accessoriesOf(source)) sources.add(each)
+    for (const each of visit.supportingRecords(source)) sources.add(each)
   }
-  return copies
+  return { copies, leftBehind }
 }
 
+/** Gives the visit its new number. A record whose visit is closed cites that number instead. */
 function renumbered(resource: Resource, visit: VisitRecords, move: Move): Resource {
   const { newNumber = move.visit } = move
   if (visit.isClosedVisit(textAt(resource, 'encounter.reference')))
@@ -153,24 +156,25 @@ function renumbered(resource: Resource, visit: VisitRecords, move: Move): Resour
   return { ...resource, identifier: [newNumber, ...former] }
 }
 
-/** In reverse, so that after a crash the rest is still found through the visit. */
+/**
+ * Withdraws the visit's records in reverse, so that after a crash the rest is still found through
+ * the visit.
+ */
 async function withdraw(
-  { run }: Update,
+  { run }: UpdateContext,
   visit: VisitRecords,
-  all: readonly Stored[],
+  all: readonly RecordInChart[],
 ): Promise<void> {
   const { client } = run.parts
   const stillCited = new Set(
-    all.flatMap((each) => (visit.members.has(each) ? [] : visit.accessoriesOf(each))),
+    all.flatMap((each) => (visit.members.has(each) ? [] : visit.supportingRecords(each))),
   )
   // A drug closes with its last citer, and withdrawing it would keep it from a new prescription.
   const files = [...visit.members]
-    .flatMap((each) => visit.accessoriesOf(each))
+    .flatMap((each) => visit.supportingRecords(each))
     .filter((each) => typeOf(each.resource) === 'Binary' && !stillCited.has(each))
-  for (const [{ scope }, rest] of groupBy(
-    [...visit.members, ...files].reverse(),
-    ({ chart }) => chart,
-  )) {
+  const byChart = groupBy([...visit.members, ...files].reverse(), ({ chart }) => chart)
+  for (const [{ scope }, rest] of byChart) {
     while (rest.length > 0) {
       const records = rest.splice(0, CHART_LIMITS.recordsPerCallMax).map(({ record }) => record)
       await retry(client, () =>

@@ -1,12 +1,13 @@
 /** Asks the custodian to carry out the moves of an A45. */
 import type { Conversion } from '../../interop/conversion.ts'
-import { inCustodian, type Asker } from './in-custodian.ts'
+import { inCustodian, type UpdateCaller } from './in-custodian.ts'
 
 /**
- * Call it after the message is stored in the chart of `asker.subject`, and after a resend too,
- * which finishes a move that was cut short. Returns what staff must check.
+ * Moves each visit that the message names. Call it after the message is stored in the chart of
+ * `caller.subject`, and after a resend too, which finishes a move that was cut short. Returns what
+ * staff must check.
  */
-export async function moveVisits(asker: Asker, conversion: Conversion): Promise<string[]> {
+export async function moveVisits(caller: UpdateCaller, conversion: Conversion): Promise<string[]> {
   const warnings = new Set<string>()
   for (const { account, visit, newNumber } of conversion.moves ?? []) {
     if (!account || !visit) {
@@ -14,9 +15,9 @@ export async function moveVisits(asker: Asker, conversion: Conversion): Promise<
       continue
     }
     const atMs = Math.max(0, Date.parse(conversion.patient?.time ?? '') || 0)
-    const move = { to: asker.subject, visit, newNumber, atMs, message: conversion.digest ?? '' }
-    const left = await inCustodian({ ...asker, subject: account }, 'moveVisit', move)
-    for (const warning of left) warnings.add(warning)
+    const move = { to: caller.subject, visit, newNumber, atMs, message: conversion.digest ?? '' }
+    const moveWarnings = await inCustodian({ ...caller, subject: account }, 'moveVisit', move)
+    for (const warning of moveWarnings) warnings.add(warning)
   }
   return [...warnings]
 }

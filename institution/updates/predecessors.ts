@@ -1,6 +1,10 @@
 /**
- * The update rules see only live records. A converted resource that would have continued a closed or
- * forbidden record, or reported on such an order, gets that record's level here.
+ * Gives a converted resource the confidentiality level of its predecessor: a withdrawn, erased or
+ * forbidden record that it would have updated, or such an order that it reports on. The update
+ * rules cannot do this, because they see only live records.
+ *
+ * The level comes from the chart's log, or from a remnant, which is the level that the custodian
+ * keeps under the hashed names of a record that is gone.
  */
 import { termOfKey } from '../../custodian-api/labels/names.ts'
 import { FORMER, IDENTITY } from '../../custodian-api/labels/remnants.ts'
@@ -17,9 +21,12 @@ import { hasClosedRecords } from '../charts/log-index.ts'
 import { instanceOf, typeAndCodes } from '../charts/resource-entry.ts'
 import { keyed, type TaggedChart } from '../charts/tagged-chart.ts'
 
-/** A number names one of these, whatever code each sender gives it. Several tests share theirs. */
+/**
+ * The types that a number identifies, whatever code each sender gives. Several tests may share a
+ * number.
+ */
 const KNOWN_BY_NUMBER = ['Encounter', 'DocumentReference', 'Appointment']
-/** These recur under one number or code. */
+/** The types that recur under one number or code. */
 const KNOWN_BY_DAY = ['Observation', 'DiagnosticReport', 'Immunization']
 
 const orderKeys = (resource: Resource): string[] =>
@@ -30,7 +37,10 @@ const orderKeys = (resource: Resource): string[] =>
 const needsCode = (resource: Resource): boolean =>
   !KNOWN_BY_NUMBER.includes(typeOf(resource)) || numberKeys(resource).length === 0
 
-/** Leaves out a category that stands in for a missing code, if an earlier release gave none. */
+/**
+ * Lists the codes that identify a resource. Leaves out a category that stands in for a missing
+ * code, if an earlier release gave none.
+ */
 function identityCodes(resource: Resource, { codes }: PlannedResource): PlannedResource['codes'] {
   const earlier = identityForm(resource)
   return earlier['category'] === resource['category']
@@ -40,8 +50,10 @@ function identityCodes(resource: Resource, { codes }: PlannedResource): PlannedR
 
 const hash = (...parts: string[]): string => termOfKey(JSON.stringify(parts))
 
-/** `own` are the names that it goes by, and `sought` those of the records that it may follow. */
-function identitiesOf(
+/**
+ * Hashes the names of a resource (`own`), and those of the records that it may follow (`sought`).
+ */
+function hashIdentities(
   resource: Resource,
   planned: PlannedResource,
 ): Record<'own' | 'sought', string[]> {
@@ -70,7 +82,7 @@ export function withPredecessors(
   planned: readonly PlannedResource[],
   resources: readonly Resource[],
 ): PlannedResource[] {
-  const identities = planned.map((each) => identitiesOf(resources[each.entry]!, each))
+  const identities = planned.map((each) => hashIdentities(resources[each.entry]!, each))
   // Vendors give many entries one id, which then identifies none of them.
   const uses = Map.groupBy(
     identities.flatMap(({ own }) => [...new Set(own)]),

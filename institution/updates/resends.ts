@@ -1,29 +1,44 @@
 /** A message that a chart has already stores nothing, but its sender is told what is closed of it. */
+import type { Labeller } from '../../interop/labels/labeller.ts'
 import { newestOf } from '../../primitives/calls/chart-log.ts'
 import type { ImportRun } from '../writes/import-run.ts'
 import { everTagged, hasClosedRecords } from '../charts/log-index.ts'
 import { resourcesOf } from '../enrolment/claim.ts'
 import { instanceOf } from '../charts/resource-entry.ts'
 import { draftDocumentOnly } from './document-only.ts'
-import { draftUpdate } from './drafts.ts'
-import { nameOf } from './working-view.ts'
+import { draftUpdate, type DraftedMessage } from './drafts.ts'
+import type { SentConversion } from './messages.ts'
+import { nameOf, WorkingView } from './working-view.ts'
 
-/** As `draftUpdate`, and counts the closed records of a resend among the run's skipped ones. */
-export const draftOrCount =
-  (run: ImportRun): typeof draftUpdate =>
-  async (conversion, view, labeller) => {
-    const drafted = conversion.fullBundle
-      ? await draftDocumentOnly(run, conversion, view, labeller)
-      : await draftUpdate(conversion, view, labeller)
-    if (drafted !== undefined) return drafted
-    for (const { stored, scope } of view.charts.filter((each) =>
-      hasClosedRecords(each.stored.log),
-    )) {
-      for (const resource of resourcesOf(conversion)) {
-        const entry = everTagged(stored.log, scope.tags.tagOf(instanceOf(nameOf(resource)))).at(-1)
-        const state = entry === undefined ? 'live' : newestOf(entry).state
-        if (state !== 'live') run.skipped[state]++
-      }
-    }
-    return undefined
-  }
+/**
+ * Drafts a conversion. A resend gives undefined, and `run` counts its withdrawn and erased records.
+ */
+export async function draftUnlessResent(
+  run: ImportRun,
+  conversion: SentConversion,
+  view: WorkingView,
+  labeller: Labeller,
+): Promise<DraftedMessage | undefined> {
+  const drafted = conversion.fullBundle
+    ? await draftDocumentOnly(run, conversion, view, labeller)
+    : await draftUpdate(conversion, view, labeller)
+  if (drafted !== undefined) return drafted
+  for (const state of findClosedStates(conversion, view)) run.skipped[state]++
+  return undefined
+}
+
+/** Lists the state of each record of the conversion that is no longer live. */
+function findClosedStates(
+  conversion: SentConversion,
+  view: WorkingView,
+): ('withdrawn' | 'erased')[] {
+  const charts = view.charts.filter(({ stored }) => hasClosedRecords(stored.log))
+  return charts.flatMap(({ stored, scope }) =>
+    resourcesOf(conversion).flatMap((resource) => {
+      const tag = scope.tags.tagOf(instanceOf(nameOf(resource)))
+      const entry = everTagged(stored.log, tag).at(-1)
+      const state = entry === undefined ? 'live' : newestOf(entry).state
+      return state === 'live' ? [] : [state]
+    }),
+  )
+}

@@ -1,4 +1,7 @@
-/** The custodian's side of an update: all that reads stored resources, and all that it tells. */
+/**
+ * The custodian's side of an update. It runs the operations that read stored resources, and answers
+ * the writer without their content. in-custodian.ts is the writer's side.
+ */
 import { LRUCache } from 'lru-cache'
 import type { PlannedResource } from '../../interop/fhir/plan.ts'
 import { packLevel } from '../../interop/fhir/spread.ts'
@@ -8,7 +11,7 @@ import { SteleError } from '../../primitives/error.ts'
 import { sha256Hex } from '../../primitives/hash.ts'
 import { verify } from '../../primitives/signature.ts'
 import { ImportRun } from '../writes/import-run.ts'
-import { isOutdated, type Update } from './apply-updates.ts'
+import { isOutdated, type UpdateContext } from './apply-updates.ts'
 import { findLate, joinPatient, storeJoined } from './fhir-rules.ts'
 import { decodeMessage, encodeMessage, passBytes, UNKNOWN_LABELLER } from './messages.ts'
 import type { Outline, UpdateRequest, UpdateResponse } from './messages.ts'
@@ -16,7 +19,7 @@ import { applyConversionsAfterMoves, applyMessageAfterMoves } from './late-messa
 import { moveVisit } from './move-visit.ts'
 import { settle } from './settle.ts'
 
-/** What they return goes to the writer. */
+/** The operations that a writer may ask for. Their results go back to the writer. */
 export type Operations = typeof OPERATIONS
 const OPERATIONS = {
   applyMessage: applyMessageAfterMoves,
@@ -31,6 +34,7 @@ const OPERATIONS = {
 
 const labellers = new LRUCache<string, Labeller>({ max: 8 })
 
+/** Checks the writer's signature, runs the requested operation, and reports what it has stored. */
 export async function serveUpdate(
   parts: ImportRun['parts'],
   subject: Uint8Array,
@@ -44,7 +48,7 @@ export async function serveUpdate(
     throw new SteleError({ code: 'CUSTODIAN_NOT_OPERATOR', message })
   }
   invariant(Object.hasOwn(OPERATIONS, operation), 'the custodian knows the operation')
-  const labeller = labellerOf(asked)
+  const labeller = resolveLabeller(asked)
   if (labeller === undefined) return encodeMessage(UNKNOWN_LABELLER)
   const offered: Outline[] = []
   const stored: UpdateResponse['stored'][number][] = []
@@ -55,7 +59,7 @@ export async function serveUpdate(
     onAccount: (account, all) => all.forEach((each) => offered.push(outline(account, each))),
     onStored: (account, resource, version) => stored.push([outline(account, resource), version]),
   })
-  const update: Update = { run, subject, labeller }
+  const update: UpdateContext = { run, subject, labeller }
   const outcome = await OPERATIONS[operation as keyof Operations](update, input as never).then(
     (result) => ({ result }),
     (error: unknown) => {
@@ -75,7 +79,8 @@ function outline(subject: Uint8Array, resource: PlannedResource): Outline {
   return { subject, name, resourceType, level: packLevel(resource) }
 }
 
-function labellerOf({ labeller: given }: UpdateRequest): Labeller | undefined {
+/** Builds a labeller from its options, or finds a cached one by their digest. */
+function resolveLabeller({ labeller: given }: UpdateRequest): Labeller | undefined {
   if (typeof given === 'string') return labellers.get(given)
   const labeller = createLabeller(given)
   labellers.set(sha256Hex(encodeMessage(given)), labeller)

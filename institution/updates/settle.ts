@@ -4,25 +4,30 @@ import { forSentText, type Labeller } from '../../interop/labels/labeller.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { settleWritten } from '../../interop/updates/written.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { applyUpdates, type Update } from './apply-updates.ts'
+import { applyUpdates, type UpdateContext } from './apply-updates.ts'
 import { atLeast, keyTagsOf } from '../charts/tagged-chart.ts'
-import { plan, type Drafted } from './drafts.ts'
+import type { Drafted } from './drafts.ts'
 import { linkDrafts } from './link-drafts.ts'
+import { planResources } from './plan-resources.ts'
 import { nameOf, type WorkingView } from './working-view.ts'
 
 export interface Written {
   /** The stored resources that may affect others. */
   readonly causes: readonly Naming[]
-  /** These came with them. They keep their digests, so that the same input again makes no version. */
+  /**
+   * The resources that came with the causes. They keep their digests, so that the same input again
+   * makes no version.
+   */
   readonly together: readonly Naming[]
   /** The types that the writer may change. Default: all. */
   readonly mayChange: readonly string[] | undefined
 }
 
-export async function settle(update: Update, written: Written): Promise<void> {
+export async function settle(update: UpdateContext, written: Written): Promise<void> {
   await applyUpdates(update, [written], draftEffects)
 }
 
+/** Drafts the versions that follow from the written resources. Undefined if there are none. */
 async function draftEffects(
   { causes, together, mayChange }: Written,
   view: WorkingView,
@@ -40,7 +45,7 @@ async function draftEffects(
     await view.all('Patient')
   const referenceOf = (each: Resource): string =>
     view.known.get(nameOf(each))?.fullUrl ?? nameOf(each)
-  const planned = plan(
+  const planned = planResources(
     [...resources, patient],
     referenceOf,
     referenceOf(patient),
@@ -63,6 +68,5 @@ async function draftEffects(
     }
     return { ...known, resource, draft }
   })
-  linkDrafts(changed, planned, view)
-  return { changed, planned, fresh: [], warnings }
+  return { changed: linkDrafts(changed, planned, view), planned, fresh: [], warnings }
 }

@@ -22,7 +22,10 @@ const VERSIONS_MAX = 128
 export const sentTimeMs = (original: Resource): number =>
   msOf(textAt(original, 'date', 'content.attachment.creation')) ?? 0
 
-/** The others are compared with stored originals, or change a second chart. */
+/**
+ * Whether an input may share a pack at all. Other inputs are compared with stored originals, or
+ * change a second chart.
+ */
 export const isOrdinaryMessage = ({ type, fullBundle, moves }: SentConversion): boolean =>
   type !== 'CDA' && fullBundle === undefined && !moves?.length
 
@@ -30,8 +33,8 @@ export const isOrdinaryMessage = ({ type, fullBundle, moves }: SentConversion): 
  * Whether every draft will be stored in this one chart. Otherwise a message could build on a draft
  * that a refusal or a tombstone then keeps out.
  */
-export async function takesEveryDraft({ charts, home }: WorkingView): Promise<boolean> {
-  const { stored, scope } = home
+export async function takesEveryDraft({ charts, receivingChart }: WorkingView): Promise<boolean> {
+  const { stored, scope } = receivingChart
   const { log, parts } = stored
   if (charts.length > 1 || log.originals > 0 || log.lost?.size || hasClosedRecords(log))
     return false
@@ -39,7 +42,10 @@ export async function takesEveryDraft({ charts, home }: WorkingView): Promise<bo
   return !(await hasErasedChart(stored, scope))
 }
 
-/** Such a message is stored alone, because its level may raise the records of the others. */
+/**
+ * Whether a message has restricted content. Such a message is stored alone, because its level may
+ * raise the records of the others.
+ */
 export const isRestricted = ({ planned, changed }: Drafted): boolean =>
   [...planned, ...changed.map(({ draft }) => draft)].some((each) => isClosed(packLevel(each)))
 

@@ -12,12 +12,12 @@ import { digestOf, stateOf } from '../../interop/updates/state.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { memoize } from '../../primitives/memoize.ts'
-import type { Current, CurrentChart } from './current-chart.ts'
+import type { CurrentRecord, CurrentChart } from './current-chart.ts'
 import { nameOf } from './working-view.ts'
 import { isMessage, isOfPerson, visitNumbersIn } from './move-excerpts.ts'
 import { isSameVisit, visitName } from './move-notes.ts'
 
-export type Stored = Current & { readonly chart: CurrentChart }
+export type RecordInChart = CurrentRecord & { readonly chart: CurrentChart }
 
 const VISIT_PATHS = ['encounter', 'context', 'context.encounter']
 /** The elements that tie a record to the order, report or document of which it is a part. */
@@ -46,25 +46,22 @@ export function visitsNamedIn(resource: Resource): string[] {
 export class VisitRecords {
   /** Each number that the visit has had. */
   readonly names: readonly string[]
-  /** Each follows the one through which it was found, and the originals come last. */
-  readonly members: Set<Stored>
-  readonly #byName = new Map<string, Stored>()
+  /**
+   * The visit's records. Each follows the one through which it was found, and the originals come
+   * last.
+   */
+  readonly members: Set<RecordInChart>
+  readonly #byName = new Map<string, RecordInChart>()
   readonly #charts: readonly CurrentChart[]
   readonly #key: string
 
-  constructor(all: readonly Stored[], number: Identifier) {
+  constructor(all: readonly RecordInChart[], number: Identifier) {
     const visit = visitName(number)
     this.#charts = [...new Set(all.map(({ chart }) => chart))]
     this.#key = `message ${numberOf(number)}`
-    for (const each of all) {
-      const { resource, record, fullUrl } = each
-      const names = [
-        nameOf(resource),
-        `urn:uuid:${idOf(resource)}`,
-        `${typeOf(resource)}/${toHex(record)}`,
-      ]
-      for (const name of fullUrl ? [...names, fullUrl] : names) this.#byName.set(name, each)
-    }
+    for (const each of all) this.#index(each)
+
+    // The given number finds the Encounters, which then tell the visit's other numbers.
     this.names = [visit]
     const visits = all.filter(
       ({ resource }) => typeOf(resource) === 'Encounter' && this.isOwn(resource),
@@ -80,38 +77,31 @@ export class VisitRecords {
       ({ resource }) => listedIn(resource) === undefined && typeOf(resource) !== 'Patient',
     )
     this.members = new Set([...visits, ...records.filter(({ resource }) => this.isOwn(resource))])
-    const loose = new Set(
+    const withoutVisit = new Set(
       records.filter(
         ({ resource }) => this.#visitsOf(resource).length === 0 && !isOfPerson(resource),
       ),
     )
 
-    // Such as a problem or an appointment that no message of another visit has named.
-    const own = new Set(originals.filter((each) => this.#isOwnOriginal(each)))
-    const elsewhere = new Set(
-      originals.flatMap((each) => (own.has(each) ? [] : this.listedBy(each))),
-    )
-    for (const each of [...own]
-      .filter(({ resource }) => isMessage(resource))
-      .flatMap(this.listedBy))
-      if (each && loose.has(each) && !elsewhere.has(each)) this.members.add(each)
-
-    this.#addTied([...loose])
+    const ownOriginals = new Set(originals.filter((each) => this.#isOwnOriginal(each)))
+    for (const each of this.#listedOnlyBy(ownOriginals, originals))
+      if (withoutVisit.has(each)) this.members.add(each)
+    this.#addTied([...withoutVisit])
     for (const each of originals)
-      if (own.has(each) || this.listedBy(each).some((listed) => this.members.has(listed!)))
+      if (ownOriginals.has(each) || this.listedBy(each).some((listed) => this.members.has(listed!)))
         this.members.add(each)
   }
 
-  find(reference: string): Stored | undefined {
+  find(reference: string): RecordInChart | undefined {
     return this.#byName.get(reference) ?? this.#byName.get(localName(reference))
   }
 
   /** The records of an original. One that is closed, or was never stored, is undefined. */
-  readonly listedBy = ({ resource }: Stored): (Stored | undefined)[] =>
+  readonly listedBy = ({ resource }: RecordInChart): (RecordInChart | undefined)[] =>
     (listedIn(resource) ?? []).map((reference) => this.find(reference))
 
   /** The files, drugs and doctors that a record cites. Other visits may cite them too. */
-  accessoriesOf({ resource }: Stored): Stored[] {
+  supportingRecords({ resource }: RecordInChart): RecordInChart[] {
     return linksOf(resource)
       .flatMap(({ target }) => this.find(textAt(target, 'reference')) ?? [])
       .filter(
@@ -119,11 +109,15 @@ export class VisitRecords {
       )
   }
 
+  /** Whether a resource is this visit, or cites it. */
   isOwn(resource: Resource): boolean {
     return this.#visitsOf(resource).some((each) => this.#hasName(each))
   }
 
-  /** She may have erased the visit that she never had. Its tags still show its number. */
+  /**
+   * Whether a reference is to this visit's withdrawn or erased Encounter, whose tags still show its
+   * number. The patient may have erased a visit that she never had.
+   */
   isClosedVisit(reference: string): boolean {
     const name = reference.replace('urn:uuid:', 'Encounter/')
     const wasVisit = (chart: CurrentChart): boolean =>
@@ -131,11 +125,41 @@ export class VisitRecords {
     return !this.find(reference) && this.#charts.some(wasVisit)
   }
 
+  #index(stored: RecordInChart): void {
+    const { resource, record, fullUrl } = stored
+    const names = [
+      nameOf(resource),
+      `urn:uuid:${idOf(resource)}`,
+      `${typeOf(resource)}/${toHex(record)}`,
+    ]
+    if (fullUrl) names.push(fullUrl)
+    for (const name of names) this.#byName.set(name, stored)
+  }
+
+  /**
+   * Finds the records, such as a problem, that the visit's messages list and no other original
+   * does.
+   */
+  #listedOnlyBy(
+    own: ReadonlySet<RecordInChart>,
+    originals: readonly RecordInChart[],
+  ): RecordInChart[] {
+    const elsewhere = new Set(originals.filter((each) => !own.has(each)).flatMap(this.listedBy))
+    const messages = [...own].filter(({ resource }) => isMessage(resource))
+    return messages
+      .flatMap(this.listedBy)
+      .filter((each) => each !== undefined)
+      .filter((each) => !elsewhere.has(each))
+  }
+
   #hasName(visit: string): boolean {
     return this.names.some((name) => isSameVisit(name, visit))
   }
 
-  /** A cited visit without a number is given by its reference, which equals no name. */
+  /**
+   * Names the visits that a resource is or cites. A cited visit without a number is given by its
+   * reference, which equals no name.
+   */
   #visitsOf(resource: Resource): string[] {
     const references = VISIT_PATHS.flatMap((path) => valuesAt(resource, `${path}.reference`)).map(
       String,
@@ -148,7 +172,7 @@ export class VisitRecords {
     return [...visitsNamedIn(resource), ...cited]
   }
 
-  #isOwnOriginal(original: Stored): boolean {
+  #isOwnOriginal(original: RecordInChart): boolean {
     if (!isMessage(original.resource)) return this.isOwn(original.resource)
     const charted = this.listedBy(original).flatMap((each) =>
       each ? this.#visitsOf(each.resource) : [],
@@ -157,16 +181,20 @@ export class VisitRecords {
     return visitNumbersIn(original.resource).some((value) => this.#hasName(visitName({ value })))
   }
 
-  /** A record without a visit goes with its order, report or document. */
-  #addTied(loose: readonly Stored[]): void {
-    const tiesOf = memoize(({ resource }: Stored): string[] => {
+  /**
+   * Adds the records without a visit whose order, report or document is a member, until no more are
+   * found.
+   */
+  #addTied(withoutVisit: readonly RecordInChart[]): void {
+    const tiesOf = memoize(({ resource }: RecordInChart): string[] => {
       const cited = linksOf(resource)
         .filter(({ root }) => TIES.test(root))
         .flatMap(({ target }) => this.find(textAt(target, 'reference')) ?? [])
         .map((each) => each.resource)
       return [...[resource, ...cited].map(nameOf), ...orderNumbersOf(resource)]
     })
-    for (let count = 0; count < this.members.size;) {
+    let count = 0
+    while (count < this.members.size) {
       count = this.members.size
       // An application's record follows others, but takes none along.
       const leading = [...this.members].filter(({ resource }) => !applicationOf(resource))
@@ -174,7 +202,7 @@ export class VisitRecords {
       const reports = new Set(
         [...this.members].map(({ resource }) => digestOf(String(resource['id']))),
       )
-      for (const each of loose)
+      for (const each of withoutVisit)
         if (
           tiesOf(each).some((tie) => ties.has(tie)) ||
           reports.has(stateOf(each.resource)?.group ?? '')

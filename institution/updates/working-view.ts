@@ -4,10 +4,10 @@ import type { ChartView, Resource } from '../../interop/updates/view.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
 import type { ResourceDraft } from '../writes/pack-import.ts'
-import type { Current, CurrentChart } from './current-chart.ts'
+import type { CurrentRecord, CurrentChart } from './current-chart.ts'
 
 /** A record as it is stored, as it is about to be, or both. */
-export interface Known extends Partial<Current> {
+export interface KnownRecord extends Partial<CurrentRecord> {
   readonly chart: CurrentChart
   readonly resource: Resource
   readonly draft?: ResourceDraft
@@ -16,12 +16,15 @@ export interface Known extends Partial<Current> {
 export const nameOf = ({ resourceType, id }: Resource): string => `${resourceType}/${id}`
 
 export class WorkingView implements ChartView {
-  /** The first has the Patient. */
+  /**
+   * The charts of the patient's merged accounts. The first is the one addressed, and has the
+   * Patient.
+   */
   readonly charts: readonly CurrentChart[]
-  /** Takes all other new records. */
-  readonly home: CurrentChart
+  /** The chart that takes all new records but the Patient. */
+  readonly receivingChart: CurrentChart
   /** All that the rules have seen or made, by `Type/id`. */
-  readonly known = new Map<string, Known>()
+  readonly known = new Map<string, KnownRecord>()
   readonly #names = new Map<ChartEntry, string>()
   /** The names of the changed resources, by type and by key, in the order of their last change. */
   readonly #changed = new Map<string, Set<string>>()
@@ -29,10 +32,10 @@ export class WorkingView implements ChartView {
   constructor(charts: readonly CurrentChart[]) {
     this.charts = charts
     const { home } = charts[0]!.stored.log
-    this.home = charts.find(({ scope }) => toHex(scope.subject) === home) ?? charts[0]!
+    this.receivingChart = charts.find(({ scope }) => toHex(scope.subject) === home) ?? charts[0]!
   }
 
-  /** One request for what the rules would ask for one by one. */
+  /** Reads in one request what the rules would ask for one by one. */
   async prefetch(references: readonly string[]): Promise<void> {
     await this.#read(this.charts, (chart) => [
       ...chart.ofType('Patient'),
@@ -40,7 +43,7 @@ export class WorkingView implements ChartView {
     ])
   }
 
-  /** For entries of the first chart. */
+  /** Opens entries of the first chart. */
   async open(entries: ChartEntry[]): Promise<Resource[]> {
     const names = await this.#read(this.charts.slice(0, 1), () => entries)
     return names.map((name) => this.known.get(name)!.resource)
@@ -65,7 +68,7 @@ export class WorkingView implements ChartView {
   }
 
   isRetired(reference: string, keys: readonly string[]): boolean {
-    return [...new Set([this.charts[0]!, this.home])].some((each) =>
+    return [...new Set([this.charts[0]!, this.receivingChart])].some((each) =>
       each.isRetired(reference, keys),
     )
   }
@@ -80,13 +83,17 @@ export class WorkingView implements ChartView {
     return (await chart.read(chart.stored.byId(record).packed.slice(-2, -1)))[0]?.resource
   }
 
-  put(known: Known): void {
+  /** Adds a drafted version, which lookups then return in place of the stored one. */
+  put(known: KnownRecord): void {
     const name = nameOf(known.resource)
     const type = String(known.resource['resourceType'])
     this.known.set(name, known)
     for (const term of [type, ...keysOf(known.resource).map((key) => `${type} ${key}`)]) {
-      this.#changed.get(term)?.delete(name)
-      this.#changed.set(term, (this.#changed.get(term) ?? new Set<string>()).add(name))
+      const names = this.#changed.get(term) ?? new Set<string>()
+      // Adding the name anew moves it to the end.
+      names.delete(name)
+      names.add(name)
+      this.#changed.set(term, names)
     }
   }
 
@@ -102,7 +109,9 @@ export class WorkingView implements ChartView {
     return names.map((name) => this.known.get(name)!.resource)
   }
 
-  /** Returns their names, those of the first chart last. */
+  /**
+   * Opens the selected entries into `known`. Returns their names, those of the first chart last.
+   */
   async #read(
     charts: readonly CurrentChart[],
     select: (chart: CurrentChart) => ChartEntry[] | Promise<ChartEntry[]>,

@@ -8,8 +8,11 @@ import type { Resource } from './view.ts'
 
 const IDENTIFIERS_MAX = 8
 
-/** Vendors reuse identifiers, so a name also has the code, and the time of an event or episode. */
-function namesOf(entry: Resource): string[] {
+/**
+ * Builds a name for an entry from each of its identifiers. Vendors reuse identifiers, so a name
+ * also has the code, and the time of an event or episode.
+ */
+function buildNames(entry: Resource): string[] {
   const type = typeOf(entry)
   if (type === 'Composition' || !('subject' in entry || 'patient' in entry)) return []
   const isEvent = EVENTS.test(type) || type === 'MedicationAdministration'
@@ -23,7 +26,7 @@ function namesOf(entry: Resource): string[] {
 
 /** For each entry, the names that no other entry of the document has. */
 export function businessNames(entries: readonly Resource[]): string[][] {
-  const names = entries.map((each) => [...new Set(namesOf(each))])
+  const names = entries.map((each) => [...new Set(buildNames(each))])
   const uses = groupBy(names.flat(), (name) => name)
   return names.map((own) => own.filter((name) => uses.get(name)!.length === 1))
 }

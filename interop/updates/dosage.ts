@@ -1,8 +1,11 @@
-/** Dose, timing and route are separate fields in HL7 v2, so one that a change omits is unchanged. */
+/**
+ * Merges the parts of a prescription's dosage. Dose, timing and route are separate fields in HL7
+ * v2, so one that a change omits is unchanged.
+ */
 import { asList } from '../fhir/json.ts'
 import { codeOf } from './elements.ts'
-import type { Fields } from './fields.ts'
-import { namesAnother } from './names.ts'
+import type { Fields, FieldVersions } from './fields.ts'
+import { differsByName } from './names.ts'
 import type { Resource } from './view.ts'
 
 /** Each group is taken over whole. The text may state a dose or a timing, so it is in both. */
@@ -13,34 +16,46 @@ const GROUPS = {
 }
 const PARTS = Object.entries({ ...GROUPS, 'dosage.site': /^site$/, 'dosage.text': /^text$/ })
 
-/** Removes the parts that were sent as `""` from each dosage. */
-export function clearDosage(fields: Fields, isCleared: (part: string) => boolean): void {
-  const gone = PARTS.filter(([part]) => isCleared(part))
-  if (gone.length === 0) return
-  const dosageInstruction = asList(fields.get('dosageInstruction')?.['dosageInstruction'])
-    .map((each) => Object.entries(each as Resource))
-    .map((members) => members.filter(([name]) => !gone.some(([, names]) => names.test(name))))
-    .flatMap((members) => (members.length > 0 ? Object.fromEntries(members) : []))
-  if (dosageInstruction.length > 0) fields.set('dosageInstruction', { dosageInstruction })
-  else fields.delete('dosageInstruction')
+const dosagesIn = (fields: Fields): readonly Resource[] =>
+  asList(fields.get('dosageInstruction')?.['dosageInstruction']) as Resource[]
+
+function withDosages(fields: Fields, dosageInstruction: readonly Resource[]): Fields {
+  const result = new Map(fields)
+  if (dosageInstruction.length > 0) result.set('dosageInstruction', { dosageInstruction })
+  else result.delete('dosageInstruction')
+  return result
 }
 
-/** Completes each of two versions of a drug's only dosage from the other. */
-export function shareDosage(...versions: [Fields, Fields]): void {
-  const lists = versions.map((each) => asList(each.get('dosageInstruction')?.['dosageInstruction']))
-  if (lists.some(({ length }) => length !== 1)) return
-  const drug = versions[0].get('medication') ?? {}
-  const otherDrug = versions[1].get('medication') ?? {}
+/** Returns the fields without the parts of each dosage that were sent as `""`. */
+export function clearDosage(fields: Fields, isCleared: (part: string) => boolean): Fields {
+  const cleared = PARTS.filter(([part]) => isCleared(part)).map(([, pattern]) => pattern)
+  if (cleared.length === 0) return fields
+  const isKept = (name: string): boolean => !cleared.some((pattern) => pattern.test(name))
+  const dosages = dosagesIn(fields)
+    .map((dosage) => Object.entries(dosage).filter(([name]) => isKept(name)))
+    .filter((elements) => elements.length > 0)
+    .map((elements) => Object.fromEntries(elements))
+  return withDosages(fields, dosages)
+}
+
+/** Completes each version's dosage from the other, if both have one dosage of the same drug. */
+export function shareDosage(versions: FieldVersions): FieldVersions {
+  const { stored, incoming } = versions
+  if (dosagesIn(stored).length !== 1 || dosagesIn(incoming).length !== 1) return versions
+  const drug = stored.get('medication') ?? {}
+  const otherDrug = incoming.get('medication') ?? {}
   const isRecoded = codeOf(drug) && codeOf(otherDrug) && codeOf(drug) !== codeOf(otherDrug)
-  if (isRecoded || namesAnother(drug, otherDrug)) return
-  versions.forEach((fields, at) => {
-    const own = lists[at]![0] as Resource
-    const other = lists[1 - at]![0] as Resource
-    const stated = Object.values(GROUPS).filter((group) =>
-      Object.keys(own).some((name) => group.test(name)),
-    )
-    const rest = Object.entries(other).filter(([name]) => !stated.some((group) => group.test(name)))
-    const dosage = Object.fromEntries([...Object.entries(own), ...rest])
-    fields.set('dosageInstruction', { dosageInstruction: [dosage] })
-  })
+  if (isRecoded || differsByName(drug, otherDrug)) return versions
+  return { stored: completeDosage(stored, incoming), incoming: completeDosage(incoming, stored) }
+}
+
+function completeDosage(fields: Fields, source: Fields): Fields {
+  const own = dosagesIn(fields)[0]!
+  const other = dosagesIn(source)[0]!
+  const stated = Object.values(GROUPS).filter((group) =>
+    Object.keys(own).some((name) => group.test(name)),
+  )
+  const rest = Object.entries(other).filter(([name]) => !stated.some((group) => group.test(name)))
+  const dosage = Object.fromEntries([...Object.entries(own), ...rest])
+  return withDosages(fields, [dosage])
 }

@@ -1,28 +1,22 @@
-/** A chart while one message or document is applied to it. */
+/**
+ * The unit of work for one message or document. It reads the stored chart, and collects the record
+ * versions that the update rules make. `finish` returns those that differ from the stored ones.
+ */
 import { textAt } from '../../clinical/json.ts'
 import { sha256Hex } from '../../primitives/hash.ts'
 import type { Hints } from '../conversion.ts'
 import { asObject, valuesAt } from '../fhir/json.ts'
+import { linksOf } from '../fhir/links.ts'
 import { uuidOf } from '../uuid.ts'
 import { canonical, idOf, isEqual, numbersOf, timeOf, typeOf } from './elements.ts'
+import type { Item } from './item.ts'
 import { mergeVersion } from './merge.ts'
-import { stateOf, UPDATE_URI, type Stamp, type State } from './state.ts'
-import type { Version } from './versions.ts'
+import { stateOf, UPDATE_URI, type Stamp } from './state.ts'
 import type { ChartView, Resource, Update } from './view.ts'
 
-/** An incoming resource, and what has been found out about it. */
-export interface Item extends Version {
-  resource: Resource
-  readonly hints: Hints
-  readonly state: State
-  /** The record that it continues. */
-  stored?: Resource | undefined
-  /** The records that it may or may not be a version of. */
-  doubts?: readonly Resource[]
-}
-
-/** No lookup for one resource reads more. */
+/** The most records that a lookup for one resource reads. */
 export const CANDIDATES_MAX = 200
+const PATIENT_NUMBERS_MAX = 32
 const DOUBT_TAG = { system: UPDATE_URI, code: 'possible-duplicate', display: 'Possible duplicate' }
 const DOUBT_NOTE = { text: 'Another record may be a version of this one. Check with the sender.' }
 const HAS_NO_NOTE = /^(?:DiagnosticReport|DocumentReference|Encounter|Appointment)$/
@@ -33,19 +27,21 @@ export class ChartDraft {
   /** The chart as it was before. */
   readonly view: ChartView
   readonly warnings = new Set<string>()
-  /** The ids of the records that incoming resources have got. */
-  readonly taken = new Set<string>()
+  /** The ids of the records that incoming resources have got. No record goes to two of them. */
+  readonly #reserved = new Set<string>()
+  /** From a converter's id to the id of the record. */
+  readonly #recordIds = new Map<string, string>()
   /** The cancellations that are done, since a message may repeat one many times. */
   readonly cancelled = new Set<string>()
   /** The ids of the results that others have replaced. */
   readonly retired = new Set<string>()
-  readonly #numbers: readonly string[]
+  readonly #patientNumbers: readonly string[]
   readonly #changes = new Map<string, { before: Resource | undefined; after: Resource }>()
   readonly #lookups = new Map<string, Promise<readonly Resource[]>>()
 
   constructor(view: ChartView, patients: readonly Resource[]) {
     this.view = view
-    this.#numbers = [...new Set(patients.flatMap(numbersOf))].slice(0, 32)
+    this.#patientNumbers = [...new Set(patients.flatMap(numbersOf))].slice(0, PATIENT_NUMBERS_MAX)
   }
 
   /** The stored resources with any of the keys. */
@@ -55,7 +51,7 @@ export class ChartDraft {
       if (!this.#lookups.has(name)) this.#lookups.set(name, this.view.find(type, key, limit))
       return this.#lookups.get(name)!
     })
-    return distinct((await Promise.all(lists)).flat())
+    return distinctById((await Promise.all(lists)).flat())
   }
 
   async get(type: string, ids: readonly string[]): Promise<Resource[]> {
@@ -64,45 +60,91 @@ export class ChartDraft {
   }
 
   /** As `get`, with the changes so far. */
-  async now(type: string, ids: readonly string[]): Promise<Resource[]> {
+  async getCurrent(type: string, ids: readonly string[]): Promise<Resource[]> {
     const changed = ids
       .map((id) => this.#changes.get(`${type}/${id}`)?.after)
       .filter((each) => each !== undefined)
-    return distinct([...(await this.get(type, ids.filter(Boolean))), ...changed])
-  }
-
-  /** The ids that the converter gives it under each number that the patient has had. */
-  idsOf({ resource, hints: { idParts } }: Item): string[] {
-    if (idParts === undefined) return [idOf(resource)]
-    return this.#numbers.map((number) => uuidOf(JSON.stringify([idParts[0], number]) + idParts[1]))
+    return distinctById([...(await this.get(type, ids.filter(Boolean))), ...changed])
   }
 
   /**
-   * The converter's id, or else one of the same layout that no record has. A closed record's id is
-   * what keeps its later versions out, so that is passed over only if `keys` show another thing.
+   * Lists the ids that the converter would give the item under each number that the patient has
+   * had.
    */
-  async freeId(resource: Resource, keys?: readonly string[]): Promise<string> {
+  possibleIds({ resource, hints: { idParts } }: Item): string[] {
+    if (idParts === undefined) return [idOf(resource)]
+    return this.#patientNumbers.map((number) =>
+      uuidOf(JSON.stringify([idParts[0], number]) + idParts[1]),
+    )
+  }
+
+  /**
+   * Reserves an id for a new record: the converter's, or else an unused one of the same layout. The
+   * id of a withdrawn or erased record keeps its later versions out, so that id is passed over only
+   * if `keys` show that the resource is another thing.
+   */
+  async reserveNewId(resource: Resource, keys?: readonly string[]): Promise<string> {
     let id = idOf(resource)
     let salt = timeOf(resource)
     const isUsed = async (name: string): Promise<boolean> =>
       Boolean((await this.view.get(name)) ?? (keys && this.view.isRetired?.(name, keys)))
-    while (this.taken.has(id) || (await isUsed(`${typeOf(resource)}/${id}`))) {
+    while (this.#reserved.has(id) || (await isUsed(`${typeOf(resource)}/${id}`))) {
       const hex = sha256Hex(Buffer.from(id + salt))
       id = hex.slice(0, 8) + id.slice(8, 24) + hex.slice(8, 20)
       salt = JSON.stringify(resource)
     }
-    this.taken.add(id)
+    this.#reserved.add(id)
     return id
   }
 
-  isFree(resource: Resource): boolean {
-    return !this.taken.has(idOf(resource)) && !stateOf(resource)?.isSuperseded
+  reserve(record: Resource): void {
+    this.#reserved.add(idOf(record))
   }
 
+  release(record: Resource): void {
+    this.#reserved.delete(idOf(record))
+  }
+
+  isReserved(record: Resource): boolean {
+    return this.#reserved.has(idOf(record))
+  }
+
+  /** Whether an incoming resource may still be matched with this record. */
+  isFree(record: Resource): boolean {
+    return !this.isReserved(record) && !stateOf(record)?.isSuperseded
+  }
+
+  /** Notes which record an incoming resource belongs to, so that references to it can follow. */
+  assignRecordId(incoming: Resource, recordId: string): void {
+    this.#recordIds.set(idOf(incoming), recordId)
+  }
+
+  recordIdFor(incoming: Resource): string | undefined {
+    return this.#recordIds.get(idOf(incoming))
+  }
+
+  /**
+   * Points an incoming resource's references at the records that are assigned so far. It edits the
+   * rules' own parsed copy of the input, which saves a deep copy of every resource.
+   */
+  relinkInPlace(resource: Resource): void {
+    const point = (target: object, key: string): void => {
+      const id = this.#recordIds.get(textAt(target, key).slice('urn:uuid:'.length))
+      if (!id || Object.isFrozen(target)) return
+      Object.assign(target, { [key]: `urn:uuid:${id}` })
+      // A record may have the id that the converter gave to another resource, so each changes once.
+      Object.freeze(target)
+    }
+    for (const { target } of linksOf(resource)) point(target, 'reference')
+    for (const form of valuesAt(resource, 'presentedForm')) point(form as object, 'url')
+  }
+
+  /** Returns the drafted version of a record, or the given one if there is none. */
   current(resource: Resource): Resource {
     return this.#changes.get(nameOf(resource))?.after ?? resource
   }
 
+  /** Drafts a version. Only the first call for a record sets `before`, its stored version. */
   put(after: Resource, before?: Resource): void {
     this.#changes.set(nameOf(after), { before, ...this.#changes.get(nameOf(after)), after })
   }
@@ -118,11 +160,13 @@ export class ChartDraft {
     this.put({ ...this.current(record), status: 'entered-in-error' }, record)
   }
 
-  mark(record: Resource, isDoubtful = true): void {
+  /** Adds or removes the tag and the note that warn of a possible duplicate. */
+  markPossibleDuplicate(record: Resource, isDoubtful = true): void {
     const resource = this.current(record)
     const list = (path: string, own: unknown): unknown[] | undefined => {
       const others = valuesAt(resource, path).filter((each) => !isEqual(each, own))
-      return isDoubtful ? [...others, own] : others.length > 0 ? others : undefined
+      if (isDoubtful) return [...others, own]
+      return others.length > 0 ? others : undefined
     }
     const meta = { ...asObject(resource['meta']), tag: list('meta.tag', DOUBT_TAG) }
     const note = HAS_NO_NOTE.test(typeOf(resource)) ? undefined : list('note', DOUBT_NOTE)
@@ -147,9 +191,9 @@ export class ChartDraft {
   }
 }
 
-export const isMarked = (resource: Resource): boolean =>
+export const isPossibleDuplicate = (resource: Resource): boolean =>
   valuesAt(resource, 'meta.tag').some((tag) => textAt(tag, 'system') === UPDATE_URI)
 
-export const distinct = (list: readonly Resource[]): Resource[] => [
+export const distinctById = (list: readonly Resource[]): Resource[] => [
   ...new Map(list.map((each) => [idOf(each), each])).values(),
 ]

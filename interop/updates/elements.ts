@@ -29,9 +29,14 @@ export function codeOf(resource: Resource): string {
 /** The time that the source stated. */
 export const timeOf = (resource: Resource): string =>
   hasEventTime(resource) ? '' : textAt(resource, ...TIMES, 'period.start')
+
+/** Parses a FHIR time into milliseconds, or gives undefined. */
 export const msOf = (time = ''): number | undefined => Date.parse(time) || undefined
 
-/** A time without an offset is stored as UTC until its sender gets a time zone. */
+/**
+ * Whether two resources state the same instant, or the same clock time with one of them in UTC. A
+ * time without an offset is stored as UTC until its sender gets a time zone.
+ */
 export function isSameTime(a: Resource, b: Resource): boolean {
   const one = timeOf(a)
   const other = timeOf(b)
@@ -39,7 +44,10 @@ export function isSameTime(a: Resource, b: Resource): boolean {
   return one.endsWith('Z') !== other.endsWith('Z') && one.slice(0, 19) === other.slice(0, 19)
 }
 
-/** A placer and a filler may count in one namespace, so the kind is part of the number. */
+/**
+ * Turns an identifier into text to compare, which the rules call a number. A placer and a filler
+ * may count in one namespace, so the kind is part of the number.
+ */
 export function numberOf(identifier: unknown): string {
   const kind = /^(?:PLAC|FILL)$/.exec(textAt(identifier, 'type.coding.code'))?.[0] ?? ''
   const number = `${kind}${textAt(identifier, 'system')}|${textAt(identifier, 'value')}`
@@ -84,6 +92,7 @@ export function sectionOf(result: Resource): string {
 export const isVitalSign = (resource: Resource): boolean =>
   textAt(resource, 'category.coding.code') === 'vital-signs'
 
+/** Lists the ids in the references at a path, whether they are `Type/id` or `urn:uuid:id`. */
 export const citedIds = (resource: Resource, path: string): string[] =>
   valuesAt(resource, path).map((each) => textAt(each, 'reference').replace(/^.*[:/]/, ''))
 

@@ -2,7 +2,7 @@
 import { textAt, textsAt, valuesAt } from '../../clinical/json.ts'
 import { wordsOf } from '../../clinical/names.ts'
 import { groupBy } from '../../primitives/group-by.ts'
-import { current, keeperStanding, latest, upheld } from './claims.ts'
+import { currentClaims, latestClaim, ownerStanding, STANDING, upheldValues } from './claims.ts'
 import { statusConcept, typeOf } from './elements.ts'
 import { digestOf, type Claim, type Stated } from './state.ts'
 import type { Resource } from './view.ts'
@@ -13,28 +13,37 @@ const UNTRUE = /^(?:entered-in-error|refuted)$/
 const NO_REACTION =
   /^(?:u|unk|unknown(?: reaction)?|not (?:known|specified)|unspecified|other|n ?a|)$/
 
-export const verdictOf = (entry: unknown): string => textAt(entry, 'verificationStatus.coding.code')
+/** The code of an entry's `verificationStatus`. */
+export const verificationCode = (entry: unknown): string =>
+  textAt(entry, 'verificationStatus.coding.code')
 const ifAny = (values: string[]): string[] | undefined => (values.length > 0 ? values : undefined)
 
-/** Empty if it names no reaction. */
+/** Digests the words of a reaction, for comparison. It is empty if they name no reaction. */
 function reactionKey(manifestation: unknown): string {
   const words = wordsOf(textAt(manifestation, 'text', 'coding.display', 'coding.code')).join(' ')
   return NO_REACTION.test(words) ? '' : digestOf(words)
 }
 
-/** To list an entry undoes only the sender's own deletion. Another's takes an action. */
-function statusOf(claims: readonly Claim[]): string {
-  const all = current(claims, 'status')
+/**
+ * Decides an entry's status, or returns '' if no claim decides it. A sender that lists the entry
+ * again undoes only its own deletion. To undo another sender's takes an explicit action.
+ */
+function decideStatus(claims: readonly Claim[]): string {
+  const all = currentClaims(claims, 'status')
   const decisive = all.filter(
     (each) =>
-      each.role === 'action' || (each.value !== 'active' && keeperStanding(each, claims) === 0),
+      each.role === 'action' ||
+      (each.value !== 'active' && ownerStanding(each, claims) === STANDING.owner),
   )
-  const status = latest(decisive)?.value
-  return status ?? (all.every(({ value }) => value !== 'active') ? latest(all)?.value : '') ?? ''
+  const decision = latestClaim(decisive)
+  if (decision) return decision.value
+  if (all.some(({ value }) => value === 'active')) return ''
+  return latestClaim(all)?.value ?? ''
 }
 
+/** Reads what one version of an allergy says about the facts that senders may dispute. */
 export function allergyClaims(allergy: Resource): Stated {
-  const verdict = verdictOf(allergy)
+  const verdict = verificationCode(allergy)
   return {
     status: UNTRUE.test(verdict)
       ? [verdict]
@@ -44,23 +53,24 @@ export function allergyClaims(allergy: Resource): Stated {
   }
 }
 
+/** Returns the status and the reactions that follow from all senders' claims. */
 export function settleAllergy(merged: Resource, claims: Claim[], versions: Resource[]): Resource {
-  const status = statusOf(claims) || 'active'
-  const isUntrue = UNTRUE.test(status)
-  return {
-    clinicalStatus: isUntrue ? undefined : statusConcept('allergyintolerance-clinical', status),
-    ...(UNTRUE.test(verdictOf(merged)) && { verificationStatus: undefined }),
-    ...(isUntrue && {
-      verificationStatus: statusConcept('allergyintolerance-verification', status),
-    }),
-    reaction: reactionOf(merged, claims, versions),
+  const status = decideStatus(claims) || 'active'
+  const reaction = combineReactions(merged, claims, versions)
+  if (UNTRUE.test(status)) {
+    const verificationStatus = statusConcept('allergyintolerance-verification', status)
+    return { clinicalStatus: undefined, verificationStatus, reaction }
   }
+  const clinicalStatus = statusConcept('allergyintolerance-clinical', status)
+  if (UNTRUE.test(verificationCode(merged)))
+    return { clinicalStatus, verificationStatus: undefined, reaction }
+  return { clinicalStatus, reaction }
 }
 
 /** Every reaction that is upheld, with the worst severity. */
-function reactionOf(merged: Resource, claims: Claim[], versions: Resource[]): unknown {
-  const keys = new Set(upheld(claims, 'reaction'))
-  const severity = WORST_FIRST.find((each) => upheld(claims, 'severity').includes(each))
+function combineReactions(merged: Resource, claims: Claim[], versions: Resource[]): unknown {
+  const keys = new Set(upheldValues(claims, 'reaction'))
+  const severity = WORST_FIRST.find((each) => upheldValues(claims, 'severity').includes(each))
   if (keys.size === 0 && !severity) return merged['reaction']
   const named = groupBy(valuesAt([merged, ...versions], 'reaction.manifestation'), reactionKey)
   const signs = [...named].flatMap(([key, [first]]) => (keys.has(key) ? [first] : []))
@@ -70,24 +80,24 @@ function reactionOf(merged: Resource, claims: Claim[], versions: Resource[]): un
 }
 
 export function diagnosisClaims(entry: Resource): Stated {
-  const verdict = verdictOf(entry) || textAt(entry, 'status')
+  const verdict = verificationCode(entry) || textAt(entry, 'status')
   return {
     status: [UNTRUE.test(verdict) ? verdict : 'active'],
     certainty: SUREST_FIRST.includes(verdict) ? [verdict] : undefined,
   }
 }
 
-/** For a procedure too. */
+/** Returns the status of a Condition or a Procedure that follows from all senders' claims. */
 export function settleDiagnosis(merged: Resource, claims: Claim[]): Resource {
-  const status = statusOf(claims)
+  const status = decideStatus(claims)
   const isUntrue = UNTRUE.test(status)
   if (typeOf(merged) === 'Procedure') {
     if (isUntrue) return { status }
     const valid = merged['performedDateTime'] ? 'completed' : 'unknown'
     return UNTRUE.test(textAt(merged, 'status')) ? { status: valid } : {}
   }
-  const certainty = SUREST_FIRST.find((each) => upheld(claims, 'certainty').includes(each))
+  const certainty = SUREST_FIRST.find((each) => upheldValues(claims, 'certainty').includes(each))
   const verdict = isUntrue ? status : certainty
   if (verdict) return { verificationStatus: statusConcept('condition-ver-status', verdict) }
-  return UNTRUE.test(verdictOf(merged)) ? { verificationStatus: undefined } : {}
+  return UNTRUE.test(verificationCode(merged)) ? { verificationStatus: undefined } : {}
 }

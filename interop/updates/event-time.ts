@@ -12,7 +12,10 @@ export const eventTimeElements = (time: string): Resource => ({
   _effectiveDateTime: { extension: [{ url: EVENT_TIME_URI, valueDateTime: time }] },
 })
 
-/** The mark repeats the time, so it lapses when a FHIR write corrects that. */
+/**
+ * Whether an observation is dated only by its message's event. The marking extension repeats the
+ * time, so it lapses when a FHIR write corrects the time.
+ */
 export const hasEventTime = (observation: Resource): boolean =>
   valuesAt(observation['_effectiveDateTime'], 'extension').some(
     (each) =>
@@ -26,7 +29,10 @@ export function withoutEventTime(resource: Resource): Resource {
   return undated
 }
 
-/** An event's time gives way to a stated one, and to that of an earlier event that arrives late. */
+/**
+ * Whether the incoming time replaces a stored one that came from an event. An event's time gives
+ * way to a stated one, and to that of an earlier event that arrives late.
+ */
 export function replacesEventTime(incoming: Resource, stored: Resource): boolean {
   const time = textAt(incoming, 'effectiveDateTime')
   if (time === '' || !hasEventTime(stored)) return false

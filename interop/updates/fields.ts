@@ -7,13 +7,21 @@ import { originOf } from './keys.ts'
 import type { Resource } from './view.ts'
 
 /** Each field is a part of the resource, such as `{ period: { end } }` under `period.end`. */
-export type Fields = Map<string, Resource>
+export type Fields = ReadonlyMap<string, Resource>
+
+/** The two versions of a record that are being merged. */
+export interface FieldVersions {
+  readonly stored: Fields
+  readonly incoming: Fields
+}
 
 const CHOICE = /^_?(effective|onset|performed|occurrence|medication|asNeeded)[A-Z]/
 const STATUS = /^(?:clinicalStatus|statusReason|abatement[A-Z]\w+)$/
+/** Matches the JSON of a field that holds nothing but a data-absent-reason extension. */
 const UNKNOWN =
   /^\{"\w+":[[{]*(?:"\w+":[[{]*)?"extension":\[\{"url":"[^"]*\/data-absent-reason"[^{]*$/
 
+/** Names the field that an element belongs to. Elements that change together share a field. */
 export function fieldOf(name: string): string {
   if (isValue(name) || name === 'dataAbsentReason') return 'value'
   if (name === '_issued') return 'issued'
@@ -21,8 +29,9 @@ export function fieldOf(name: string): string {
   return STATUS.test(name) ? 'status' : (CHOICE.exec(name)?.[1] ?? name)
 }
 
-export function split(resource: Resource): Fields {
-  const fields: Fields = new Map()
+/** Splits a resource. HL7 v2 sends the parts of some elements separately, so each is a field. */
+export function splitFields(resource: Resource): Fields {
+  const fields = new Map<string, Resource>()
   const isMessage = originOf(resource) !== 'document'
   for (const [name, value] of Object.entries(resource)) {
     if (value === undefined || /^(?:resourceType|id|meta|identifier)$/.test(name)) continue
@@ -40,7 +49,7 @@ export function split(resource: Resource): Fields {
   return fields
 }
 
-export function join(fields: Fields): Record<string, unknown> {
+export function joinFields(fields: Fields): Record<string, unknown> {
   const body: Record<string, unknown> = {}
   for (const [name, value] of [...fields.values()].flatMap((part) => Object.entries(part))) {
     if (!Object.hasOwn(body, name)) body[name] = value
@@ -48,11 +57,12 @@ export function join(fields: Fields): Record<string, unknown> {
     else body[name] = { ...asObject(body[name]), ...asObject(value) }
   }
   const reaction = asObject(body['reaction'])
+  // FHIR requires a manifestation, but a message may give only a severity.
   if (reaction) body['reaction'] = [{ manifestation: [{ text: 'unknown' }], ...reaction }]
   return body
 }
 
-/** Whether a converter wrote it only because FHIR requires something there. */
+/** Whether a converter wrote the field only because FHIR requires something there. */
 export function isPlaceholder(field: Resource): boolean {
   return (
     textAt(field, 'status', 'occurrenceString', 'dataAbsentReason.coding.code') === 'unknown' ||

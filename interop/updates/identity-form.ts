@@ -46,7 +46,10 @@ const REDUCTIONS: Readonly<Record<'message' | 'document', Record<string, Reducti
   },
 }
 
-/** Keeps the order of the remaining elements. A resource that no converter made stays as it is. */
+/**
+ * Reduces a resource to what release 0.4.0 made, and keeps the order of the remaining elements. A
+ * resource that no converter made stays as it is.
+ */
 export function identityForm(resource: Resource, origin = originOf(resource)): Resource {
   if (origin === undefined) return resource
   const earlier = lookUp(REDUCTIONS[origin], typeOf(resource))?.(resource)

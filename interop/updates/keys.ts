@@ -7,11 +7,11 @@ import type { Resource } from './view.ts'
 
 const NUMBERS_MAX = 8
 const CODINGS_MAX = 4
-/** These happen at a time. Problems, allergies and medicines last. */
+/** The types that happen at one time, unlike problems, allergies and medicines, which last. */
 export const EVENTS = /^(?:Observation|DiagnosticReport|Encounter|Procedure|Immunization)$/
 export const DOCUMENTS_KEY = 'documents'
 
-/** The converter that made a resource shows in the layout of its id. */
+/** Tells which converter made a resource, by the UUID version of its id. Undefined if none did. */
 export function originOf(resource: Resource): 'message' | 'document' | undefined {
   const version = /^[\da-f]{8}-[\da-f]{4}-([58])[\da-f]{3}-8/.exec(idOf(resource))?.[1]
   if (version === '8') return 'document'
@@ -20,7 +20,10 @@ export function originOf(resource: Resource): 'message' | 'document' | undefined
     : undefined
 }
 
-/** An original, or a party of a document. It is named by its content, and has no versions. */
+/**
+ * Whether the rules never merge this resource. An original message or document, and a party such as
+ * its author, are named by their content and have no versions.
+ */
 export function isFixed(resource: Resource): boolean {
   if (typeOf(resource) === 'Appointment') return false
   if (!('subject' in resource || 'patient' in resource)) return true
@@ -36,6 +39,7 @@ export const numberKeys = (resource: Resource): string[] =>
   numbersOf(resource)
     .slice(0, NUMBERS_MAX)
     .map((number) => `${originOf(resource)} ${number}`)
+/** Keys a result by its own identifier (OBX-21) within its report. */
 export const instanceKeys = (group: string, result: Resource): string[] =>
   typeOf(result) === 'Observation'
     ? numberKeys(result).map((number) => codeKey(group + number, result))
@@ -44,14 +48,20 @@ export const quoteKey = (result: Resource): string => timeKey('quote', result)
 export const codingKey = (result: Resource): string =>
   `coding ${textAt(valuesAt(result, 'code.coding')[0], 'system')} ${codeOf(result)}`
 
-/** Unlike `codingKey`, these also find quotes, a document's results and those written in FHIR. */
+/**
+ * Keys a result by each of its codings. Unlike `codingKey`, these also find quotes, a document's
+ * results and those written in FHIR.
+ */
 export const testKeys = (result: Resource): string[] =>
   valuesAt(result, 'code.coding')
     .slice(0, CODINGS_MAX)
     .map((each) => `test ${textAt(each, 'system')} ${textAt(each, 'code')}`)
     .filter(codingIn)
 
-/** Every release has tagged a record with its codings, so such a key needs no tag of its own. */
+/**
+ * Returns the coding in a `codingKey` or a test key. Every release has tagged a record with its
+ * codings, so such a key needs no tag of its own.
+ */
 export function codingIn(key: string): Coding | undefined {
   const [, system, code] = /^(?:coding|test) (\S+) (.+)$/.exec(key) ?? []
   return system && code ? { system, code } : undefined
@@ -60,29 +70,32 @@ export function codingIn(key: string): Coding | undefined {
 export const childrenKey = (id: string): string => `from ${id}`
 export const visitKey = (resource: Resource): string => `visit ${citedIds(resource, 'encounter')}`
 
-/** The number keys of the documents that it replaces. */
+/** Lists the number keys of the documents that this document replaces. */
 export const replacedKeys = (resource: Resource): string[] =>
   valuesAt(resource, 'relatesTo')
     .filter((each) => textAt(each, 'code') === 'replaces')
     .flatMap((each) => valuesAt(each, 'target.identifier'))
     .map((identifier) => `message ${numberOf(identifier)}`)
 
-/** The keys that another version of it is likely to share. They need no state. */
+/** Lists the keys that another version of the resource is likely to share. They need no state. */
 export function identityKeys(resource: Resource): string[] {
   const type = typeOf(resource)
   const numbers = numberKeys(resource)
-  if (originOf(resource) === 'document' || type === 'DiagnosticReport')
-    return numbers.map((number) => (EVENTS.test(type) ? timeKey : codeKey)(number, resource))
+  if (originOf(resource) === 'document' || type === 'DiagnosticReport') {
+    const makeKey = EVENTS.test(type) ? timeKey : codeKey
+    return numbers.map((number) => makeKey(number, resource))
+  }
   if (/^(?:AllergyIntolerance|Immunization)$/.test(type)) return [...numbers, codeKey('', resource)]
   if (/^(?:Condition|Procedure)$/.test(type))
     return [...numbers, codeKey(visitKey(resource), resource)]
   return numbers
 }
 
-/** For a record of which some version had the key. */
+/** Whether a key that some version of the record had should still find the record. */
 export const stillHasKey = (resource: Resource, key: string): boolean =>
   keysOf(resource).includes(key) || String(stateOf(resource)?.formerKeys).includes(digestOf(key))
 
+/** Lists every key under which a view must index the resource. */
 export function keysOf(resource: Resource): string[] {
   const type = typeOf(resource)
   const origin = originOf(resource)
@@ -91,20 +104,17 @@ export function keysOf(resource: Resource): string[] {
   if (origin === undefined || isFixed(resource)) return tests
   const { group, name, rival, isQuote } = stateOf(resource) ?? {}
   const isResult = type === 'Observation' && origin === 'message'
-  const quotable = isResult ? [(isQuote ? quoteKey : codingKey)(resource), ...tests] : tests
+  const readingKey = isQuote ? quoteKey : codingKey
+  const quotable = isResult ? [readingKey(resource), ...tests] : tests
   if (group !== undefined) {
     const instances = instanceKeys(group, resource)
     const own = rival ? [rival] : [codeKey(group, resource), timeKey(group, resource), ...instances]
     const parents = citedIds(resource, 'derivedFrom').filter(Boolean)
     return [group, ...own, ...quotable, ...parents.map(childrenKey)]
   }
-  const keys = [
-    ...(name === undefined ? [] : [name]),
-    ...quotable,
-    ...numberKeys(resource),
-    ...identityKeys(resource),
-    ...replacedKeys(resource).map((key) => `replaces ${key}`),
-    ...(/^(?:Condition|Procedure)$/.test(type) && origin === 'message' ? [visitKey(resource)] : []),
-  ]
+  const keys = name === undefined ? [] : [name]
+  keys.push(...quotable, ...numberKeys(resource), ...identityKeys(resource))
+  for (const key of replacedKeys(resource)) keys.push(`replaces ${key}`)
+  if (/^(?:Condition|Procedure)$/.test(type) && origin === 'message') keys.push(visitKey(resource))
   return [...new Set(keys)]
 }

@@ -2,23 +2,26 @@
 import { contradicts, deniedBy } from '../../clinical/denials.ts'
 import { textAt, valuesAt } from '../../clinical/json.ts'
 import type { Hints } from '../conversion.ts'
-import { distinct, type ChartDraft, type Item } from './draft.ts'
+import { distinctById, type ChartDraft } from './draft.ts'
 import { idOf, statusConcept, typeOf } from './elements.ts'
-import { join, split } from './fields.ts'
+import { joinFields, splitFields } from './fields.ts'
+import type { Item } from './item.ts'
 import { numberKeys, replacedKeys, visitKey } from './keys.ts'
-import { ALL_FIELDS, inferState, stampOf } from './merge.ts'
+import { ALL_FIELDS, inferState, lastWriterStamp } from './merge.ts'
 import { stateOf } from './state.ts'
 import { compareStamps, newest } from './versions.ts'
 import type { Resource } from './view.ts'
 
 const INACTIVE = { clinicalStatus: statusConcept('allergyintolerance-clinical', 'inactive') }
+/** What becomes of an entry that its sender's complete list no longer has. */
 const UNLISTED = new Map<string, Resource>([
   ['AllergyIntolerance', INACTIVE],
   ['Condition', { verificationStatus: statusConcept('condition-ver-status', 'entered-in-error') }],
   ['Procedure', { status: 'entered-in-error' }],
 ])
 
-export const factsOf = (json: Resource) => ({
+/** Describes an allergy in the form that `deniedBy` and `contradicts` take. */
+export const describeAllergy = (json: Resource) => ({
   json,
   // A sender may leave the code NKA beside the name of a real allergen.
   concept: {
@@ -31,7 +34,10 @@ export const isActive = (allergy: Resource): boolean =>
   /^(?:active)?$/.test(textAt(allergy, 'clinicalStatus.coding.code')) &&
   !/refuted|entered-in-error/.test(textAt(allergy, 'verificationStatus.coding.code'))
 
-/** `items` are the merged resources of one type. */
+/**
+ * Applies the rules between the records of one type. `items` are the input's merged resources of
+ * it.
+ */
 export async function settleList(draft: ChartDraft, items: readonly Item[]): Promise<void> {
   const type = typeOf(items[0]!.resource)
   if (UNLISTED.has(type) && items.every(({ isSnapshot }) => isSnapshot))
@@ -42,6 +48,10 @@ export async function settleList(draft: ChartDraft, items: readonly Item[]): Pro
     for (const { resource } of items) await supersede(draft, resource)
 }
 
+/**
+ * Ends this sender's entries that its newest complete list omits, in whichever order the lists
+ * came.
+ */
 async function dropUnlisted(
   draft: ChartDraft,
   type: string,
@@ -49,50 +59,57 @@ async function dropUnlisted(
 ): Promise<void> {
   const { resource, state, stamp } = items[0]!
   const isAllergy = type === 'AllergyIntolerance'
-  const isListing = (each: Resource): boolean => !isAllergy || !deniedBy(factsOf(each))
+  const isListing = (each: Resource): boolean => !isAllergy || !deniedBy(describeAllergy(each))
   if (!items.some((item) => isListing(item.resource))) return
   const all = await (isAllergy ? draft.view.all(type) : draft.find(type, [visitKey(resource)]))
   const own = all.filter(
     (each) =>
-      stateOf(each)?.sender === state.sender && stampOf(each, ALL_FIELDS) && isListing(each),
+      stateOf(each)?.sender === state.sender &&
+      lastWriterStamp(each, ALL_FIELDS) &&
+      isListing(each),
   )
-  const last = newest([stamp, ...own.map((each) => stampOf(each, ALL_FIELDS))])!
-  for (const each of distinct([...own, ...items.map((item) => item.resource)])) {
+  const last = newest([stamp, ...own.map((each) => lastWriterStamp(each, ALL_FIELDS))])!
+  for (const each of distinctById([...own, ...items.map((item) => item.resource)])) {
     const now = draft.current(each)
+    // If this list arrived late, the newest list is known by the stamps that it left.
     const isListed =
       last === stamp
-        ? draft.taken.has(idOf(each))
-        : compareStamps(stampOf(now, ALL_FIELDS)!, last) >= 0
+        ? draft.isReserved(each)
+        : compareStamps(lastWriterStamp(now, ALL_FIELDS)!, last) >= 0
     if (!isListed && (!isAllergy || isActive(now))) draft.amend(each, UNLISTED.get(type)!, last)
   }
 }
 
+/** Makes each "no known allergy" inactive that an active allergy contradicts. */
 export async function endDenials(draft: ChartDraft, items: readonly Item[]): Promise<void> {
   const all = [
     ...(await draft.view.all('AllergyIntolerance')),
     ...items.map((item) => item.resource),
   ]
-  const active = distinct(all)
+  const active = distinctById(all)
     .map((each) => draft.current(each))
     .filter(isActive)
-  const allergies = active.map(factsOf).filter((each) => !deniedBy(each))
+  const allergies = active.map(describeAllergy).filter((each) => !deniedBy(each))
   for (const each of active) {
-    const denied = deniedBy(factsOf(each))
+    const denied = deniedBy(describeAllergy(each))
     if (!denied || !allergies.some((allergy) => contradicts(denied, allergy))) continue
     draft.put({ ...each, ...INACTIVE }, each)
     draft.warnings.add('"no known allergy" is inactive, because the chart has an active allergy')
   }
 }
 
-/** Both numbers of a renumbered visit may have a record already. One takes over what the other says. */
+/**
+ * Joins the records of a renumbered visit, since both numbers may have one already. The item's
+ * record takes over the fields of the other.
+ */
 async function joinVisits(draft: ChartDraft, { resource, stamp }: Item): Promise<void> {
   if (!valuesAt(resource, 'identifier.use').includes('old')) return
   for (const other of await draft.find('Encounter', numberKeys(resource))) {
     const { facts, written = [] } = inferState(other)
     if (!draft.isFree(other) || facts?.['joined']) continue
-    const fields = [...split({ ...other, facts })]
+    const fields = [...splitFields({ ...other, facts })]
     for (const [at, names] of written) {
-      const part = join(new Map(fields.filter(([name]) => names.includes(name))))
+      const part = joinFields(new Map(fields.filter(([name]) => names.includes(name))))
       draft.amend(resource, { ...part, id: idOf(other), meta: other['meta'] }, at, {
         facts: { ...(part['facts'] as Hints['facts']) },
       })
@@ -101,6 +118,7 @@ async function joinVisits(draft: ChartDraft, { resource, stamp }: Item): Promise
   }
 }
 
+/** Supersedes the documents that this one replaces, or this one if its replacement came first. */
 async function supersede(draft: ChartDraft, document: Resource): Promise<void> {
   const others = async (keys: string[]): Promise<Resource[]> =>
     (await draft.find('DocumentReference', keys)).filter((each) => idOf(each) !== idOf(document))
@@ -109,10 +127,8 @@ async function supersede(draft: ChartDraft, document: Resource): Promise<void> {
   if (family.some((each) => !stateOf(each)?.subId && each['status'] === 'entered-in-error'))
     for (const each of family) if (stateOf(each)?.subId) draft.retire(each)
   const successors = await others(numberKeys(document).map((key) => `replaces ${key}`))
-  const replaced = [
-    ...(await others(replacedKeys(document))),
-    ...(successors.length > 0 ? [document] : []),
-  ]
+  const replaced = await others(replacedKeys(document))
+  if (successors.length > 0) replaced.push(document)
   for (const each of replaced.map((one) => draft.current(one)))
     if (each['status'] === 'current') draft.put({ ...each, status: 'superseded' }, each)
 }

@@ -2,18 +2,26 @@
 import { textAt } from '../../clinical/json.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { asObject, valuesAt } from '../fhir/json.ts'
+import { STANDING } from './claims.ts'
 import { clearDosage, shareDosage } from './dosage.ts'
 import { isValue, msOf, numberOf, typeOf, valueOf } from './elements.ts'
-import { verdictOf } from './entries.ts'
+import { verificationCode } from './entries.ts'
 import { replacesEventTime } from './event-time.ts'
-import { fieldOf, isPlaceholder, join, split, type Fields } from './fields.ts'
+import {
+  fieldOf,
+  isPlaceholder,
+  joinFields,
+  splitFields,
+  type Fields,
+  type FieldVersions,
+} from './fields.ts'
+import { sharePressures } from './halves.ts'
 import { originOf } from './keys.ts'
-import { rulingOn } from './owners.ts'
-import { shareHalves } from './halves.ts'
+import { decideOwnership, type Ruling } from './owners.ts'
 import { stateOf, withState, type Stamp, type State } from './state.ts'
 import { compareStamps, newest, RANK, rankOf, type Version } from './versions.ts'
 import type { Resource } from './view.ts'
-import { factsOf, settleVisit } from './visits.ts'
+import { inferVisitFacts, settleVisit } from './visits.ts'
 
 /** A snapshot writes this, which stands for every field that it does not name. */
 export const ALL_FIELDS = '*'
@@ -25,68 +33,50 @@ export function inferState(resource: Resource, recorded = textAt(resource, 'issu
   const sent = msOf(textAt(resource, 'meta.lastUpdated'))
   const stamp = { rank: rankOf(resource), recorded: msOf(recorded), sent, isInferred: true }
   const isVisit = typeOf(resource) === 'Encounter' && originOf(resource) === 'message'
-  const facts = isVisit ? factsOf(resource) : undefined
-  const names = [...split({ ...resource, facts })].flatMap(([name, field]) =>
+  const facts = isVisit ? inferVisitFacts(resource) : undefined
+  const names = [...splitFields({ ...resource, facts })].flatMap(([name, field]) =>
     isPlaceholder(field) ? [] : name,
   )
   const cancelled = stamp.rank === RANK.void ? stamp : undefined
   return { written: [[stamp, names]], facts, cancelled, isInherited: true }
 }
 
-export const stampOf = (resource: Resource, field: string): Stamp | undefined =>
+/** Returns the stamp of the version that last wrote a field. */
+export const lastWriterStamp = (resource: Resource, field: string): Stamp | undefined =>
   inferState(resource).written?.find(([, names]) => names.includes(field))?.[0]
 
+/** A merge in progress: both versions, and the stamp of each stored field's last writer. */
+interface Merge extends FieldVersions {
+  readonly stamps: Stamps
+}
+type Stamps = ReadonlyMap<string, Stamp>
+
+/** Tells whether the incoming version may overwrite a field. */
+type Wins = (field: string, stamps: Stamps) => boolean
+
+/**
+ * Returns the next version of a record. A field is overwritten if the incoming version outranks its
+ * last writer, and is kept if the version omits it. So an outdated version only fills gaps.
+ */
 export function mergeVersion(stored: Resource | undefined, version: Version): Resource {
-  const { resource, stamp, hints = {}, isSnapshot = false } = version
+  const { resource, stamp, hints = {} } = version
   const before = stored ? inferState(stored) : {}
   const stamps = new Map(before.written?.flatMap(([at, names]) => names.map((name) => [name, at])))
-  const fields = split({ ...stored, facts: before.facts })
-  const given = split({ ...resource, facts: hints.facts })
-  const last = stamps.get('status')
-  const floor = stamps.get(ALL_FIELDS)
-  const { claims, standing, settle } = rulingOn(stored, before, version)
-  const outranks = (other: Stamp): boolean =>
-    (standing(stamp) - standing(other) || compareStamps(stamp, other)) >= 0
-  const isLatest = last === undefined || outranks(last)
-  const wins = (name: string): boolean => {
-    const other = stamps.get(name) ?? (name.startsWith('facts.') ? undefined : floor)
-    return !other || outranks(other) || (isLatest && last?.rank === RANK.void)
+  const { claims, standing, settle } = decideOwnership(stored, before, version)
+  const { isLatest, wins } = rankAgainstWriters(stamp, stamps, standing)
+  const merge: Merge = {
+    stored: splitFields({ ...stored, facts: before.facts }),
+    incoming: splitFields({ ...resource, facts: hints.facts }),
+    stamps,
   }
-  const cleared = new Set([...(hints.cleared ?? []).map(fieldOf), ...impliedClearings(version)])
-  if (isSnapshot) {
-    // A mark may add a note later, and a resend must then leave the same state.
-    for (const name of [ALL_FIELDS, 'note', ...fields.keys(), ...stamps.keys()])
-      if (!given.has(name) && !name.startsWith('facts.')) cleared.add(name)
-  }
-  if (!isSnapshot && !cleared.has('unit')) shareUnit(fields, given)
-  shareHalves(fields, given)
-  clearDosage(fields, (part) => cleared.has(part) && wins('dosageInstruction'))
-  clearDosage(given, (part) => stamps.has(part) && !wins(part))
-  if (!isSnapshot && originOf(resource) === 'message') shareDosage(fields, given)
-  for (const name of tiedToValue(fields, given)) {
-    if (!wins('value')) given.delete(name)
-    else if (wins(name) && fields.delete(name)) stamps.delete(name)
-  }
-  const defaults = hints.defaults?.map(fieldOf)
-  for (const name of new Set([...given.keys(), ...cleared])) {
-    const field = given.get(name)
-    const isDefault = defaults?.includes(name) || (field && isPlaceholder(field))
-    if (field && isDefault && !cleared.has(name)) {
-      const own = fields.get(name)
-      const isGap = !own || isPlaceholder(own) || replacesEventTime(field, own)
-      if (!stamps.has(name) && isGap) fields.set(name, field)
-    } else if (wins(name)) {
-      if (field) fields.set(name, field)
-      else if (!isAffirmed(fields.get(name))) fields.delete(name)
-      stamps.set(name, stamp)
-    } else if (field && isAffirmed(field) && !fields.has(name)) fields.set(name, field)
-  }
-  const { facts, ...body } = join(fields)
-  const merged = settle({ ...headOf(stored, resource), ...body })
-  const byStamp = groupBy([...stamps.keys()].sort(), (name) => {
-    const { rank, occurred, recorded, sent, by, role } = stamps.get(name)!
-    return [rank, occurred, recorded, sent, by, role].join()
-  })
+
+  const cleared = findClearedFields(merge, version)
+  const completed = completeVersions(merge, version, cleared, wins)
+  const consistent = dropDescriptionsOfLosingValue(completed, wins)
+  const chosen = chooseFields(consistent, version, cleared, wins)
+
+  const { facts, ...body } = joinFields(chosen.fields)
+  const merged = settle({ ...mergeIdentity(stored, resource), ...body })
   const cancellations = [
     before.cancelled,
     hints.cancels ? { ...stamp, rank: RANK.void } : undefined,
@@ -95,27 +85,128 @@ export function mergeVersion(stored: Resource | undefined, version: Version): Re
     ...version.state,
     ...before,
     ...(isLatest && version.state),
-    written: [...byStamp.values()].map((names) => [stamps.get(names[0]!)!, names]),
+    written: groupByWriter(chosen.stamps),
     facts: facts as State['facts'],
     claims,
-    cancelled: newest(cancellations.filter((each) => each && standing(each) === 0)),
+    cancelled: newest(cancellations.filter((each) => each && standing(each) === STANDING.owner)),
   })
 }
 
-/** Where an absent field does say something. */
+/**
+ * Compares a version with a record's writers: by the senders' standing, then by `compareStamps`.
+ */
+function rankAgainstWriters(
+  stamp: Stamp,
+  writers: Stamps,
+  standing: Ruling['standing'],
+): { isLatest: boolean; wins: Wins } {
+  const lastStatus = writers.get('status')
+  const lastSnapshot = writers.get(ALL_FIELDS)
+  const outranks = (other: Stamp): boolean =>
+    (standing(stamp) - standing(other) || compareStamps(stamp, other)) >= 0
+  const isLatest = lastStatus === undefined || outranks(lastStatus)
+  const followsCancellation = isLatest && lastStatus?.rank === RANK.void
+  const wins: Wins = (name, stamps) => {
+    const writer = stamps.get(name) ?? (name.startsWith('facts.') ? undefined : lastSnapshot)
+    return !writer || outranks(writer) || followsCancellation
+  }
+  return { isLatest, wins }
+}
+
+/** Lists the fields that the version removes. A snapshot removes all that it omits. */
+function findClearedFields({ stored, incoming, stamps }: Merge, version: Version): Set<string> {
+  const sentEmpty = (version.hints?.cleared ?? []).map(fieldOf)
+  const cleared = new Set([...sentEmpty, ...impliedClearings(version)])
+  if (!version.isSnapshot) return cleared
+  // A mark may add a note later, and a resend must then leave the same state.
+  for (const name of [ALL_FIELDS, 'note', ...stored.keys(), ...stamps.keys()])
+    if (!incoming.has(name) && !name.startsWith('facts.')) cleared.add(name)
+  return cleared
+}
+
+/** Completes both versions from each other, where one FHIR element holds several HL7 v2 fields. */
+function completeVersions(
+  merge: Merge,
+  { resource, isSnapshot }: Version,
+  cleared: ReadonlySet<string>,
+  wins: Wins,
+): Merge {
+  const { stamps } = merge
+  const withUnits = isSnapshot || cleared.has('unit') ? merge : shareUnit(merge)
+  const { stored, incoming } = sharePressures(withUnits)
+  const versions = {
+    stored: clearDosage(stored, (part) => cleared.has(part) && wins('dosageInstruction', stamps)),
+    incoming: clearDosage(incoming, (part) => stamps.has(part) && !wins(part, stamps)),
+  }
+  if (isSnapshot || originOf(resource) !== 'message') return { ...versions, stamps }
+  return { ...shareDosage(versions), stamps }
+}
+
+/** If the two values differ, removes the fields that describe the losing one, such as its flag. */
+function dropDescriptionsOfLosingValue(merge: Merge, wins: Wins): Merge {
+  const names = tiedToValue(merge.stored, merge.incoming)
+  if (names.length === 0) return merge
+  if (!wins('value', merge.stamps)) return { ...merge, incoming: without(merge.incoming, names) }
+  const outdated = names.filter((name) => merge.stored.has(name) && wins(name, merge.stamps))
+  return {
+    ...merge,
+    stored: without(merge.stored, outdated),
+    stamps: without(merge.stamps, outdated),
+  }
+}
+
+const without = <T>(byField: ReadonlyMap<string, T>, names: readonly string[]): Map<string, T> =>
+  new Map([...byField].filter(([name]) => !names.includes(name)))
+
+/** Takes each field from the version that wins it, and notes its writer. */
+function chooseFields(
+  merge: Merge,
+  { stamp, hints = {} }: Version,
+  cleared: ReadonlySet<string>,
+  wins: Wins,
+): { fields: Fields; stamps: Stamps } {
+  const fields = new Map(merge.stored)
+  const stamps = new Map(merge.stamps)
+  const defaults = hints.defaults?.map(fieldOf)
+  for (const name of new Set([...merge.incoming.keys(), ...cleared])) {
+    const field = merge.incoming.get(name)
+    const isDefault = defaults?.includes(name) || (field && isPlaceholder(field))
+    if (field && isDefault && !cleared.has(name)) {
+      // A default only fills a gap, and leaves no stamp.
+      const own = fields.get(name)
+      const isGap = !own || isPlaceholder(own) || replacesEventTime(field, own)
+      if (!stamps.has(name) && isGap) fields.set(name, field)
+    } else if (wins(name, stamps)) {
+      if (field) fields.set(name, field)
+      else if (!isAffirmed(fields.get(name))) fields.delete(name)
+      stamps.set(name, stamp)
+    } else if (field && isAffirmed(field) && !fields.has(name)) fields.set(name, field)
+  }
+  return { fields, stamps }
+}
+
+function groupByWriter(stamps: Stamps): State['written'] {
+  const byStamp = groupBy([...stamps.keys()].sort(), (name) => {
+    const { rank, occurred, recorded, sent, by, role } = stamps.get(name)!
+    return [rank, occurred, recorded, sent, by, role].join()
+  })
+  return [...byStamp.values()].map((names) => [stamps.get(names[0]!)!, names])
+}
+
+/** Lists the fields that a version removes just by leaving them out. */
 function impliedClearings({ resource, stamp, hints }: Version): string[] {
   // A normal result has no flag, so a correction can remove one only by leaving it out.
   if ((stamp.rank === RANK.corrected && valueOf(resource)) || hints?.cleared?.includes('value'))
     return ['interpretation', 'note']
   // FHIR allows no clinical status beside this one.
-  if (verdictOf(resource) === 'entered-in-error') return ['status']
+  if (verificationCode(resource) === 'entered-in-error') return ['status']
   if (!/^(?:Condition|AllergyIntolerance)$/.test(typeOf(resource))) return []
   if (hints?.defaults?.includes('clinicalStatus')) return []
   // To list it says that it is neither deleted nor refuted. Another verdict stays.
   return ['verificationStatus']
 }
 
-const isAffirmed = (from: unknown): boolean => /confirmed|provisional/.test(verdictOf(from))
+const isAffirmed = (from: unknown): boolean => /confirmed|provisional/.test(verificationCode(from))
 
 /** The fields that describe one value, and must not be shown beside another. */
 function tiedToValue(stored: Fields, given: Fields): string[] {
@@ -127,24 +218,29 @@ function tiedToValue(stored: Fields, given: Fields): string[] {
   return ['interpretation', 'note', ...(scale(a) === scale(b) ? [] : ['referenceRange'])]
 }
 
-/** The unit is a field of its own in HL7 v2, so an absent one is unchanged. */
-function shareUnit(...versions: Fields[]): void {
-  const quantities = versions.map((each) => asObject(each.get('value')?.['valueQuantity']))
-  const { unit, system, code, extension } = quantities.find((each) => each?.['unit']) ?? {}
-  quantities.forEach((own, at) => {
-    if (!unit || !own || own['unit']) return
-    const valueQuantity = {
-      ...own,
-      unit,
-      ...(code !== undefined && { system, code }),
-      ...(extension !== undefined && { extension }),
-    }
-    versions[at]!.set('value', { ...versions[at]!.get('value'), valueQuantity })
-  })
+/**
+ * Gives a quantity without a unit that of the other version. In HL7 v2, an absent unit is
+ * unchanged.
+ */
+function shareUnit({ stored, incoming }: FieldVersions): FieldVersions {
+  return { stored: withUnitFrom(stored, incoming), incoming: withUnitFrom(incoming, stored) }
 }
 
-/** The elements that only accumulate. */
-function headOf(stored: Resource | undefined, incoming: Resource): Resource {
+function withUnitFrom(fields: Fields, source: Fields): Fields {
+  const own = asObject(fields.get('value')?.['valueQuantity'])
+  const { unit, system, code, extension } = asObject(source.get('value')?.['valueQuantity']) ?? {}
+  if (!unit || !own || own['unit']) return fields
+  const valueQuantity = {
+    ...own,
+    unit,
+    ...(code !== undefined && { system, code }),
+    ...(extension !== undefined && { extension }),
+  }
+  return new Map(fields).set('value', { ...fields.get('value'), valueQuantity })
+}
+
+/** Merges the identifiers and security labels, which only accumulate, under the record's id. */
+function mergeIdentity(stored: Resource | undefined, incoming: Resource): Resource {
   const all = (path: string): unknown[] =>
     [stored, incoming].flatMap((each) => valuesAt(each, path))
   const union = (path: string, keyOf: (item: unknown) => string): unknown[] =>

@@ -8,19 +8,25 @@ import type { Resource } from './view.ts'
 const systemOf = (resource: Resource): string =>
   textAt(valuesAt(conceptOf(resource), 'coding')[0], 'system')
 
-/** Its name, to compare. Empty if that says nothing. */
+/**
+ * Normalizes the name of a resource's concept, for comparison. It is empty if the name says
+ * nothing.
+ */
 export function nameKey(resource: Resource): string {
   const name = textAt(conceptOf(resource), 'text', 'coding.display')
   return isFillerName(name) ? '' : wordsOf(name).join(' ')
 }
 
 /** Whether both have one catch-all code, which identifies nothing, and different names. */
-export function namesAnother(a: Resource, b: Resource): boolean {
+export function differsByName(a: Resource, b: Resource): boolean {
   if (codeOf(a) !== codeOf(b) || !isFiller(systemOf(a), codeOf(a))) return false
   return nameKey(a) !== '' && nameKey(b) !== '' && nameKey(a) !== nameKey(b)
 }
 
-/** As "Hgb" for "Haemoglobin", or "Potassium" for "Serum potassium". */
+/**
+ * Whether one name abbreviates another, as "Hgb" does "Haemoglobin", or "Potassium" "Serum
+ * potassium".
+ */
 function shortens(short: string, long: string): boolean {
   const words = new Set(long.split(' '))
   if (short.split(' ').every((word) => words.has(word))) return true
@@ -29,10 +35,15 @@ function shortens(short: string, long: string): boolean {
   return at === short.length && short[0] === long[0] && !/\d/.test(short)
 }
 
-/** A local code with two unlike names was either renamed, or is a catch-all that we do not know. */
-export function mayNameAnother(a: Resource, b: Resource): boolean {
+/**
+ * Whether both have one local code, but unlike names. Either the code was renamed, or it is a
+ * catch-all that we do not know.
+ */
+export function mayDifferByName(a: Resource, b: Resource): boolean {
   if (codeOf(a) !== codeOf(b) || systemOf(a).startsWith('http')) return false
-  const names = [nameKey(a), nameKey(b)] as const
-  if (names.includes('') || names.includes(codeOf(a).toLowerCase())) return false
-  return !shortens(names[0], names[1]) && !shortens(names[1], names[0])
+  const name = nameKey(a)
+  const otherName = nameKey(b)
+  const saysNothing = (each: string): boolean => each === '' || each === codeOf(a).toLowerCase()
+  if (saysNothing(name) || saysNothing(otherName)) return false
+  return !shortens(name, otherName) && !shortens(otherName, name)
 }

@@ -1,38 +1,32 @@
 /** Carries a change from an order to its reports, and from a report to its results. */
-import { textAt, valuesAt } from '../../clinical/json.ts'
-import { groupBy } from '../../primitives/group-by.ts'
-import { about, stampIn } from './claims.ts'
-import { CANDIDATES_MAX, distinct, type ChartDraft, type Item } from './draft.ts'
-import {
-  citedIds,
-  codeOf,
-  hasFillerNumber,
-  idOf,
-  isEqual,
-  isVitalSign,
-  timeOf,
-  typeOf,
-} from './elements.ts'
+import { claimsAbout, sourceStamp } from './claims.ts'
+import { CANDIDATES_MAX, distinctById, type ChartDraft } from './draft.ts'
+import { codeOf, hasFillerNumber, idOf, isEqual, timeOf, typeOf } from './elements.ts'
 import { isSameOrder } from './identity.ts'
+import type { Item } from './item.ts'
 import { numberKeys } from './keys.ts'
-import { ALL_FIELDS, inferState, stampOf } from './merge.ts'
-import { isStanding } from './order-status.ts'
-import { claimsOf } from './owners.ts'
+import { inferState, lastWriterStamp } from './merge.ts'
+import { isStandingOrder } from './order-status.ts'
+import { inferClaims } from './owners.ts'
 import { dropPreliminaries } from './preliminaries.ts'
-import { inheritedResults } from './results.ts'
-import { digestOf, stateOf, withState, type Stamp } from './state.ts'
+import { unlistRetired, updateResultList } from './result-list.ts'
+import { findLegacyResults } from './results.ts'
+import { digestOf, stateOf, type Stamp } from './state.ts'
 import { dropOlderTexts } from './texts.ts'
 import { compareStamps, isFinal, RANK, rankOf } from './versions.ts'
 import type { Resource } from './view.ts'
 
-const RESULTS_MAX = 200
-/** Of the reports that came before their order. */
+/** The most reports that an order looks for among those that arrived before it. */
 const EARLY_REPORTS_MAX = 16
 
-const isBare = (request: Resource): boolean =>
+/**
+ * Whether a request comes from an ORC that names an order, but neither its service nor its drug.
+ */
+const isBareOrder = (request: Resource): boolean =>
   typeOf(request) === 'ServiceRequest' && !codeOf(request)
 
-export async function findOfOrder(
+/** Finds the stored records of a type that belong to the same order. */
+export async function findByOrder(
   draft: ChartDraft,
   type: string,
   order: Resource,
@@ -43,17 +37,29 @@ export async function findOfOrder(
   )
 }
 
-/** The stored requests that an ORC without a service or a drug is about. */
-export async function targetsOf(draft: ChartDraft, { resource }: Item): Promise<Resource[]> {
-  if (!isBare(resource)) return []
+/** Applies each bare ORC to the stored requests that it names. Returns all other items. */
+export async function applyBareOrders(draft: ChartDraft, items: readonly Item[]): Promise<Item[]> {
+  const remaining: Item[] = []
+  for (const item of items) {
+    const requests = isBareOrder(item.resource) ? await findRequests(draft, item.resource) : []
+    if (requests.length === 0) remaining.push(item)
+    for (const request of requests) {
+      draft.assignRecordId(item.resource, idOf(request))
+      amendRequest(draft, request, item)
+      await settleRequest(draft, request)
+    }
+  }
+  return remaining
+}
+
+async function findRequests(draft: ChartDraft, order: Resource): Promise<Resource[]> {
   const types = ['ServiceRequest', 'MedicationRequest']
-  return (
-    await Promise.all(types.map((type) => findOfOrder(draft, type, resource, CANDIDATES_MAX)))
-  ).flat()
+  const lookups = types.map((type) => findByOrder(draft, type, order, CANDIDATES_MAX))
+  return (await Promise.all(lookups)).flat()
 }
 
 /** Gives a request the status, numbers and labels of a bare ORC. */
-export function amendRequest(
+function amendRequest(
   draft: ChartDraft,
   request: Resource,
   { resource, stamp, hints }: Omit<Item, 'state'>,
@@ -62,33 +68,37 @@ export function amendRequest(
   draft.amend(request, { meta, identifier }, stamp, hints)
 }
 
+/**
+ * Applies to a request the bare ORCs that arrived before it, and then cancels or links its reports.
+ */
 export async function settleRequest(draft: ChartDraft, request: Resource): Promise<void> {
-  for (const resource of await findOfOrder(draft, 'ServiceRequest', request, CANDIDATES_MAX)) {
-    if (!isBare(resource) || idOf(resource) === idOf(request)) continue
-    for (const claim of claimsOf(resource, inferState(resource))) {
+  for (const resource of await findByOrder(draft, 'ServiceRequest', request, CANDIDATES_MAX)) {
+    if (!isBareOrder(resource) || idOf(resource) === idOf(request)) continue
+    for (const claim of inferClaims(resource, inferState(resource))) {
       const hints = { claims: { [claim.fact]: [claim.value] } }
       amendRequest(draft, request, { resource, stamp: claim, hints })
     }
   }
   const order = draft.current(request)
   if (typeOf(order) !== 'ServiceRequest') return
-  for (const claim of about(stateOf(order)?.claims ?? [], 'abandoned'))
-    await cancelReports(draft, order, stampIn(claim), claim.value)
-  if (isBare(order)) return
-  for (const report of await findOfOrder(draft, 'DiagnosticReport', order, EARLY_REPORTS_MAX))
-    fulfil(draft, draft.current(order), draft.current(report))
+  for (const claim of claimsAbout(stateOf(order)?.claims ?? [], 'abandoned'))
+    await cancelReports(draft, order, sourceStamp(claim), claim.value)
+  if (isBareOrder(order)) return
+  for (const report of await findByOrder(draft, 'DiagnosticReport', order, EARLY_REPORTS_MAX))
+    linkReportToOrder(draft, draft.current(order), draft.current(report))
 }
 
-/** A report cites its order, which learns that it has been carried out. */
-function fulfil(draft: ChartDraft, order: Resource, report: Resource): void {
+/** Makes a report cite its order. A final report also counts towards completing the order. */
+function linkReportToOrder(draft: ChartDraft, order: Resource, report: Resource): void {
   if (rankOf(report) === RANK.void && !hasFillerNumber(report) && !timeOf(report)) return
-  const issued = stampOf(report, 'status') ?? {}
+  const issued = lastWriterStamp(report, 'status') ?? {}
   if (!report['basedOn'] && stateOf(report))
     draft.amend(report, { basedOn: [{ reference: `urn:uuid:${idOf(order)}` }] }, issued)
-  if (!isStanding(order) && (stateOf(report)?.wasFinal || isFinal(rankOf(report))))
+  if (!isStandingOrder(order) && (stateOf(report)?.wasFinal || isFinal(rankOf(report))))
     draft.amend(order, {}, { ...issued, role: 'notice' }, { claims: { reported: [] } })
 }
 
+/** Cancels the stored reports of an order, once for each distinct cancellation in the message. */
 async function cancelReports(
   draft: ChartDraft,
   order: Resource,
@@ -98,24 +108,30 @@ async function cancelReports(
   const key = JSON.stringify([numberKeys(order), codeOf(order), stamp, upTo])
   if (draft.cancelled.has(key)) return
   draft.cancelled.add(key)
-  for (const report of await findOfOrder(draft, 'DiagnosticReport', order))
-    cancel(draft, [report, ...(await membersOf(draft, report))], stamp, upTo)
+  for (const report of await findByOrder(draft, 'DiagnosticReport', order))
+    cancelUpTo(draft, [report, ...(await findMembers(draft, report))], stamp, upTo)
 }
 
 /**
  * Cancels a report and its members, as far as they have got no further than the status in `reach`.
  * A time after that status names a specimen, and spares the finished ones that were taken before it.
  */
-function cancel(draft: ChartDraft, records: readonly Resource[], at: Stamp, reach: string): void {
+function cancelUpTo(
+  draft: ChartDraft,
+  records: readonly Resource[],
+  at: Stamp,
+  reach: string,
+): void {
   const [upTo, since = ''] = reach.split(' ')
   const isEarlier = Date.parse(timeOf(records[0]!)) < Date.parse(since)
   if (upTo === 'final' && !isEarlier) {
     withdraw(draft, records, 'cancelled', at)
-    return draft.amend(records[0]!, {}, at, { cancels: true })
+    draft.amend(records[0]!, {}, at, { cancels: true })
+    return
   }
   const rankMax = upTo === 'preliminary' ? RANK.preliminary : RANK.registered
   for (const record of records.filter((each) => typeOf(each) !== 'DocumentReference')) {
-    const own = stampOf(draft.current(record), 'status')
+    const own = lastWriterStamp(draft.current(record), 'status')
     // It keeps its stamp, so that a final version still wins, however late.
     if (
       own?.rank !== undefined &&
@@ -126,14 +142,16 @@ function cancel(draft: ChartDraft, records: readonly Resource[], at: Stamp, reac
   }
 }
 
-export async function membersOf(draft: ChartDraft, parent: Resource): Promise<Resource[]> {
+/** Finds a report's stored results and attachments, and the parts that were split off it. */
+export async function findMembers(draft: ChartDraft, parent: Resource): Promise<Resource[]> {
   const keys = [digestOf(idOf(parent))]
   const lists = ['Observation', 'DocumentReference', 'DiagnosticReport'].map((type) =>
     draft.find(type, keys),
   )
-  return (await Promise.all([...lists, inheritedResults(draft, parent)])).flat()
+  return (await Promise.all([...lists, findLegacyResults(draft, parent)])).flat()
 }
 
+/** Gives records a cancelled or entered-in-error status, unless they have a newer one. */
 export function withdraw(
   draft: ChartDraft,
   members: readonly Resource[],
@@ -149,116 +167,61 @@ export function withdraw(
   }
 }
 
-/** For a report or an immunization, once it and its incoming `members` are merged. */
+/**
+ * Applies what a merged report or immunization means for its order and its results. `members` are
+ * the results that came with it. Returns them with the doubts that remain.
+ */
 export async function settleMembers(
   draft: ChartDraft,
   item: Item,
   members: readonly Item[],
-): Promise<void> {
-  const { resource, stored, stamp, hints } = item
+): Promise<readonly Item[]> {
+  const { resource, stored } = item
   const isReport = typeOf(resource) === 'DiagnosticReport'
   const incoming = members.map((each) => each.resource)
-  if (isReport) {
-    const orders = await findOfOrder(
-      draft,
-      'ServiceRequest',
-      draft.current(resource),
-      CANDIDATES_MAX,
-    )
-    for (const claim of orders.flatMap((each) => about(stateOf(each)?.claims ?? [], 'abandoned')))
-      cancel(draft, [resource, ...incoming], stampIn(claim), claim.value)
-    // The placer's number alone names the order, and none of the specimens that were measured.
-    const upTo = hasFillerNumber(resource) ? 'final' : 'preliminary'
-    if (hints.cancels && !timeOf(resource)) await cancelReports(draft, resource, stamp, upTo)
-    const [order, other] = orders.filter((each) => !isBare(each))
-    if (order && !other) fulfil(draft, draft.current(order), draft.current(resource))
-  }
-  const cancelled = stateOf(draft.current(resource))?.cancelled
-  if (cancelled) {
-    const isNews = stored && (hints.cancels || !isEqual(cancelled, inferState(stored).cancelled))
-    const all = distinct([...(isNews ? await membersOf(draft, stored) : []), ...incoming])
-    withdraw(draft, all, isReport ? 'cancelled' : 'entered-in-error', cancelled)
-    // A forwarded cancellation has overtaken this one.
-    for (const each of all.filter((one) => stateOf(one)?.rival && rankOf(one) === RANK.void))
-      if (stampOf(each, 'status')?.by !== cancelled.by) draft.retire(each)
-  }
-  if (!isReport || !stored) return
-  await listResults(draft, item, stored, members)
-  await dropOlderTexts(draft, members, await inheritedResults(draft, stored))
+  if (isReport) await reconcileWithOrder(draft, item, incoming)
+  await withdrawIfCancelled(draft, item, incoming)
+  if (!isReport || !stored) return members
+  await updateResultList(draft, item, stored, members)
+  await dropOlderTexts(draft, members, await findLegacyResults(draft, stored))
   await dropPreliminaries(draft, item, members)
-  unlistRetired(draft, draft.current(stored), members)
+  return unlistRetired(draft, draft.current(stored), members)
 }
 
-function unlistRetired(draft: ChartDraft, report: Resource, members: readonly Item[]): void {
-  const ids = citedIds(report, 'result')
-  const result = valuesAt(report, 'result').filter((_, at) => !draft.retired.has(ids[at]!))
-  if (result.length === ids.length) return
-  draft.put({ ...report, result })
-  const stays = (each: Resource): boolean => !draft.retired.has(idOf(each))
-  for (const item of members)
-    item.doubts = stays(item.resource) ? (item.doubts ?? []).filter(stays) : []
-}
-
-async function listResults(
+/** Passes cancellations between a report and its order, and links the two. */
+async function reconcileWithOrder(
   draft: ChartDraft,
-  item: Item,
-  stored: Resource,
-  members: readonly Item[],
+  { resource, stamp, hints }: Item,
+  incoming: readonly Resource[],
 ): Promise<void> {
-  const before = citedIds(stored, 'result')
-  const given = citedIds(item.resource, 'result')
-  // A FHIR write may have added results, which it cites in its own way.
-  const cited = new Map(
-    ['result', 'specimen'].flatMap((path) => {
-      const references = valuesAt(stored, path)
-      return citedIds(stored, path).map((id, at) => [id, references[at]] as const)
-    }),
-  )
-  const cite = (ids: readonly string[]): unknown =>
-    ids.length > 0 ? ids.map((id) => cited.get(id) ?? { reference: `urn:uuid:${id}` }) : undefined
-  const group = digestOf(idOf(stored))
-  const hasParts = (await draft.find('DiagnosticReport', [group], 1)).length > 0
-  const fresh = new Set(members.flatMap((each) => (each.stored ? [] : idOf(each.resource))))
-  let ids = [...new Set([...before, ...given.filter((id) => !hasParts || fresh.has(id))])]
-  if (item.isSnapshot) {
-    const last = stampOf(stored, ALL_FIELDS)
-    const isLate = last !== undefined && compareStamps(item.stamp, last) < 0
-    const own = await draft.get('Observation', before)
-    const incoming = members.map((each) => each.resource)
-    const [newer, older] = isLate ? [own, incoming] : [incoming, own]
-    const [kept, times, codes] = [idOf, timeOf, codeOf].map((read) => new Set(newer.map(read)))
-    // A reading of another time belongs to a series, which no message repeats.
-    const isCovered = (each: Resource): boolean =>
-      times!.has(timeOf(each)) || !(codes!.has(codeOf(each)) || isVitalSign(each))
-    const gone = older.filter(
-      (each) => typeOf(each) === 'Observation' && !kept!.has(idOf(each)) && isCovered(each),
-    )
-    withdraw(draft, gone, 'entered-in-error', isLate ? last : item.stamp)
-    const goneIds = new Set(
-      gone.filter((each) => rankOf(draft.current(each)) === RANK.void).map(idOf),
-    )
-    ids = ids.filter((id) => !goneIds.has(id))
-  }
-  const report = draft.current(stored)
-  const specimen = cite([
-    ...new Set([stored, item.resource].flatMap((each) => citedIds(each, 'specimen'))),
-  ])
-  if (
-    before.length >= RESULTS_MAX &&
-    given.length < RESULTS_MAX &&
-    ids.some((id) => fresh.has(id))
-  ) {
-    const part = { ...report, result: cite(ids.filter((id) => !fresh.has(id))) }
-    // Once unlisted, they can be found only by their keys.
-    for (const each of await inheritedResults(draft, stored)) draft.put(draft.current(each))
-    draft.put(
-      withState({ ...part, id: await draft.freeId(part, []) }, { ...stateOf(report), group }),
-    )
-    ids = ids.filter((id) => fresh.has(id))
-  }
-  const forms = groupBy(valuesAt([stored, item.resource], 'presentedForm'), (each) =>
-    textAt(each, 'url'),
-  )
-  const presentedForm = forms.size > 0 ? [...forms.values()].map(([first]) => first) : undefined
-  draft.put({ ...report, specimen, presentedForm, result: cite(ids) })
+  const orders = await findByOrder(draft, 'ServiceRequest', draft.current(resource), CANDIDATES_MAX)
+  for (const claim of orders.flatMap((each) =>
+    claimsAbout(stateOf(each)?.claims ?? [], 'abandoned'),
+  ))
+    cancelUpTo(draft, [resource, ...incoming], sourceStamp(claim), claim.value)
+  // The placer's number alone names the order, and none of the specimens that were measured.
+  const upTo = hasFillerNumber(resource) ? 'final' : 'preliminary'
+  if (hints.cancels && !timeOf(resource)) await cancelReports(draft, resource, stamp, upTo)
+  const [order, other] = orders.filter((each) => !isBareOrder(each))
+  if (order && !other) linkReportToOrder(draft, draft.current(order), draft.current(resource))
+}
+
+/**
+ * Withdraws the members of a cancelled report or immunization, including those that arrive late.
+ */
+async function withdrawIfCancelled(
+  draft: ChartDraft,
+  { resource, stored, hints }: Item,
+  incoming: readonly Resource[],
+): Promise<void> {
+  const cancelled = stateOf(draft.current(resource))?.cancelled
+  if (!cancelled) return
+  const isReport = typeOf(resource) === 'DiagnosticReport'
+  const isNews = stored && (hints.cancels || !isEqual(cancelled, inferState(stored).cancelled))
+  const charted = isNews ? await findMembers(draft, stored) : []
+  const all = distinctById([...charted, ...incoming])
+  withdraw(draft, all, isReport ? 'cancelled' : 'entered-in-error', cancelled)
+  // Another sender's copy of this cancellation may have arrived first, and become a rival.
+  for (const each of all.filter((one) => stateOf(one)?.rival && rankOf(one) === RANK.void))
+    if (lastWriterStamp(each, 'status')?.by !== cancelled.by) draft.retire(each)
 }

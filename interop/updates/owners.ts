@@ -3,7 +3,7 @@
  * old it is, and time decides only between equals. A type without a row has no owner.
  */
 import { textAt } from '../../clinical/json.ts'
-import { keeperStanding, withClaims } from './claims.ts'
+import { ownerStanding, STANDING, withClaims } from './claims.ts'
 import { typeOf } from './elements.ts'
 import { allergyClaims, diagnosisClaims, settleAllergy, settleDiagnosis } from './entries.ts'
 import { doseClaims, orderClaims, placerStanding, settleOrder } from './order-status.ts'
@@ -11,10 +11,11 @@ import type { Claim, Stamp, State, Stated } from './state.ts'
 import { isFinal, newest, rankOf, type Version } from './versions.ts'
 import type { Resource } from './view.ts'
 
+/** How the senders' claims decide the records of one type. */
 interface Rule {
   /** What a version says about the disputed facts, apart from its `hints.claims`. */
   readonly claims: (resource: Resource) => Stated
-  /** The same of a record that an earlier release or a FHIR write stored. */
+  /** What a record says about those facts, if an earlier release or a FHIR write stored it. */
   readonly inherited?: (resource: Resource) => Stated
   readonly standing: (stamp: Stamp, claims: readonly Claim[]) => number
   /** Gives the elements that follow from the claims. `versions` are the two that were merged. */
@@ -25,7 +26,7 @@ interface Rule {
 const LABORATORY: Rule = {
   claims: (result) => (isFinal(rankOf(result)) ? { issued: [] } : {}),
   inherited: () => ({}),
-  standing: keeperStanding,
+  standing: ownerStanding,
 }
 const PLACER: Rule = {
   claims: doseClaims,
@@ -33,17 +34,17 @@ const PLACER: Rule = {
   standing: placerStanding,
   settle: settleOrder,
 }
-const CODER: Rule = { claims: diagnosisClaims, standing: keeperStanding, settle: settleDiagnosis }
+const CODER: Rule = { claims: diagnosisClaims, standing: ownerStanding, settle: settleDiagnosis }
 
 const OWNERS: Readonly<Record<string, Rule>> = {
   Observation: LABORATORY,
   DiagnosticReport: LABORATORY,
   ServiceRequest: PLACER,
   MedicationRequest: PLACER,
-  AllergyIntolerance: { claims: allergyClaims, standing: keeperStanding, settle: settleAllergy },
+  AllergyIntolerance: { claims: allergyClaims, standing: ownerStanding, settle: settleAllergy },
   Condition: CODER,
   Procedure: CODER,
-  Encounter: { claims: () => ({ described: [] }), standing: keeperStanding },
+  Encounter: { claims: () => ({ described: [] }), standing: ownerStanding },
 }
 
 export interface Ruling {
@@ -52,18 +53,24 @@ export interface Ruling {
   readonly settle: (merged: Resource) => Resource
 }
 
-/** Who decides what, once `version` is heard. `before` is the state of `stored`. */
-export function rulingOn(stored: Resource | undefined, before: State, version: Version): Ruling {
+/**
+ * Adds a version's claims to a record's, and returns who then decides what. `before` is the state
+ * of `stored`.
+ */
+export function decideOwnership(
+  stored: Resource | undefined,
+  before: State,
+  version: Version,
+): Ruling {
   const { resource, stamp, hints } = version
   const rule = OWNERS[typeOf(stored ?? resource)]
   if (!rule || !stamp.role)
-    return { claims: before.claims, standing: () => 0, settle: (merged) => merged }
-  const known = stored ? claimsOf(stored, before) : []
-  const claims = withClaims(
-    known.map((each) => (isAuthor(version, each, before) ? { ...each, by: stamp.by } : each)),
-    stamp,
-    { ...rule.claims(resource), ...hints?.claims },
+    return { claims: before.claims, standing: () => STANDING.owner, settle: (merged) => merged }
+  const known = stored ? inferClaims(stored, before) : []
+  const attributed = known.map((each) =>
+    isAuthor(version, each, before) ? { ...each, by: stamp.by } : each,
   )
+  const claims = withClaims(attributed, stamp, { ...rule.claims(resource), ...hints?.claims })
   return {
     claims,
     standing: (each) => rule.standing(each, claims),
@@ -71,8 +78,11 @@ export function rulingOn(stored: Resource | undefined, before: State, version: V
   }
 }
 
-/** What is stored without claims counts as the word of an owner whose name is not known yet. */
-export function claimsOf(stored: Resource, { claims, written = [] }: State): Claim[] {
+/**
+ * Returns a record's claims. What is stored without claims counts as the word of an owner whose
+ * name is not known yet.
+ */
+export function inferClaims(stored: Resource, { claims, written = [] }: State): Claim[] {
   const rule = OWNERS[typeOf(stored)]
   if (claims || !rule) return claims ?? []
   const stated = (rule.inherited ?? rule.claims)(stored)

@@ -1,17 +1,41 @@
-/** Merges what a source says about a patient into the stored Patient, field by field. */
+/**
+ * Merges what a source says about a patient into the stored Patient, field by field. The
+ * registration system leads: its values win over those of other departments. Between equals, the
+ * newer value wins.
+ */
 import { isDeepStrictEqual as isEqual } from 'node:util'
 import { groupBy } from '../../primitives/group-by.ts'
 import { asList, asObject, asText, valuesAt, type JsonObject } from '../fhir/json.ts'
 import { identifierKey, personOf } from '../fhir/person.ts'
 import { identifiersOf } from '../fhir/search.ts'
+import type { Fields } from './fields.ts'
+import {
+  diedIn,
+  isDead,
+  isFromNonRegistrar,
+  isRegistrar,
+  readStamps,
+  STAMP_URI,
+  trackReplaced,
+  valueKey,
+  visitOfDeath,
+  wasRevived,
+  withRegistrar,
+  writeStamps,
+  type FieldStamp,
+  type FieldStamps,
+} from './patient-stamps.ts'
 import { digestOf } from './state.ts'
 
 export interface PatientSource {
-  /** It is the registration system. */
+  /** The source is the registration system. */
   readonly leads?: boolean
   /** When the source recorded these details. The default is `meta.lastUpdated`. */
   readonly time?: string | undefined
-  /** It is sent to update the person. If it changes nothing, it may have overtaken what it undoes. */
+  /**
+   * The message is sent to update the person. If it changes nothing, it may have overtaken what it
+   * undoes.
+   */
   readonly announcesChange?: boolean
   /** Tells the senders of ADT apart. */
   readonly sender?: string
@@ -26,134 +50,60 @@ export interface PatientSource {
   readonly fhir?: 'create' | 'update'
 }
 
-/** Who last set a field, and when. The stored Patient keeps these in `meta.extension`. */
-interface Stamp {
+/** What the merge of each field needs to know. */
+interface Merge {
+  readonly stored: JsonObject | undefined
+  readonly source: PatientSource
+  /** The source has the authority of registration for this patient. */
   readonly leads: boolean
+  /** A digest of the sender. */
+  readonly by: string | undefined
+  /** When the source recorded the details, or 0 if that is unknown. */
   readonly atMs: number
-  /** Digests of the sender, and of the last values that it has itself replaced. */
-  readonly by?: string | undefined
-  readonly replaced?: readonly string[] | undefined
-  /** Of a death: a digest of the visit whose discharge stated it, or `APART`. */
-  readonly visit?: string | undefined
+  readonly before: Fields
+  readonly sent: Fields
+  readonly cleared: readonly string[]
 }
 
-const STAMP = 'urn:stele:field-source'
-/** With a sender's digest, it names the stamp that says that this sender has registered her. */
-const REGISTRAR = 'registrar:'
-const APART = '0'
-const REPLACED_MAX = 4
+interface MergedField {
+  readonly value: JsonObject | undefined
+  readonly stamp: FieldStamp | undefined
+  /** This field alone is a reason to store a new version. */
+  readonly isChanged: boolean
+}
 
-/** Returns `stored` itself if nothing changes. */
+/** Returns the next version of the Patient, or `stored` itself if nothing changes. */
 export function mergePatient(
   stored: JsonObject | undefined,
   incoming: JsonObject,
   source: PatientSource = {},
 ): JsonObject {
-  const { fhir, readmits } = source
-  const leads = (source.leads ?? fhir === 'update') && !isCopy(stored, source)
-  const revives = readmits !== undefined && diedIn(stored, readmits)
-  const cleared = [...(source.cleared ?? []), ...(revives ? ['deceased'] : [])]
-  const by = source.sender && digestOf(source.sender)
-  const before = fieldsOf(stored)
-  const sent = fieldsOf(incoming)
-  const stamps = stampsOf(stored)
-  const atMs = Date.parse(source.time ?? '') || updatedMs(incoming)
-  // Earlier releases stored a message's Patient whole, under a UUID and with the message's time.
-  if (!fhir && stamps.size === 0 && /^.{8}-.{4}-5.{3}-8/.test(String(stored?.['id'])))
-    for (const name of before.keys()) stamps.set(name, { leads: true, atMs: updatedMs(stored) })
-  const fields = new Map(before)
-  const isNewRegistrar = leads && source.registers === true && !stamps.has(REGISTRAR + by)
-  if (isNewRegistrar) addRegistrar(stamps, by)
-  let isChanged = stored === undefined || isNewRegistrar
-  for (const name of new Set([...sent.keys(), ...cleared, ...before.keys()])) {
-    const old = before.get(name)
-    const stamp = stamps.get(name)
-    if (!sent.has(name) && !cleared.includes(name)) {
-      if (fhir === 'update' && !stamp && name !== 'deceased') fields.delete(name)
-      continue
-    }
-    const value = name === 'name' ? withFormerNames(sent.get(name), old) : sent.get(name)
-    // A FHIR write leaves no stamp, and may have come from the registration system.
-    const last = stamp ?? (old && { leads: !fhir, atMs: 0 })
-    if (stamp?.leads && leads && stamp.by && by && by !== stamp.by && name !== 'deceased') {
-      // A detail is the first sender's that stated it. Another's copy neither renews nor restores it.
-      const isRepeat = isEqual(value, old)
-      if (isRepeat && atMs < stamp.atMs) {
-        stamps.set(name, { leads, atMs, by })
-        isChanged = true
-      }
-      if (isRepeat || stamp.replaced?.includes(valueKey(value))) continue
-    }
-    if (!leads && isDead(value) && wasRevived(stored)) continue
-    if (last && fhir !== 'update') {
-      const isNewer = atMs === 0 || atMs >= last.atMs
-      const isDeath =
-        name === 'deceased' && isDead(value) && !isEqual(value, old) && !old?.['deceasedDateTime']
-      const wins = leads === last.leads || isDeath ? isNewer : leads
-      if (!wins || saysLess(value, old) || (!leads && isDead(old) && !isDead(value))) continue
-    }
-    // A field that is only repeated gets its new time if another field makes a version.
-    isChanged ||= !last || !isEqual(value, old) || (!fhir && leads && !last.leads)
-    isChanged ||= leads && source.announcesChange === true && atMs > (last?.atMs ?? 0)
-    if (value === undefined) fields.delete(name)
-    else fields.set(name, value)
-    const history = historyOf(stamp, by, old, value)
-    const visit = isDead(value)
-      ? visitOfDeath(source, isDead(old) ? stamp?.visit : APART)
-      : undefined
-    if (!fhir) stamps.set(name, { leads, atMs: atMs || (last?.atMs ?? 0), ...history, visit })
-    else if (stamp) stamps.set(name, { ...stamp, leads })
-  }
+  const merge = prepareMerge(stored, incoming, source)
+  const { fields, stamps, isChanged } = mergeFields(merge)
 
-  const both = (path: string): unknown[] =>
-    [incoming, stored].flatMap((each) => valuesAt(each, path))
+  const isFhirUpdate = source.fhir === 'update'
   const oldMeta = asObject(stored?.['meta'])
   const newMeta = asObject(incoming['meta'])
   const labels =
-    fhir === 'update' && stamps.size === 0
+    isFhirUpdate && stamps.size === 0
       ? asList(newMeta?.['security'])
       : unite(oldMeta?.['security'], newMeta?.['security'])
-  const isCurrent = leads && (!!fhir || atMs >= updatedMs(stored))
+  const isCurrent = merge.leads && (source.fhir !== undefined || merge.atMs >= updatedMs(stored))
   const lists = {
     identifier: mergeIdentifiers(stored, incoming, isCurrent),
-    link: unite(fhir === 'update' ? [] : stored?.['link'], incoming['link']),
+    link: unite(isFhirUpdate ? [] : stored?.['link'], incoming['link']),
   }
-  isChanged ||=
-    fields.size !== before.size ||
-    !isEqual(labels, asList(oldMeta?.['security'])) ||
-    Object.entries(lists).some(([name, list]) => !isEqual(list, asList(stored?.[name]))) ||
-    (fhir === 'update' &&
-      ['tag', 'profile'].some((name) => !isEqual(oldMeta?.[name], newMeta?.[name])))
-  if (!isChanged) return stored!
+  const changesLabels = !isEqual(labels, asList(oldMeta?.['security']))
+  const changesLists = Object.entries(lists).some(
+    ([name, list]) => !isEqual(list, asList(stored?.[name])),
+  )
+  const changesTags =
+    isFhirUpdate && ['tag', 'profile'].some((name) => !isEqual(oldMeta?.[name], newMeta?.[name]))
+  if (stored && !isChanged && !changesLabels && !changesLists && !changesTags) return stored
 
-  const meta = withoutEmpty({
-    ...(fhir !== 'update' && oldMeta),
-    ...newMeta,
-    ...(!fhir &&
-      updatedMs(stored) > updatedMs(incoming) && { lastUpdated: oldMeta!['lastUpdated'] }),
-    security: labels,
-    extension: [
-      ...unite(
-        [],
-        both('meta.extension').filter((each) => asObject(each)?.['url'] !== STAMP),
-      ),
-      ...[...stamps].map(([name, stamp]) => ({
-        url: STAMP,
-        valueString: [
-          name,
-          stamp.leads ? 'registration' : 'other',
-          stamp.atMs,
-          stamp.by,
-          stamp.replaced,
-          stamp.visit,
-        ]
-          .join(' ')
-          .trim(),
-      })),
-    ],
-  })
+  const meta = mergeMeta(merge, incoming, labels, stamps)
   const joinList = (element: string, names: readonly string[]): unknown =>
-    names.every((name) => isEqual(fields.get(name), sent.get(name)))
+    names.every((name) => isEqual(fields.get(name), merge.sent.get(name)))
       ? incoming[element]
       : names.flatMap((name) => valuesAt(fields.get(name), element))
   return withoutEmpty({
@@ -169,6 +119,120 @@ export function mergePatient(
   })
 }
 
+function prepareMerge(
+  stored: JsonObject | undefined,
+  incoming: JsonObject,
+  source: PatientSource,
+): Merge {
+  const { fhir, readmits, cleared = [] } = source
+  const revives = readmits !== undefined && diedIn(stored, readmits)
+  return {
+    stored,
+    source,
+    leads: (source.leads ?? fhir === 'update') && !isFromNonRegistrar(stored, source),
+    by: source.sender && digestOf(source.sender),
+    atMs: Date.parse(source.time ?? '') || updatedMs(incoming),
+    before: splitPatient(stored),
+    sent: splitPatient(incoming),
+    cleared: revives ? [...cleared, 'deceased'] : cleared,
+  }
+}
+
+function mergeFields(merge: Merge): { fields: Fields; stamps: FieldStamps; isChanged: boolean } {
+  const { source, leads, by, before, sent, cleared } = merge
+  const known = inferStamps(merge)
+  const isNewRegistrar = leads && source.registers === true && !isRegistrar(known, by)
+  const stamps = isNewRegistrar ? withRegistrar(known, by) : known
+  const fields = new Map(before)
+  let isChanged = isNewRegistrar
+  for (const name of new Set([...sent.keys(), ...cleared, ...before.keys()])) {
+    const field = mergeField(merge, name, stamps.get(name))
+    if (field.value === undefined) fields.delete(name)
+    else fields.set(name, field.value)
+    if (field.stamp) stamps.set(name, field.stamp)
+    if (field.isChanged) isChanged = true
+  }
+  return { fields, stamps, isChanged: isChanged || fields.size !== before.size }
+}
+
+function inferStamps({ stored, before, source: { fhir } }: Merge): Map<string, FieldStamp> {
+  const stamps = readStamps(stored)
+  // Earlier releases stored a message's Patient whole, under a UUID and with the message's time.
+  if (!fhir && stamps.size === 0 && /^.{8}-.{4}-5.{3}-8/.test(String(stored?.['id'])))
+    for (const name of before.keys()) stamps.set(name, { leads: true, atMs: updatedMs(stored) })
+  return stamps
+}
+
+/** Decides one field. `stamp` tells who last set it. */
+function mergeField(merge: Merge, name: string, stamp: FieldStamp | undefined): MergedField {
+  const { stored, source, leads, by, atMs, before, sent, cleared } = merge
+  const { fhir } = source
+  const old = before.get(name)
+  const kept = { value: old, stamp, isChanged: false }
+  if (!sent.has(name) && !cleared.includes(name)) {
+    const isDropped = fhir === 'update' && !stamp && name !== 'deceased'
+    return isDropped ? { ...kept, value: undefined } : kept
+  }
+  const value = name === 'name' ? withFormerNames(sent.get(name), old) : sent.get(name)
+  const isRepeat = isEqual(value, old)
+  if (stamp?.leads && leads && stamp.by && by && by !== stamp.by && name !== 'deceased') {
+    // A detail is the first sender's that stated it. Another's copy neither renews nor restores it.
+    if (isRepeat && atMs < stamp.atMs)
+      return { value: old, stamp: { leads, atMs, by }, isChanged: true }
+    if (isRepeat || stamp.replaced?.includes(valueKey(value))) return kept
+  }
+  if (!leads && isDead(value) && wasRevived(stored)) return kept
+  // A FHIR write leaves no stamp, and may have come from the registration system.
+  const last = stamp ?? (old && { leads: !fhir, atMs: 0 })
+  if (last && fhir !== 'update' && !mayOverwrite(merge, name, value, last)) return kept
+
+  const lastMs = last?.atMs ?? 0
+  const gainsAuthority = !fhir && leads && !last?.leads
+  const isAnnounced = leads && source.announcesChange === true && atMs > lastMs
+  // A field that is only repeated gets its new time if another field makes a version.
+  const isChanged = !last || !isRepeat || gainsAuthority || isAnnounced
+  if (fhir) return { value, stamp: stamp && { ...stamp, leads }, isChanged }
+  const history = trackReplaced(stamp, by, old, value)
+  const visit = isDead(value) ? visitOfDeath(source, old, stamp) : undefined
+  return { value, stamp: { leads, atMs: atMs || lastMs, ...history, visit }, isChanged }
+}
+
+/** Whether a value replaces the one that `last` wrote. Any department may report a death. */
+function mayOverwrite(
+  { leads, atMs, before }: Merge,
+  name: string,
+  value: JsonObject | undefined,
+  last: FieldStamp,
+): boolean {
+  const old = before.get(name)
+  if (saysLess(value, old)) return false
+  if (!leads && isDead(old) && !isDead(value)) return false
+  const isNewer = atMs === 0 || atMs >= last.atMs
+  const isDeath =
+    name === 'deceased' && isDead(value) && !isEqual(value, old) && !old?.['deceasedDateTime']
+  return leads === last.leads || isDeath ? isNewer : leads
+}
+
+function mergeMeta(
+  { stored, source: { fhir } }: Merge,
+  incoming: JsonObject,
+  security: readonly unknown[],
+  stamps: FieldStamps,
+): JsonObject {
+  const oldMeta = fhir === 'update' ? undefined : asObject(stored?.['meta'])
+  const meta = { ...oldMeta, ...asObject(incoming['meta']) }
+  if (!fhir && updatedMs(stored) > updatedMs(incoming))
+    meta['lastUpdated'] = oldMeta!['lastUpdated']
+  const others = [incoming, stored]
+    .flatMap((each) => valuesAt(each, 'meta.extension'))
+    .filter((each) => asObject(each)?.['url'] !== STAMP_URI)
+  return withoutEmpty({
+    ...meta,
+    security,
+    extension: [...unite([], others), ...writeStamps(stamps)],
+  })
+}
+
 /** PID-13 and PID-14 are sent and cleared separately. */
 const PHONES = ['telecom', 'workTelecom'] as const
 /** A message that states a race leaves the other extensions as they are. */
@@ -178,16 +242,15 @@ const classifyExtension = (extension: unknown): string =>
   /\/us-core-(race|ethnicity)$/.exec(String(asObject(extension)?.['url']))?.[1] ?? 'extension'
 
 /** Groups the elements that change together, such as `birthDate` and `_birthDate`. */
-function fieldsOf(patient: JsonObject = {}): Map<string, JsonObject> {
+function splitPatient(patient: JsonObject = {}): Map<string, JsonObject> {
   const fields = new Map<string, JsonObject>()
   for (const [key, value] of Object.entries(patient)) {
     if (/^(?:resourceType|id|meta|identifier|link|telecom|extension)$/.test(key)) continue
     const name = key.replace(/^_/, '').replace(/^(deceased|multipleBirth).*/, '$1')
     fields.set(name, { ...fields.get(name), [key]: value })
   }
-  const phones = groupBy(
-    asList(patient['telecom']),
-    (each) => PHONES[asObject(each)?.['use'] === 'work' ? 1 : 0],
+  const phones = groupBy(asList(patient['telecom']), (each) =>
+    asObject(each)?.['use'] === 'work' ? 'workTelecom' : 'telecom',
   )
   for (const [name, telecom] of phones) fields.set(name, { telecom })
   for (const [name, extension] of groupBy(asList(patient['extension']), classifyExtension))
@@ -195,82 +258,13 @@ function fieldsOf(patient: JsonObject = {}): Map<string, JsonObject> {
   return fields
 }
 
-function stampsOf(patient: JsonObject | undefined): Map<string, Stamp> {
-  const stamps = new Map<string, Stamp>()
-  for (const each of valuesAt(patient, 'meta.extension').map(asObject)) {
-    if (each?.['url'] !== STAMP) continue
-    const [name, source, atMs, by, replaced, visit] = String(each['valueString']).split(' ')
-    stamps.set(name!, {
-      leads: source === 'registration',
-      atMs: Number(atMs) || 0,
-      by,
-      replaced: replaced ? replaced.split(',') : [],
-      visit,
-    })
-  }
-  return stamps
-}
-
-/** Whether it is an A08 from a sender that has never registered her, while another has. */
-export function isCopy(
-  patient: JsonObject | undefined,
-  { sender, registers }: PatientSource,
-): boolean {
-  if (sender === undefined || registers) return false
-  const registrars = [...stampsOf(patient).keys()].filter((name) => name.startsWith(REGISTRAR))
-  return registrars.length > 0 && !registrars.includes(REGISTRAR + digestOf(sender))
-}
-
-/** What the others have said so far turns out to be a copy. */
-function addRegistrar(stamps: Map<string, Stamp>, by: string | undefined): void {
-  stamps.set(REGISTRAR + by, { leads: true, atMs: 0 })
-  for (const [name, stamp] of stamps)
-    if (stamp.by && !stamps.has(REGISTRAR + stamp.by)) stamps.set(name, { ...stamp, leads: false })
-}
-
-/** Equal for every death, and for a name whatever its former names. */
-const valueKey = (field: JsonObject = {}): string =>
-  digestOf(JSON.stringify(isDead(field) || (valuesAt(field, 'name')[0] ?? field)).toLowerCase())
-
-function historyOf(
-  stamp: Stamp | undefined,
-  by?: string,
-  old?: JsonObject,
-  value?: JsonObject,
-): Partial<Stamp> {
-  if (stamp?.by && stamp.by !== by && !isDead(old)) return { by }
-  const gone = old && !isEqual(value, old) ? [valueKey(old)] : []
-  return { by, replaced: [...(stamp?.replaced ?? []), ...gone].slice(-REPLACED_MAX) }
-}
-
-const visitOfDeath = ({ discharges }: PatientSource, known?: string): string | undefined =>
-  discharges === undefined ? known : digestOf(discharges)
-
-/** Whether her death, if she has one, came with the discharge from this visit, as far as is known. */
-export function diedIn(patient: JsonObject | undefined, visit: string): boolean {
-  const stamp = stampsOf(patient).get('deceased')
-  if (!isDead(patient)) return patient?.['deceasedBoolean'] !== false
-  return stamp?.visit ? stamp.visit === digestOf(visit) : stamp?.leads === true
-}
-
-/** Whether registration has taken back her death. Other departments may go on repeating it. */
-export const wasRevived = (patient: JsonObject | undefined): boolean =>
-  !isDead(patient) &&
-  stampsOf(patient)
-    .get('deceased')
-    ?.replaced?.includes(valueKey({ deceasedBoolean: true })) === true
-
-/** When registration last stated a field, by its own clock. 0 if it never has. */
-export function registeredMs(patient: JsonObject | undefined, field: string): number {
-  const stamp = stampsOf(patient).get(field)
-  return stamp?.leads ? stamp.atMs : 0
-}
-
 const updatedMs = (patient: JsonObject | undefined): number =>
   Date.parse(String(valuesAt(patient, 'meta.lastUpdated')[0])) || 0
-const isDead = (field: JsonObject = {}): boolean => personOf(field).deceased === true
 
-/** A death without its date, a year for a full birth date, or an unknown sex. */
+/**
+ * Whether a value is vaguer than the old one: a death without its date, a year for a full birth
+ * date, or an unknown sex.
+ */
 function saysLess(value: JsonObject = {}, old: JsonObject = {}): boolean {
   return (
     (value['deceasedBoolean'] === true && 'deceasedDateTime' in old) ||
@@ -295,7 +289,10 @@ function withFormerNames(
   return former.length === 0 ? sent : { name: [...valuesAt(sent, 'name'), ...former] }
 }
 
-/** A retired number stays retired, unless the newest word of registration puts it in use again. */
+/**
+ * Merges the identifiers. A retired number stays retired, unless the newest word of registration
+ * puts it in use again.
+ */
 function mergeIdentifiers(
   stored: JsonObject | undefined,
   incoming: JsonObject,

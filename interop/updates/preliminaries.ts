@@ -1,11 +1,12 @@
 /** Withdraws the preliminary text that a final report has replaced, whichever arrives first. */
 import { groupBy } from '../../primitives/group-by.ts'
-import { distinct, type ChartDraft, type Item } from './draft.ts'
+import { distinctById, type ChartDraft } from './draft.ts'
 import { citedIds, codeOf, msOf, sectionOf, timeOf, wordsOf } from './elements.ts'
-import { stampOf } from './merge.ts'
-import { inheritedResults } from './results.ts'
+import type { Item } from './item.ts'
+import { lastWriterStamp } from './merge.ts'
+import { findLegacyResults } from './results.ts'
 import { reportsInStages } from './series.ts'
-import { stateOf } from './state.ts'
+import { stateOf, type Stamp } from './state.ts'
 import { isFinal, RANK, rankOf, reopens } from './versions.ts'
 import type { Resource } from './view.ts'
 
@@ -13,6 +14,7 @@ import type { Resource } from './view.ts'
 const INTERIM = /^(?:no growth (?:to date|so far)|(?:culture )?(?:in progress|pending))\.?$/i
 const FINALS_MAX = 16
 
+/** Withdraws the replaced texts when a final and a preliminary version of a report meet. */
 export async function dropPreliminaries(
   draft: ChartDraft,
   { stored, stamp }: Item,
@@ -21,30 +23,41 @@ export async function dropPreliminaries(
   if (!stored || isFinal(rankOf(stored)) === isFinal(stamp.rank)) return
   const report = draft.current(stored)
   if (!isFinal(rankOf(report))) return
-  const results = distinct([
+  const results = distinctById([
     ...(await draft.get('Observation', citedIds(stored, 'result'))),
-    ...(await inheritedResults(draft, stored)),
+    ...(await findLegacyResults(draft, stored)),
     ...members.map(({ resource }) => resource),
   ]).map((each) => draft.current(each))
-  const kindOf = (each: Resource): string =>
-    [codeOf(each), sectionOf(each), reportsInStages(report) || msOf(timeOf(each))].join()
+  // A report in stages, such as a culture's, gives each stage another time.
+  const kindOf = (each: Resource): string => {
+    const time = reportsInStages(report) ? undefined : msOf(timeOf(each))
+    return [codeOf(each), sectionOf(each), time].join()
+  }
   const finals = results.filter((each) => isFinal(rankOf(each)))
   const byKind = groupBy(finals, kindOf)
-  for (const each of results.filter(wordsOf)) {
-    const own = stampOf(each, 'status')
-    const { subId, isProse, keepsSetIds } = stateOf(each) ?? {}
-    if (own?.rank !== RANK.preliminary) continue
-    const isInterim = INTERIM.test(wordsOf(each))
-    const replaces = (final: Resource): boolean => {
-      const at = stampOf(final, 'status') ?? {}
-      const state = stateOf(final)
-      if (reopens(own, at) || (own.sent === at.sent && own.recorded === at.recorded)) return false
-      // Another OBX-4 is another organism, but in prose it counts the lines.
-      const isSamePart = !subId || isProse === true || subId === state?.subId
-      return isInterim || (isSamePart && !keepsSetIds && !state?.keepsSetIds)
-    }
-    if (!(isInterim ? finals : byKind.get(kindOf(each)))?.slice(-FINALS_MAX).some(replaces))
-      continue
-    draft.retire(each)
+  for (const text of results.filter(wordsOf)) {
+    const textStamp = lastWriterStamp(text, 'status')
+    if (textStamp?.rank !== RANK.preliminary) continue
+    const candidates = isInterim(text) ? finals : (byKind.get(kindOf(text)) ?? [])
+    const isReplaced = candidates
+      .slice(-FINALS_MAX)
+      .some((final) => replaces(final, text, textStamp))
+    if (isReplaced) draft.retire(text)
   }
+}
+
+const isInterim = (result: Resource): boolean => INTERIM.test(wordsOf(result))
+
+/** Whether a final result replaces a preliminary text. It does not if they were issued together. */
+function replaces(final: Resource, text: Resource, textStamp: Stamp): boolean {
+  const finalStamp = lastWriterStamp(final, 'status') ?? {}
+  const isIssuedTogether =
+    textStamp.sent === finalStamp.sent && textStamp.recorded === finalStamp.recorded
+  if (isIssuedTogether || reopens(textStamp, finalStamp)) return false
+  if (isInterim(text)) return true
+  const { subId, isProse, keepsSetIds } = stateOf(text) ?? {}
+  const state = stateOf(final)
+  // Another OBX-4 is another organism, but in prose it counts the lines.
+  const isSamePart = !subId || isProse === true || subId === state?.subId
+  return isSamePart && !keepsSetIds && !state?.keepsSetIds
 }

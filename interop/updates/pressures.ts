@@ -1,46 +1,55 @@
 /** Continues a blood pressure that an earlier release stored as two records. */
 import { textsAt } from '../../clinical/json.ts'
-import type { ChartDraft, Item } from './draft.ts'
-import { codeOf, idOf, isSameTime } from './elements.ts'
+import type { ChartDraft } from './draft.ts'
+import { codeOf, isSameTime } from './elements.ts'
 import { halvesOf, PANEL } from './halves.ts'
+import type { Item } from './item.ts'
 import { timeKey } from './keys.ts'
 import { RANK, rankOf } from './versions.ts'
 import type { Resource } from './view.ts'
 
-/** The keys that a panel's halves have as records of their own. */
-export const halfKeys = ({ resource, state }: Item): string[] =>
-  halvesOf(codeOf(resource) === PANEL && resource).map(({ code }) =>
-    timeKey(state.group!, { ...resource, code }),
-  )
+/** Lists the keys that a panel's components have as records of their own. */
+export function splitPressureKeys({ resource, state }: Item): string[] {
+  if (codeOf(resource) !== PANEL) return []
+  return halvesOf(resource).map(({ code }) => timeKey(state.group!, { ...resource, code }))
+}
 
-/** Joins the halves that an earlier release stored apart, so that the panel can continue them. */
-export async function joinHalves(
+/**
+ * Joins the separate systolic and diastolic records of an unmatched panel. The one with the higher
+ * status becomes a panel, which is returned, and the other is withdrawn.
+ */
+export async function mergeSplitBloodPressure(
   draft: ChartDraft,
   item: Item,
-  inherited: readonly Resource[],
-): Promise<void> {
+  legacy: readonly Resource[],
+): Promise<Resource | undefined> {
   const { resource } = item
-  if (item.stored || codeOf(resource) !== PANEL) return
-  const halves = halvesOf(resource)
-  const all = [...inherited, ...(await draft.find('Observation', halfKeys(item)))].filter(
+  if (codeOf(resource) !== PANEL) return undefined
+  const components = halvesOf(resource)
+  const found = await draft.find('Observation', splitPressureKeys(item))
+  const candidates = [...legacy, ...found].filter(
     (each) => draft.isFree(each) && isSameTime(each, resource) && rankOf(each) !== RANK.void,
   )
-  const loose = halves.map((half) =>
-    all.find((each) => textsAt(half, 'code.coding.code').includes(codeOf(each))),
+  const records = components.map((sent) =>
+    candidates.find((each) => textsAt(sent, 'code.coding.code').includes(codeOf(each))),
   )
-  const [newer, older] = loose
+  const [newer, older] = records
     .filter((each) => each !== undefined)
     .sort((a, b) => (rankOf(b) ?? 0) - (rankOf(a) ?? 0))
-  if (newer === undefined) return
-  const component = halves.map((half, at) => {
-    const { valueQuantity, interpretation, referenceRange } = loose[at] ?? {}
-    return valueQuantity
-      ? { code: half['code'], valueQuantity, interpretation, referenceRange }
-      : half
+  if (newer === undefined) return undefined
+
+  const component = components.map((sent, at) => {
+    const { valueQuantity, interpretation, referenceRange } = records[at] ?? {}
+    if (!valueQuantity) return sent
+    return { code: sent['code'], valueQuantity, interpretation, referenceRange }
   })
   const { valueQuantity: _value, interpretation: _flag, referenceRange: _range, ...rest } = newer
-  item.stored = { ...rest, code: resource['code'], component }
-  draft.put(item.stored, newer)
-  for (const each of [newer, older ?? newer]) draft.taken.add(idOf(each))
-  if (older) draft.retire(older)
+  const panel = { ...rest, code: resource['code'], component }
+  draft.put(panel, newer)
+  draft.reserve(newer)
+  if (older) {
+    draft.reserve(older)
+    draft.retire(older)
+  }
+  return panel
 }

@@ -8,8 +8,9 @@ const SEQUEL =
   /^(?:unchanged|remains?|above|original|additional|further|discussed|notified|immuno.*|molecular|mutat.*|fish|her2|receptors?)$/
 /** So short a text is a value, such as "Not detected". */
 const VALUE_WORDS_MAX = 3
-/** The shares of the old words that show a new version: whatever it adds, and if it is no sequel. */
+/** A text that keeps this share of the old words is a new version, whatever it adds. */
 const NEARLY_ALL = 0.9
+/** This share is enough if nothing marks the text as a sequel. */
 const MANY = 0.5
 
 /** Whether the newer text is the older one with some words left out. */
@@ -20,7 +21,10 @@ function isShortened(newer: string, older: string): boolean {
   return foundCount === words.length
 }
 
-/** `isSection` says that OBX-3 names one part of the report for both. */
+/**
+ * Whether the newer text is a new version of the older one, rather than an addition to it.
+ * `isSection` says that OBX-3 names one part of the report for both.
+ */
 export function restates(newer: string, older: string, isSection: boolean): boolean {
   const words = new Set(wordsOf(newer))
   const old = new Set(wordsOf(older))

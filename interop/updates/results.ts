@@ -1,39 +1,36 @@
-/** Finds the records that the results, attachments and specimens of one report continue. */
+/**
+ * Finds the stored records that the results, attachments and specimens of one report update. A
+ * legacy result is one that an earlier release stored without a state, so that no key finds it.
+ */
 import { textAt } from '../../clinical/json.ts'
 import { groupBy } from '../../primitives/group-by.ts'
-import { CANDIDATES_MAX, isMarked, type ChartDraft, type Item } from './draft.ts'
+import { CANDIDATES_MAX, isPossibleDuplicate, type ChartDraft } from './draft.ts'
 import {
   citedIds,
   codeOf,
   haveOtherNumbers,
   idOf,
-  isEqual,
   isSameTime,
   isVitalSign,
   sectionOf,
   timeOf,
   typeOf,
-  valueOf,
-  wordsOf,
 } from './elements.ts'
+import { replaceItems, type Item } from './item.ts'
 import { codeKey, instanceKeys, timeKey } from './keys.ts'
-import { inferState, stampOf } from './merge.ts'
-import { mayNameAnother, nameKey, namesAnother } from './names.ts'
-import { joinHalves } from './pressures.ts'
+import { inferState, lastWriterStamp } from './merge.ts'
+import { nameKey, differsByName } from './names.ts'
+import { mergeSplitBloodPressure } from './pressures.ts'
+import { EQUALS_MAX, pairEquals, pairSections, pairWith } from './result-pairs.ts'
 import { separateRival } from './rivals.ts'
-import { hasOwnTime, isChange, isCorrected, relate } from './series.ts'
-import { digestOf, stateOf, withState, type State } from './state.ts'
-import { pairTexts } from './texts.ts'
+import { hasOwnTime, isChange, relate } from './series.ts'
+import { digestOf, stateOf, withState } from './state.ts'
+import { matchTexts } from './texts.ts'
 import { RANK, rankOf, reopens } from './versions.ts'
 import type { Resource } from './view.ts'
 
-/** Enough to tell the results of one code from a series. */
-const EQUALS_MAX = 16
-
-const isAddendum = (result: Resource): boolean => sectionOf(result) === 'ADT'
-
-/** The results that a report lists and that have no state, each with the state it would have. */
-export async function inheritedResults(
+/** Finds the legacy results that a report lists, and gives each the state that it would have. */
+export async function findLegacyResults(
   draft: ChartDraft,
   report: Resource | undefined,
 ): Promise<Resource[]> {
@@ -45,118 +42,149 @@ export async function inheritedResults(
   )
 }
 
-/** Sets `stored` or `doubts` of each item. All have one `state.group`. */
-export async function identifyResults(
+/** Returns the items of one group, each with its match. The strongest evidence is tried first. */
+export async function matchResults(
   draft: ChartDraft,
-  items: readonly Item[],
+  sent: readonly Item[],
   parent: Item | undefined,
-): Promise<void> {
-  if (parent && !parent.stored) return doubtWithReport(draft, items, parent.doubts ?? [])
-  const stateless = await inheritedResults(draft, parent?.stored)
-  const inherited = groupBy(stateless, codeOf)
-  const setIds = new Set(items.map(({ state }) => state.setId))
+): Promise<Item[]> {
+  if (parent && !parent.stored) return doubtWithReport(draft, sent, parent.doubts ?? [])
+  const legacy = await findLegacyResults(draft, parent?.stored)
+  let items = await matchByIdentifier(draft, sent)
+  items = await matchByCodeAndTime(draft, items, parent, legacy)
+  items = matchLegacySections(draft, items, legacy)
+  items = await matchTexts(draft, items, legacy)
+
+  const matched: Item[] = []
+  for (const item of items) {
+    const stored = item.stored ?? (await mergeSplitBloodPressure(draft, item, legacy))
+    const doubts = stored ? [] : (item.doubts ?? []).filter((each) => draft.isFree(each))
+    matched.push(await separateRival(draft, { ...item, stored, doubts }))
+  }
+  return matched
+}
+
+/**
+ * Matches the results whose own identifier (OBX-21) is unique in both the message and the report.
+ */
+async function matchByIdentifier(draft: ChartDraft, items: readonly Item[]): Promise<Item[]> {
   const byNumber = groupBy(items, ({ resource, state }) =>
     instanceKeys(state.group!, resource).at(-1),
   )
-  for (const [key, [item, twin]] of byNumber) {
-    const [named, second] = key && !twin ? await draft.find('Observation', [key], 2) : []
-    if (named && !second && draft.isFree(named)) take(draft, item!, named)
+  const matched: Item[] = []
+  for (const [key, sent] of byNumber) {
+    if (!key || sent.length > 1) continue
+    const [only, second] = await draft.find('Observation', [key], 2)
+    if (only && !second && draft.isFree(only)) matched.push(pairWith(draft, sent[0]!, only))
   }
+  return replaceItems(items, matched)
+}
+
+/**
+ * Matches the remaining results by code, OBX-4 and time. This finds the record of most corrections.
+ */
+async function matchByCodeAndTime(
+  draft: ChartDraft,
+  items: readonly Item[],
+  parent: Item | undefined,
+  legacy: readonly Resource[],
+): Promise<Item[]> {
+  const legacyByCode = groupBy(legacy, codeOf)
+  const setIds = new Set(items.map(({ state }) => state.setId))
   const rest = items.filter(({ stored }) => !stored)
   const kindOf = ({ resource, state }: Item): string =>
     codeKey(`${typeOf(resource)} ${state.subId} ${nameKey(resource)}`, resource)
+  const matched: Item[][] = []
   for (const kind of groupBy(rest, kindOf).values()) {
     const byTime = groupBy(kind, ({ resource }) => timeOf(resource))
-    const listed = inherited.get(codeOf(kind[0]!.resource)) ?? []
+    const listed = legacyByCode.get(codeOf(kind[0]!.resource)) ?? []
+    // Several times in one message are a series, so none of them is a changed time.
+    const report = byTime.size > 1 ? undefined : parent?.resource
     for (const equals of byTime.values()) {
-      const old = await oldCandidates(draft, equals, parent, listed)
-      pair(
-        draft,
-        equals,
-        await candidatesFor(draft, equals, old, byTime.size > 1 ? undefined : parent),
-        setIds,
-      )
+      const old = await findLegacyCandidates(draft, equals, parent, listed)
+      const { candidates, doubts } = await findCandidates(draft, equals, old, report)
+      const doubted = equals.map((item) => ({ ...item, doubts }))
+      matched.push(pairEquals(draft, doubted, candidates, setIds))
     }
   }
-  const sections = items.filter(({ stored, resource }) => !stored && sectionOf(resource))
-  const oldCode = ({ resource }: Item): string =>
-    codeOf(resource) === sectionOf(resource)
-      ? textAt(resource, 'code.text')
-          .replace(/(?:^|: )[^:]*$/, '')
-          .toLowerCase()
-      : codeOf(resource)
-  for (const [code, own] of groupBy(sections, oldCode))
-    pairOldSections(draft, own, inherited.get(code) ?? [])
-  await pairTexts(draft, items, stateless)
-  for (const item of items) {
-    await joinHalves(draft, item, stateless)
-    item.doubts = item.stored ? [] : (item.doubts ?? []).filter((each) => draft.isFree(each))
-    await separateRival(draft, item)
-  }
+  return replaceItems(items, matched.flat())
 }
 
-/** Those of the same time. With `parent`, failing those, the ones whose time may have changed. */
-async function candidatesFor(
+/**
+ * Finds the records that `equals`, which agree in code, OBX-4 and time, may update. These are the
+ * records of the same time. If there are none and `report` is given, the time may have changed.
+ */
+async function findCandidates(
   draft: ChartDraft,
   equals: readonly Item[],
   old: readonly Resource[],
-  parent: Item | undefined,
-): Promise<Resource[]> {
+  report: Resource | undefined,
+): Promise<{ candidates: Resource[]; doubts: Resource[] }> {
   const item = equals[0]!
   const { resource, state } = item
   const type = typeOf(resource)
   const group = state.group!
-  const isOpen = (each: Resource): boolean =>
+  const isEligible = (each: Resource): boolean =>
     draft.isFree(each) &&
     !haveOtherNumbers(resource, each) &&
-    !namesAnother(resource, each) &&
+    !differsByName(resource, each) &&
     (old.includes(each) || stateOf(each)?.subId === state.subId)
   const found = await draft.find(type, [timeKey(group, resource)], CANDIDATES_MAX + equals.length)
-  const pool = [...old.filter((each) => isSameTime(resource, each)), ...found].filter(isOpen)
-  // Only MSH-7 tells such readings apart.
-  if (!timeOf(resource) && isVitalSign(resource) && !isChange(item))
-    return pool.filter((each) => stampOf(each, 'code')?.sent === item.stamp.sent)
-  if (pool.length > 0 || !parent) return pool
+  const sameTime = [...old.filter((each) => isSameTime(resource, each)), ...found].filter(
+    isEligible,
+  )
+  if (!timeOf(resource) && isVitalSign(resource) && !isChange(item)) {
+    // Only MSH-7 tells undated readings apart.
+    const candidates = sameTime.filter(
+      (each) => lastWriterStamp(each, 'code')?.sent === item.stamp.sent,
+    )
+    return { candidates, doubts: [] }
+  }
+  if (sameTime.length > 0 || !report) return { candidates: sameTime, doubts: [] }
+
   const ofCode = [...old, ...(await draft.find(type, [codeKey(group, resource)], EQUALS_MAX))]
-  const others = ofCode.filter(isOpen)
+  const others = ofCode.filter(isEligible)
   const isSeries = new Set(others.map(timeOf)).size > 1
-  const relation = (each: Resource): string => relate(item, each, parent.resource)
+  const relation = (each: Resource): string => relate(item, each, report)
   const doubts = ofCode.filter((each) => {
-    if (namesAnother(resource, each) || sectionOf(resource) !== sectionOf(each)) return false
+    if (differsByName(resource, each) || sectionOf(resource) !== sectionOf(each)) return false
     const isAdvance = isChange(item) || (item.stamp.rank ?? 0) > (rankOf(each) ?? RANK.final)
-    if (isOpen(each) && isSeries && !hasOwnTime(item)) return isAdvance
-    if (isOpen(each))
-      return (!isSeries || (isMarked(each) && isChange(item))) && relation(each) !== 'series'
-    const isNews = isAdvance || reopens(item.stamp, stampOf(each, 'status'))
-    return isNews && isSameTime(resource, each) && !state.subId !== !stateOf(each)?.subId
+    if (!isEligible(each)) {
+      const isNews = isAdvance || reopens(item.stamp, lastWriterStamp(each, 'status'))
+      const onlyOneHasSubId = Boolean(state.subId) !== Boolean(stateOf(each)?.subId)
+      return isNews && isSameTime(resource, each) && onlyOneHasSubId
+    }
+    if (!isSeries) return relation(each) !== 'series'
+    if (!hasOwnTime(item)) return isAdvance
+    return isPossibleDuplicate(each) && isChange(item) && relation(each) !== 'series'
   })
-  for (const each of equals) each.doubts = doubts
-  return isSeries ? [] : others.filter((each) => relation(each) === 'versions')
+  const candidates = isSeries ? [] : others.filter((each) => relation(each) === 'versions')
+  return { candidates, doubts }
 }
 
-function take(draft: ChartDraft, item: Item, stored: Resource): void {
-  item.stored = stored
-  const isStated = isEqual(stampOf(stored, 'effective'), stampOf(stored, 'status'))
-  const hasTime = isStated && hasOwnTime(item) && isSameTime(item.resource, stored)
-  if (hasTime && isCorrected(item.resource) !== isCorrected(stored)) item.state.keepsTime = true
-  draft.taken.add(idOf(stored))
-}
-
+/**
+ * If a new report may be a version of `reports`, its corrections may be versions of their results.
+ */
 async function doubtWithReport(
   draft: ChartDraft,
   items: readonly Item[],
   reports: readonly Resource[],
-): Promise<void> {
+): Promise<Item[]> {
   const results = await draft.get(
     'Observation',
     reports.flatMap((each) => citedIds(each, 'result')),
   )
   const byCode = groupBy(results, codeOf)
-  for (const item of items.filter(isChange)) item.doubts = byCode.get(codeOf(item.resource)) ?? []
+  return items.map((item) =>
+    isChange(item) ? { ...item, doubts: byCode.get(codeOf(item.resource)) ?? [] } : item,
+  )
 }
 
-/** Of a result without a state, only the id tells its OBX-4, and its report may no longer list it. */
-async function oldCandidates(
+/**
+ * Finds the legacy results that `equals` may update. Only the id of such a result tells its OBX-4,
+ * and its report may no longer list it.
+ */
+async function findLegacyCandidates(
   draft: ChartDraft,
   equals: readonly Item[],
   parent: Item | undefined,
@@ -164,8 +192,8 @@ async function oldCandidates(
 ): Promise<Resource[]> {
   const { resource, state } = equals[0]!
   if (parent && sectionOf(resource)) return []
-  const ids = equals.flatMap((item) => draft.idsOf(item))
-  const tellsIds = !parent?.stored || draft.idsOf(parent).includes(idOf(parent.stored))
+  const ids = equals.flatMap((item) => draft.possibleIds(item))
+  const tellsIds = !parent?.stored || draft.possibleIds(parent).includes(idOf(parent.stored))
   const own = listed.filter(
     (each) =>
       typeOf(each) === typeOf(resource) && (!state.subId || !tellsIds || ids.includes(idOf(each))),
@@ -178,86 +206,28 @@ async function oldCandidates(
   return [...own, ...unlisted.filter((each) => !stateOf(each) && isSameTime(resource, each))]
 }
 
-/** Pairs results that agree in code, OBX-4 and time, from the strongest evidence to the weakest. */
-function pair(
+/**
+ * Matches the sections of a narrative report with those that release 0.2.0 stored without names.
+ */
+function matchLegacySections(
   draft: ChartDraft,
   items: readonly Item[],
-  pool: readonly Resource[],
-  setIds: ReadonlySet<unknown>,
-): void {
-  type Side = { readonly resource: Resource; readonly state: State }
-  const first = items[0]!.resource
-  const isAlike = (each: Resource): boolean =>
-    !mayNameAnother(first, each) || !valueOf(first) || !valueOf(each)
-  const named = pool.filter((each) => !mayNameAnother(first, each))
-  const stored = (named.length > 0 ? named : pool.filter(isAlike)).map((resource): Side => ({
-    resource,
-    state: stateOf(resource) ?? {},
-  }))
-  const left = (): Side[] => stored.filter(({ resource }) => draft.isFree(resource))
-  const by = (keyOf: (side: Side) => unknown): void => {
-    const waiting = groupBy(left().reverse(), keyOf)
-    for (const item of items.filter((each) => !each.stored && keyOf(each))) {
-      const found = waiting.get(keyOf(item))?.pop()
-      if (found) take(draft, item, found.resource)
-    }
-  }
-  const keepsSetIds = [...items, ...stored].some(({ state }) => state.keepsSetIds)
-  if (typeOf(first) === 'Observation' && (!codeOf(first) || isAddendum(first))) {
-    // Nothing names these, so one replaces another only if no value is lost.
-    const sides = [...items, ...stored]
-    const blank = new Set(sides.map(({ resource, state }) => !valueOf(resource) && state.setId))
-    by(({ resource }) => valueOf(resource))
-    by(({ state }) => blank.has(state.setId) && state.setId)
-    const [a, b] = sides.map(({ resource }) => wordsOf(resource))
-    if (sides.length === 2 && a && b) by(() => a.startsWith(`${b}\n`) || b.startsWith(`${a}\n`))
-  } else if (items.length === 1 && stored.length === 1) {
-    const item = items[0]!
-    const { resource, state } = stored[0]!
-    const values = [valueOf(item.resource), valueOf(resource)]
-    const isNextVersion =
-      'valueQuantity' in resource && (isChange(item) || item.stamp.rank !== rankOf(resource))
-    // As a second organism, which comes alone under the next set id.
-    const mayBeAnother =
-      keepsSetIds &&
-      state.setId !== undefined &&
-      !setIds.has(state.setId) &&
-      !values.includes('') &&
-      values[0] !== values[1]
-    by(() => !mayBeAnother || isNextVersion)
-  } else {
-    by(({ resource, state }) => `${state.setId} ${valueOf(resource)}`)
-    if (!keepsSetIds) by(({ resource }) => rankOf(resource) !== RANK.corrected && valueOf(resource))
-    stored.sort((a, b) => (a.state.setId ?? 0) - (b.state.setId ?? 0))
-    if (!keepsSetIds && items.length >= stored.length) by(() => true)
-    by(({ state }) => state.setId)
-    // A message that has them all shows that the set ids have shifted.
-    if (items.length === stored.length && items.every(({ state }) => !state.keepsSetIds))
-      by(() => true)
-  }
-  // A further addendum is only added, but a corrected one may replace another.
-  const isAdded = (other: Resource): boolean =>
-    isAddendum(first) && [first, other].every(({ status }) => status !== 'corrected')
-  const rest = pool.filter((each) => draft.isFree(each) && !isAdded(each)).slice(0, EQUALS_MAX)
-  if (rest.length > 0) for (const item of items) item.doubts = item.isSnapshot ? [] : rest
+  legacy: readonly Resource[],
+): Item[] {
+  const legacyByCode = groupBy(legacy, codeOf)
+  const sections = items.filter(({ stored, resource }) => !stored && sectionOf(resource))
+  const matched = [...groupBy(sections, legacySectionCode)].flatMap(([code, sent]) =>
+    pairSections(draft, sent, legacyByCode.get(code) ?? []),
+  )
+  return replaceItems(items, matched)
 }
 
-/** Release 0.2.0 stored sections without their names, so only their text or their order tells. */
-function pairOldSections(
-  draft: ChartDraft,
-  items: readonly Item[],
-  old: readonly Resource[],
-): void {
-  const left = (): Resource[] => old.filter((each) => draft.isFree(each))
-  const byValue = groupBy(left(), valueOf)
-  for (const item of items) {
-    const same = byValue.get(valueOf(item.resource))?.shift()
-    if (same) take(draft, item, same)
-  }
-  const changed = items.filter(({ stored, resource }) => !stored && !isAddendum(resource))
-  const rest = left()
-  changed.forEach((item, at) => {
-    if (changed.length === rest.length) take(draft, item, rest[at]!)
-    else if (rest.length > 0) item.doubts = rest.slice(0, EQUALS_MAX)
-  })
+/**
+ * Gives the code that a section had in release 0.2.0, or else its words without the section's name.
+ */
+function legacySectionCode({ resource }: Item): string {
+  if (codeOf(resource) !== sectionOf(resource)) return codeOf(resource)
+  return textAt(resource, 'code.text')
+    .replace(/(?:^|: )[^:]*$/, '')
+    .toLowerCase()
 }

@@ -2,15 +2,18 @@
 import { isDeepStrictEqual } from 'node:util'
 import { textAt, valuesAt } from '../../clinical/json.ts'
 import { citedIds, idOf, msOf, numberOf } from './elements.ts'
-import { split } from './fields.ts'
+import { splitFields } from './fields.ts'
 import { keysOf, testKeys } from './keys.ts'
 import { inferState } from './merge.ts'
 import { digestOf, stateOf, withState, type Stamp } from './state.ts'
 import { newest, RANK, rankOf } from './versions.ts'
 import type { Resource } from './view.ts'
-import { factsOf } from './visits.ts'
+import { inferVisitFacts } from './visits.ts'
 
-/** A FHIR write comes just after the last message: the gateway's clock is not the sender's. */
+/**
+ * Stamps a FHIR write as coming just after the last message, since the gateway's clock is not the
+ * sender's.
+ */
 export function stampAfter(converted: Resource, written: Resource): Stamp {
   const last = newest(inferState(converted).written?.map(([stamp]) => stamp) ?? []) ?? {}
   const issued = written['issued'] === converted['issued'] ? 0 : msOf(textAt(written, 'issued'))
@@ -23,7 +26,10 @@ export function stampAfter(converted: Resource, written: Resource): Stamp {
 const DISPUTED = /^(?:status|verificationStatus|reaction)/
 const CITED = { result: 'Observation', specimen: 'Specimen', encounter: 'Encounter' }
 
-/** The gateway cites a record by the id that `recordOf` gives, and the rules by the converter's. */
+/**
+ * Restores the references that the converted version had. The gateway cites a record by the id that
+ * `recordOf` gives, and the rules by the converter's.
+ */
 export function citeAsBefore(
   written: Resource,
   converted: Resource,
@@ -32,12 +38,11 @@ export function citeAsBefore(
   const resource = { ...written }
   for (const [path, type] of Object.entries(CITED).filter(([name]) => name in written)) {
     const before = valuesAt(converted, path)
-    const byRecord = new Map(
-      citedIds(converted, path).map((id, at) => [
-        `${type}/${recordOf(`${type}/${id}`)}`,
-        before[at],
-      ]),
-    )
+    const byRecord = new Map<string, unknown>()
+    for (const [at, id] of citedIds(converted, path).entries()) {
+      const record = recordOf(`${type}/${id}`)
+      byRecord.set(`${type}/${record}`, before[at])
+    }
     const list = valuesAt(written, path).map(
       (each) => byRecord.get(textAt(each, 'reference')) ?? each,
     )
@@ -46,8 +51,11 @@ export function citeAsBefore(
   return resource
 }
 
-/** The content of `written`, with the id, numbers and state of the last version that the rules made. */
-export function resume(written: Resource, converted: Resource): Resource {
+/**
+ * Returns the content of a FHIR write, with the id, numbers and state of the last version that the
+ * rules made. The write becomes the last writer of each field that it changed.
+ */
+export function restoreUpdateState(written: Resource, converted: Resource): Resource {
   const numbers = [converted, written].flatMap((each) => valuesAt(each, 'identifier'))
   const identifier = [...new Map(numbers.map((each) => [numberOf(each), each])).values()]
   const resource = { ...written, id: idOf(converted), ...(numbers.length > 0 && { identifier }) }
@@ -57,9 +65,11 @@ export function resume(written: Resource, converted: Resource): Resource {
     return { ...resource, meta: { ...(written['meta'] as Resource), lastUpdated } }
   }
   const facts =
-    state.facts && written['status'] !== converted['status'] ? factsOf(written) : state.facts
-  const before = split({ ...converted, facts: state.facts })
-  const after = split({ ...resource, facts })
+    state.facts && written['status'] !== converted['status']
+      ? inferVisitFacts(written)
+      : state.facts
+  const before = splitFields({ ...converted, facts: state.facts })
+  const after = splitFields({ ...resource, facts })
   const changed = [...new Set([...before.keys(), ...after.keys()])].filter(
     (name) => !isDeepStrictEqual(before.get(name), after.get(name)),
   )

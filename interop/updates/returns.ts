@@ -7,9 +7,9 @@
 import { textAt } from '../../clinical/json.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import type { Conversion } from '../conversion.ts'
-import type { Item } from './draft.ts'
 import { codeOf, isVitalSign, numberOf } from './elements.ts'
 import { hasEventTime } from './event-time.ts'
+import type { Item } from './item.ts'
 import { digestOf, stateOf } from './state.ts'
 import type { Resource } from './view.ts'
 
@@ -30,8 +30,9 @@ export function withTimelines(items: readonly Item[], conversion: Conversion): r
 }
 
 /**
- * The one of `equals` that the item repeats: the last one up to its event, or else the next one.
- * It repeats none from which one of the `others` on its timeline separates it.
+ * Finds the reading that the item repeats among `equals`, which have its value: the last one up to
+ * its event, or else the next one. It repeats none from which one of the `others`, a different
+ * value on its timeline, separates it.
  */
 export function findRepeated(
   { resource, state }: Item,

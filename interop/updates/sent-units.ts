@@ -26,7 +26,7 @@ function hasSentUnit(value: unknown): boolean {
   return Object.values(value).some(hasSentUnit)
 }
 
-/** The name is empty if the extensions hold no unit. */
+/** Reads the sender's unit from a Quantity's extensions. The name is empty if they hold none. */
 function readSentUnit(extensions: unknown): SentUnit {
   const read = (url: string): string => {
     const found = listOf(extensions).find((each) => textAt(each, 'url') === url)

@@ -18,11 +18,15 @@ type Optional<T> = { [Key in keyof T]?: T[Key] | undefined }
  */
 export type Role = 'action' | 'statement' | 'notice' | 'copy'
 
-/** By fact. An empty list takes back what the sender said, and no list says nothing. */
+/**
+ * The values that a message gives for each fact. An empty list takes back what the sender said, and
+ * no list says nothing.
+ */
 export type Stated = Readonly<Record<string, readonly string[] | undefined>>
 
 /** The status of a version, and its times in milliseconds. */
 export type Stamp = Optional<{
+  /** The status, as a value of `RANK`. */
   rank: number
   occurred: number
   recorded: number
@@ -45,9 +49,11 @@ export type Claim = Stamp & {
   readonly isDropped?: boolean | undefined
 }
 
+/** Stored as JSON with each record, so later releases must go on reading these fields. */
 export type State = Optional<{
   /** The fields that each version last set or cleared. Any other field holds a default. */
   written: [Stamp, string[]][]
+  /** What has happened to a visit. See visits.ts. */
   facts: Resource
   claims: Claim[]
   /** The last cancellation of a report or an immunization. */
@@ -62,6 +68,7 @@ export type State = Optional<{
   formerKeys: string
   /** The time of the FHIR document that it is an entry of. */
   documentMs: number
+  /** These four repeat the converter's `Hints`. */
   setId: number
   keepsSetIds: boolean
   isProse: boolean
@@ -96,10 +103,16 @@ function isWellFormed(state: Resource): boolean {
 
 const isState = (extension: unknown): boolean => textAt(extension, 'url') === UPDATE_URI
 
-/** By extension. The rules ask for a state many times, and never change an extension or a state. */
+/**
+ * Caches the parsed state of each extension. The rules ask for a state many times, and never change
+ * one.
+ */
 const parsed = new WeakMap<object, State | undefined>()
 
-/** A FHIR client can write the extension too, so one that is not well formed counts as absent. */
+/**
+ * Reads a record's state. A FHIR client can write the extension too, so one that is not well formed
+ * counts as absent.
+ */
 export function stateOf(resource: Resource | undefined): State | undefined {
   const extension = valuesAt(resource, 'meta.extension').find(isState) as object | undefined
   if (extension === undefined) return undefined
@@ -123,6 +136,6 @@ export function withState(resource: Resource, state: State): Resource {
   return { ...resource, meta: { ...asObject(resource['meta']), extension: [...others, own] } }
 }
 
-/** Made of digits, in which the labeller finds no word. */
+/** Hashes text into decimal digits, in which the labeller can find no sensitive word. */
 export const digestOf = (text: string): string =>
   BigInt(`0x${sha256Hex(Buffer.from(text)).slice(0, 20)}`).toString()

@@ -9,13 +9,15 @@ export interface Version {
   readonly resource: Resource
   readonly stamp: Stamp
   readonly hints?: Hints
-  /** Its keys. */
+  /** What the record is to remember, so that later messages find it. */
   readonly state?: State
+  /** The sender gives the whole record each time, so an omitted field is removed. */
   readonly isSnapshot?: boolean
   /** The record's id shows that this sender made it. */
-  isCreator?: boolean
+  readonly isCreator?: boolean
 }
 
+/** Orders the statuses of a result. `void` stands for cancelled and entered in error. */
 export const RANK = { registered: 0, preliminary: 1, final: 2, corrected: 3, void: 4 } as const
 const RANKS = new Map<string, number>([
   ['registered', RANK.registered],
@@ -25,23 +27,31 @@ const RANKS = new Map<string, number>([
   ...['cancelled', 'entered-in-error'].map((status) => [status, RANK.void] as const),
 ])
 
-/** Undefined if the status says nothing about the order of versions. */
+/**
+ * Ranks the status of a result, a report or a document. Undefined if the status says nothing about
+ * the order of versions.
+ */
 export function rankOf(resource: Resource): number | undefined {
   if (!/^(?:Observation|DiagnosticReport|DocumentReference)$/.test(typeOf(resource)))
     return undefined
   return RANKS.get(textAt(resource, 'status')) ?? RANKS.get(textAt(resource, 'docStatus'))
 }
 
-const by = (a: number | undefined, b: number | undefined): number =>
+/** Subtracts two numbers, and gives 0 if either is unknown. */
+const difference = (a: number | undefined, b: number | undefined): number =>
   a === undefined || b === undefined ? 0 : a - b
 
-/** Positive if `a` is newer, and 0 if nothing tells. */
+/**
+ * Orders two versions: positive if `a` is newer, and 0 if nothing tells. An unfinished result never
+ * replaces a final one. Between a final and a corrected one, the time at which the source recorded
+ * them decides, then the status, and last the time of sending.
+ */
 export function compareStamps(a: Stamp, b: Stamp): number {
-  const byRank = by(a.rank, b.rank)
-  const bySource = by(a.occurred, b.occurred) || by(a.recorded, b.recorded)
+  const byRank = difference(a.rank, b.rank)
+  const bySource = difference(a.occurred, b.occurred) || difference(a.recorded, b.recorded)
   const byAnyTime =
-    a.isInferred || b.isInferred ? 0 : by(a.recorded ?? a.sent, b.recorded ?? b.sent)
-  const byTime = byAnyTime || by(a.sent, b.sent)
+    a.isInferred || b.isInferred ? 0 : difference(a.recorded ?? a.sent, b.recorded ?? b.sent)
+  const byTime = byAnyTime || difference(a.sent, b.sent)
   // What was cancelled can be issued again, in any status.
   if (a.rank === RANK.void || b.rank === RANK.void) return bySource || byTime || byRank
   if (byRank !== 0 && Math.min(a.rank!, b.rank!) < RANK.final) return byRank
@@ -53,21 +63,26 @@ export const isFinal = (rank: number | undefined): boolean =>
 
 /** Whether the source issued `a` as preliminary after `b` was final, as when a culture grows late. */
 export const reopens = (a: Stamp, b: Stamp = {}): boolean =>
-  a.rank === RANK.preliminary && isFinal(b.rank) && by(a.recorded, b.recorded) > 0
+  a.rank === RANK.preliminary && isFinal(b.rank) && difference(a.recorded, b.recorded) > 0
 
-export const newest = (stamps: readonly (Stamp | undefined)[]): Stamp | undefined =>
-  stamps.reduce((a, b) => (a && b && compareStamps(b, a) > 0 ? b : (a ?? b)), undefined)
+export function newest(stamps: readonly (Stamp | undefined)[]): Stamp | undefined {
+  let found: Stamp | undefined
+  for (const stamp of stamps)
+    if (stamp && (!found || compareStamps(stamp, found) > 0)) found = stamp
+  return found
+}
 
 /** Whether a FHIR write is an outdated version of a result, a report or a document's entry. */
 export function isStale(incoming: Resource, stored: Resource): boolean {
-  if (by(stateOf(incoming)?.documentMs, stateOf(stored)?.documentMs) < 0) return true
+  if (difference(stateOf(incoming)?.documentMs, stateOf(stored)?.documentMs) < 0) return true
   const rank = rankOf(incoming)
   const storedRank = rankOf(stored)
   if (typeOf(incoming) === 'DocumentReference' || rank === RANK.void) return false
-  const isEarly = (each: number | undefined): boolean => by(each, RANK.final) < 0
-  const byStatus = storedRank === RANK.void ? 0 : by(rank, storedRank)
+  const isEarly = (each: number | undefined): boolean => difference(each, RANK.final) < 0
+  const byStatus = storedRank === RANK.void ? 0 : difference(rank, storedRank)
   if (byStatus !== 0 && (isEarly(rank) || isEarly(storedRank))) return byStatus < 0
   return (
-    rank !== undefined && by(msOf(textAt(incoming, 'issued')), msOf(textAt(stored, 'issued'))) < 0
+    rank !== undefined &&
+    difference(msOf(textAt(incoming, 'issued')), msOf(textAt(stored, 'issued'))) < 0
   )
 }

@@ -6,9 +6,9 @@ export type Resource = JsonObject
 
 /** The current versions of one patient's resources. Lists have the oldest first. */
 export interface ChartView {
-  /** By `Type/id`, with the id in the stored resource. */
+  /** Gets a resource by `Type/id`, with the id that the stored resource has. */
   get(reference: string): Promise<Resource | undefined>
-  /** Those for which `keysOf` gives the key. With a limit, only the newest so many. */
+  /** Finds the resources for which `lookupKeys` gives the key. A limit keeps only the newest. */
   find(type: string, key: string, limit?: number): Promise<readonly Resource[]>
   /** Whether a withdrawn or erased record has this `Type/id`, and is known to have none of the keys. */
   isRetired?(reference: string, keys: readonly string[]): boolean
@@ -16,12 +16,18 @@ export interface ChartView {
   hasClosed?(type: string, key: string): boolean
   /** The version before the current one. */
   previous?(reference: string): Promise<Resource | undefined>
-  /** For Patient and AllergyIntolerance, and for the reports when a FHIR write cancels one. */
+  /**
+   * Lists a whole type. The rules need this only for Patients, allergies, and reports after a FHIR
+   * cancellation.
+   */
   all(type: string): Promise<readonly Resource[]>
 }
 
 export interface Update {
-  /** Complete, each with the id of the resource that it continues. They cite `urn:uuid:ID`. */
+  /**
+   * The new versions in full, each with the id of its record. They cite each other as
+   * `urn:uuid:ID`.
+   */
   readonly resources: readonly Resource[]
   /** The stored resources that the input is about and does not change. */
   readonly unchanged: readonly Resource[]

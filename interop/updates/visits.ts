@@ -6,25 +6,26 @@ import type { Resource } from './view.ts'
 
 /** The first fact that holds gives the status. */
 const STATUSES = [
-  ['deleted', 'entered-in-error'],
-  ['joined', 'entered-in-error'],
-  ['cancelled', 'cancelled'],
-  ['ended', 'finished'],
-  ['succeeded', 'finished'],
-  ['away', 'onleave'],
-  ['begun', 'in-progress'],
-  ['calledOff', 'cancelled'],
-  ['planned', 'planned'],
-  ['described', 'in-progress'],
+  { fact: 'deleted', status: 'entered-in-error' },
+  { fact: 'joined', status: 'entered-in-error' },
+  { fact: 'cancelled', status: 'cancelled' },
+  { fact: 'ended', status: 'finished' },
+  { fact: 'succeeded', status: 'finished' },
+  { fact: 'away', status: 'onleave' },
+  { fact: 'begun', status: 'in-progress' },
+  { fact: 'calledOff', status: 'cancelled' },
+  { fact: 'planned', status: 'planned' },
+  { fact: 'described', status: 'in-progress' },
 ] as const
 
-/** For a visit that was stored with a status alone. */
-export function factsOf({ status }: Resource): Record<string, boolean> {
-  const fact = STATUSES.find((row) => row[1] === status)?.[0]
+/** Infers what has happened to a visit that was stored with a status alone. */
+export function inferVisitFacts({ status }: Resource): Record<string, boolean> {
+  const fact = STATUSES.find((row) => row.status === status)?.fact
   if (fact === undefined) return {}
   return status === 'in-progress' ? { [fact]: true, ended: false } : { [fact]: true }
 }
 
+/** Returns the visit with the status and the period that follow from its facts. */
 export function settleVisit(visit: Resource, facts: Resource): Resource {
   const start = textAt(visit, 'period.start')
   const end = textAt(visit, 'period.end')
@@ -33,13 +34,11 @@ export function settleVisit(visit: Resource, facts: Resource): Resource {
   const isReadmitted = !day && (msOf(start) ?? -Infinity) > (msOf(end) ?? Infinity)
   const holds = (fact: string): boolean =>
     facts[fact] === true && !(fact === 'ended' && isReadmitted)
-  // It got its end from a change of class that has been undone.
+  const status = STATUSES.find(({ fact }) => holds(fact))?.status ?? 'unknown'
+  if (day) return { ...visit, status, period: { start: day, end: day } }
+
+  // The visit got its end from a change of class that has been undone.
   const isResumed = facts['succeeded'] === false && !facts['ended']
-  const period = day
-    ? { start: day, end: day }
-    : isReadmitted || isResumed
-      ? start && { start }
-      : asObject(visit['period'])
-  const status = STATUSES.find(([fact]) => holds(fact))?.[1] ?? 'unknown'
-  return { ...visit, status, period: period || undefined }
+  if (isReadmitted || isResumed) return { ...visit, status, period: start ? { start } : undefined }
+  return { ...visit, status, period: asObject(visit['period']) }
 }

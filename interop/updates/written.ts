@@ -5,7 +5,7 @@ import { ChartDraft } from './draft.ts'
 import { citedIds, idOf, msOf, typeOf } from './elements.ts'
 import { endDenials, isActive } from './lists.ts'
 import { mergeVersion } from './merge.ts'
-import { findOfOrder, membersOf } from './orders.ts'
+import { findByOrder, findMembers } from './orders.ts'
 import { stampAfter } from './resume.ts'
 import { stateOf } from './state.ts'
 import { RANK, rankOf } from './versions.ts'
@@ -27,7 +27,11 @@ export function mayAffectOthers(resource: Resource): boolean {
   return typeOf(resource) === 'AllergyIntolerance' && isActive(resource)
 }
 
-/** `written` are current versions in the view. A second call changes nothing. */
+/**
+ * Returns the versions that follow from FHIR writes: an allergy ends a "no known allergy", and a
+ * cancelled order or report takes its results along. `written` are current versions in the view. A
+ * second call changes nothing.
+ */
 export async function settleWritten(
   written: readonly Resource[],
   view: ChartView,
@@ -36,7 +40,7 @@ export async function settleWritten(
   const causes = groupBy(written.filter(mayAffectOthers), typeOf)
   if (causes.get('AllergyIntolerance')) await endDenials(draft, [])
   const { resources, warnings } = draft.finish()
-  const cancelled = await cancel(
+  const cancelled = await cancelDependents(
     draft,
     causes.get('ServiceRequest'),
     causes.get('DiagnosticReport'),
@@ -44,7 +48,8 @@ export async function settleWritten(
   return { resources: [...resources, ...cancelled], unchanged: [], warnings }
 }
 
-async function cancel(
+/** Returns the withdrawn versions of the reports and results under these orders and reports. */
+async function cancelDependents(
   draft: ChartDraft,
   orders: readonly Resource[] = [],
   reports: readonly Resource[] = [],
@@ -52,6 +57,7 @@ async function cancel(
   if (orders.length + reports.length === 0) return []
   const all = await draft.view.all('DiagnosticReport')
   const changed = new Map<string, Resource>()
+  // Each withdrawn report, with the written resource that caused it. The loops below extend it.
   const causes = new Map(reports.map((each) => [each, each]))
   const withdraw = (each: Resource, cause: Resource): void => {
     if (changed.has(nameOf(each)) || isVoid(each) || isIssuedAfter(each, cause)) return
@@ -60,34 +66,37 @@ async function cancel(
     changed.set(nameOf(each), withStatus(each, isError ? 'entered-in-error' : cause['status']))
   }
   for (const order of orders) {
-    for (const each of await findOfOrder(draft, 'DiagnosticReport', order)) withdraw(each, order)
+    for (const each of await findByOrder(draft, 'DiagnosticReport', order)) withdraw(each, order)
     for (const each of all) {
       const [only, other] = await draft.get('ServiceRequest', citedIds(each, 'basedOn'))
       if (only && !other && idOf(only) === idOf(order)) withdraw(each, order)
     }
   }
-  const found: [Resource, Resource][] = []
+  const listed: { result: Resource; cause: Resource }[] = []
   for (const [report, cause] of causes) {
-    for (const each of await membersOf(draft, report)) withdraw(each, cause)
+    for (const each of await findMembers(draft, report)) withdraw(each, cause)
     // A cancellation often leaves the list out.
     const listing = report['result'] ? report : await draft.view.previous?.(nameOf(report))
     for (const each of await draft.get('Observation', citedIds(listing ?? {}, 'result')))
-      found.push([each, cause])
+      listed.push({ result: each, cause })
   }
   // A report that replaces a wrong one may list the same results.
   const valid = all.filter((each) => !isVoid(each) && !changed.has(nameOf(each)))
   const settled = new Set(valid.flatMap((each) => citedIds(each, 'result')))
-  for (const [result, cause] of found) {
+  for (const { result, cause } of listed) {
     if (settled.has(idOf(result))) continue
     settled.add(idOf(result))
     withdraw(result, cause)
     for (const each of await draft.get('Observation', citedIds(result, 'hasMember')))
-      found.push([each, cause])
+      listed.push({ result: each, cause })
   }
   return [...changed.values()]
 }
 
-/** The `issued` of a cancelled report is often still that of its first version. */
+/**
+ * Whether a record is newer than the cancellation, which then spares it. The `issued` of a
+ * cancelled report is often still that of its first version.
+ */
 function isIssuedAfter(dependent: Resource, cause: Resource): boolean {
   const timeOf = (each: Resource): number => msOf(textAt(each, 'meta.lastUpdated', 'issued')) ?? NaN
   const issued = (each: Resource): number => msOf(textAt(each, 'issued')) ?? NaN

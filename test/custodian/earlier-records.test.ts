@@ -5,7 +5,8 @@ import t from 'tap'
 import { APPLICATION_SYSTEM } from '../../clinical/origin.ts'
 import { readChart, readRows } from '../../contracts/charts/read.ts'
 import { CurrentChart } from '../../institution/updates/current-chart.ts'
-import { draftUpdate, plan } from '../../institution/updates/drafts.ts'
+import { draftUpdate } from '../../institution/updates/drafts.ts'
+import { planResources } from '../../institution/updates/plan-resources.ts'
 import { WorkingView } from '../../institution/updates/working-view.ts'
 import { resourceEntry, taggerOf } from '../../institution/charts/resource-entry.ts'
 import { keyTagsOf } from '../../institution/charts/tagged-chart.ts'
@@ -46,7 +47,7 @@ class Released extends ConsentWorld {
     super()
     this.resources = resources
     const patient = resources.find(({ resourceType }) => resourceType === 'Patient')
-    const entries = plan(resources, urnOf, urnOf(patient), labeller).map((each, at) => {
+    const entries = planResources(resources, urnOf, urnOf(patient), labeller).map((each, at) => {
       const confidentiality = isRestricted(resources[at]) ? 'R' : 'N'
       const draft = { ...each, confidentiality, moreTags: keyTagsOf(resources[at]) }
       const entry = resourceEntry(draft, { tagOf: taggerOf(tags), resolve: () => undefined })
@@ -79,7 +80,9 @@ class Released extends ConsentWorld {
     const client = { nowMs: () => 0, signer: () => ({ id: new Uint8Array(32) }) }
     const chart = { log: this.log, parts: { client, door: {} }, find: () => ({ packed: [] }) }
     const patient = resources.find(({ resourceType }) => resourceType === 'Patient')
-    const sent = plan(resources, urnOf, urnOf(patient), labeller).map((resource) => ({ resource }))
+    const sent = planResources(resources, urnOf, urnOf(patient), labeller).map((resource) => ({
+      resource,
+    }))
     const barred = await findBarred(chart, { subject: this.patient.account, tags }, sent)
     return [...barred.keys()].map(({ resource }) => resource.resourceType).sort()
   }

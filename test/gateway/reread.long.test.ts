@@ -11,7 +11,7 @@ import { compileDirective } from '../../client/directives/choices.ts'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { openKeyReader } from '../../custodian/stores/read-keys.ts'
 import { openChart } from '../../institution/updates/apply-updates.ts'
-import { plan } from '../../institution/updates/drafts.ts'
+import { planResources } from '../../institution/updates/plan-resources.ts'
 import { rereadPatient } from '../../custodian/updates/reread/reread.ts'
 import { IMPORTER } from '../../institution/charts/record-lookup.ts'
 import { levelOf } from '../../institution/charts/stored-chart.ts'
@@ -64,7 +64,7 @@ async function storeReleased(name, account, labels = labeller) {
     subject = account ?? (await resolvePatient(hospital, convert(input))).account
     if (resources[0].resourceType === 'Patient') patients.set(toHex(subject), resources.shift())
     const all = [patients.get(toHex(subject)), ...resources]
-    const drafts = plan(all, ({ id }) => `urn:uuid:${id}`, `urn:uuid:${all[0].id}`, labels)
+    const drafts = planResources(all, ({ id }) => `urn:uuid:${id}`, `urn:uuid:${all[0].id}`, labels)
     const run = runOf()
     await run.storePacks(
       (await openChart(run, subject)).route,

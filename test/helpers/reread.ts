@@ -22,7 +22,7 @@ export const releasedFeed = (name: string) =>
 export const resourcesIn = (chart: MemoryChart) =>
   Array.from(chart.records.values(), ({ text }) => JSON.parse(text))
 
-export async function rereadInMemory(chart: MemoryChart, senders = [], held = new Map()) {
+export async function rereadInMemory(chart: MemoryChart, senders = [], alreadyHeld = new Map()) {
   const resources = Array.from(chart.records.values(), ({ text }) => parseWithDecimals(text))
   const stored = new Map(resources.map((each) => [each.id, each]))
   const originals = resources.filter(isOriginal).map((resource) => {
@@ -30,7 +30,11 @@ export async function rereadInMemory(chart: MemoryChart, senders = [], held = ne
     if (typeof conversion === 'string') throw new Error(conversion)
     return { resource, conversion, accounts: ['hers'] }
   })
-  const corrections = findCorrections(await replay(originals, stored), stored, held)
+  const { corrections, held } = findCorrections(
+    await replay(originals, stored),
+    stored,
+    alreadyHeld,
+  )
   for (const [id, { resource }] of corrections) stored.set(id, resource)
   // All are stored again, which keeps the originals in their order.
   chart.store([...stored.values()])

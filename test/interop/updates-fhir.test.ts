@@ -2,9 +2,9 @@
 import t from 'tap'
 import { resourceEntry, taggerOf } from '../../institution/charts/resource-entry.ts'
 import { CurrentChart } from '../../institution/updates/current-chart.ts'
-import { plan } from '../../institution/updates/drafts.ts'
+import { planResources } from '../../institution/updates/plan-resources.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
-import { resume } from '../../interop/updates/resume.ts'
+import { restoreUpdateState } from '../../interop/updates/resume.ts'
 import { settleWritten } from '../../interop/updates/written.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import { adt, at, lines, order, oru, result } from '../helpers/feed-messages.ts'
@@ -33,7 +33,7 @@ async function write(t, chart, ...resources) {
 
 function replace(t, chart, type, fields) {
   const [stored] = chart.list(type)
-  return write(t, chart, resume({ ...stored, id: 'f00d', meta: {}, ...fields }, stored))
+  return write(t, chart, restoreUpdateState({ ...stored, id: 'f00d', meta: {}, ...fields }, stored))
 }
 
 t.test('a cancelled report takes its results, but not later or shared ones', async (t) => {
@@ -116,7 +116,7 @@ t.test("a record that is changed without its bundle keeps its author's tag", asy
   const id = crypto.randomUUID()
   const tags = createTagDictionary(new Uint8Array(32))
   const stored = observation('a', { performer: [{ reference: `urn:uuid:${id}` }] })
-  const [planned] = plan([stored], () => 'Observation/a', 'Patient/p', createLabeller())
+  const [planned] = planResources([stored], () => 'Observation/a', 'Patient/p', createLabeller())
   const tagsWith = (resolve) => resourceEntry(planned, { tagOf: taggerOf(tags), resolve }).tags
   const first = tagsWith(() => `Practitioner/${id}`)
   const labels = { tags: first, indexes: [[...first.keys()]] }

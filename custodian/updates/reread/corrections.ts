@@ -5,13 +5,14 @@ import { textAt, textsAt, valuesAt } from '../../../clinical/json.ts'
 import { asObject } from '../../../interop/fhir/json.ts'
 import { codeOf, idOf, statusConcept, typeOf } from '../../../interop/updates/elements.ts'
 import { isFixed } from '../../../interop/updates/keys.ts'
-import { factsOf, isActive } from '../../../interop/updates/lists.ts'
-import { ALL_FIELDS, stampOf } from '../../../interop/updates/merge.ts'
+import { describeAllergy, isActive } from '../../../interop/updates/lists.ts'
+import { ALL_FIELDS, lastWriterStamp } from '../../../interop/updates/merge.ts'
 import { stateOf, withState } from '../../../interop/updates/state.ts'
 import type { Resource } from '../../../interop/updates/view.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
-import { listOf, type Original, type Replay } from './replay.ts'
+import { listedRecordIds, type Original, type Replay } from './replay.ts'
 
+/** Why a record is left as it is, although its originals now give something else. */
 export const LEFT_REASONS = {
   edited: 'it, or a record that came with it, was changed by another route',
   incomplete: 'an original is missing, partial or unreadable',
@@ -29,7 +30,7 @@ export interface Correction {
   readonly resource: Resource
   readonly originals: readonly Original[]
   /** The ids of the records with which it may have exchanged content. */
-  readonly kin: readonly string[]
+  readonly relatedIds: readonly string[]
 }
 
 const VERIFICATIONS = new Map([
@@ -48,67 +49,122 @@ export const statusOf = (resource: Resource | undefined): string =>
 
 /** The elements that differ. The rules' own notes and the order of a list are no difference. */
 export function differences(a: Resource = {}, b: Resource = {}): string[] {
-  const contentOf = (resource: Resource, name: string): unknown =>
-    name === 'meta'
-      ? [valuesAt(resource, 'meta.tag'), stateOf(a) && stateOf(b) && stateOf(resource)!.group]
-      : new Set(valuesAt(resource, name))
+  const bothHaveState = stateOf(a) !== undefined && stateOf(b) !== undefined
+  const contentOf = (resource: Resource, name: string): unknown => {
+    if (name !== 'meta') return new Set(valuesAt(resource, name))
+    const group = bothHaveState ? stateOf(resource)!.group : undefined
+    return { tags: valuesAt(resource, 'meta.tag'), group }
+  }
   return Object.keys({ ...a, ...b }).filter(
     (name) => !isDeepStrictEqual(contentOf(a, name), contentOf(b, name)),
   )
 }
 
-/** Adds to `held` the records that cannot change without one that is held already. All go by id. */
+type StoredById = ReadonlyMap<string, Resource>
+/** The records that must stay as they are, by id. */
+export type HeldRecords = ReadonlyMap<string, LeftReason>
+
+/**
+ * How the records that an original gives today differ from those that it listed when it was stored.
+ */
+interface ListChange {
+  readonly original: Original
+  /** The ids on either list. */
+  readonly ids: readonly string[]
+  readonly added: readonly string[]
+  /** The ids on only one of the lists. */
+  readonly moved: readonly string[]
+}
+
+/** Returns the corrections by record id, and all records that must stay as they are. */
 export function findCorrections(
-  { made, lists }: Replay,
-  stored: ReadonlyMap<string, Resource>,
-  held: Map<string, LeftReason>,
-): Map<string, Correction> {
-  const messages = [...lists].map(([original, now]) => {
-    const before = new Set(listOf(original.resource))
-    const added = [...new Set(now)].filter((id) => !before.has(id))
-    const dropped = [...before].filter((id) => !now.includes(id))
-    return { original, added, moved: [...added, ...dropped], ids: [...before, ...added] }
-  })
+  replayed: Replay,
+  stored: StoredById,
+  alreadyHeld: HeldRecords,
+): { corrections: Map<string, Correction>; held: HeldRecords } {
+  const messages = [...replayed.lists].map(([original, now]) => compareLists(original, now))
+  const unsafe = holdUnsafeRecords(messages, replayed, stored, alreadyHeld)
+  const held = holdDependentRecords(messages, unsafe)
+  const corrections = correctRecords(messages, replayed, stored, held)
+  // An original must close with its new records too.
+  for (const { original, added } of messages) {
+    const due = added.filter((id) => !held.has(id) && (stored.has(id) || corrections.has(id)))
+    if (due.length > 0) corrections.set(idOf(original.resource), linkOriginal(original, due))
+  }
+  return { corrections, held }
+}
+
+function compareLists(original: Original, now: readonly string[]): ListChange {
+  const before = new Set(listedRecordIds(original.resource))
+  const added = [...new Set(now)].filter((id) => !before.has(id))
+  const dropped = [...before].filter((id) => !now.includes(id))
+  return { original, added, moved: [...added, ...dropped], ids: [...before, ...added] }
+}
+
+/**
+ * Adds the records that are gone, were stored under another `snapshots` setting, or span a merge.
+ */
+function holdUnsafeRecords(
+  messages: readonly ListChange[],
+  { made }: Replay,
+  stored: StoredById,
+  alreadyHeld: HeldRecords,
+): HeldRecords {
+  const held = new Map(alreadyHeld)
   for (const { original, ids, added } of messages) {
     for (const id of ids.filter((each) => !held.has(each))) {
       const versions = [stored.get(id), made.get(id)?.resource].filter(stateOf)
+      const snapshots = versions.filter((each) => lastWriterStamp(each!, ALL_FIELDS))
       if (!stored.has(id) && !added.includes(id)) held.set(id, 'closed')
-      else if (new Set(versions.map((each) => !stampOf(each!, ALL_FIELDS))).size > 1)
-        held.set(id, 'settings')
+      else if (snapshots.length > 0 && snapshots.length < versions.length) held.set(id, 'settings')
       // An unmerge must find each account's records whole.
       else if (original.accounts.length > 1 && added.includes(id) && stored.has(id))
         held.set(id, 'unclear')
     }
   }
-  // Where a message now gives other records, content passes between them, so all change or none.
-  const kept = new Set([...held].flatMap(([id, why]) => (why === 'refused' ? [] : id)))
-  for (let count = -1; count < kept.size;) {
-    count = kept.size
+  return held
+}
+
+/**
+ * Adds the records that cannot change without a held one. Where a message now gives other records,
+ * content passes between them, so all change or none. A refused record is held only in that case.
+ */
+function holdDependentRecords(messages: readonly ListChange[], unsafe: HeldRecords): HeldRecords {
+  const reasons = new Map(unsafe)
+  const heldIds = new Set([...unsafe.keys()].filter((id) => unsafe.get(id) !== 'refused'))
+  let countBefore: number
+  do {
+    countBefore = heldIds.size
     for (const { ids, original } of messages.filter(({ moved }) => moved.length > 0)) {
-      const why = [...ids, idOf(original.resource)].map((id) => held.get(id)).find(Boolean)
-      for (const id of why ? ids : []) {
-        kept.add(id)
-        held.set(id, held.get(id) ?? why!)
+      const reason = [...ids, idOf(original.resource)].map((id) => reasons.get(id)).find(Boolean)
+      if (reason === undefined) continue
+      for (const id of ids) {
+        heldIds.add(id)
+        if (!reasons.has(id)) reasons.set(id, reason)
       }
     }
-  }
-  for (const id of held.keys()) if (!kept.has(id)) held.delete(id)
+  } while (heldIds.size > countBefore)
+  return new Map([...reasons].filter(([id]) => heldIds.has(id)))
+}
 
+/** Adds, updates or supersedes each record that differs from its replay and is not held. */
+function correctRecords(
+  messages: readonly ListChange[],
+  { made }: Replay,
+  stored: StoredById,
+  held: HeldRecords,
+): Map<string, Correction> {
   const sources = groupBy(
     messages.flatMap((message) => message.ids.map((id) => ({ id, ...message }))),
     ({ id }) => id,
   )
   const codesOf = (id: string): string[] =>
-    [stored.get(id) ?? [], made.get(id)?.resource ?? []]
-      .flat()
-      .flatMap((each) =>
-        [codeOf(each), ...textsAt(each, 'component.code.coding.code')].map(
-          (code) => typeOf(each) + code,
-        ),
-      )
+    [stored.get(id), made.get(id)?.resource]
+      .filter((each) => each !== undefined)
+      .flatMap(typedCodes)
   const corrections = new Map<string, Correction>()
   for (const id of new Set([...made.keys(), ...sources.keys()])) {
-    if (kept.has(id)) continue
+    if (held.has(id)) continue
     const before = stored.get(id)
     const now = made.get(id)
     const resource = now ? withLabelsOf(before, now.resource) : superseded(before!)
@@ -116,31 +172,39 @@ export function findCorrections(
     if (isOutdatedDenial(resource, before, stored)) continue
     const from = sources.get(id) ?? []
     const codes = codesOf(id)
-    const kin = [
-      ...new Set(from.flatMap(({ ids, moved }) => (moved.includes(id) ? ids : moved))),
-    ].filter((other) => other !== id && codesOf(other).some((code) => codes.includes(code)))
+    const exchanged = new Set(from.flatMap(({ ids, moved }) => (moved.includes(id) ? ids : moved)))
+    const relatedIds = [...exchanged].filter(
+      (other) => other !== id && codesOf(other).some((code) => codes.includes(code)),
+    )
     const originals = from.length > 0 ? from.map(({ original }) => original) : [now!.first]
     const action = before ? 'update' : 'add'
-    corrections.set(id, { action: now ? action : 'supersede', resource, originals, kin })
-  }
-  // An original must close with its new records too.
-  for (const { original, added } of messages) {
-    const due = added.filter((id) => !kept.has(id) && (stored.has(id) || corrections.has(id)))
-    if (due.length === 0) continue
-    const related = [
-      ...valuesAt(original.resource, 'context.related'),
-      ...due.map((id) => ({ reference: `urn:uuid:${id}` })),
-    ]
-    const resource = {
-      ...original.resource,
-      context: { ...asObject(original.resource['context']), related },
-    }
-    corrections.set(idOf(resource), { action: 'link', resource, originals: [original], kin: [] })
+    corrections.set(id, { action: now ? action : 'supersede', resource, originals, relatedIds })
   }
   return corrections
 }
 
-/** The allergy that contradicts a "no known allergy" may have come by another route. */
+function typedCodes(resource: Resource): string[] {
+  const codes = [codeOf(resource), ...textsAt(resource, 'component.code.coding.code')]
+  return codes.map((code) => typeOf(resource) + code)
+}
+
+/** Makes an original list further records. */
+function linkOriginal(original: Original, ids: readonly string[]): Correction {
+  const related = [
+    ...valuesAt(original.resource, 'context.related'),
+    ...ids.map((id) => ({ reference: `urn:uuid:${id}` })),
+  ]
+  const resource = {
+    ...original.resource,
+    context: { ...asObject(original.resource['context']), related },
+  }
+  return { action: 'link', resource, originals: [original], relatedIds: [] }
+}
+
+/**
+ * Whether the replay would revive a "no known allergy". The allergy that contradicts it may have
+ * come by another route.
+ */
 function isOutdatedDenial(
   now: Resource,
   before: Resource | undefined,
@@ -148,7 +212,7 @@ function isOutdatedDenial(
 ): boolean {
   const isAllergy = (each: Resource): boolean =>
     typeOf(each) === 'AllergyIntolerance' && isActive(each)
-  if (!isAllergy(now) || !deniedBy(factsOf(now))) return false
+  if (!isAllergy(now) || !deniedBy(describeAllergy(now))) return false
   return before ? !isActive(before) : [...stored.values()].some(isAllergy)
 }
 

@@ -19,6 +19,7 @@ export interface Settings {
   readonly clients: ReadonlyMap<string, string>
 }
 
+/** Returns today's conversion of an original, or the reason why it cannot be trusted. */
 export function convertAgain(
   original: Resource,
   { writer = '', writerAccount }: Authorship,
@@ -35,13 +36,14 @@ export function convertAgain(
       : convertMessage(bytes, senders, { client, isCheck: true, asDocument }).conversions[0]!
   try {
     const conversion = convert(clients.get(writer))
-    // A file has no client.
+    // If the delivering client is unknown, every client's settings must agree. A file has no
+    // client.
     const possible =
       writerAccount && !clients.has(writer) ? senders.map(({ client }) => client) : []
     for (const client of new Set(possible.filter(Boolean)))
       if (!isEqual(effectOf(convert(client)), effectOf(conversion))) return 'client'
 
-    // These show another time zone, and a code that the sender's table has lost.
+    // Another date shows a changed time zone, and a missing code a changed table of the sender.
     const today = resourcesOf(conversion).at(-1)
     const codes = new Set(textsAt(today, 'context.event.coding.code'))
     const hasCodes = textsAt(original, 'context.event.coding.code').every((code) => codes.has(code))
@@ -53,6 +55,7 @@ export function convertAgain(
   }
 }
 
+/** The parts of a conversion that affect the chart, for comparison. */
 const effectOf = ({ bundle, hints = new Map(), sender }: Conversion): unknown[] => [
   Buffer.from(bundle).toString(),
   [...hints],

@@ -1,5 +1,6 @@
 /** Applies a patient's originals to an empty chart in memory, and gives the result the stored ids. */
 import { valuesAt } from '../../../clinical/json.ts'
+import { subjectOf, withSubject } from '../../../institution/updates/plan-resources.ts'
 import type { Conversion } from '../../../interop/conversion.ts'
 import { parseWithDecimals } from '../../../interop/fhir/decimals.ts'
 import { applyUpdate } from '../../../interop/updates/apply.ts'
@@ -9,7 +10,6 @@ import { keysOf, stillHasKey } from '../../../interop/updates/keys.ts'
 import { digestOf } from '../../../interop/updates/state.ts'
 import type { ChartView, Resource } from '../../../interop/updates/view.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
-import { subjectOf, withSubject } from '../../../institution/updates/drafts.ts'
 
 export interface Original {
   readonly resource: Resource
@@ -19,13 +19,14 @@ export interface Original {
 }
 
 export interface Replay {
-  /** By id, each with the original that began it. */
+  /** The replayed records by id, each with the original that began it. */
   readonly made: Map<string, { readonly resource: Resource; readonly first: Original }>
   /** The ids of the records that each original gives today. */
   readonly lists: Map<Original, string[]>
 }
 
-export const listOf = (original: Resource): string[] =>
+/** Lists the ids of the records that an original was made into. */
+export const listedRecordIds = (original: Resource): string[] =>
   ['context.related', 'context.encounter'].flatMap((path) => citedIds(original, path))
 
 /** What shows that two records of one original are the same, strongest first. */
@@ -37,59 +38,82 @@ const LIKENESSES: readonly ((resource: Resource) => unknown)[] = [
 ]
 const ID_OR_DIGEST = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|\b\d{16,25}\b/g
 
-/** `stored` has the current records by id. */
+/** Applies the originals in order. `stored` has the current records by id. */
 export async function replay(
   originals: readonly Original[],
   stored: ReadonlyMap<string, Resource>,
 ): Promise<Replay> {
-  const { made, lists }: Replay = { made: new Map(), lists: new Map() }
+  const made: Replay['made'] = new Map()
+  const lists: Replay['lists'] = new Map()
   const index = new Map<string, Set<string>>()
   for (const original of originals) {
-    const visible = (ids: Iterable<string> = []): Resource[] =>
-      [...ids]
-        .flatMap((id) => made.get(id) ?? [])
-        .filter(({ first }) => original.accounts.includes(first.accounts[0]!))
-        .map(({ resource }) => resource)
-    const view: ChartView = {
-      get: async (reference) => visible(reference.split('/').slice(1))[0],
-      all: async (type) => visible(index.get(type)),
-      find: async (type, key, limit = Infinity) =>
-        visible(index.get(`${type} ${key}`))
-          .slice(-limit)
-          .filter((each) => stillHasKey(each, key)),
-    }
+    const view = createView(made, index, original.accounts)
     const { resources, unchanged } = await applyUpdate(original.conversion, view)
     const bundle: unknown = JSON.parse(Buffer.from(original.conversion.bundle).toString())
-    const own = valuesAt(bundle, 'entry.resource.id').at(-1)
-    lists.set(original, listOf([...resources, ...unchanged].find(({ id }) => id === own)!))
-    for (const each of resources.filter(({ id }) => id !== own)) {
+    const originalId = valuesAt(bundle, 'entry.resource.id').at(-1)
+    const replayedOriginal = [...resources, ...unchanged].find(({ id }) => id === originalId)!
+    lists.set(original, listedRecordIds(replayedOriginal))
+    for (const each of resources.filter(({ id }) => id !== originalId)) {
       const resource = parseWithDecimals(JSON.stringify(each)) as Resource
       const id = idOf(resource)
       const type = typeOf(resource)
       made.set(id, { first: original, ...made.get(id), resource })
       for (const term of [type, ...keysOf(resource).map((key) => `${type} ${key}`)]) {
-        index.get(term)?.delete(id)
-        index.set(term, (index.get(term) ?? new Set<string>()).add(id))
+        const ids = index.get(term) ?? new Set<string>()
+        // Adding the id anew moves it to the end, where the newest belongs.
+        ids.delete(id)
+        ids.add(id)
+        index.set(term, ids)
       }
     }
   }
-  return renamed({ made, lists }, stored)
+  return withStoredIds({ made, lists }, stored)
 }
 
-/** An id can depend on the content, as in C-CDA, or on what else the chart had at the time. */
-function storedIds({ made, lists }: Replay, stored: ReadonlyMap<string, Resource>) {
+/**
+ * Shows the rules the replayed records of some accounts. `index` has their ids by type and by key.
+ */
+function createView(
+  made: Replay['made'],
+  index: ReadonlyMap<string, ReadonlySet<string>>,
+  accounts: readonly string[],
+): ChartView {
+  const visible = (ids: Iterable<string> = []): Resource[] =>
+    [...ids]
+      .flatMap((id) => made.get(id) ?? [])
+      .filter(({ first }) => accounts.includes(first.accounts[0]!))
+      .map(({ resource }) => resource)
+  return {
+    get: async (reference) => visible(reference.split('/').slice(1))[0],
+    all: async (type) => visible(index.get(type)),
+    find: async (type, key, limit = Infinity) =>
+      visible(index.get(`${type} ${key}`))
+        .slice(-limit)
+        .filter((each) => stillHasKey(each, key)),
+  }
+}
+
+/**
+ * Maps replayed ids to stored ones. They may differ, since an id can depend on the content, as in
+ * C-CDA, or on what else the chart had at the time.
+ */
+function matchStoredIds(
+  { made, lists }: Replay,
+  stored: ReadonlyMap<string, Resource>,
+): Map<string, string> {
   const ids = new Map<string, string>()
   const taken = new Set<string>()
   for (const likeness of LIKENESSES) {
     const keyOf = (each: Resource): string => JSON.stringify([typeOf(each), likeness(each)])
     for (const [original, list] of lists) {
-      const free = [...new Set(listOf(original.resource))].filter((id) => !taken.has(id))
+      const free = [...new Set(listedRecordIds(original.resource))].filter((id) => !taken.has(id))
       const candidates = groupBy(
         free.flatMap<Resource>((id) => stored.get(id) ?? []),
         keyOf,
       )
       for (const id of list) {
-        const same = !ids.has(id) && candidates.get(keyOf(made.get(id)!.resource))?.shift()
+        if (ids.has(id)) continue
+        const same = candidates.get(keyOf(made.get(id)!.resource))?.shift()
         if (!same) continue
         ids.set(id, idOf(same))
         taken.add(idOf(same))
@@ -98,16 +122,17 @@ function storedIds({ made, lists }: Replay, stored: ReadonlyMap<string, Resource
   }
   // A further record must not have the id of one that another original has made.
   const listed = new Set([...lists.values()].flat())
-  const used = new Set([...lists.keys()].flatMap(({ resource }) => listOf(resource)))
+  const used = new Set([...lists.keys()].flatMap(({ resource }) => listedRecordIds(resource)))
   for (const id of listed)
     if (!ids.has(id) && used.has(id) && stored.has(id))
       ids.set(id, digestOf(id).slice(-8) + id.slice(8))
   return ids
 }
 
-function renamed(replayed: Replay, stored: ReadonlyMap<string, Resource>): Replay {
+/** Rewrites a replay with the stored ids and subjects, and without its Patients. */
+function withStoredIds(replayed: Replay, stored: ReadonlyMap<string, Resource>): Replay {
   const names = new Map<string, string>()
-  for (const [from, to] of storedIds(replayed, stored)) {
+  for (const [from, to] of matchStoredIds(replayed, stored)) {
     if (from === to) continue
     names.set(from, to)
     // The state of a result names its report and its rival in this way.

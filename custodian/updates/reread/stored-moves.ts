@@ -10,7 +10,7 @@ import { typeOf } from '../../../interop/updates/elements.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { VisitRecords } from '../../../institution/updates/visit-records.ts'
 import {
-  findNewHome,
+  findVisitDestination,
   isSameVisit,
   readMoves,
   visitName,
@@ -18,7 +18,10 @@ import {
 import { statusOf } from './corrections.ts'
 import { rereadPatient, type Rereading } from './reread.ts'
 
-/** With the accounts that its visits leave. Undefined if the feed would hold it for review. */
+/**
+ * Returns an A45 with the accounts that its visits leave. Undefined if the feed would hold it for
+ * review.
+ */
 export async function confirmMove(
   { parts, subject }: Rereading,
   conversion: Conversion,
@@ -36,7 +39,10 @@ export async function confirmMove(
   }
 }
 
-/** Returns each of its moves that is not done yet. `job.subject` is the right patient. */
+/**
+ * Carries out or previews the moves of an A45 that are not done yet, and describes each.
+ * `job.subject` is the right patient.
+ */
 export async function finishMoves(job: Rereading, conversion: Conversion) {
   const { parts, labeller, isPreview } = job
   const found = []
@@ -48,15 +54,17 @@ export async function finishMoves(job: Rereading, conversion: Conversion) {
     const isBegun = (await readMoves(parts, [from])).some(
       ({ message, visit }) => message === conversion.digest && isSameVisit(visit, name),
     )
-    if (isBegun && (members.size === 0 || !(await findNewHome(parts, from, name)))) continue
+    const isDone =
+      isBegun && (members.size === 0 || !(await findVisitDestination(parts, from, name)))
+    if (isDone) continue
     // Staff used to cancel such a visit and send it again. Moving would bring the cancellation along.
     const isCancelled = [...members].some(
       ({ resource }) =>
         typeOf(resource) === 'Encounter' && /cancelled|error/.test(statusOf(resource)),
     )
-    const asker = { ...job, labelling: optionsOf(labeller) }
+    const caller = { ...job, labelling: optionsOf(labeller) }
     const warnings =
-      isPreview || isCancelled ? [] : await moveVisits(asker, { ...conversion, moves: [move] })
+      isPreview || isCancelled ? [] : await moveVisits(caller, { ...conversion, moves: [move] })
     found.push({ from: toHex(from), records: members.size, isCancelled, warnings })
   }
   return found

@@ -17,53 +17,98 @@ import { hasTag } from '../../../primitives/calls/record-links.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
 import { readEntries, type ReadParts } from '../../../institution/charts/read-entries.ts'
 import type { CurrentChart } from '../../../institution/updates/current-chart.ts'
-import type { Stored } from '../../../institution/updates/visit-records.ts'
+import type { RecordInChart } from '../../../institution/updates/visit-records.ts'
 import { nameOf } from '../../../institution/updates/working-view.ts'
 import type { LeftReason } from './corrections.ts'
 import { convertAgain, type Settings } from './originals.ts'
-import { listOf, type Original } from './replay.ts'
+import { listedRecordIds, type Original } from './replay.ts'
 import { sentTimeMs } from '../../../institution/updates/shared-pack.ts'
 
 /** Marks the versions that a rereading wrote. They come without an original. */
 export const REREAD = keyed('reread')
 /** A message reaches merged accounts first, and its original follows within this time. */
 const FOLLOWS_WITHIN_MS = 60_000n
-/** These once made no record, so only its tag shows that one is gone. It may have been a cancellation. */
+/**
+ * The messages of which earlier releases made no record. Only its tag shows that such a message is
+ * gone, and it may have been a cancellation.
+ */
 const ONCE_UNCHARTED = new Map([
   ['SIU', 'S12 S13 S14 S15 S16 S17 S26'],
   ['PPR', 'PC1 PC2 PC3'],
 ])
 
 export type RereadParts = Pick<Institution, 'client' | 'door' | 'member'> & ReadParts & Settings
-export type Arrived = Original & Stored & { readonly by: Authorship }
+/** A stored original, with its author and today's conversion. */
+export type Arrived = Original & RecordInChart & { readonly by: Authorship }
 
 const importOf = ({ pack }: ChartEntry): string => toHex(pack.import)
-const accountOf = ({ chart }: Stored): string => toHex(chart.scope.subject)
+const accountOf = ({ chart }: RecordInChart): string => toHex(chart.scope.subject)
 /** The version with which an original made its records, or else its first. */
-const arrivalOf = ({ chart, entry: { history } }: Stored): ChartEntry =>
+const arrivalOf = ({ chart, entry: { history } }: RecordInChart): ChartEntry =>
   history.find((version) => !chart.isDocumentOnly(version)) ?? history[0]!
-/** A patch may have changed what an original says, or the tag that tells its sender's scopes. */
-const isEdited = ({ chart, entry: { history } }: Stored): boolean =>
+/**
+ * Whether a FHIR write has changed an original. A patch may have changed what an original says, or
+ * the tag that tells its sender's scopes.
+ */
+const isEdited = ({ chart, entry: { history } }: RecordInChart): boolean =>
   history.some((each) => each.version > 1 && !chart.isMerged(each))
-const storedMs = (record: Stored, version = arrivalOf(record)): bigint =>
+const storedMs = (record: RecordInChart, version = arrivalOf(record)): bigint =>
   record.chart.stored.log.rows[version.position]!.timeMs
-const sentMs = ({ resource }: Stored): number => sentTimeMs(resource)
+const sentMs = ({ resource }: RecordInChart): number => sentTimeMs(resource)
 
-/** A pack hides the order of its entries, so the messages of one import go by their own times. */
-export function byArrival(a: Stored, b: Stored): number {
+/**
+ * Orders originals by their arrival. A pack hides the order of its entries, so the messages of one
+ * import go by their own times.
+ */
+export function byArrival(a: RecordInChart, b: RecordInChart): number {
   const one = arrivalOf(a)
   const other = arrivalOf(b)
   if (importOf(one) === importOf(other)) return sentMs(a) - sentMs(b)
   return Number(storedMs(a) - storedMs(b)) || one.position - other.position
 }
 
-export async function readPatient(parts: RereadParts, charts: readonly CurrentChart[]) {
-  const records = new Map<string, Stored>()
+interface StoredPatient {
+  /** By the converter's id, or else by record id. */
+  readonly records: Map<string, RecordInChart>
+  /** Those that can be replayed, in the order of their arrival. */
+  readonly originals: Arrived[]
+  /** The records that must stay as they are. */
+  readonly held: Map<string, LeftReason>
+}
+
+export async function readPatient(
+  parts: RereadParts,
+  charts: readonly CurrentChart[],
+): Promise<StoredPatient> {
+  const { records, originals, held } = await openRecords(parts, charts)
+  const traceVersions = createTracer(originals)
+  const refused = await refusedTags(parts, charts[0]!.scope.subject)
+  for (const [id, each] of records) {
+    if (held.has(id) || !originOf(each.resource)) continue
+    const trace = isFixed(each.resource) ? undefined : traceVersions(each)
+    for (const original of trace?.fromOtherAccounts ?? []) original.accounts.push(accountOf(each))
+    if (trace?.gap) held.set(id, trace.gap)
+    else if (isRefused(each, refused)) held.set(id, 'refused')
+  }
+  const mayBeCancelled = [
+    ...findBesideMissing(originals, charts),
+    ...findBesideDocuments(originals),
+  ]
+  for (const { resource } of mayBeCancelled) held.set(idOf(resource), 'incomplete')
+  return { records, originals, held }
+}
+
+/** Opens every current record, and converts the originals among them again. */
+async function openRecords(
+  parts: RereadParts,
+  charts: readonly CurrentChart[],
+): Promise<StoredPatient> {
+  const records = new Map<string, RecordInChart>()
   const held = new Map<string, LeftReason>()
   const originals: Arrived[] = []
   for (const chart of charts) {
     const found = await chart.read(newest([chart.stored.log.chart.entries], Infinity))
-    const firsts = new Map<ChartEntry, Stored>()
+    const firsts = new Map<ChartEntry, RecordInChart>()
     for (const each of found.map((current) => ({ ...current, chart }))) {
       const id = originOf(each.resource) ? idOf(each.resource) : toHex(each.record)
       if (records.has(id) && !isFixed(each.resource)) held.set(id, 'unclear')
@@ -75,27 +120,28 @@ export async function readPatient(parts: RereadParts, charts: readonly CurrentCh
       const { resource } = original
       const conversion = isEdited(original) ? 'edited' : convertAgain(resource, by, parts)
       if (typeof conversion === 'string')
-        for (const id of [idOf(resource), ...listOf(resource)]) held.set(id, conversion)
+        for (const id of [idOf(resource), ...listedRecordIds(resource)]) held.set(id, conversion)
       else originals.push({ ...original, by, conversion, accounts: [accountOf(original)] })
     }
   }
   originals.sort((a, b) => byArrival(a, b) || idOf(a.resource).localeCompare(idOf(b.resource)))
   for (const { resource, accounts } of originals) {
-    const reached = listOf(resource)
+    const reached = listedRecordIds(resource)
       .flatMap((id) => records.get(id) ?? [])
       .map(accountOf)
     accounts.push(...reached.filter((each) => each !== accounts[0]))
   }
+  return { records, originals, held }
+}
 
-  const findGap = gapFinder(originals)
-  const refused = await refusedTags(parts, charts[0]!.scope.subject)
-  for (const [id, each] of records) {
-    if (held.has(id) || !originOf(each.resource)) continue
-    const gap = isFixed(each.resource) ? undefined : findGap(each)
-    const why = gap ?? (isRefused(each, refused) && 'refused')
-    if (why) held.set(id, why)
-  }
-  for (const [type, events] of ONCE_UNCHARTED) {
+const isUncharted = ({ resource }: Arrived): boolean => listedRecordIds(resource).length === 0
+
+/** Finds the uncharted messages of a type of which another message can no longer be replayed. */
+function findBesideMissing(
+  originals: readonly Arrived[],
+  charts: readonly CurrentChart[],
+): Arrived[] {
+  return [...ONCE_UNCHARTED].flatMap(([type, events]) => {
     const own = originals.filter(({ conversion }) => conversion.type === type)
     const codes = events
       .split(' ')
@@ -106,34 +152,45 @@ export async function readPatient(parts: RereadParts, charts: readonly CurrentCh
         .flatMap((code) => everTagged(stored.log, scope.tags.tagOf(code))),
     )
     const isWhole = ever.every(({ history }) => own.some(({ entry }) => entry.history === history))
-    for (const { resource } of own)
-      if (!isWhole && listOf(resource).length === 0) held.set(idOf(resource), 'incomplete')
-  }
-  // A message that must stay a document may cancel one that an earlier release left uncharted.
-  const uncharted = originals.filter(({ resource }) => listOf(resource).length === 0)
-  for (const own of groupBy(uncharted, ({ conversion }) => conversion.type).values()) {
-    const earlier = own.filter(({ resource }) => !isDocumentOnly(resource))
-    if (earlier.length === own.length) continue
-    for (const { resource } of earlier) held.set(idOf(resource), 'incomplete')
-  }
-  return { records, originals, held }
+    return isWhole ? [] : own.filter(isUncharted)
+  })
 }
 
-/** Every version of a record must have come with an original that is replayed. */
-function gapFinder(originals: readonly Arrived[]): (record: Stored) => LeftReason | undefined {
+/** Finds the uncharted messages that one which must stay a document may have cancelled. */
+function findBesideDocuments(originals: readonly Arrived[]): Arrived[] {
+  const byType = groupBy(originals.filter(isUncharted), ({ conversion }) => conversion.type)
+  return [...byType.values()].flatMap((own) => {
+    const earlier = own.filter(({ resource }) => !isDocumentOnly(resource))
+    return earlier.length === own.length ? [] : earlier
+  })
+}
+
+interface Trace {
+  /** Why the originals do not explain every version, if they do not. */
+  readonly gap: LeftReason | undefined
+  /** The originals in merged accounts that made a version. */
+  readonly fromOtherAccounts: readonly Arrived[]
+}
+
+/** Returns a function that traces each version of a record to the original that it came with. */
+function createTracer(originals: readonly Arrived[]): (record: RecordInChart) => Trace {
   const imports = groupBy(originals, (each) => importOf(arrivalOf(each)))
   const times = new Set(originals.flatMap((each) => [sentMs(each), msOf(each.conversion.recorded)]))
   return (record) => {
     const { chart, entry, resource } = record
-    if (entry.history.some(({ state }) => state !== 'live')) return 'closed'
+    const fromOtherAccounts: Arrived[] = []
+    if (entry.history.some(({ state }) => state !== 'live'))
+      return { gap: 'closed', fromOtherAccounts }
     for (const version of entry.history) {
       if (imports.has(importOf(version)) || hasTag(version, chart.scope.tags.tagOf(REREAD)))
         continue
-      if (!chart.isMerged(version) && version.version > 1) return 'edited'
+      if (!chart.isMerged(version) && version.version > 1)
+        return { gap: 'edited', fromOtherAccounts }
       const atMs = storedMs(record, version)
       const next = originals.find((each) => each.chart !== chart && storedMs(each) >= atMs)
-      if (!next || storedMs(next) - atMs > FOLLOWS_WITHIN_MS) return 'incomplete'
-      next.accounts.push(accountOf(record))
+      if (!next || storedMs(next) - atMs > FOLLOWS_WITHIN_MS)
+        return { gap: 'incomplete', fromOtherAccounts }
+      fromOtherAccounts.push(next)
     }
     // One import may have had many messages, of which one is gone.
     const { written = [], claims = [] } = stateOf(resource) ?? {}
@@ -142,7 +199,8 @@ function gapFinder(originals: readonly Arrived[]): (record: Stored) => LeftReaso
       msOf(textAt(resource, 'meta.lastUpdated')),
       ...stamps.map(({ sent, recorded }) => sent ?? recorded),
     ]
-    return entry.original || writtenAt.some((ms) => ms && !times.has(ms)) ? 'incomplete' : undefined
+    const isIncomplete = entry.original || writtenAt.some((ms) => ms && !times.has(ms))
+    return { gap: isIncomplete ? 'incomplete' : undefined, fromOtherAccounts }
   }
 }
 
@@ -152,8 +210,14 @@ async function refusedTags(parts: RereadParts, subject: Uint8Array): Promise<Set
   return new Set(filters.flatMap(({ tags }) => tags.map(toHex)))
 }
 
-/** A refusal by id or by code would not follow the content into another record. */
-function isRefused({ chart, record, resource }: Stored, refused: ReadonlySet<string>): boolean {
+/**
+ * Whether a consent denies the record by id or by code. That would not follow its content into
+ * another record.
+ */
+function isRefused(
+  { chart, record, resource }: RecordInChart,
+  refused: ReadonlySet<string>,
+): boolean {
   if (refused.size === 0) return false
   const type = typeOf(resource)
   const coding = { system: textAt(resource, 'code.coding.system'), code: codeOf(resource) }

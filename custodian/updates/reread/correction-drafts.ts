@@ -1,0 +1,110 @@
+/** Turns the corrections of a rereading into labelled record versions that are ready to store. */
+import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
+import { writtenBy } from '../../../institution/charts/resource-entry.ts'
+import { atLeast, keyTagsOf } from '../../../institution/charts/tagged-chart.ts'
+import { resourcesOf } from '../../../institution/enrolment/claim.ts'
+import type { UpdateContext } from '../../../institution/updates/apply-updates.ts'
+import type { ChangedRecord, Drafted } from '../../../institution/updates/drafts.ts'
+import { linkDrafts } from '../../../institution/updates/link-drafts.ts'
+import { planResources } from '../../../institution/updates/plan-resources.ts'
+import type { RecordInChart } from '../../../institution/updates/visit-records.ts'
+import { nameOf, WorkingView } from '../../../institution/updates/working-view.ts'
+import type { PlannedResource } from '../../../interop/fhir/plan.ts'
+import { idOf, typeOf } from '../../../interop/updates/elements.ts'
+import { isFixed } from '../../../interop/updates/keys.ts'
+import type { Resource } from '../../../interop/updates/view.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import type { Correction } from './corrections.ts'
+import type { Replay } from './replay.ts'
+import { REREAD, type Arrived } from './stored-patient.ts'
+
+interface Found extends Pick<Replay, 'made'> {
+  readonly records: ReadonlyMap<string, RecordInChart>
+  readonly corrections: ReadonlyMap<string, Correction>
+}
+
+/** Drafts the corrections. Afterwards the view knows the patient's records with these versions. */
+export function draftCorrections(
+  { labeller }: UpdateContext,
+  view: WorkingView,
+  found: Found,
+): Drafted {
+  const { records, corrections } = found
+  const { context, newParties } = findCited(found)
+  const due = [...corrections.values(), ...newParties]
+  const patient = { resourceType: 'Patient', id: toHex(view.receivingChart.scope.subject) }
+  const referenceOf = (each: Resource): string =>
+    records.get(idOf(each))?.fullUrl ?? `urn:uuid:${idOf(each)}`
+  const resources = new Set([...due.map(({ resource }) => resource), ...context, patient])
+  const planned = planResources([...resources], referenceOf, referenceOf(patient), labeller)
+
+  const drafts = due.map((correction, at) => draftCorrection(correction, planned[at]!, found))
+  view.known.clear()
+  for (const each of [...records.values(), ...drafts]) view.known.set(nameOf(each.resource), each)
+  const changed = linkDrafts(drafts, planned, view)
+  return { changed, planned, fresh: planned.slice(corrections.size, due.length), warnings: [] }
+}
+
+/**
+ * Finds the resources that the corrections cite, which lend them codes, authors and labels. A cited
+ * doctor or device that is not stored yet must be added too.
+ */
+function findCited({ records, made, corrections }: Found): {
+  context: Set<Resource>
+  newParties: Correction[]
+} {
+  const newParties: Correction[] = []
+  const context = new Set<Resource>()
+  for (const { resource, originals } of corrections.values()) {
+    for (const [id] of JSON.stringify(resource).matchAll(/(?<="urn:uuid:)[^"]+/g)) {
+      const cited = (records.get(id) ?? made.get(id))?.resource
+      if (!cited || corrections.has(id) || context.has(cited) || typeOf(cited) === 'Patient')
+        continue
+      context.add(cited)
+      if (isFixed(cited) && !records.has(id))
+        newParties.push({ action: 'add', resource: cited, originals, relatedIds: [] })
+    }
+  }
+  return { context, newParties }
+}
+
+function draftCorrection(
+  { action, resource, originals, relatedIds }: Correction,
+  { former: _former, ...own }: PlannedResource,
+  { records, made }: Found,
+): ChangedRecord {
+  const known = records.get(idOf(resource))
+  const sources = originals as readonly Arrived[]
+  // Content keeps the level of the records that have held it, or else of its originals.
+  const holders = [idOf(resource), ...relatedIds].flatMap((id) => records.get(id) ?? [])
+  const floor = (holders.length > 0 ? holders : sources).reduce(
+    (bits, { chart, entry }) => bits | chart.levelOf(entry),
+    0,
+  )
+  // A patient's rule may name the source, and a loss is traced to the sender.
+  const { writer = IMPORTER.value, writerAccount } = sources.at(-1)!.by
+  const source = writerAccount
+    ? writtenBy(writerAccount)
+    : ({ kind: 'source', ...IMPORTER, value: writer } as const)
+  const heirs = relatedIds.filter((id) => action === 'supersede' && made.has(id))
+  const draft = {
+    ...atLeast(own, floor),
+    name: known ? `${own.resourceType}/${toHex(known.record)}` : stableName(resource, sources[0]!),
+    moreTags: [...keyTagsOf(resource), REREAD, source],
+    ...(heirs.length > 0 && { madeInto: heirs.map((id) => nameOf(made.get(id)!.resource)) }),
+    isCurrent: true,
+    isChange: known !== undefined,
+  }
+  return {
+    chart: sources[0]!.chart,
+    ...known,
+    resource,
+    draft: own.owner === 'nobody' ? own : draft,
+  }
+}
+
+/** The name that the feed would give a new record, by which an erasure also keeps it out. */
+function stableName(resource: Resource, { conversion }: Arrived): string {
+  const patient = resourcesOf(conversion).find((each) => typeOf(each) === 'Patient')!
+  return `${nameOf(patient)} ${nameOf(resource)}`
+}

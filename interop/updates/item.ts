@@ -1,0 +1,68 @@
+/** An item is one incoming resource on its way through the update rules. */
+import { textAt } from '../../clinical/json.ts'
+import type { Conversion, Hints } from '../conversion.ts'
+import { idOf, msOf, typeOf } from './elements.ts'
+import { digestOf, withState, type Stamp, type State } from './state.ts'
+import { isFinal, rankOf, type Version } from './versions.ts'
+import type { Resource } from './view.ts'
+
+/** What a search of the chart has found for an incoming resource. */
+export interface Match {
+  /** The record of which the resource is a version. Without one, it becomes a new record. */
+  readonly stored?: Resource | undefined
+  /** The records of which it may be a version. They are marked as possible duplicates. */
+  readonly doubts?: readonly Resource[]
+}
+
+export interface Item extends Version, Match {
+  readonly hints: Hints
+  readonly state: State
+}
+
+/** The message types that report results. All others only quote the results that they carry. */
+const REPORTING_TYPES = /^(?:ORU|OUL|RAS|VXU)$/
+
+/** Prepares a converted resource for the rules. It is not matched with a record yet. */
+export function toItem(converted: Resource, conversion: Conversion): Item {
+  const hints = conversion.hints?.get(idOf(converted)) ?? {}
+  const stamp = makeStamp(converted, hints, conversion)
+  const state = makeState(converted, hints, conversion)
+  const isSnapshot =
+    conversion.sender.snapshots && hints.name !== undefined && !hints.isPartial && !hints.cancels
+  return { resource: withState(converted, {}), hints, stamp, state, isSnapshot }
+}
+
+/** Returns `items` in their order, each replaced by the one of `updated` that has its resource. */
+export function replaceItems(items: readonly Item[], updated: readonly Item[]): Item[] {
+  const byResource = new Map(updated.map((item) => [item.resource, item]))
+  return items.map((item) => byResource.get(item.resource) ?? item)
+}
+
+function makeStamp(converted: Resource, hints: Hints, conversion: Conversion): Stamp {
+  const isReported = hints.parent !== undefined || typeOf(converted) === 'DiagnosticReport'
+  const role = hints.role ?? (isReported ? 'statement' : undefined)
+  const stamp = {
+    rank: rankOf(converted),
+    occurred: msOf(hints.occurred),
+    recorded: msOf(hints.recorded ?? conversion.recorded),
+    sent: msOf(textAt(converted, 'meta.lastUpdated')),
+  }
+  if (!role || !hints.idParts) return stamp
+  const [sender] = hints.idParts
+  return { role, by: digestOf(JSON.stringify(sender)), ...stamp }
+}
+
+/** Collects what the record must remember, so that later messages find it. */
+function makeState(converted: Resource, hints: Hints, conversion: Conversion): State {
+  const { name, subId, setId, keepsSetIds, isProse, text } = hints
+  const common: State = { subId: subId ? digestOf(subId) : undefined }
+  if (typeOf(converted) === 'DiagnosticReport' && isFinal(rankOf(converted))) common.wasFinal = true
+  const isMember = name !== undefined && (hints.parent || typeOf(converted) === 'Observation')
+  if (!isMember)
+    return { ...common, name: name && digestOf(name), sender: digestOf(conversion.sender.name) }
+
+  // Outside a report, results are compared with those that differ only in their ordinal.
+  const group = digestOf(name.replace(/\d+$/, ''))
+  const member = { ...common, group, setId, keepsSetIds, isProse, text }
+  return REPORTING_TYPES.test(conversion.type) ? member : { ...member, isQuote: true }
+}
