@@ -14,6 +14,7 @@ import {
   identityOf,
   resourceSelector,
   routePatients,
+  type Route,
 } from '../identity/import-routing.ts'
 import type { EnrolmentLock, RoutingOptions, UnroutedPatient } from '../identity/import-routing.ts'
 import {
@@ -65,7 +66,8 @@ export interface FhirImportResult {
 type Parts = Pick<Institution, 'client' | 'door' | 'member'> & Partial<Pick<Institution, 'senders'>>
 
 /**
- * Safe to repeat: what an earlier run stored is skipped. Throws what `routePatients` throws before
+ * Imports the FHIR resources of a plan, then its messages and documents, then its providers. Safe
+ * to repeat: what an earlier run stored is skipped. Throws what `routePatients` throws before
  * anything is stored, and then what `importResources` throws.
  */
 export async function importFhir(
@@ -73,31 +75,80 @@ export async function importFhir(
   plan: ImportPlan,
   options: FhirImportOptions,
 ): Promise<FhirImportResult> {
-  const { format, subject, enrolUnder: lock } = options
-  const { client } = institution
-  const isRequired = format === 2
-  const isPacked = format !== 1 && (await canPack(client, { isRequired }))
+  const isPacked =
+    options.format !== 1 &&
+    (await canPack(institution.client, { isRequired: options.format === 2 }))
   const shared = plan.shared()
-  const hasOnlyShared =
-    subject === undefined && plan.patients.length === 0 && shared.length === plan.count
   // The update rules need packs. Without them, each message replaces what it names.
   const hasUpdates = isPacked && plan.conversions.length > 0
-  const isExported = ({ isConverted }: PlannedResource): boolean => !(hasUpdates && isConverted)
-  const patients = plan.patients.filter((each) => !hasUpdates || plan.hasFhir(each))
   // A gateway, which names its callers, never flushes. A program does so at its end.
   const indexSoon = options.flush === false && options.by !== undefined
   const run = new ImportRun(institution, { ...options, indexSoon }, resolverOf(shared))
-  const { routes, ...routing } =
-    (hasUpdates && patients.length === 0) ||
-    (isPacked && hasOnlyShared && shared.some(isForInstitutionChart))
-      ? { routes: [], unrouted: [], warnings: [] }
-      : await routePatients(
-          institution,
-          { patients, requireOnePatient: () => plan.requireOnePatient() },
-          options,
-          lock && { plan, lock, onEnrolled: run.countEnrolled },
-        )
+  const job: ImportJob = { institution, run, plan, options, shared, isPacked, hasUpdates }
 
+  const routing = await routeFhirPatients(job)
+  await storeFhirPatients(job, routing.routes)
+  const updates = hasUpdates ? await importConversions(run, plan, options) : undefined
+
+  const skippedPatients = [...routing.unrouted, ...(updates?.unrouted ?? [])]
+  const unrouted = [...new Map(skippedPatients.map((each) => [each.patient, each])).values()]
+  const warnings = [
+    ...routing.warnings,
+    ...(updates?.warnings ?? []),
+    ...(await warnOfErased(job, unrouted)),
+  ]
+  // An input whose patients all lack an account is refused, and changes nothing.
+  if (unrouted.length < plan.patients.length || unrouted.length === 0)
+    warnings.push(...(await storeShared(job)))
+  if (isPacked && options.flush !== false) warnings.push(...(await flushIndex(institution.door)))
+  if (run.deferred.length > 0) throw run.deferred[0]
+  const { counts, stillOpen, relabelled, skipped, refused } = run
+  return {
+    counts,
+    unrouted,
+    stillOpen: stillOpen.flat(),
+    relabelled,
+    skipped,
+    refused,
+    warnings,
+  }
+}
+
+interface ImportJob {
+  readonly institution: Parts
+  readonly run: ImportRun
+  readonly plan: ImportPlan
+  readonly options: FhirImportOptions
+  /** The resources that belong to no patient. */
+  readonly shared: readonly PlannedResource[]
+  readonly isPacked: boolean
+  /** The converted resources go through the update rules, and not with the FHIR ones. */
+  readonly hasUpdates: boolean
+}
+
+/** Finds or enrols the account of each patient who has FHIR resources to store. */
+async function routeFhirPatients(job: ImportJob): ReturnType<typeof routePatients> {
+  const { institution, run, plan, options, shared, isPacked, hasUpdates } = job
+  const { subject, enrolUnder: lock } = options
+  const patients = plan.patients.filter((each) => !hasUpdates || plan.hasFhir(each))
+  const hasOnlyUpdates = hasUpdates && patients.length === 0
+  const hasOnlyShared =
+    subject === undefined && plan.patients.length === 0 && shared.length === plan.count
+  if (hasOnlyUpdates || (isPacked && hasOnlyShared && shared.some(isForInstitutionChart)))
+    return { routes: [], unrouted: [], warnings: [] }
+  return routePatients(
+    institution,
+    { patients, requireOnePatient: () => plan.requireOnePatient() },
+    options,
+    lock && { plan, lock, onEnrolled: run.countEnrolled },
+  )
+}
+
+async function storeFhirPatients(job: ImportJob, routes: readonly Route[]): Promise<void> {
+  const { institution, run, plan, options, isPacked, hasUpdates } = job
+  const { client } = institution
+  const isRequired = options.format === 2
+  const isExported = ({ isConverted }: PlannedResource): boolean => !(hasUpdates && isConverted)
   const select = resourceSelector(plan, isPacked)
   const byAccount = [...groupBy(routes, (route) => toHex(route.subject)).values()]
   await forEachBounded(byAccount, isPacked ? PATIENTS_AT_ONCE : 1, async (ofAccount) => {
@@ -108,44 +159,42 @@ export async function importFhir(
       } else await run.storeFormatOne(route, resources)
     }
   })
-  const updates = hasUpdates ? await importConversions(run, plan, options) : undefined
+}
 
-  const all = [...routing.warnings, ...(updates?.warnings ?? [])]
-  const skippedPatients = [...routing.unrouted, ...(updates?.unrouted ?? [])]
-  const unrouted = [...new Map(skippedPatients.map((each) => [each.patient, each])).values()]
+/** Returns a warning for each patient who has no account because she was erased. */
+async function warnOfErased(
+  { institution, plan, options }: ImportJob,
+  unrouted: readonly UnroutedPatient[],
+): Promise<string[]> {
+  const warnings: string[] = []
   for (const { patient } of unrouted.filter(({ accounts }) => accounts.length === 0)) {
     const read = () => plan.resourcesOf(patient).map(parseResource)
     const identity = identityOf(patient, options.source.value)
     if (await isErasedPerson(institution, identity, read, options.receivedMs))
-      all.push(`patient ${patient.index + 1} of the input was skipped: ${ERASED_PERSON}`)
+      warnings.push(`patient ${patient.index + 1} of the input was skipped: ${ERASED_PERSON}`)
   }
-  // An input whose patients all lack an account is refused, and changes nothing.
-  if (unrouted.length < plan.patients.length || unrouted.length === 0) {
-    const rest = shared.filter(({ name }) => !run.placed.has(name))
-    const listed = isPacked ? rest.filter(isForInstitutionChart) : []
-    const refusal = listed.length === 0 ? undefined : await run.storeProviders(listed)
-    if (refusal !== undefined)
-      all.push(`${listed.length} resources such as practitioners were not stored: ${refusal}`)
-    const leftOut = rest.length - listed.length
-    if (leftOut > 0) {
-      const kind = isPacked ? 'medications that nobody cites' : 'practitioners and organizations'
-      all.push(
-        `not stored, because they belong to no patient: ${leftOut} resources such as ${kind}`,
-      )
-    }
+  return warnings
+}
+
+/**
+ * Stores providers in the institution chart. Returns warnings about the shared resources that stay
+ * out.
+ */
+async function storeShared({ run, shared, isPacked }: ImportJob): Promise<string[]> {
+  const warnings: string[] = []
+  const rest = shared.filter(({ name }) => !run.placed.has(name))
+  const listed = isPacked ? rest.filter(isForInstitutionChart) : []
+  const refusal = listed.length === 0 ? undefined : await run.storeProviders(listed)
+  if (refusal !== undefined)
+    warnings.push(`${listed.length} resources such as practitioners were not stored: ${refusal}`)
+  const leftOut = rest.length - listed.length
+  if (leftOut > 0) {
+    const kind = isPacked ? 'medications that nobody cites' : 'practitioners and organizations'
+    warnings.push(
+      `not stored, because they belong to no patient: ${leftOut} resources such as ${kind}`,
+    )
   }
-  if (isPacked && options.flush !== false) all.push(...(await flushIndex(institution.door)))
-  if (run.deferred.length > 0) throw run.deferred[0]
-  const { counts, stillOpen, relabelled, skipped, refused } = run
-  return {
-    counts,
-    unrouted,
-    stillOpen: stillOpen.flat(),
-    relabelled,
-    skipped,
-    refused,
-    warnings: all,
-  }
+  return warnings
 }
 
 /** How many resources `importFhir` would leave out. It changes nothing. */

@@ -27,6 +27,10 @@ export interface FileInput extends Pick<EntryInput, 'class' | 'confidentiality'>
   readonly content: EntryInput['content']
 }
 
+/**
+ * Stores the file, unless the patient has forbidden its collection, or it was withdrawn or erased
+ * before.
+ */
 export async function importFile(
   parts: PackParts & { readonly door: Pick<CustodianDoorClient, 'backUp'> },
   scope: RecordScope,
@@ -35,7 +39,8 @@ export async function importFile(
   const { subject, tags, source } = scope
   const record = idInChart(subject, parts.client.random.bytes(16))
   // A file has no id, so this is the tag by which the patient can share it alone.
-  const own = /[RV]/.test(rest.confidentiality) ? tags.padding(record).slice(0, 1) : []
+  const isRestricted = rest.confidentiality === 'R' || rest.confidentiality === 'V'
+  const own = isRestricted ? tags.padding(record).slice(0, 1) : []
   const meanings = [
     ...typeAndCodes(resourceType, codes),
     { kind: 'source', ...source } as const,
@@ -55,13 +60,15 @@ export async function importFile(
     tags: [...meanings.map(taggerOf(tags)), ...own, ...prints],
     descriptor: encodeDescriptor({ resourceType, codes, confidentiality: rest.confidentiality }),
   }
-  const kinds = ['type', 'code', 'source', ...(topics ? (['topic'] as const) : [])] as const
+  const kinds = topics
+    ? (['type', 'code', 'source', 'topic'] as const)
+    : (['type', 'code', 'source'] as const)
   await requireCollectable(parts, subject, entry, kinds)
-  // First, because a second run would store the file twice.
+  // The keys are backed up first. If that failed afterwards, a second run would store the file
+  // twice.
   await retry(parts.client, () => parts.door.backUp(subject))
   return changeChart(parts, subject, async (chart) => {
     const [earlier] = chart.byId(entry.record).packed
-    let stored: StoredRecord | undefined
     if (earlier !== undefined) {
       // An attempt whose outcome was unknown has been committed.
       const { transaction, height } = chart.log.rows[earlier.position]!
@@ -72,12 +79,15 @@ export async function importFile(
       const message = `this file was ${closure} for this patient, and is not stored again`
       throw new SteleError({ code: 'IMPORT_FILE_CLOSED', message })
     }
+    let stored: StoredRecord | undefined
     await withScratchSpools((spool) =>
       appendEntries(parts, chart, {
         kinds,
         entries: [entry],
         spool,
-        onStored: (_entry, result) => (stored = result),
+        onStored(_entry, result) {
+          stored = result
+        },
       }),
     )
     return stored!

@@ -5,8 +5,9 @@ import { SteleError } from '../../primitives/error.ts'
 const BEFORE_UPGRADE: ReadonlySet<string> = new Set(['UPGRADE_VOTE_MISSING', 'RPC_METHOD_UNKNOWN'])
 
 /**
- * Call it once after the last record or identity. The data is safe even if it fails, and the
- * custodian then indexes it later, so a failure is returned as a warning.
+ * Has the custodian index all that is stored. Call it once after the last record or identity. The
+ * data is safe even if it fails, and the custodian then indexes it later, so a failure is returned
+ * as a warning.
  */
 export async function flushIndex(custodian: Pick<CustodianDoorClient, 'index'>): Promise<string[]> {
   let failure: string | null

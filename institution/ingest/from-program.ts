@@ -42,10 +42,13 @@ export interface EnrolledPatient {
 const enrolments = new KeyedLock()
 
 /** Runs an institution's enrolments one by one, so that simultaneous calls enrol nobody twice. */
-const inTurn = <T>({ member }: Institution, enrol: () => Promise<T>): Promise<T> =>
+const withEnrolmentLock = <T>({ member }: Institution, enrol: () => Promise<T>): Promise<T> =>
   enrolments.run(String(member), enrol)
 
-/** Validation cannot be skipped: it restricts the resources that the labeller would misread. */
+/**
+ * Loads the FHIR validator. Validation cannot be skipped: it restricts the resources that the
+ * labeller would misread.
+ */
 function requireValidator(): Promise<Validator> {
   // The validator's library does not load without this global.
   if ('WebSocket' in globalThis) return loadValidator()
@@ -93,7 +96,7 @@ export function storeFhir(
   return withPlan(fhir, labelLists, async (plan) => {
     const { unrouted, ...result } = await importFhir(institution, plan, {
       source: { ...IMPORTER, value: source },
-      enrolUnder: (_identity, enrol) => inTurn(institution, enrol),
+      enrolUnder: (_identity, enrol) => withEnrolmentLock(institution, enrol),
     })
     const warnings = [...plan.warnings.map(({ message }) => message), ...result.warnings]
     if (unrouted.length === 0) return { ...result, warnings }
@@ -146,7 +149,9 @@ export async function enrolPatient(
     wallet.addRelation(member)
   const { index } = relation
   const card = makeCard(wallet, relation)
-  const { account } = await inTurn(institution, () => enrolCard(institution, card, identity, false))
+  const { account } = await withEnrolmentLock(institution, () =>
+    enrolCard(institution, card, identity, false),
+  )
   wallet.setAccount(index, account)
   await carryRefusals(institution, account)
   await retry(institution.client, () => custodian.backUp(account))

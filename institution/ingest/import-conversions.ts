@@ -18,19 +18,22 @@ import {
 import { PATIENTS_AT_ONCE, type ImportRun } from '../writes/import-run.ts'
 import { recordNumbersOf } from '../enrolment/claim.ts'
 import { errorOf } from '../identity/doubt.ts'
-import { resolvePatient } from '../identity/resolve.ts'
+import { resolvePatient, type Resolved } from '../identity/resolve.ts'
 import { retry } from '../core/retry.ts'
 import { canPack } from '../charts/stored-chart.ts'
 import { inCustodian } from '../updates/in-custodian.ts'
 import { withoutTables, type SentConversion } from '../updates/messages.ts'
 import { moveVisits } from '../updates/move-visits.ts'
 
-/** A pack holds one version of a record, and only the 128 packs of one import appear at once. */
+/**
+ * The limits of one request to the custodian. A pack holds one version of a record, and only the
+ * 128 packs of one import appear at once.
+ */
 const BATCH = { conversions: 100, bytes: 8 * 1024 * 1024 } as const
 const WAITING_BYTES_MAX = 64 * 1024 * 1024
 /** These may merge or unmerge accounts, which changes the records that a message finds. */
 const LINKING_EVENT = /^A(?:18|24|3[04-9]|4\d)$/
-/** The doubts of a patient who has no account, or several. */
+/** The doubts that skip a patient instead of ending the import: she has no account, or several. */
 const SKIPPED = ['unknown', 'unidentified', 'several', 'erased']
 
 export interface ConversionOptions extends RoutingOptions {
@@ -44,7 +47,10 @@ interface Routed {
   readonly patient: PlannedPatient
 }
 
-/** Throws `PATIENT_MISMATCH` at the first conversion whose patient is in doubt. Safe to repeat. */
+/**
+ * Finds each conversion's account, and applies it there. Throws `PATIENT_MISMATCH` at the first
+ * conversion whose patient is in doubt. Safe to repeat.
+ */
 export async function importConversions(
   run: ImportRun,
   plan: ImportPlan,
@@ -55,22 +61,12 @@ export async function importConversions(
   const accepted = await checkSubject(run, plan, options, warn)
   const unrouted = new Map<PlannedPatient, UnroutedPatient>()
   const batches = new Batches(run, plan, warn)
-  const { subject, samePerson, enrol } = options
+  const { subject } = options
   for (const planned of plan.conversions) {
     const conversion = planned.read()
     const patient = plan.patientOf(planned)
     if (LINKING_EVENT.test(conversion.event)) await batches.store()
-    let found =
-      subject !== undefined && samePerson === true
-        ? { account: subject, conversion, warnings: [] }
-        : await resolvePatient({ senders: [], ...run.parts }, conversion, {
-            enrols: false,
-            flush: () => batches.store(),
-          })
-    if ('doubt' in found && found.doubt.reason === 'unknown' && subject === undefined && enrol) {
-      found = await enrol(conversion)
-      if (!('doubt' in found)) run.countEnrolled()
-    }
+    const found = await findAccount(run, conversion, options, () => batches.store())
     if (!('doubt' in found)) {
       found.warnings.forEach(warn)
       await batches.add({
@@ -78,16 +74,47 @@ export async function importConversions(
         conversion: found.conversion,
         patient,
       })
-    } else if (patient === accepted) await batches.add({ account: subject!, conversion, patient })
-    else if (subject !== undefined || !SKIPPED.includes(found.doubt.reason))
+    } else if (patient === accepted) {
+      await batches.add({ account: subject!, conversion, patient })
+    } else if (subject === undefined && SKIPPED.includes(found.doubt.reason)) {
+      unrouted.set(patient, { patient, accounts: found.doubt.candidates.map(fromHex) })
+    } else {
       throw errorOf(found.doubt)
-    else unrouted.set(patient, { patient, accounts: found.doubt.candidates.map(fromHex) })
+    }
   }
   await batches.finish()
   return { unrouted: [...unrouted.values()], warnings: warnings.groups().flatMap(groupLines) }
 }
 
-/** An account that does not have the record number yet is checked as for FHIR. Returns its patient. */
+/**
+ * Finds a conversion's patient, or enrols her if the options allow it. `flush` stores the waiting
+ * batches.
+ */
+async function findAccount(
+  run: ImportRun,
+  conversion: Conversion,
+  { subject, samePerson, enrol }: ConversionOptions,
+  flush: () => Promise<void>,
+): Promise<
+  Awaited<ReturnType<typeof resolvePatient>> | Pick<Resolved, 'account' | 'conversion' | 'warnings'>
+> {
+  if (subject !== undefined && samePerson === true)
+    return { account: subject, conversion, warnings: [] }
+  const found = await resolvePatient({ senders: [], ...run.parts }, conversion, {
+    enrols: false,
+    flush,
+  })
+  const isUnknown = 'doubt' in found && found.doubt.reason === 'unknown'
+  if (!isUnknown || subject !== undefined || !enrol) return found
+  const enrolled = await enrol(conversion)
+  if (!('doubt' in enrolled)) run.countEnrolled()
+  return enrolled
+}
+
+/**
+ * Checks the account that the caller has named as a FHIR import does, if it does not have the
+ * record number yet. Returns the patient who is thereby accepted for it.
+ */
 async function checkSubject(
   { parts }: ImportRun,
   plan: ImportPlan,
@@ -106,7 +133,10 @@ async function checkSubject(
   return first
 }
 
-/** A program's own labeller cannot run in the custodian, so its verdicts go there. */
+/**
+ * Adds the least level of each resource type. A program's own labeller cannot run in the custodian,
+ * so its verdicts go there.
+ */
 function withFloors(conversion: Conversion, labeller: Labeller): SentConversion {
   if (optionsOf(labeller) !== undefined) return conversion
   const bundle: unknown = JSON.parse(Buffer.from(conversion.bundle).toString())
@@ -121,11 +151,15 @@ function withFloors(conversion: Conversion, labeller: Labeller): SentConversion 
   return { ...conversion, floors }
 }
 
+/** Collects conversions by patient, and sends them to the custodian in batches. */
 class Batches {
   readonly #run: ImportRun
   readonly #plan: ImportPlan
   readonly #warn: (message: string) => void
-  /** By survivor, because the messages of merged accounts must keep their order. */
+  /**
+   * The batches by surviving account, because the messages of merged accounts must keep their
+   * order.
+   */
   readonly #waiting = new Map<string, Routed[][]>()
   readonly #survivors = new Map<string, string>()
   /** Each patient's account, and the names of the versions that were made. */
@@ -143,6 +177,7 @@ class Batches {
     const { account, conversion, patient } = routed
     if (!this.#done.has(patient)) this.#done.set(patient, { account, names: [] })
     if (!this.#survivors.has(toHex(account))) {
+      // `finish` stores the resources of a chart that takes no packs.
       if (!(await canPack(client, { subject: account }))) return
       const { survivor } = await retry(client, () => mergedAccounts(client, account))
       this.#survivors.set(toHex(account), toHex(survivor))
@@ -155,7 +190,8 @@ class Batches {
     const isAlike = last[0]?.patient === patient && equalBytes(last[0].account, account)
     if (isAlike && last.length < BATCH.conversions && bytes < BATCH.bytes) last.push(routed)
     else batches.push([routed])
-    if ((this.#bytes += conversion.bundle.length) > WAITING_BYTES_MAX) await this.store()
+    this.#bytes += conversion.bundle.length
+    if (this.#bytes > WAITING_BYTES_MAX) await this.store()
     if (!conversion.moves?.length) return
     await this.store()
     const asker = { run: this.#run, subject: account, labelling: optionsOf(this.#plan.labeller) }
@@ -163,29 +199,30 @@ class Batches {
   }
 
   async store(): Promise<void> {
-    const storeAll = async (batches: readonly Routed[][]): Promise<void> => {
-      const run = this.#run
-      const { labeller } = this.#plan
-      const sent = new Map<string, PlannedResource>()
-      for (const patient of new Set(batches.map(([first]) => first!.patient)))
-        for (const each of this.#plan.resourcesOf(patient).reverse()) sent.set(each.name, each)
-      for (const batch of batches) {
-        const { account: subject, patient } = batch[0]!
-        const { names, warnings } = await inCustodian(
-          { run, subject, labelling: optionsOf(labeller), sentAs: (name) => sent.get(name) },
-          'applyConversions',
-          batch.map(({ conversion }) => withFloors(withoutTables(conversion), labeller)),
-        )
-        warnings.forEach(this.#warn)
-        for (const name of names) this.#done.get(patient)!.names.push(name)
-      }
-    }
     await forEachBounded([...this.#waiting.values()], PATIENTS_AT_ONCE, (batches) =>
-      storeAll(batches).catch(this.#run.defer),
+      this.#storeInOrder(batches).catch(this.#run.defer),
     )
     this.#waiting.clear()
     this.#survivors.clear()
     this.#bytes = 0
+  }
+
+  async #storeInOrder(batches: readonly Routed[][]): Promise<void> {
+    const run = this.#run
+    const { labeller } = this.#plan
+    const sent = new Map<string, PlannedResource>()
+    for (const patient of new Set(batches.map(([first]) => first!.patient)))
+      for (const each of this.#plan.resourcesOf(patient).reverse()) sent.set(each.name, each)
+    for (const batch of batches) {
+      const { account: subject, patient } = batch[0]!
+      const { names, warnings } = await inCustodian(
+        { run, subject, labelling: optionsOf(labeller), sentAs: (name) => sent.get(name) },
+        'applyConversions',
+        batch.map(({ conversion }) => withFloors(withoutTables(conversion), labeller)),
+      )
+      warnings.forEach(this.#warn)
+      for (const name of names) this.#done.get(patient)!.names.push(name)
+    }
   }
 
   /** Reports what was there already, and closes it if this import labels it more strictly. */
@@ -199,16 +236,14 @@ class Batches {
       const sent = this.#plan.resourcesOf(patient).filter(({ isConverted }) => isConverted)
       if (!(await canPack(run.parts.client, { subject }))) return run.storeFormatOne(route, sent)
       const rest = sent.filter(({ name }) => !made.has(name))
-      run.countOffered(subject, rest.slice(0, Math.max(sent.length - done.names.length, 0)))
+      const unchangedCount = Math.max(sent.length - done.names.length, 0)
+      run.countOffered(subject, rest.slice(0, unchangedCount))
       const needs = rest
         .filter((each) => isClosed(packLevel(each)))
         .map((each) => ({ ...each, source: run.options.source.value, keys: [] }))
-      await closeEntries(
-        run.parts,
-        run.scopeOf(route),
-        needs,
-        (count) => (run.relabelled += count),
-      ).catch(run.defer)
+      await closeEntries(run.parts, run.scopeOf(route), needs, (count) => {
+        run.relabelled += count
+      }).catch(run.defer)
     })
   }
 }

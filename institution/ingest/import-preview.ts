@@ -18,6 +18,7 @@ import { withErasedLevels } from '../writes/erased-levels.ts'
 
 /** Ledger bytes of the custodian's backup. */
 const BACKUP_BYTES = 2048
+/** Stands in for an entry's note when sizes are estimated. */
 const NOTE = new Uint8Array(128)
 
 export interface ChartPreview extends VersionPlan {
@@ -27,9 +28,26 @@ export interface ChartPreview extends VersionPlan {
   readonly mayBeSplit: boolean
 }
 
-/** For resources that refer to others by `Type/id`. Throws `IMPORT_CHART_FULL` and `…_TOO_LARGE`. */
+type Parts = Pick<Institution, 'client' | 'door' | 'member'> & SharedAnswers
+
+/** Gives the resources the labels that they would inherit from stored and erased records. */
+async function withInheritedLabels(
+  parts: Parts,
+  chart: StoredChart,
+  scope: RecordScope,
+  given: readonly PlannedResource[],
+): Promise<readonly PlannedResource[]> {
+  const others = await otherAccounts(parts, scope.subject)
+  const labels = new EarlierLabels(scope, parts, others)
+  return labels.preview(await withErasedLevels(chart, scope, given))
+}
+
+/**
+ * Plans the versions that storing would make, and checks that they fit. The resources must refer to
+ * each other by `Type/id`. Throws `IMPORT_CHART_FULL` and `…_TOO_LARGE`.
+ */
 export async function previewChart(
-  parts: Pick<Institution, 'client' | 'door' | 'member'> & SharedAnswers,
+  parts: Parts,
   chart: StoredChart,
   scope: RecordScope,
   given: readonly PlannedResource[],
@@ -38,17 +56,12 @@ export async function previewChart(
   const resolve = resolverOf(given)
   // Inherited labels can make a new version of an unchanged record. A new record is new anyway.
   const areNew = given.every((each) => latestVersion(chart.find(scope, each)) === 0)
-  const [allowed, resources] = equalBytes(scope.subject, client.signer().id)
+  const isInstitutionChart = equalBytes(scope.subject, client.signer().id)
+  const [allowed, resources] = isInstitutionChart
     ? [given, given]
     : await Promise.all([
         collectable(parts, scope, given, { format: 2, resolve }),
-        areNew
-          ? given
-          : otherAccounts(parts, scope.subject).then(async (others) =>
-              new EarlierLabels(scope, parts, others).preview(
-                await withErasedLevels(chart, scope, given),
-              ),
-            ),
+        areNew ? given : withInheritedLabels(parts, chart, scope, given),
       ])
   const plan = await planOnce(chart, scope, recognise(resources))
   const { entryOf } = entryMakerOf(parts, scope)

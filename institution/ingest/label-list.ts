@@ -3,7 +3,7 @@ import { encodingOf } from '../../interop/fhir/text.ts'
 import { parseLabelLists, type LabelLists } from '../../interop/labels/lists.ts'
 import { SteleError } from '../../primitives/error.ts'
 
-/** Throws `LABEL_LIST_INVALID`. */
+/** Decodes and parses a label list. Throws `LABEL_LIST_INVALID` with the file's name. */
 export function labelListOf(file: string, bytes: Uint8Array): LabelLists {
   const text = new TextDecoder(encodingOf(bytes)).decode(bytes)
   try {

@@ -43,9 +43,9 @@ export interface RelabelResult {
     getsStayCopy?: true
   }[]
   /** Records that have other versions or other content, or are in format 1. */
-  different: number
+  readonly different: number
   /** Records that only `withoutTopic` may lower. */
-  unexplained: number
+  readonly unexplained: number
 }
 
 const SENSITIVITIES = Object.keys(LEVEL_BY_SENSITIVITY) as Sensitivity[]
@@ -53,20 +53,25 @@ const SENSITIVITIES = Object.keys(LEVEL_BY_SENSITIVITY) as Sensitivity[]
 const topicTags = ({ tags }: RecordScope, of: readonly Sensitivity[]): Uint8Array[] =>
   topicFacets(of).map(tags.tagOf)
 
-const listed = (tags: readonly Uint8Array[]): string => [...new Set(tags.map(toHex))].sort().join()
+const tagSetKey = (tags: readonly Uint8Array[]): string =>
+  [...new Set(tags.map(toHex))].sort().join()
 
-/** A record with several versions may owe its level to one that the files do not hold. */
+/**
+ * Finds the records whose only version is one of the resources, and counts those that must stay. A
+ * record with several versions may owe its level to one that the files do not hold.
+ */
 async function matchRecords(
   chart: StoredChart,
   scope: RecordScope,
   resources: readonly PlannedResource[],
   withoutTopic: boolean,
-  result: RelabelResult,
-): Promise<Map<ChartEntry, PlannedResource>> {
+): Promise<Omit<RelabelResult, 'changed'> & { matched: Map<ChartEntry, PlannedResource> }> {
   const levels = new Map(
     SENSITIVITIES.map((each) => [toHex(topicTags(scope, [each])[0]!), LEVEL_BY_SENSITIVITY[each]]),
   )
   const matched = new Map<ChartEntry, PlannedResource>()
+  let different = 0
+  let unexplained = 0
   for (const resource of resources) {
     const found = chart.find(scope, resource)
     const { live } = chart.compare(scope, found, resource)
@@ -74,15 +79,15 @@ async function matchRecords(
     if (live.length === 0) continue
     const isOnly = entry && !later && (found.original?.versions.length ?? 0) <= 1
     if (!isOnly || !(await live.at(-1)!.isSame())) {
-      result.different++
+      different++
       continue
     }
     const falls = compareConfidentiality(resource.confidentiality, levelOf(entry)) < 0
     const isExplained = tagsOf(entry).some((tag) => levels.get(toHex(tag)) === levelOf(entry))
-    if (falls && !isExplained && !withoutTopic) result.unexplained++
+    if (falls && !isExplained && !withoutTopic) unexplained++
     else matched.set(entry, resource)
   }
-  return matched
+  return { matched, different, unexplained }
 }
 
 /** The tags of the copies that the files no longer allow, as after staff have set a minimum level. */
@@ -98,7 +103,57 @@ function revokedCopies(
   return new Set(entries.map((entry) => toHex(stayCopyTag(scope.tags, entry))))
 }
 
-/** Safe to repeat. Records that are not among `resources` keep their levels and topics. */
+interface RelabelPlan extends Pick<RelabelResult, 'changed'> {
+  readonly due: Relabelling[]
+  /** The closed stays that must be stored again with a copy for studies. */
+  readonly lackingCopy: ResourceDraft[]
+}
+
+/**
+ * Compares each current entry's labels with those that it should have. `judged` has the matched
+ * resources.
+ */
+function planLabels(
+  chart: StoredChart,
+  scope: RecordScope,
+  judged: ReadonlyMap<ChartEntry, PlannedResource>,
+  revoked: ReadonlySet<string>,
+): RelabelPlan {
+  const topics = new Set(topicTags(scope, SENSITIVITIES).map(toHex))
+  const plan: RelabelPlan = { changed: [], due: [], lackingCopy: [] }
+  for (const entry of chart.log.chart.entries) {
+    const flags = decodeFlags(flagsOf(entry))
+    if (entry.state !== 'live' || flags.internal || newestOf(entry) !== entry) continue
+    const now = judged.get(entry)
+    const { kinds } = entry.labels
+    const record = recordIdOf(chart.log.chart, entry)
+    const from = flags.confidentiality
+    const to = (now ?? flags).confidentiality
+    const tags = tagsOf(entry)
+      .filter((tag) => !now || !topics.has(toHex(tag)))
+      .filter((tag) => !revoked.has(toHex(tag)))
+    tags.push(...topicTags(scope, now?.sensitivities ?? []))
+    // A restricted record needs a tag of its own, by which the patient can share it alone.
+    const isRestricted = to === 'R' || to === 'V'
+    if (!kinds.includes('instance') && isRestricted) tags.push(scope.tags.padding(record)[0]!)
+    const next = withAllergyMark({ ...flags, confidentiality: to, record, tags, kinds }, scope.tags)
+
+    const isSame = from === to && tagSetKey(next.tags) === tagSetKey(tagsOf(entry))
+    if (!isSame) plan.due.push({ ...next, tags: withoutCurrentMark(next.tags) })
+    const change = { record: toHex(record), resource: now?.resourceType ?? '', from, to }
+    if (now?.stayCopy && isClosed(now) && !hasStayCopy(scope.tags, entry)) {
+      // A descriptor cannot change, so the copy needs a new version of the same content.
+      plan.lackingCopy.push({ ...now, isChange: true, onlyAfter: entry.version })
+      plan.changed.push({ ...change, getsStayCopy: true })
+    } else if (!isSame) plan.changed.push(change)
+  }
+  return plan
+}
+
+/**
+ * Relabels one chart. Records that are not among `resources` keep their levels and topics. Safe to
+ * repeat.
+ */
 export async function relabelChart(
   parts: Pick<Institution, 'client' | 'door' | 'member'>,
   scope: RecordScope,
@@ -106,43 +161,20 @@ export async function relabelChart(
   { isPreview, withoutTopic }: RelabelOptions,
 ): Promise<RelabelResult> {
   const memory = new EarlierLabels(scope, parts)
-  const topics = new Set(topicTags(scope, SENSITIVITIES).map(toHex))
   const { outcome, stays } = await changeChart(parts, scope.subject, async (chart) => {
     const revoked = revokedCopies(chart, scope, resources)
-    const lackingCopy: ResourceDraft[] = []
-    const result: RelabelResult = { changed: [], different: 0, unexplained: 0 }
-    const matched = await matchRecords(chart, scope, resources, withoutTopic, result)
+    const { matched, different, unexplained } = await matchRecords(
+      chart,
+      scope,
+      resources,
+      withoutTopic,
+    )
     const citing = await withErasedLevels(chart, scope, [...matched.values()])
     const judged = matched.size > 0 ? await memory.replace(citing, isPreview) : []
     const byEntry = new Map([...matched.keys()].map((entry, at) => [entry, judged[at]!]))
-    const due = chart.log.chart.entries.flatMap((entry): Relabelling[] => {
-      const flags = decodeFlags(flagsOf(entry))
-      const now = byEntry.get(entry)
-      const { kinds } = entry.labels
-      if (entry.state !== 'live' || flags.internal || newestOf(entry) !== entry) return []
-      const record = recordIdOf(chart.log.chart, entry)
-      const from = flags.confidentiality
-      const to = (now ?? flags).confidentiality
-      const tags = tagsOf(entry)
-        .filter((tag) => !now || !topics.has(toHex(tag)))
-        .filter((tag) => !revoked.has(toHex(tag)))
-      tags.push(...topicTags(scope, now?.sensitivities ?? []))
-      if (!kinds.includes('instance') && /[RV]/.test(to)) tags.push(scope.tags.padding(record)[0]!)
-      const next = withAllergyMark(
-        { ...flags, confidentiality: to, record, tags, kinds },
-        scope.tags,
-      )
-      const isSame = from === to && listed(next.tags) === listed(tagsOf(entry))
-      // A descriptor cannot change, so the copy needs a new version of the same content.
-      const getsStayCopy = now?.stayCopy && isClosed(now) && !hasStayCopy(scope.tags, entry)
-      if (getsStayCopy) lackingCopy.push({ ...now, isChange: true, onlyAfter: entry.version })
-      if (isSame && !getsStayCopy) return []
-      const change = { record: toHex(record), resource: now?.resourceType ?? '', from, to }
-      result.changed.push({ ...change, ...(getsStayCopy && { getsStayCopy }) })
-      return isSame ? [] : [{ ...next, tags: withoutCurrentMark(next.tags) }]
-    })
+    const { changed, due, lackingCopy } = planLabels(chart, scope, byEntry, revoked)
     if (!isPreview) await sendLabels(parts, chart, due)
-    return { outcome: result, stays: lackingCopy }
+    return { outcome: { changed, different, unexplained }, stays: lackingCopy }
   })
   if (isPreview || resources.length === 0) return outcome
   if (stays.length > 0) {

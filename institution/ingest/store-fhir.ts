@@ -1,4 +1,7 @@
-/** Stores input in FHIR. The writer does that itself, but for what depends on stored content. */
+/**
+ * Stores FHIR input. The writer stores most of it itself, and asks the custodian for the steps that
+ * read stored content: finding outdated results, merging the Patient, and passing cancellations on.
+ */
 import type { Naming } from '../../interop/fhir/names.ts'
 import type { PlannedResource } from '../../interop/fhir/plan.ts'
 import { stateOf } from '../../interop/updates/state.ts'
@@ -64,10 +67,12 @@ export async function importChart(
   { atRevision, ...options }: ChartOptions,
 ): Promise<{ readonly stillOpen: readonly OpenRecord[] }> {
   const run = new ImportRun(institution, { ...options, indexSoon: true })
-  if (resources.every(({ joins }) => joins === undefined))
+  if (resources.every(({ joins }) => joins === undefined)) {
     await run.storePacks(route, resources, { atRevision })
-  else if (!(await inCustodian({ run, subject: route.subject }, 'storeJoined', resources)))
-    throw new Overtaken()
+  } else {
+    const isStored = await inCustodian({ run, subject: route.subject }, 'storeJoined', resources)
+    if (!isStored) throw new Overtaken()
+  }
   await settleOthers(run, route.subject, resources)
   return { stillOpen: run.stillOpen.flat() }
 }
@@ -96,7 +101,12 @@ export async function storeExport(
   const hasPatient = new TaggedChart(stored, scope).ofType('Patient').length > 0
   // A history of the Patient, or patients that the file links, stay as the file has them.
   if (patient !== undefined && others.length === 0 && hasPatient) {
-    if (await inCustodian({ run, subject, sentAs: () => patient }, 'joinPatient', patient)) {
+    const isMerged = await inCustodian(
+      { run, subject, sentAs: () => patient },
+      'joinPatient',
+      patient,
+    )
+    if (isMerged) {
       done.add(patient)
       forgetStoredChart(parts, subject)
     }
@@ -112,7 +122,11 @@ const namingOf = ({ name, digest, former }: Naming): Naming => ({
   ...(former && { former }),
 })
 
-/** Also after a resend, which so finishes what a crash cut short. The writer gets no report of it. */
+/**
+ * Has the custodian update the records that the written ones affect, such as a cancelled report's
+ * results. It runs after a resend too, and so finishes what a crash cut short. The writer gets no
+ * report of it.
+ */
 async function settleOthers(
   { parts, options }: ImportRun,
   subject: Uint8Array,
@@ -122,9 +136,8 @@ async function settleOthers(
     (each) => AFFECTING_TYPES.has(each.resourceType) && mayAffectOthers(jsonOf(each)),
   )
   // The writes of several callers may share a pack.
-  for (const causes of groupBy(all, ({ by, mayChange }) =>
-    JSON.stringify([by, mayChange]),
-  ).values()) {
+  const byCaller = groupBy(all, ({ by, mayChange }) => JSON.stringify([by, mayChange]))
+  for (const causes of byCaller.values()) {
     const { source, indexSoon } = options
     const { by = options.by, mayChange } = causes[0]!
     const cancels = causes.some(({ resourceType }) => resourceType !== 'AllergyIntolerance')

@@ -38,7 +38,10 @@ export interface StoredUpdate {
   readonly warnings: readonly string[]
 }
 
-/** The caller has checked that the account is the patient's. Safe to repeat. */
+/**
+ * Has the custodian apply one message or document. The caller has checked that the account is the
+ * patient's. Safe to repeat.
+ */
 export async function storeUpdate(
   parts: ImportRun['parts'],
   subject: Uint8Array,
