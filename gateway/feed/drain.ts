@@ -1,9 +1,12 @@
-/** Works on a few items at a time, which take turns. */
+/**
+ * Applies held messages in the background, a few at a time. Retries cannot crowd out first
+ * attempts.
+ */
 import type { GatewayContext } from '../core/context.ts'
 
 export const AT_ONCE = 8
 
-export class Drain<T extends { readonly failure?: unknown }> {
+export class WorkerPool<T extends { readonly failure?: unknown }> {
   readonly #context: Pick<GatewayContext, 'signal' | 'spawn'>
   readonly #work: (item: T) => Promise<void>
   readonly #fresh = new Set<T>()
@@ -15,9 +18,16 @@ export class Drain<T extends { readonly failure?: unknown }> {
     this.#work = work
   }
 
-  /** An item that already waits keeps its place. */
+  /** Queues items for work. An item that already waits keeps its place. */
   add(items: readonly T[]): void {
-    for (const item of items) (item.failure ? this.#failed : this.#fresh).add(item)
+    for (const item of items) {
+      if (item.failure) this.#failed.add(item)
+      else this.#fresh.add(item)
+    }
+    this.#startWaiting()
+  }
+
+  #startWaiting(): void {
     const running = this.#running
     while (running.all < AT_ONCE && !this.#context.signal.aborted) {
       // A failure can take minutes, so further tries get only half of the places.
@@ -32,7 +42,7 @@ export class Drain<T extends { readonly failure?: unknown }> {
         this.#work(item).finally(() => {
           running.all--
           if (isRetry) running.failed--
-          this.add([])
+          this.#startWaiting()
         }),
       )
     }

@@ -18,11 +18,15 @@ export class Faults {
    */
   async hasLasted(step: object, limitMs: number): Promise<boolean> {
     this.#context.signal.throwIfAborted()
-    this.#probing ??= this.#isAvailable().finally(() => (this.#probing = undefined))
+    // Steps that fail together share one probe.
+    this.#probing ??= this.#isAvailable().finally(() => {
+      this.#probing = undefined
+    })
     const isAvailable = await this.#probing
     const nowMs = performance.now()
     if (!isAvailable) this.#lastOutageMs = nowMs
-    if ((this.#sinceMs.get(step) ?? -Infinity) <= this.#lastOutageMs) this.#sinceMs.set(step, nowMs)
+    const failingSinceMs = this.#sinceMs.get(step) ?? -Infinity
+    if (failingSinceMs <= this.#lastOutageMs) this.#sinceMs.set(step, nowMs)
     return isAvailable && nowMs - this.#sinceMs.get(step)! >= limitMs
   }
 

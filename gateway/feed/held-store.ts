@@ -1,6 +1,6 @@
 /**
  * Keeps held messages and the decisions on them as internal entries of the institution's own chart.
- * A message has one id, which follows the prefix in the entry keys of both.
+ * An entry's key is a prefix, `held` for a message or `seen` for a decision, and the message's id.
  */
 import { createHmac } from 'node:crypto'
 import { HELD_LIMITS } from '../../custodian-api/messages/held-messages.ts'
@@ -35,7 +35,10 @@ export class HeldStore {
     this.#subject = institution.client.signer().id
   }
 
-  /** The same for a resend. It is keyed, because the ledger shows it. */
+  /**
+   * Derives the id of one patient's part of a message, which is the same for a resend. It is a
+   * keyed hash, because the ledger shows it.
+   */
   async idOf(message: Uint8Array, part: number): Promise<string> {
     const { keptInstitutionTagKey } = await import('../../institution/writes/institution-chart.ts')
     const key = await keptInstitutionTagKey(this.#institution, this.#subject)
@@ -47,7 +50,7 @@ export class HeldStore {
     return idIn(createHmac('sha256', key).update(`stele/held/v1 ${part} ${text}`).digest())
   }
 
-  /** Oldest first. */
+  /** Lists the held messages or the decisions, oldest first. */
   async list(prefix: QueuePrefix): Promise<{ id: string; atMs: number }[]> {
     const { chart, rows } = await followChartLog(this.#institution.client, this.#subject, {
       signal: this.#signal,
@@ -59,7 +62,7 @@ export class HeldStore {
       .map(({ key, position }) => ({ id: idIn(key), atMs: Number(rows[position]!.timeMs) }))
   }
 
-  /** Leaves out what the custodian cannot open. */
+  /** Reads the descriptors of entries by id. Leaves out what the custodian cannot open. */
   async describe<T>(prefix: QueuePrefix, ids: readonly string[]): Promise<Map<string, T>> {
     const found = new Map<string, T>()
     const left = ids.map((id) => this.#recordOf(prefix, id))
@@ -78,7 +81,10 @@ export class HeldStore {
     return found.bytes
   }
 
-  /** A message is stored once, and false means that it is gone. A decision gets a new version. */
+  /**
+   * Stores a message once, or a new version of a decision. False means that the message was
+   * destroyed before.
+   */
   put(prefix: QueuePrefix, id: string, about: object, content: Uint8Array): Promise<boolean> {
     const record = this.#recordOf(prefix, id)
     return changeChart(this.#institution, this.#subject, async (chart) => {
@@ -96,7 +102,7 @@ export class HeldStore {
     })
   }
 
-  /** Safe to repeat. */
+  /** Erases held messages, and keeps the decisions on them. Safe to repeat. */
   destroy(ids: readonly string[]): Promise<void> {
     const subject = this.#subject
     return changeChart(this.#institution, subject, async (chart) => {

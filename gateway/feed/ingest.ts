@@ -12,9 +12,14 @@ import { parseBody } from '../fhir/write/body.ts'
 import { isDocument, storeDocument } from '../fhir/write/document.ts'
 import { asRefusal, noPatient } from '../fhir/write/refusals.ts'
 import { warningOf } from '../fhir/write/responses.ts'
-import { accept, partsOf, type Incoming, type Outcome } from './pipeline.ts'
+import { accept, convertToParts, type Incoming, type Outcome } from './pipeline.ts'
 import { requireScopes } from './rights.ts'
-import { originOf, SenderStatistics } from './statistics.ts'
+import { identifyMessage, SenderStatistics } from './statistics.ts'
+
+/** This much of a body shows its format. */
+const HEAD_BYTES = 16 * 1024
+
+type OutcomeAtLine = Outcome & { readonly line: number }
 
 export async function ingest(
   context: GatewayContext,
@@ -24,18 +29,27 @@ export async function ingest(
   const caller = await authenticate(context, request)
   const body = (request.body ?? new Uint8Array(0)) as Uint8Array
   // The importer would also take FHIR, which must go through validation instead.
-  const head = body.subarray(0, 16 * 1024)
+  const head = body.subarray(0, HEAD_BYTES)
   if (!looksLikeHl7v2(head) && !looksLikeCcda(head)) {
     const json = /^\s*\{/.test(new TextDecoder().decode(head)) ? parseBody(body).plain : {}
     if (isDocument(json))
       return sendFhir(reply, 200, await storeDocument(context, caller, body, json))
     throw badRequest('the body is neither an HL7 v2 message nor a C-CDA or FHIR document')
   }
+  const { status, operationOutcome } = await summarize(acceptAll(context, caller, body))
+  return sendFhir(reply, status, operationOutcome)
+}
+
+/**
+ * Builds the response: the new versions of each patient, then the warnings. 202 means that a part
+ * is held.
+ */
+async function summarize(outcomes: AsyncIterable<OutcomeAtLine>) {
   const versions = new Map<string, number>()
   const warnings = new WarningList()
   let refused = 0
   let status = 200
-  for await (const { charted, notice, line } of acceptAll(context, caller, body)) {
+  for await (const { charted, notice, line } of outcomes) {
     if (notice?.code === 'MESSAGE_HELD') status = 202
     if (charted === undefined) {
       warnings.add({ kind: 'write', message: `the message at line ${line} is ${notice!.message}` })
@@ -50,32 +64,33 @@ export async function ingest(
     const diagnostics = `stored ${stored} new versions for Patient/${account}`
     return { severity: 'information', code: 'informational', diagnostics } as const
   })
-  const leftOut = `the patient has forbidden the collection of ${refused} resources`
-  const lines = [...warnings.groups().flatMap(groupLines), ...(refused > 0 ? [leftOut] : [])]
-  return sendFhir(reply, status, outcomeOf([...summaries, ...lines.map(warningOf)]))
+  const lines = warnings.groups().flatMap(groupLines)
+  if (refused > 0) lines.push(`the patient has forbidden the collection of ${refused} resources`)
+  return { status, operationOutcome: outcomeOf([...summaries, ...lines.map(warningOf)]) }
 }
 
-/** Stores nothing unless all of the body converts and is within the scopes. Stops at a failure. */
+/**
+ * Charts each message of a body. Stores nothing unless all of the body converts and is within the
+ * scopes. Stops at a failure.
+ */
 async function* acceptAll(
   context: GatewayContext,
   caller: Caller,
   body: Uint8Array,
-): AsyncGenerator<Outcome & { readonly line: number }> {
+): AsyncGenerator<OutcomeAtLine> {
   const statistics = context.service(SenderStatistics)
   const messages: (Incoming & { readonly line: number })[] = []
-  let current = { ...originOf(context, caller.grant, body), line: 1 }
+  // A failure is counted and reported for this message.
+  let current = { ...identifyMessage(context, caller.grant, body), line: 1 }
   let isBegun = false
   try {
-    for (const { bytes, line } of looksLikeHl7v2(body.subarray(0, 16 * 1024))
-      ? splitMessages(body)
-      : [current]) {
+    const inputs = looksLikeHl7v2(body.subarray(0, HEAD_BYTES)) ? splitMessages(body) : [current]
+    for (const { bytes, line } of inputs) {
       if (readHeader(bytes)?.type === 'ACK') continue
-      current = { ...originOf(context, caller.grant, bytes), line }
-      messages.push({
-        ...current,
-        parts: await partsOf(context, bytes, current.client, caller.scopes),
-      })
-      requireScopes(caller.scopes, messages.at(-1)!.parts)
+      current = { ...identifyMessage(context, caller.grant, bytes), line }
+      const parts = await convertToParts(context, bytes, current.client, caller.scopes)
+      requireScopes(caller.scopes, parts)
+      messages.push({ ...current, parts })
     }
     if (messages.length === 0) throw noPatient('the message names no patient')
     for (const message of messages) {

@@ -1,15 +1,16 @@
 /**
- * The order of queued messages. Messages that share a key, directly or through others, form a lane.
- * A lane hands out its messages oldest first, one batch at a time, and the lanes take turns.
+ * Keeps each patient's queued messages in order. Messages that share a key, directly or through
+ * others, form a lane. A lane hands out its messages oldest first, one batch at a time, and the
+ * lanes are served round-robin.
  *
- * Unlike `Lines`, a lane remembers the keys of the messages that have left it. So the messages of
- * two accounts keep their order after the merge that joined them has been applied.
+ * Unlike `HeldOrder`, a lane remembers the keys of the messages that have left it. So the messages
+ * of two accounts keep their order after the merge that joined them has been applied.
  */
 interface Lane<T> {
   readonly keys: string[]
   /** Oldest first. */
   items: T[]
-  /** Its batches that are handed out. Only lanes that were joined meanwhile have several. */
+  /** How many of its batches are handed out. Only lanes that were joined meanwhile have several. */
   taken: number
 }
 
@@ -24,14 +25,17 @@ export class Lanes<T extends { readonly place: number }> {
     return this.#byKey.has(key)
   }
 
-  /** Items must be added in the order of their places. */
+  /**
+   * Appends an item, and joins the lanes of all its keys. Items must be added in the order of their
+   * places.
+   */
   add(item: T, keys: readonly string[]): void {
     const [lane = { keys: [], items: [], taken: 0 }, ...others] = this.#lanesOf(keys)
     for (const other of others) this.#join(lane, other)
     for (const key of keys) this.#addKey(lane, key)
     lane.items.push(item)
     this.#byItem.set(item, lane)
-    this.#file(lane)
+    this.#classify(lane)
   }
 
   /** Hands out the first `count(items)` items of the next lane. That lane waits until `finish`. */
@@ -40,7 +44,7 @@ export class Lanes<T extends { readonly place: number }> {
     const lane = awaited.find((each) => this.#ready.has(each)) ?? this.#ready.values().next().value
     if (lane === undefined) return undefined
     lane.taken++
-    this.#file(lane)
+    this.#classify(lane)
     return lane.items.slice(0, count(lane.items))
   }
 
@@ -53,7 +57,7 @@ export class Lanes<T extends { readonly place: number }> {
     }
     lane.items = lane.items.filter((item) => this.#byItem.has(item))
     lane.taken--
-    this.#file(lane)
+    this.#classify(lane)
   }
 
   /** Returns the items under these keys, up to `lastPlace`. Their lanes go before all others. */
@@ -90,7 +94,7 @@ export class Lanes<T extends { readonly place: number }> {
   }
 
   /** Puts the lane into the set that fits its state. A lane that was ready keeps its turn. */
-  #file(lane: Lane<T>): void {
+  #classify(lane: Lane<T>): void {
     if (lane.items.length > 0 && lane.taken === 0) this.#ready.add(lane)
     else this.#ready.delete(lane)
     if (lane.items.length === 0) this.#empty.add(lane)

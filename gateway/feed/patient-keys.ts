@@ -10,6 +10,7 @@ import { enrolmentLocks } from '../core/locks.ts'
 
 export const LOOKUPS_AT_ONCE = 16
 
+/** Hashes each of a patient's record numbers into a key. */
 export const numberKeys = (identity: PatientIdentity): string[] =>
   enrolmentLocks(identity).map((key) => toHex(sha256(Buffer.from(key))).slice(0, 32))
 

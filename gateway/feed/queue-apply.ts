@@ -9,20 +9,22 @@ import type { GatewayContext } from '../core/context.ts'
 import { withLocks } from '../core/locks.ts'
 import { refusalOf } from '../core/refusal.ts'
 import { Faults } from './faults.ts'
+import { chartedOutcome, noticeOutcome } from './outcomes.ts'
 import { numberKeys } from './patient-keys.ts'
-import { acceptPart, holdPart, isBehindHeld, noticed, outcomeOf, warningOf } from './pipeline.ts'
+import { acceptPart, holdPart, isBehindHeld, chooseWarning } from './pipeline.ts'
 import type { Outcome, SentPart } from './pipeline.ts'
 import { throwIfOutage, type QueuedMessage } from './queued-message.ts'
 import { patientsChanged, ReviewQueue } from './review-queue.ts'
 import { barredType, remainingScopes, requireScopes } from './rights.ts'
-import { chartParts, partsOf } from './steps.ts'
+import { chartParts, convertToParts } from './steps.ts'
 
 /** How long a message is tried again before it is held, unless there is an outage. */
 const FAILING_MS_MAX = 60_000
 
 /**
- * Settles at least the first message of a batch, and returns the warning of each one that it has
- * settled. It throws only if the queue must try again, as in an outage. Safe to repeat.
+ * Settles at least the first message of a batch, which means to chart it, hold it or leave it out
+ * on purpose. Returns the warning of each settled message. It throws only if the queue must try
+ * again, as in an outage. Safe to repeat.
  */
 export async function applyBatch(
   context: GatewayContext,
@@ -32,7 +34,7 @@ export async function applyBatch(
     await context.service(Availability).require('writes')
     return await settleBatch(context, batch)
   } catch (error) {
-    const parts = sentPartsOf(batch[0]!)
+    const parts = toSentParts(batch[0]!)
     const queue = context.service(ReviewQueue)
     // Behind a held message it would be held anyway.
     const isBehind = parts.every(({ identity }) => queue.blocks(numberKeys(identity)))
@@ -42,11 +44,11 @@ export async function applyBatch(
     context.logger.warn({ code }, 'a queued message keeps failing')
     const outcomes: Outcome[] = []
     for (const sent of parts) outcomes.push(await holdPart(context, sent, { keepsFailing: true }))
-    return [warningOf(outcomes)]
+    return [chooseWarning(outcomes)]
   }
 }
 
-function sentPartsOf({ envelope, bytes }: QueuedMessage): SentPart[] {
+function toSentParts({ envelope, bytes }: QueuedMessage): SentPart[] {
   const { patients, batchKey: _batchKey, ...about } = envelope
   return patients.map(({ record }, at) => ({
     bytes,
@@ -66,7 +68,7 @@ async function settleBatch(
     const outcomes = (await attempt(context, chartTogether(context, batch, scopes))) ?? []
     if (outcomes.length > 0) return outcomes.map(({ notice }) => notice)
   }
-  return [warningOf(await settleAlone(context, first, scopes))]
+  return [chooseWarning(await settleAlone(context, first, scopes))]
 }
 
 /** Gives undefined if the step fails for another reason than an outage. */
@@ -78,14 +80,17 @@ function attempt<T>(context: GatewayContext, step: Promise<T>): Promise<T | unde
   })
 }
 
-/** The sender's scopes and settings may have changed since the acknowledgement. */
+/**
+ * Returns a message's parts, converted again if need be. The sender's scopes and settings may have
+ * changed since the acknowledgement.
+ */
 async function convert(
   context: GatewayContext,
   { envelope, bytes, parts: kept }: QueuedMessage,
   scopes: Caller['scopes'],
 ): Promise<readonly Conversion[]> {
   if (kept && !barredType(scopes, kept)) return kept
-  const parts = await partsOf(context, bytes, envelope.client, scopes, true)
+  const parts = await convertToParts(context, bytes, envelope.client, scopes, true)
   if (parts.length !== envelope.patients.length) throw patientsChanged()
   requireScopes(scopes, parts)
   return parts
@@ -105,11 +110,14 @@ async function chartTogether(
     for (const message of batch) parts.push(...(await convert(context, message, scopes)))
     if (await wasErasedSince(context.institution, claimOf(parts[0]!), receivedMs)) return []
     const charted = await chartParts(context, parts, { by, grant, scopes, receivedMs }, identity)
-    return charted.map((each, at) => outcomeOf(each, parts[at]!))
+    return charted.map((each, at) => chartedOutcome(each, parts[at]!))
   })
 }
 
-/** Without `scopes`, the sender has been shut out. The review queue shows why a part has failed. */
+/**
+ * Charts each part of one message, and holds those that fail. Without `scopes`, the sender has been
+ * shut out. The review queue shows why a part has failed.
+ */
 async function settleAlone(
   context: GatewayContext,
   message: QueuedMessage,
@@ -117,15 +125,17 @@ async function settleAlone(
 ): Promise<Outcome[]> {
   const parts = scopes && (await attempt(context, convert(context, message, scopes)))
   const outcomes: Outcome[] = []
-  for (const [at, sent] of sentPartsOf(message).entries()) {
+  for (const [at, sent] of toSentParts(message).entries()) {
     const part = parts?.[at]
     const person = part ? claimOf(part) : sent.identity
     const settle = async (): Promise<Outcome | undefined> => {
       if (await wasErasedSince(context.institution, person, message.envelope.receivedMs))
-        return noticed('MESSAGE_ERASED')
-      return scopes && part && acceptPart(context, sent, part, scopes, 'hold')
+        return noticeOutcome('MESSAGE_ERASED')
+      if (!scopes || !part) return undefined
+      return acceptPart(context, sent, part, { scopes, onDoubt: 'hold' })
     }
-    outcomes.push((await attempt(context, settle())) ?? (await holdPart(context, sent)))
+    const outcome = await attempt(context, settle())
+    outcomes.push(outcome ?? (await holdPart(context, sent)))
   }
   return outcomes
 }

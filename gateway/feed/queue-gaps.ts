@@ -1,4 +1,7 @@
-/** Remembers the gap at which the queue's recovery waits, and passes it when an operator says so. */
+/**
+ * Handles a gap in the queue: acknowledged messages that no answering member has a copy of. The
+ * recovery waits at a gap until the copies return, or until an operator accepts their loss.
+ */
 import { sha256Hex } from '../../primitives/hash.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { withLocks } from '../core/locks.ts'

@@ -13,7 +13,10 @@ import type { Incoming } from './steps.ts'
 
 const ADMISSION_AGE_MS_MAX = 2_000
 
-/** By profile. The configuration bounds the clients that MLLP senders act as. */
+/**
+ * The last admission of each sender, by profile. The configuration bounds the clients that MLLP
+ * senders act as.
+ */
 class Admissions {
   readonly recent = new Map<string, { caller: Caller; atMs: number }>()
 }
@@ -48,6 +51,7 @@ export function allNumbersOf(
   return { identifiers: [...identifiers, ...identifying(claim)], sourceIds }
 }
 
+/** Wraps a message in an envelope with all that is needed to order it, and to apply it later. */
 export function describeForQueue(
   { institution }: GatewayContext,
   caller: Caller,

@@ -4,7 +4,10 @@ import { Refusal } from '../core/refusal.ts'
 import { QueueCopies, type QueuedCopy } from './copies/queue-copies.ts'
 import { QueueGaps } from './queue-gaps.ts'
 
-/** The node then refuses every write too, with an error that says more. */
+/**
+ * The codes of a node that has shut the gateway out. It then refuses every write too, with an error
+ * that says more.
+ */
 const SHUT_OUT = ['RPC_FORBIDDEN', 'RPC_UNAUTHENTICATED']
 
 const unavailable = (message: string): Refusal => new Refusal(503, 'GATEWAY_UNAVAILABLE', message)
@@ -25,10 +28,9 @@ export async function recoverQueue(
   if (opened.code === 'RPC_METHOD_UNKNOWN' && !isKnownToExist) return 'no sign'
   if (opened.code !== undefined && (isKnownToExist || !SHUT_OUT.includes(opened.code)))
     throw unavailable(`the institution's node does not list the queued messages (${opened.code})`)
-  if (
-    isKnownToExist ||
+  const isConfigured = (): boolean =>
     context.institution.senders.some(({ acknowledge }) => acknowledge === 'queued')
-  )
+  if (isKnownToExist || isConfigured())
     throw unavailable('too few members have answered about the queued messages')
   return 'no sign'
 }

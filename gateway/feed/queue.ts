@@ -7,7 +7,7 @@
  * again, and no later message has changed its patient meanwhile.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
+import { toIdentity, type PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { noMetrics, type MetricsRegister } from '../../primitives/ports.ts'
 import type { GatewayContext } from '../core/context.ts'
@@ -40,10 +40,10 @@ const REOPEN_PAUSE_MS = 5_000
 const GAUGE_PAUSE_MS = 10_000
 
 interface Entry extends QueuedMessage {
-  /** Of its copies. */
+  /** The number under which the members keep its copies. */
   readonly number: number
   readonly size: number
-  /** In the order of acknowledgements. */
+  /** Its position in the order of acknowledgements. */
   readonly place: number
 }
 
@@ -59,6 +59,7 @@ export interface QueueStatus {
   readonly waitsFor?: string | undefined
 }
 
+/** Counts how many of a lane's first entries can share a write. */
 function batchLength(entries: readonly Entry[]): number {
   const { batchKey } = entries[0]!.envelope
   if (batchKey === undefined) return 1
@@ -70,7 +71,10 @@ function batchLength(entries: readonly Entry[]): number {
   return entries.length
 }
 
-/** The converters are large, so they load with the first message. */
+/**
+ * Applies batches, and counts their warnings. The converters are large, so they load with the first
+ * message.
+ */
 export class BatchApplier {
   readonly #context: GatewayContext
 
@@ -81,7 +85,8 @@ export class BatchApplier {
   /** Returns how many of the first messages are settled. */
   async apply(batch: readonly QueuedMessage[]): Promise<number> {
     const context = this.#context
-    const warnings = await (await import('./queue-apply.ts')).applyBatch(context, batch)
+    const { applyBatch } = await import('./queue-apply.ts')
+    const warnings = await applyBatch(context, batch)
     for (const [at, warning] of warnings.entries())
       if (warning) context.service(SenderStatistics).countLate(batch[at]!.envelope.heading, warning)
     return warnings.length
@@ -95,7 +100,7 @@ export class FeedQueue {
   /** The newest entries, which are in no lane yet. */
   readonly #unsorted: Entry[] = []
   readonly #lanes = new Lanes<Entry>()
-  /** Includes the messages that are being stored. */
+  /** The capacity in use, including that of the messages that are being stored. */
   readonly #used = { messages: 0, bytes: 0 }
   /** Each is called after every change. */
   readonly #waiters = new Set<() => void>()
@@ -116,8 +121,8 @@ export class FeedQueue {
     const context = this.#context
     this.#metrics = createQueueMetrics(register)
     context.service(FeedOrder).awaitQueued = (name) => this.#awaitQueued(name)
-    context.signal.addEventListener('abort', () => this.#announce())
-    context.every("the queue's gauges", GAUGE_PAUSE_MS, async () => this.#announce())
+    context.signal.addEventListener('abort', () => this.#notifyChange())
+    context.every("the queue's gauges", GAUGE_PAUSE_MS, async () => this.#notifyChange())
     context.spawn('recovering queued messages', () => this.#recover(read))
   }
 
@@ -142,8 +147,8 @@ export class FeedQueue {
   async add(message: QueuedMessage): Promise<boolean> {
     const stored = encodeQueued(message)
     const hasRoom = (): boolean => this.#isRecovered && !this.#isFull()
-    while (!hasRoom()) await this.#until(hasRoom, 'the queue of messages has no room')
-    this.#use(1, stored.length)
+    while (!hasRoom()) await this.#waitUntil(hasRoom, 'the queue of messages has no room')
+    this.#countUsage(1, stored.length)
     try {
       const copy = await this.#context.service(QueueCopies).put(stored)
       if (copy.kind === 'refused') return false
@@ -156,16 +161,17 @@ export class FeedQueue {
       this.#enter({ ...message, bytes, parts }, copy.number, stored.length)
       return true
     } finally {
-      this.#use(-1, -stored.length)
+      this.#countUsage(-1, -stored.length)
       this.#advance()
     }
   }
 
+  /** Reads the members' copies at the start, and again whenever this gateway has lost the queue. */
   async #recover(read: typeof recoverQueue): Promise<void> {
     const { signal } = this.#context
     for (;;) {
       const known = new Set([...this.#entries].map(({ number }) => number))
-      const copies = await this.#persist(() =>
+      const copies = await this.#retryUntilDone(() =>
         read(this.#context).catch((error: unknown) => {
           this.#isRecovered = false
           throw error
@@ -185,26 +191,27 @@ export class FeedQueue {
       do await sleep(RETRY_MS, undefined, { signal })
       while (this.#context.service(QueueCopies).isOpen)
       this.#isRecovered = false
-      this.#announce()
+      this.#notifyChange()
     }
   }
 
+  /** Waits until the messages that are queued for these patients so far have been applied. */
   async #awaitQueued(name: NamePatients): Promise<void> {
     const reason = 'earlier HL7 v2 messages must be charted first'
-    await this.#until(() => this.#isRecovered, reason)
+    await this.#waitUntil(() => this.#isRecovered, reason)
     if (this.#entries.size === 0) return
     const lastPlace = this.#lastPlace
     const keys = await findKeys(this.#context, await name())
-    await this.#until(() => (this.#unsorted[0]?.place ?? Infinity) > lastPlace, reason)
+    await this.#waitUntil(() => (this.#unsorted[0]?.place ?? Infinity) > lastPlace, reason)
     const earlier = this.#lanes.prioritize(keys, lastPlace)
-    await this.#until(() => !earlier.some((entry) => this.#entries.has(entry)), reason)
+    await this.#waitUntil(() => !earlier.some((entry) => this.#entries.has(entry)), reason)
   }
 
   #isFull(): boolean {
     return this.#used.messages >= QUEUED_MAX.messages || this.#used.bytes >= QUEUED_MAX.bytes
   }
 
-  #use(messages: number, bytes: number): void {
+  #countUsage(messages: number, bytes: number): void {
     this.#used.messages += messages
     this.#used.bytes += bytes
   }
@@ -212,7 +219,7 @@ export class FeedQueue {
   #enter(message: QueuedMessage, number: number, size: number): void {
     this.#lastPlace++
     const entry = { ...message, number, size, place: this.#lastPlace }
-    this.#use(1, size)
+    this.#countUsage(1, size)
     this.#entries.add(entry)
     this.#unsorted.push(entry)
   }
@@ -220,7 +227,7 @@ export class FeedQueue {
   /** Starts whatever can start now. */
   #advance(): void {
     const context = this.#context
-    this.#announce()
+    this.#notifyChange()
     if (context.signal.aborted) return
     if (!this.#isSorting) {
       this.#lanes.prune()
@@ -235,7 +242,6 @@ export class FeedQueue {
 
   /** Looks up the accounts of the oldest unsorted messages, and puts each message into its lane. */
   async #sort(): Promise<void> {
-    const context = this.#context
     this.#isSorting = true
     const sorted = this.#unsorted.slice(0, SORTED_AT_ONCE).map((entry) => {
       const identities = entry.envelope.patients.map(({ all }) => toIdentity(all))
@@ -243,22 +249,11 @@ export class FeedQueue {
     })
     // A number that is in a lane has brought its accounts there already.
     const unknown = sorted.filter(({ keys }) => !keys.every((key) => this.#lanes.has(key)))
-    const firsts = [...Map.groupBy(unknown, ({ keys }) => keys.join()).values()].map(
-      ([one]) => one!,
-    )
+    const byNumbers = Map.groupBy(unknown, ({ keys }) => keys.join())
+    const firsts = [...byNumbers.values()].map((same) => same[0]!)
     const accounts = new Map<Entry, string[]>()
     await forEachBounded(firsts, LOOKUPS_AT_ONCE, async ({ entry, identities }) => {
-      const lookUp = async (): Promise<string[]> => {
-        const found = await Promise.allSettled(identities.map((each) => findOwners(context, each)))
-        const failed = found.filter((each) => each.status === 'rejected')
-        // A fault of one patient must stop no other. It shows again when her message is applied.
-        if (failed.length > 0 && !(await context.service(Faults).hasLasted(sorted, LOOKUP_MS_MAX)))
-          for (const { reason } of failed) throwIfOutage(context, reason)
-        return found.flatMap((each) =>
-          each.status === 'fulfilled' ? each.value.merged : UNKNOWN_ACCOUNT,
-        )
-      }
-      accounts.set(entry, await this.#persist(lookUp))
+      accounts.set(entry, await this.#retryUntilDone(() => this.#findAccounts(identities, sorted)))
     })
     for (const { entry, keys } of sorted)
       this.#lanes.add(entry, [...keys, ...(accounts.get(entry) ?? [])])
@@ -267,6 +262,23 @@ export class FeedQueue {
     this.#advance()
   }
 
+  /**
+   * Finds the accounts of a message's patients. The lookups of one `round` share a limit on
+   * failing.
+   */
+  async #findAccounts(identities: readonly PatientIdentity[], round: object): Promise<string[]> {
+    const context = this.#context
+    const found = await Promise.allSettled(identities.map((each) => findOwners(context, each)))
+    const failed = found.filter((each) => each.status === 'rejected')
+    // A fault of one patient must stop no other. It shows again when her message is applied.
+    if (failed.length > 0 && !(await context.service(Faults).hasLasted(round, LOOKUP_MS_MAX)))
+      for (const { reason } of failed) throwIfOutage(context, reason)
+    return found.flatMap((each) =>
+      each.status === 'fulfilled' ? each.value.merged : UNKNOWN_ACCOUNT,
+    )
+  }
+
+  /** Applies a batch, destroys the copies of its settled messages, and lets its lane go on. */
   async #run(batch: readonly Entry[]): Promise<void> {
     const context = this.#context
     const first = batch[0]!
@@ -280,7 +292,7 @@ export class FeedQueue {
       this.#advance()
       const numbers = done.map(({ number }) => number)
       // While members are away, their copies are destroyed later, and the patient's feed goes on.
-      await this.#persist(async () => {
+      await this.#retryUntilDone(async () => {
         if (await context.service(QueueCopies).destroy(numbers)) return
         const message = "the institution's node has not recorded that queued messages are charted"
         throw new Refusal(503, 'GATEWAY_UNAVAILABLE', message)
@@ -289,14 +301,14 @@ export class FeedQueue {
     for (const entry of done) {
       this.#entries.delete(entry)
       this.#failures.delete(entry)
-      this.#use(-1, -entry.size)
+      this.#countUsage(-1, -entry.size)
     }
     this.#lanes.finish(batch, done.length)
     this.#advance()
   }
 
   /** Repeats a step until it succeeds. It throws only when the gateway stops. */
-  async #persist<T>(step: () => Promise<T>): Promise<T> {
+  async #retryUntilDone<T>(step: () => Promise<T>): Promise<T> {
     for (;;) {
       try {
         const result = await step()
@@ -318,7 +330,7 @@ export class FeedQueue {
   }
 
   /** Waits for a condition, and throws 503 with `reason` if it does not come true in time. */
-  async #until(isMet: () => boolean, reason: string): Promise<void> {
+  async #waitUntil(isMet: () => boolean, reason: string): Promise<void> {
     if (isMet()) return
     const { promise, resolve } = Promise.withResolvers<boolean>()
     const check = (): void => {
@@ -336,7 +348,8 @@ export class FeedQueue {
     throw new Refusal(503, 'GATEWAY_UNAVAILABLE', `${reason}; ${cause}`)
   }
 
-  #announce(): void {
+  /** Updates the gauges, and wakes the callers that wait for a change. */
+  #notifyChange(): void {
     const [oldest] = this.#entries
     this.#metrics.queued.set(this.#entries.size)
     this.#metrics.oldest.set(oldest ? (Date.now() - oldest.envelope.receivedMs) / 1000 : 0)

@@ -6,23 +6,26 @@ import type { Conversion } from '../../interop/conversion.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { refusalOf, type Refusal } from '../core/refusal.ts'
 import { asRefusal } from '../fhir/write/refusals.ts'
-import type { About } from './review-queue.ts'
+import type { HeldDescriptor } from './review-queue.ts'
 
 export type Numbers = Pick<PatientIdentity, 'identifiers' | 'sourceIds'>
 
-/** Stored with the message, so later releases must go on reading these fields. */
-export interface Envelope extends Pick<About, 'heading' | 'client' | 'by' | 'grant'> {
+/**
+ * Who sent a queued message, when, and about whom. Stored with the message, so later releases must
+ * go on reading these fields.
+ */
+export interface Envelope extends Pick<HeldDescriptor, 'heading' | 'client' | 'by' | 'grant'> {
   readonly receivedMs: number
   /** For each part, its record numbers, and all numbers by which its patient may be found. */
   readonly patients: readonly { readonly record: Numbers; readonly all: Numbers }[]
-  /** Consecutive messages of a patient share a write if they have the same. */
+  /** Consecutive messages of a patient share a write if they have the same key. */
   readonly batchKey?: string | undefined
 }
 
 export interface QueuedMessage {
   readonly envelope: Envelope
   readonly bytes: Uint8Array
-  /** Without them, the message is converted again. */
+  /** The converted message. If it is absent, `bytes` are converted again. */
   readonly parts?: readonly Conversion[] | undefined
 }
 

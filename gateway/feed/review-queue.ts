@@ -1,4 +1,8 @@
-/** Messages that wait for staff. The network has them all; this is an index of it in memory. */
+/**
+ * The review queue holds the messages whose patient is in doubt or that keep failing, and the later
+ * messages of the same patients. It applies each one once staff have decided and no earlier one
+ * waits. The network stores them all, and this is an index of them in memory.
+ */
 import type { Authorship } from '../../client/packs/descriptor.ts'
 import type { HeldDecision, MessageHeading } from '../../client/portal/feed.ts'
 import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
@@ -11,25 +15,28 @@ import type { GatewayContext } from '../core/context.ts'
 import { findErasureMs, isErased } from '../core/erased.ts'
 import { notFound, Refusal, refusalOf } from '../core/refusal.ts'
 import { asRefusal, awaitsErasure } from '../fhir/write/refusals.ts'
-import { Drain } from './drain.ts'
+import { WorkerPool } from './drain.ts'
 import { HeldStore, queueFull } from './held-store.ts'
-import { Lines } from './lines.ts'
+import { HeldOrder } from './lines.ts'
 import { remainingScopes, requireScopes } from './rights.ts'
 import type { Doubt } from './steps.ts'
 
 const HELD_MAX = 100_000
 
-/** Stored with the message, so later releases must go on reading these fields. */
-export interface About {
+/**
+ * Describes a held message. Stored with the message, so later releases must go on reading these
+ * fields.
+ */
+export interface HeldDescriptor {
   readonly heading: MessageHeading
   readonly client: string | undefined
   readonly by: Authorship
   readonly grant: Grant
   /** Which of the message's patients, and of how many. */
   readonly part: readonly [number, number]
-  /** Record numbers and accounts. */
+  /** The record numbers and accounts by which it keeps its place in the order. */
   readonly keys: readonly string[]
-  /** Those that its record numbers led to. */
+  /** The accounts that its record numbers led to. */
   readonly accounts: readonly string[]
   /** When it was acknowledged, if it was queued before it was held. */
   readonly receivedMs?: number | undefined
@@ -38,12 +45,13 @@ export interface About {
   doubt?: Doubt | undefined
 }
 
-export interface Held extends About {
+/** A held message, with the progress that `ReviewQueue` keeps for it. */
+export interface Held extends HeldDescriptor {
   readonly id: string
   readonly atMs: number
   decision?: HeldDecision | undefined
   failure?: Refusal | undefined
-  /** The failure may have passed. */
+  /** Its failure may have passed, so it is due for another attempt. */
   isDue?: boolean
   isRunning?: boolean
 }
@@ -52,7 +60,7 @@ export interface Held extends About {
 type ErasureTimes = Map<string, number | undefined>
 
 /** Stands for a message that the custodian cannot open, so that staff still see it. */
-const UNREADABLE: About = {
+const UNREADABLE: HeldDescriptor = {
   heading: { sender: '?', type: '?', controlId: '' },
   client: undefined,
   by: {},
@@ -71,11 +79,17 @@ export const patientsChanged = (): Refusal =>
 
 export const isInDoubt = ({ doubt, decision }: Held): boolean => !!doubt && !decision
 
-/** It goes on by itself after its patient's erasure. Staff who have chosen her may choose again. */
+/**
+ * Whether a message will go on by itself after its patient's erasure. Staff who have chosen her may
+ * choose again.
+ */
 export const waitsOutErasure = (held: Held): boolean =>
   awaitsErasure(held.failure) && !held.decision?.account && !isInDoubt(held)
 
-/** Leaves out the messages that wait for an erasure's delay, and those behind them. */
+/**
+ * Finds the oldest held message, for the alert on its age. Leaves out the messages that wait for an
+ * erasure's delay, and those behind them.
+ */
 export function findOldestOverdue(all: readonly Held[]): Held | undefined {
   const waiting = new Set(all.filter(waitsOutErasure).flatMap(({ keys }) => keys))
   return all.find(({ keys }) => !keys.some((key) => waiting.has(key)))
@@ -86,75 +100,84 @@ export class ReviewQueue {
   onSize: (size: number) => void = () => {}
   readonly #context: GatewayContext
   readonly #store: HeldStore
-  #lines = new Lines<Held>()
+  #order = new HeldOrder<Held>()
   /** False at the start, and after a write whose outcome is unknown. */
   #isCurrent = false
-  readonly #drain: Drain<Held>
-  /** Those that finish during one write to the ledger share the next. */
+  readonly #workers: WorkerPool<Held>
+  /** The messages to destroy. Those that finish during one write to the ledger share the next. */
   readonly #leaving = new Set<Held>()
-  /** Saves opening a message at every sweep. An entry goes with its message. */
+  /** The identity that each message states, which saves opening it at every sweep. */
   readonly #claims = new WeakMap<Held, PatientIdentity>()
 
   constructor(context: GatewayContext) {
     this.#context = context
     this.#store = context.service(HeldStore)
-    this.#drain = new Drain(context, (held) => this.#run(held))
+    this.#workers = new WorkerPool(context, (held) => this.#run(held))
   }
 
-  /** As far as is known, without asking the network. */
+  /** The held messages as far as they are known, without asking the network. */
   get held(): Held[] {
-    return [...this.#lines.all.values()]
+    return [...this.#order.all.values()]
   }
 
   /** Whether a held message has one of these keys, as far as is known. */
   blocks(keys: readonly string[]): boolean {
-    return this.#lines.blocks(keys)
+    return this.#order.blocks(keys)
   }
 
-  async lines(): Promise<Lines<Held>> {
+  /** Returns the held messages in their order, read again from the network if need be. */
+  async order(): Promise<HeldOrder<Held>> {
     if (!this.#isCurrent) await this.#write(async () => {})
-    return this.#lines
+    return this.#order
   }
 
-  /** Resolves once the network has it. False if it was held before, and has left the queue. */
-  async hold(message: Uint8Array, about: About): Promise<boolean> {
+  /**
+   * Holds a message. Resolves once the network has it. False if it was held before, and has left
+   * the queue.
+   */
+  async hold(message: Uint8Array, about: HeldDescriptor): Promise<boolean> {
     const id = await this.#store.idOf(message, about.part[0])
     return this.#write(async () => {
-      if (this.#lines.all.has(id)) return true
-      if (this.#lines.all.size >= HELD_MAX) throw queueFull()
+      if (this.#order.all.has(id)) return true
+      if (this.#order.all.size >= HELD_MAX) throw queueFull()
       if (!(await this.#store.put('held', id, about, message))) return false
       const held = { ...about, id, atMs: Date.now() }
-      this.#lines.add(held)
+      this.#order.add(held)
       this.#start([held])
       return true
     })
   }
 
+  /** Gets a message that waits behind no other, or throws 404. */
   async first(id: string): Promise<Held> {
-    const lines = await this.lines()
-    const held = lines.all.get(id)
-    if (held !== undefined && lines.isFirst(held)) return held
+    const order = await this.order()
+    const held = order.all.get(id)
+    if (held !== undefined && order.isFirst(held)) return held
     throw notFound('this message has left the queue, or waits behind another')
   }
 
+  /** Reads and converts a held message. */
   async open(
     { id, client, part: [at, count] }: Held,
     scopes?: Caller['scopes'],
   ): Promise<{ message: Uint8Array; part: Conversion }> {
     const message = await this.#store.message(id)
-    const parts = await (await import('./steps.ts')).partsOf(this.#context, message, client, scopes)
+    const { convertToParts } = await import('./steps.ts')
+    const parts = await convertToParts(this.#context, message, client, scopes)
     if (parts.length === count) return { message, part: parts[at]! }
     throw patientsChanged()
   }
 
+  /** Records the staff's decision on a message, and starts to carry it out. */
   async decide(id: string, chosen: Pick<HeldDecision, 'choice' | 'account' | 'by'>): Promise<void> {
     // The messages behind it must be in doubt too, before the decision lets them go.
-    if (await this.#isErased(await this.first(id))) await this.sweep()
+    const erasure = await this.#noteErasures(await this.first(id))
+    if (erasure === 'all erased') await this.sweep()
     await this.#context.locks.run(`held ${id}`, async () => {
       const held = await this.first(id)
       if (!isInDoubt(held) && !held.failure) throw notFound('this message needs no decision now')
       // Another try keeps the patient whom staff chose.
-      if (chosen.choice !== 'retry' || !held.decision) await this.#record(held, chosen)
+      if (chosen.choice !== 'retry' || !held.decision) await this.#recordDecision(held, chosen)
       held.failure = undefined
       this.#start([held])
     })
@@ -165,20 +188,21 @@ export class ReviewQueue {
     await this.#context.locks.run('review queue', () => this.#rebuild())
     const erased: ErasureTimes = new Map()
     const doubted = new Set<string>()
-    for (const held of this.#lines.all.values()) {
+    for (const held of this.#order.all.values()) {
       this.#context.signal.throwIfAborted()
       if ((held.failure?.status ?? 0) >= 429 || awaitsErasure(held.failure)) held.isDue = true
       // A message in doubt may be another person's, and so may those behind it.
       const isDoubted = isInDoubt(held) || held.keys.some((key) => doubted.has(key))
       if (isDoubted) for (const key of held.keys) doubted.add(key)
-      const isGone = await this.#isErased(held, erased)
-      if (isDoubted || !(isGone || (await this.#isKnownOvertaken(held)))) continue
+      const erasure = await this.#noteErasures(held, erased)
+      if (isDoubted) continue
+      if (erasure !== 'all erased' && !(await this.#isKnownErasedSinceAck(held))) continue
       await this.#context.locks.run(`held ${held.id}`, () => this.#remove(held, 'erased'))
     }
     this.#start(this.held)
   }
 
-  /** One at a time, so that the order in memory is that on the ledger. */
+  /** Runs the queue's writes one at a time, so that the order in memory is that on the ledger. */
   #write<T>(task: () => Promise<T>): Promise<T> {
     return this.#context.locks.run('review queue', async () => {
       if (!this.#isCurrent) await this.#rebuild()
@@ -187,7 +211,7 @@ export class ReviewQueue {
           if (!(error instanceof Refusal)) this.#isCurrent = false
           throw error
         })
-        .finally(() => this.onSize(this.#lines.all.size))
+        .finally(() => this.onSize(this.#order.all.size))
     })
   }
 
@@ -197,16 +221,16 @@ export class ReviewQueue {
       if (['UPGRADE_VOTE_MISSING', 'RPC_METHOD_UNKNOWN'].includes(errorCode(error) ?? '')) return []
       throw error
     })
-    const known = this.#lines.all
+    const known = this.#order.all
     // A discarded one needs no second attempt at opening it.
     const isUnknown = (held?: Held): boolean => !held || (isUnreadable(held) && !held.decision)
     const ids = listed.map(({ id }) => id).filter((id) => isUnknown(known.get(id)))
-    const abouts = await this.#store.describe<About>('held', ids)
+    const abouts = await this.#store.describe<HeldDescriptor>('held', ids)
     const decisions = await this.#store.describe<HeldDecision>('seen', ids)
-    this.#lines = new Lines()
+    this.#order = new HeldOrder()
     for (const { id, atMs } of listed) {
       const about = abouts.get(id)
-      this.#lines.add(
+      this.#order.add(
         about
           ? { ...about, id, atMs, decision: decisions.get(id) }
           : (known.get(id) ?? { ...UNREADABLE, id, atMs }),
@@ -216,14 +240,14 @@ export class ReviewQueue {
     this.onSize(listed.length)
   }
 
-  async #record(held: Held, chosen: Pick<HeldDecision, 'choice' | 'account' | 'by'>) {
+  async #recordDecision(held: Held, chosen: Pick<HeldDecision, 'choice' | 'account' | 'by'>) {
     const decision = { ...held.heading, ...chosen, atMs: Date.now() }
     await this.#write(() => this.#store.put('seen', held.id, decision, new Uint8Array(0)))
     held.decision = decision
   }
 
   async #remove(held: Held, choice?: 'erased'): Promise<void> {
-    if (choice && this.#lines.all.has(held.id)) await this.#record(held, { choice })
+    if (choice && this.#order.all.has(held.id)) await this.#recordDecision(held, { choice })
     this.#leaving.add(held)
     await this.#write(async () => {
       if (!this.#leaving.has(held)) return
@@ -231,31 +255,37 @@ export class ReviewQueue {
       await this.#store.destroy(all.map(({ id }) => id))
       for (const each of all) {
         this.#leaving.delete(each)
-        this.#lines.delete(each)
+        this.#order.delete(each)
       }
     }).finally(() => this.#leaving.delete(held))
   }
 
   /**
-   * Whether all its possible patients were erased, and it came before that. If only some were, the
-   * others must not get it unasked.
+   * Checks which of a message's possible patients were erased after it came. If any was, it puts
+   * the message in doubt, so that the others do not get it unasked. `cache` saves lookups within a
+   * sweep.
    */
-  async #isErased(held: Held, known: ErasureTimes = new Map()): Promise<boolean> {
-    const { choice, account } = held.decision ?? {}
-    const accounts = account ? [account] : choice === 'new' ? [] : held.accounts
+  async #noteErasures(
+    held: Held,
+    cache: ErasureTimes = new Map(),
+  ): Promise<'none erased' | 'some erased' | 'all erased'> {
+    const accounts = possibleAccounts(held)
     for (const each of accounts)
-      if (!known.has(each)) known.set(each, await findErasureMs(this.#context, each))
-    const candidates = accounts.filter((each) => known.get(each) === undefined)
-    if (candidates.length === accounts.length) return false
+      if (!cache.has(each)) cache.set(each, await findErasureMs(this.#context, each))
+    const candidates = accounts.filter((each) => cache.get(each) === undefined)
+    if (candidates.length === accounts.length) return 'none erased'
     // What came during an erasure's delay may be new care, so it is judged like a new message.
     const cameMs = held.receivedMs ?? held.arrivedMs ?? 0
-    if (accounts.every((each) => cameMs > (known.get(each) ?? Infinity))) return false
+    if (accounts.every((each) => cameMs > (cache.get(each) ?? Infinity))) return 'none erased'
     held.doubt ??= { reason: 'one of its possible patients was erased', candidates }
-    return candidates.length === 0
+    return candidates.length === 0 ? 'all erased' : 'some erased'
   }
 
-  /** Whether an erasure followed its acknowledgement. She may have had no account when it was held. */
-  async #isOvertaken(held: Held): Promise<boolean> {
+  /**
+   * Whether the patient was erased after the acknowledgement. She may have had no account when it
+   * was held.
+   */
+  async #isErasedSinceAck(held: Held): Promise<boolean> {
     const { receivedMs, decision } = held
     if (receivedMs === undefined || isInDoubt(held)) return false
     const { claimOf } = await import('../../institution/enrolment/claim.ts')
@@ -265,9 +295,12 @@ export class ReviewQueue {
     return wasErasedSince(this.#context.institution, claim, receivedMs, chosen)
   }
 
-  /** One message's fault must not end a sweep. It is checked again before it is charted. */
-  #isKnownOvertaken(held: Held): Promise<boolean> {
-    return this.#isOvertaken(held).catch((error: unknown) => {
+  /**
+   * Gives false if the check fails, since one message's fault must not end a sweep. The message is
+   * checked again before it is charted.
+   */
+  #isKnownErasedSinceAck(held: Held): Promise<boolean> {
+    return this.#isErasedSinceAck(held).catch((error: unknown) => {
       const code = errorCode(error)
       this.#context.logger.warn({ code }, 'a held message could not be checked for an erasure')
       return false
@@ -275,11 +308,11 @@ export class ReviewQueue {
   }
 
   #isReady(held: Held): boolean {
-    return !isInDoubt(held) && (!held.failure || !!held.isDue) && this.#lines.isFirst(held)
+    return !isInDoubt(held) && (!held.failure || !!held.isDue) && this.#order.isFirst(held)
   }
 
   #start(some: readonly Held[]): void {
-    this.#drain.add(some.filter((held) => !held.isRunning && this.#isReady(held)))
+    this.#workers.add(some.filter((held) => !held.isRunning && this.#isReady(held)))
   }
 
   async #run(held: Held): Promise<void> {
@@ -294,12 +327,16 @@ export class ReviewQueue {
           logger.warn({ code: failure.code }, 'a held message could not be applied')
         held.failure = failure
       }
-      held.isRunning = held.isDue = false
+      held.isRunning = false
+      held.isDue = false
     })
-    this.#start(this.#lines.heads(held.keys))
+    this.#start(this.#order.heads(held.keys))
   }
 
-  /** A custodian that is not fully recovered would enrol the patient a second time. */
+  /**
+   * Throws if the custodian lacks the keys of a possible patient. A custodian that is not fully
+   * recovered would enrol the patient a second time.
+   */
   async #requireKnown({ accounts }: Held): Promise<void> {
     for (const account of accounts) {
       if (await this.#context.institution.door.tagKey(fromHex(account))) continue
@@ -308,13 +345,16 @@ export class ReviewQueue {
     }
   }
 
-  /** It leaves the queue last. After a kill it is applied again, which changes nothing. */
+  /**
+   * Charts or discards a message, and only then removes it. After a kill it is applied again, which
+   * changes nothing.
+   */
   async #apply(held: Held): Promise<void> {
     const { by, grant, decision, receivedMs } = held
     if (decision?.choice === 'discard' || decision?.choice === 'erased') return this.#remove(held)
-    if (await this.#isErased(held)) return this.#remove(held, 'erased')
+    if ((await this.#noteErasures(held)) === 'all erased') return this.#remove(held, 'erased')
     if (isInDoubt(held)) return
-    if (await this.#isOvertaken(held)) return this.#remove(held, 'erased')
+    if (await this.#isErasedSinceAck(held)) return this.#remove(held, 'erased')
     if (decision?.account && (await isErased(this.#context, decision.account)))
       return this.#askStaff(held, { reason: 'the chosen patient was erased', candidates: [] })
     if (!decision || decision.choice === 'retry') await this.#requireKnown(held)
@@ -325,14 +365,23 @@ export class ReviewQueue {
     ])
     requireScopes(scopes, [part])
     const result = await chartPart(this.#context, part, { by, grant, scopes, decision, receivedMs })
-    if (result === 'erased') return this.#remove(held, 'erased')
-    if (!('doubt' in result)) return this.#remove(held)
+    if (result.kind === 'erased') return this.#remove(held, 'erased')
+    if (result.kind === 'charted') return this.#remove(held)
     this.#askStaff(held, result.doubt)
   }
 
   #askStaff(held: Held, doubt: Doubt): void {
     Object.assign(held, { doubt, decision: undefined, failure: undefined })
   }
+}
+
+/**
+ * The accounts that a message may go to. The staff's decision replaces those that its numbers led
+ * to.
+ */
+function possibleAccounts({ decision, accounts }: Held): readonly string[] {
+  if (decision?.account) return [decision.account]
+  return decision?.choice === 'new' ? [] : accounts
 }
 
 export const isUnreadable = ({ heading }: Held): boolean => heading === UNREADABLE.heading

@@ -49,7 +49,10 @@ export async function remainingScopes(
   return new Scopes(grant.scope)
 }
 
-/** Whatever their numbers are. A stand-in name or a bare year of birth fits too many people. */
+/**
+ * Whether name and birth date agree, whatever the record numbers are. A stand-in name or a bare
+ * year of birth fits too many people.
+ */
 export const isSamePerson = (known: PatientIdentity, claim: PatientIdentity): boolean =>
   !isUnnamed(claim) &&
   hasSameName(known, claim) &&

@@ -6,7 +6,7 @@ import type {
   HeldMessage,
   HeldPerson,
 } from '../../client/portal/feed.ts'
-import { charsetOf } from '../../interop/hl7v2/encoding.ts'
+import { detectCharset } from '../../interop/hl7v2/encoding.ts'
 import { looksLikeHl7v2 } from '../../interop/hl7v2/split.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { CLOSED } from '../../primitives/closed-object.ts'
@@ -53,7 +53,10 @@ export function serveFeed(api: PortalApi, context: GatewayContext): void {
     return { message, claim: claimOf(part) }
   }
 
-  /** Otherwise a clerk could read any held message, by filing it in an account of her own. */
+  /**
+   * Throws unless the account fits the message's patient. Otherwise a clerk could read any held
+   * message, by filing it in an account of her own.
+   */
   async function requireMatch(held: Held, account: string): Promise<void> {
     if (held.accounts.includes(account) || held.doubt?.candidates.includes(account)) return
     const known = await context.institution.door.identity(fromHex(account))
@@ -68,26 +71,25 @@ export function serveFeed(api: PortalApi, context: GatewayContext): void {
   method('feed.senders', NOTHING, async () => ({ items: context.service(SenderStatistics).list() }))
 
   method('feed.held', NOTHING, async () => {
-    const lines = await queue().lines()
-    const firsts = [...lines.all.values()].filter((held) => lines.isFirst(held))
+    const order = await queue().order()
+    const firsts = [...order.all.values()].filter((held) => order.isFirst(held))
     const items = firsts.slice(0, SHOWN.held).map((held): HeldMessage => ({
       ...held.heading,
       id: held.id,
       heldAtMs: held.atMs,
       ...statusOf(held),
-      behind: lines.behind(held),
+      behind: order.behind(held),
     }))
-    return { total: lines.all.size, items }
+    return { total: order.all.size, items }
   })
 
   method('feed.message', MESSAGE, async ({ id, search = '' }): Promise<HeldDetails> => {
     const { door: custodian } = context.institution
     const held = await queue().first(id)
     const { message, claim } = await open(held)
-    const accounts = search.trim()
-      ? (await custodian.searchPatients(search.trim().toWellFormed())).map((each) =>
-          toHex(each.account),
-        )
+    const query = search.trim().toWellFormed()
+    const accounts = query
+      ? (await custodian.searchPatients(query)).map((each) => toHex(each.account))
       : (held.doubt?.candidates ?? held.accounts)
     const candidates = accounts.slice(0, SHOWN.candidates).map(async (account) => ({
       account,
@@ -101,12 +103,7 @@ export function serveFeed(api: PortalApi, context: GatewayContext): void {
     const { choice, account } = chosen
     if ((choice === 'patient') !== (account !== undefined))
       throw badRequest('the choice `patient` needs an account, and no other takes one')
-    if (
-      account &&
-      (!(await findPatientAccount(context.institution, account)) ||
-        (await isErased(context, account)))
-    )
-      throw unknownPatient()
+    if (account) await requirePatient(context, account)
     const held = await queue().first(id)
     const isAdministrator = hasRole(signer, ['administrator'])
     if (isUnreadable(held) && !(isAdministrator && choice === 'discard'))
@@ -124,12 +121,21 @@ export function serveFeed(api: PortalApi, context: GatewayContext): void {
   method('feed.decisions', PAGE, async ({ skip = 0 }) => {
     const store = context.service(HeldStore)
     const ids = (await store.list('seen')).map(({ id }) => id).reverse()
-    const found = await store.describe<HeldDecision>('seen', ids.splice(skip, SHOWN.decisions))
+    const page = ids.slice(skip, skip + SHOWN.decisions)
+    const found = await store.describe<HeldDecision>('seen', page)
     return { items: [...found.values()] }
   })
 }
 
-/** What the gateway tries again by itself has not failed, and must not invite a discard. */
+async function requirePatient(context: GatewayContext, account: string): Promise<void> {
+  const found = await findPatientAccount(context.institution, account)
+  if (!found || (await isErased(context, account))) throw unknownPatient()
+}
+
+/**
+ * Describes a held message's state for staff. What the gateway tries again by itself has not
+ * failed, and must not invite a discard.
+ */
 function statusOf(held: Held): Pick<HeldMessage, 'state' | 'reason'> {
   const { failure, doubt } = held
   if (waitsOutErasure(held))
@@ -145,10 +151,13 @@ const personOf = ({ names, birthDates, identifiers }: HeldPerson): HeldPerson =>
   identifiers,
 })
 
-/** No consent covers this view, and no trail shows it, so clinical segments give only their name. */
+/**
+ * Returns the segments that identify the patient. No consent covers this view, and no trail shows
+ * it, so clinical segments give only their name.
+ */
 function identifyingText(message: Uint8Array): string {
   if (!looksLikeHl7v2(message)) return ''
-  const text = new TextDecoder(charsetOf(message, '').charset).decode(message)
+  const text = new TextDecoder(detectCharset(message, '').charset).decode(message)
   return (text.match(/(?<=^\v?)[A-Z][A-Z0-9]{2}[^\w\s].*/gm) ?? [])
     .map((line) => (/^(?:MSH|EVN|PID|MRG|NK1)/.test(line) ? line : `${line.slice(0, 4)}…`))
     .join('\n')

@@ -19,11 +19,11 @@ const SENDERS_MAX = 200
 const OTHER = 'other'
 /** Further positions of one sender count under their warning's code. */
 const POSITIONS_MAX = 30
-/** The review queue shows these. */
-const QUEUED = ['MESSAGE_HELD', 'MESSAGE_SETTLED']
+/** The warnings that are not tallied, because the review queue shows their messages. */
+const REVIEW_CODES = ['MESSAGE_HELD', 'MESSAGE_SETTLED']
 /** Even an early acknowledgement has these, because they follow from the conversion. */
-const EARLY = ['MESSAGE_NOT_CHARTED', 'MESSAGE_PARTLY_CHARTED']
-const LATE = Object.keys(NOTICES).filter((code) => !EARLY.includes(code))
+const EARLY_CODES = ['MESSAGE_NOT_CHARTED', 'MESSAGE_PARTLY_CHARTED']
+const LATE_CODES = Object.keys(NOTICES).filter((code) => !EARLY_CODES.includes(code))
 
 type Counts = Record<string, FeedSender['errors'][string]>
 
@@ -32,27 +32,40 @@ interface Tally {
   readonly sinceMs: number
   last?: NonNullable<FeedSender['last']>
   /** Pairs of a minute since 1970 and its messages, newest first. */
-  readonly minutes: [number, number][]
-  readonly errors: Counts
+  minutes: [minute: number, count: number][]
+  errors: Counts
   notCharted?: Counts
 }
 
 type Coded = { readonly code: string; readonly positions?: readonly string[] } | undefined
 
-function addTo(
-  counts: Counts,
+/** Returns the counts with one more for each position of a warning, or else for its code. */
+function withCounted(
+  counts: Counts | undefined,
   { code, positions = [code] }: NonNullable<Coded>,
   atMs: number,
-): void {
-  const room = POSITIONS_MAX - Object.keys(counts).length
-  for (const key of new Set(
-    positions.map((each, at) => (each in counts || at < room ? each : code)),
-  ))
-    counts[key] = { count: (counts[key]?.count ?? 0) + 1, atMs }
+): Counts {
+  const result = { ...counts }
+  const freeCount = POSITIONS_MAX - Object.keys(result).length
+  const keys = positions.map((each, at) => (each in result || at < freeCount ? each : code))
+  for (const key of new Set(keys)) result[key] = { count: (result[key]?.count ?? 0) + 1, atMs }
+  return result
 }
 
-/** Never throws, however broken the message is. */
-export function originOf({ institution }: GatewayContext, { profile }: Grant, bytes: Uint8Array) {
+/** Returns the counts of the last 60 active minutes, with one more message at `atMs`. */
+function withMessageAt(minutes: Tally['minutes'], atMs: number): Tally['minutes'] {
+  const minute = Math.floor(atMs / MINUTE_MS)
+  const [newestMinute, count = 0] = minutes[0] ?? []
+  if (newestMinute === minute) return minutes.with(0, [minute, count + 1])
+  return [[minute, 1], ...minutes.slice(0, 59)]
+}
+
+/** Reads a message's sender, type and control id. Never throws, however broken the message is. */
+export function identifyMessage(
+  { institution }: GatewayContext,
+  { profile }: Grant,
+  bytes: Uint8Array,
+) {
   const client = profile.kind === 'service' ? profile.id.replace(/^client /, '') : undefined
   const header = readHeader(bytes)
   const origin = {
@@ -87,15 +100,16 @@ export class SenderStatistics {
 
   async start(register: MetricsRegister, nowMs = Date.now()): Promise<void> {
     this.#metrics = createFeedMetrics(register)
-    const saved = await (await this.#store()).get('all').catch((error: unknown) => {
+    const store = await this.#store()
+    const saved = await store.get('all').catch((error: unknown) => {
       if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
       this.#context.logger.warn({}, "the senders' statistics are damaged, and start anew")
     })
     for (const [name, tally] of saved ?? []) this.#tallies.set(name, tally)
-    for (const name of this.#configured.keys()) this.#change(name, nowMs)
+    for (const name of this.#configured.keys()) this.#tallyToUpdate(name, nowMs)
     // A series must exist at 0 for Prometheus to see its first increase.
     for (const sender of [OTHER, ...this.#configured.keys()])
-      for (const code of LATE) this.#metrics.late.inc({ sender, code }, 0)
+      for (const code of LATE_CODES) this.#metrics.late.inc({ sender, code }, 0)
     this.#metrics.silent.set(0, { sender: OTHER })
     this.#context.service(ReviewQueue).onSize = (size) => this.#metrics.held.set(size)
   }
@@ -107,14 +121,12 @@ export class SenderStatistics {
   ): void {
     const { label, names } = this.#namesOf(sender)
     for (const name of names) {
-      const tally = this.#change(name, atMs)
-      const { minutes, errors } = tally
-      const minute = Math.floor(atMs / MINUTE_MS)
+      const tally = this.#tallyToUpdate(name, atMs)
       tally.last = { atMs, type }
-      if (minutes[0]?.[0] === minute) minutes[0][1]++
-      else if (minutes.unshift([minute, 1]) > 60) minutes.pop()
-      if (failure) addTo(errors, failure, atMs)
-      if (warning && !QUEUED.includes(warning.code)) addTo((tally.notCharted ??= {}), warning, atMs)
+      tally.minutes = withMessageAt(tally.minutes, atMs)
+      if (failure) tally.errors = withCounted(tally.errors, failure, atMs)
+      if (warning && !REVIEW_CODES.includes(warning.code))
+        tally.notCharted = withCounted(tally.notCharted, warning, atMs)
     }
     const outcome = (failure ?? warning)?.code ?? 'stored'
     this.#metrics.messages.inc({ sender: label, outcome })
@@ -122,28 +134,30 @@ export class SenderStatistics {
 
   /** Counts the warning of a queued message, which was itself counted at its acknowledgement. */
   countLate({ sender }: MessageHeading, warning: NonNullable<Coded>, atMs = Date.now()): void {
-    if (!LATE.includes(warning.code)) return
+    if (!LATE_CODES.includes(warning.code)) return
     const { label, names } = this.#namesOf(sender)
     this.#metrics.late.inc({ sender: label, code: warning.code })
-    if (QUEUED.includes(warning.code)) return
-    for (const name of names) addTo((this.#change(name, atMs).notCharted ??= {}), warning, atMs)
+    if (REVIEW_CODES.includes(warning.code)) return
+    for (const name of names) {
+      const tally = this.#tallyToUpdate(name, atMs)
+      tally.notCharted = withCounted(tally.notCharted, warning, atMs)
+    }
   }
 
   list(nowMs = Date.now()): FeedSender[] {
     const held = groupBy(this.#context.service(ReviewQueue).held, ({ heading }) => heading.sender)
     const fromMinute = nowMs / MINUTE_MS - 60
-    return [...this.#tallies].map(([name, { sinceMs, minutes, ...shown }]) => ({
-      name,
-      ...shown,
-      lastHour: minutes.reduce(
-        (sum, [minute, count]) => sum + (minute > fromMinute ? count : 0),
-        0,
-      ),
-      held: held.get(name)?.length ?? 0,
-      isSilent:
-        nowMs - (shown.last?.atMs ?? sinceMs) >
-        MINUTE_MS * (this.#configured.get(name) ?? Infinity),
-    }))
+    return [...this.#tallies].map(([name, { sinceMs, minutes, ...shown }]) => {
+      const recent = minutes.filter(([minute]) => minute > fromMinute)
+      const silentMs = nowMs - (shown.last?.atMs ?? sinceMs)
+      return {
+        name,
+        ...shown,
+        lastHour: recent.reduce((sum, [, count]) => sum + count, 0),
+        held: held.get(name)?.length ?? 0,
+        isSilent: silentMs > MINUTE_MS * (this.#configured.get(name) ?? Infinity),
+      }
+    })
   }
 
   /** Sets the gauges, and saves what has changed. */
@@ -171,7 +185,8 @@ export class SenderStatistics {
     return { label, names }
   }
 
-  #change(name: string, sinceMs: number): Tally {
+  /** Gets or creates a sender's tally, and notes that the tallies must be saved. */
+  #tallyToUpdate(name: string, sinceMs: number): Tally {
     this.#isChanged = true
     if (!this.#tallies.has(name)) this.#tallies.set(name, { sinceMs, minutes: [], errors: {} })
     return this.#tallies.get(name)!

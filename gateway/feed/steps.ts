@@ -37,12 +37,19 @@ export interface Incoming {
   readonly parts: readonly Conversion[]
 }
 
+/** Why a message's patient is uncertain, and the accounts that may be hers. */
 export interface Doubt {
   readonly reason: string
   readonly candidates: readonly string[]
 }
 
 export type Charted = StoredUpdate & { readonly account: string }
+
+export type ChartResult =
+  | { readonly kind: 'charted'; readonly charted: Charted }
+  /** `refusal` is the error for a sender whose message is not to be held. */
+  | { readonly kind: 'doubt'; readonly doubt: Doubt; readonly refusal: unknown }
+  | { readonly kind: 'erased' }
 
 interface Author extends Pick<Caller, 'grant' | 'scopes' | 'admittedAt'> {
   readonly by: Authorship
@@ -53,26 +60,28 @@ interface Author extends Pick<Caller, 'grant' | 'scopes' | 'admittedAt'> {
 /** Release 0.3.0 stored these as documents, so their senders may have the scopes for no more. */
 const ONCE_DOCUMENTS = /^(?:SIU|PPR|OR[RLGIP]|RRE)$/
 
-/** One part for each patient. */
-export async function partsOf(
+/** Converts a message or a C-CDA document into one part for each patient. */
+export async function convertToParts(
   { institution: { senders } }: GatewayContext,
   bytes: Uint8Array,
   client: string | undefined,
   scopes: Caller['scopes'] | undefined,
   isHl7v2 = !looksLikeCcda(bytes.subarray(0, 16 * 1024)),
 ): Promise<readonly Conversion[]> {
-  if (isHl7v2 || looksLikeHl7v2(bytes)) {
-    const { header, conversions } = convertMessage(bytes, senders, { client })
-    const barred = scopes && ONCE_DOCUMENTS.test(header.type) && barredType(scopes, conversions)
-    if (!barred) return conversions
-    const documents = convertMessage(bytes, senders, { client, asDocument: true }).conversions
-    return documents.map((each, at) => ({
-      ...each,
-      warnings: [...each.warnings, `charting it needs the scope ${barred}.c`],
-      fullBundle: conversions[at]!.bundle,
-    }))
+  if (!isHl7v2 && !looksLikeHl7v2(bytes)) {
+    const { convertCcda } = await import('../../interop/ccda/convert.ts')
+    return [convertCcda(bytes, senders, { client })]
   }
-  return [(await import('../../interop/ccda/convert.ts')).convertCcda(bytes, senders, { client })]
+  const { header, conversions } = convertMessage(bytes, senders, { client })
+  if (!scopes || !ONCE_DOCUMENTS.test(header.type)) return conversions
+  const barred = barredType(scopes, conversions)
+  if (!barred) return conversions
+  const documents = convertMessage(bytes, senders, { client, asDocument: true }).conversions
+  return documents.map((each, at) => ({
+    ...each,
+    warnings: [...each.warnings, `charting it needs the scope ${barred}.c`],
+    fullBundle: conversions[at]!.bundle,
+  }))
 }
 
 const rightsOf = (context: GatewayContext, { grant, scopes, receivedMs, admittedAt }: Author) => ({
@@ -93,17 +102,26 @@ const toCharted = (found: Resolved, stored: StoredUpdate): Charted => ({
   warnings: [...found.warnings, ...stored.warnings],
 })
 
+function chosenPatient(
+  decision: HeldDecision | undefined,
+): { account: Uint8Array } | 'new' | undefined {
+  if (decision?.account) return { account: fromHex(decision.account) }
+  return decision?.choice === 'new' ? 'new' : undefined
+}
+
+/**
+ * Finds or enrols a part's patient, records any merge of accounts, and has the custodian apply the
+ * part.
+ */
 export async function chartPart(
   context: GatewayContext,
   part: Conversion,
   author: Author,
   numbers = recordNumbersOf(part),
-): Promise<Charted | { readonly doubt: Doubt; readonly refusal: unknown } | 'erased'> {
+): Promise<ChartResult> {
   const { institution, locks } = context
-  const { by, decision: chosen } = author
-  const decision = chosen?.account
-    ? { account: fromHex(chosen.account) }
-    : chosen?.choice === 'new' && 'new'
+  const { by } = author
+  const decision = chosenPatient(author.decision)
   const rights = rightsOf(context, author)
   // Only the staff's choice of a patient gets a message past its sender's limit of guesses.
   const found = await withLocks(locks, enrolmentLocks(numbers), () =>
@@ -113,14 +131,16 @@ export async function chartPart(
   )
   if ('doubt' in found) {
     // Holding the message would store what she has erased.
-    if (found.doubt.reason === 'erased') return 'erased'
+    if (found.doubt.reason === 'erased') return { kind: 'erased' }
     const { message: reason, candidates } = found.doubt
-    return { doubt: { reason, candidates }, refusal: 'refusal' in found && found.refusal }
+    const refusal = 'refusal' in found ? found.refusal : undefined
+    return { kind: 'doubt', doubt: { reason, candidates }, refusal }
   }
   for (const merge of found.merges)
     await recordMerge(context, { ...merge, by: { account: by.writerAccount!, name: by.writer! } })
   const options = { ...updateOptionsOf(context), by }
-  return toCharted(found, await storeUpdate(institution, found.account, found.conversion, options))
+  const stored = await storeUpdate(institution, found.account, found.conversion, options)
+  return { kind: 'charted', charted: toCharted(found, stored) }
 }
 
 /**
@@ -156,13 +176,8 @@ export async function chartParts(
     for (const part of parts) {
       const last = resolved.at(-1)
       const claim = isRegistration(institution.senders, part) ? undefined : claimOf(part)
-      if (
-        last &&
-        claim &&
-        !claim.deceased &&
-        part.type !== 'ADT' &&
-        isDeepStrictEqual(claim, settled)
-      ) {
+      const mayRepeat = claim !== undefined && !claim.deceased && part.type !== 'ADT'
+      if (last && mayRepeat && isDeepStrictEqual(claim, settled)) {
         const patient = { ...part.patient, leads: false }
         resolved.push({ ...last, conversion: { ...part, patient } })
         continue
@@ -176,6 +191,7 @@ export async function chartParts(
     }
     await flush()
   } catch (error) {
+    // The caller gives the failed part to `chartPart`, where a lasting error shows again.
     if (charted.length === 0) throw error
   }
   return charted

@@ -10,33 +10,38 @@ export interface Failure {
   readonly isSenderBarred?: boolean
 }
 
-/** Call it once the message is committed, or has failed. */
+/**
+ * Builds the acknowledgements that the sender has asked for. Call it once the message is committed,
+ * or has failed.
+ */
 export function acknowledgementsOf(
   header: Header | undefined,
   failure?: Failure,
   warning?: AckOptions['warning'],
 ): Uint8Array[] {
-  return codesOf(header, failure).map((code) =>
+  return chooseCodes(header, failure).map((code) =>
     buildAck(header, { code, warning, ...(failure && { error: failure }) }),
   )
 }
 
 /** The codes of the accept acknowledgement and of the application acknowledgement. */
-function outcomeCodes(failure: Failure | undefined): [AckCode, AckCode] {
-  if (failure === undefined) return ['CA', 'AA']
-  if (failure.isSenderBarred === true || failure.code === 'HL7_PROCESSING_ID') return ['CR', 'AR']
-  return failure.isPassing ? ['CE', 'AR'] : ['CR', 'AE']
+function outcomeCodes(failure: Failure | undefined): { accept: AckCode; application: AckCode } {
+  if (failure === undefined) return { accept: 'CA', application: 'AA' }
+  if (failure.isSenderBarred === true || failure.code === 'HL7_PROCESSING_ID')
+    return { accept: 'CR', application: 'AR' }
+  return failure.isPassing
+    ? { accept: 'CE', application: 'AR' }
+    : { accept: 'CR', application: 'AE' }
 }
 
-function codesOf(header: Header | undefined, failure: Failure | undefined): AckCode[] {
-  const [accept, application] = outcomeCodes(failure)
+function chooseCodes(header: Header | undefined, failure: Failure | undefined): AckCode[] {
+  const { accept, application } = outcomeCodes(failure)
   if (!header?.acceptAck && !header?.applicationAck) return [application]
-  const isWanted = (condition: string): boolean =>
-    !['', 'NE', failure === undefined ? 'ER' : 'SU'].includes(condition)
-  const codes = [
-    ...(isWanted(header.acceptAck) ? [accept] : []),
-    ...(isWanted(header.applicationAck) ? [application] : []),
-  ]
+  // MSH-15 and MSH-16 say when to answer: always, never (NE), on an error (ER) or on success (SU).
+  const unwanted = ['', 'NE', failure === undefined ? 'ER' : 'SU']
+  const codes: AckCode[] = []
+  if (!unwanted.includes(header.acceptAck)) codes.push(accept)
+  if (!unwanted.includes(header.applicationAck)) codes.push(application)
   // No application acknowledgement follows a refusal to accept.
   return failure === undefined ? codes : codes.slice(0, 1)
 }

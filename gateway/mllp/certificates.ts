@@ -4,12 +4,12 @@ import { invalidConfig, type GatewayConfig } from '../config/config.ts'
 import type { MllpConfig } from '../config/mllp.ts'
 import { findSubjectFault } from './subject-form.ts'
 
-/** The certificate must have been verified. Undefined refuses the sender. */
+/** Gives the client id for a verified certificate. Undefined refuses the sender. */
 export type ClientOf = (certificate: X509Certificate | undefined) => string | undefined
 
 const byFingerprint = (hex: string): string => `sha256 ${hex.replaceAll(':', '').toLowerCase()}`
 
-/** Java and Windows print a space after each separating comma. */
+/** Normalizes a subject for lookup. Java and Windows print a space after each separating comma. */
 const bySubject = (name: string): string =>
   `subject ${name.replaceAll(/(\\.)|, +/g, (_match, escaped?: string) => escaped ?? ',')}`
 
@@ -31,7 +31,7 @@ function requireOpenSslForm(key: string, subject: string): void {
   throw invalidConfig(key, `can match no certificate: ${fault}. Copy it from \`${command}\``)
 }
 
-/** Throws `CONFIG_INVALID`. */
+/** Checks the configured certificates, and returns the lookup. Throws `CONFIG_INVALID`. */
 export function clientsByCertificate({ clients }: GatewayConfig, mllp: MllpConfig): ClientOf {
   const requireClient = (key: string, client: string): void => {
     if (!clients.some(({ id }) => id === client))

@@ -33,8 +33,10 @@ export class FrameReader {
   *read(chunk: Uint8Array): Generator<Frame> {
     for (let at = 0; at < chunk.length; at++) {
       if (this.#buffer === undefined) {
-        if (chunk[at] === START) [this.#buffer, this.#received] = [Buffer.alloc(0), 0]
-        else if (!PADDING.has(chunk[at]!))
+        if (chunk[at] === START) {
+          this.#buffer = Buffer.alloc(0)
+          this.#received = 0
+        } else if (!PADDING.has(chunk[at]!))
           throw new SteleError({ code: 'MLLP_NOT_FRAMED', message: 'data came outside a frame' })
         continue
       }
@@ -47,6 +49,7 @@ export class FrameReader {
     }
   }
 
+  /** Adds a piece to the frame, up to the size limit. Returns the frame's bytes so far. */
   #append(buffer: Buffer, piece: Uint8Array): Buffer {
     const start = Math.min(this.#received, this.#bytesMax)
     this.#received += piece.length

@@ -16,7 +16,10 @@ import { frameOf, FrameReader, type Frame } from './frames.ts'
 import { FRAME_BYTES_MAX, receive } from './receive.ts'
 
 const CONNECTIONS_MAX = 32
-/** Without a complete frame, so a trickle of bytes does not keep a connection either. */
+/**
+ * How long a connection may go without a complete frame, so a trickle of bytes does not keep it
+ * either.
+ */
 const IDLE_MS_MAX = 600_000
 
 export function senderGrant({ clients }: GatewayConfig, mllp: Pick<MllpConfig, 'client'>): Grant {
@@ -50,10 +53,11 @@ export async function serveMllp(
       // The subject may be a person's name, so it stays out of the log.
       const fields = { code: 'MLLP_SENDER_UNLISTED', fingerprint: certificate?.fingerprint256 }
       context.logger.warn(fields, "an MLLP sender's certificate is not in mllp.certificates")
-      return void socket.destroy()
+      socket.destroy()
+      return
     }
     context.spawn('an MLLP connection', () =>
-      converse(socket, (frame) => answer(context, client, frame)),
+      serveConnection(socket, (frame) => answer(context, client, frame)),
     )
   }
   const tls = mutualTlsFor(context.config, mllp)
@@ -66,7 +70,8 @@ export async function serveMllp(
   server.maxConnections = CONNECTIONS_MAX
   const sockets = new Set<Socket>()
   server.on('connection', (socket) => {
-    sockets.add(socket.once('close', () => sockets.delete(socket)))
+    sockets.add(socket)
+    socket.once('close', () => sockets.delete(socket))
   })
   server.on('tlsClientError', (error: unknown, socket: TLSSocket) => {
     // Node reports a certificate that it has refused as a reset, and leaves the cause on the socket.
@@ -87,7 +92,10 @@ export async function serveMllp(
   }
 }
 
-/** MLLP has no sign-in of its own, so beyond loopback the client certificate is the credential. */
+/**
+ * Sets up mutual TLS, which only loopback may do without. MLLP has no sign-in of its own, so beyond
+ * loopback the client certificate is the credential.
+ */
 function mutualTlsFor(
   config: GatewayConfig,
   { host, clientCa, certificates }: MllpConfig,
@@ -102,8 +110,11 @@ function mutualTlsFor(
   return new ServerTls('mllp', { ...files, trustsLowestOnly: certificates !== undefined })
 }
 
-/** Reads nothing while a message is being stored, which keeps the order and slows the sender. */
-async function converse(
+/**
+ * Answers the frames of one connection. Reads nothing while a message is being stored, which keeps
+ * the order and slows the sender.
+ */
+async function serveConnection(
   socket: Socket,
   answer: (frame: Frame) => AsyncIterable<Uint8Array>,
 ): Promise<void> {

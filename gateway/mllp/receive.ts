@@ -26,13 +26,14 @@ import { refusalOf } from '../core/refusal.ts'
 import type { Incoming, Outcome } from '../feed/pipeline.ts'
 import { FeedQueue } from '../feed/queue.ts'
 import { barredType, requireScopes } from '../feed/rights.ts'
-import { originOf, SenderStatistics } from '../feed/statistics.ts'
+import { identifyMessage, SenderStatistics } from '../feed/statistics.ts'
 import { asRefusal } from '../fhir/write/refusals.ts'
 import { acknowledgementsOf, type Failure } from './acknowledge.ts'
 import type { Frame } from './frames.ts'
 
 export const FRAME_BYTES_MAX = 32 * 1024 * 1024
 
+/** The converters are large, so they load with the first message. */
 let pipeline: typeof import('../feed/pipeline.ts') | undefined
 
 /** Yields acknowledgements, each only after its message is settled or queued. */
@@ -43,14 +44,14 @@ export async function* receive(
 ): AsyncGenerator<Uint8Array> {
   const statistics = context.service(SenderStatistics)
   const answer = (bytes: Uint8Array, failure?: Failure, warning?: Outcome['notice']) => {
-    statistics.count(originOf(context, grant, bytes).heading, { failure, warning })
+    statistics.count(identifyMessage(context, grant, bytes).heading, { failure, warning })
     return acknowledgementsOf(readHeader(bytes), failure, warning)
   }
   let messages: Uint8Array[]
   try {
     messages = messagesOf(frame)
   } catch (error) {
-    return yield* answer(frame.bytes, failureOf(context, error))
+    return yield* answer(frame.bytes, reportFailure(context, error))
   }
   for (const bytes of messages) {
     // Answering an acknowledgement could start an endless exchange.
@@ -58,15 +59,18 @@ export async function* receive(
     // A message that is sent again is stored once, so its sender need not wait for an outage to end.
     const storing = context
       .service(Availability)
-      .during('writes', () => store(context, grant, originOf(context, grant, bytes)))
+      .during('writes', () => store(context, grant, identifyMessage(context, grant, bytes)))
     yield* await storing.then(
       (warning) => answer(bytes, undefined, warning),
-      (error: unknown) => answer(bytes, failureOf(context, error)),
+      (error: unknown) => answer(bytes, reportFailure(context, error)),
     )
   }
 }
 
-/** Only a batch may hold several. Otherwise a second header shows that the first was cut off. */
+/**
+ * Splits a frame into messages. Only a batch may hold several. Otherwise a second header shows that
+ * the first was cut off.
+ */
 export function messagesOf({ bytes, isTooLarge }: Frame): Uint8Array[] {
   if (isTooLarge) {
     const message = `a frame may have at most ${FRAME_BYTES_MAX} bytes`
@@ -76,36 +80,51 @@ export function messagesOf({ bytes, isTooLarge }: Frame): Uint8Array[] {
   return isBatch ? splitMessages(bytes).map((each) => each.bytes) : [bytes]
 }
 
-/** Returns the warning for the acknowledgement, if there is one. */
+/**
+ * Converts a message, checks its sender's rights, and then queues it or charts it. Returns the
+ * warning for the acknowledgement, if there is one.
+ */
 async function store(
   context: GatewayContext,
   grant: Grant,
   message: Omit<Incoming, 'parts'>,
 ): Promise<Outcome['notice']> {
-  const { accept, admitToQueue, describeForQueue, leftOutOf, partsOf, warningOf } = (pipeline ??=
-    await import('../feed/pipeline.ts'))
+  pipeline ??= await import('../feed/pipeline.ts')
+  const {
+    accept,
+    admitToQueue,
+    chooseWarning,
+    conversionOutcome,
+    convertToParts,
+    describeForQueue,
+  } = pipeline
+
   // A malformed message is refused for good, also while its sender cannot be looked up.
-  const whole = await partsOf(context, message.bytes, message.client, undefined, true)
+  const whole = await convertToParts(context, message.bytes, message.client, undefined, true)
   const mayQueue = whole[0]?.sender.acknowledge === 'queued'
-  const caller = await (mayQueue ? admitToQueue : callerOf)(context, grant)
+  const caller = mayQueue ? await admitToQueue(context, grant) : await callerOf(context, grant)
+  // With narrower scopes, some types of message can still be kept as documents.
   const parts = barredType(caller.scopes, whole)
-    ? await partsOf(context, message.bytes, message.client, caller.scopes, true)
+    ? await convertToParts(context, message.bytes, message.client, caller.scopes, true)
     : whole
   const incoming = { ...message, parts }
   requireScopes(caller.scopes, parts)
+
   if (mayQueue) {
     const isQueued = await context
       .service(FeedQueue)
       .add(describeForQueue(context, caller, incoming))
-    if (isQueued) return warningOf(parts.map(leftOutOf))
+    if (isQueued) return chooseWarning(parts.map(conversionOutcome))
+    // Admission to the queue is not enough for a write.
     await caller.recheck()
   }
+
   const outcomes: Outcome[] = []
   for await (const outcome of accept(context, caller, incoming, 'hold')) outcomes.push(outcome)
-  return warningOf(outcomes)
+  return chooseWarning(outcomes)
 }
 
-function failureOf({ logger }: GatewayContext, error: unknown): Failure {
+function reportFailure({ logger }: GatewayContext, error: unknown): Failure {
   const { code, message, status, details } = asRefusal(error) ?? refusalOf(error, logger)
   // A sender may have asked for no acknowledgement, so the operator must be able to see it too.
   logger.warn({ code }, 'an HL7 v2 message was not stored')

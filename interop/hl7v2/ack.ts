@@ -1,6 +1,6 @@
 /** Reads the header of a message, however broken the rest is, and builds its acknowledgement. */
 import { randomBytes } from 'node:crypto'
-import { charsetOf, createUnescape, delimitersOf, escapeText } from './encoding.ts'
+import { detectCharset, createUnescape, delimitersOf, escapeText } from './encoding.ts'
 
 /** The fields of MSH, unescaped. A list holds the components of one field. */
 export interface Header {
@@ -34,7 +34,7 @@ export interface AckOptions {
 }
 
 const HEADER_BYTES_MAX = 8192
-/** From HL7 table 0357. */
+/** The error conditions of HL7 table 0357, as the components of a coded value. */
 const CONDITIONS: ReadonlyMap<string, readonly [string, string]> = new Map([
   ['HL7_MALFORMED', ['100', 'Segment sequence error']],
   ['HL7_NO_PATIENT', ['101', 'Required field missing']],
@@ -42,14 +42,14 @@ const CONDITIONS: ReadonlyMap<string, readonly [string, string]> = new Map([
   ['PATIENT_NO_ACCOUNT', ['204', 'Unknown key identifier']],
 ])
 
-/** Never throws. Undefined if the bytes do not start with an MSH segment. */
+/** Reads MSH, and never throws. Returns undefined if the bytes do not start with that segment. */
 export function readHeader(bytes: Uint8Array): Header | undefined {
   const head = Buffer.from(bytes.subarray(0, HEADER_BYTES_MAX)).toString('latin1')
   const first = /^\W*(MSH[^\r\n]*)/.exec(head)?.[1] ?? ''
   const delimiters = delimitersOf(first)
   if (delimiters === undefined) return undefined
   const raw = Buffer.from(first, 'latin1')
-  const { charset } = charsetOf(raw, '')
+  const { charset } = detectCharset(raw, '')
   const unescape = createUnescape(delimiters, charset)
   const fields = new TextDecoder(charset).decode(raw).split(delimiters.field)
   const parts = (number: number): string[] =>
@@ -92,9 +92,8 @@ export function buildAck(header: Header | undefined, options: AckOptions): Uint8
   const segments = [msh, msa]
   const error = options.error ?? options.warning
   if (error !== undefined) {
-    const [severity, ...usual] = options.error
-      ? ['E', '207', 'Application error']
-      : ['W', '0', 'Message accepted']
+    const severity = options.error ? 'E' : 'W'
+    const usual = options.error ? ['207', 'Application error'] : ['0', 'Message accepted']
     const condition = [...(CONDITIONS.get(error.code) ?? usual), 'HL70357']
     const text = escapeText(error.message.slice(0, 250))
     // Before version 2.5, ERR has one field and the text is in MSA-3.
@@ -104,6 +103,7 @@ export function buildAck(header: Header | undefined, options: AckOptions): Uint8
     } else
       segments.push(['ERR', '', '', field(condition), severity, field([error.code]), '', '', text])
   }
+  // MSH-18 names the character set, unless that is ASCII.
   if (/\P{ASCII}/u.test(segments.join())) msh.push('', '', '', '', '', 'UNICODE UTF-8')
   return Buffer.from(segments.map((fields) => `${fields.join('|')}\r`).join(''))
 }

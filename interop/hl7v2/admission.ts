@@ -14,11 +14,12 @@ import {
   placeName,
   type Identifier,
 } from './datatypes.ts'
-import { CLEARED, clearedPaths, table } from './json.ts'
+import { CLEARED, clearedPaths, table, type Element } from './json.ts'
 import { named, type Segment } from './message.ts'
 import { addObservations } from './observations.ts'
 
 const visitClass = table({ IMP: 'I B', AMB: 'O R', EMER: 'E', PRENC: 'P' })
+/** What each event says has happened to the visit. Its status follows from these facts. */
 const FACTS = Object.entries<Record<string, boolean>>({
   'A01 A04': { begun: true, cancelled: false, deleted: false },
   'A02 A12': { begun: true },
@@ -32,20 +33,26 @@ const FACTS = Object.entries<Record<string, boolean>>({
   A23: { deleted: true },
   'A27 A38': { calledOff: true },
 })
-/** In other events, EVN-6 may repeat the time of the event that they update or cancel. */
+/**
+ * The events in which EVN-6 tells when the patient moved. In other events, EVN-6 may repeat the
+ * time of the event that they update or cancel.
+ */
 const MOVEMENTS = /^A(?:0[1-467]|2[12])$/
-/** Their PV1-45 holds a discharge that is undone or only planned. */
+/** The events whose PV1-45 holds a discharge that is undone or only planned. */
 const NOT_DISCHARGED = /^A(?:05|13|14|16|25)$/
 const CLASS_CHANGES = /^A0[67]$/
 const verification = table({ provisional: 'A W', confirmed: 'F' })
 const PARTICIPANTS = [
-  [7, 'ATND'],
-  [8, 'REF'],
-  [9, 'CON'],
-  [17, 'ADM'],
+  { field: 7, role: 'ATND' },
+  { field: 8, role: 'REF' },
+  { field: 9, role: 'CON' },
+  { field: 17, role: 'ADM' },
 ] as const
 
-/** Whether it moves data from another patient. To chart its visit would leave that with both. */
+/**
+ * Whether the message moves data from another patient. To chart its visit would leave that with
+ * both.
+ */
 export function isMove(chart: Chart): boolean {
   if (/^A4[345]$/.test(chart.event)) return true
   if (!/^A(?:35|4[129]|5[01])$/.test(chart.event)) return false
@@ -79,14 +86,20 @@ export function visitNumber({ segments, pid, facility }: Chart): Identifier | un
 const factsOfEvent = (event: string): Record<string, boolean> | undefined =>
   FACTS.find(([events]) => events.split(' ').includes(event))?.[1]
 
-/** A message about the person must have a PV1, and fills it with class N or with a class alone. */
+/**
+ * Whether PV1 describes a real visit. A message about the person must have a PV1, and fills it with
+ * class N or with a class alone.
+ */
 function describesVisit(chart: Chart, pv1: Segment): boolean {
   const [, kind, ...details] = Array.from(pv1.values(), (one) => one.text())
   if (pv1.get(2) === 'N') return false
   return details.some(Boolean) || Boolean(kind && (factsOfEvent(chart.event) ?? visitNumber(chart)))
 }
 
-/** MRG-5, or MRG-3 where the account number stands for the visit. MRG often omits the authority. */
+/**
+ * Reads the visit's former number from MRG-5, or from MRG-3 where the account number stands for the
+ * visit. MRG often omits the authority.
+ */
 function formerNumber(chart: Chart, pv1: Segment): Identifier | undefined {
   const cx = named(chart.segments, 'MRG')[0]?.first(pv1.get(19) ? 5 : 3)
   const own = visitNumber(chart)
@@ -94,7 +107,10 @@ function formerNumber(chart: Chart, pv1: Segment): Identifier | undefined {
   return cx(4, 1) || cx(4, 2) ? identifier(cx, chart.facility, 'VN') : { ...own, value: cx(1) }
 }
 
-/** It stays a visit of its own, so that a discharge under the old number cannot end the new one. */
+/**
+ * Ends the visit that a change of class replaces. It stays a visit of its own, so that a discharge
+ * under the old number cannot end the new one.
+ */
 function endFormerVisit(chart: Chart, pv1: Segment): void {
   const former = formerNumber(chart, pv1)
   if (former === undefined) return
@@ -113,6 +129,30 @@ function endFormerVisit(chart: Chart, pv1: Segment): void {
   })
 }
 
+/**
+ * Reads what has happened to the visit from its times and from the event, which has the last word.
+ */
+function readVisitFacts(
+  event: string,
+  pv1: Segment,
+  start: string | undefined,
+  end: string | undefined,
+): Record<string, boolean> {
+  const facts: Record<string, boolean> = {}
+  if (start) facts[visitClass(pv1.get(2)) === 'PRENC' ? 'planned' : 'described'] = true
+  const statesDischarge = end || pv1.cleared(45) || pv1.first(2).sender.snapshots
+  if (statesDischarge) facts['ended'] = end !== undefined
+  return { ...facts, ...factsOfEvent(event) }
+}
+
+function mapParticipants(pv1: Segment, facility: string): Element[] {
+  return PARTICIPANTS.flatMap(({ field, role }) => {
+    const type = [standardConcept('v3-ParticipationType', role)]
+    const clinicians = pv1.all(field).flatMap((xcn) => numberedClinician(xcn, facility) ?? [])
+    return clinicians.map((individual) => ({ type, individual }))
+  })
+}
+
 function addVisit(chart: Chart, pv1: Segment, key: string): Reference {
   const { times, segments, event, facility } = chart
   const [pv2] = named(segments, 'PV2')
@@ -121,11 +161,7 @@ function addVisit(chart: Chart, pv1: Segment, key: string): Reference {
   const end = NOT_DISCHARGED.test(event) ? undefined : times.dateTime(pv1, 45)
   const code = visitClass(pv1.get(2))
   const undone = event === 'A13' ? CLEARED : undefined
-  const facts = {
-    ...(start && { [code === 'PRENC' ? 'planned' : 'described']: true }),
-    ...((end || pv1.cleared(45) || pv1.first(2).sender.snapshots) && { ended: end !== undefined }),
-    ...factsOfEvent(event),
-  }
+  const facts = readVisitFacts(event, pv1, start, end)
   const former = event === 'A50' ? formerNumber(chart, pv1) : undefined
   const period = times.period(start, end, 'PV1-45')
   const visit = {
@@ -135,15 +171,7 @@ function addVisit(chart: Chart, pv1: Segment, key: string): Reference {
     type: pv1.cleared(4) ?? [concept(pv1.first(4), 'HL70007')],
     serviceType: pv1.cleared(10) ?? concept(pv1.first(10), 'HL70069'),
     subject: chart.subject,
-    participant: PARTICIPANTS.flatMap(([field, role]) =>
-      pv1
-        .all(field)
-        .map((xcn) => numberedClinician(xcn, facility))
-        .map(
-          (individual) =>
-            individual && { type: [standardConcept('v3-ParticipationType', role)], individual },
-        ),
-    ),
+    participant: mapParticipants(pv1, facility),
     period: {
       start: pv1.cleared(44) ?? period['start'],
       end: undone ?? pv1.cleared(45) ?? period['end'],
@@ -155,7 +183,7 @@ function addVisit(chart: Chart, pv1: Segment, key: string): Reference {
     },
     location: pv1.cleared(3) ?? [{ location: { display: placeName(pv1.first(3)) } }],
   }
-  const gone = PARTICIPANTS.flatMap(([field, role]) =>
+  const gone = PARTICIPANTS.flatMap(({ field, role }) =>
     pv1.cleared(field) ? `participant.${role}` : [],
   )
   return chart.add('Encounter', [key], visit, [], {
@@ -171,7 +199,10 @@ function addVisit(chart: Chart, pv1: Segment, key: string): Reference {
 function addDiagnosis(chart: Chart, dg1: Segment, visitKey: string): void {
   const code = describedConcept(dg1)
   const number = entityIdentifier(dg1.first(20), chart.facility, 'diagnosis')
-  if (!code && !number) return void chart.warnings.add('a DG1 without a diagnosis was left out')
+  if (!code && !number) {
+    chart.warnings.add('a DG1 without a diagnosis was left out')
+    return
+  }
   const status = dg1.get(21) === 'D' ? 'entered-in-error' : verification(dg1.get(6))
   const condition = {
     identifier: [number],
@@ -192,7 +223,10 @@ function addDiagnosis(chart: Chart, dg1: Segment, visitKey: string): void {
 function addProcedure(chart: Chart, pr1: Segment, visitKey: string): void {
   const code = describedConcept(pr1)
   const number = entityIdentifier(pr1.first(19), chart.facility, 'procedure')
-  if (!code && !number) return void chart.warnings.add('a PR1 without a procedure was left out')
+  if (!code && !number) {
+    chart.warnings.add('a PR1 without a procedure was left out')
+    return
+  }
   const key = pr1.get(19) || `${conceptKey(pr1.first(3)) || pr1.get(4)} ${pr1.get(5)}`
   const performedDateTime = chart.times.dateTime(pr1, 5)
   const status = performedDateTime === undefined ? 'unknown' : 'completed'
@@ -211,7 +245,10 @@ function addProcedure(chart: Chart, pr1: Segment, visitKey: string): void {
   chart.add('Procedure', [visitKey, key], procedure, [], actionHints(pr1.get(20)))
 }
 
-/** Many senders mark all that they list as added, so `A` proves no owner. */
+/**
+ * Interprets the action code of a DG1 or a PR1. Many senders mark all that they list as added, so
+ * `A` proves no owner.
+ */
 function actionHints(code: string): Hints {
   return { isPartial: code !== '', role: /^[DU]$/.test(code) ? 'action' : 'statement' }
 }

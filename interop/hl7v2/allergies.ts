@@ -1,7 +1,8 @@
 /** Maps AL1 and IAM segments, which agree in their first five fields, to AllergyIntolerances. */
+import type { Hints } from '../conversion.ts'
 import type { Role } from '../updates/state.ts'
 import type { Chart } from './chart.ts'
-import { concept, conceptKey, standardConcept, UNKNOWN, wordsOf } from './codes.ts'
+import { concept, conceptKey, standardConcept, UNKNOWN, readWords } from './codes.ts'
 import { entityIdentifier } from './datatypes.ts'
 import { clearedPaths, table, type Element } from './json.ts'
 import type { Segment } from './message.ts'
@@ -26,58 +27,81 @@ export function addAllergies(chart: Chart, role: Role): void {
   }
 }
 
+/** Looks up a field's code, or else its text. One that the table lacks is reported. */
+function readCode(
+  chart: Chart,
+  segment: Segment,
+  field: number,
+  lookUp: typeof severity,
+): string | undefined {
+  const words = [segment.get(field), segment.get(field, 2)].filter(Boolean)
+  const found = words.map(lookUp).find(Boolean)
+  // HL7's codes for "unknown" and "miscellaneous" have no counterpart in FHIR.
+  if (!found && words[0] && !/^(?:U|UNKNOWN|MA|MC)$/i.test(words[0]))
+    chart.omit(
+      `${segment.name}-${field}`,
+      `an ${segment.name}-${field} is not a known code and is only in the original`,
+    )
+  return found
+}
+
 function addAllergy(chart: Chart, segment: Segment, role: Role): void {
   const iam = segment.name === 'IAM' ? segment : undefined
   const code = concept(segment.first(3))
-  if (code === undefined && !iam?.get(7))
-    return void chart.warnings.add(`an ${segment.name} without an allergen was left out`)
-  const manifestation = segment.all(5).map((reaction) => ({ text: wordsOf(reaction) || 'unknown' }))
-  const read = (field: number, lookUp: typeof severity): string | undefined => {
-    const words = [segment.get(field), segment.get(field, 2)].filter(Boolean)
-    const found = words.map(lookUp).find(Boolean)
-    // HL7's codes for "unknown" and "miscellaneous" have no counterpart in FHIR.
-    if (!found && words[0] && !/^(?:U|UNKNOWN|MA|MC)$/i.test(words[0]))
-      chart.omit(
-        `${segment.name}-${field}`,
-        `an ${segment.name}-${field} is not a known code and is only in the original`,
-      )
-    return found
+  if (code === undefined && !iam?.get(7)) {
+    chart.warnings.add(`an ${segment.name} without an allergen was left out`)
+    return
   }
-  const level = read(4, severity)
+  const manifestation = segment
+    .all(5)
+    .map((reaction) => ({ text: readWords(reaction) || 'unknown' }))
+  const level = readCode(chart, segment, 4, severity)
   const hasReaction = manifestation.length > 0 || level !== undefined
   const onset = iam ? 11 : 6
+  const reaction = {
+    manifestation: manifestation.length > 0 ? manifestation : [UNKNOWN],
+    severity: level,
+  }
   const allergy = {
     clinicalStatus: standardConcept('allergyintolerance-clinical', 'active'),
-    category: segment.cleared(2) ?? [read(2, category)],
+    category: segment.cleared(2) ?? [readCode(chart, segment, 2, category)],
     code,
     patient: chart.subject,
     onsetDateTime: segment.cleared(onset) ?? chart.times.dateTime(segment, onset),
-    reaction: hasReaction
-      ? [{ manifestation: manifestation.length > 0 ? manifestation : [UNKNOWN], severity: level }]
-      : [],
-    ...(iam && detailsOf(chart, iam)),
+    reaction: hasReaction ? [reaction] : [],
+    ...(iam && mapIamFields(chart, iam)),
   }
+  const hints = readHints(segment, allergy, role)
+  chart.add('AllergyIntolerance', [conceptKey(segment.first(3)) || iam?.get(7)], allergy, [], hints)
+}
+
+/**
+ * Tells the update rules what the sender does with the allergy. IAM-6 is an action code, and IAM-17
+ * a status.
+ */
+function readHints(segment: Segment, allergy: Element, role: Role): Hints {
+  const iam = segment.name === 'IAM' ? segment : undefined
   const reaction = { severity: segment.cleared(4), manifestation: segment.cleared(5) }
   const isGone = (field: number): boolean =>
     Boolean(segment.cleared(field)) ||
     (!iam && segment.first(3).sender.snapshots && segment.all(field).length === 0)
   const acts = iam && (/^[ADIU]$/i.test(iam.get(6)) || /^[EI]$/i.test(iam.get(17)))
   const keepsStatus = iam && /^X$/i.test(iam.get(6)) && !iam.get(17)
-  chart.add('AllergyIntolerance', [conceptKey(segment.first(3)) || iam?.get(7)], allergy, [], {
+  const claims: Record<string, string[] | undefined> = {}
+  if (keepsStatus) claims['status'] = undefined
+  if (isGone(4)) claims['severity'] = []
+  if (isGone(5)) claims['reaction'] = []
+  return {
     cleared: clearedPaths({ ...allergy, reaction }),
     isChange: /^U$/i.test(iam?.get(6) ?? ''),
     isPartial: iam !== undefined || role === 'copy',
     defaults: keepsStatus ? ['clinicalStatus'] : [],
     role: acts && role !== 'copy' ? 'action' : role,
-    claims: {
-      ...(keepsStatus && { status: undefined }),
-      ...(isGone(4) && { severity: [] }),
-      ...(isGone(5) && { reaction: [] }),
-    },
-  })
+    claims,
+  }
 }
 
-function detailsOf({ times, facility }: Chart, iam: Segment): Element {
+function mapIamFields({ times, facility }: Chart, iam: Segment): Element {
   const verdict = /^D$/i.test(iam.get(6)) ? 'entered-in-error' : verification(iam.get(17))
   const status = [6, 17].some((field) => /^I$/i.test(iam.get(field))) ? 'inactive' : 'active'
   return {

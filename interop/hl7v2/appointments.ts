@@ -1,6 +1,6 @@
 /** Maps an SIU message to an Appointment. */
 import type { Chart } from './chart.ts'
-import { concept, describedConcept, standardConcept, wordsOf } from './codes.ts'
+import { concept, describedConcept, standardConcept, readWords } from './codes.ts'
 import { RESTRICTED } from './confidentiality.ts'
 import {
   clinician,
@@ -35,7 +35,7 @@ const secondsPer = table({
 /** The field with the start of a service or resource. Its length is 3 fields later, and its status 6. */
 const START_FIELDS: Readonly<Record<string, number>> = { AIS: 4, AIG: 8, AIL: 6, AIP: 6 }
 const ROLES: Readonly<Record<string, string>> = { AIG: 'DEV', AIL: 'LOC', AIP: 'PPRF' }
-/** These add, change or remove a service or a resource, and may list only that one. */
+/** The events that add, change or remove a service or a resource, and may list only that one. */
 const CHANGES_PART = /^S(?:1[89]|2[012])$/
 
 export function mapAppointment(chart: Chart): void {
@@ -45,26 +45,19 @@ export function mapAppointment(chart: Chart): void {
   if (sch === undefined || event === 'S23' || event === 'S24') return
   const placer = entityIdentifier(sch.first(1), facility, 'PLAC')
   const filler = entityIdentifier(sch.first(2), facility, 'FILL')
-  const isRemoved = (part: Segment): boolean =>
-    !statusByEvent(event) &&
-    (part.get(2) === 'D' || /^(?:cancel|delet|dc)/i.test(part.get(START_FIELDS[part.name]! + 6)))
+  const isRemoved = (part: Segment): boolean => !statusByEvent(event) && isMarkedRemoved(part)
   const listed = segments.filter(({ name }) => name in START_FIELDS)
   const parts = listed.filter((part) => !isRemoved(part))
-  const participants = parts.flatMap((part) =>
-    actorsOf(part, facility).map(
-      (actor) =>
-        actor && { type: [standardConcept('v3-ParticipationType', ROLES[part.name])], actor },
-    ),
-  )
-  for (const ais of named(listed, 'AIS').filter(isRemoved)) ais.skip(3)
+  const participants = parts.flatMap((part) => {
+    const type = [standardConcept('v3-ParticipationType', ROLES[part.name])]
+    return mapActors(part, facility).map((actor) => actor && { type, actor })
+  })
+  for (const ais of named(listed, 'AIS').filter(isRemoved)) ais.markRead(3)
   const stated =
     statusByEvent(event) ??
     chart.lookUp(sch, 25, (code) => statusByCode(code.replace(/[ _-]/g, '')))
   const status = stated ?? 'booked'
-  const time = timeOf(chart, sch, CHANGES_PART.test(event) ? [] : parts)
-  const notes = cutBefore(segments, ({ name }) => name === 'OBX' || name === 'RGS')
-    .filter(([first]) => first?.name !== 'OBX')
-    .flatMap((group) => named(group, 'NTE'))
+  const time = readTimes(chart, sch, CHANGES_PART.test(event) ? [] : parts)
   const appointment = {
     identifier: [placer, filler],
     status,
@@ -76,7 +69,7 @@ export function mapAppointment(chart: Chart): void {
       ...named(segments, 'DG1').map(describedConcept),
     ],
     ...time,
-    comment: notes.map((nte) => textOf(nte, 3)).join('\n'),
+    comment: readComment(segments),
     participant: [{ actor: chart.subject }, ...participants].map(
       (each) => each && { ...each, status: 'accepted' },
     ),
@@ -94,8 +87,25 @@ export function mapAppointment(chart: Chart): void {
   addObservations(chart, segments, {})
 }
 
-/** Each states its type, or a search for a clinician would match a room too. */
-function actorsOf(part: Segment, facility: string): (Element | undefined)[] {
+/** Whether the action code or the status of a service or resource takes it off the appointment. */
+function isMarkedRemoved(part: Segment): boolean {
+  const statusField = START_FIELDS[part.name]! + 6
+  return part.get(2) === 'D' || /^(?:cancel|delet|dc)/i.test(part.get(statusField))
+}
+
+/** Joins the notes that do not belong to an observation. */
+function readComment(segments: readonly Segment[]): string {
+  const notes = cutBefore(segments, ({ name }) => name === 'OBX' || name === 'RGS')
+    .filter(([first]) => first?.name !== 'OBX')
+    .flatMap((group) => named(group, 'NTE'))
+  return notes.map((nte) => textOf(nte, 3)).join('\n')
+}
+
+/**
+ * Maps the people, rooms or devices of a segment. Each states its type, or a search for a clinician
+ * would match a room too.
+ */
+function mapActors(part: Segment, facility: string): (Element | undefined)[] {
   if (part.name === 'AIS') return []
   if (part.name === 'AIP') {
     return part.all(3).map((xcn) => {
@@ -106,23 +116,28 @@ function actorsOf(part: Segment, facility: string): (Element | undefined)[] {
     })
   }
   const type = part.name === 'AIL' ? 'Location' : 'Device'
-  const names = part.all(3).map(part.name === 'AIL' ? placeName : wordsOf)
+  const names = part.all(3).map(part.name === 'AIL' ? placeName : readWords)
   return names.filter(Boolean).map((display) => ({ type, display }))
 }
 
-/** From TQ1, or else SCH-11, or else the first service or resource that has a time. */
-function timeOf(chart: Chart, sch: Segment, parts: readonly Segment[]): Element {
+/**
+ * Reads the start and the end from TQ1, or else SCH-11, or else the first service or resource that
+ * has a time.
+ */
+function readTimes(chart: Chart, sch: Segment, parts: readonly Segment[]): Element {
   const { times } = chart
   const [tq1] = named(chart.segments, 'TQ1')
   const part = parts.find((each) => each.get(START_FIELDS[each.name]!))
   const at = START_FIELDS[part?.name ?? ''] ?? 0
-  const { start, end } = times.period(
+  const sentStart =
     (tq1 && times.dateTime(tq1, 7)) ??
-      times.dateTime(sch, 11, 4) ??
-      (part && times.dateTime(part, at)),
-    tq1?.get(7) ? times.dateTime(tq1, 8) : times.dateTime(sch, 11, 5),
-    'SCH-11',
-  ) as { start?: string; end?: string }
+    times.dateTime(sch, 11, 4) ??
+    (part && times.dateTime(part, at))
+  const sentEnd = tq1?.get(7) ? times.dateTime(tq1, 8) : times.dateTime(sch, 11, 5)
+  const { start, end } = times.period(sentStart, sentEnd, 'SCH-11') as {
+    start?: string
+    end?: string
+  }
   if (start === undefined) return {}
   // An Appointment needs times of day, so one that has only a day lasts all of it.
   if (!start.includes('T')) {
@@ -133,23 +148,26 @@ function timeOf(chart: Chart, sch: Segment, parts: readonly Segment[]): Element 
   }
   const [, unit = '', length = ''] = /^([SMHD]?)(\d+)$/.exec(sch.get(11, 3)) ?? []
   const seconds =
-    secondsOf(tq1?.get(6), tq1?.get(6, 2)) ||
-    secondsOf(sch.get(9), sch.get(10)) ||
-    secondsOf(part?.get(at + 3), part?.get(at + 4)) ||
-    secondsOf(length, unit)
+    toSeconds(tq1?.get(6), tq1?.get(6, 2)) ||
+    toSeconds(sch.get(9), sch.get(10)) ||
+    toSeconds(part?.get(at + 3), part?.get(at + 4)) ||
+    toSeconds(length, unit)
   // FHIR allows no start without an end.
-  return { start, end: end?.includes('T') ? end : after(start, seconds) }
+  return { start, end: end?.includes('T') ? end : addSeconds(start, seconds) }
 }
 
-/** Senders that name no unit mean minutes, although the standard says seconds. */
-function secondsOf(length = '', unit = ''): number {
+/**
+ * Converts a duration, or gives 0. Senders that name no unit mean minutes, although the standard
+ * says seconds.
+ */
+function toSeconds(length = '', unit = ''): number {
   return /^\d{1,5}(?:\.\d+)?$/.test(length)
     ? Number(length) * Number(secondsPer(unit || 'M') ?? 0)
     : 0
 }
 
-/** Keeps the offset of `start`. */
-function after(start: string, seconds: number): string {
+/** Adds seconds to a time, and keeps its offset from UTC. */
+function addSeconds(start: string, seconds: number): string {
   const clock = new Date(Date.parse(`${start.slice(0, 19)}Z`) + seconds * 1000)
   return clock.toISOString().slice(0, 19) + start.slice(19)
 }

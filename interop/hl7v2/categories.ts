@@ -6,15 +6,15 @@ import { testOfLoinc, testOfTerm, type Test } from '../../clinical/terminology/t
 import { ucumCode } from '../../clinical/units/spellings.ts'
 import type { Chart } from './chart.ts'
 import { clinicalSystem, concept, LOINC, mappedCodings, standardConcept, UNKNOWN } from './codes.ts'
-import { unitOf } from './datatypes.ts'
+import { readUnit } from './datatypes.ts'
 import { table, type Element } from './json.ts'
 import { named, type Segment, type Value } from './message.ts'
 
 /** What kind of order an OBR reports on. */
 export interface Service {
-  /** Of its results, unless they have their own. */
+  /** The category of its results, unless they have their own. */
   readonly category: string | undefined
-  /** The sender said so, in OBR-24 or by an SPM. */
+  /** The sender stated the category, in OBR-24 or by an SPM. */
   readonly isStated: boolean
   readonly reportCategories: readonly (Element | undefined)[]
   /** It is imaging, pathology or another study that is reported in prose. */
@@ -54,29 +54,34 @@ const ASSAY = /\b(?:PCR|NAAT?|[DR]NA)\b/i
 const VITAL_SIGNS = /\bvital(?:s\b| sign)|blood pressure/i
 /** An amount in a volume, in UCUM. */
 const CONCENTRATION = /\/[dmu]?L$/
+const RADIOLOGY_CATEGORY = 'LP29684-5'
 /** US Core's categories of reports that no laboratory makes. */
 const STUDIES = [
-  [RADIOLOGY, 'LP29684-5'],
-  [CARDIOLOGY, 'LP29708-2'],
+  { pattern: RADIOLOGY, code: RADIOLOGY_CATEGORY },
+  { pattern: CARDIOLOGY, code: 'LP29708-2' },
 ] as const
 
-function loincOf(name: Value): string {
+function findLoincCode(name: Value): string {
   const at = [1, 4].find((each) => clinicalSystem(name(each + 2)) === LOINC)
   return mappedCodings(name).find(({ system }) => system === LOINC)?.code ?? (at ? name(at) : '')
 }
 
-const testOf = (name: Value): Test | undefined => testOfLoinc(loincOf(name)) ?? testOfTerm(name(2))
+const testOf = (name: Value): Test | undefined =>
+  testOfLoinc(findLoincCode(name)) ?? testOfTerm(name(2))
 
 function isLaboratory(obx: Segment): boolean {
   const test = testOf(obx.first(3))
   if (test) return test.category === 'laboratory'
   // The category is part of an undated result's fingerprint, so it follows the unit as it was sent.
-  const unit = unitOf(obx.first(6))
+  const unit = readUnit(obx.first(6))
   return CONCENTRATION.test(ucumCode((unit.sent ?? unit).name) ?? '')
 }
 
-/** `order` begins with its OBR. */
-export function serviceOf({ segments }: Chart, order: readonly Segment[]): Service {
+/**
+ * Classifies an order by OBR-24, or else by its name, its sender and its results. `order` begins
+ * with its OBR.
+ */
+export function classifyOrder({ segments }: Chart, order: readonly Segment[]): Service {
   const obr = order[0]!
   const section = obr.get(24)
   const stated = statedCategory(section) ?? (named(order, 'SPM')[0] && 'laboratory')
@@ -85,7 +90,7 @@ export function serviceOf({ segments }: Chart, order: readonly Segment[]): Servi
   const isCulture = CULTURE.test(words)
   const isPathology = PATHOLOGY.test(words) && !isCulture
   const hasTests = !isVital && named(order, 'OBX').some(isLaboratory)
-  const study = STUDIES.find(([pattern]) => pattern.test(words))?.[1]
+  const study = STUDIES.find(({ pattern }) => pattern.test(words))?.code
   const inferred = (): string | undefined => {
     if (isVital) return 'exam'
     if (study && !isCulture && !ASSAY.test(words)) return 'procedure'
@@ -95,11 +100,7 @@ export function serviceOf({ segments }: Chart, order: readonly Segment[]): Servi
   }
   const category = stated ?? inferred()
   const own = concept(obr.first(24), 'HL70074')
-  const code = category === 'imaging' ? STUDIES[0][1] : study
-  const general =
-    category === 'laboratory'
-      ? standardConcept('v2-0074', 'LAB')
-      : code && { coding: [{ system: LOINC, code }] }
+  const general = usCoreCategory(category, study)
   return {
     category,
     isStated: stated !== undefined,
@@ -109,17 +110,26 @@ export function serviceOf({ segments }: Chart, order: readonly Segment[]): Servi
   }
 }
 
-export interface Meaning {
+function usCoreCategory(
+  category: string | undefined,
+  studyCode: string | undefined,
+): Element | undefined {
+  if (category === 'laboratory') return standardConcept('v2-0074', 'LAB')
+  const code = category === 'imaging' ? RADIOLOGY_CATEGORY : studyCode
+  return code ? { coding: [{ system: LOINC, code }] } : undefined
+}
+
+export interface ResultClass {
   readonly test: Test | undefined
   readonly category: string | undefined
   /** The LOINC code that FHIR requires, if it is a vital sign. */
   readonly vitalCode?: string
 }
 
-/** Of a result, in an order or outside any. */
-export function meaningOf(obx: Segment, service: Service | undefined): Meaning {
+/** Finds a result's test and category. `service` is its order, if it has one. */
+export function classifyResult(obx: Segment, service: Service | undefined): ResultClass {
   const name = obx.first(3)
-  const loinc = loincOf(name)
+  const loinc = findLoincCode(name)
   const coded = testOfLoinc(loinc) ?? testOfLoinc(vitalSign(name(2).replaceAll(' ', '_')) ?? '')
   const test = coded ?? testOfTerm(name(2))
   if (ALWAYS_VITAL.has(loinc) && (loinc === name(1) || service?.category !== 'imaging'))

@@ -11,13 +11,14 @@ import { Times } from './times.ts'
 
 export type Reference = { readonly reference: string }
 
+/** The builder to which each mapping adds its resources. It never sees the stored chart. */
 export class Chart {
   readonly segments: readonly Segment[]
   readonly pid: Segment
   readonly event: string
   /** The sender's name for itself. */
   readonly facility: string
-  /** Of the message's text. It stands in for the key of something that has no other. */
+  /** A hash of the message's text. It stands in for the key of something that has no other. */
   readonly digest: string
   readonly times: Times
   readonly subject: Reference
@@ -26,9 +27,11 @@ export class Chart {
   readonly warnings: Set<string>
   /** The positions of the values that a mapping read, and could not chart. */
   readonly omitted = new Set<string>()
+  /** Counts output against the message's size limit. */
   readonly spend: Spend
   readonly recorded: string | undefined
   readonly hints = new Map<string, Hints>()
+  /** The reference to the visit that the mapped resources cite. */
   encounter: Element | undefined
   readonly #sender: readonly (string | undefined)[]
   readonly #scope: string
@@ -62,7 +65,10 @@ export class Chart {
     this.hints.set(this.#id('Patient'), { cleared: clearedPaths(patient) })
   }
 
-  /** `key` names the resource in every message about it. Equal keys in a message are numbered. */
+  /**
+   * Adds a resource, and returns a reference to it. `key` names the resource in every message about
+   * it. Equal keys in a message are numbered.
+   */
   add(
     type: string,
     key: readonly (string | undefined)[],
@@ -106,7 +112,7 @@ export class Chart {
   }
 
   /** Tells the update rules that resources belong to a report or an immunization. */
-  adopt(parent: Reference, members: readonly Reference[]): void {
+  setParent(parent: Reference, members: readonly Reference[]): void {
     const idOf = ({ reference }: Reference): string => reference.slice('urn:uuid:'.length)
     for (const id of members.map(idOf))
       this.hints.set(id, { ...this.hints.get(id), parent: idOf(parent) })
@@ -130,6 +136,7 @@ export class Chart {
   }
 }
 
+/** Lists each identifier under all of its systems. See `shortOidUri`. */
 function withSpellings(body: Element): Element {
   const [masterIdentifier, local] = spellingsOf(body['masterIdentifier'] as Identifier | undefined)
   const given = [body['identifier'], local].flat() as (Identifier | undefined)[]
@@ -161,7 +168,7 @@ export function patientIdentifiers(
   return [...new Map(found.map((each) => [identifierKey(each), each])).values()]
 }
 
-/** Throws `HL7_NO_PATIENT`. */
+/** Returns the patient's first identifier, as text. Throws `HL7_NO_PATIENT`. */
 export function patientKey(pid: Segment | undefined, sender: Sender): string {
   const key = pid && identifierKey(patientIdentifiers(pid, [3, 2, 4], sender)[0])
   if (key !== undefined) return key

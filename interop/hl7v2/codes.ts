@@ -32,7 +32,10 @@ const otherSystem = table({
   'urn:oid:2.16.840.1.113883.6.238': 'CDCREC',
 })
 
-/** Sites extend HL7's tables, and a code that HL7 does not define is invalid in HL7's system. */
+/**
+ * The codes that HL7 defines in each table. Sites extend HL7's tables, and a code that HL7 does not
+ * define is invalid in HL7's system.
+ */
 const isStandard = new Map(
   Object.entries({
     '0002': 'A B C D E G I M N O P R S T U W',
@@ -47,7 +50,10 @@ const isStandard = new Map(
   }).map(([number, codes]) => [number, new Set(codes.split(/\s+/))]),
 )
 
+/** The components of a CWE that hold the versions and OIDs of code systems and value sets. */
 const VERSIONS = [7, 8, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22]
+/** The components at which the code and its two translations begin. Text and system follow each. */
+export const CODE_POSITIONS = [1, 4, 10]
 
 /** A stable URI for a name that only its sender defines. */
 export function localUri(...names: readonly string[]): string {
@@ -78,7 +84,10 @@ export function standardConcept(system: string, code: string | undefined): Eleme
   return code === undefined ? undefined : { coding: [{ system: `${TERMINOLOGY}/${system}`, code }] }
 }
 
-/** `system` applies where the value names none. A suffix, as in `71020&IMP`, is no part of the code. */
+/**
+ * Maps a coded value to a CodeableConcept. `system` applies where the value names none. A suffix,
+ * as in `71020&IMP`, is no part of the code.
+ */
 export function concept(sent: Value, system = '', hasSuffix = false): Element | undefined {
   const end = textEnd(sent.parts)
   // Reads a component as if every `&`, and any `^` in the text, had been escaped.
@@ -86,9 +95,9 @@ export function concept(sent: Value, system = '', hasSuffix = false): Element | 
     if (at === 1) return hasSuffix ? sent(1) : sent.whole(1)
     return at === 2 ? sent.whole(2, end) : sent.whole(at + end - 2)
   }
-  // The versions and OIDs of code systems say nothing about the patient.
-  for (const at of sent.parts.length > 6 ? VERSIONS : []) value(at)
-  const coding = [1, 4, 10].flatMap((at) => {
+  // Versions and OIDs say nothing about the patient. Reading them keeps them out of the warnings.
+  if (sent.parts.length > 6) for (const at of VERSIONS) value(at)
+  const coding = CODE_POSITIONS.flatMap((at) => {
     const name = value(at + 2).split('&')[0]!
     const code = value(at).replace(/\s+/g, ' ')
     if (code === '') return []
@@ -132,7 +141,7 @@ export function hasExponent(base: string, rest: string): boolean {
 }
 
 /** The words of a field that some senders code, and others fill with text. */
-export function wordsOf(value: Value): string {
+export function readWords(value: Value): string {
   const [code = '', text = '', system = ''] = value.parts
   const isAbbreviation = text.toLowerCase().startsWith(code.slice(0, 3).toLowerCase())
   const isCode =
@@ -140,12 +149,15 @@ export function wordsOf(value: Value): string {
   if (!isCode || hasExponent(code, text))
     return value.whole(1, value.parts.findLastIndex(Boolean) + 1)
   const end = textEnd(value.parts)
-  // The words stand for the code, its system, and a translation that names its own.
+  // This marks the code, its system and a translation as read, since the words stand for them.
   value.whole(1, value.parts[5] ? 8 : end + 1)
   return value.whole(2, end) || value.whole(1) || value.whole(5)
 }
 
-/** DG1 and PR1 have a coding method, a code and a description in fields 2 to 4. */
+/**
+ * Maps the concept of a DG1 or a PR1, whose fields 2 to 4 are a coding method, a code and a
+ * description.
+ */
 export function describedConcept(segment: Segment): Element | undefined {
   const code = concept(segment.first(3), segment.get(2))
   const text = segment.first(4).text()
@@ -158,7 +170,7 @@ export function describedConcept(segment: Segment): Element | undefined {
 /** The standard codes that the sender's settings give for its own. */
 export function mappedCodings(value: Value, system = ''): LocalCode['to'][] {
   if (value.sender.codes === undefined) return []
-  return [1, 4, 10].flatMap((at) => {
+  return CODE_POSITIONS.flatMap((at) => {
     const name = value(at + 2) || (at === 1 ? system : '')
     const isStandard = /^HL7\d{4}$/i.test(name) || clinicalSystem(name) !== undefined
     return mappedCode(value.sender, value(at), name, isStandard) ?? []

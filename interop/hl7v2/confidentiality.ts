@@ -1,4 +1,7 @@
-/** Turns the confidentiality flags of a message into FHIR security labels. Unknown flags close. */
+/**
+ * Turns the confidentiality flags of a message into FHIR security labels. An unknown flag
+ * restricts.
+ */
 import { TERMINOLOGY } from './codes.ts'
 import { table, type Element } from './json.ts'
 import type { Segment } from './message.ts'
@@ -36,7 +39,8 @@ export function securityLabels(segments: readonly Segment[]): {
   let isAboutPatient = true
   for (const segment of segments) {
     const { name } = segment
-    isAboutPatient &&= !['PV1', 'ORC', 'OBR'].includes(name)
+    // An access restriction (ARV) is about the patient only before the first visit or order.
+    if (['PV1', 'ORC', 'OBR'].includes(name)) isAboutPatient = false
     const flags = (FLAGS.get(name) ?? []).flatMap((field) => segment.all(field))
     const codes = flags.map((flag) => labelCode(flag(1)) ?? 'R')
     if (name === 'ARV' && segment.get(2) !== 'D') {

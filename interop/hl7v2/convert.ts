@@ -10,7 +10,7 @@ import { Chart, facilityOf, patientKey } from './chart.ts'
 import { addOriginal, mapDocument } from './documents.ts'
 import { mapImmunizations } from './immunizations.ts'
 import { checkLimit, cutBefore, parseMessage, type Message, type Segment } from './message.ts'
-import { visitMovesOf, withoutMrg } from './moves.ts'
+import { readVisitMoves, withoutMrg } from './moves.ts'
 import { mapAdministrations, mapOrders } from './orders.ts'
 import { addPatient } from './patient.ts'
 import { mapProblems } from './problems.ts'
@@ -39,7 +39,7 @@ const MAPPINGS: ReadonlyMap<string, (chart: Chart) => void> = new Map([
 ])
 /** These describe the message, not its patient. */
 const ENVELOPE: ReadonlySet<string> = new Set(['MSH', 'SFT', 'UAC', 'EVN', 'ARV'])
-/** Each of several patients gets a copy. */
+/** The limit on those segments, since each of several patients gets a copy. */
 const ENVELOPE_LENGTH_MAX = 16 * 1024
 /** So many fit into the text of an acknowledgement. */
 const POSITIONS_MAX = 20
@@ -63,10 +63,11 @@ export function convertMessage(
   const [source, second] = splitMessages(input)
   if (source === undefined) throw malformed('a message must start with an MSH segment')
   if (second !== undefined) throw malformed('one message was expected, but there are several')
-  const message = accept(parseMessage(source.bytes, senders, client), isCheck)
+  const message = checkProcessingId(parseMessage(source.bytes, senders, client), isCheck)
   const { header, segments, charset } = message
   const sender = { facility: facilityOf(message), spend: message.spend }
   const [head, ...groups] = cutBefore(segments, ({ name }) => name === 'PID')
+  // Without any PID, the empty group makes `patientKey` throw.
   const byPatient = groupBy(groups.length > 0 ? groups : [[]], ([pid]) => patientKey(pid, sender))
   if (byPatient.size === 1) {
     return {
@@ -75,7 +76,19 @@ export function convertMessage(
     }
   }
   checkLimit('patientCountMax', byPatient.size)
-  // No chart may hold another patient's data, so each gets its own part as the original.
+  return { header, conversions: convertSeveral(message, head, [...byPatient.values()], asDocument) }
+}
+
+/**
+ * Converts a message about several patients. No chart may hold another patient's data, so each gets
+ * only her own segments as the original. `head` has the segments before the first PID.
+ */
+function convertSeveral(
+  message: Message,
+  head: readonly Segment[],
+  patients: readonly Segment[][][],
+  asDocument: boolean,
+): Conversion[] {
   const envelope = head.filter(({ name }) => ENVELOPE.has(name))
   if (envelope.reduce((sum, { source }) => sum + source.length, 0) > ENVELOPE_LENGTH_MAX) {
     throw malformed('the segments before the first of several patients are too long')
@@ -86,12 +99,11 @@ export function convertMessage(
     ...message.warnings,
     `the message is about several patients; each keeps only their own part${dropped}`,
   ]
-  const conversions = [...byPatient.values()].map((own) => {
+  return patients.map((own) => {
     const part = [...envelope, ...own.flat()]
     const original = Buffer.from(part.map((segment) => segment.source).join('\r'))
     return convertPatient({ ...message, warnings }, part, original, 'utf-8', asDocument)
   })
-  return { header, conversions }
 }
 
 /** Converts every message of a file. An error has the line on which its message starts. */
@@ -116,8 +128,11 @@ export function* convertFile(
   }
 }
 
-/** Live systems do leave MSH-11 empty, and refusing them would lose real data, so that counts as P. */
-function accept(message: Message, isCheck: boolean): Message {
+/**
+ * Refuses a test or training message, unless its sender's settings allow it. Live systems do leave
+ * MSH-11 empty, and refusing them would lose real data, so that counts as P.
+ */
+function checkProcessingId(message: Message, isCheck: boolean): Message {
   const { processingIds } = message.sender
   const written = message.segments[0]!.get(11).toUpperCase()
   const warn = (text: string): Message => ({ ...message, warnings: [...message.warnings, text] })
@@ -129,6 +144,7 @@ function accept(message: Message, isCheck: boolean): Message {
   throw new SteleError({ code: 'HL7_PROCESSING_ID', message: reason })
 }
 
+/** Maps the Patient, then the content, then the original, and reports what no mapping has read. */
 function convertPatient(
   message: Message,
   segments: readonly Segment[],
@@ -146,7 +162,7 @@ function convertPatient(
     chart.encounter = { identifier: visitNumber(chart) }
   const countBefore = chart.added.length
   map?.(chart)
-  const visitMoves = visitMovesOf(chart)
+  const visitMoves = readVisitMoves(chart)
   const isCharted =
     map === mapAdmission || visitMoves.length > 0 || chart.added.length > countBefore
   if (moves && !isCharted)
@@ -155,15 +171,11 @@ function convertPatient(
     chart.warnings.add(`a message of type ${header.type} is stored as a document`)
   const kept = visitMoves.length > 0 ? withoutMrg(original) : original
   addOriginal(chart, header, kept, charset, asDocument)
-  const unread = segments.flatMap((segment) => (ENVELOPE.has(segment.name) ? [] : segment.unread()))
+  const unmapped = countUnmapped(segments)
   const lost = isCharted ? [...chart.omitted, ...unchartedIn(segments, header.type)] : []
   const uncharted = [...new Set(lost)].slice(0, POSITIONS_MAX)
   if (uncharted.length > 0)
     chart.warnings.add(`not charted in full: only the original has ${uncharted.join(', ')}`)
-  // Whole segments come first, because a long warning is cut short.
-  const unmapped = [...groupBy(unread, (name) => name)]
-    .sort(([a], [b]) => Number(a.includes('-')) - Number(b.includes('-')))
-    .map(([name, { length }]) => `${name} (${length})`)
   return {
     bundle: chart.toBundle(),
     unmapped,
@@ -180,4 +192,13 @@ function convertPatient(
     recorded: chart.recorded,
     hints: chart.hints,
   }
+}
+
+/** Lists the segments and fields that no mapping has read, each with its count. */
+function countUnmapped(segments: readonly Segment[]): string[] {
+  const unread = segments.flatMap((segment) => (ENVELOPE.has(segment.name) ? [] : segment.unread()))
+  // Whole segments come first, because a long warning is cut short.
+  return [...groupBy(unread, (name) => name)]
+    .sort(([a], [b]) => Number(a.includes('-')) - Number(b.includes('-')))
+    .map(([name, { length }]) => `${name} (${length})`)
 }

@@ -14,6 +14,7 @@ import {
 import { Decimal, table, type Element } from './json.ts'
 import { cutBefore, type Value } from './message.ts'
 
+/** Holds an identifier's second system, from `shortOidUri`. A symbol stays out of the JSON. */
 const OID = Symbol('second system')
 
 export type Identifier = {
@@ -40,7 +41,10 @@ const addressUse = table({ home: 'H', work: 'B O', temp: 'C', old: 'BA', billing
 const phoneUse = table({ home: 'PRN ORN', work: 'WPN', mobile: 'PRS' })
 const phoneSystem = table({ fax: 'FX', pager: 'BP' })
 
-/** A CX. Without an assigning authority, only `facility` knows what the value means. */
+/**
+ * Maps a CX, such as a patient's number. Without an assigning authority, only `facility` knows what
+ * the value means.
+ */
 export function identifier(cx: Value, facility: string, type = ''): Identifier | undefined {
   if (cx(1) === '') return undefined
   const kind = cx(5) || type
@@ -54,7 +58,7 @@ export function identifier(cx: Value, facility: string, type = ''): Identifier |
   }
 }
 
-/** An EI: the number of an order or a document. */
+/** Maps an EI, which is the number of an order or a document. */
 export function entityIdentifier(
   ei: Value,
   facility: string,
@@ -106,27 +110,30 @@ export function humanName(xpn: Value): Element | undefined {
   return { use: nameUse(xpn(7)), family: xpn(1), given, prefix: [xpn(5)], suffix }
 }
 
-/** An XCN, as a reference that has only a name. */
+/** Maps an XCN to a reference that has only the clinician's name. */
 export function clinician(xcn: Value): Element | undefined {
   const display = [xcn(6), xcn(3), xcn(4), xcn(2)].filter(Boolean).join(' ') || xcn(1)
   return display === '' ? undefined : { display }
 }
 
-/** An XCN's id. Without an assigning authority, only `facility` knows what it means. */
+/** Maps an XCN's id. Without an assigning authority, only `facility` knows what it means. */
 export function clinicianIdentifier(xcn: Value, facility: string): Identifier | undefined {
   if (xcn(1) === '') return undefined
   const system = authorityUri(xcn(9, 1), xcn(9, 2)) ?? localUri('facility', facility, 'PRN')
   return { type: identifierType(xcn(13)), system, value: xcn(1, 1) }
 }
 
-/** An XCN, as a reference that has the clinician's number too. */
+/** Maps an XCN to a reference that has the clinician's name and number. */
 export function numberedClinician(xcn: Value, facility: string): Element | undefined {
   const name = clinician(xcn)
   const number = clinicianIdentifier(xcn, facility)
   return number ? { type: 'Practitioner', identifier: number, ...name } : name
 }
 
-/** A PL. A part with one `&`, such as `A&E`, is a name. With two it is a name and its OID. */
+/**
+ * Names a location (PL). A part with one `&`, such as `A&E`, is a name. With two it is a name and
+ * its OID.
+ */
 export function placeName(pl: Value): string {
   const names = [4, 1, 2, 3].map((at) =>
     pl(at, 3) || /^\d/.test(pl(at, 2)) ? pl(at) : pl.whole(at),
@@ -149,7 +156,7 @@ export function address(xad: Value): Element | undefined {
   }
 }
 
-/** An XTN, which may hold both a number and an e-mail address. */
+/** Maps an XTN, which may hold both a phone number and an e-mail address. */
 export function telecoms(xtn: Value, defaultUse: string): Element[] {
   const email = [xtn(4), xtn(1), xtn(12)].find((text) => text.includes('@'))
   const parts = [xtn(5) && `+${xtn(5).replace('+', '')}`, xtn(6), xtn(7), xtn(8) && `x${xtn(8)}`]
@@ -162,8 +169,11 @@ export function telecoms(xtn: Value, defaultUse: string): Element[] {
   ].filter(({ value }) => value !== undefined)
 }
 
-/** `parts` are the unit's code, text and code system, if they are not the components of `value`. */
-export function unitOf(value: Value, parts = unitParts(value)): Unit {
+/**
+ * Reads a unit's name and UCUM code. `parts` are the unit's code, text and code system, if they are
+ * not the components of `value`.
+ */
+export function readUnit(value: Value, parts = unitParts(value)): Unit {
   const [id = '', text = '', system = '', otherId = '', otherText = '', otherSystem = ''] = parts
   // Some systems number their units, as in `43^mg/hr`.
   const name = /^\d*$/.test(id) ? text || id : id
@@ -178,7 +188,8 @@ export function unitOf(value: Value, parts = unitParts(value)): Unit {
     name: words && !claimsUcum && !isWord ? words : name,
     code: sent.code ?? translation,
   }
-  return name === '' || (unit.name === name && unit.code === sent.code) ? unit : { ...unit, sent }
+  const isAsSent = unit.name === name && unit.code === sent.code
+  return name === '' || isAsSent ? unit : { ...unit, sent }
 }
 
 function isKnownUnit(id: string): boolean {
@@ -187,7 +198,7 @@ function isKnownUnit(id: string): boolean {
   return (['degrees', 'cells'] as const).some((scale) => ucumCode(id, { scale }) !== undefined)
 }
 
-/** A `^` before an exponent separates nothing. */
+/** Splits a unit into its components. A `^` before an exponent separates nothing. */
 function unitParts({ parts, whole }: Value): string[] {
   const [, ...groups] = cutBefore(
     parts.map((_, at) => whole(at + 1)),
@@ -203,7 +214,7 @@ export function quantity(
 ): Element | undefined {
   const value = Decimal.parse(number)
   if (value === undefined) return undefined
-  const { name, code, sent } = 'parts' in unit ? unitOf(unit) : unit
+  const { name, code, sent } = 'parts' in unit ? readUnit(unit) : unit
   return {
     value,
     comparator,

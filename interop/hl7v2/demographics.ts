@@ -22,20 +22,26 @@ export function mapDemographics({ pid, segments, facility }: Chart): Element {
   }
 }
 
-/** The CDC's code may be the translation of a local one. */
+/** Reads a race or an ethnic group. The CDC's code may be the translation of a local one. */
 function readGroup(cwe: Value): StatedGroup {
   const code = [cwe(1), cwe(4)].find((each) => /^\d{4}-\d$/.test(each)) ?? cwe(1)
   return { code, text: cwe.whole(2) || cwe.whole(5) }
 }
 
-/** The NHS uses H and N for other groups, so a letter needs its table or its words. */
+/**
+ * Reads an ethnic group, and translates HL7's letters. The NHS uses H and N for other groups, so a
+ * letter needs its table or its words.
+ */
 function readEthnicity(cwe: Value): StatedGroup {
   const { code, text = '' } = readGroup(cwe)
   const isStandard = cwe(3) === 'HL70189' || /hispanic/i.test(text)
   return { code: (isStandard ? ethnicGroup(cwe(1)) : undefined) ?? code, text }
 }
 
-/** A local code can look like ISO's, as `SO` for Somali or Sotho, so any words must agree with it. */
+/**
+ * Maps a language to BCP 47, or else to text. A local code can look like ISO's, as `SO` for Somali
+ * or Sotho, so any words must agree with it.
+ */
 function readLanguage(cwe: Value): Element {
   const words = cwe.whole(2)
   const asText = { text: words || cwe.whole(1) }

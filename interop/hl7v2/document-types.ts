@@ -1,4 +1,6 @@
-/** US Core requires a document's type in LOINC, or else the code for "unknown". */
+/**
+ * Gives a document the type that US Core requires: a LOINC code, or else the code for "unknown".
+ */
 import { LOINC, TERMINOLOGY } from './codes.ts'
 import type { Element } from './json.ts'
 
@@ -13,7 +15,10 @@ const NOTES = [
   { kind: 'PR', code: '11506-3', name: /progress/i },
 ] as const
 
-/** The update rules know a document by its first code or its words, so words alone gain no code. */
+/**
+ * Adds the standard coding after the sender's. The update rules know a document by its first code
+ * or its words, so words alone gain no code.
+ */
 export function withStandardType(type: Element | undefined): Element | undefined {
   const coding = (type?.['coding'] ?? []) as Element[]
   if (coding.length === 0 || coding.some(({ system }) => system === LOINC)) return type

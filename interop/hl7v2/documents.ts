@@ -4,10 +4,10 @@ import { NOTE_TYPES } from '../updates/identity-form.ts'
 import { CLINICAL_NOTE } from '../us-core.ts'
 import type { Header } from './ack.ts'
 import type { Chart } from './chart.ts'
-import { clinicalSystem, concept, localUri, mappedCodings } from './codes.ts'
+import { clinicalSystem, CODE_POSITIONS, concept, localUri, mappedCodings } from './codes.ts'
 import { clinician, entityIdentifier, identifierKey } from './datatypes.ts'
 import { withStandardType } from './document-types.ts'
-import { attachmentsOf } from './files.ts'
+import { mapAttachments } from './files.ts'
 import { table, type Element } from './json.ts'
 import { cutBefore, named, type Segment } from './message.ts'
 import { TEXT_TYPES, textOf, valueType } from './observation-value.ts'
@@ -21,22 +21,23 @@ const DOCUMENT_TYPES: ReadonlySet<string> = new Set([...TEXT_TYPES, 'ED', 'RP'])
 export function mapDocument(chart: Chart): void {
   const { segments, facility, times, event } = chart
   const [txa] = named(segments, 'TXA')
-  if (txa === undefined) return void chart.warnings.add('the MDM message has no TXA segment')
+  if (txa === undefined) {
+    chart.warnings.add('the MDM message has no TXA segment')
+    return
+  }
   const observations = named(segments, 'OBX')
   const texts = observations.filter((obx) => TEXT_TYPES.has(valueType(obx)))
-  const text = textWithHeadings(texts)
   const title = txa.first(25).text().trim() || txa.first(2).whole(2) || txa.first(16).whole(1)
-  const attachments = [...attachmentsOf(chart, observations).values()].flat()
-  if (text.trim() !== '') {
-    const data = Buffer.from(text).toString('base64')
-    attachments.unshift({ contentType: NOTE_TYPES.plain, data, title })
-  }
+  const attachments = mapContent(chart, observations, textWithHeadings(texts), title)
   const number = entityIdentifier(txa.first(12), facility, 'document')
   const parent = entityIdentifier(txa.first(13), facility, 'document')
   const isCancelled = event === 'T11' || txa.get(19) === 'CA'
   const status = txa.get(19) === 'OB' ? 'superseded' : 'current'
   const isNotice = attachments.length === 0 && !isCancelled && status === 'current'
   const key = [identifierKey(number) ?? chart.digest, isNotice ? 'notice' : 'content']
+  const hasContent = attachments.length > 0
+  const shown = hasContent ? attachments : [{ title: title || 'No content' }]
+  const relationCode = relation(event)
   const document = {
     masterIdentifier: number,
     status: isCancelled ? 'entered-in-error' : status,
@@ -47,53 +48,75 @@ export function mapDocument(chart: Chart): void {
     date: times.instant(txa, 6) ?? times.instant(txa, 4),
     author: txa.cleared(9) ?? txa.all(9).map(clinician),
     authenticator: clinician(txa.first(22)) ?? clinician(txa.first(10)),
-    relatesTo: parent &&
-      relation(event) && [{ code: relation(event), target: { identifier: parent } }],
+    relatesTo:
+      parent && relationCode ? [{ code: relationCode, target: { identifier: parent } }] : [],
     description: title,
-    content: (attachments.length > 0 ? attachments : [{ title: title || 'No content' }]).map(
-      (attachment) => ({ attachment: withRtfType(attachment) }),
-    ),
+    content: shown.map((attachment) => ({ attachment: withRtfType(attachment) })),
     context: { encounter: [chart.encounter], period: { start: times.dateTime(txa, 4) } },
   }
   // An addendum under its parent's number must not replace the parent's text.
   const appends =
     relation(event) === 'appends' || (texts.length > 0 && isAddendum(texts.map((obx) => [obx])))
   const isInParent = appends && identifierKey(parent ?? number) === identifierKey(number)
+  const defaults: string[] = []
+  if (document.status === 'current') defaults.push('status')
+  if (!hasContent) defaults.push('content')
   chart.add('DocumentReference', key, document, [], {
-    defaults: [
-      ...(document.status === 'current' ? ['status'] : []),
-      ...(attachments.length === 0 ? ['content'] : []),
-    ],
-    isPartial: attachments.length === 0,
+    defaults,
+    isPartial: !hasContent,
     subId: isInParent ? JSON.stringify(attachments) : '',
   })
-  for (const obx of observations) if (DOCUMENT_TYPES.has(valueType(obx))) obx.skip(3)
-  const [, ...lines] = cutBefore(segments, ({ name }) => name === 'OBX')
-  addObservations(chart, lines.filter(([obx]) => !DOCUMENT_TYPES.has(valueType(obx!))).flat(), {})
+  addOtherObservations(chart)
 }
 
-/** Senders put RTF into text fields too. */
+/** Lists a document's text, if it has any, and then its files. */
+function mapContent(
+  chart: Chart,
+  observations: readonly Segment[],
+  text: string,
+  title: string,
+): Element[] {
+  const files = [...mapAttachments(chart, observations).values()].flat()
+  if (text.trim() === '') return files
+  const data = Buffer.from(text).toString('base64')
+  return [{ contentType: NOTE_TYPES.plain, data, title }, ...files]
+}
+
+/** Maps the OBX segments that are not the document's content. */
+function addOtherObservations(chart: Chart): void {
+  const isContent = (obx: Segment): boolean => DOCUMENT_TYPES.has(valueType(obx))
+  for (const obx of named(chart.segments, 'OBX')) if (isContent(obx)) obx.markRead(3)
+  const [, ...lines] = cutBefore(chart.segments, ({ name }) => name === 'OBX')
+  addObservations(chart, lines.filter(([obx]) => !isContent(obx!)).flat(), {})
+}
+
+/** Corrects the media type of RTF that a sender has put into a text field. */
 function withRtfType(attachment: Element): Element {
   if (attachment['contentType'] !== NOTE_TYPES.plain) return attachment
   const opening = Buffer.from(String(attachment['data']).slice(0, 256), 'base64').toString()
   return /^\s*\{\\rtf/.test(opening) ? { ...attachment, contentType: NOTE_TYPES.rtf } : attachment
 }
 
-/** If the lines have several names in OBX-3, each name is the heading of its lines. */
+/**
+ * Joins a document's lines. If the lines have several names in OBX-3, each name is the heading of
+ * its lines.
+ */
 function textWithHeadings(lines: readonly Segment[]): string {
   const nameOf = (obx: Segment | undefined): string | undefined => obx?.first(3).whole(2)
   const [, ...sections] = cutBefore(lines, (obx, last) => nameOf(obx) !== nameOf(last))
   const texts = sections.map((section) => {
     const text = section.map((obx) => textOf(obx, 5)).join('\n')
-    const heading = sections.length > 1 && text.trim() && nameOf(section[0])
+    if (sections.length === 1 || text.trim() === '') return text
+    const heading = nameOf(section[0])
     return heading ? `${heading}:\n${text}` : text
   })
   return texts.join('\n')
 }
 
 /**
- * Add it last. It cites every mapped resource and lists the message's clinical codes, so that it is
- * at least as closed as anything in it, also where a code comes without words.
+ * Adds the message itself as a DocumentReference, which must come last. It cites every mapped
+ * resource and lists the message's clinical codes, so that it is at least as closed as anything in
+ * it, also where a code comes without words.
  */
 export function addOriginal(
   chart: Chart,
@@ -125,14 +148,17 @@ export function addOriginal(
   })
 }
 
+/** Collects every code of a clinical code system in the message, whether it was mapped or not. */
 function clinicalCodes({ segments }: Chart): Element[] {
   const found = new Map<string, Element>()
   for (const segment of segments) {
     const [, method] = ['DG1', 'PR1'].includes(segment.name) ? segment.values() : []
     let position = 0
     for (const value of segment.values()) {
-      for (const at of [1, 4, 10]) {
-        const system = clinicalSystem(value(at + 2) || (position === 2 && method?.(1)) || '')
+      // DG1 and PR1 may name the system of their third field in the second.
+      const defaultSystem = position === 2 ? method?.(1) : undefined
+      for (const at of CODE_POSITIONS) {
+        const system = clinicalSystem(value(at + 2) || defaultSystem || '')
         const code = system && value(at).replace(/\s+/g, ' ')
         if (code) found.set(`${system}|${code}`, { coding: [{ system, code }] })
       }

@@ -35,7 +35,7 @@ const CHARSETS: ReadonlyMap<string, string> = new Map([
   ['ISO IR87', 'iso-2022-jp'],
 ])
 
-/** Undefined unless the text starts with MSH and distinct delimiters. */
+/** Reads MSH-1 and MSH-2. Undefined unless the text starts with MSH and distinct delimiters. */
 export function delimitersOf(text: string): Delimiters | undefined {
   const field = /^MSH([!-/:-@[-^`{-~])/.exec(text)?.[1]
   const declared = field && text.slice(4, 11).split(field)[0]!
@@ -49,7 +49,7 @@ export function delimitersOf(text: string): Delimiters | undefined {
  * The label of the character set for `TextDecoder`. Valid UTF-8 wins over MSH-18, because files are
  * often converted without a change to the header. Throws `HL7_MALFORMED`.
  */
-export function charsetOf(
+export function detectCharset(
   bytes: Uint8Array,
   declared: string,
 ): { readonly charset: string; readonly isGuess: boolean } {
@@ -67,7 +67,10 @@ export function charsetOf(
   }
 }
 
-/** An unknown sequence stays as it is: senders often leave a backslash unescaped. */
+/**
+ * Returns a function that replaces escape sequences. An unknown sequence stays as it is: senders
+ * often leave a backslash unescaped.
+ */
 export function createUnescape(delimiters: Delimiters, charset: string): (text: string) => string {
   const { escape } = delimiters
   if (escape === '') return (text) => text
@@ -92,8 +95,9 @@ export function createUnescape(delimiters: Delimiters, charset: string): (text: 
     const pieces: string[] = []
     let done = ''
     let from = 0
-    for (let match; (match = pattern.exec(text)) !== null; from = pattern.lastIndex) {
+    for (let match = pattern.exec(text); match !== null; match = pattern.exec(text)) {
       pieces.push(text.slice(from, match.index), replace(match[1]!))
+      from = pattern.lastIndex
       if (pieces.length >= 4096) done += pieces.splice(0).join('')
     }
     return done + pieces.join('') + text.slice(from)
@@ -104,6 +108,7 @@ export function createUnescape(delimiters: Delimiters, charset: string): (text: 
 export function escapeText(text: string): string {
   return text.replace(/[|^~\\&\p{Cc}]/gu, (character) => {
     const name = Object.entries(ESCAPED).find(([, key]) => STANDARD_DELIMITERS[key] === character)
-    return `\\${name?.[0] ?? `X${Buffer.from(character).toString('hex').toUpperCase()}`}\\`
+    const code = name?.[0] ?? `X${Buffer.from(character).toString('hex').toUpperCase()}`
+    return `\\${code}\\`
   })
 }

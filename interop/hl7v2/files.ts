@@ -33,7 +33,10 @@ const SIGNATURE_LENGTH = 28
 const CUT_LENGTHS = [64, 76, 100]
 
 /** The attachments that begin in each of these segments. One that only continues a file has no entry. */
-export function attachmentsOf(chart: Chart, segments: readonly Segment[]): Map<Segment, Element[]> {
+export function mapAttachments(
+  chart: Chart,
+  segments: readonly Segment[],
+): Map<Segment, Element[]> {
   const found = new Map<Segment, Element[]>()
   const add = (obx: Segment, attachment: Element | undefined): void => {
     if (!found.has(obx)) found.set(obx, [])
@@ -45,13 +48,12 @@ export function attachmentsOf(chart: Chart, segments: readonly Segment[]): Map<S
       )
   }
   for (const obx of segments.filter((each) => valueType(each) === 'RP')) {
-    obx.skip(5)
+    obx.markRead(5)
     for (const url of repetitionsOf(obx).map((value) => value.whole(1)))
       add(obx, /^https?:\/\/[!-~]+$/.test(url) ? { url } : undefined)
   }
-  for (const file of filesOf(
-    segments.filter((each) => valueType(each) === 'ED').flatMap(piecesOf),
-  )) {
+  const pieces = segments.filter((each) => valueType(each) === 'ED').flatMap(readPieces)
+  for (const file of groupIntoFiles(pieces)) {
     const { obx, encoding, contentType = 'application/octet-stream' } = file[0]!
     const bytes = decode(encoding, file.map(({ data }) => data).join(''))
     // Words such as "See report" would pass for base64.
@@ -63,7 +65,7 @@ export function attachmentsOf(chart: Chart, segments: readonly Segment[]): Map<S
   return found
 }
 
-function piecesOf(obx: Segment): Piece[] {
+function readPieces(obx: Segment): Piece[] {
   return repetitionsOf(obx).map((value) => {
     const text = value.text()
     const encoding = value(4).toUpperCase()
@@ -74,18 +76,27 @@ function piecesOf(obx: Segment): Piece[] {
   })
 }
 
-function filesOf(pieces: readonly Piece[]): Piece[][] {
+/**
+ * Finds the signature of a file format at the start of a piece. It may span several short pieces.
+ */
+function signatureAt(pieces: readonly Piece[], at: number): string | undefined {
+  const start = pieces
+    .slice(at, at + SIGNATURE_LENGTH)
+    .map(({ data }) => data.slice(0, SIGNATURE_LENGTH))
+  const text = start.join('').slice(0, SIGNATURE_LENGTH)
+  // The padding at the end of one file is not the start of the next.
+  if (/^.?=/.test(text)) return undefined
+  const head = decode(pieces[at]!.encoding, text)
+  return SIGNATURE.exec(head?.toString('latin1') ?? '')?.[0]
+}
+
+/** Groups consecutive pieces by the file that they belong to. */
+function groupIntoFiles(pieces: readonly Piece[]): Piece[][] {
   const files: Piece[][] = []
   let signature: string | undefined
   for (const [at, piece] of pieces.entries()) {
     const file = files.at(-1)
-    const start = pieces
-      .slice(at, at + SIGNATURE_LENGTH)
-      .map(({ data }) => data.slice(0, SIGNATURE_LENGTH))
-    const text = start.join('').slice(0, SIGNATURE_LENGTH)
-    // The padding at the end of one file is not the start of the next.
-    const head = /^.?=/.test(text) ? undefined : decode(piece.encoding, text)
-    const own = SIGNATURE.exec(head?.toString('latin1') ?? '')?.[0]
+    const own = signatureAt(pieces, at)
     // A PDF may hold a picture that happens to begin at a cut.
     const starts =
       own !== undefined &&
@@ -99,6 +110,7 @@ function filesOf(pieces: readonly Piece[]): Piece[][] {
   return files
 }
 
+/** Whether a piece is the next one of a file, by its name, type, encoding and length. */
 function continues(file: readonly Piece[], piece: Piece, hasSignature: boolean): boolean {
   const { obx, contentType, encoding, data } = file[0]!
   if (piece.obx !== obx && piece.obx.raw(3) && piece.obx.get(3) !== obx.get(3)) return false

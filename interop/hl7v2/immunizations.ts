@@ -21,6 +21,17 @@ export function mapImmunizations(chart: Chart): void {
   }
 }
 
+function mapDose(rxa: Segment): unknown {
+  if (Number(rxa.get(6)) === UNKNOWN_AMOUNT) return undefined
+  return rxa.cleared(6) ?? quantity(rxa.get(6), rxa.first(7))
+}
+
+/** Maps RXA-20. A partial dose is subpotent, and any other stated completion takes that back. */
+function mapSubpotent(completion: string): true | typeof CLEARED | undefined {
+  if (completion === '') return undefined
+  return completion === 'PA' ? true : CLEARED
+}
+
 function addImmunization(chart: Chart, rxa: Segment, order: readonly Segment[]): void {
   const { times, facility } = chart
   const [orc] = named(order, 'ORC')
@@ -37,6 +48,7 @@ function addImmunization(chart: Chart, rxa: Segment, order: readonly Segment[]):
     reason !== undefined || /^(?:RE|NA)$/.test(completion) || rxa.get(5) === NO_VACCINE
   const refusal = completion === 'RE' ? standardConcept('v3-ActReason', 'PATOBJ') : undefined
   const status = isNotDone ? 'not-done' : 'completed'
+  // RXA-9 is 00 for a dose that the sender gave, and 01 to 08 for one from another source.
   const isHistorical = /^0[1-8]$/.test(source)
   const performers = (values: Segment | undefined, field: number, role: string): unknown[] =>
     (values?.all(field) ?? [])
@@ -58,15 +70,13 @@ function addImmunization(chart: Chart, rxa: Segment, order: readonly Segment[]):
     expirationDate: rxa.cleared(16) ?? times.date(rxa, 16),
     site: rxr && (rxr.cleared(2) ?? concept(rxr.first(2), 'HL70163')),
     route: rxr && (rxr.cleared(1) ?? concept(rxr.first(1), 'HL70162')),
-    doseQuantity:
-      Number(rxa.get(6)) === UNKNOWN_AMOUNT
-        ? undefined
-        : (rxa.cleared(6) ?? quantity(rxa.get(6), rxa.first(7))),
+    doseQuantity: mapDose(rxa),
     performer: [...performers(rxa, 10, 'AP'), ...performers(orc, 12, 'OP')],
     reasonCode: rxa.cleared(19) ?? rxa.all(19).map((indication) => concept(indication)),
-    isSubpotent: completion === 'PA' || (completion && CLEARED),
+    isSubpotent: mapSubpotent(completion),
   }
   const hints = { isChange: /^[UD]$/.test(rxa.get(21)), cancels: rxa.get(21) === 'D' }
   const partOf = chart.add('Immunization', [key], immunization, [], hints)
-  chart.adopt(partOf, addObservations(chart, order, { key, effective: given, partOf }).results)
+  const { results } = addObservations(chart, order, { key, effective: given, partOf })
+  chart.setParent(partOf, results)
 }

@@ -3,10 +3,15 @@ import type { Spend } from '../conversion.ts'
 
 export type Element = Readonly<Record<string, unknown>>
 
-/** In place of an element that was sent as `""`. It is left out of the JSON. */
+/**
+ * Stands for an element that was sent as `""`, which deletes its stored value. It is left out of
+ * the JSON.
+ */
 export const CLEARED = Symbol('cleared')
 
-/** Looks at the elements of a resource and at their direct members. */
+/**
+ * Lists the paths that hold `CLEARED`, among the elements of a resource and their direct members.
+ */
 export function clearedPaths(resource: Element): string[] {
   return Object.entries(resource).flatMap(([name, value]) => {
     if (value === CLEARED) return name
@@ -15,7 +20,10 @@ export function clearedPaths(resource: Element): string[] {
   })
 }
 
-/** For an element with several sources: it is cleared if one is `""` and none has a value. */
+/**
+ * Returns an element that has several source fields, or `CLEARED` if one is `""` and none has a
+ * value.
+ */
 export function orCleared(value: unknown, ...sources: unknown[]): unknown {
   return [value, sources].flat().includes(CLEARED) && toJson(value) === undefined ? CLEARED : value
 }
@@ -27,7 +35,7 @@ export class Decimal {
     this.text = text
   }
 
-  /** Drops only what JSON forbids: a plus sign, leading zeros and a bare point. */
+  /** Parses a number. Drops only what JSON forbids: a plus sign, leading zeros and a bare point. */
   static parse(text: string): Decimal | undefined {
     const match = /^([+-]?)(\d{0,40})(?:\.(\d{0,40}))?([eE][+-]?\d{1,2})?$/.exec(text.trim())
     const [, sign, whole = '', fraction = '', exponent = ''] = match ?? []
@@ -37,7 +45,7 @@ export class Decimal {
   }
 }
 
-/** Undefined if nothing is left of the value. */
+/** Serializes a value without its empty parts. Returns undefined if nothing is left. */
 export function toJson(value: unknown, spend?: Spend): string | undefined {
   if (value instanceof Decimal) return value.text
   if (typeof value === 'string' && value.trim() === '') return undefined
@@ -64,7 +72,10 @@ export function toJson(value: unknown, spend?: Spend): string | undefined {
   return parts.length === 0 ? undefined : `{${parts.join(',')}}`
 }
 
-/** A lookup in a table from each result to the codes that give it, in any letter case. */
+/**
+ * Builds a lookup that ignores letter case. Each row has a result, and the codes that give it,
+ * separated by spaces.
+ */
 export function table(
   rows: Readonly<Record<string, string>>,
 ): (code: string) => string | undefined {

@@ -4,7 +4,7 @@ import { SteleError } from '../../primitives/error.ts'
 import { createBudget, type Spend } from '../conversion.ts'
 import { senderOf, type Sender, type Senders } from '../senders.ts'
 import { readHeader, type Header } from './ack.ts'
-import { charsetOf, createUnescape, delimitersOf } from './encoding.ts'
+import { createUnescape, delimitersOf, detectCharset, type Delimiters } from './encoding.ts'
 import { CLEARED } from './json.ts'
 import { malformed } from './split.ts'
 
@@ -13,17 +13,20 @@ export const MESSAGE_LIMITS = {
   segmentCountMax: 20_000,
   delimiterCountMax: 1_000_000,
   patientCountMax: 100,
-  /** Of a mapped field, apart from OBX-5 and NTE-3. */
+  /** The length of a mapped field, apart from OBX-5 and NTE-3. */
   fieldLengthMax: 16 * 1024,
-  /** Of an OBX-5 that is not text. */
+  /** The repetitions of an OBX-5 that is not text. */
   repetitionCountMax: 1000,
-  /** Of the sender's name, which goes into every identifier that has no authority. */
+  /** The length of the sender's name, which goes into every identifier that has no authority. */
   facilityLengthMax: 1024,
 } as const
 
 /** One repetition of a field. Positions count from 1; an absent or null (`""`) part is empty. */
 export interface Value {
-  /** Without `subcomponent`, the first one. But an `&` between spaces is text, and cuts nothing. */
+  /**
+   * Reads a subcomponent, by default the first. But an `&` between spaces is text, and then cuts
+   * nothing.
+   */
   (component?: number, subcomponent?: number): string
   /** For a name or a text: components `from` to `to`, with every delimiter in and between them. */
   readonly whole: (from: number, to?: number) => string
@@ -31,7 +34,10 @@ export interface Value {
   readonly rest: (from: number) => string
   /** The components as they were sent. Looking at them does not count as reading them. */
   readonly parts: readonly string[]
-  /** With its indentation, and with any delimiter that the sender failed to escape. */
+  /**
+   * Reads the whole value with its indentation, and with any delimiter that the sender failed to
+   * escape.
+   */
   readonly text: () => string
   readonly sender: Sender
 }
@@ -59,6 +65,7 @@ const CONTROL_CHARACTERS = /[\u0000-\u0008\u000b\u000c\u000e-\u001f]/g
 /** Later components share the last bit of a mask. */
 const COMPONENTS_MAX = 30
 const bitOf = (component: number): number => 1 << Math.min(component - 1, COMPONENTS_MAX)
+const bitsBetween = (from: number, to: number): number => 2 * bitOf(to) - bitOf(from)
 const hasContent = (part: string): boolean => /[^\s^&]/.test(part) && part.trim() !== '""'
 
 export class Segment {
@@ -91,7 +98,7 @@ export class Segment {
   }
 
   /** Counts a field as read, because the chart has what it says from elsewhere. */
-  skip(field: number): void {
+  markRead(field: number): void {
     for (const value of this.lines(field)) value.text()
   }
 
@@ -149,28 +156,29 @@ export class Segment {
       yield this.#value(parts, masks, repetition++)
   }
 
+  /** Wraps one repetition. Reading a component sets its bit in `masks`, if that is given. */
   #value(parts: readonly string[], masks?: number[], repetition = 0): Value {
     const { component, subcomponent, unescape, sender } = this.#syntax
     const clean = (text = ''): string =>
       text.trim() === '""' ? '' : unescape(text).replace(CONTROL_CHARACTERS, ' ')
     const take = (from: number, to: number): string => {
-      if (masks) masks[repetition] = (masks[repetition] ?? 0) | (2 * bitOf(to) - bitOf(from))
+      if (masks) masks[repetition] = (masks[repetition] ?? 0) | bitsBetween(from, to)
       return clean(from === to ? parts[from - 1] : parts.slice(from - 1, to).join(component))
     }
-    const whole = (from: number, to = from): string =>
-      parts[from - 1] || to > from
-        ? take(from, to)
-            .trim()
-            .replace(/&{1,9}$/, '')
-        : ''
+    const whole = (from: number, to = from): string => {
+      if (!parts[from - 1] && to <= from) return ''
+      const text = take(from, to).trim()
+      return text.replace(/&{1,9}$/, '')
+    }
     const read = (at = 1, sub?: number): string => {
       const part = parts[at - 1] ?? ''
       const cut = subcomponent === '' ? -1 : part.indexOf(subcomponent)
-      if (cut < 0) return part && (sub ?? 1) === 1 ? take(at, at).trim() : ''
+      const position = sub ?? 1
+      if (cut < 0) return part && position === 1 ? take(at, at).trim() : ''
       if (sub === undefined && part[cut - 1] === ' ' && part[cut + 1] === ' ') return whole(at)
       // Only a mapping that asks for a later subcomponent knows that there are several.
-      if ((sub ?? 1) > 1) take(at, at)
-      return clean(part.split(subcomponent, sub ?? 1)[(sub ?? 1) - 1]).trim()
+      if (position > 1) take(at, at)
+      return clean(part.split(subcomponent, position)[position - 1]).trim()
     }
     const rest = (from: number): string => take(from, Infinity)
     return Object.assign(read, { sender, parts, whole, rest, text: () => rest(1).trimEnd() })
@@ -186,36 +194,22 @@ export function isFilled(value: Value): boolean {
   return value.parts.some(hasContent)
 }
 
-/** Takes a message as `splitMessages` gives it. Throws `HL7_MALFORMED` or `HL7_TOO_LARGE`. */
+/** Parses a message as `splitMessages` gives it. Throws `HL7_MALFORMED` or `HL7_TOO_LARGE`. */
 export function parseMessage(bytes: Uint8Array, senders?: Senders, client?: string): Message {
   const header = readHeader(bytes)
   if (header === undefined) throw malformed('MSH-1 and MSH-2 must hold distinct delimiters')
   if (!/^[A-Z\d]{3}$/.test(header.type)) throw malformed('MSH-9 must hold the message type')
-  const { charset, isGuess } = charsetOf(bytes, header.charset)
+  const { charset, isGuess } = detectCharset(bytes, header.charset)
   const warnings = new Set<string>()
   if (isGuess) warnings.add('the text is not UTF-8, so it was read as Windows-1252; set MSH-18')
   const text = new TextDecoder(charset).decode(bytes)
   const delimiters = delimitersOf(text)
   if (delimiters === undefined) throw malformed('a message must start with an MSH segment')
   const { field, component, repetition, escape, subcomponent } = delimiters
-  let delimiterCount = 0
-  for (const _ of text.matchAll(new RegExp(`[\\${field}\\${component}\\${repetition}\r\n]`, 'g'))) {
-    checkLimit('delimiterCountMax', ++delimiterCount)
-  }
-
-  const lines: string[] = []
-  let mayContinue = false
-  for (const line of text.split(/[\r\n]+/)) {
-    const start = line.trimStart()
-    if (start === '') continue
-    if (/^[A-Z][A-Z\d]{2}/.test(start) && (start[3] ?? field) === field) {
-      lines.push(start)
-      mayContinue = /^(?:OBX|NTE)/.test(start)
-    } else if (mayContinue) {
-      lines[lines.length - 1] += `\n${line}`
-      warnings.add('a line that is not a segment was read as part of the OBX or NTE before it')
-    } else throw malformed(`segment ${lines.length + 1} does not start with a segment name`)
-  }
+  checkDelimiterCount(text, delimiters)
+  const { lines, hasContinuedLine } = splitSegments(text, field)
+  if (hasContinuedLine)
+    warnings.add('a line that is not a segment was read as part of the OBX or NTE before it')
   checkLimit('segmentCountMax', lines.length)
   const context = new Hl7Context('\r', field, component, repetition, escape, subcomponent)
   const { sendingApplication: application, sendingFacility: facility } = header
@@ -225,6 +219,36 @@ export function parseMessage(bytes: Uint8Array, senders?: Senders, client?: stri
   const segments = parsed.map((segment, at) => new Segment(lines[at]!, segment, syntax))
   const spend = createBudget(bytes.length, 'HL7_TOO_LARGE')
   return { header, sender, segments, charset, warnings: [...warnings], spend }
+}
+
+function checkDelimiterCount(text: string, { field, component, repetition }: Delimiters): void {
+  let count = 0
+  for (const _ of text.matchAll(new RegExp(`[\\${field}\\${component}\\${repetition}\r\n]`, 'g'))) {
+    count++
+    checkLimit('delimiterCountMax', count)
+  }
+}
+
+/** Splits a message into segments. A line without a segment name may continue an OBX or an NTE. */
+function splitSegments(
+  text: string,
+  field: string,
+): { lines: string[]; hasContinuedLine: boolean } {
+  const lines: string[] = []
+  let mayContinue = false
+  let hasContinuedLine = false
+  for (const line of text.split(/[\r\n]+/)) {
+    const start = line.trimStart()
+    if (start === '') continue
+    if (/^[A-Z][A-Z\d]{2}/.test(start) && (start[3] ?? field) === field) {
+      lines.push(start)
+      mayContinue = /^(?:OBX|NTE)/.test(start)
+    } else if (mayContinue) {
+      lines[lines.length - 1] += `\n${line}`
+      hasContinuedLine = true
+    } else throw malformed(`segment ${lines.length + 1} does not start with a segment name`)
+  }
+  return { lines, hasContinuedLine }
 }
 
 export function checkLimit(name: keyof typeof MESSAGE_LIMITS, count: number): void {
@@ -237,7 +261,10 @@ export function checkLimit(name: keyof typeof MESSAGE_LIMITS, count: number): vo
   })
 }
 
-/** Cuts a list before each item for which `starts` holds. The first list is the rest. */
+/**
+ * Cuts a list before each item for which `starts` holds. The first group has what precedes the
+ * first cut.
+ */
 export function cutBefore<T>(
   items: readonly T[],
   starts: (item: T, previous: T | undefined) => boolean,

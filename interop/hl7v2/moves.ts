@@ -5,8 +5,11 @@ import { identifier, identifierKey } from './datatypes.ts'
 import { checkLimit, named } from './message.ts'
 import { numbersIn } from './patient.ts'
 
-/** One for each pair of MRG and PV1. A move between two billing accounts of one patient gives none. */
-export function visitMovesOf(chart: Chart): VisitMove[] {
+/**
+ * Reads a move from each pair of MRG and PV1. A move between two billing accounts of one patient
+ * gives none.
+ */
+export function readVisitMoves(chart: Chart): VisitMove[] {
   const { segments, facility } = chart
   const priors = chart.event === 'A45' ? named(segments, 'MRG') : []
   if (priors.length === 0) return []

@@ -15,13 +15,16 @@ export function valueType(obx: Segment): string {
   return obx.get(2).toUpperCase()
 }
 
-/** The repetitions of a text field are its lines. */
+/** Reads a text field, whose repetitions are its lines. */
 export function textOf(segment: Segment, field: number): string {
   return Array.from(segment.lines(field), (line) => line.text()).join('\n')
 }
 
-/** One `value[x]` for each repetition. A value that does not fit its type is kept as text. */
-export function valuesOf(chart: Chart, obx: Segment, unit: Unit): Element[] {
+/**
+ * Maps each repetition of OBX-5 to a `value[x]`. A value that does not fit its type is kept as
+ * text.
+ */
+export function mapValues(chart: Chart, obx: Segment, unit: Unit): Element[] {
   const type = valueType(obx)
   if (!isFilled(obx.first(5))) return []
   if (TEXT_TYPES.has(type)) {
@@ -49,7 +52,9 @@ export function valuesOf(chart: Chart, obx: Segment, unit: Unit): Element[] {
 export function repetitionsOf(obx: Segment): Value[] {
   const values: Value[] = []
   for (const value of obx.lines(5)) {
-    if (isFilled(value)) checkLimit('repetitionCountMax', values.push(value))
+    if (!isFilled(value)) continue
+    values.push(value)
+    checkLimit('repetitionCountMax', values.length)
   }
   return values
 }
@@ -93,7 +98,7 @@ function range(from: string, to: string, unit: Unit): Element | undefined {
   return low && high && Number(from) <= Number(to) ? { valueRange: { low, high } } : undefined
 }
 
-/** FHIR's bounds are inclusive, so `<5` stays text alone. */
+/** Maps OBX-7. FHIR's bounds are inclusive, so `<5` stays text alone. */
 export function referenceRange(obx: Segment, unit: Unit): Element {
   const text = textOf(obx, 7).trim()
   const [, low = '', high = ''] = RANGE.exec(text) ?? []

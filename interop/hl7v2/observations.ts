@@ -8,27 +8,27 @@ import { SECTION_URI } from '../updates/elements.ts'
 import { eventTimeElements } from '../updates/event-time.ts'
 import { CLINICAL_NOTE } from '../us-core.ts'
 import {
-  HALVES,
-  halvesIn,
+  buildPressurePanel,
   jointStatus,
   loinc,
-  pairHalves,
-  panelOf,
+  pairPressures,
+  parsePressureComponents,
   PRESSURE_PANEL,
+  pressureKind,
 } from './blood-pressure.ts'
-import { meaningOf, type Meaning, type Service } from './categories.ts'
+import { classifyResult, type ResultClass, type Service } from './categories.ts'
 import type { Chart, Reference } from './chart.ts'
 import { concept, conceptKey, standardConcept, UNKNOWN } from './codes.ts'
-import { clinician, entityIdentifier, unitOf, type Identifier, type Unit } from './datatypes.ts'
+import { clinician, entityIdentifier, readUnit, type Identifier, type Unit } from './datatypes.ts'
 import { withStandardType } from './document-types.ts'
-import { attachmentsOf } from './files.ts'
+import { mapAttachments } from './files.ts'
 import { clearedPaths, table, type Element } from './json.ts'
 import { cutBefore, named, type Segment, type Value } from './message.ts'
-import { referenceRange, textOf, valuesOf, valueType } from './observation-value.ts'
-import { joinedText, resultsIn, type ResultLines } from './texts.ts'
+import { referenceRange, textOf, mapValues, valueType } from './observation-value.ts'
+import { firstObx, joinedText, resultsIn, type ResultLines } from './texts.ts'
 
 /** What the order or the immunization above some OBX segments says about them. */
-export interface Heading {
+export interface OrderContext {
   readonly key?: string
   readonly effective?: string | undefined
   readonly status?: string | undefined
@@ -71,7 +71,6 @@ const sectionName = table({
   Recommendation: 'REC',
   "Technician's comment": 'TCM',
 })
-const SUSCEPTIBILITY = /^(?:[SIR]|SDD|NS|susceptible|sensitive|intermediate|resistant)$/i
 const ORGANISM_NAME = /^(?!.*(?:count|comment)).*(?:\borg\b|organism|isolate|identified)/i
 const FLAGS = new Set(
   'L H LL HH LU HU < > N A AA U D B W S R I POS NEG IND DET ND RR WR NR'.split(' '),
@@ -82,12 +81,14 @@ const TAKES_NOTES = /PID|PV1|ORC|OB[RX]|SPM|SAC|RX[AEO]|AL1|IAM|DG1|PR[1B]|GOL|P
 const REPEATED_FIELDS = [3, 6, 7, 8, 17, 20]
 
 /** A result, and what is known of it before its resource is made. */
-interface SentResult extends ResultLines, Meaning {
+interface SentResult extends ResultLines, ResultClass {
   /** The first of its lines. */
   readonly obx: Segment
-  /** Its place in a blood pressure, or -1. */
-  readonly half: number
+  /** Set if it is one component of a blood pressure. */
+  readonly pressure: 'systolic' | 'diastolic' | undefined
+  /** The part of a narrative report that it is, such as `IMP`, or ''. */
   readonly section: string
+  /** Its FHIR status. */
   readonly state: string
   readonly key: readonly string[]
   readonly hints: Hints
@@ -103,49 +104,64 @@ export interface Observed {
 
 const isFile = (obx: Segment): boolean => /^(?:ED|RP)$/.test(valueType(obx))
 
+/**
+ * Adds an Observation for each result among the segments, and a DocumentReference for each file.
+ */
 export function addObservations(
   chart: Chart,
   segments: readonly Segment[],
-  heading: Heading,
+  context: OrderContext,
 ): Observed {
-  const all = named(segments, 'OBX')
-  const keepsSetIds = all.some((obx, at) => Number(obx.get(1)) > at + 1)
-  const attachments = attachmentsOf(chart, all)
-  const isPiece = (obx: Segment): boolean =>
-    isFile(obx) && !attachments.has(obx) && obx.all(5).length > 0
-  const [, ...groups] = cutBefore(
-    resultsIn(segments, heading.service),
-    ({ lines }, last) => !last || !isFile(last.lines[0]![0]) || !isPiece(lines[0]![0]),
-  )
-  const readings = groups.map((group) =>
-    readingOf(
-      chart,
-      { ...group[0], lines: group.flatMap(({ lines }) => lines) },
-      heading,
-      keepsSetIds,
-    ),
-  )
-  const partners = pairHalves(readings)
+  const { readings, attachments } = readResults(chart, segments, context)
+  const partners = pairPressures(readings)
   const results: Reference[] = []
   const files: Element[] = []
   let organism: Segment | undefined
-  let isListing = false
+  let followsOrganism = false
   for (const reading of readings) {
-    const { obx, half } = reading
+    const { obx, pressure } = reading
     if (isFile(obx)) {
       files.push(...addFile(chart, reading, attachments.get(obx) ?? []))
-    } else if (half !== 1 || !partners.has(reading)) {
-      results.push(addResult(chart, reading, partners.get(reading), heading, organism))
-      if (isSusceptibility(obx)) isListing = false
-      else if (ORGANISM_NAME.test(obx.raw(3))) {
-        // After two organisms in a row, nothing tells whose a susceptibility is.
-        organism = isListing ? undefined : obx
-        isListing = true
-      }
+      continue
+    }
+    // A pair of pressures is added once, with its systolic one.
+    if (pressure === 'diastolic' && partners.has(reading)) continue
+    results.push(addResult(chart, reading, partners.get(reading), context, organism))
+    if (isSusceptibility(obx)) followsOrganism = false
+    else if (ORGANISM_NAME.test(obx.raw(3))) {
+      // After two organisms in a row, nothing tells whose a susceptibility is.
+      organism = followsOrganism ? undefined : obx
+      followsOrganism = true
     }
   }
   const isPartial = readings.every(({ obx, text }) => isFile(obx) || text === 'addendum')
   return { results, files, isPartial }
+}
+
+/**
+ * Groups the OBX segments into results. The lines of a text and the pieces of a file each make one.
+ */
+function readResults(
+  chart: Chart,
+  segments: readonly Segment[],
+  context: OrderContext,
+): { readings: SentResult[]; attachments: Map<Segment, Element[]> } {
+  const all = named(segments, 'OBX')
+  const keepsSetIds = all.some((obx, at) => Number(obx.get(1)) > at + 1)
+  const attachments = mapAttachments(chart, all)
+  const isPiece = (obx: Segment): boolean =>
+    isFile(obx) && !attachments.has(obx) && obx.all(5).length > 0
+  const continuesFile = (next: ResultLines, last: ResultLines | undefined): boolean =>
+    last !== undefined && isFile(firstObx(last.lines)) && isPiece(firstObx(next.lines))
+  const [, ...groups] = cutBefore(
+    resultsIn(segments, context.service),
+    (next, last) => !continuesFile(next, last),
+  )
+  const readings = groups.map((group) => {
+    const joined = { ...group[0], lines: group.flatMap(({ lines }) => lines) }
+    return readResult(chart, joined, context, keepsSetIds)
+  })
+  return { readings, attachments }
 }
 
 function notesOf(group: readonly Segment[], main: string): Segment[] {
@@ -164,36 +180,38 @@ export function notesAfter(group: readonly Segment[], main: string): string {
 export const notesCleared = (group: readonly Segment[], main: string): symbol | undefined =>
   notesOf(group, main)[0]?.cleared(3)
 
-function readingOf(
+function readResult(
   chart: Chart,
   result: ResultLines,
-  heading: Heading,
+  context: OrderContext,
   keepsSetIds: boolean,
 ): SentResult {
   const { lines, text } = result
-  const obx = lines[0]![0]
+  const obx = firstObx(lines)
   const name = obx.first(3)
   for (const [line] of lines.slice(1))
-    for (const field of REPEATED_FIELDS) if (line.raw(field) === obx.raw(field)) line.skip(field)
+    for (const field of REPEATED_FIELDS)
+      if (line.raw(field) === obx.raw(field)) line.markRead(field)
   const section = text === 'addendum' ? 'ADT' : suffixOf(name)
   const isStatusOnly = obx.get(11).toUpperCase() === 'U'
-  const meaning = meaningOf(obx, heading.service)
+  const meaning = classifyResult(obx, context.service)
   const states = lines.map(
-    ([line]) => chart.lookUp(line, 11, status) ?? heading.status ?? 'unknown',
+    ([line]) => chart.lookUp(line, 11, status) ?? context.status ?? 'unknown',
   )
   const isSingle = lines.length === 1 && !obx.raw(5).includes('~') && !isFile(obx)
+  const isProse = /^(?:TX|FT)$/.test(valueType(obx)) || text !== undefined
   return {
     ...result,
     ...meaning,
     obx,
-    half: isSingle ? HALVES.indexOf(meaning.vitalCode ?? '') : -1,
+    pressure: isSingle ? pressureKind(meaning.vitalCode) : undefined,
     section,
     state: jointStatus(states),
-    key: [heading.key ?? (obx.get(14) || chart.digest), conceptKey(name), obx.get(4)],
+    key: [context.key ?? (obx.get(14) || chart.digest), conceptKey(name), obx.get(4)],
     hints: {
-      recorded: heading.recorded,
-      subId: (heading.subId ?? '') + obx.get(4) + (section && `&${section}`),
-      isProse: /^(?:TX|FT)$/.test(valueType(obx)) || text !== undefined || undefined,
+      recorded: context.recorded,
+      subId: (context.subId ?? '') + obx.get(4) + (section && `&${section}`),
+      isProse: isProse ? true : undefined,
       text,
       setId: Number.parseInt(obx.get(1).slice(0, 9)) || undefined,
       keepsSetIds,
@@ -206,7 +224,7 @@ function readingOf(
 const suffixOf = (name: Value): string =>
   !name(1) || sectionName(name(1, 2)) ? name(1, 2).toUpperCase() : ''
 
-/** Returns what its report cites it by. */
+/** Adds a file as a DocumentReference. Returns the attachment by which its report cites it. */
 function addFile(chart: Chart, reading: SentResult, attachments: readonly Element[]): Element[] {
   const { obx, lines, state, key, hints } = reading
   const isError = state === 'entered-in-error'
@@ -232,28 +250,32 @@ function addFile(chart: Chart, reading: SentResult, attachments: readonly Elemen
     : [{ extension: [OWN_DOCUMENT], contentType: attachments[0]!['contentType'], url }]
 }
 
-/** `partner` is the diastolic pressure of a systolic one. `organism` is the last one before it. */
+/**
+ * Adds one Observation. `partner` is the diastolic pressure of a systolic one. `organism` is the
+ * last one before it.
+ */
 function addResult(
   chart: Chart,
   reading: SentResult,
   partner: SentResult | undefined,
-  heading: Heading,
+  context: OrderContext,
   organism: Segment | undefined,
 ): Reference {
-  const { obx, half, key, hints } = reading
-  const { display, ...source } = sourceOf(obx, heading, organism)
-  const own = { ...observationOf(chart, reading, heading), derivedFrom: [{ display }] }
-  const other = partner && observationOf(chart, partner, heading)
-  const observation = half < 0 ? own : panelOf(half === 0 ? [own, other] : [other, own])
+  const { obx, pressure, key, hints } = reading
+  const { display, ...source } = describeParent(obx, context, organism)
+  const own = { ...mapObservation(chart, reading, context), derivedFrom: [{ display }] }
+  const other = partner && mapObservation(chart, partner, context)
+  let observation: Element = own
+  if (pressure === 'systolic') observation = buildPressurePanel(own, other)
+  if (pressure === 'diastolic') observation = buildPressurePanel(other, own)
   const value = hints.isChange || reading.lines.length > 1 ? undefined : obx.cleared(5)
   const cleared = clearedPaths({ ...observation, value, unit: obx.cleared(6) })
-  const defaults = [
-    'derivedFrom',
-    ...(chart.times.dateTime(obx, 14) ? [] : ['effectiveDateTime']),
-    ...(heading.service?.isStated || reading.vitalCode ? [] : ['category']),
-    ...(heading.specimen?.['reference'] ? [] : ['specimen']),
-  ]
-  const dated = { ...observation, ...inferTime(chart, reading, heading, observation) }
+  // What the sender did not state must not replace a stored value.
+  const defaults = ['derivedFrom']
+  if (!chart.times.dateTime(obx, 14)) defaults.push('effectiveDateTime')
+  if (!context.service?.isStated && !reading.vitalCode) defaults.push('category')
+  if (!context.specimen?.['reference']) defaults.push('specimen')
+  const dated = { ...observation, ...inferTime(chart, reading, context, observation) }
   return chart.add('Observation', key, dated, [], { ...hints, cleared, defaults, ...source })
 }
 
@@ -264,38 +286,36 @@ function addResult(
 function inferTime(
   { recorded, times, segments }: Chart,
   { obx, category }: SentResult,
-  heading: Heading,
+  context: OrderContext,
   observation: Element,
 ): Element | undefined {
-  if (obx.get(14) || heading.effective) return undefined
+  if (obx.get(14) || context.effective) return undefined
   if (category !== 'vital-signs') {
-    if (heading.service || category === 'laboratory') return undefined
+    if (context.service || category === 'laboratory') return undefined
     if (emergencyKindOf({ ...observation, resourceType: 'Observation' })) return undefined
   }
-  const time = heading.recorded ?? recorded ?? times.dateTime(segments[0]!, 7)
+  const time = context.recorded ?? recorded ?? times.dateTime(segments[0]!, 7)
   return time === undefined ? undefined : eventTimeElements(time)
 }
 
-function observationOf(chart: Chart, reading: SentResult, heading: Heading): Element {
+function mapObservation(chart: Chart, reading: SentResult, context: OrderContext): Element {
   const { times, subject, encounter } = chart
-  const { obx, lines, state, category, vitalCode } = reading
+  const { obx, lines, state, category } = reading
   const group = lines.flat()
-  const code = codeOf(reading)
+  const code = mapCode(reading)
   const unit = resultUnit(reading)
-  const halves = vitalCode === PRESSURE_PANEL ? halvesIn(obx, unit) : undefined
-  const values =
-    halves ?? (lines.length > 1 ? [{ valueString: joinedText(lines) }] : valuesOf(chart, obx, unit))
+  const values = mapResultValues(chart, reading, unit)
   const text = notesAfter(group, 'OBX')
   const flagged = lines.find(([line]) => !/^N?$/.test(line.raw(8)))?.[0] ?? obx
   return {
     identifier: [entityIdentifier(obx.first(21), chart.facility, 'observation')],
-    partOf: [heading.partOf],
+    partOf: [context.partOf],
     status: state,
     category: [standardConcept('observation-category', category) ?? UNKNOWN],
     code,
     subject,
     encounter,
-    effectiveDateTime: times.dateTime(obx, 14) ?? heading.effective,
+    effectiveDateTime: times.dateTime(obx, 14) ?? context.effective,
     issued: times.instant(obx, 19),
     performer: obx.cleared(16) ?? [
       ...obx.all(16).map(clinician),
@@ -308,14 +328,24 @@ function observationOf(chart: Chart, reading: SentResult, heading: Heading): Ele
     note: text ? [{ text }] : notesCleared(group, 'OBX'),
     bodySite: obx.cleared(20) ?? concept(obx.first(20)),
     method: obx.cleared(17) ?? concept(obx.first(17)),
-    specimen: heading.specimen,
+    specimen: context.specimen,
     referenceRange: obx.cleared(7) ?? [referenceRange(obx, unit)],
     component: values.length > 1 ? values.map((value) => ({ code, ...value })) : [],
   }
 }
 
+function mapResultValues(
+  chart: Chart,
+  { obx, lines, vitalCode }: SentResult,
+  unit: Unit,
+): Element[] {
+  const components = vitalCode === PRESSURE_PANEL ? parsePressureComponents(obx, unit) : undefined
+  if (components) return components
+  return lines.length > 1 ? [{ valueString: joinedText(lines) }] : mapValues(chart, obx, unit)
+}
+
 function resultUnit({ obx, test }: SentResult): Unit {
-  const given = unitOf(obx.first(6))
+  const given = readUnit(obx.first(6))
   const unit = withUcumCode(given, test)
   const sent = given.sent && withUcumCode(given.sent, test)
   // Elsewhere, an ounce may be a fluid ounce.
@@ -325,14 +355,20 @@ function resultUnit({ obx, test }: SentResult): Unit {
   return sent?.name === unit.name && sent.code === unit.code ? unit : { ...unit, sent }
 }
 
-/** A sender may call a unit UCUM that is none, such as `beats/min`. */
-function withUcumCode({ name, code }: Unit, test: Meaning['test']): Unit {
+/**
+ * Finds a unit's UCUM code, unless it has a valid one. A sender may call a unit UCUM that is none,
+ * such as `beats/min`.
+ */
+function withUcumCode({ name, code }: Unit, test: ResultClass['test']): Unit {
   if (name === '' || (code && (code !== name || isUcum(code)))) return { name, code }
   return { name, code: ucumCode(name, test) }
 }
 
-/** The sender's codes come first, because the update rules know a result by its first one. */
-function codeOf({ obx, section, vitalCode }: SentResult): Element {
+/**
+ * Maps OBX-3. The sender's codes come first, because the update rules know a result by its first
+ * one.
+ */
+function mapCode({ obx, section, vitalCode }: SentResult): Element {
   const name = obx.first(3)
   const own = concept(name, '', suffixOf(name) !== '')
   const coding = (own?.['coding'] ?? []) as Element[]
@@ -345,14 +381,19 @@ function codeOf({ obx, section, vitalCode }: SentResult): Element {
   return { ...own, coding: [...coding, loinc(vitalCode)] }
 }
 
+const SUSCEPTIBILITY = /^(?:[SIR]|SDD|NS|susceptible|sensitive|intermediate|resistant)$/i
+
 const isSusceptibility = (obx: Segment): boolean =>
   [obx.get(8), obx.raw(5).split('^', 1)[0]!].some((each) => SUSCEPTIBILITY.test(each)) ||
   /suscept|\bMIC\b/i.test(obx.raw(3))
 
-/** A susceptibility names its organism in OBR-26, or shares its OBX-4, or else follows it. */
-function sourceOf(
+/**
+ * Describes the result that this one follows from. A susceptibility names its organism in OBR-26,
+ * or shares its OBX-4, or else follows it.
+ */
+function describeParent(
   obx: Segment,
-  { parent, parentOrder: identifier, isChild }: Heading,
+  { parent, parentOrder: identifier, isChild }: OrderContext,
   organism: Segment | undefined,
 ): Pick<Hints, 'source'> & { display?: string } {
   if (parent && (parent(1) || parent(2) || parent(3))) {

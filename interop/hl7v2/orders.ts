@@ -10,8 +10,8 @@ import { orCleared, table, type Element } from './json.ts'
 import { cutBefore, cutOrders, named, type Segment } from './message.ts'
 import { textOf } from './observation-value.ts'
 import { addObservations } from './observations.ts'
-import { addAdministrations, prescriptionOf } from './pharmacy.ts'
-import { priority, scheduleCleared, schedulesOf } from './schedule.ts'
+import { addAdministrations, mapPrescription } from './pharmacy.ts'
+import { priority, scheduleCleared, readSchedules } from './schedule.ts'
 
 /** HL7 table 0119: each request, its notice and its confirmation. */
 const statusByControl = table({
@@ -55,24 +55,26 @@ export function mapOrders(chart: Chart): void {
     const details = DETAILS.filter((name) => named(order, name).length > 0).join()
     if (isPrior || NO_ORDER.test(orc?.get(1) ?? '') || /^(?:OD|RQ)/.test(details)) {
       chart.warnings.add('an ORC or OBR that orders no test or drug is only in the original')
-    } else
-      addOrder(
-        chart,
-        orc && start !== orc ? [orc, ...order] : order,
-        isPharmacy || details.includes('RX'),
-      )
+      continue
+    }
+    const withOrc = orc && start !== orc ? [orc, ...order] : order
+    addOrder(chart, withOrc, isPharmacy || details.includes('RX'))
   }
 }
 
-/** The order that a RAS message repeats is not mapped, so that a dose cannot reopen it. */
+/**
+ * Maps the doses that were given. The order that a RAS message repeats is not mapped, so that a
+ * dose cannot reopen it.
+ */
 export function mapAdministrations(chart: Chart): void {
   for (const order of cutBefore(chart.segments, ({ name }) => name === 'ORC')) {
-    addAdministrations(chart, order, numbersOf(chart, order)[0])
+    addAdministrations(chart, order, readOrderNumbers(chart, order)[0])
     addObservations(chart, order, {})
   }
 }
 
-function numbersOf({ facility }: Chart, order: readonly Segment[]): Identifier[] {
+/** Reads the placer's and the filler's number from fields 2 and 3 of OBR, or else of ORC. */
+function readOrderNumbers({ facility }: Chart, order: readonly Segment[]): Identifier[] {
   const sources = [...named(order, 'OBR'), ...named(order, 'ORC')]
   return ['PLAC', 'FILL'].flatMap((type, at) =>
     sources
@@ -81,37 +83,35 @@ function numbersOf({ facility }: Chart, order: readonly Segment[]): Identifier[]
   )
 }
 
+/**
+ * Adds the ServiceRequest or MedicationRequest of one order, and the observations that come with
+ * it.
+ */
 export function addOrder(chart: Chart, order: readonly Segment[], isDrug: boolean): void {
   const [orc] = named(order, 'ORC')
   const [obr] = named(order, 'OBR')
   const diagnoses = named(order, 'DG1')
-  const identifier = numbersOf(chart, order)
+  const identifier = readOrderNumbers(chart, order)
   const control = orc?.get(1).toUpperCase() ?? 'NW'
   const isNew = NEW.test(control)
   const stated = statusByControl(control) ?? statusByState(orc?.get(5) ?? '')
   const status = stated ?? (isNew ? 'active' : 'unknown')
   const group = orc && (orc.cleared(4) ?? entityIdentifier(orc.first(4), chart.facility, 'group'))
   const reason = orc && concept(orc.first(16))
-  const detail = isDrug ? prescriptionOf(chart, order) : serviceOf(chart, order)
+  const detail = isDrug ? mapPrescription(chart, order) : mapService(chart, order)
   const key = [
     identifierKey(identifier[0]) ?? chart.digest,
     isDrug ? '' : obr && conceptKey(obr.first(4)),
   ]
-  const [own] = cutBefore(order, ({ name }) => name === 'OBX')
-  const notes = [
-    obr?.first(13).text(),
-    named(own, 'NTE')
-      .map((nte) => textOf(nte, 3))
-      .join('\n'),
-    isDrug ? '' : orc?.get(16, 2) || orc?.get(16),
-  ]
+  const note = mapNotes(order, detail['note'], isDrug)
   const orderer = (orc && clinician(orc.first(12))) ?? (obr && clinician(obr.first(16)))
   const prescriber = orderer ? undefined : findPrescriber(order)
+  const state = isDrug
+    ? { status, statusReason: reason, groupIdentifier: group }
+    : { status: status.replace(/cancelled|stopped/, 'revoked'), requisition: group }
   const request = {
     identifier,
-    ...(isDrug
-      ? { status, statusReason: reason, groupIdentifier: group }
-      : { status: status.replace(/cancelled|stopped/, 'revoked'), requisition: group }),
+    ...state,
     intent: 'order',
     subject: chart.subject,
     encounter: chart.encounter,
@@ -122,31 +122,47 @@ export function addOrder(chart: Chart, order: readonly Segment[], isDrug: boolea
       [detail['reasonCode'], diagnoses.map(describedConcept)].flat(),
       diagnoses[0]?.cleared(3),
     ),
-    note: orCleared(
-      [detail['note'], notes.map((text) => ({ text }))].flat(),
-      obr?.cleared(13),
-      named(own, 'NTE')[0]?.cleared(3),
-      !isDrug && orc?.cleared(16),
-    ),
+    note,
   }
   const labels = diagnoses.some((dg1) => /^Y/i.test(dg1.get(18))) ? [RESTRICTED] : []
   chart.add(isDrug ? 'MedicationRequest' : 'ServiceRequest', key, request, labels, {
     recorded: orc && chart.times.instant(orc, 9),
-    ...voiceOf(chart, order, control, stated),
-    ...(prescriber && { defaults: ['requester'] }),
-    // A change of state often repeats only a part of the order.
-    ...(!isNew &&
-      !/^(?:XO|XX|XR|RE|SC|)$/.test(control) && {
-        isPartial: true,
-        defaults: [
-          'medicationCodeableConcept',
-          'dosageInstruction',
-          'occurrenceTiming',
-          'requester',
-        ],
-      }),
+    ...readClaims(chart, order, control, stated),
+    ...defaultsHint(control, prescriber !== undefined),
   })
   addObservations(chart, order, { key: JSON.stringify(['order', key]) })
+}
+
+function mapNotes(order: readonly Segment[], scheduleNotes: unknown, isDrug: boolean): unknown {
+  const [orc] = named(order, 'ORC')
+  const [obr] = named(order, 'OBR')
+  const [own] = cutBefore(order, ({ name }) => name === 'OBX')
+  const notes = [
+    obr?.first(13).text(),
+    named(own, 'NTE')
+      .map((nte) => textOf(nte, 3))
+      .join('\n'),
+    isDrug ? '' : orc?.get(16, 2) || orc?.get(16),
+  ]
+  return orCleared(
+    [scheduleNotes, notes.map((text) => ({ text }))].flat(),
+    obr?.cleared(13),
+    named(own, 'NTE')[0]?.cleared(3),
+    isDrug ? undefined : orc?.cleared(16),
+  )
+}
+
+/**
+ * Names the elements that may only fill gaps. A change of state often repeats only a part of the
+ * order.
+ */
+function defaultsHint(control: string, hasOnlyPrescriber: boolean): Hints {
+  const statesWholeOrder = NEW.test(control) || /^(?:XO|XX|XR|RE|SC|)$/.test(control)
+  if (statesWholeOrder) return hasOnlyPrescriber ? { defaults: ['requester'] } : {}
+  return {
+    isPartial: true,
+    defaults: ['medicationCodeableConcept', 'dosageInstruction', 'occurrenceTiming', 'requester'],
+  }
 }
 
 /** The name in RXO-14 or RXE-13. The DEA number beside it stays in the original. */
@@ -158,38 +174,59 @@ function findPrescriber(order: readonly Segment[]): Element | undefined {
   return xcn && { type: 'Practitioner', ...clinician(xcn) }
 }
 
-/** Some prescribing systems send the pharmacy's encoded order too, so that proves no owner. */
-function roleOf(control: string, isEncoded: boolean): Role {
+/**
+ * Tells from ORC-1 in what capacity the sender speaks. Some prescribing systems send the pharmacy's
+ * encoded order too, so that proves no owner.
+ */
+function inferRole(control: string, isEncoded: boolean): Role {
   if (REQUESTS.test(control)) return isEncoded ? 'statement' : 'action'
   if (control === '' || (!isEncoded && /^(?:NW|RO|PA|XX)$/.test(control))) return 'statement'
   return NOTICES.test(control) ? 'notice' : 'copy'
 }
 
 /** Who speaks in an ORC, and what it asks for, refuses or reports. */
-function voiceOf(chart: Chart, order: readonly Segment[], control: string, stated?: string): Hints {
+function readClaims(
+  chart: Chart,
+  order: readonly Segment[],
+  control: string,
+  stated?: string,
+): Hints {
   const type = chart.segments[0]!.get(9)
   const isEncoded = /^RDE$/i.test(type) || named(order, 'RXE').length > 0
-  const role = roleOf(control, isEncoded)
+  const role = inferRole(control, isEncoded)
   const status = stated ?? (NEW.test(control) && role === 'statement' ? 'active' : undefined)
-  const [obr] = named(order, 'OBR')
-  const isWithdrawn = control === 'OC' && obr?.get(25) === 'X' && obr.get(3) !== ''
-  // A report says itself which results it withdraws.
-  const isReport = obr !== undefined && /^(?:ORU|OUL)$/i.test(type)
-  const withdrawn = isWithdrawn && `final ${chart.times.dateTime(obr, 7) ?? ''}`.trim()
-  const abandoned = !isReport && (withdrawn || abandonedBy(control))
+  const abandoned = readAbandoned(chart, order, control)
   const refused = refusedBy(control)
-  const claims = {
-    ...(NEW.test(control) && { placed: [] }),
-    ...(status && { status: [status] }),
-    ...(refused && { refused: [refused] }),
-    ...(abandoned && { abandoned: [abandoned] }),
-  }
+  const claims: Record<string, string[]> = {}
+  if (NEW.test(control)) claims['placed'] = []
+  if (status) claims['status'] = [status]
+  if (refused) claims['refused'] = [refused]
+  if (abandoned) claims['abandoned'] = [abandoned]
   return { role, claims }
 }
 
-function serviceOf(chart: Chart, order: readonly Segment[]): Element {
+/**
+ * Reads up to which status the filler gives up the order's results. `final` has the specimen's time
+ * after it.
+ */
+function readAbandoned(
+  chart: Chart,
+  order: readonly Segment[],
+  control: string,
+): string | undefined {
   const [obr] = named(order, 'OBR')
-  const [step, next] = schedulesOf(chart, order)
+  const isWithdrawn = control === 'OC' && obr?.get(25) === 'X' && obr.get(3) !== ''
+  const reach = isWithdrawn
+    ? `final ${chart.times.dateTime(obr, 7) ?? ''}`.trim()
+    : abandonedBy(control)
+  // A report says itself which results it withdraws.
+  const isReport = obr !== undefined && /^(?:ORU|OUL)$/i.test(chart.segments[0]!.get(9))
+  return isReport ? undefined : reach
+}
+
+function mapService(chart: Chart, order: readonly Segment[]): Element {
+  const [obr] = named(order, 'OBR')
+  const [step, next] = readSchedules(chart, order)
   if (next !== undefined) chart.omit('TQ', "only the first schedule of a test's order was mapped")
   const start =
     step?.period['start'] ?? (obr && (chart.times.dateTime(obr, 6) ?? chart.times.dateTime(obr, 7)))

@@ -34,6 +34,7 @@ const CLEARED_BY = {
   multipleBirth: 24,
 }
 
+/** Adds the Patient, and returns what the message says about her that the resource cannot hold. */
 export function addPatient(chart: Chart, message: Message): PatientFacts {
   const { pid, times, segments } = chart
   const current = patientIdentifiers(pid, [3, 2, 4], chart)
@@ -66,25 +67,40 @@ export function addPatient(chart: Chart, message: Message): PatientFacts {
       type: 'replaces',
     })),
   })
+  return readFacts(chart, message, merged, { diedAt, hasDied })
+}
 
+/** Lists the fields of the Patient that were sent as `""`. */
+function findClearedFields({ pid, segments }: Chart): string[] {
   const cleared = Object.entries(CLEARED_BY).flatMap(([name, at]) =>
     isCleared(pid, at) ? name : [],
   )
   if (isCleared(pid, 29) || isCleared(pid, 30)) cleared.push('deceased')
   if (named(segments, 'NK1').some((nk1) => isCleared(nk1, 2))) cleared.push('contact')
   if (named(segments, 'PD1').some((pd1) => isCleared(pd1, 4))) cleared.push('generalPractitioner')
+  return cleared
+}
+
+function readFacts(
+  chart: Chart,
+  message: Message,
+  merged: readonly Segment[],
+  { diedAt, hasDied }: { diedAt: string | undefined; hasDied: boolean | undefined },
+): PatientFacts {
+  const { pid, times, segments } = chart
+  const cleared = findClearedFields(chart)
   const unlinked = [...named(message.segments, 'PID').slice(0, 2), ...named(segments, 'MRG')]
   const others = chart.event === 'A37' ? unlinked.filter((each) => each !== pid) : merged
   checkLimit('patientCountMax', others.length)
   const [evn] = named(segments, 'EVN')
   const { sendingApplication, sendingFacility } = message.header
-  const stay = written(named(segments, 'PV1')[0] ?? pid, 19).split('^')[0]
-  const isSilent = !diedAt && hasDied === undefined && !cleared.includes('deceased')
+  const stay = rawField(named(segments, 'PV1')[0] ?? pid, 19).split('^')[0]
+  const omitsDeath = !diedAt && hasDied === undefined && !cleared.includes('deceased')
   return {
     sender: [sendingApplication, sendingFacility].join(),
     registers: chart.event !== 'A08' || message.sender.registration === true,
     discharges: chart.event === 'A03' ? stay : undefined,
-    readmits: chart.event === 'A13' && isSilent ? stay : undefined,
+    readmits: chart.event === 'A13' && omitsDeath ? stay : undefined,
     leads: message.header.type === 'ADT' || message.sender.registration === true,
     time: (evn && times.instant(evn, 2)) ?? times.sent,
     announcesChange: chart.event === 'A08' || chart.event === 'A31',
@@ -92,21 +108,23 @@ export function addPatient(chart: Chart, message: Message): PatientFacts {
     numbers: numbersIn(pid, chart),
     others: others.map((segment) => numbersIn(segment, chart)),
     isAlive: !diedAt && (hasDied === false || (!hasDied && cleared.includes('deceased'))),
-    visit: written(named(segments, 'PV1')[0] ?? pid, 19) + written(pid, 18),
+    visit: rawField(named(segments, 'PV1')[0] ?? pid, 19) + rawField(pid, 18),
   }
 }
 
 /** A field as it was sent. This does not count as mapping it. */
-const written = ({ source }: Segment, field: number): string =>
+const rawField = ({ source }: Segment, field: number): string =>
   source.split(source[3] ?? '|', field + 1)[field] ?? ''
 
 const isCleared = (segment: Segment, field: number): boolean =>
-  written(segment, field).includes('""') && !/[\p{L}\p{N}]/u.test(written(segment, field))
+  rawField(segment, field).includes('""') && !/[\p{L}\p{N}]/u.test(rawField(segment, field))
 
+/** Reads the patient numbers of a PID or an MRG, and how far each identifies her. */
 export function numbersIn(segment: Segment, chart: Chart): PatientNumbers {
   const fields = segment.name === 'PID' ? [3, 2, 4] : [1, 4, 2]
   // Some senders repeat the account number, or the mother's number, among the patient's own.
-  const borrowed = [18, 21].map((at) => /^[\w.-]+/.exec(written(segment, at))?.[0])
+  const borrowed = [18, 21].map((at) => /^[\w.-]+/.exec(rawField(segment, at))?.[0])
+  const [accountNumber, mothersNumber] = borrowed
   const hasOwn = segment
     .all(fields[0]!)
     .some((cx) => !borrowed.includes(cx(1)) && roleOfType(cx(5) || 'MR') === 'record')
@@ -115,16 +133,15 @@ export function numbersIn(segment: Segment, chart: Chart): PatientNumbers {
       const found = identifier(cx, chart.facility, at === 0 ? 'MR' : `other-${at}`)
       if (found === undefined) return []
       const typed = cx(5) || at > 0 ? roleOfType(cx(5).toUpperCase()) : undefined
-      const isBorrowed = cx(1) === borrowed[1] || (cx(1) === borrowed[0] && typed !== 'record')
+      const isBorrowed = cx(1) === mothersNumber || (cx(1) === accountNumber && typed !== 'record')
       const spellings = spellingsOf(found).reverse()
       const systems = spellings.map(({ system }) => system)
       const isListed = isListedIn(cx.sender.recordNumbers, cx(4, 1), cx(4, 2), ...systems)
       const role = hasOwn && isBorrowed ? 'shared' : typed
       // The local spelling decides: release 0.2.0 may have enrolled a patient once under each.
       const lesser = { role: role === 'shared' ? role : 'secondary', isListed: false } as const
-      return spellings.map(
-        (each, i) => ({ identifier: each, role, isListed, ...(i > 0 && lesser) }) as const,
-      )
+      const local = { role, isListed } as const
+      return spellings.map((each, i) => ({ identifier: each, ...(i === 0 ? local : lesser) }))
     }),
   )
   return { identifiers: numbers.map((each) => each.identifier), roles: rolesOf(numbers) }

@@ -1,13 +1,16 @@
 /** Maps the drug and dosage of a pharmacy order (RXO, RXE), and each dose that was given (RXA). */
 import type { Chart } from './chart.ts'
-import { concept, conceptKey, UNKNOWN, wordsOf } from './codes.ts'
-import { clinician, identifierKey, quantity, unitOf, type Identifier } from './datatypes.ts'
+import { concept, conceptKey, UNKNOWN, readWords } from './codes.ts'
+import { clinician, identifierKey, quantity, readUnit, type Identifier } from './datatypes.ts'
 import { table, toJson, type Element } from './json.ts'
 import { cutBefore, named, type Segment } from './message.ts'
 import { textOf } from './observation-value.ts'
-import { perTime, rateOf, scheduleCleared, schedulesOf, type Schedule } from './schedule.ts'
+import { perTime, toRate, scheduleCleared, readSchedules, type Schedule } from './schedule.ts'
 
-/** The dose's minimum, maximum and unit follow the drug. A unit follows each other amount. */
+/**
+ * The field numbers in each segment. The dose's minimum, maximum and unit follow the drug. A unit
+ * follows each other amount.
+ */
 const FIELDS = {
   RXO: { drug: 1, instructions: [7], dispense: 11, refills: 13, per: 17, reason: 20, rate: 21 },
   RXE: { drug: 2, instructions: [7, 21], dispense: 10, refills: 12, per: 22, reason: 27, rate: 23 },
@@ -21,60 +24,26 @@ const completion = table({
 })
 
 /** The drug's part of a MedicationRequest. What the pharmacy encoded replaces what was asked for. */
-export function prescriptionOf(chart: Chart, order: readonly Segment[]): Element {
+export function mapPrescription(chart: Chart, order: readonly Segment[]): Element {
   const [asked, encoded] = cutBefore(order, ({ name }) => name === 'RXE')
   const rx = encoded?.[0] ?? named(asked, 'RXO')[0]
   if (rx === undefined) return { medicationCodeableConcept: UNKNOWN }
   const at = FIELDS[encoded ? 'RXE' : 'RXO']
   const own = encoded ?? asked
   const [rxr] = [...named(own, 'RXR'), ...named(asked, 'RXR')]
-  const ownSteps = schedulesOf(chart, own)
-  const steps = ownSteps.length > 0 ? ownSteps : schedulesOf(chart, asked)
-  const instructions = at.instructions.flatMap((field) => wordsIn(rx, field)).filter(Boolean)
-  const dose = doseOf(chart, rx, at.drug + 1)
-  const route = routeOf(rxr)
-  const rateQuantity = quantity(rx.get(at.rate), rx.first(at.rate + 1))
-  const rate = rateQuantity
-    ? undefined
-    : rateOf(dose.value?.['doseQuantity'] as Element | undefined, rx.get(at.per))
-  let sequence = 1
-  const dosage = (step?: Schedule): Element => {
-    const { amount, condition, isAsNeeded, isFollowed } = step ?? {}
-    const isDose = Boolean(amount?.['unit']) && (steps.length > 1 || rx.get(at.drug + 1) === '')
-    const count = !isDose && amount && `${toJson(amount['value'])} ${String(amount['unit'])}`.trim()
-    const text = [
-      dose.text,
-      perTime(rx.get(at.per)),
-      count && count !== '1' && `quantity ${count}`,
-      ...instructions,
-      step?.text,
-      !isAsNeeded && condition,
-    ]
-      .filter(Boolean)
-      .join('; ')
-    chart.spend(text.length)
-    return {
-      sequence: steps.length < 2 ? undefined : isFollowed ? sequence++ : sequence,
-      text,
-      timing: step?.timing,
-      ...(isAsNeeded &&
-        (condition ? { asNeededCodeableConcept: { text: condition } } : { asNeededBoolean: true })),
-      ...route,
-      doseAndRate: [
-        { rateQuantity, ...(isDose ? { doseQuantity: amount } : (rate ?? dose.value)) },
-      ],
-    }
-  }
+  const ownSteps = readSchedules(chart, own)
+  const steps = ownSteps.length > 0 ? ownSteps : readSchedules(chart, asked)
+  const dosageInstruction = mapDosages(chart, rx, at, rxr, steps)
   const [rxo] = named(asked, 'RXO')
   // An order in free text has it in RXO-6.
   const drug =
     concept(rx.first(at.drug)) ?? (rxo && (concept(rxo.first(1)) ?? concept(rxo.first(6))))
   const refills = rx.get(at.refills)
   return {
-    ...medicationOf(drug, named(own, 'RXC')),
+    ...mapMedication(drug, named(own, 'RXC')),
     priority: steps[0]?.priority ?? scheduleCleared(own, 9),
     reasonCode: rx.cleared(at.reason) ?? rx.all(at.reason).map((reason) => concept(reason)),
-    dosageInstruction: steps.length > 0 ? steps.map(dosage) : [dosage()],
+    dosageInstruction,
     // Only for the update rules: none of these reaches the JSON.
     dosage: {
       route: rxr?.cleared(1),
@@ -92,8 +61,75 @@ export function prescriptionOf(chart: Chart, order: readonly Segment[]): Element
   }
 }
 
-/** A dose that is no number, such as "1/2" or "per scale", stays text. */
-function doseOf(chart: Chart, rx: Segment, field: number): { value?: Element; text?: string } {
+/** Maps a Dosage for each step of the schedule, or a single one if there is no schedule. */
+function mapDosages(
+  chart: Chart,
+  rx: Segment,
+  at: (typeof FIELDS)[keyof typeof FIELDS],
+  rxr: Segment | undefined,
+  steps: readonly Schedule[],
+): Element[] {
+  const instructions = at.instructions.flatMap((field) => wordsIn(rx, field)).filter(Boolean)
+  const dose = readDose(chart, rx, at.drug + 1)
+  const route = mapRoute(rxr)
+  const rateQuantity = quantity(rx.get(at.rate), rx.first(at.rate + 1))
+  const rate = rateQuantity
+    ? undefined
+    : toRate(dose.value?.['doseQuantity'] as Element | undefined, rx.get(at.per))
+
+  const mapStep = (step?: Schedule): Element => {
+    const { amount, condition, isAsNeeded } = step ?? {}
+    const isDose = Boolean(amount?.['unit']) && (steps.length > 1 || rx.get(at.drug + 1) === '')
+    const phrases = [
+      dose.text,
+      perTime(rx.get(at.per)),
+      isDose ? undefined : describeQuantity(amount),
+      ...instructions,
+      step?.text,
+      isAsNeeded ? undefined : condition,
+    ]
+    const text = phrases.filter(Boolean).join('; ')
+    chart.spend(text.length)
+    const given = isDose ? { doseQuantity: amount } : (rate ?? dose.value)
+    return {
+      text,
+      timing: step?.timing,
+      ...mapAsNeeded(step),
+      ...route,
+      doseAndRate: [{ rateQuantity, ...given }],
+    }
+  }
+  if (steps.length < 2) return [mapStep(steps[0])]
+
+  // Steps that run side by side share a sequence number.
+  const dosages: Element[] = []
+  let sequence = 1
+  for (const step of steps) {
+    dosages.push({ sequence, ...mapStep(step) })
+    if (step.isFollowed) sequence++
+  }
+  return dosages
+}
+
+/** Puts a schedule's quantity into words, unless it is the default of 1. */
+function describeQuantity(amount: Element | undefined): string | undefined {
+  if (amount === undefined) return undefined
+  const count = `${toJson(amount['value'])} ${String(amount['unit'])}`.trim()
+  return count === '1' ? undefined : `quantity ${count}`
+}
+
+function mapAsNeeded(step: Schedule | undefined): Element {
+  if (!step?.isAsNeeded) return {}
+  return step.condition
+    ? { asNeededCodeableConcept: { text: step.condition } }
+    : { asNeededBoolean: true }
+}
+
+/**
+ * Reads a dose or a range of doses. One that is no number, such as "1/2" or "per scale", stays
+ * text.
+ */
+function readDose(chart: Chart, rx: Segment, field: number): { value?: Element; text?: string } {
   const least = rx.get(field)
   const most = rx.get(field + 1)
   const unit = rx.first(field + 2)
@@ -103,11 +139,14 @@ function doseOf(chart: Chart, rx: Segment, field: number): { value?: Element; te
   if (low && [0, Number(least)].includes(Number(most))) return { value: { doseQuantity: low } }
   if (high && Number(least) < Number(most)) return { value: { doseRange: { low, high } } }
   chart.warnings.add(`${rx.name}-${field} is not a number or a range and was kept as text`)
-  return { text: `${[least, most].filter(Boolean).join('-')} ${unitOf(unit).name}`.trim() }
+  return { text: `${[least, most].filter(Boolean).join('-')} ${readUnit(unit).name}`.trim() }
 }
 
-/** The drug stays a code, so that a search finds it. A mixture's components go beside it. */
-function medicationOf(drug: Element | undefined, components: readonly Segment[]): Element {
+/**
+ * Maps the medication. The drug stays a code, so that a search finds it. A mixture's components go
+ * beside it.
+ */
+function mapMedication(drug: Element | undefined, components: readonly Segment[]): Element {
   if (components.length === 0) return { medicationCodeableConcept: drug ?? UNKNOWN }
   const ingredient = components.map((rxc) => {
     const numerator = quantity(rxc.get(3), rxc.first(4))
@@ -116,7 +155,7 @@ function medicationOf(drug: Element | undefined, components: readonly Segment[])
       strength: numerator && { numerator, denominator: { value: 1 } },
     }
   })
-  const text = components.flatMap((rxc) => wordsOf(rxc.first(2)) || []).join(' + ')
+  const text = components.flatMap((rxc) => readWords(rxc.first(2)) || []).join(' + ')
   return {
     contained: [{ resourceType: 'Medication', id: 'mixture', code: drug, ingredient }],
     medicationCodeableConcept: drug ?? (text ? { text } : UNKNOWN),
@@ -124,7 +163,7 @@ function medicationOf(drug: Element | undefined, components: readonly Segment[])
   }
 }
 
-function routeOf(rxr: Segment | undefined): Element | undefined {
+function mapRoute(rxr: Segment | undefined): Element | undefined {
   return (
     rxr && {
       site: concept(rxr.first(2), 'HL70163'),
@@ -135,10 +174,10 @@ function routeOf(rxr: Segment | undefined): Element | undefined {
 }
 
 function wordsIn(segment: Segment, field: number): string[] {
-  return segment.all(field).map(wordsOf)
+  return segment.all(field).map(readWords)
 }
 
-/** One MedicationAdministration for each RXA. */
+/** Adds a MedicationAdministration for each RXA. */
 export function addAdministrations(
   chart: Chart,
   order: readonly Segment[],
@@ -146,15 +185,13 @@ export function addAdministrations(
 ): void {
   const { times } = chart
   const [head, ...doses] = cutBefore(order, ({ name }) => name === 'RXA')
-  // One RXR may follow several RXA segments.
-  let next = routeOf(named(head, 'RXR').at(-1))
-  const routes = doses.toReversed().map((group) => (next = routeOf(named(group, 'RXR')[0]) ?? next))
-  for (const group of doses) {
+  const routes = findRoutes(head, doses)
+  for (const [at, group] of doses.entries()) {
     const rxa = group[0]!
-    const route = routes.pop()
+    const route = routes[at]
     const start = times.dateTime(rxa, 3)
     const end = times.dateTime(rxa, 4)
-    const status = statusOf(chart, rxa)
+    const status = readAdministrationStatus(chart, rxa)
     const reasons = rxa.all(18).map((reason) => concept(reason))
     const key = [
       identifierKey(number),
@@ -167,12 +204,10 @@ export function addAdministrations(
         reasons.length === 0 && /^RE(?:FUSED)?$/i.test(rxa.get(20))
           ? [{ text: 'Refused' }]
           : reasons,
-      ...medicationOf(concept(rxa.first(5)), named(group, 'RXC')),
+      ...mapMedication(concept(rxa.first(5)), named(group, 'RXC')),
       subject: chart.subject,
       context: chart.encounter,
-      ...(start && (end ?? start) === start
-        ? { effectiveDateTime: start }
-        : { effectivePeriod: end ? times.period(start, end, 'RXA-4') : UNKNOWN }),
+      ...mapEffective(chart, start, end),
       performer: rxa.all(10).map((xcn) => ({ actor: clinician(xcn) })),
       reasonCode: rxa.all(19).map((reason) => concept(reason)),
       request: { identifier: number },
@@ -184,7 +219,33 @@ export function addAdministrations(
   }
 }
 
-function statusOf(chart: Chart, rxa: Segment): string {
+/**
+ * Gives each dose the route of the next RXR, which may follow several RXA segments, or else the
+ * order's.
+ */
+function findRoutes(
+  head: readonly Segment[],
+  doses: readonly Segment[][],
+): (Element | undefined)[] {
+  const routes: (Element | undefined)[] = []
+  let next = mapRoute(named(head, 'RXR').at(-1))
+  for (const group of doses.toReversed()) {
+    next = mapRoute(named(group, 'RXR')[0]) ?? next
+    routes.push(next)
+  }
+  return routes.reverse()
+}
+
+function mapEffective(
+  { times }: Chart,
+  start: string | undefined,
+  end: string | undefined,
+): Element {
+  if (start && (end ?? start) === start) return { effectiveDateTime: start }
+  return { effectivePeriod: end ? times.period(start, end, 'RXA-4') : UNKNOWN }
+}
+
+function readAdministrationStatus(chart: Chart, rxa: Segment): string {
   if (rxa.get(21).toUpperCase() === 'D') return 'entered-in-error'
   const written = rxa.get(20).replaceAll(' ', '')
   const status = completion(written)
@@ -196,15 +257,14 @@ function statusOf(chart: Chart, rxa: Segment): string {
 }
 
 function givenDose(rxa: Segment, route: Element | undefined): Element | undefined {
-  const unit = unitOf(rxa.first(7)).name
+  const unit = readUnit(rxa.first(7)).name
   const amount = rxa.get(6) === UNKNOWN_AMOUNT && unit === '' ? '' : rxa.get(6)
   if (amount === '' && route === undefined) return undefined
   const dose = quantity(amount, rxa.first(7))
-  const rate = rateOf(dose, rxa.get(12))
+  const rate = toRate(dose, rxa.get(12))
   if (rate) return { ...route, ...rate }
-  const text = [!dose && amount && `${amount} ${unit}`, perTime(rxa.get(12))]
-    .filter(Boolean)
-    .join(' ')
+  const amountInWords = !dose && amount ? `${amount} ${unit}` : ''
+  const text = [amountInWords, perTime(rxa.get(12))].filter(Boolean).join(' ')
   // FHIR allows no dosage without a dose or a rate.
   return { text, ...route, dose: dose ?? UNKNOWN }
 }

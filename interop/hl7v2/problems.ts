@@ -21,6 +21,8 @@ const lifeCycle = table({
   resolved: 'R RES RESOLVED 413322009',
   deleted: 'DELETED CANCELED CANCELLED ERROR ENTERED-IN-ERROR',
 })
+/** The action that an event implies if PRB-1 is empty. */
+const actionByEvent: Readonly<Record<string, string>> = { PC1: 'AD', PC3: 'DE' }
 
 export function mapProblems(chart: Chart): void {
   const [, ...problems] = cutBefore(chart.segments, ({ name }) => name === 'PRB')
@@ -35,14 +37,15 @@ function addProblem(chart: Chart, group: readonly Segment[]): void {
   const number = entityIdentifier(prb.first(4), chart.facility, 'problem')
   if (!code && !number) return chart.omit('PRB', 'a PRB without a problem was left out')
   // HL7 table 0287. UC, LI and UN name a problem without changing it.
-  const action = prb.get(1).toUpperCase() || { PC1: 'AD', PC3: 'DE' }[event] || 'UP'
+  const action = prb.get(1).toUpperCase() || actionByEvent[event] || 'UP'
   const ended = times.dateTime(prb, 9)
-  const stated = chart.lookUp(prb, 14, lifeCycle) ?? (ended && 'resolved')
+  const stated = chart.lookUp(prb, 14, lifeCycle) ?? (ended ? 'resolved' : undefined)
   const verdict = chart.lookUp(prb, 13, verification)
   const isDeleted = action === 'DE' || stated === 'deleted'
   const status = stated ?? 'active'
   const onset = times.dateTime(prb, 16)
   const onsetWords = prb.first(17).text()
+  // FHIR has one onset, so words beside a date go into the note.
   const text = [onset && onsetWords, notesAfter(group, 'PRB')].filter(Boolean).join('\n')
   const condition = {
     identifier: [number],
@@ -61,16 +64,11 @@ function addProblem(chart: Chart, group: readonly Segment[]): void {
     note: text ? [{ text }] : notesCleared(group, 'PRB'),
   }
   const unstated = stated || action === 'AD' ? [] : ['clinicalStatus']
-  chart.add(
-    'Condition',
-    ['problem', identifierKey(number) ?? conceptKey(prb.first(3))],
-    condition,
-    [],
-    {
-      recorded: times.instant(prb, 2),
-      isChange: action !== 'AD',
-      isPartial: true,
-      defaults: /^(?:UC|LI|UN)$/.test(action) ? Object.keys(condition) : unstated,
-    },
-  )
+  const key = ['problem', identifierKey(number) ?? conceptKey(prb.first(3))]
+  chart.add('Condition', key, condition, [], {
+    recorded: times.instant(prb, 2),
+    isChange: action !== 'AD',
+    isPartial: true,
+    defaults: /^(?:UC|LI|UN)$/.test(action) ? Object.keys(condition) : unstated,
+  })
 }

@@ -1,5 +1,5 @@
 /** Maps an ORU or OUL message: a DiagnosticReport for each OBR, with its Observations and Specimens. */
-import { serviceOf } from './categories.ts'
+import { classifyOrder } from './categories.ts'
 import type { Chart, Reference } from './chart.ts'
 import { concept, conceptKey, UNKNOWN } from './codes.ts'
 import { entityIdentifier, identifierKey, numberedClinician, type Identifier } from './datatypes.ts'
@@ -22,6 +22,7 @@ const resultStatus = table({ preliminary: 'P', corrected: 'C', final: 'F', cance
 const isAboutOrder = (orc: Segment | undefined): boolean =>
   /^(?:CA|OC|CR|UC|UD)$/i.test(orc?.get(1) ?? '')
 
+/** Maps an ORU message. */
 export function mapResults(chart: Chart): void {
   const [beforeOrders, ...orders] = cutOrders(chart.segments, 'OBR')
   addObservations(chart, beforeOrders, {})
@@ -34,14 +35,17 @@ export function mapResults(chart: Chart): void {
   }
 }
 
-/** R22 and R23 have a specimen before its orders, R24 before an order's results. ORC follows OBR. */
+/**
+ * Maps an OUL message. R22 and R23 have a specimen before its orders, R24 before an order's
+ * results. ORC follows OBR.
+ */
 export function mapLabResults(chart: Chart): void {
   const { segments } = chart
   const firstOf = (...names: string[]): string | undefined =>
     segments.find(({ name }) => names.includes(name))?.name
+  const firstOrder = firstOf('ORC', 'OBR')
   const ordersIn = (list: readonly Segment[]): [Segment[], ...Segment[][]] =>
     firstOrder === 'ORC' ? cutOrders(list, 'OBR') : cutBefore(list, ({ name }) => name === 'OBR')
-  const firstOrder = firstOf('ORC', 'OBR')
   const isBySpecimen = firstOf('SPM', 'OBR') === 'SPM'
   for (const group of cutBefore(segments, ({ name }) => isBySpecimen && name === 'SPM')) {
     const [head, ...orders] = ordersIn(group)
@@ -52,23 +56,30 @@ export function mapLabResults(chart: Chart): void {
       const at = own.findIndex(({ name }) => name === 'OBR')
       addObservations(chart, at < 0 ? own : own.slice(0, at), {})
       if (at < 0) continue
-      const from = own.findIndex(({ name }) => name === 'SPM')
-      const to = own.findLastIndex(({ name }) => name === 'SPM' || name === 'SAC')
-      const inner = from > at ? own.splice(from, to + 1 - from) : []
-      addReport(chart, [...own.slice(at), ...inner, ...specimen], named(order, 'ORC')[0])
+      addReport(chart, [...withSpecimensLast(own, at), ...specimen], named(order, 'ORC')[0])
+      // The observations about a shared specimen go only with its first order.
       specimen = specimen.slice(0, 1)
     }
   }
 }
 
-function addReport(chart: Chart, segments: readonly Segment[], orc: Segment | undefined): void {
-  const countBefore = chart.added.length
-  const { times, facility } = chart
-  const obr = segments[0]!
+/** Returns an order from its OBR on, with its specimens after its results, as in an ORU. */
+function withSpecimensLast(order: readonly Segment[], obrAt: number): Segment[] {
+  const start = order.findIndex(({ name }) => name === 'SPM')
+  if (start <= obrAt) return order.slice(obrAt)
+  const end = order.findLastIndex(({ name }) => name === 'SPM' || name === 'SAC') + 1
+  return [...order.slice(obrAt, start), ...order.slice(end), ...order.slice(start, end)]
+}
+
+/** Reads a report's order numbers, and builds the key that names it in every message. */
+function identifyReport(
+  chart: Chart,
+  obr: Segment,
+  orc: Segment | undefined,
+): { placer: Identifier | undefined; filler: Identifier | undefined; key: string } {
   const number = (field: number, type: string): Identifier | undefined => {
-    const [own, common] = [obr, orc].map(
-      (one) => one && entityIdentifier(one.first(field), facility, type),
-    )
+    const own = entityIdentifier(obr.first(field), chart.facility, type)
+    const common = orc && entityIdentifier(orc.first(field), chart.facility, type)
     return own ?? common
   }
   const placer = number(2, 'PLAC')
@@ -79,28 +90,40 @@ function addReport(chart: Chart, segments: readonly Segment[], orc: Segment | un
     obr.get(7) || (placer ? '' : chart.digest),
   ]
   const key = JSON.stringify([order, conceptKey(obr.first(4)), obr.get(26, 1), obr.get(26, 2)])
+  return { placer, filler, key }
+}
+
+/**
+ * Adds the specimens, the results and then the report of one order. `segments` begin with its OBR.
+ */
+function addReport(chart: Chart, segments: readonly Segment[], orc: Segment | undefined): void {
+  const countBefore = chart.added.length
+  const { times, facility } = chart
+  const obr = segments[0]!
+  const { placer, filler, key } = identifyReport(chart, obr, orc)
   const [results, ...specimenGroups] = cutBefore(segments, ({ name }) => name === 'SPM')
   const specimens = specimenGroups.map((group) => addSpecimen(chart, group, key))
   // ORC-1 is about the order, unless the laboratory names its specimen and gives no other status.
   const isCalledOff = /^(?:CA|OC)$/i.test(orc?.get(1) ?? '') && filler !== undefined
   const cancels = obr.get(25) ? reportStatus(obr.get(25)) === 'cancelled' : isCalledOff
   const recorded = times.instant(obr, 22)
-  const service = serviceOf(chart, segments)
-  const heading = {
+  const service = classifyOrder(chart, segments)
+  const onlySpecimen = specimens.length === 1 ? specimens[0] : undefined
+  const context = {
     key,
     recorded,
     effective: times.dateTime(obr, 7),
     status: resultStatus(obr.get(25)),
     service,
-    specimen: { ...(specimens.length === 1 && specimens[0]), display: specimenSource(obr) },
+    specimen: { ...onlySpecimen, display: specimenSource(obr) },
     parent: obr.first(26),
     isChild: obr.raw(29) !== '',
     parentOrder: parentNumber(obr, facility) ?? filler ?? placer,
   }
-  const { results: result, files, isPartial } = addObservations(chart, results, heading)
+  const { results: result, files, isPartial } = addObservations(chart, results, context)
   specimenGroups.forEach((group, at) => {
     addObservations(chart, group, {
-      ...heading,
+      ...context,
       key: `${key} SPM`,
       specimen: specimens[at],
       subId: `SPM ${at} `,
@@ -115,7 +138,7 @@ function addReport(chart: Chart, segments: readonly Segment[], orc: Segment | un
     code: concept(obr.first(4)) ?? UNKNOWN,
     subject: chart.subject,
     encounter: chart.encounter,
-    effectiveDateTime: heading.effective,
+    effectiveDateTime: context.effective,
     issued: recorded,
     specimen: specimens,
     result,
@@ -124,12 +147,16 @@ function addReport(chart: Chart, segments: readonly Segment[], orc: Segment | un
   }
   const subId = `${obr.get(26, 1)} ${obr.get(26, 2)}`.trim()
   const hints = { recorded, cancels, subId, isPartial, defaults: obr.get(24) ? [] : ['category'] }
-  chart.adopt(chart.add('DiagnosticReport', [key], report, [], hints), members)
+  const reference = chart.add('DiagnosticReport', [key], report, [], hints)
+  chart.setParent(reference, members)
   // To give up one specimen does not end a standing order.
   if (isAboutOrder(orc) && !(cancels && filler)) addOrder(chart, [orc!, obr], false)
 }
 
-/** R4 names this clinician only in the order, which a laboratory may have no scope to create. */
+/**
+ * Makes the extension that says who ordered a report. R4 names this clinician only in the order,
+ * which a laboratory may have no scope to create.
+ */
 function orderingClinician(
   obr: Segment,
   orc: Segment | undefined,
@@ -144,7 +171,10 @@ function orderingClinician(
   )
 }
 
-/** OBR-15 has the specimen's type, additives, method and site, each with its code and text. */
+/**
+ * Describes the specimen in words. OBR-15 has the specimen's type, additives, method and site, each
+ * with its code and text.
+ */
 function specimenSource(obr: Segment): string {
   const source = obr.first(15)
   const words = source.parts.map(
@@ -153,10 +183,14 @@ function specimenSource(obr: Segment): string {
   return words.filter(Boolean).join(', ')
 }
 
-/** OBR-29 has the placer's and the filler's number, each with its parts as subcomponents. */
+/**
+ * Reads the number of the parent order. OBR-29 has the placer's and the filler's number, each with
+ * its parts as subcomponents.
+ */
 function parentNumber(obr: Segment, facility: string): Identifier | undefined {
   const both = obr.first(29)
   const at = both(2) ? 2 : 1
+  // This presents the subcomponents as components, which is how `entityIdentifier` reads them.
   const number = Object.assign((part = 1) => both(at, part), both)
   return entityIdentifier(number, facility, at === 2 ? 'FILL' : 'PLAC')
 }

@@ -1,6 +1,6 @@
 /** Reads when and how often an order is carried out, from TQ1 or from the older TQ fields. */
 import type { Chart } from './chart.ts'
-import { quantity, unitOf } from './datatypes.ts'
+import { quantity, readUnit } from './datatypes.ts'
 import { table, type Element } from './json.ts'
 import { named, type Segment, type Value } from './message.ts'
 
@@ -19,10 +19,21 @@ export interface Schedule {
 }
 
 /** What TQ1 and TQ have in common, as it was written. */
-type Parts = Record<'start' | 'end' | 'count' | 'condition' | 'text' | 'conjunction', string> &
-  Record<'patterns' | 'clock' | 'duration' | 'priorities', string[]> & {
-    amount: Element | undefined
-  }
+interface WrittenSchedule {
+  readonly amount: Element | undefined
+  /** Repeat patterns, such as `BID`. */
+  readonly patterns: readonly string[]
+  /** Lists of times of day. */
+  readonly clock: readonly string[]
+  readonly duration: { readonly length: string; readonly unit: string } | undefined
+  readonly start: string
+  readonly end: string
+  readonly priorities: readonly string[]
+  readonly condition: string
+  readonly text: string
+  readonly conjunction: string
+  readonly count: string
+}
 
 export const priority = table({ stat: 'S STAT', asap: 'A ASAP', urgent: 'T', routine: 'R ROUTINE' })
 /** In HL7 table 0335, M is minutes and L is months. */
@@ -45,35 +56,40 @@ const timesPerDay = table({
 const partOfDay = table({ MORN: 'QAM', EVE: 'QPM', HS: 'QHS HS' })
 const alias = table({ Q2D: 'QOD', Q1W: 'WEEKLY', Q1L: 'MONTHLY' })
 const TQ_FIELDS = [
-  ['RXE', 1],
-  ['ORC', 7],
-  ['OBR', 27],
+  { name: 'RXE', field: 1 },
+  { name: 'ORC', field: 7 },
+  { name: 'OBR', field: 27 },
 ] as const
 
-export function schedulesOf(chart: Chart, segments: readonly Segment[]): Schedule[] {
-  const older = TQ_FIELDS.map(([name, field]) => named(segments, name)[0]?.all(field).map(fromTq))
+/**
+ * Reads the steps of an order from its TQ1 segments, or else from the first TQ field that is
+ * filled.
+ */
+export function readSchedules(chart: Chart, segments: readonly Segment[]): Schedule[] {
+  const older = TQ_FIELDS.map(({ name, field }) => named(segments, name)[0]?.all(field).map(fromTq))
   const steps = [named(segments, 'TQ1').map(fromTq1), ...older].find((list) => list?.length) ?? []
-  return steps.map((parts) => scheduleOf(chart, parts))
+  return steps.map((parts) => mapSchedule(chart, parts))
 }
 
-/** Whether any of these fields of TQ1, or a whole TQ field, was sent as `""`. */
+/** Returns `CLEARED` if any of these fields of TQ1, or a whole TQ field, was sent as `""`. */
 export function scheduleCleared(
   segments: readonly Segment[],
   ...fields: number[]
 ): symbol | undefined {
-  return [...fields.map((field) => ['TQ1', field] as const), ...TQ_FIELDS]
-    .map(([name, field]) => named(segments, name)[0]?.cleared(field))
+  return [...fields.map((field) => ({ name: 'TQ1', field })), ...TQ_FIELDS]
+    .map(({ name, field }) => named(segments, name)[0]?.cleared(field))
     .find(Boolean)
 }
 
 /** The time over which an amount is given, such as `H2`, in words. */
 export function perTime(written: string): string {
+  if (written === '') return ''
   const [, unit = '', length] = /^([SMHDWL])(\d+)$/.exec(written) ?? []
-  return written && `per ${length ? `${length} ${timeUnit(unit)}` : written}`
+  return length ? `per ${length} ${timeUnit(unit)}` : `per ${written}`
 }
 
-/** The rate that an amount is, if its unit or a time such as `H1` says so. */
-export function rateOf(amount: Element | undefined, per: string): Element | undefined {
+/** Turns an amount into a rate, if its unit or a time such as `H1` says that it is one. */
+export function toRate(amount: Element | undefined, per: string): Element | undefined {
   if (amount === undefined) return undefined
   if (/\/(?:h|hr|hour|min|minute)$/i.test(String(amount['unit']))) return { rateQuantity: amount }
   const [, before, unit = '', after] = /^([1-9]\d{0,5})? ?([a-z]+)([1-9]\d{0,5})?$/i.exec(per) ?? []
@@ -87,17 +103,17 @@ export function rateOf(amount: Element | undefined, per: string): Element | unde
   return code ? { rateRatio: { numerator: amount, denominator } } : undefined
 }
 
-function fromTq1(tq1: Segment): Parts {
+function fromTq1(tq1: Segment): WrittenSchedule {
   const list = (field: number): string[] =>
     tq1.all(field).map((value) => [value(1), value(1, 2)].find(Boolean) ?? '')
   const amount = tq1.first(2)
   const interval = tq1.get(5) && `Q${tq1.get(5)}${tq1.get(5, 2)}`
   return {
-    amount: quantity(amount(1), unitOf(amount, [amount(2, 1), amount(2, 2), amount(2, 3)])),
+    amount: quantity(amount(1), readUnit(amount, [amount(2, 1), amount(2, 2), amount(2, 3)])),
     // The standard lets an interval in TQ1-5 override the pattern and its times.
     patterns: interval ? [interval, ...list(3).filter((code) => /^PRN$/i.test(code))] : list(3),
     clock: interval ? [] : list(4),
-    duration: [tq1.get(6), tq1.get(6, 2)],
+    duration: { length: tq1.get(6), unit: tq1.get(6, 2) },
     start: tq1.get(7),
     end: tq1.get(8),
     priorities: list(9),
@@ -108,13 +124,15 @@ function fromTq1(tq1: Segment): Parts {
   }
 }
 
-function fromTq(tq: Value): Parts {
-  const [, unit = '', length = tq(3).replace(/^INDEF$/i, '')] = /^([A-Z])(\d+)$/.exec(tq(3)) ?? []
+function fromTq(tq: Value): WrittenSchedule {
+  // The duration is a unit and a number, such as D7. With X, the number counts repetitions.
+  const [, unit = '', number] = /^([A-Z])(\d+)$/.exec(tq(3)) ?? []
+  const length = number ?? tq(3).replace(/^INDEF$/i, '')
   return {
-    amount: quantity(tq(1), unitOf(tq, [tq(1, 2)])),
+    amount: quantity(tq(1), readUnit(tq, [tq(1, 2)])),
     patterns: [tq(2)],
     clock: [tq(2, 2)],
-    duration: unit === 'X' ? [] : [length, unit],
+    duration: unit === 'X' ? undefined : { length, unit },
     start: tq(4),
     end: tq(5),
     priorities: tq(6).split(' '),
@@ -125,7 +143,7 @@ function fromTq(tq: Value): Parts {
   }
 }
 
-function scheduleOf({ times }: Chart, parts: Parts): Schedule {
+function mapSchedule({ times }: Chart, parts: WrittenSchedule): Schedule {
   const place = 'TQ'
   const period = times.period(
     times.convert(parts.start, place),
@@ -133,15 +151,9 @@ function scheduleOf({ times }: Chart, parts: Parts): Schedule {
     place,
   )
   const pattern = parts.patterns.join(' ').trim()
-  const repeat = repeatOf(pattern)
-  const timeOfDay = parts.clock
-    .flatMap((list) => list.split(','))
-    .flatMap((time) => {
-      const [, hour, minute] =
-        /^([01]\d|2[0-3]):?([0-5]\d)(?::?\d\d)?$/.exec(time.trim().replace(/^2400$/, '0000')) ?? []
-      return hour === undefined ? [] : `${hour}:${minute}:00`
-    })
-  const [length = '', unit = ''] = parts.duration
+  const repeat = parsePattern(pattern)
+  const timeOfDay = parts.clock.flatMap(parseTimesOfDay)
+  const { length = '', unit = '' } = parts.duration ?? {}
   const code = /^\d{1,6}(?:\.\d+)?$/.test(length) ? timeUnit(unit) : undefined
   // FHIR bounds a schedule by dates or by a length, not both. With both, the length is in the text.
   const boundsDuration =
@@ -149,7 +161,8 @@ function scheduleOf({ times }: Chart, parts: Parts): Schedule {
       ? { value: Number(length), unit: code, system: 'http://unitsofmeasure.org', code }
       : undefined
   const count = /^[1-9]\d{0,5}$/.test(parts.count) ? Number(parts.count) : repeat['count']
-  const clock = timeOfDay.length > 0 && { timeOfDay, when: undefined }
+  const clock = timeOfDay.length > 0 ? { timeOfDay, when: undefined } : {}
+  const durationInWords = length && !boundsDuration ? `for ${length} ${code ?? unit}` : ''
   return {
     timing: {
       repeat: { boundsPeriod: period, boundsDuration, ...repeat, count, ...clock },
@@ -161,23 +174,33 @@ function scheduleOf({ times }: Chart, parts: Parts): Schedule {
     priority: parts.priorities.map(priority).find(Boolean),
     isAsNeeded: /PRN|as needed/i.test([pattern, parts.priorities, parts.condition].join()),
     condition: parts.condition,
-    text: [parts.text, length && !boundsDuration && `for ${length} ${code ?? unit}`]
-      .filter(Boolean)
-      .join('; '),
+    text: [parts.text, durationInWords].filter(Boolean).join('; '),
     isFollowed: !/^[AC]$/.test(parts.conjunction),
   }
 }
 
-/** Half of a pattern such as "BID QOD" would be a wrong dose, so that stays text alone. */
-function repeatOf(pattern: string): Element {
-  const words = pattern.toUpperCase().replaceAll('PRN', ' ').split(' ').filter(Boolean)
-  const parts = words.map((word) => meaningOf(alias(word) ?? word))
-  const members = parts.flatMap((part) => Object.entries(part ?? {}).filter(([, value]) => value))
-  const repeat = Object.fromEntries(members)
-  return parts.includes(undefined) || Object.keys(repeat).length < members.length ? {} : repeat
+function parseTimesOfDay(list: string): string[] {
+  return list.split(',').flatMap((time) => {
+    const [, hour, minute] =
+      /^([01]\d|2[0-3]):?([0-5]\d)(?::?\d\d)?$/.exec(time.trim().replace(/^2400$/, '0000')) ?? []
+    return hour === undefined ? [] : `${hour}:${minute}:00`
+  })
 }
 
-function meaningOf(word: string): Element | undefined {
+/**
+ * Maps a pattern to `Timing.repeat`, wholly or not at all. A part of "BID QOD" would be a wrong
+ * dose, so that stays text.
+ */
+function parsePattern(pattern: string): Element {
+  const words = pattern.toUpperCase().replaceAll('PRN', ' ').split(' ').filter(Boolean)
+  const parts = words.map((word) => parsePatternWord(alias(word) ?? word))
+  const members = parts.flatMap((part) => Object.entries(part ?? {}).filter(([, value]) => value))
+  const repeat = Object.fromEntries(members)
+  const hasConflict = Object.keys(repeat).length < members.length
+  return parts.includes(undefined) || hasConflict ? {} : repeat
+}
+
+function parsePatternWord(word: string): Element | undefined {
   if (word === 'ONCE') return { count: 1 }
   const event = partOfDay(word) ?? /^[AP]C[MDV]?$/.exec(word)?.[0]
   const frequency = Number(timesPerDay(word))

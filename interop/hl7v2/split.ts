@@ -5,7 +5,7 @@ import { encodingOf } from '../fhir/text.ts'
 export interface SourceMessage {
   /** As in the input, from MSH to the end of the last segment. UTF-16 is converted to UTF-8. */
   readonly bytes: Uint8Array
-  /** From 1. A carriage return also ends a line. */
+  /** The line on which it starts, from 1. A carriage return also ends a line. */
   readonly line: number
 }
 
@@ -23,7 +23,10 @@ export function looksLikeHl7v2(head: Uint8Array): boolean {
   return HEADER.test(toBytes(head.subarray(0, 4096)).toString('latin1').replace(PADDING, ''))
 }
 
-/** Throws `HL7_TOO_LARGE`, or `HL7_MALFORMED` for text outside a message or a wrong batch count. */
+/**
+ * Cuts a file or a batch into messages. Throws `HL7_TOO_LARGE`, or `HL7_MALFORMED` for text outside
+ * a message or a wrong batch count.
+ */
 export function splitMessages(input: Uint8Array): SourceMessage[] {
   const bytes = toBytes(input)
   const found: { start: number; end: number; line: number }[] = []
@@ -32,7 +35,8 @@ export function splitMessages(input: Uint8Array): SourceMessage[] {
   for (const { text, start, line } of linesOf(bytes.toString('latin1'))) {
     const end = start + text.length
     if (/^MSH[^\w\s]/.test(text)) {
-      if (found.push({ start, end, line }) > MESSAGE_COUNT_MAX) {
+      found.push({ start, end, line })
+      if (found.length > MESSAGE_COUNT_MAX) {
         const message = 'the input has more HL7 v2 messages than the limit; split it'
         const details = { messageCountMax: MESSAGE_COUNT_MAX }
         throw new SteleError({ code: 'HL7_TOO_LARGE', message, details })

@@ -26,6 +26,7 @@ const ADDENDUM_START =
 /** So much of a text shows what kind it is. */
 const OPENING_LENGTH = 300
 
+export const firstObx = (lines: readonly ObxLine[]): Segment => lines[0]![0]
 const statusOf = ([obx]: ObxLine): string => obx.get(11).toUpperCase()
 const isProse = ([obx]: ObxLine): boolean => /^(?:TX|FT)$/.test(valueType(obx))
 const openingOf = (text: string): string => text.trim().slice(0, OPENING_LENGTH)
@@ -37,18 +38,24 @@ export function resultsIn(
 ): ResultLines[] {
   const [, ...groups] = cutBefore(segments, ({ name }) => name === 'OBX')
   const lines = groups.map(([obx, ...rest]): ObxLine => [obx!, ...rest])
-  const isExcerpt = [1, 4].some((field) => Number(lines[0]?.[0].get(field)) > 1)
-  const [, ...runs] = cutBefore(lines, (line, last) => !last || !mayContinue(last[0], line[0]))
+  const [first] = lines[0] ?? []
+  // A set id or a sub-id above 1 shows that earlier lines were left out.
+  const isExcerpt = [1, 4].some((field) => Number(first?.get(field)) > 1)
+  const kind = isExcerpt ? 'excerpt' : 'whole'
+  const [, ...runs] = cutBefore(lines, (line, last) => !last || !mayContinue(last, line))
   return runs.flatMap((run) =>
-    isText(run[0]![0]) ? joinTexts(run, service, isExcerpt ? 'excerpt' : 'whole') : { lines: run },
+    isText(firstObx(run)) ? joinTexts(run, service, kind) : { lines: run },
   )
 }
 
-/** Many laboratories send their numbers as text, and only the unit shows it. */
+/**
+ * Whether a value is really text. Many laboratories send their numbers as text, and only the unit
+ * shows it.
+ */
 const isText = (obx: Segment): boolean =>
   TEXT_TYPES.has(valueType(obx)) && !(obx.get(6) && /^[<>=\s]*-?[\d.]/.test(obx.raw(5)))
 
-function mayContinue(last: Segment, next: Segment): boolean {
+function mayContinue([last]: ObxLine, [next]: ObxLine): boolean {
   const isSameTime = !next.raw(14) || !last.raw(14) || next.raw(14) === last.raw(14)
   // Some senders name the report only in its first line.
   const isSameCode =
@@ -56,7 +63,10 @@ function mayContinue(last: Segment, next: Segment): boolean {
   return isText(last) && isText(next) && isSameCode && isSameTime
 }
 
-/** `run` has consecutive texts of one code and time. */
+/**
+ * Joins consecutive texts of one code and time into a report and its addenda, or into separate
+ * results.
+ */
 function joinTexts(
   run: readonly ObxLine[],
   service: Service | undefined,
@@ -71,7 +81,8 @@ function joinTexts(
   }
   // A correction may repeat the lines that it deletes.
   const kept = run.filter((line) => !/^[DW]$/.test(statusOf(line)))
-  for (const [obx] of run.slice(1)) obx.skip(3)
+  for (const [obx] of run.slice(1)) obx.markRead(3)
+  // The status B marks appended lines.
   const [, ...parts] = cutBefore(
     kept.length > 0 ? kept : run,
     (line, last) => !last || (statusOf(line) === 'B') !== (statusOf(last) === 'B'),
@@ -86,9 +97,10 @@ export function joinedText(lines: readonly ObxLine[]): string {
     .trim()
 }
 
+/** Guesses whether the lines are one narrative, rather than a list of results such as organisms. */
 function isReport(run: readonly ObxLine[], service: Service | undefined): boolean {
   const { isStudy, isCulture } = service ?? {}
-  const name = run[0]![0].raw(3)
+  const name = firstObx(run).raw(3)
   const texts = run.map(([obx]) => openingOf(textOf(obx, 5)))
   if (ADDENDUM_NAME.test(name) || ADDENDUM_START.test(texts[0]!)) return true
   if (texts.every((text) => /^[\d\s./<>+-]+$/.test(text))) return false

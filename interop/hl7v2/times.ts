@@ -7,16 +7,19 @@ const DTM =
   /^(\d{4})(?:(\d\d)(?:(\d\d)(?:(\d\d)(?:(\d\d)(?:(\d\d)(\.\d{1,9})?)?)?)?)?)?([+-]\d{4}|Z)?$/
 const ISO_DATE = /^\d{4}-\d\d-\d\d/
 
+/** Reads the times of one message, and warns of each that is invalid. */
 export class Times {
   /** MSH-7 as a FHIR instant. */
   readonly sent: string | undefined
-  readonly #zone: string | undefined
+  /** The offset from UTC in MSH-7. */
+  readonly #messageOffset: string | undefined
+  /** The time zone in the sender's settings. */
   readonly #timeZone: string | undefined
   readonly #warn: (message: string, omitted?: string) => void
 
   constructor(msh: Segment, warn: (message: string, omitted?: string) => void) {
     this.#warn = warn
-    this.#zone = parse(msh.get(7))?.zone
+    this.#messageOffset = parse(msh.get(7))?.zone
     this.#timeZone = msh.first(7).sender.timeZone
     this.sent = this.instant(msh, 7)
   }
@@ -35,11 +38,16 @@ export class Times {
     return value?.includes('T') ? value : undefined
   }
 
+  /**
+   * Converts a time. One without an offset takes the sender's time zone, or else the offset of
+   * MSH-7, or else UTC. `place` names the field in a warning.
+   */
   convert(text: string, place: string): string | undefined {
     const parts = this.#read(text, place)
     if (parts?.time === undefined) return parts?.date
     const local = `${parts.date}T${parts.time}`
-    const zone = parts.zone ?? (this.#timeZone ? offsetIn(this.#timeZone, local) : this.#zone)
+    const zone =
+      parts.zone ?? (this.#timeZone ? offsetIn(this.#timeZone, local) : this.#messageOffset)
     if (zone === undefined) this.#warn('times without an offset were read as UTC: MSH-7 has none')
     return local + (zone ?? 'Z')
   }
@@ -73,6 +81,7 @@ function parse(
     DTM.exec(compact) ?? []
   if (year === undefined || year === '0000') return undefined
   const whole = `${year}-${month ?? '01'}-${day ?? '01'}T${hour ?? '00'}:${minute}:${second}`
+  // A date that does not exist, such as 30 February, does not survive the round trip.
   if (new Date(`${whole}Z`).toJSON()?.slice(0, 19) !== whole) return undefined
   const zone = offset?.replace(/\d\d$/, ':$&')
   if (!/^(?:Z|[+-](?:(?:0\d|1[0-3]):[0-5]\d|14:00))$/.test(zone ?? 'Z')) return undefined

@@ -33,9 +33,9 @@ const CLINICAL_FIELDS: Readonly<Record<string, readonly number[]>> = {
 /** Amounts that are charted only as one number. A RAS message keeps any other RXA-6 as text. */
 const AMOUNT_FIELDS: Readonly<Record<string, number>> = { RXA: 6, RXC: 3, RXE: 23, RXO: 21, TQ1: 2 }
 /** The drug, and its form and strength, which its name usually repeats. */
-const DRUG_FIELDS: Readonly<Record<string, readonly number[]>> = {
-  RXE: [2, 6, 25],
-  RXO: [1, 5, 18],
+const DRUG_FIELDS: Readonly<Record<string, { drug: number; repeated: readonly number[] }>> = {
+  RXE: { drug: 2, repeated: [6, 25] },
+  RXO: { drug: 1, repeated: [5, 18] },
 }
 /** The messages that repeat a segment only to name its order or visit, which has its own messages. */
 const REPEATED_IN: Readonly<Record<string, RegExp>> = {
@@ -49,18 +49,23 @@ const REPEATED_IN: Readonly<Record<string, RegExp>> = {
 /** What was asked for. An RXE after these has what the pharmacy made of it. */
 const ASKED_FOR = /RXO|RXR|RXC|TQ1/
 
-/** Call it after the mapping. Returns positions such as `OBX-5.2`, never values. */
+/**
+ * Lists the positions of the unread clinical values, such as `OBX-5.2`, and never the values. Call
+ * it after the mapping.
+ */
 export function unchartedIn(segments: readonly Segment[], type: string): string[] {
+  const lists: string[][] = []
+  // Going backwards shows whether an RXE follows in the same order.
   let isEncoded = false
-  const lists = segments.toReversed().map((segment) => {
+  for (const segment of segments.toReversed()) {
     const { name } = segment
     if (name === 'RXE' || name === 'ORC') isEncoded = name === 'RXE'
-    if (REPEATED_IN[name]?.test(type) || (isEncoded && ASKED_FOR.test(name))) return []
+    if (REPEATED_IN[name]?.test(type) || (isEncoded && ASKED_FOR.test(name))) continue
     const fields = (CLINICAL_FIELDS[name] ?? []).filter((field) => !isInDrugName(segment, field))
     const amount = type === 'RAS' ? undefined : AMOUNT_FIELDS[name]
     const unusable = amount && !isAmount(segment, amount) ? [`${name}-${amount}`] : []
-    return [...segment.unreadComponents(fields), ...unusable]
-  })
+    lists.push([...segment.unreadComponents(fields), ...unusable])
+  }
   return lists.reverse().flat()
 }
 
@@ -72,9 +77,9 @@ function isAmount(segment: Segment, field: number): boolean {
 }
 
 function isInDrugName(segment: Segment, field: number): boolean {
-  const [drug = 0, ...repeated] = DRUG_FIELDS[segment.name] ?? []
-  if (!repeated.includes(field)) return false
+  const fields = DRUG_FIELDS[segment.name]
+  if (!fields?.repeated.includes(field)) return false
   const [code = '', text, , ...rest] = segment.raw(field).toLowerCase().split('^')
-  const name = segment.raw(drug).toLowerCase()
+  const name = segment.raw(fields.drug).toLowerCase()
   return rest.length === 0 && !/[\s&~]/.test(code) && name.includes(` ${text || code}`)
 }

@@ -9,7 +9,7 @@ import { FeedOrder } from '../../gateway/core/feed-order.ts'
 import { Refusal } from '../../gateway/core/refusal.ts'
 import { HeldStore } from '../../gateway/feed/held-store.ts'
 import { numberKeys } from '../../gateway/feed/patient-keys.ts'
-import { accept, describeForQueue, partsOf } from '../../gateway/feed/pipeline.ts'
+import { accept, describeForQueue, convertToParts } from '../../gateway/feed/pipeline.ts'
 import { applyBatch } from '../../gateway/feed/queue-apply.ts'
 import { ReviewQueue } from '../../gateway/feed/review-queue.ts'
 import { silentLogger } from '../../primitives/ports.ts'
@@ -49,7 +49,7 @@ function startGateway(t) {
   }
   async function messageOf(value, numbers = 'M4711^^^North^MR') {
     const bytes = Buffer.from(resultOf(pid(numbers, 'Birch^Ada', '19610203'), value))
-    const parts = await partsOf(context, bytes)
+    const parts = await convertToParts(context, bytes)
     return describeForQueue(context, caller, { bytes, parts, heading: {} })
   }
   const review = context.service(ReviewQueue)

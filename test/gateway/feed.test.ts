@@ -7,9 +7,9 @@ import { mayMerge } from '../../gateway/auth/may-merge.ts'
 import { Scopes } from '../../gateway/auth/scopes.ts'
 import { profileOf } from '../../gateway/auth/tokens.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
-import { AT_ONCE, Drain } from '../../gateway/feed/drain.ts'
+import { AT_ONCE, WorkerPool } from '../../gateway/feed/drain.ts'
 import { HeldStore } from '../../gateway/feed/held-store.ts'
-import { Lines } from '../../gateway/feed/lines.ts'
+import { HeldOrder } from '../../gateway/feed/lines.ts'
 import { ReviewQueue } from '../../gateway/feed/review-queue.ts'
 import { isSamePerson } from '../../gateway/feed/rights.ts'
 import { serveFeed } from '../../gateway/feed/routes.ts'
@@ -26,7 +26,7 @@ t.test('a message is first exactly when no earlier one shares a key', async (t) 
     { size: 'medium' },
   )
   const holds = (list) => {
-    const lines = new Lines()
+    const lines = new HeldOrder()
     const model = []
     const shares = (items, keys) =>
       items.some((each) => each.keys.some((key) => keys.includes(key)))
@@ -46,7 +46,7 @@ t.test('a drain is bounded, and further tries leave room for others', async (t) 
   const context = new GatewayContext({}, {})
   const gate = Promise.withResolvers()
   const started = []
-  const drain = new Drain(context, (item) => (started.push(item), gate.promise))
+  const drain = new WorkerPool(context, (item) => (started.push(item), gate.promise))
   for (const failure of [true, false]) drain.add(Array.from({ length: 20 }, () => ({ failure })))
   t.same([started.length, started.filter(({ failure }) => failure).length], [AT_ONCE, AT_ONCE / 2])
   gate.resolve()

@@ -42,7 +42,7 @@ export class QueueCipher {
     return { number: String(number), sealed: toHex(sealed) }
   }
 
-  /** Undefined for a copy that is damaged, forged or renumbered. */
+  /** Decrypts a copy. Returns undefined if it is damaged, forged or renumbered. */
   open({ number, sealed }: RpcQueueCopy): CopyBody | undefined {
     const name = toHex(this.#files.mac('name', encode(u64, BigInt(number))))
     try {
@@ -53,11 +53,12 @@ export class QueueCipher {
     }
   }
 
+  /** Encodes the queue's progress with its MAC, for the members to store. */
   record(progress: QueueProgress): string {
     return toHex(encode(progressRecord, { progress, mac: this.#mac(progress) }))
   }
 
-  /** Undefined for a record that no gateway with this secret has made. */
+  /** Decodes a progress record. Returns undefined if no gateway with this secret has made it. */
   verify(record: string): QueueProgress | undefined {
     const { progress, mac } = decode(progressRecord, fromHex(record))
     return timingSafeEqual(mac, this.#mac(progress)) ? progress : undefined

@@ -12,7 +12,7 @@ import { refused, type PutResult, type QueueWriter } from './writer.ts'
 export type { OpenedQueue, QueuedCopy, QueueGap } from './recover.ts'
 export type { PutResult }
 
-/** The node gives its peers 4 seconds. */
+/** The limit for a call to the own node, which gives its peers 4 seconds. */
 const TIMEOUT_MS = 8_000
 const RETRY_MS = 2_000
 
@@ -63,7 +63,10 @@ export class QueueCopies {
     return { kind: 'open', messages }
   }
 
-  /** A message that is `stored` is on disk at the own node and at two other members. */
+  /**
+   * Stores a message. A message that is `stored` is on disk at the own node and at two other
+   * members.
+   */
   async put(content: Uint8Array): Promise<PutResult> {
     if (this.isOpen && this.#writer === undefined) this.#firstCreation ??= this.#create()
     await this.#firstCreation
@@ -123,7 +126,10 @@ export class QueueCopies {
   }
 }
 
-/** The other members take a queue only from a node of its owner. */
+/**
+ * Calls only the institution's own node. The other members take a queue only from a node of its
+ * owner.
+ */
 function connectOwnNode(context: GatewayContext): QueueNode {
   const { client } = context.service(OwnNode)
   const options = { signal: context.signal, timeoutMs: TIMEOUT_MS, retries: 0 }

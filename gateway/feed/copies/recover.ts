@@ -10,7 +10,10 @@ import { QueueWriter } from './writer.ts'
 export { QUEUE_SECRET } from './cipher.ts'
 export type { QueueGap }
 
-/** If the clock has gone back, this still clears the numbers that only an absent member has seen. */
+/**
+ * The least distance from the highest known number to a new epoch. If the clock has gone back, this
+ * still clears the numbers that only an absent member has seen.
+ */
 const EPOCH_STEP = 100_000n
 const COPIES_AT_ONCE = 16
 
@@ -46,7 +49,7 @@ export async function openQueue(
     const holders = await listHolders(node, cipher)
     hasRecord = holders.some(({ progress }) => progress !== undefined)
     const survey = await surveyQueue(node, cipher, holders)
-    const found = judge(survey, accepted)
+    const found = judgeSurvey(survey, accepted)
     if (found.kind !== 'open' || (survey.use === 'never' && !create)) return { ...found, hasRecord }
     const epoch = nextEpoch(node.nowMs(), survey.highest)
     return { ...(await beginEpoch(node, cipher, epoch, accepted)), hasRecord }
@@ -56,13 +59,17 @@ export async function openQueue(
   }
 }
 
-/** The random part keeps two gateways apart that open the queue in the same millisecond. */
+/**
+ * Chooses the first message number of a new epoch. The random part keeps two gateways apart that
+ * open the queue in the same millisecond.
+ */
 function nextEpoch(nowMs: number, highest: bigint): bigint {
   const byClock = epochAt(nowMs)
   const byNumbers = highest + EPOCH_STEP
   return (byClock > byNumbers ? byClock : byNumbers) + BigInt(randomInt(1000))
 }
 
+/** Fences off earlier gateways, surveys the queue again, and publishes the epoch's first record. */
 async function beginEpoch(
   node: QueueNode,
   cipher: QueueCipher,
@@ -70,7 +77,7 @@ async function beginEpoch(
   accepted: QueueGap | undefined,
 ): Promise<WritableQueue> {
   const survey = await surveyQueue(node, cipher, await listHolders(node, cipher, epoch))
-  const found = judge(survey, accepted)
+  const found = judgeSurvey(survey, accepted)
   if (found.kind !== 'open') return found
 
   // The next record says that the own node has every copy, so it gets them first.
@@ -88,13 +95,14 @@ async function beginEpoch(
   return outcome === 'safe' || outcome === 'local' ? { ...found, writer } : { kind: 'unreachable' }
 }
 
-function judge({ use, bodies, gap }: Survey, accepted?: QueueGap): OpenedQueue {
+function judgeSurvey({ use, bodies, gap }: Survey, accepted?: QueueGap): OpenedQueue {
   if (use === 'unknown') return { kind: 'unreachable' }
   if (!isCovered(gap, accepted)) return { kind: 'gap', gap, found: bodies.size }
   const messages = [...bodies].map(([number, { content }]) => ({ number: Number(number), content }))
   return { kind: 'open', messages: messages.sort((a, b) => a.number - b.number) }
 }
 
+/** Whether the loss that an operator has accepted includes all of this gap. */
 function isCovered(gap: QueueGap, accepted: QueueGap | undefined): boolean {
   const givenUp = new Set(accepted?.lost)
   if (!gap.lost.every((number) => givenUp.has(number))) return false

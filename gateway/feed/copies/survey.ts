@@ -34,10 +34,15 @@ export interface Survey {
   readonly gap: QueueGap
 }
 
-/** `progress` is set if the holder's record is authentic. */
+/**
+ * What one member's node lists of the queue. `progress` is set if the holder's record is authentic.
+ */
 type Holder = RpcQueueHolding & { readonly progress: QueueProgress | undefined }
 
-/** With `fence`, no earlier gateway can store a message that the result lacks. */
+/**
+ * Asks every member what it holds, the own node first in the result. With `fence`, no earlier
+ * gateway can store a message that the result lacks.
+ */
 export async function listHolders(
   node: QueueNode,
   cipher: QueueCipher,
@@ -50,6 +55,7 @@ export async function listHolders(
   })
 }
 
+/** Fetches the unfinished messages from the holders, and finds those that are lost or may be. */
 export async function surveyQueue(
   node: QueueNode,
   cipher: QueueCipher,
@@ -79,6 +85,7 @@ export async function surveyQueue(
     return progress !== undefined && !numbers.map(BigInt).some(isWanted)
   }
 
+  // A message is at the own node and at two others, so it stays hidden only if all three fail.
   const silent = others.filter((holder) => !isReliable(holder)).map(({ member }) => member)
   const isOwnComplete =
     isReliable(own) && newest?.ownNode === own.node && compareProgress(own.progress!, newest) === 0
@@ -125,8 +132,9 @@ async function* fetchCopies(
 }
 
 /**
- * A node of an older release hides copies if it was rolled back, and has none if it awaits its
- * upgrade. The first is certain only if the newer nodes are too few to have taken the messages.
+ * Whether a node of an older release must have held copies. A node of an older release hides copies
+ * if it was rolled back, and has none if it awaits its upgrade. The first is certain only if the
+ * newer nodes are too few to have taken the messages.
  */
 function provesRollback(
   others: readonly Holder[],

@@ -1,6 +1,7 @@
 /**
- * Numbers, stores and destroys the messages of one epoch. These rules let a recovery tell a lost
- * message from one that was applied or never acknowledged:
+ * Numbers, stores and destroys the messages of one epoch, which is one gateway's tenure of the queue.
+ * A message or a progress record is safe once the own node and two other members store it. These
+ * rules let a recovery tell a lost message from one that was applied or never acknowledged:
  *
  * - Puts travel together, but resolve in the order of their numbers.
  * - A put that fails gives up its number. No message is sent until a safe record says so.
@@ -75,7 +76,7 @@ export class QueueWriter {
     const params = { epoch: String(this.#epoch), copy: cipher.seal(number, body) }
     this.#next += 1n
     this.#add(number, content)
-    const sending = this.#outcomeOf(node.callSigned('queue_put', params))
+    const sending = this.#awaitOutcome(node.callSigned('queue_put', params))
     const resolving = this.#lastPut.then(async () => this.#resolve(number, await sending))
     this.#lastPut = resolving
     return resolving
@@ -133,13 +134,16 @@ export class QueueWriter {
     const waiting = toRanges([...this.#sizes.keys()].filter((number) => number < position.below))
     const progress = { epoch: this.#epoch, ownNode: this.#ownNode, ...position, waiting }
     const params = { record: cipher.record(progress), isFirst: this.#safeRecord.version === 0n }
-    const outcome = await this.#outcomeOf(node.callSigned('queue_settle', params))
+    const outcome = await this.#awaitOutcome(node.callSigned('queue_settle', params))
     if (outcome === 'safe') this.#safeRecord = position
     return outcome
   }
 
-  /** It never rejects, because later puts and records wait for it. */
-  async #outcomeOf(call: Promise<{ readonly outcome: RpcQueueOutcome }>): Promise<Outcome> {
+  /**
+   * Awaits a call, and notes a failure. It never rejects, because later puts and records wait for
+   * it.
+   */
+  async #awaitOutcome(call: Promise<{ readonly outcome: RpcQueueOutcome }>): Promise<Outcome> {
     try {
       const { outcome } = await call
       if (outcome === 'superseded') this.#isSuperseded = true
