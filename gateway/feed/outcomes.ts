@@ -1,7 +1,7 @@
 /** What became of one patient's part of a message, and the warning that its sender gets. */
 import type { Conversion } from '../../interop/conversion.ts'
 import { NOTICES } from './notices.ts'
-import type { Charted } from './steps.ts'
+import type { Charted } from './convert-and-chart.ts'
 
 export interface Outcome {
   readonly charted?: Charted

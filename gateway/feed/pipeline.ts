@@ -17,11 +17,11 @@ import { findOwners, numberKeys } from './patient-keys.ts'
 import { allNumbersOf } from './queue-intake.ts'
 import { throwIfOutage } from './queued-message.ts'
 import { ReviewQueue, type HeldDescriptor } from './review-queue.ts'
-import { chartPart, type ChartResult, type Doubt, type Incoming } from './steps.ts'
+import { chartPart, type ChartResult, type Doubt, type Incoming } from './convert-and-chart.ts'
 
 export { admitToQueue, describeForQueue } from './queue-intake.ts'
 export { conversionOutcome, chooseWarning, type Outcome } from './outcomes.ts'
-export { convertToParts, type Incoming } from './steps.ts'
+export { convertToParts, type Incoming } from './convert-and-chart.ts'
 
 /** One patient's part of a message, as the review queue needs it. */
 export interface SentPart {

@@ -16,7 +16,7 @@ import type { Outcome, SentPart } from './pipeline.ts'
 import { throwIfOutage, type QueuedMessage } from './queued-message.ts'
 import { patientsChanged, ReviewQueue } from './review-queue.ts'
 import { barredType, remainingScopes, requireScopes } from './rights.ts'
-import { chartParts, convertToParts } from './steps.ts'
+import { chartParts, convertToParts } from './convert-and-chart.ts'
 
 /** How long a message is tried again before it is held, unless there is an outage. */
 const FAILING_MS_MAX = 60_000

@@ -9,7 +9,7 @@ import type { GatewayContext } from '../core/context.ts'
 import { OwnNode } from '../core/own-node.ts'
 import { authorshipOf } from '../fhir/write/commit.ts'
 import type { Numbers, QueuedMessage } from './queued-message.ts'
-import type { Incoming } from './steps.ts'
+import type { Incoming } from './convert-and-chart.ts'
 
 const ADMISSION_AGE_MS_MAX = 2_000
 

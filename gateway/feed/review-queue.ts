@@ -15,11 +15,11 @@ import type { GatewayContext } from '../core/context.ts'
 import { findErasureMs, isErased } from '../core/erased.ts'
 import { notFound, Refusal, refusalOf } from '../core/refusal.ts'
 import { asRefusal, awaitsErasure } from '../fhir/write/refusals.ts'
-import { WorkerPool } from './drain.ts'
+import { WorkerPool } from './worker-pool.ts'
 import { HeldStore, queueFull } from './held-store.ts'
-import { HeldOrder } from './lines.ts'
+import { HeldOrder } from './held-order.ts'
 import { remainingScopes, requireScopes } from './rights.ts'
-import type { Doubt } from './steps.ts'
+import type { Doubt } from './convert-and-chart.ts'
 
 const HELD_MAX = 100_000
 
@@ -162,7 +162,7 @@ export class ReviewQueue {
     scopes?: Caller['scopes'],
   ): Promise<{ message: Uint8Array; part: Conversion }> {
     const message = await this.#store.message(id)
-    const { convertToParts } = await import('./steps.ts')
+    const { convertToParts } = await import('./convert-and-chart.ts')
     const parts = await convertToParts(this.#context, message, client, scopes)
     if (parts.length === count) return { message, part: parts[at]! }
     throw patientsChanged()
@@ -361,7 +361,7 @@ export class ReviewQueue {
     const scopes = await remainingScopes(this.#context, grant, by.writerAccount!)
     const [{ part }, { chartPart }] = await Promise.all([
       this.open(held, scopes),
-      import('./steps.ts'),
+      import('./convert-and-chart.ts'),
     ])
     requireScopes(scopes, [part])
     const result = await chartPart(this.#context, part, { by, grant, scopes, decision, receivedMs })

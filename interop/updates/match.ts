@@ -6,7 +6,7 @@
  */
 import { groupBy } from '../../primitives/group-by.ts'
 import { ChartDraft } from './draft.ts'
-import { reconcileWithQuotes } from './echoes.ts'
+import { reconcileWithQuotes } from './quotes.ts'
 import { idOf } from './elements.ts'
 import { identityForm } from './identity-form.ts'
 import { findRecord } from './identity.ts'

@@ -4,7 +4,7 @@ import { isSameTime, isVitalSign, msOf, timeOf, typeOf, valueOf } from './elemen
 import type { Item } from './item.ts'
 import { identityKeys, instanceKeys, timeKey } from './keys.ts'
 import { lastWriterStamp } from './merge.ts'
-import { splitPressureKeys } from './pressures.ts'
+import { splitPressureKeys } from './split-blood-pressure.ts'
 import { stateOf, type Stamp } from './state.ts'
 import { RANK, rankOf } from './versions.ts'
 import type { Resource } from './view.ts'

@@ -75,7 +75,7 @@ export type State = Optional<{
   text: string
   /** It came in an order or an ADT message, and no report has it. */
   isQuote: boolean
-  /** A digest of the sender and the visit of an undated vital sign. See returns.ts. */
+  /** A digest of the sender and the visit of an undated vital sign. See vital-sign-timelines.ts. */
   timeline: string
   /** The report was final, whatever it is now. */
   wasFinal: boolean

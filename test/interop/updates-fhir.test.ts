@@ -4,7 +4,7 @@ import { resourceEntry, taggerOf } from '../../institution/charts/resource-entry
 import { CurrentChart } from '../../institution/updates/current-chart.ts'
 import { planResources } from '../../institution/updates/plan-resources.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
-import { restoreUpdateState } from '../../interop/updates/resume.ts'
+import { restoreUpdateState } from '../../interop/updates/after-fhir-write.ts'
 import { settleWritten } from '../../interop/updates/written.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import { adt, at, lines, order, oru, result } from '../helpers/feed-messages.ts'

@@ -14,7 +14,7 @@ import {
 import type { Item } from './item.ts'
 import { codingKey, quoteKey, testKeys } from './keys.ts'
 import { differsByName } from './names.ts'
-import { findRepeated } from './returns.ts'
+import { findRepeated } from './vital-sign-timelines.ts'
 import { stateOf, withState } from './state.ts'
 import type { Resource } from './view.ts'
 
