@@ -12,6 +12,7 @@ import { canonical, idOf, isEqual, numbersOf, timeOf, typeOf } from './elements.
 import type { Item } from './item.ts'
 import { mergeVersion } from './merge.ts'
 import { stateOf, UPDATE_URI, type Stamp } from './state.ts'
+import { RANK } from './versions.ts'
 import type { ChartView, Resource, Update } from './view.ts'
 
 /** The most records that a lookup for one resource reads. */
@@ -152,6 +153,17 @@ export class ChartDraft {
   /** Sets some fields, unless they have a newer writer. */
   amend(record: Resource, fields: Resource, stamp: Stamp, hints: Hints = {}): void {
     this.put(mergeVersion(this.current(record), { resource: fields, stamp, hints }), record)
+  }
+
+  /** Gives records a cancelled or entered-in-error status, unless they have a newer one. */
+  withdraw(members: readonly Resource[], status: string, at: Stamp): void {
+    const stamp: Stamp = { ...at, rank: RANK.void, role: at.role && 'statement' }
+    for (const member of members.filter((each) => typeOf(each) !== 'Specimen')) {
+      const isError =
+        typeOf(member) === 'DocumentReference' ||
+        this.current(member)['status'] === 'entered-in-error'
+      this.amend(member, { status: isError ? 'entered-in-error' : status }, stamp)
+    }
   }
 
   /** Withdraws a result that another record has replaced. A newer version of it still wins. */

@@ -125,7 +125,7 @@ function cancelUpTo(
   const [upTo, since = ''] = reach.split(' ')
   const isEarlier = Date.parse(timeOf(records[0]!)) < Date.parse(since)
   if (upTo === 'final' && !isEarlier) {
-    withdraw(draft, records, 'cancelled', at)
+    draft.withdraw(records, 'cancelled', at)
     draft.amend(records[0]!, {}, at, { cancels: true })
     return
   }
@@ -149,22 +149,6 @@ export async function findMembers(draft: ChartDraft, parent: Resource): Promise<
     draft.find(type, keys),
   )
   return (await Promise.all([...lists, findLegacyResults(draft, parent)])).flat()
-}
-
-/** Gives records a cancelled or entered-in-error status, unless they have a newer one. */
-export function withdraw(
-  draft: ChartDraft,
-  members: readonly Resource[],
-  status: string,
-  at: Stamp,
-): void {
-  const stamp: Stamp = { ...at, rank: RANK.void, role: at.role && 'statement' }
-  for (const member of members.filter((each) => typeOf(each) !== 'Specimen')) {
-    const isError =
-      typeOf(member) === 'DocumentReference' ||
-      draft.current(member)['status'] === 'entered-in-error'
-    draft.amend(member, { status: isError ? 'entered-in-error' : status }, stamp)
-  }
 }
 
 /**
@@ -220,7 +204,7 @@ async function withdrawIfCancelled(
   const isNews = stored && (hints.cancels || !isEqual(cancelled, inferState(stored).cancelled))
   const charted = isNews ? await findMembers(draft, stored) : []
   const all = distinctById([...charted, ...incoming])
-  withdraw(draft, all, isReport ? 'cancelled' : 'entered-in-error', cancelled)
+  draft.withdraw(all, isReport ? 'cancelled' : 'entered-in-error', cancelled)
   // Another sender's copy of this cancellation may have arrived first, and become a rival.
   for (const each of all.filter((one) => stateOf(one)?.rival && rankOf(one) === RANK.void))
     if (lastWriterStamp(each, 'status')?.by !== cancelled.by) draft.retire(each)

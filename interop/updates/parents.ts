@@ -6,7 +6,6 @@ import { citedIds, codeOf, idOf, isEqual, typeOf, wordsOf } from './elements.ts'
 import type { Item } from './item.ts'
 import { childrenKey, numberKeys } from './keys.ts'
 import { lastWriterStamp } from './merge.ts'
-import { withdraw } from './orders.ts'
 import { digestOf, stateOf } from './state.ts'
 import { RANK, rankOf } from './versions.ts'
 import type { Resource } from './view.ts'
@@ -88,7 +87,7 @@ export async function withdrawChildren(draft: ChartDraft, items: readonly Item[]
     const stamp = lastWriterStamp(parent, 'status')
     if (stamp?.rank !== RANK.void) continue
     const family = families.get(idOf(parent)) ?? []
-    withdraw(draft, family, textAt(parent, 'status'), stamp)
+    draft.withdraw(family, textAt(parent, 'status'), stamp)
     const ids = family.flatMap((each) => stateOf(draft.current(each))?.report ?? [])
     const reports = [
       ...(await draft.getCurrent('DiagnosticReport', ids)),
@@ -103,7 +102,7 @@ export async function withdrawChildren(draft: ChartDraft, items: readonly Item[]
         'Observation',
         citedIds(draft.current(report), 'result'),
       )
-      if (results.length > 0 && results.every(isVoid)) withdraw(draft, [report], 'cancelled', stamp)
+      if (results.length > 0 && results.every(isVoid)) draft.withdraw([report], 'cancelled', stamp)
     }
   }
 }

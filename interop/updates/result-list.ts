@@ -5,7 +5,6 @@ import { ChartDraft } from './draft.ts'
 import { citedIds, codeOf, idOf, isVitalSign, timeOf, typeOf } from './elements.ts'
 import type { Item } from './item.ts'
 import { ALL_FIELDS, lastWriterStamp } from './merge.ts'
-import { withdraw } from './orders.ts'
 import { findLegacyResults } from './results.ts'
 import { digestOf, stateOf, withState } from './state.ts'
 import { compareStamps, RANK, rankOf } from './versions.ts'
@@ -88,7 +87,7 @@ async function withdrawOmitted(
   const omitted = older.filter(
     (each) => typeOf(each) === 'Observation' && !ids.has(idOf(each)) && !isInSeries(each),
   )
-  withdraw(draft, omitted, 'entered-in-error', isLate ? last : item.stamp)
+  draft.withdraw(omitted, 'entered-in-error', isLate ? last : item.stamp)
   return new Set(omitted.filter((each) => rankOf(draft.current(each)) === RANK.void).map(idOf))
 }
 
