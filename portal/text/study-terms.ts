@@ -95,6 +95,14 @@ export const text = {
   },
   fits: (kind: string, outcome: string, covariates: string): string =>
     `${kind}: how ${outcome} depends on ${covariates}`,
+  sensitivity: (name: string, what: string): string =>
+    `Further analysis "${name}", to check the result. ${what}`,
+  subgroup: (column: string, rule: string): string => `Only patients whose ${column} is ${rule}`,
+  reference: (column: string, value: string): string =>
+    `The other values of ${column} are compared with ${value}`,
+  siteIntercepts: 'Each institution has its own baseline (intercept)',
+  describes:
+    'The result can also give averages and counts of the patients, and roughly how many were left out.',
   sums: (k: number): string => `Only exact sums over at least ${k} patients leave an institution`,
   modelOverlaps: (times: number): string =>
     `earlier tables that may differ from it by only a few patients: at most ${times}`,

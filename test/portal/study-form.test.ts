@@ -7,8 +7,11 @@ import { codeSetName, draftOf, emptyDraft } from '../../add-ons/studies/portal/d
 import { studyTextOf, withFormNames } from '../../add-ons/studies/portal/draft.ts'
 import { atRiskOn, axisDays, kaplanMeier } from '../../add-ons/studies/portal/kaplan-meier.ts'
 import { cohortLines, columnLines, indexLines } from '../../add-ons/studies/portal/sentences.ts'
-import { privacyText } from '../../add-ons/studies/portal/sentences.ts'
-import { forestAxis } from '../../add-ons/studies/portal/forest.ts'
+import { modelLines, privacyText } from '../../add-ons/studies/portal/sentences.ts'
+import { valuesOf } from '../../add-ons/studies/datasets/columns.ts'
+import { listAnalyses } from '../../add-ons/studies/datasets/models/analyses.ts'
+import { chosenCovariates, listCategories } from '../../add-ons/studies/portal/model-draft.ts'
+import { forestAxis } from '../../add-ons/studies/client/forest.ts'
 import { missingAnswer } from '../../add-ons/studies/portal/steps.ts'
 import { readStudyText } from '../../add-ons/studies/portal/study-text.ts'
 import { formatCsvRecord } from '../../primitives/csv-writer.ts'
@@ -151,7 +154,7 @@ cohort:
 t.test('a loaded study comes out as it went in, and the form only adds to its rules', async (t) => {
   const read = (draft) => parseStudy(studyTextOf(draft))
   const series = read({ ...DRAFT, kind: 'series', conditions: ['cough'], weeks: '3' })
-  const cox = read({ ...DRAFT, kind: 'model', outcome: 'died' })
+  const cox = read({ ...DRAFT, kind: 'model', model: { ...DRAFT.model, outcome: 'died' } })
   t.strictSame(cox.model, { kind: 'cox', outcome: 'died' })
   for (const study of [NESTED, series, cox, { ...STUDY, reward: { coins: 5 } }]) {
     t.strictSame(read(draftOf(study)), study)
@@ -162,6 +165,66 @@ t.test('a loaded study comes out as it went in, and the form only adds to its ru
   t.strictSame(added.codeSets, [...STUDY.codeSets, ...NESTED.codeSets])
   for (const list of ['has', 'lacks'])
     t.strictSame(added.cohort[list], [...STUDY.cohort[list], ...NESTED.cohort[list]])
+})
+
+const ANALYSES = parseStudy(
+  JSON.stringify({
+    ...STUDY,
+    sites: [1, 2],
+    columns: [
+      ...STUDY.columns,
+      { name: 'area', kind: 'region', values: ['North'] },
+      { name: 'type', kind: 'category', categories: [{ name: 'two', codes: [DIABETES] }] },
+    ],
+    model: {
+      kind: 'logistic',
+      outcome: 'back',
+      siteIntercepts: true,
+      references: { sex: 'male', type: 'none' },
+      sensitivity: [
+        {
+          name: 'men',
+          where: [
+            { column: 'sex', values: ['male'] },
+            { column: 'sugar', min: 1e-7, max: 9.1 },
+          ],
+        },
+        { name: 'crude', kind: 'logistic', covariates: ['type', 'age'], siteIntercepts: false },
+        { name: 'death', kind: 'cox', outcome: 'died' },
+      ],
+    },
+  }),
+)
+
+t.test('the form keeps every analysis of a file, and follows a removed column', async (t) => {
+  const draft = draftOf(ANALYSES)
+  t.strictSame(parseStudy(studyTextOf(draft)), ANALYSES)
+  const without = (name) =>
+    parseStudy(studyTextOf({ ...draft, columns: draft.columns.filter((each) => each !== name) }))
+  const { references, sensitivity } = without('type').model
+  t.strictSame(references, { sex: 'male' })
+  t.strictSame(sensitivity[1].covariates, ['age'])
+  const { message } = t.throws(() => without('sugar'), 'a subgroup never widens unnoticed')
+  t.match(withFormNames(message, draft), /^Sensitivity analysis 1, subgroup rule 2: column must/)
+})
+
+t.test("the form and the words show the engine's analyses", async (t) => {
+  const { columns } = ANALYSES
+  const { model } = draftOf(ANALYSES)
+  const lines = modelLines(ANALYSES)
+  for (const [at, { study }] of listAnalyses(ANALYSES).entries()) {
+    const { outcome, covariates, siteIntercepts } = study.model
+    t.strictSame(chosenCovariates(columns, model, model.sensitivity[at - 1]), covariates)
+    t.ok(lines[at].text.endsWith(`how ${outcome} depends on ${covariates.join(', ')}`))
+    t.equal(JSON.stringify(lines[at]).includes('intercept'), siteIntercepts)
+  }
+  t.match(lines[1].members, [
+    { text: 'whose sex is male' },
+    { text: /whose sugar is at least .+ and at most 9.1/ },
+  ])
+  t.match(JSON.stringify(lines), 'type are compared with none')
+  for (const each of columns.filter(({ kind }) => !/age|measurement|days/.test(kind)))
+    t.strictSame(listCategories(columns, each.name), valuesOf(each))
 })
 
 t.test('a study file is read in UTF-16, and a wrong file gets its cause', async (t) => {

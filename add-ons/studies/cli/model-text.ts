@@ -1,28 +1,52 @@
-/** A fitted model as a table for the terminal. */
-import type { FittedModel, ModelEstimate } from '../client/model-types.ts'
-import { table } from '../../../cli/support/output.ts'
+/** A study's analyses and their results, for the terminal. */
+import { describeFit, type TextTable } from '../client/describe-fit.ts'
+import type { FittedModel, ModelFit } from '../client/model-types.ts'
+import type { Study } from '../client/study-types.ts'
+import { listAnalyses } from '../datasets/models/analyses.ts'
+import { analysisWords } from '../datasets/models/words.ts'
+import { bad, plain, table } from '../../../cli/support/output.ts'
 import { dayText } from '../../../cli/support/usage.ts'
 
-const RATIOS = { linear: [], logistic: ['ODDS RATIO'], cox: ['HAZARD RATIO'] }
+export const tableText = ({ columns, rows }: Omit<TextTable, 'label'>): string =>
+  table([columns.map((column) => column.toUpperCase()), ...rows])
 
-const digits = (value: number): string => value.toPrecision(4)
-const withInterval = ({ estimate, low, high }: ModelEstimate): string =>
-  `${digits(estimate)} (${digits(low)} to ${digits(high)})`
-
-export function modelText(model: FittedModel, k: number): string {
-  const { number, timeMs, kind, patients, events, hasIncomplete, terms } = model
-  const counts = [
-    `${patients} patients`,
-    ...(events === undefined ? [] : [`${events} events`]),
-    `${hasIncomplete ? 'at least' : 'fewer than'} ${k} left out for missing values`,
-  ]
-  const rows = terms.map((term) => [
-    term.reference === undefined ? term.name : `${term.name} against ${term.reference}`,
-    String(term.patients ?? patients),
-    withInterval(term),
-    digits(term.standardError),
-    ...(term.ratio ? [withInterval(term.ratio)] : []),
+/** Gives a table row for each analysis that the study asks for, and for each named reference. */
+export function analysisRows(study: Study): string[][] {
+  if (study.model === undefined) return []
+  const analyses = listAnalyses(study).map((analysis) => [
+    analysis.name === undefined ? 'model' : `sensitivity ${analysis.name}`,
+    analysisWords(study, analysis),
   ])
-  const header = ['TERM', 'PATIENTS', 'COEFFICIENT (95 % INTERVAL)', 'STD. ERROR', ...RATIOS[kind]]
-  return `model ${number}, ${dayText(timeMs)}: ${counts.join(', ')}\n${table([header, ...rows])}`
+  const references = Object.entries(study.model.references ?? {}).map(([column, value]) => [
+    'reference',
+    `the other values of ${column} are compared with ${value}`,
+  ])
+  return [...analyses, ...references]
+}
+
+function fitText(study: Study, fit: ModelFit): string {
+  const { patients, flow, missing, coefficients } = describeFit(study, fit)
+  const steps = flow.map((step) => [
+    step.isExclusion ? `  ${step.label}` : step.label,
+    step.patients,
+  ])
+  const tables = [{ columns: ['Flow', 'Patients'], rows: steps }, missing, patients, coefficients]
+  return tables
+    .filter(({ rows }) => rows.length > 0)
+    .map(tableText)
+    .join('\n\n')
+}
+
+export function modelText(study: Study, model: FittedModel): string {
+  const sections = listAnalyses(study).map((analysis) => {
+    const words = plain(analysisWords(study, analysis))
+    if (analysis.name === undefined)
+      return `model ${model.number}, ${dayText(model.timeMs)}: ${words}\n\n${fitText(study, model)}`
+    const heading = `sensitivity analysis ${analysis.name}: ${words}`
+    const result = model.sensitivity!.find(({ name }) => name === analysis.name)!
+    if ('fit' in result) return `${heading}\n\n${fitText(study, result.fit)}`
+    const { message, code } = result.refusal
+    return `${heading}\n${bad(plain(`refused: ${message} (${code})`))}`
+  })
+  return `\n${sections.join('\n\n')}\n`
 }

@@ -10,6 +10,7 @@ import {
 } from '../../../cli/support/open-portal.ts'
 import { print, printJson, table } from '../../../cli/support/output.ts'
 import { dayText } from '../../../cli/support/usage.ts'
+import { analysisRows } from './model-text.ts'
 
 type AtHospital = PatientStudy & { readonly member: number }
 
@@ -28,6 +29,12 @@ export function showPatientStudies(items: readonly AtHospital[], json: boolean |
   print(
     table([['STUDY', 'ID', 'TITLE', 'BY', 'HOSPITAL', 'YOUR DATA WAS USED', 'OPTED OUT'], ...rows]),
   )
+  // A study that several of her hospitals approved is described once.
+  const studies = new Map(items.map(({ id, study }) => [id, study]))
+  for (const [id, study] of studies) {
+    if (study.model)
+      print(`\n${table([['study', `${study.name} (${id.slice(0, 8)})`], ...analysisRows(study)])}`)
+  }
 }
 
 export async function patientStudies(portal: OpenPortal): Promise<AtHospital[]> {

@@ -4,6 +4,7 @@ import type { OfferedStudy, StudyRisk } from '../client/study-types.ts'
 import { withPortal, type PortalOptions } from '../../../cli/support/open-portal.ts'
 import { print, printJson, say, table } from '../../../cli/support/output.ts'
 import { dayText } from '../../../cli/support/usage.ts'
+import { checkLines } from './checks-text.ts'
 import { studyText } from './text.ts'
 import { writeFiles } from './write-files.ts'
 
@@ -54,7 +55,9 @@ function riskText(risk: StudyRisk): string {
     ['your patients', `${consenting} consent, ${cohort} of them are in the cohort`],
     ...(model ? modelRisk(model) : tableRisk(risk)),
   ])
-  return [figures, ...warnings.map((warning) => `warning: ${warning}`)].join('\n')
+  return [figures, ...warnings.map((warning) => `warning: ${warning}`), ...checkLines(risk)].join(
+    '\n',
+  )
 }
 
 export const review = (name: string, options: PortalOptions): Promise<void> =>

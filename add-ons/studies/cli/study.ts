@@ -86,7 +86,7 @@ export function register(program: Command): void {
   asResearcher('status <study>', 'show progress and who is being waited for')
     .option('--wait', 'show progress until it ends, or until a series is up to date')
     .action(async (name, options) => (await researchers()).status(name, options))
-  asResearcher('fetch <study>', 'download the table, its report and its manifest')
+  asResearcher('fetch <study>', 'download the table or model, its report and its manifest')
     .option('--out <dir>', 'folder to write to', '.')
     .addOption(
       new Option('--format <format>', 'of the table').choices(['csv', 'parquet']).default('csv'),

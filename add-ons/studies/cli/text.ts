@@ -1,11 +1,10 @@
 /** Studies in words, for the terminal. */
 import type { Study, StudyCodeSet, StudyStatus, StudyWait } from '../client/study-types.ts'
-import { modelWords } from '../datasets/models/words.ts'
 import { stepsOf } from '../datasets/criteria.ts'
 import { columnText, stepText } from '../datasets/words.ts'
 import { table } from '../../../cli/support/output.ts'
 import { dayText } from '../../../cli/support/usage.ts'
-import { modelText } from './model-text.ts'
+import { analysisRows, modelText } from './model-text.ts'
 
 const membersText = ({ codes, except = [] }: StudyCodeSet): string =>
   codesText(codes) + (except.length > 0 ? `; except ${codesText(except)}` : '')
@@ -35,7 +34,7 @@ export function studyText(study: Study): string {
     ['cohort', ['consenting patients', ...conditions].join(', ')],
     ...study.columns.map((column) => [`column ${column.name}`, columnText(column, study)]),
     ...(study.codeSets ?? []).map((each) => [`code set ${each.name}`, membersText(each)]),
-    ...(study.model ? [['model', modelWords(study)]] : []),
+    ...analysisRows(study),
     ['privacy', `${protection}, records up to level ${privacy.confidentiality}`],
     ...(study.reward ? [['reward', `${study.reward.coins} coins for each table`]] : []),
   ])
@@ -60,7 +59,7 @@ export function statusText(status: StudyStatus): string {
       ({ number, timeMs, rows, classes, smallestClass }) =>
         `table ${number}, ${dayText(timeMs)}: ${rows} rows in ${classes} groups of at least ${smallestClass}`,
     ),
-    ...models.map((model) => modelText(model, study.privacy.k)),
+    ...models.map((model) => modelText(study, model)),
     ...(series
       ? [
           `weeks counted: ${weeks}; margin ±${series.margin}; epsilon ${series.epsilonSpent} of ${study.series!.budget} spent`,

@@ -101,7 +101,7 @@ const decoded = ({ files }: Encoded): StudyFile[] =>
     bytes: Uint8Array.from(atob(base64), (character) => character.charCodeAt(0)),
   }))
 
-/** A table with its report and manifest, or a series as CSV. `table` defaults to the newest. */
+/** A table or model with its report and manifest, or a series as CSV. `table` defaults to the newest. */
 export async function fetchStudy(
   client: Client,
   at: PortalAddress,

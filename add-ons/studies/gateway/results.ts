@@ -2,7 +2,8 @@
 import type { StudyFile, StudyStatus } from '../client/study-types.ts'
 import { readDocument } from '../../../contracts/anonymization/document.ts'
 import { releaseOfForm } from '../../../contracts/anonymization/release-forms.ts'
-import { modelFiles } from '../datasets/models/model-files.ts'
+import { findModel, modelFiles } from '../datasets/models/model-files.ts'
+import { modelReport } from '../datasets/models/report/page.ts'
 import { studyError } from '../datasets/errors.ts'
 import { seriesCsv } from '../datasets/series.ts'
 import { tableFiles, type TableFormat } from '../datasets/table-files.ts'
@@ -16,7 +17,8 @@ export async function resultFiles(
   { format, table: number }: { readonly format: TableFormat; readonly table?: number },
 ): Promise<StudyFile[]> {
   const { id, study, tables, series, message } = status
-  if (study.model !== undefined) return modelFiles(status, format, number)
+  if (study.model !== undefined)
+    return [...modelFiles(status, format, number), modelReport(status, findModel(status, number))]
   if (series !== undefined && format !== 'csv')
     throw studyError('STUDY_NO_RESULT', 'a series comes as CSV only')
   if (series !== undefined && series.weeks.length > 0)

@@ -1,15 +1,15 @@
 /** A steward reads a request and its risk report, and decides. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { decideStudy, getStudyRisk, listOfferedStudies } from 'stele/portal'
+import { decideStudy, describeChecks, getStudyRisk, listOfferedStudies } from 'stele/portal'
 import type { OfferedStudy, StudyRisk } from 'stele/portal'
 import { text } from '../../../portal/text/studies.ts'
 import { Button } from '../../../portal/ui/button.tsx'
 import { ChangeStatus, useChange } from '../../../portal/ui/change.tsx'
 import { formatNumber } from '../../../portal/ui/format.ts'
-import { List, Row } from '../../../portal/ui/list.tsx'
+import { List, Row, Table } from '../../../portal/ui/list.tsx'
 import { Loaded, useLoad } from '../../../portal/ui/load.tsx'
-import { Badge, Card, Facts, Page } from '../../../portal/ui/page.tsx'
+import { Badge, Card, Facts, Note, Page } from '../../../portal/ui/page.tsx'
 import { Empty } from '../../../portal/ui/states.tsx'
 import { explained, useGateway } from './gateway.ts'
 import { Terms } from './terms.tsx'
@@ -17,6 +17,7 @@ import { Warnings } from './warnings.tsx'
 
 const words = text.approvals
 const TONES = { waiting: 'warning', approved: 'good', declined: 'danger' } as const
+const VERDICT_TONES = { passed: 'good', doubtful: 'warning', refused: 'danger' } as const
 const percent = (share: number): string => `${formatNumber(100 * share)} %`
 
 const Decision = ({ decision }: Pick<OfferedStudy, 'decision'>): JSX.Element => (
@@ -79,6 +80,7 @@ function Review(props: {
           {(value) => <Risk risk={value} />}
         </Loaded>
       </Card>
+      {risk.value && <ReleaseChecks risk={risk.value} />}
       <Card title={words.decide} lead={words.decideLead} actions={<Decision decision={decision} />}>
         <ChangeStatus change={change}>{words.saved}</ChangeStatus>
         <div class="actions">
@@ -95,6 +97,30 @@ function Review(props: {
         </div>
       </Card>
     </Page>
+  )
+}
+
+/** The verdicts come last, so that they stand right above the buttons of the decision. */
+function ReleaseChecks({ risk }: { readonly risk: StudyRisk }): JSX.Element | null {
+  const described = describeChecks(risk)
+  if (described === undefined) return null
+  const { earlier, verdicts, remark } = described
+  return (
+    <Card title={words.checks} lead={remark}>
+      <h3>{earlier.label}</h3>
+      {earlier.rows.length > 0 && <Table {...earlier} />}
+      {verdicts.map((verdict) => (
+        <Note key={verdict.text} tone={VERDICT_TONES[verdict.outcome]}>
+          <p class="study-warning">
+            {verdict.outcome === 'refused' ? (
+              <strong role="alert">{verdict.text}</strong>
+            ) : (
+              verdict.text
+            )}
+          </p>
+        </Note>
+      ))}
+    </Card>
   )
 }
 

@@ -64,7 +64,7 @@ export const emptyColumn = (): ColumnDraft => ({
 export const typedCodes = (codes: string): string[] => codes.split(/[\s,;]+/).filter(Boolean)
 
 /** Anything but a plain number stays text, so that the gateway refuses it and names the field. */
-function numberOf(typed: string): number | string | undefined {
+export function numberOf(typed: string): number | string | undefined {
   const plain = typed.trim().replace('−', '-')
   return /^-?(?:\d+|\d*\.\d+)$/.test(plain) ? Number(plain) : plain || undefined
 }

@@ -1,17 +1,18 @@
 /** Turns the answers of the form into a study file. */
-import type { Study, StudyCodeSet, StudyModel } from 'stele/portal'
+import type { Study, StudyCodeSet } from 'stele/portal'
 import { text } from '../../../portal/text/studies.ts'
 import { text as terms } from '../../../portal/text/study-terms.ts'
 import { columnOf, criterionOf, indexOf } from './criterion-draft.ts'
 import type { ColumnDraft, CriterionDraft } from './criterion-draft.ts'
+import { emptyModel, loadModel, writeModel } from './model-draft.ts'
+import type { ModelColumn, ModelDraft } from './model-draft.ts'
 import { CONDITIONS, MEASUREMENT_NAMES, MEASUREMENTS, type Condition } from './presets.ts'
 
 export interface StudyDraft {
   readonly kind: 'table' | 'series' | 'model'
   /** The loaded file. The form adds to its rules, and passes on each field that it cannot edit. */
   readonly imported: Study | undefined
-  /** The name of the column that a model explains. */
-  readonly outcome: string
+  readonly model: ModelDraft
   readonly title: string
   readonly description: string
   readonly sites: readonly number[]
@@ -36,7 +37,7 @@ export interface StudyDraft {
 export const emptyDraft = (): StudyDraft => ({
   kind: 'table',
   imported: undefined,
-  outcome: '',
+  model: emptyModel(),
   title: '',
   description: '',
   sites: [],
@@ -60,7 +61,7 @@ export function draftOf(imported: Study): StudyDraft {
   return {
     ...emptyDraft(),
     ...(series && { kind: 'series' }),
-    ...(model && { kind: 'model', outcome: model.outcome }),
+    ...(model && { kind: 'model', model: loadModel(model) }),
     imported,
     title,
     description,
@@ -81,7 +82,7 @@ function nameOf(title: string): string {
   return words?.join('-').slice(0, 48) ?? `study-${number}`
 }
 
-function columnsOf(draft: StudyDraft): { name: string; kind: string }[] {
+export function columnsOf(draft: StudyDraft): ModelColumn[] {
   const { kind, regions, conditions, moreColumns, imported } = draft
   const kept = imported?.columns.filter(({ name }) => draft.columns.includes(name)) ?? []
   // An imported column takes the place of the form's own column of that name.
@@ -109,21 +110,6 @@ function columnsOf(draft: StudyDraft): { name: string; kind: string }[] {
     ...moreColumns.map(columnOf),
   ]
 }
-
-const MODEL_KINDS: Readonly<Record<string, StudyModel['kind']>> = {
-  age: 'linear',
-  measurement: 'linear',
-  presence: 'logistic',
-  variant: 'logistic',
-  days: 'cox',
-}
-
-/** The models that the columns allow. The outcome's kind decides the kind of regression. */
-export const outcomesOf = (draft: StudyDraft): StudyModel[] =>
-  columnsOf(draft).flatMap((column) => {
-    const kind = MODEL_KINDS[column.kind]
-    return kind && column.name ? [{ kind, outcome: column.name }] : []
-  })
 
 /** The study file. Fields that are undefined drop out of the JSON. */
 export function studyTextOf(draft: StudyDraft): string {
@@ -155,7 +141,7 @@ export function studyTextOf(draft: StudyDraft): string {
     },
     columns: columnsOf(draft),
     privacy: { ...imported?.privacy, k: Number(k) },
-    model: outcomesOf(draft).find(({ outcome }) => kind === 'model' && outcome === draft.outcome),
+    model: kind === 'model' ? writeModel(columnsOf(draft), draft.model) : undefined,
     ...(kind === 'series' &&
       !imported && { purpose: 'PUBHLTH', series: { start, epsilon, budget } }),
   }
@@ -167,6 +153,15 @@ export function studyTextOf(draft: StudyDraft): string {
 
 const PLACE =
   /\b(?:cohort\.(index|has|lacks)|(columns|codeSets)\.(\d+))((?:(?:\.(?:any|all|none))?\.\d+)*)(?:\.(?=[a-z]))?/g
+
+const ANALYSIS_PLACE = /\bmodel\.sensitivity\.(\d+)(?:\.where\.(\d+))?(?:\.(?=[a-z]))?/g
+
+function renameAnalysis(place: string, analysis: string, rule: string | undefined): string {
+  const words = text.modelForm
+  const names = [`${words.sensitivity.one} ${Number(analysis) + 1}`]
+  if (rule !== undefined) names.push(`${words.rule} ${Number(rule) + 1}`)
+  return `${names.join(', ')}${place.endsWith('.') ? ': ' : ''}`
+}
 
 /** Replaces places in the study file, such as `cohort.has.0.any.1`, by the form's `Criterion 1.2`. */
 export function withFormNames(message: string, draft: StudyDraft): string {
@@ -194,7 +189,7 @@ export function withFormNames(message: string, draft: StudyDraft): string {
     const name = names[part ?? (list as 'columns' | 'codeSets')]
     return `${[name, numbers].filter(Boolean).join(' ')}${place.endsWith('.') ? ': ' : ''}`
   }
-  return message.replaceAll(PLACE, rename)
+  return message.replaceAll(PLACE, rename).replaceAll(ANALYSIS_PLACE, renameAnalysis)
 }
 
 /** A name that a study file allows, and that no other code set has. */

@@ -1,81 +1,84 @@
-/** A fitted model: its counts, a forest plot and a table of its coefficients. */
-import type { JSX } from 'preact'
-import type { FittedModel, ModelEstimate, ModelTerm } from 'stele/portal'
+/** A fitted model and its sensitivity analyses: their patients, coefficients and forest plots. */
+import { Fragment, type JSX } from 'preact'
+import { describeFit } from 'stele/portal'
+import type { FittedModel, ForestPlot, ModelFit, Study, TextTable } from 'stele/portal'
 import { text } from '../../../portal/text/studies.ts'
 import { Table } from '../../../portal/ui/list.tsx'
-import { Facts } from '../../../portal/ui/page.tsx'
-import { forestAxis } from './forest.ts'
+import { Note } from '../../../portal/ui/page.tsx'
+import { analysisLine } from './sentences.ts'
+import { Lines } from './terms.tsx'
 import { Warnings } from './warnings.tsx'
 
 const words = text.model
 
-const digits = (value: number): string => String(Number(value.toPrecision(4)))
-
-const intervalText = (value: ModelEstimate | undefined): string =>
-  value ? words.interval(digits(value.estimate), digits(value.low), digits(value.high)) : '–'
-
-const termText = ({ name, reference }: ModelTerm): string =>
-  reference === undefined ? name : words.against(name, reference)
-
-export function Model({ model }: { readonly model: FittedModel }): JSX.Element {
-  const { kind, outcome, patients, events, terms, warnings = [] } = model
-  const isRatio = kind !== 'linear'
+export function Model(props: { readonly study: Study; readonly model: FittedModel }): JSX.Element {
+  const { study, model } = props
+  const { warnings = [], sensitivity = [] } = model
   return (
     <>
-      <Facts
-        items={[
-          [words.outcome, outcome],
-          [words.patients, patients],
-          ...(events === undefined ? [] : [[words.events, events] as const]),
-        ]}
-      />
       <Warnings warnings={warnings} />
-      <Forest {...model} />
-      <Table
-        label={words.table}
-        columns={[...words.columns, ...(isRatio ? [words.effects[kind]] : [])]}
-        rows={terms.map((term) => [
-          termText(term),
-          term.patients ?? patients,
-          intervalText(term),
-          digits(term.standardError),
-          ...(isRatio ? [intervalText(term.ratio)] : []),
-        ])}
-      />
+      <h3 class="study-analysis">{words.main}</h3>
+      <Lines lines={[analysisLine(study)]} />
+      <Fit study={study} fit={model} />
+      {sensitivity.map((result) => (
+        <Fragment key={result.name}>
+          <h3 class="study-analysis">{words.sensitivity(result.name)}</h3>
+          <Lines lines={[analysisLine(study, result.name)]} />
+          {'fit' in result ? (
+            <Fit study={study} fit={result.fit} />
+          ) : (
+            <Note tone="danger">
+              <p class="study-warning">{words.refused(result.refusal.message)}</p>
+            </Note>
+          )}
+        </Fragment>
+      ))}
+      {model.flow && <p class="muted">{words.rounding}</p>}
+    </>
+  )
+}
+
+function Fit({ study, fit }: { readonly study: Study; readonly fit: ModelFit }): JSX.Element {
+  const { patients, flow, missing, coefficients, forest } = describeFit(study, fit)
+  const steps: TextTable = { ...words.flow, rows: flow.map((step) => [step.label, step.patients]) }
+  const tables = [steps, missing, patients].filter(({ rows }) => rows.length > 0)
+  return (
+    <>
+      {tables.map((table) => (
+        <div key={table.label} class="study-table study-counts">
+          <Table {...table} />
+        </div>
+      ))}
+      <Table {...coefficients} />
+      <Forest {...forest} />
     </>
   )
 }
 
 /** Each bar has its numbers as text, so a screen reader can skip the drawing. */
-function Forest({ kind, terms }: FittedModel): JSX.Element {
-  const isRatio = kind !== 'linear'
-  const covariates = terms.filter(({ column }) => column !== undefined)
-  const { ticks, place } = forestAxis(covariates, isRatio)
-  const x = (coefficient: number): string => `${place(coefficient)}%`
+function Forest({ caption, ticks, bars }: ForestPlot): JSX.Element {
   return (
     <figure class="forest">
-      {covariates.map((term) => (
-        <div key={term.name} class="forest-row">
+      {bars.map(({ label, value, places }) => (
+        <div key={label} class="forest-row">
           <p>
-            <strong>{termText(term)}</strong> {intervalText(isRatio ? term.ratio : term)}
+            <strong>{label}</strong> {value}
           </p>
           <svg aria-hidden="true">
-            <line class="forest-null" x1={x(0)} x2={x(0)} y1="0" y2="100%" />
-            <line x1={x(term.low)} x2={x(term.high)} y1="50%" y2="50%" />
-            <circle cx={x(term.estimate)} cy="50%" r="4" />
+            <line class="forest-null" x1="50%" x2="50%" y1="0" y2="100%" />
+            <line x1={`${places.low}%`} x2={`${places.high}%`} y1="50%" y2="50%" />
+            <circle cx={`${places.estimate}%`} cy="50%" r="4" />
           </svg>
         </div>
       ))}
       <div class="forest-row" aria-hidden="true">
         <div class="forest-ticks">
           {ticks.map((tick, at) => (
-            <span key={at}>{digits(tick)}</span>
+            <span key={at}>{tick}</span>
           ))}
         </div>
       </div>
-      <figcaption class="muted">
-        {words.plot(words.effects[kind])} {isRatio && words.logAxis}
-      </figcaption>
+      <figcaption class="muted">{caption}</figcaption>
     </figure>
   )
 }

@@ -1,6 +1,7 @@
 /** Puts every field of a study into words, defaults included, because stewards approve from them. */
 import type { Study, StudyColumn, StudyCriterion, StudyValue, StudyWindow } from 'stele/portal'
 import { text as words } from '../../../portal/text/study-terms.ts'
+import { defaultCovariates, inheritedCovariates } from './covariates.ts'
 import { wordFor } from './presets.ts'
 
 /** A sentence, and the list that it introduces. */
@@ -159,10 +160,32 @@ export function indexLines({ cohort: { index } }: Study): Line[] {
   ]
 }
 
-export function modelLines({ model, columns }: Study): Line[] {
-  if (model === undefined) return []
-  const covariates = columns.map(({ name }) => name).filter((name) => name !== model.outcome)
-  return [{ text: words.fits(words.models[model.kind], model.outcome, covariates.join(', ')) }]
+/** Describes the sensitivity analysis of that name, or without a name the main model. */
+export function analysisLine({ model, columns, sites }: Study, name?: string): Line {
+  const { sensitivity = [], ...main } = model!
+  const analysis = sensitivity.find((each) => each.name === name)
+  const { kind, outcome, siteIntercepts, where = [] } = { ...main, ...analysis }
+  const ofMain = main.covariates ?? defaultCovariates(columns, [main, ...sensitivity])
+  const covariates = analysis?.covariates ?? inheritedCovariates(ofMain, { outcome, where })
+  const details = where.map((rule) =>
+    words.subgroup(rule.column, rule.values?.join(words.or) ?? boundsText(rule)),
+  )
+  if (siteIntercepts && kind !== 'cox' && sites.length > 1) details.push(words.siteIntercepts)
+  return {
+    text: words.fits(words.models[kind], outcome, covariates.join(', ')),
+    members: details.map((text) => ({ text })),
+  }
+}
+
+export function modelLines(study: Study): Line[] {
+  if (study.model === undefined) return []
+  const further = (study.model.sensitivity ?? []).map(({ name }) =>
+    within((what) => words.sensitivity(name, what), analysisLine(study, name)),
+  )
+  const references = Object.entries(study.model.references ?? {}).map(([column, value]) => ({
+    text: words.reference(column, value),
+  }))
+  return [analysisLine(study), ...further, ...references, { text: words.describes }]
 }
 
 export function cohortLines(study: Study): Line[] {

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import { useEffect } from 'preact/hooks'
 import { cancelStudy, fetchStudy, getStudyStatus, requestStudy } from 'stele/portal'
-import type { StudyStatus } from 'stele/portal'
+import type { FittedModel, StudyStatus } from 'stele/portal'
 import { text } from '../../../portal/text/studies.ts'
 import { Button } from '../../../portal/ui/button.tsx'
 import { ChangeStatus, useChange } from '../../../portal/ui/change.tsx'
@@ -19,8 +19,25 @@ import { Terms } from './terms.tsx'
 
 const words = text.status
 const POLL_MS = 2_000
-const ENDINGS = { csv: '.csv', parquet: '.parquet', report: '.html', manifest: '.json' }
+const ENDINGS = {
+  csv: '.csv',
+  parquet: '.parquet',
+  report: '.html',
+  manifest: '.json',
+  sensitivity: '.sensitivity.csv',
+  patients: '.patients.csv',
+  flow: '.flow.csv',
+}
 type FileKind = keyof typeof ENDINGS
+const TABLE_FILES: readonly FileKind[] = ['csv', 'parquet', 'report', 'manifest']
+
+function modelFileKinds({ sensitivity = [], table, flow }: FittedModel): FileKind[] {
+  const kinds: FileKind[] = ['report', 'csv']
+  if (sensitivity.length > 0) kinds.push('sensitivity')
+  if (table) kinds.push('patients')
+  if (flow) kinds.push('flow')
+  return [...kinds, 'manifest']
+}
 
 export const TONES: Readonly<Record<StudyStatus['state'], Tone>> = {
   running: 'info',
@@ -138,10 +155,11 @@ function Results({ status }: { readonly status: StudyStatus }): JSX.Element | nu
   if (models.length > 0) {
     const cards = models.toReversed().map((model) => {
       const title = text.model.title(model.number, formatDate(model.timeMs))
-      const files = (['csv', 'manifest'] as const).map((kind) => button(kind, title, model.number))
+      const files = modelFileKinds(model).map((kind) => button(kind, title, model.number))
       return (
-        <Card key={model.number} title={title} actions={files}>
-          <Model model={model} />
+        <Card key={model.number} title={title} lead={text.model.lead}>
+          <div class="actions">{files}</div>
+          <Model study={study} model={model} />
         </Card>
       )
     })
@@ -165,9 +183,7 @@ function Results({ status }: { readonly status: StudyStatus }): JSX.Element | nu
               title={title}
               detail={words.figures(rows, classes, smallestClass)}
             >
-              <div class="actions">
-                {(Object.keys(ENDINGS) as FileKind[]).map((kind) => button(kind, title, number))}
-              </div>
+              <div class="actions">{TABLE_FILES.map((kind) => button(kind, title, number))}</div>
             </Row>
           )
         })}

@@ -3,10 +3,12 @@ import type { JSX } from 'preact'
 import { useNetwork } from '../../../portal/app/session.ts'
 import { text } from '../../../portal/text/studies.ts'
 import { text as terms } from '../../../portal/text/study-terms.ts'
-import { Check, Choice, Field, Group, Select, type Option } from '../../../portal/ui/form.tsx'
+import { Choice, Field, Group, type Option } from '../../../portal/ui/form.tsx'
 import { CohortBuilder, ColumnBuilder, type Editing } from './builder.tsx'
-import { emptyDraft, outcomesOf, type StudyDraft } from './draft.ts'
+import { Checks } from './checks.tsx'
+import { columnsOf, emptyDraft, type StudyDraft } from './draft.ts'
 import { Import } from './import.tsx'
+import { ModelFields } from './model-fields.tsx'
 import { CONDITION_NAMES, MEASUREMENT_NAMES } from './presets.ts'
 import type { Step } from './steps.ts'
 import { Selection } from './terms.tsx'
@@ -22,31 +24,6 @@ const PERSON = [
   { value: 'sex', label: terms.sex },
 ]
 const MEASURED = MEASUREMENT_NAMES.map((value) => ({ value, label: terms.measurements[value] }))
-
-function Checks<T>(props: {
-  readonly label: string
-  readonly options: readonly Option<T>[]
-  readonly values: readonly T[]
-  readonly onChange: (values: T[]) => void
-}): JSX.Element {
-  const { label, options, values, onChange } = props
-  return (
-    <Group label={label}>
-      <div class="study-fields">
-        {options.map(({ value, label: name }) => (
-          <Check
-            key={name}
-            label={name}
-            checked={values.includes(value)}
-            onChange={(isOn) =>
-              onChange(isOn ? [...values, value] : values.filter((each) => each !== value))
-            }
-          />
-        ))}
-      </div>
-    </Group>
-  )
-}
 
 export function Fields({ draft, set, step }: Editing & { readonly step: Step }): JSX.Element {
   const sites = useNetwork()
@@ -110,7 +87,13 @@ export function Fields({ draft, set, step }: Editing & { readonly step: Step }):
         />
         <Field label={words.regions} hint={words.regionsHint} {...bound('regions')} />
         {!isSeries && <ColumnBuilder draft={draft} set={set} />}
-        {draft.kind === 'model' && <Outcome draft={draft} set={set} />}
+        {draft.kind === 'model' && (
+          <ModelFields
+            columns={columnsOf(draft)}
+            value={draft.model}
+            onChange={(model) => set({ model })}
+          />
+        )}
       </>
     )
   return (
@@ -146,21 +129,4 @@ function columnOptions({ kind, imported }: StudyDraft): Option<string>[] {
     ...names.map((name) => ({ value: name, label: name })),
     ...own.filter(({ value }) => !names.includes(value)),
   ]
-}
-
-function Outcome({ draft, set }: Editing): JSX.Element {
-  const options = outcomesOf(draft).map(({ kind, outcome }) => ({
-    value: outcome,
-    label: `${outcome} (${terms.models[kind]})`,
-  }))
-  return (
-    <Group label={terms.model} hint={words.outcomeHint}>
-      <Select
-        label={text.model.outcome}
-        options={[{ value: '', label: words.noOutcome }, ...options]}
-        value={draft.outcome}
-        onChange={(outcome) => set({ outcome })}
-      />
-    </Group>
-  )
 }

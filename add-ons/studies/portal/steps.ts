@@ -1,6 +1,7 @@
 /** The steps of the study form, and the step at which each mistake can be corrected. */
 import { text } from '../../../portal/text/studies.ts'
-import { outcomesOf, type StudyDraft } from './draft.ts'
+import { columnsOf, type StudyDraft } from './draft.ts'
+import { regressionKind } from './model-draft.ts'
 
 const words = text.form
 export type Step = keyof typeof words.steps
@@ -21,7 +22,7 @@ export function missingAnswer(draft: StudyDraft): Mistake | undefined {
   if (sites.length === 0) return { step: 'about', message: words.sitesMissing }
   if (kind === 'series' && !imported && conditions.length === 0)
     return { step: 'patients', message: words.casesMissing }
-  if (kind === 'model' && !outcomesOf(draft).some(({ outcome }) => outcome === draft.outcome))
+  if (kind === 'model' && !regressionKind(columnsOf(draft), draft.model.outcome))
     return { step: 'columns', message: words.outcomeMissing }
   const describesPerson =
     columns.includes('age') || columns.includes('sex') || /[^\s,]/.test(regions)

@@ -26,7 +26,7 @@ export function Disclosure(props: {
   )
 }
 
-function Lines({ lines }: { readonly lines: readonly Line[] }): JSX.Element {
+export function Lines({ lines }: { readonly lines: readonly Line[] }): JSX.Element {
   return (
     <ul class="study-lines">
       {lines.map(({ text, members }, at) => (

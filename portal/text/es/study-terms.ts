@@ -103,6 +103,12 @@ export const text: typeof en.text = {
     cox: 'Regresión de Cox, estratificada por institución',
   },
   fits: (kind, outcome, covariates) => `${kind}: cómo depende ${outcome} de ${covariates}`,
+  sensitivity: (name, what) => `Análisis adicional «${name}», para comprobar el resultado. ${what}`,
+  subgroup: (column, rule) => `Solo pacientes cuyo valor de ${column} sea ${rule}`,
+  reference: (column, value) => `Los demás valores de ${column} se comparan con ${value}`,
+  siteIntercepts: 'Cada institución tiene su propio nivel de base (intercepto)',
+  describes:
+    'El resultado también puede dar promedios y recuentos de los pacientes, y cuántos se excluyeron aproximadamente.',
   sums: (k) => `De cada institución solo salen sumas exactas de al menos ${k} pacientes`,
   modelOverlaps: (times) =>
     `tablas anteriores que pueden diferir en solo unos pocos pacientes: hasta ${times}`,

@@ -1,5 +1,5 @@
 /** The axis of a forest plot. */
-import type { ModelEstimate } from 'stele/portal'
+import type { ModelEstimate } from './model-types.ts'
 
 interface Axis {
   /** The values at the left end, in the middle and at the right end. */
