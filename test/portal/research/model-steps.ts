@@ -5,13 +5,35 @@ import { STUDY_FILE_CHARACTERS_MAX } from '../../../add-ons/studies/client/studi
 import { importDefinition } from '../../../add-ons/studies/datasets/atlas/import.ts'
 import { expandConceptSets } from '../../../add-ons/studies/datasets/vocabulary/expand.ts'
 import { checkScreen, see } from '../../helpers/browser.ts'
+import { downloaded } from './downloaded.ts'
 
-/** A model with two parameters needs twenty patients. */
-const VOLUNTEERS = 7
+/** Nine of a site's ten have diabetes, which is k more than the earlier tables had. */
+const VOLUNTEERS = 10
 const ATLAS = new URL('../../../examples/study/atlas/confirmed-diabetes.json', import.meta.url)
 const MODEL = 'Blood sugar by sex'
 
 const button = (page, name) => page.getByRole('button', { name, exact: true })
+const group = (page, name) => page.getByRole('group', { name, exact: true })
+const toggleCovariate = (analysis, name) =>
+  group(analysis, 'Covariates').getByRole('checkbox', { name, exact: true }).click()
+
+/** The first sensitivity analysis can be fitted. No patient is old enough for the second. */
+async function defineAnalyses(page) {
+  await toggleCovariate(page, 'age')
+  await page.getByLabel('Reference category of sex').selectOption('male')
+  await button(page, 'Add a sensitivity analysis').click()
+  const byAge = group(page, 'Sensitivity analysis 1')
+  await byAge.getByLabel('Name').fill('by-age')
+  await toggleCovariate(byAge, 'age')
+  await toggleCovariate(byAge, 'sex')
+  await button(page, 'Add a sensitivity analysis').click()
+  const oldest = group(page, 'Sensitivity analysis 2')
+  await oldest.getByLabel('Name').fill('oldest')
+  await oldest.getByLabel('its own intercept').click()
+  await oldest.getByRole('button', { name: 'Add a subgroup rule' }).click()
+  await oldest.getByLabel('Select patients by').selectOption('age')
+  await oldest.getByLabel('Lowest value').fill('100')
+}
 
 export async function requestModel(t, page) {
   const upload = (content) =>
@@ -48,11 +70,16 @@ export async function requestModel(t, page) {
   await see(page, 'at least 6.5 as written in %')
   await button(page, '5. Review').click()
   await see(page, 'Choose the outcome')
-  await page.getByRole('checkbox', { name: 'age', exact: true }).click()
   await page.getByRole('checkbox', { name: 'HbA1c' }).click()
   await page.getByLabel('Outcome').selectOption('hba1c (Linear regression)')
+  await defineAnalyses(page)
+  await checkScreen(t, page, 'study-analyses')
   await button(page, '5. Review').click()
   await see(page, 'how hba1c depends on sex')
+  t.match(
+    await page.locator('main').innerText(),
+    /by-age.+on age\n.+oldest.+at least 100.+intercept.+compared with male/s,
+  )
   await checkScreen(t, page, 'study-last-step')
   await button(page, 'Send to the institutions').click()
   await see(page, 'Has not decided')
@@ -64,17 +91,35 @@ export async function fitModel(t, net, researcher, stewards) {
   for (const steward of stewards) {
     await steward.getByRole('button', { name: MODEL }).click()
     await see(steward, 'Parameters of the model')
-    t.match(await steward.locator('main').innerText(), /at least 6.5[^]+with every value\s+7\b/)
+    t.match(await steward.locator('main').innerText(), /at least 6.5[^]+with every value\s+9\b/)
+    await see(steward, 'would use 9 of its patients for the main model')
+    await see(steward, 'would refuse the sensitivity analysis oldest')
+    await see(steward, 'Earlier results that share patients')
+    if (steward === stewards[0]) await checkScreen(t, steward, 'study-verdicts')
     await button(steward, 'Approve').click()
     await see(steward, 'Your decision is saved')
   }
   await button(researcher, 'Back').click()
   await researcher.getByRole('button', { name: MODEL }).click()
   await see(researcher, 'Forest plot')
-  const { male, female } = Object.groupBy(volunteersOf(VOLUNTEERS), ({ sex }) => sex)
-  const mean = (group) => group.reduce((sum, { hba1c }) => sum + hba1c, 0) / group.length
-  const difference = Number((mean(male) - mean(female)).toPrecision(4))
-  t.match(await researcher.getByRole('figure').innerText(), `against female ${difference} (`)
-  t.match(await researcher.getByRole('table').innerText(), `\t${male.length}\t${difference} (`)
+  const cohort = volunteersOf(VOLUNTEERS).filter(({ hasDiabetes }) => hasDiabetes)
+  const { male, female } = Object.groupBy(cohort, ({ sex }) => sex)
+  const mean = (people) => people.reduce((sum, { hba1c }) => sum + hba1c, 0) / people.length
+  // The standard error is above 0.3, which leaves one decimal.
+  const difference = (mean(female) - mean(male)).toFixed(1)
+  t.match(await researcher.getByRole('figure').allInnerTexts(), [
+    `against male ${difference} (`,
+    'age, per year',
+  ])
+  t.match(
+    await group(researcher, 'Coefficients').first().innerText(),
+    `\t${female.length}\t${difference} (`,
+  )
+  t.match(
+    await researcher.locator('main').innerText(),
+    /In the cohort\t25–29.+hba1c in %, mean \(SD\).+oldest.+Refused: /s,
+  )
+  t.match(await downloaded(researcher, 'Report: Model 1'), /Flow of patients.+Refused.+Method/s)
+  t.match(await downloaded(researcher, 'Flow CSV: Model 1'), 'by-age,analysed,,27,27')
   await checkScreen(t, researcher, 'study-model')
 }

@@ -1,8 +1,8 @@
 // A study and a weekly count through the portal: researcher, three stewards and a patient.
-import { readFileSync } from 'node:fs'
 import { parse } from 'csv-parse/sync'
 import { addVolunteers, volunteersOf } from '../../../add-ons/studies/cli/volunteers.ts'
 import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/browser.ts'
+import { downloaded } from './downloaded.ts'
 import { fitModel, requestModel } from './model-steps.ts'
 
 const VOLUNTEERS = 4
@@ -19,14 +19,6 @@ const VALUE_SET = {
 
 const button = (page, name) => page.getByRole('button', { name, exact: true })
 const tick = (page, name) => page.getByRole('checkbox', { name }).click()
-
-async function downloaded(page, name) {
-  const [file] = await Promise.all([
-    page.waitForEvent('download'),
-    page.getByRole('button', { name }).click(),
-  ])
-  return readFileSync(await file.path(), 'utf8')
-}
 
 const group = (page, name) => page.getByRole('group', { name, exact: true })
 
