@@ -21,6 +21,7 @@ export interface ChecksDescription {
 const REMARK =
   'Only you, as a steward of this site, see these checks. ' +
   'Do not pass a reason or a count on, not even to the researcher: it can tell a fact about a patient. ' +
+  'If you approve and a result is refused, the researcher reads the reason. ' +
   'A result that passes here can still fail at another site, or on the totals of all sites.'
 
 /** Puts a risk report's `checks` and `earlier` into words. A weekly count has none. */
