@@ -125,7 +125,9 @@ await t.test(
 )
 
 // The site holds this offer open for some seconds, so a later case looks at how it has ended.
-await request({ ...TABLE, name: 'silent', sites: [3], waitDays: 1e-6 })
+await t.test('a study is requested from a site that will stay silent', LONG, (t) =>
+  t.resolves(request({ ...TABLE, name: 'silent', sites: [3], waitDays: 1e-6 })),
+)
 
 await countSteps(t, { net, scene, at, researcher, step, table: TABLE })
 
