@@ -104,8 +104,6 @@ export const text = {
   describes:
     'The result can also give averages and counts of the patients, and roughly how many were left out.',
   sums: (k: number): string => `Only exact sums over at least ${k} patients leave an institution`,
-  modelOverlaps: (times: number): string =>
-    `earlier tables that may differ from it by only a few patients: at most ${times}`,
   age: 'Age band',
   sex: 'Sex',
   region: (values: string): string => `Region (${values})`,

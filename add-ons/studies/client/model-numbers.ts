@@ -2,6 +2,8 @@
 import type { ModelEstimate, ModelTerm, NumberSummary } from './model-types.ts'
 
 const UNROUNDED_DIGITS = 4
+const ROUNDING_MARGIN = 1.11
+const RATIO_DECIMALS_MAX = 12
 
 export const significantText = (value: number, digits: number): string =>
   String(Number(value.toPrecision(digits)))
@@ -20,9 +22,22 @@ const intervalText = (
 export const coefficientText = (term: ModelTerm): string =>
   intervalText(term, (value) => roundedText(value, term.roundedTo))
 
-export function ratioText({ ratio, roundedTo }: ModelTerm): string {
+/**
+ * Restores the trailing zeros of a rounded ratio. Its step was at most a third of its standard error
+ * and a tenth of its value. Both are rounded themselves, so a margin keeps out a zero too many.
+ */
+function roundedRatioText(value: number, relativeError: number): string {
+  const stepMax = ROUNDING_MARGIN * value * Math.min(relativeError / 3, 0.1)
+  const decimals = -Math.floor(Math.log10(stepMax))
+  if (decimals <= 0 || decimals > RATIO_DECIMALS_MAX) return String(value)
+  const padded = value.toFixed(decimals)
+  return Number(padded) === value ? padded : String(value)
+}
+
+export function ratioText({ ratio, roundedTo, standardError }: ModelTerm): string {
   if (ratio === undefined) return '–'
-  if (roundedTo !== undefined) return intervalText(ratio, String)
+  if (roundedTo !== undefined)
+    return intervalText(ratio, (value) => roundedRatioText(value, standardError))
   return intervalText(ratio, (value) => significantText(value, UNROUNDED_DIGITS))
 }
 

@@ -247,7 +247,7 @@ export function columnLines(study: Study): Line[] {
 export function privacyText({ privacy, series, sites, model }: Study): string {
   const { k, l, confidentiality, siteFloor, overlaps } = privacy
   const level = words.levels[confidentiality]
-  if (model) return listed([words.sums(k), level, words.modelOverlaps(overlaps)])
+  if (model) return listed([words.sums(k), level])
   if (series)
     return listed([
       words.weekly(series.start, series.epsilon, series.budget),

@@ -110,8 +110,6 @@ export const text: typeof en.text = {
   describes:
     'El resultado también puede dar promedios y recuentos de los pacientes, y cuántos se excluyeron aproximadamente.',
   sums: (k) => `De cada institución solo salen sumas exactas de al menos ${k} pacientes`,
-  modelOverlaps: (times) =>
-    `tablas anteriores que pueden diferir en solo unos pocos pacientes: hasta ${times}`,
   age: 'Grupo de edad',
   sex: 'Sexo',
   region: (values) => `Región (${values})`,

@@ -114,7 +114,7 @@ t.test('the page and the terminal show every analysis, with the released digits'
       'sex: female, n (%) 40 (44.4 %)',
       'hba1c in %, mean (SD) 7.90 (1.00)',
       'Events of infarction, n (%) 30 (33.3 %) Follow-up in days, mean (SD) 280 (110)',
-      'sex=female against male 40 0.30 (0.00 to 0.59) 0.10 1.35 (1 to 1.81)',
+      'sex=female against male 40 0.30 (0.00 to 0.59) 0.10 1.35 (1.00 to 1.81)',
       '(intercept) 70 1200 (960 to 1440) 120',
       '(site)=2 against 1 – 0.30',
       REFUSAL.message,

@@ -32,7 +32,7 @@ export function modelRisk(whole: Study, consenting: number, cohort: readonly Row
   const study = models[0]!
   const isInMainModel = columnNames(whole).map((name) => columnNames(study).includes(name))
   const rows = cohort.map((row) => row.filter((_, at) => isInMainModel[at]))
-  const { k, overlaps, confidentiality } = study.privacy
+  const { k, confidentiality } = study.privacy
   const complete = rows.filter(isComplete)
   const outcome = outcomeOf(study, variablesOf(study, complete))
   const warnings = [
@@ -44,8 +44,6 @@ export function modelRisk(whole: Study, consenting: number, cohort: readonly Row
     k < K_LOW && `A coefficient may describe as few as ${k} patients.`,
     k > K_HIGH &&
       `It permanently blocks all later models whose patients here differ from its own by 1 to ${k - 1}.`,
-    overlaps > 0 &&
-      `Its patients may differ by fewer than ${k} from those of up to ${overlaps} earlier tables.`,
     confidentiality !== 'N' && 'It reads sensitive records of patients whose consent covers them.',
   ]
   return {
