@@ -1,5 +1,6 @@
 /** Finds the columns whose name proves nothing, so that they are judged by their values. */
 import { wordsOfName } from '../table/text.ts'
+import { kindOfMember } from './member-names.ts'
 import type { PathStep } from './path.ts'
 
 /** In FHIR these name dates, places and notes. In a trial they also name a period or a posture. */
@@ -14,4 +15,10 @@ export function endsInLabel(path: readonly PathStep[]): boolean {
   const words = path.map(({ name }) => wordsOfName(name)).join(' ')
   if (/\b(?:address|free|notes?|annotation|author)\b/.test(words)) return false
   return /\b(?:text|description|value string)$/.test(words)
+}
+
+/** Whether nothing but the word "text" or "string" speaks against a heading, as in `text_while_driving`. */
+export function onlyMentionsText(heading: string): boolean {
+  const rest = wordsOfName(heading).replaceAll(/(?<!free )\b(?:text|string)\b/g, '')
+  return kindOfMember(rest) === undefined
 }

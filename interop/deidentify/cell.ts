@@ -1,3 +1,4 @@
+import { isDoubtfulAge } from './age-columns.ts'
 import { isCodeIn } from './clinical-codes.ts'
 import type { ColumnFilter } from './column-filter.ts'
 import { shiftDate, shiftDays } from './date-shift.ts'
@@ -10,6 +11,9 @@ import { ageOn, agesOf, dayNumber, dayOf, OLDEST_AGE, pooledAge, pooledYear, zip
 import type { Day } from './safe-harbor.ts'
 import { screenValue } from './screen.ts'
 import type { Needles } from './screen.ts'
+
+/** A dose such as 5/10/20, which only a steward can tell from a date. */
+const SHORT_NUMBERS = /^[\d.]{1,3}(?:[/-][\d.]{1,3}){2}(?: ?\p{L}+)?$/u
 
 /** Whose values are read, as far as the rules need to know. */
 export interface Person {
@@ -53,6 +57,8 @@ export function cellOf(value: unknown, column: ColumnMapping, at: number, person
     }
     case 'age': case 'year': case 'date': {
       const ages = column.take === 'age' ? agesOf(text) : undefined
+      const counts = context.report.columns[at]!
+      if (ages !== undefined && isDoubtfulAge(Number(text))) counts.doubtfulAges = (counts.doubtfulAges ?? 0) + 1
       if (ages !== undefined) return agedCell(ages, generalised)
       // A day that was made up would tell the shift, so what names none leaves as a year; its middle is as often moved forward as back.
       const take = column.take === 'date' && !/^\d{4}-\d\d-\d\d/.test(text) ? 'year' : column.take
@@ -100,9 +106,11 @@ function agedCell([first, last]: readonly [number, number], generalised: ReportD
   return pooledAge(first, last)
 }
 
-/** A number with at most so many digits after its point, without trailing zeros. */
-function rounded(text: string, decimals: number): string {
-  return String(Number(Number(text).toFixed(decimals)))
+/** A number with at most so many digits after its point, without trailing zeros. By default a small one keeps two significant digits. */
+function rounded(text: string, decimals: number | undefined): string {
+  const number = Number(text)
+  const isSmall = decimals === undefined && Math.abs(number) < 0.1
+  return String(Number(isSmall ? number.toPrecision(2) : number.toFixed(decimals ?? 2)))
 }
 
 function earlier(a: Day | undefined, b: Day): Day {
@@ -114,6 +122,7 @@ function screened(text: string, { path, freeText }: ColumnMapping, at: number, {
   const coded = isBesideCode(path) || filters[at]!.lists(text)
   const mayBeLongCode = freeText === 'remove' && text.length > 8 && isCodeIn('snomed', text)
   const kind = screenValue(text, coded ? new Set() : needles, coded || mayBeLongCode || isCodeMember(path.at(-1)?.name ?? ''))
+  if (kind === 'date' && SHORT_NUMBERS.test(text) && filters[at]!.lists(text)) return text
   return kind === undefined ? text : stopped(kind, at, report)
 }
 

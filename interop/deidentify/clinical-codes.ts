@@ -65,11 +65,14 @@ export function isFhirCode(
 export function suggestSystem(heading: string, texts: readonly string[]): string | undefined {
   const candidates = [normaliseSystem(heading)]
   // Record numbers can have the format of a code, but they have one length and no dot.
-  if (texts.some((text) => text.includes('.'))) candidates.push('icd-10')
-  if (texts.some((text) => text.length !== texts[0]!.length)) candidates.push('snomed')
+  const codesIn = (system: string | undefined): string[] =>
+    texts.filter((text) => isCodeIn(system, text))
+  const dotted = codesIn('icd-10').filter((code) => code.includes('.'))
+  if (dotted.length >= texts.length * 0.1) candidates.push('icd-10')
+  if (new Set(codesIn('snomed').map(({ length }) => length)).size > 1) candidates.push('snomed')
   const isRound = (text: string): boolean => text.endsWith('000')
   return candidates.find((system) => {
-    const codes = texts.filter((text) => isCodeIn(system, text))
+    const codes = codesIn(system)
     return codes.length > texts.length * 0.9 && codes.filter(isRound).length * 2 < codes.length
   })
 }

@@ -9,6 +9,7 @@
  * Sharing is known only after the last row, so `observe` must see every value before `finish` runs.
  */
 import { foldText } from '../table/text.ts'
+import { isDeclaredAge } from './age-columns.ts'
 import { isCodeIn } from './clinical-codes.ts'
 import { ANY_UNIT, type Declaration, type Range } from './declaration.ts'
 import type { ColumnMapping } from './mapping.ts'
@@ -132,6 +133,8 @@ export class ColumnFilter {
   #judge(text: string): Verdict {
     if (this.#omitted.has(foldText(text))) return 'omitted'
     if (this.#isDeclared(text)) return 'declared'
+    // An age beyond the declaration may be over 89, however many people share it.
+    if (isDeclaredAge(this.#column)) return 'outOfRange'
     const { range, system } = this.#proposal()
     if (this.#tally.isShared(text) || isInRange(range, text) || isCodeIn(system, text))
       return 'unreviewed'

@@ -50,7 +50,7 @@ export function areDates(texts: readonly string[]): boolean {
 export function areCalendarParts(headingWords: string, numbers: readonly number[]): boolean {
   const areWithin = (max: number): boolean =>
     numbers.every((number) => Number.isInteger(number) && number >= 1 && number <= max)
-  if (/month\b/.test(headingWords)) return areWithin(12) && numbers.length >= 5
+  if (/month\b|\bmon?$/.test(headingWords)) return areWithin(12) && numbers.length >= 5
   if (/\b(?:doy|yday|of year)\b/.test(headingWords)) return areWithin(366)
-  return /day\b/.test(headingWords) && areWithin(31) && numbers.length >= 20
+  return /day\b|\bdd?$/.test(headingWords) && areWithin(31) && numbers.length >= 20
 }

@@ -23,7 +23,7 @@ import { hasPersonColumn, personWord } from './person-column.ts'
 import { hasComparatorColumn, isBound, readingsAlong } from './quantity.ts'
 import { emptyReport } from './report.ts'
 import type { DeidentifyReport } from './report.ts'
-import { findResourceOwner, findRowOwner } from './row-owner.ts'
+import { findResourceOwner, findRowOwner, hasBlankOwner } from './row-owner.ts'
 import { personNumber, personOfRow } from './row-person.ts'
 import { dayOf, highestAge } from './safe-harbor.ts'
 import type { Day } from './safe-harbor.ts'
@@ -177,7 +177,7 @@ export function createDeidentifier(mapping: Mapping, { asOf, projectKey, duplica
     const owner = findRowOwner(record, line, table)
     if (duplicates === undefined) report.persons = seen.add(owner).size
     else if (!admit({ known: marks, left: marks }, { line })) return []
-    return rowOf({ resourceType: 'Row', resource: record, date: undefined, subject: undefined, reference: '', confidentiality }, undefined, [], { ...personOfRow(record, key ?? place), owner })
+    return rowOf({ resourceType: 'Row', resource: record, date: undefined, subject: undefined, reference: '', confidentiality }, undefined, [], { ...personOfRow(record, key ?? place), owner: hasBlankOwner(record) ? 'unknown' : owner })
   }
   const reviews = (): ColumnReview[] => filters.flatMap((filter) => filter?.review(context.asOf.year) ?? [])
   return { addBundle, addResources, addRow, reviews, finishRow: (row) => row.map((cell, at) => filters[at]?.finish(cell) ?? cell), report: () => report }

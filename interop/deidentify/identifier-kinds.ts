@@ -21,7 +21,7 @@ export const IDENTIFIER_KINDS = {
   biometric: 'biometric identifiers',
   photo: 'full-face photographs and comparable images',
   other: 'any other unique number, characteristic or code',
-  text: 'narratives and free text',
+  text: 'rare values, narratives and free text',
 } as const
 
 export type IdentifierKind = keyof typeof IDENTIFIER_KINDS

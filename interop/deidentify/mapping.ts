@@ -7,7 +7,7 @@ import { parsePath } from './path.ts'
 import type { PathStep } from './path.ts'
 import { dayOf, RESTRICTED_ZIP3 } from './safe-harbor.ts'
 import type { Day } from './safe-harbor.ts'
-import { checkColumnSafety } from './column-safety.ts'
+import { checkColumns } from './column-safety.ts'
 import { DECLARATION_KEYS, readDeclaration } from './declaration.ts'
 import type { Declaration } from './declaration.ts'
 import { hasPersonColumn, PERSON_COLUMN } from './person-column.ts'
@@ -40,7 +40,7 @@ export interface ColumnMapping extends Declaration {
   readonly role: ColumnRole
   readonly freeText: 'remove' | 'keep'
   /** Digits after the point that a `number` keeps: a measurement of 14 digits marks its person like a number plate. */
-  readonly decimals: number
+  readonly decimals: number | undefined
 }
 
 /** How resources become a table. */
@@ -57,7 +57,6 @@ export interface Mapping {
 
 const COLUMNS_MAX = 256
 const DECIMALS_MAX = 6
-const DECIMALS_DEFAULT = 2
 const NAME = /^[A-Za-z_][A-Za-z0-9_-]{0,63}$/
 const TYPES = [...RESOURCE_TYPES, 'Row']
 
@@ -84,7 +83,7 @@ export function readMapping(source: unknown): Mapping {
   if (twice !== undefined) throw refuse('two columns have one name', { column: twice.name, rule: 'names of columns are unique' })
   if (hasPersonColumn({ rows }) && read.some(({ name }) => name === PERSON_COLUMN)) throw refuse('a column has a name that is taken', { column: PERSON_COLUMN, rule: `of rows for each ${rows}, the column ${PERSON_COLUMN} tells which are one person's` })
   const dates = choiceOf(root['dates'] ?? 'year', DATE_MODES, 'dates')
-  for (const column of read) checkColumnSafety(column, dates)
+  checkColumns(read, dates)
   const asOf = root['asOf'] === undefined ? undefined : dayOf(typeof root['asOf'] === 'object' ? '' : String(root['asOf']))
   if (root['asOf'] !== undefined && asOf === undefined) throw refuse('asOf is not a date', { member: 'asOf', rule: 'a day such as 2026-01-31' })
   return { source: root, rows, dates, restrictedZip3: new Set(zipsOf(root['restrictedZip3'])), columns: read, ...(asOf !== undefined && { asOf }) }
@@ -100,8 +99,8 @@ function readColumn(source: unknown, at: number, rows: string): ColumnMapping {
   const needsPath = take !== 'count' && take !== 'present'
   const isEmptyHeading = rows === 'Row' && needsPath && object['path'] === ''
   if (typeof path !== 'string' || (path === '' && needsPath && !isEmptyHeading)) throw refuse('a column has no path', { member: `columns[${at}].path`, column: name, rule: 'a path to the value, or take: count or present' })
-  const decimals = object['decimals'] ?? DECIMALS_DEFAULT
-  if (typeof decimals !== 'number' || !Number.isInteger(decimals) || decimals < 0 || decimals > DECIMALS_MAX) throw refuse('the decimals of a column cannot be read', { member: `columns[${at}].decimals`, column: name, rule: `an integer from 0 to ${DECIMALS_MAX}` })
+  const decimals = object['decimals']
+  if (decimals !== undefined && (typeof decimals !== 'number' || !Number.isInteger(decimals) || decimals < 0 || decimals > DECIMALS_MAX)) throw refuse('the decimals of a column cannot be read', { member: `columns[${at}].decimals`, column: name, rule: `an integer from 0 to ${DECIMALS_MAX}` })
   const from = typeOf(object['from'] ?? rows, `columns[${at}].from`, name)
   if ((from === 'Row') !== (rows === 'Row')) throw refuse('a column is read from another kind of source than the rows', { member: `columns[${at}].from`, column: name, rule: 'a flat table has only Row, and FHIR input only resource types' })
   return {

@@ -5,8 +5,9 @@
  * withhold a proposal: no claim of Safe Harbor follows from the fact that they found nothing.
  */
 import { wordsOfName } from '../table/text.ts'
+import { HUMAN_AGE_MAX } from './age-columns.ts'
 import { areCalendarParts, areDates, isClearDate } from './date-columns.ts'
-import { ANY_UNIT, type Declaration } from './declaration.ts'
+import { ANY_UNIT, type Declaration, type Range } from './declaration.ts'
 import type { ColumnMapping } from './mapping.ts'
 import { OLDEST_AGE } from './safe-harbor.ts'
 import { countOccurrences, isShared, type TalliedValue } from './value-tally.ts'
@@ -37,11 +38,11 @@ interface Evidence {
 
 /** A column of long numbers is not left out if this many rows share one, which may be a code. */
 const CATEGORY_ROWS_MIN = 20
-const HUMAN_AGE_MAX = 122
+const DAYS_IN_CENTURY = 36_525
 /** Identifiers that many people share, so that no count can tell them from a category. */
 const SHARED_IDENTIFIER =
-  /\b(?:initials|employer|workplace|village|municipality|parish|precinct|neighbou?rhood|census ?(?:tract|block))\b|^tract$/
-/** The headings of ages that `checkColumnSafety` does not refuse. */
+  /\b(?:initials|district|[xy] (?:loc|coord)|employer|workplace|village|municipality|parish|precinct|neighbou?rhood|census ?(?:tract|block))\b|^tract$/
+/** The headings of ages that `checkColumns` does not refuse. */
 const AGE_HEADING =
   /\b(?:pat|patient|pt|dx|diag|entry|exit|death)?age(?!n)|\b(?:alter|edad|idade|leeftijd|years|yrs|old)\b|âge|età/
 const FLAG = /^(?:[01yn]|yes|no|true|false)$/i
@@ -57,14 +58,15 @@ export function findConcern(evidence: Evidence): Concern | undefined {
   if (values.every(({ text }) => FLAG.test(text))) return undefined
   if (SHARED_IDENTIFIER.test(headingWords(column)))
     return { action: 'leave-out', reason: 'its heading suggests initials, a place or an employer' }
-  if (proposed.system !== undefined) return undefined
+  if (proposed.system !== undefined) return findDates(evidence) ?? findPersonCodes(evidence)
   return (
     findDates(evidence) ??
     findHighAges(evidence) ??
     findPersonNumbers(evidence) ??
     findLongNumbers(evidence) ??
     findNames(evidence) ??
-    findPossibleAges(evidence)
+    findPossibleAges(evidence) ??
+    findAmbiguousNumbers(evidence)
   )
 }
 
@@ -101,7 +103,12 @@ function mayBeHighAges(numbers: readonly number[]): boolean {
 
 function findPersonNumbers(evidence: Evidence): Concern | undefined {
   const { column, proposed, values, isGrouped, isOneRowEach } = evidence
-  if (proposed.range !== undefined && !hasKnownUnit(evidence) && areOnePerPerson(values))
+  if (
+    proposed.range !== undefined &&
+    !hasKnownUnit(evidence) &&
+    areOnePerPerson(values) &&
+    !mayBeDurations(numbersIn(values))
+  )
     return { action: 'leave-out', reason: 'nearly every person has a different whole number' }
   const areRepeatedLabels = (isGrouped && areSerialLabels(values)) || isEvenSequence(values)
   if (column.from === 'Row' && isOneRowEach && areRepeatedLabels) {
@@ -110,6 +117,38 @@ function findPersonNumbers(evidence: Evidence): Concern | undefined {
   }
   return undefined
 }
+
+/** People share diagnoses, but each has a chart number of her own. */
+function findPersonCodes({ values }: Evidence): Concern | undefined {
+  const personal = values.filter(({ people }) => people.length === 1).map(({ text }) => text)
+  if (personal.length < Math.max(10, values.length * 0.9) || !haveOneWidth(personal))
+    return undefined
+  return { action: 'leave-out', reason: 'nearly every person has a different code of one length' }
+}
+
+/** Numbers of people are dense, sorted or of one width. Durations span orders of magnitude. */
+function mayBeDurations(numbers: readonly number[]): boolean {
+  const { min, max } = extremes(numbers)
+  const isDense = numbers.length * 2 > max - min
+  if (isDense || areAscending(numbers) || haveOneWidth(numbers.map(String))) return false
+  return max >= min * 10 && max <= DAYS_IN_CENTURY
+}
+
+function haveOneWidth(texts: readonly string[]): boolean {
+  const widths = texts.map(({ length }) => length).sort((a, b) => a - b)
+  const median = widths[Math.floor(widths.length / 2)]
+  return widths.filter((width) => width === median).length >= widths.length * 0.9
+}
+
+function areAscending(numbers: readonly number[]): boolean {
+  const rises = numbers.slice(1).filter((number, at) => number > numbers[at]!)
+  return rises.length >= (numbers.length - 1) * 0.9
+}
+
+const extremes = (numbers: readonly number[]): Range => ({
+  min: numbers.reduce((a, b) => Math.min(a, b), Infinity),
+  max: numbers.reduce((a, b) => Math.max(a, b), -Infinity),
+})
 
 /** Whether the source says that the numbers are measured, as the heading `Weight (kg)` does. */
 const hasKnownUnit = ({ proposed }: Evidence): boolean =>
@@ -157,6 +196,9 @@ function findLongNumbers(evidence: Evidence): Concern | undefined {
 
 /** In a column of names, most people have a rare value, and a common name passes for a category. */
 function findNames({ column, proposed, values, isOneRowEach }: Evidence): Concern | undefined {
+  // Grades and study arms use only a few letters.
+  if (values.filter(({ text }) => /^\p{L}\.?$/u.test(text)).length >= 15)
+    return { action: 'leave-out', reason: 'its values look like initials' }
   if (proposed.range !== undefined || !isOneRowEach || column.pick === 'all') return undefined
   const rare = values.filter((value) => !isShared(value))
   if (rare.length >= 50 && countOccurrences(rare) * 2 > countOccurrences(values)) {
@@ -173,4 +215,26 @@ function findNames({ column, proposed, values, isOneRowEach }: Evidence): Concer
 function findPossibleAges({ column, values }: Evidence): Concern | undefined {
   if (column.from !== 'Row' || !mayBeHighAges(numbersIn(values))) return undefined
   return { action: 'check', reason: 'if these numbers are ages, they need take: age' }
+}
+
+/** Measurements can have each of these distributions too, so these concerns only ask. */
+function findAmbiguousNumbers(evidence: Evidence): Concern | undefined {
+  const { column, values } = evidence
+  const numbers = numbersIn(values)
+  if (column.from !== 'Row' || numbers.length < 5) return undefined
+  const ask = (kind: string): Concern => ({
+    action: 'check',
+    reason: `if these numbers are ${kind}, delete the column`,
+  })
+  const { min, max } = extremes(numbers)
+  if (min >= 18 * 12 && max >= OLDEST_AGE * 12 && max <= HUMAN_AGE_MAX * 12)
+    return ask('ages in months, some over 89 years')
+  if (hasKnownUnit(evidence) || !numbers.every(Number.isInteger)) return undefined
+  if (min === 1 && max === 31 && numbers.length >= 25) return ask('days of the month')
+  // Durations start near zero, and dates lie years away from it.
+  if (numbers.every((days) => Math.abs(days) > 3_000 && Math.abs(days) < DAYS_IN_CENTURY))
+    return ask('dates, counted in days since 1960 or 1970')
+  if (areOnePerPerson(values) || (numbers.length >= 30 && areAscending(numbers)))
+    return ask('identifiers of people, families or places')
+  return undefined
 }

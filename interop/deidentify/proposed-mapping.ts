@@ -8,6 +8,8 @@ import type { Concern } from './proposal-concerns.ts'
 const INTRODUCTION = `# Proposed by stele deidentify. By running this mapping, you declare that its values and ranges
 # hold no name, employer, place smaller than a state, date, age over 89 or number of a person.
 # Read each column that is marked REVIEW or DECIDE. Delete a column that holds identifiers.
+# No rule finds all of these, so look for them under REVIEW too: names of places, coordinates,
+# numbers of a relative, a contact, a household or a site, and dates or ages written as plain numbers.
 # To remove a single value, move it from "values" to a list "omit".`
 
 const ADVICE: Readonly<Record<Concern['action'], string>> = {

@@ -28,7 +28,7 @@ export interface DeidentifyReport {
   /** Cells emptied because their value looked like an identifier, named the person or told an age over 89, by kind. */
   readonly screened: KindCounts
   /** Per column, in order. `comparators`: bounds such as >14 that were left empty. `matched`: resources that passed its filter. `units`: distinct units among its numbers. `freeText`: rare texts. `phrases`: written cells of several words. `doubtful`: written cells that need review. */
-  readonly columns: { readonly name: string; missing: number; screened: number; unreadable: number; comparators: number; matched: number; units: number; freeText: number; phrases: number; doubtful: number; outOfRange: number }[]
+  readonly columns: { readonly name: string; missing: number; screened: number; unreadable: number; comparators: number; matched: number; units: number; freeText: number; phrases: number; doubtful: number; outOfRange: number; doubtfulAges?: number }[]
 }
 
 export type ReportDraft = { -readonly [name in keyof DeidentifyReport]: DeidentifyReport[name] }

@@ -34,6 +34,16 @@ export function findRowOwner(
   return number === undefined ? `table ${table} line ${line}` : `id ${number}`
 }
 
+/** Whether the row leaves its person's number blank. All such rows may be about one person. */
+export function hasBlankOwner(record: Readonly<Record<string, string>>): boolean {
+  const numbers = Object.entries(record).filter(([heading, cell]) =>
+    OWNER_COLUMNS.some((fits) => fits(heading, cell.trim() || '0')),
+  )
+  const personal = numbers.filter(([heading]) => !ROW_NUMBER.test(heading))
+  const surest = personal.length > 0 ? personal : numbers
+  return surest.length > 0 && surest.every(([, cell]) => cell.trim() === '')
+}
+
 /** Identifies the person of a resource whose Patient is absent. All who are unnamed count as one. */
 export function findResourceOwner(resource: JsonObject): string {
   const [name = ''] = ['subject', 'patient'].flatMap((element) => [

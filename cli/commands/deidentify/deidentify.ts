@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { InvalidArgumentError, Option } from 'commander'
 import type { Command } from 'commander'
+import { ageWarnings } from '../../../interop/deidentify/age-columns.ts'
 import type { Mapping } from '../../../interop/deidentify/mapping.ts'
 import { methodOf, unreviewedColumns } from '../../../interop/deidentify/method.ts'
 import { quote } from '../../../interop/deidentify/proposed-mapping.ts'
@@ -91,7 +92,7 @@ async function run(sources: readonly string[], options: Options): Promise<void> 
     await writeWhole(options.definition, definitionOf(mapping, pseudonymColumn(mapping, report)))
     const { requestReview } = await import('./review.ts')
     const request = await requestReview(mapping, review, options.out)
-    warnings.push(...request.warnings)
+    warnings.push(...ageWarnings(report, mapping), ...request.warnings)
     const result = { ...report, review, proposedMapping: request.proposedMapping, warnings }
     const text = [...tables.map((table) => `${table.file}: ${formatReading(table)}\n`), formatDeidentifyReport(report, mapping), ...request.lines, ...warnings.map((warning) => textTable([[`warning: ${warning}`]]))].join('\n')
     if (options.json === true && options.out === '-') say(quote(result))

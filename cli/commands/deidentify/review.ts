@@ -27,6 +27,7 @@ export async function requestReview(
   if (reviews.length === 0) return { lines: [], warnings: [] }
   const lines = [
     '',
+    'Do not release this table yet: the columns below may still hold identifiers.',
     `to review (at least ${SHARED_PEOPLE_MIN} people share each listed value):`,
     ...reviews.flatMap((review) =>
       describeReview(review).map((line) => `  ${review.name}: ${line}`),

@@ -307,3 +307,68 @@ t.test('a proposal overwrites nothing, and a failure to save it is a warning', a
   t.strictSame([read(hers), read(path)], ['edited', 'new'])
   t.match(await saveProposal(join(root, 'absent/a.csv'), 'new'), { warning: /ENOENT/ })
 })
+
+t.test('chart numbers do not pass for clinical codes', async (t) => {
+  for (const prefix of ['K32', 'K32.']) {
+    const { second } = await runColumn([...times(40, (at) => `${prefix}${10 + at}`), 'unk.'])
+    t.strictSame(second.kept, [], prefix)
+  }
+})
+
+t.test('rows with a blank id do not make a value shared', async (t) => {
+  const { first } = await runColumn(
+    times(30, () => 'Orla'),
+    {},
+    { idHeading: 'patient_id', idAt: () => '' },
+  )
+  t.strictSame(first.kept, [])
+})
+
+t.test('durations, small numbers, listed doses and harmless headings stay', async (t) => {
+  for (const { cells, ...column } of [
+    { cells: times(40, (at) => 3 + ((at * 17) % 40) ** 2) },
+    { cells: [0.001, 0.25], take: 'number' },
+    { cells: ['5/10/20'], values: ['5/10/20'] },
+    { cells: times(10, () => 'never'), path: 'text_while_driving_30d' },
+    { cells: times(10, () => 'White'), path: 'WhiteString' },
+    { cells: ['>40'], path: 'age', values: ['>40'] },
+  ])
+    t.strictSame((await runColumn(cells, column)).second.kept, cells.map(String))
+})
+
+t.test(
+  'ages that are not in years cause a warning, and can be declared up to 89 years',
+  async (t) => {
+    for (const age of [1042, 150, -2, 0.19])
+      t.match(
+        (await runColumn([age], { path: 'age', take: 'age' })).first.printed,
+        /reads years.*1079/,
+      )
+    const months = { path: 'age', unit: 'months', range: [0, 1079] }
+    t.strictSame((await runColumn([900, ...times(20, () => 1080)], months)).first.kept, ['900'])
+    await t.rejects(runColumn([900], { ...months, range: [0, 1080] }), {
+      code: 'DEIDENTIFY_UNSAFE',
+    })
+  },
+)
+
+t.test('a refusal names every column', async (t) => {
+  const columns = ['visit_date', 'phone'].map((name) => ({ name, path: name, role: 'sensitive' }))
+  t.throws(() => readMapping({ version: 1, rows: 'Row', columns }), {
+    details: { rule: /^a date needs take: year/, 'column phone': /removed/ },
+  })
+})
+
+t.test('disguised dates, ages, initials and clusters are marked', async (t) => {
+  for (const [reason, cellAt] of Object.entries({
+    'days of the month': (at) => 1 + (at % 31),
+    'days since': (at) => 7685 + (at % 50),
+    'ages in months': (at) => 800 + (at % 50) * 7,
+    initials: (at) => String.fromCodePoint(65 + (at % 20)),
+    families: (at) => 3 * Math.floor(at / 2),
+  }))
+    t.match(
+      (await runColumn(times(200, cellAt))).first.printed,
+      new RegExp(`Do not release[^]*DECIDE.*${reason}`),
+    )
+})
