@@ -131,7 +131,7 @@ export const READ_ONLY_SCOPE: string = `patient/*.rs user/*.rs ${CONTEXT_SCOPES.
 export const hasWriteScope = (text: string): boolean =>
   resourceScopes(text).some(({ permissions }) => !permissions.every(isReading))
 
-/** What an application may write. `write/app-rules.ts` enforces its patient and queries. */
+/** What an application may write. `write/rules/app-rules.ts` enforces its patient and queries. */
 export class WriteScopes {
   readonly #scopes: readonly ResourceScope[]
 

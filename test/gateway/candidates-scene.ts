@@ -10,7 +10,7 @@ import { GatewayContext } from '../../gateway/core/context.ts'
 import { answer } from '../../gateway/fhir/interactions/interactions.ts'
 import { Lookups } from '../../gateway/fhir/write/lookups.ts'
 import { transact } from '../../gateway/fhir/write/transact.ts'
-import { writeOf } from '../../gateway/fhir/write/write.ts'
+import { parseWrite } from '../../gateway/fhir/write/parse/parse-write.ts'
 import { gatewayKeyOf } from '../../gateway/gateway.ts'
 import { createLogger } from '../../host/logger.ts'
 import { readText } from '../../host/yaml.ts'
@@ -123,10 +123,14 @@ export async function candidatesScene(t, net) {
       async createUnless(value, resource) {
         const ifNoneExist = `identifier=${SYSTEM}|${value}`
         const by = await caller()
-        const write = writeOf(by, { method: 'POST', url: 'Observation', ifNoneExist }, resource, [])
-        return (
-          (await transact(context, by, [write], { isAtomic: true })).get(write) ?? write.refusal
+        const write = parseWrite(
+          by,
+          { method: 'POST', url: 'Observation', ifNoneExist },
+          resource,
+          [],
         )
+        const [outcome] = await transact(context, by, [write], { isAtomic: true })
+        return outcome.written ?? outcome.refusal
       },
     }
   }

@@ -7,7 +7,7 @@ import { Aliases } from '../../gateway/fhir/aliases.ts'
 import { requireJson } from '../../gateway/fhir/http.ts'
 import { parseFhirJson } from '../../gateway/fhir/json.ts'
 import { Unfiled, UNFILED_LIMITS } from '../../gateway/fhir/unfiled.ts'
-import { patched } from '../../gateway/fhir/write/json-patch.ts'
+import { patched } from '../../gateway/fhir/write/parse/json-patch.ts'
 import { expireValues } from '../helpers/sweeps.ts'
 
 const TEXT = '{"a":[1.50,2],"s":"text","o":{"d":0.10}}'

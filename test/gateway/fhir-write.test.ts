@@ -5,16 +5,16 @@ import t from 'tap'
 import { Scopes } from '../../gateway/auth/scopes.ts'
 import { limitValues, parseFhirJson, VALUES_MAX } from '../../gateway/fhir/json.ts'
 import { parseBody } from '../../gateway/fhir/write/body.ts'
-import { findHomes } from '../../gateway/fhir/write/homes.ts'
+import { findCharts } from '../../gateway/fhir/write/placement/find-charts.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { linesOf, readLines } from '../../gateway/fhir/import/lines.ts'
 import { divideLines } from '../../gateway/fhir/import/parts.ts'
 import { SortedExport } from '../../institution/load/sorted-export.ts'
-import { LOAD_LIMITS, WriteLoad } from '../../gateway/fhir/write/load.ts'
+import { LOAD_LIMITS, WriteLoad } from '../../gateway/fhir/write/http/load.ts'
 import { withLocks } from '../../gateway/core/locks.ts'
-import { rewrite } from '../../gateway/fhir/write/rewrite.ts'
-import { Siblings } from '../../gateway/fhir/write/siblings.ts'
-import { writeOf } from '../../gateway/fhir/write/write.ts'
+import { rewrite } from '../../gateway/fhir/write/check/rewrite.ts'
+import { BundleReferences } from '../../gateway/fhir/write/bundle-references.ts'
+import { parseWrite } from '../../gateway/fhir/write/parse/parse-write.ts'
 import { LabelGraph } from '../../custodian-api/labels/graph.ts'
 import { RecordNames } from '../../institution/charts/record-names.ts'
 import { fromHex } from '../../primitives/bytes.ts'
@@ -22,13 +22,20 @@ import { KeyedLock } from '../../storage/keyed-lock.ts'
 
 const caller = { scopes: new Scopes('system/*.cruds') }
 const put = (resourceType, id, more = {}) =>
-  writeOf(
+  parseWrite(
     caller,
     { method: 'PUT', url: `${resourceType}/${id}` },
     { resourceType, id, ...more },
     [],
-  )
+  ).write
 const to = (reference) => ({ reference })
+const chartFinderParts = (writes) => ({
+  bundle: BundleReferences.index(writes, 'http://127.0.0.1/fhir'),
+  refusals: new Map(),
+  unfiledPlaces: new Map(),
+  moveAfterMerge: async (placed) => placed,
+  mayStandAlone: () => false,
+})
 
 t.test('each part of a large import has the Patient and all that its lines cite', async (t) => {
   const isDivided = (cited) => {
@@ -129,15 +136,17 @@ t.test('each write finds its chart, or is refused', async (t) => {
     put('Observation', 'stranger', { subject: to('Patient/c') }),
     put('Medication', 'alone'),
   ]
-  const homed = await findHomes(writes, {
-    siblings: new Siblings(writes, 'http://127.0.0.1/fhir'),
+  const { placed, refusals } = await findCharts(writes, {
+    ...chartFinderParts(writes),
     lookups: { patient: async (id) => ({ b: 'B' })[id], chartOf() {}, checkIdentifier() {} },
     accounts: new Map([[writes[0], 'A']]),
     institutionChart: 'D',
     isUnlabelled: () => true,
   })
   t.same(
-    homed.map(({ write, homes }) => write.refusal?.status ?? [...homes].join('')),
+    placed.map(
+      ({ write, chartAccounts }) => refusals.get(write)?.status ?? [...chartAccounts].join(''),
+    ),
     ['A', 'A', 'B', 'AB', 'AB', 'B', 'D', 'A', 422, 422, 422],
   )
 })
@@ -147,13 +156,13 @@ t.test("another server's URL names an import's Patient only by a UUID", async (t
   for (const [id, outcome] of Object.entries(expected)) {
     const patient = put('Patient', id)
     const result = put('Observation', 'o', { subject: to(`https://other.example/Patient/${id}`) })
-    result.inExport = { patient }
-    const [, { homes }] = await findHomes([patient, result], {
-      siblings: new Siblings([patient, result], 'http://127.0.0.1/fhir'),
+    result.inExport = { patientIndex: 0 }
+    const { placed, refusals } = await findCharts([patient, result], {
+      ...chartFinderParts([patient, result]),
       lookups: { checkIdentifier() {} },
       accounts: new Map([[patient, 'A']]),
     })
-    t.equal(result.refusal?.status ?? [...homes].join(), outcome)
+    t.equal(refusals.get(result)?.status ?? [...placed[1].chartAccounts].join(), outcome)
   }
 })
 

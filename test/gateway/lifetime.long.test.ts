@@ -12,10 +12,10 @@ import { profileOf } from '../../gateway/auth/tokens.ts'
 import { Scopes } from '../../gateway/auth/scopes.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
-import { TURN_LIMITS, ChartTurns } from '../../gateway/fhir/write/turns.ts'
+import { QUEUE_LIMITS, ChartWriteQueue } from '../../gateway/fhir/write/store/chart-write-queue.ts'
 import { chartLock } from '../../gateway/core/locks.ts'
 import { transact } from '../../gateway/fhir/write/transact.ts'
-import { writeOf } from '../../gateway/fhir/write/write.ts'
+import { parseWrite } from '../../gateway/fhir/write/parse/parse-write.ts'
 import { currentStanding } from '../../gateway/core/confirmed-rows.ts'
 import { createListener } from '../../gateway/core/listener.ts'
 import { OwnNode } from '../../gateway/core/own-node.ts'
@@ -144,8 +144,9 @@ async function writeHere(resource, { who = 'Ward', ifMatch } = {}) {
     resource.id === undefined
       ? { method: 'POST', url: 'Observation' }
       : { method: 'PUT', url: `Observation/${resource.id}`, ifMatch }
-  const write = writeOf(caller, request, resource, [])
-  return (await transact(context, caller, [write], { isAtomic: true })).get(write) ?? write.refusal
+  const write = parseWrite(caller, request, resource, [])
+  const [outcome] = await transact(context, caller, [write], { isAtomic: true })
+  return outcome.written ?? outcome.refusal
 }
 
 /** The least of several writes, since one may meet a backup or another gateway's rows. */
@@ -217,7 +218,11 @@ await t.test('an input beyond the size of one import is stored in several', LONG
 
 /** Holds the chart's lock until all writes wait for it. */
 async function together(t, { id }, start) {
-  const joins = t.capture(context.service(ChartTurns), 'take', ChartTurns.prototype.take)
+  const joins = t.capture(
+    context.service(ChartWriteQueue),
+    'submit',
+    ChartWriteQueue.prototype.submit,
+  )
   const writes = await context.locks.run(chartLock(id), async () => {
     const started = start().map((write) => write.catch((error) => error))
     await eventually(async () => joins.calls.length === started.length, Boolean)
@@ -248,7 +253,7 @@ await t.test('writes that wait share a pack, and each keeps its own outcome', LO
   }
 
   const flood = await together(t, patient, () =>
-    range(TURN_LIMITS.waiting + 1).map(() => writeHere(observation(patient))),
+    range(QUEUE_LIMITS.waiting + 1).map(() => writeHere(observation(patient))),
   )
   t.same(
     flood
@@ -428,7 +433,7 @@ await t.test('an erased record stays out if its tombstone comes late', LONG, asy
     ([tagKey, accounts]) => tagKey === undefined && accounts.length === 0,
   )
 
-  const joins = t.capture(own.service(ChartTurns), 'take', ChartTurns.prototype.take)
+  const joins = t.capture(own.service(ChartWriteQueue), 'submit', ChartWriteQueue.prototype.submit)
   const [posted] = await own.locks.run(chartLock(waiting.id), async () => {
     const started = Promise.resolve(post(observation(waiting, erased)))
     await eventually(async () => joins.calls.length, Boolean)

@@ -6,9 +6,9 @@ import { MASKED } from '../../client/charts/record-names.ts'
 import { markIfUnchecked, unconfirmedWriter } from '../../clinical/order-marks.ts'
 import { bundleEntries, ipsOf } from '../../clinical/summary/ips.ts'
 import { summarize } from '../../clinical/summary/summarize.ts'
-import { checkContent } from '../../gateway/fhir/write/app-content.ts'
-import { rulesFor } from '../../gateway/fhir/write/app-rules.ts'
-import { attributeToWriter, withoutAttribution } from '../../gateway/fhir/write/orders.ts'
+import { checkContent } from '../../gateway/fhir/write/rules/app-content.ts'
+import { rulesFor } from '../../gateway/fhir/write/rules/write-rules.ts'
+import { attributeToWriter, withoutAttribution } from '../../gateway/fhir/write/rules/orders.ts'
 import { computeFingerprints } from '../../institution/tombstones/fingerprints.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { ROLES } from '../../primitives/calls/attributes.ts'
@@ -202,10 +202,12 @@ t.test('no person can write a placeholder, but she can send back a masked name',
   const client = { signer: () => ({ id: new Uint8Array(32) }) }
   const caller = { client, grant: { profile: { kind: 'clinician', ...nurse } } }
   for (const isRelay of [false, true]) {
-    const writes = [forged, masked].map((resource) => ({ resource, type: resource.resourceType }))
-    await rulesFor({ context: { config: {} }, caller, isRelay }).admit(writes)
+    const writes = [forged, masked].map((resource) => ({
+      write: { resource, type: resource.resourceType },
+    }))
+    const admitted = await rulesFor({ context: { config: {} }, caller, isRelay }).admit(writes)
     t.same(
-      writes.map(({ refusal }) => refusal?.status),
+      admitted.map(({ refusal }) => refusal?.status),
       [403, undefined],
     )
   }

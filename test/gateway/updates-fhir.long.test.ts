@@ -6,7 +6,7 @@ import { Scopes } from '../../gateway/auth/scopes.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
 import { transact } from '../../gateway/fhir/write/transact.ts'
-import { writeOf } from '../../gateway/fhir/write/write.ts'
+import { parseWrite } from '../../gateway/fhir/write/parse/parse-write.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import { at, order, oru, result } from '../helpers/feed-messages.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
@@ -142,17 +142,22 @@ t.test('an overtaken transaction is stored whole or not at all', long(), async (
     let done
     rival = () => (done ??= put(observation(patient, value + 2, { id })))
     const writes = [
-      writeOf(
+      parseWrite(
         caller,
         { method: 'PUT', url: `Observation/${id}`, ifMatch },
         observation(patient, value, { id, status }),
         [],
       ),
-      writeOf(caller, { method: 'POST', url: 'Observation' }, observation(second, value + 1), []),
+      parseWrite(
+        caller,
+        { method: 'POST', url: 'Observation' },
+        observation(second, value + 1),
+        [],
+      ),
     ]
-    const written = await transact(context, caller, writes, { isAtomic: true })
+    const outcomes = await transact(context, caller, writes, { isAtomic: true })
     return [
-      ...writes.map((each) => (written.get(each) ?? each.refusal)?.status),
+      ...outcomes.map((each) => (each.written ?? each.refusal)?.status),
       ...(await patient.results()),
     ]
   }

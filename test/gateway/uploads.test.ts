@@ -6,7 +6,7 @@ import t from 'tap'
 import { refusalOf } from '../../gateway/core/refusal.ts'
 import { sendRefusal } from '../../gateway/fhir/http.ts'
 import { HEAP_BYTES, heapBytesOf, VALUES_MAX } from '../../gateway/fhir/json.ts'
-import { keepOpen, LOAD_LIMITS, WriteLoad } from '../../gateway/fhir/write/load.ts'
+import { keepOpen, LOAD_LIMITS, WriteLoad } from '../../gateway/fhir/write/http/load.ts'
 import { eventually } from '../helpers/dev.ts'
 
 const MIB = 2 ** 20

@@ -5,13 +5,16 @@ import { isPatientReported, PATIENT_TAGS } from '../../clinical/origin.ts'
 import { DOCUMENT_LIMITS, REPORT_LIMITS } from '../../client/portal/writing-terms.ts'
 import { summarize } from '../../clinical/summary/summarize.ts'
 import { findFact } from '../../add-ons/record-proofs/custodian/find-fact.ts'
-import { attributeToWriter } from '../../gateway/fhir/write/orders.ts'
+import { attributeToWriter } from '../../gateway/fhir/write/rules/orders.ts'
 import { VisitRecords } from '../../institution/updates/visit-records.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
 import { forbidden } from '../../gateway/core/refusal.ts'
 import { servedOf } from '../../gateway/fhir/read/served.ts'
-import { ApplicationLimits, checkPatientsResource } from '../../gateway/fhir/write/app-limits.ts'
-import { mark } from '../../gateway/fhir/write/app-marks.ts'
+import {
+  ApplicationLimits,
+  checkPatientsResource,
+} from '../../gateway/fhir/write/rules/app-limits.ts'
+import { withMarks } from '../../gateway/fhir/write/rules/app-marks.ts'
 import { planDocument } from '../../gateway/portal/documents/document-chart.ts'
 import {
   detectContentType,
@@ -234,8 +237,7 @@ t.test("a patient's reading is in no summary and no record proof", async (t) => 
     valueQuantity: { value, code: '%' },
   })
   const laboratory = reading(9, 10)
-  const hers = reading(5, 20)
-  mark(hers, { client: 'diary', isPatient: true }, SCAN.patient)
+  const hers = withMarks(reading(5, 20), { client: 'diary', isPatient: true }, SCAN.patient)
   const topic = { kind: 'result', value: { code: '4548-4', unit: '%', days: 90 } }
   const told = (...all) => [
     findFact(all, topic, NOW_MS / DAY_MS),
@@ -254,7 +256,7 @@ t.test("no reference by identifier leads to an application's record", async (t) 
     servedOf({ subject: id, record: id, descriptor: {}, bytes: Buffer.from(JSON.stringify(json)) })
       .target
   t.same(targetOf().identifier, json.identifier)
-  mark(json, { client: 'diary', isPatient: true }, SCAN.patient)
+  Object.assign(json, withMarks(json, { client: 'diary', isPatient: true }, SCAN.patient))
   t.equal(targetOf().identifier, undefined)
 })
 
@@ -268,8 +270,7 @@ t.test("a moved visit takes no patient's record, and none through an application
       encounter: { reference: 'Encounter/visit' },
       derivedFrom: [{ reference: 'Observation/lab' }],
     }
-    mark(resource, { client: 'diary', isPatient }, SCAN.patient)
-    return resource
+    return withMarks(resource, { client: 'diary', isPatient }, SCAN.patient)
   }
   const all = [
     { resourceType: 'Encounter', id: 'visit', identifier: [number] },

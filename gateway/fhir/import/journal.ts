@@ -16,12 +16,14 @@ import type { GatewayContext } from '../../core/context.ts'
 import { Refusal } from '../../core/refusal.ts'
 import { isLedgerId } from '../ids.ts'
 import { Lookups } from '../write/lookups.ts'
-import { identityOf } from '../write/patients.ts'
-import type { Written } from '../write/results.ts'
-import { refusing, type Write } from '../write/write.ts'
+import { checkEach } from '../write/outcome.ts'
+import { extractIdentity } from '../write/patients/find-patient.ts'
+import type { WriteOutcome } from '../write/transact.ts'
+import type { ParsedWrite } from '../write/write.ts'
 import { ImportJobs, interrupted, type ImportJob } from './jobs.ts'
 import type { ImportControl } from './run.ts'
 
+/** Reads a job's journal, and returns the function that stores each batch once across restarts. */
 export async function openJournal(
   context: GatewayContext,
   caller: Caller,
@@ -62,14 +64,14 @@ export async function openJournal(
     await entries.put(key, entry)
     const patients = new Set<string>()
     let enrolled: number | undefined
-    const result = await store(async (writes, transact) => {
-      const named = await screenPatients(context, caller, writes, job.receivedMs)
-      const written = await transact()
-      for (const each of [...named, ...writes.flatMap(({ homes = [] }) => [...homes])])
-        patients.add(each)
-      if (earlier === undefined) return written
-      enrolled = await countEnrolled(context, [...written.keys()], begun.height)
-      return new Map([...written].map(([write, each]) => [write, changedSince(each, begun.timeMs)]))
+    const result = await store(async (writes, storeWrites) => {
+      const screened = await screenPatients(context, caller, writes, job.receivedMs)
+      const outcomes = (await storeWrites(screened.writes)).slice(0, writes.length)
+      const charts = outcomes.flatMap(({ chartAccounts }) => [...chartAccounts])
+      for (const account of [...screened.accounts, ...charts]) patients.add(account)
+      if (earlier === undefined) return outcomes
+      enrolled = await countEnrolled(context, outcomes, begun.height)
+      return outcomes.map((outcome) => creditEarlierRun(outcome, begun.timeMs))
     })
     patients.delete(toHex(client.signer().id))
     const end = {
@@ -81,73 +83,86 @@ export async function openJournal(
   }
 }
 
-/** For an import that its caller waits for, and that therefore never resumes. */
+/**
+ * Stores batches without a journal, for an import that its caller waits for and that never resumes.
+ */
 export function withoutJournal(
   context: GatewayContext,
   caller: Caller,
   receivedMs: number,
 ): ImportControl['once'] {
   return (_batch, store) =>
-    store(async (writes, transact) => {
-      await retry(context.institution.client, () =>
+    store(async (writes, storeWrites) => {
+      const screened = await retry(context.institution.client, () =>
         screenPatients(context, caller, writes, receivedMs),
       )
-      return transact()
+      return storeWrites(screened.writes)
     })
 }
 
 /**
  * Refuses each Patient who was erased after the body arrived, and with her the lines that cite her.
  * Her tombstone alone would take a line without a date for new care, and enrol her again.
- * Returns the accounts of the Patients, because a refused line has no home but may be quoted.
+ * Also returns the Patients' accounts, because a refused line has no chart but may be quoted.
  */
 async function screenPatients(
   context: GatewayContext,
   caller: Caller,
-  writes: readonly Write[],
+  sent: readonly ParsedWrite[],
   receivedMs: number,
-): Promise<string[]> {
+): Promise<{ readonly writes: ParsedWrite[]; readonly accounts: string[] }> {
   const { client, door: custodian } = context.institution
   const lookups = new Lookups(context, caller)
   const accounts: Uint8Array[] = []
-  for (const write of writes.filter(({ type }) => type === 'Patient'))
-    await refusing([write], async () => {
-      const identity = await identityOf(lookups, write)
-      const former = await custodian.tombstones({ kind: 'person', value: splitNotes(identity) })
-      // Her account's id may be all that names her. The answer covers every account but the first.
-      const byId = isLedgerId(write.id ?? '')
-        ? await custodian.tombstones({
-            kind: 'accounts',
-            value: [client.signer().id, fromHex(write.id!)],
-          })
-        : []
-      const erased = [...former, ...byId].filter(({ erasedMs }) => erasedMs >= receivedMs)
-      const live = await custodian.findAccounts(identity)
-      accounts.push(...erased.map(({ account }) => account), ...live)
-      if (erased.length === 0) return
-      // The erasure of a duplicate does not close a chart that she had before it.
-      const logs = await Promise.all(live.map((account) => followChartLog(client, account)))
-      const sinceMs = Math.min(...logs.map(({ rows }) => Number(rows[0]?.timeMs ?? Infinity)))
-      if (erased.some((each) => sinceMs > each.erasedMs || byId.includes(each)))
-        throw new Refusal(410, 'GATEWAY_RECORD_CLOSED', 'this patient was erased during the import')
-    })
-  return accounts.map(toHex)
+  const patients = sent.map(({ write }) => write).filter(({ type }) => type === 'Patient')
+  const { refusals } = await checkEach(patients, async (write) => {
+    const identity = await extractIdentity(lookups, write)
+    const former = await custodian.tombstones({ kind: 'person', value: splitNotes(identity) })
+    // Her account's id may be all that names her. The answer covers every account but the first.
+    const byId = isLedgerId(write.id ?? '')
+      ? await custodian.tombstones({
+          kind: 'accounts',
+          value: [client.signer().id, fromHex(write.id!)],
+        })
+      : []
+    const erased = [...former, ...byId].filter(({ erasedMs }) => erasedMs >= receivedMs)
+    const live = await custodian.findAccounts(identity)
+    accounts.push(...erased.map(({ account }) => account), ...live)
+    if (erased.length === 0) return
+    // The erasure of a duplicate does not close a chart that she had before it.
+    const logs = await Promise.all(live.map((account) => followChartLog(client, account)))
+    const sinceMs = Math.min(...logs.map(({ rows }) => Number(rows[0]?.timeMs ?? Infinity)))
+    if (erased.some((each) => sinceMs > each.erasedMs || byId.includes(each)))
+      throw new Refusal(410, 'GATEWAY_RECORD_CLOSED', 'this patient was erased during the import')
+  })
+  const writes = sent.map(({ write, refusal }) => ({
+    write,
+    refusal: refusal ?? refusals.get(write),
+  }))
+  return { writes, accounts: accounts.map(toHex) }
 }
 
 /** How many accounts of the stored Patients are newer than the block. */
 async function countEnrolled(
   { institution: { client } }: GatewayContext,
-  writes: readonly Write[],
+  outcomes: readonly WriteOutcome[],
   height: number,
 ): Promise<number> {
-  const patients = writes.filter(({ type }) => type === 'Patient')
+  const patients = outcomes.filter(
+    ({ kind, write }) => kind === 'stored' && write.type === 'Patient',
+  )
   let count = 0
-  for (const account of new Set(patients.flatMap(({ homes = [] }) => [...homes])))
+  for (const account of new Set(patients.flatMap(({ chartAccounts }) => [...chartAccounts])))
     if ((await client.callSigned('identity_account', { account })).enrolledAt > height) count++
   return count
 }
 
-function changedSince(written: Written, timeMs: number): Written {
-  if (written.isChanged || !(Date.parse(written.lastUpdated ?? '') >= timeMs)) return written
-  return { ...written, isChanged: true, status: written.version === 1 ? 201 : 200 }
+/** Reports an unchanged record as changed if it was stored after the batch first began. */
+function creditEarlierRun(outcome: WriteOutcome, begunMs: number): WriteOutcome {
+  if (outcome.kind !== 'stored') return outcome
+  const { written } = outcome
+  const isStoredSince = Date.parse(written.lastUpdated ?? '') >= begunMs
+  if (written.isChanged || !isStoredSince) return outcome
+  const status = written.version === 1 ? 201 : 200
+  return { ...outcome, written: { ...written, isChanged: true, status } }
 }

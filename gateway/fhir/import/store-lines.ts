@@ -7,10 +7,11 @@ import type { GatewayContext } from '../../core/context.ts'
 import type { Refusal } from '../../core/refusal.ts'
 import { outcomeOfRefusal, type OutcomeIssue } from '../http.ts'
 import { isFhirId } from '../ids.ts'
-import { importedWrite, uuidFrom, type Imported } from '../write/imported.ts'
-import type { Written } from '../write/results.ts'
-import { transact } from '../write/transact.ts'
-import { writeOf, type Write } from '../write/write.ts'
+import { importedWrite, uuidFrom, type Imported } from '../write/parse/imported.ts'
+import { parseWrite } from '../write/parse/parse-write.ts'
+import { describeEffect } from '../write/responses.ts'
+import { requireWritten, transact, type WriteOutcome } from '../write/transact.ts'
+import type { ParsedWrite } from '../write/write.ts'
 import type { JudgedLine } from './judge-lines.ts'
 
 export type LineResult =
@@ -21,49 +22,59 @@ export type LineResult =
       readonly warnings: readonly string[]
     }
 
-type Results = Promise<ReadonlyMap<Write, Written>>
-/** Lets a job refuse writes before `store`, and correct their results after it. */
-export type Around = (writes: readonly Write[], store: () => Results) => Results
+type StoreWrites = (writes: readonly ParsedWrite[]) => Promise<WriteOutcome[]>
+/** Wraps `store`, so that a job can refuse writes before it, and correct their outcomes after it. */
+export type Around = (writes: readonly ParsedWrite[], store: StoreWrites) => Promise<WriteOutcome[]>
 
 export const refusedLine = (refusal: Refusal): LineResult => ({
   outcome: 'refused',
   issue: (outcomeOfRefusal(refusal) as { issue: OutcomeIssue[] }).issue[0]!,
 })
 
-/** `onEnrolled` gets the number of new accounts also if it throws, since a repetition finds them. */
+/**
+ * Stores the lines as one batch, and returns their results in order. `onEnrolled` gets the number
+ * of new accounts even after a failure, since a repetition would find them and not count them.
+ */
 export async function storeLines(
   context: GatewayContext,
   caller: Caller,
   lines: readonly (JudgedLine & { readonly bytes: Uint8Array })[],
   onEnrolled: (count: number) => void,
-  around: Around = (_writes, store) => store(),
+  around: Around = (writes, store) => store(writes),
 ): Promise<LineResult[]> {
   const imported: Imported[] = []
-  for (const { bytes } of lines) imported.push(await writeOfLine(caller, bytes))
-  const writes = imported.map(({ write }) => write)
+  for (const { bytes } of lines) imported.push(await parseLine(caller, bytes))
   const patientAt = lines.findIndex(({ kind }) => kind === 'patient')
-  lines.forEach(({ floor, hasItsFiles, hasStayCopy, owner }, at) => {
-    const patient = owner === lines[patientAt]?.owner ? writes[patientAt] : undefined
-    writes[at]!.inExport = { floor, hasItsFiles, hasStayCopy, patient }
+  const writes = imported.map(({ write, refusal }, at) => {
+    const { floor, hasItsFiles, hasStayCopy, owner } = lines[at]!
+    const patientIndex = patientAt >= 0 && owner === lines[patientAt]!.owner ? patientAt : undefined
+    const inExport = { floor, hasItsFiles, hasStayCopy, patientIndex }
+    return { write: { ...write, inExport }, refusal }
   })
-  const store = () => transact(context, caller, writes, { isAtomic: false, isImport: true })
-  const written = await around(writes, store).finally(() =>
-    onEnrolled(writes.filter(({ enrolled }) => enrolled?.isNew).length),
-  )
-  return imported.map(({ write, fault }) => {
-    if (write.refusal !== undefined) return refusedLine(write.refusal)
-    const { status, isChanged, warnings } = written.get(write)!
-    const outcome = status === 201 ? 'created' : isChanged ? 'updated' : 'unchanged'
-    return { outcome, fault, warnings }
+  let enrolled = 0
+  const options = {
+    isAtomic: false,
+    isImport: true,
+    onEnrolled() {
+      enrolled++
+    },
+  }
+  const store: StoreWrites = (screened) => transact(context, caller, screened, options)
+  const outcomes = await around(writes, store).finally(() => onEnrolled(enrolled))
+  return imported.map(({ fault }, at) => {
+    const outcome = outcomes[at]!
+    if (outcome.kind === 'refused') return refusedLine(outcome.refusal)
+    const written = requireWritten(outcome)
+    return { outcome: describeEffect(written), fault, warnings: written.warnings }
   })
 }
 
-async function writeOfLine(caller: Caller, bytes: Uint8Array): Promise<Imported> {
+async function parseLine(caller: Caller, bytes: Uint8Array): Promise<Imported> {
   return importedWrite(bytes, await loadValidator(), (type, resource) => {
     const id = asText(resource['id']) ?? ''
     const request = isFhirId(id)
       ? { method: 'PUT', url: `${type}/${id}` }
       : { method: 'POST', url: type, fullUrl: `urn:uuid:${uuidFrom(bytes)}` }
-    return writeOf(caller, request, resource, [])
+    return parseWrite(caller, request, resource, [])
   })
 }

@@ -3,22 +3,25 @@ import type { FastifyRequest } from 'fastify'
 import { Refusal } from '../../core/refusal.ts'
 import { limitValues, parseFhirJson, type FhirJson } from '../json.ts'
 
-/** `json` keeps the text of decimals, and is stored. `plain` has numbers, for the validator. */
-export function parseBody(bytes: Uint8Array | undefined): {
+/** The two forms of a body. */
+export interface ParsedBody {
+  /** It keeps the text of decimals, and is what gets stored. */
   readonly json: FhirJson
+  /** It has ordinary numbers, for the validator. */
   readonly plain: FhirJson
-} {
+}
+
+export function parseBody(bytes: Uint8Array | undefined): ParsedBody {
   limitValues(bytes)
   const json = parseFhirJson(bytes)
   return { json, plain: JSON.parse(new TextDecoder().decode(bytes)) as FhirJson }
 }
 
-/** Any body but a Binary resource is the content of one (R4 §2.35.3.1). */
-export function parseUpload({
-  headers,
-  params,
-  body,
-}: FastifyRequest): ReturnType<typeof parseBody> {
+/**
+ * Parses the body of a write to /Binary. Any body but a Binary resource is the content of one (R4
+ * §2.35.3.1).
+ */
+export function parseUpload({ headers, params, body }: FastifyRequest): ParsedBody {
   const bytes = (body ?? Buffer.alloc(0)) as Buffer
   const { 'content-type': contentType = 'application/octet-stream' } = headers
   const reference = headers['x-security-context']
@@ -31,7 +34,7 @@ export function parseUpload({
       return { json: { ...context, ...json }, plain: { ...context, ...plain } }
   }
   const { id } = params as { id?: string }
-  const data = bytes.length > 0 && { data: bytes.toString('base64') }
-  const json = { resourceType: 'Binary', ...(id && { id }), contentType, ...context, ...data }
+  const json: FhirJson = { resourceType: 'Binary', ...(id && { id }), contentType, ...context }
+  if (bytes.length > 0) json['data'] = bytes.toString('base64')
   return { json, plain: json }
 }

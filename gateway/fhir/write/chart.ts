@@ -47,7 +47,10 @@ export class OpenChart {
     this.stored = stored
   }
 
-  /** Refuses an account whose chart this institution does not keep. */
+  /**
+   * Reads a chart and its tag key. Refuses an account whose chart this institution does not keep,
+   * or that is being erased. `knownKey` and `early` save calls that the request has made already.
+   */
   static async open(
     institution: Institution,
     account: string,
@@ -70,7 +73,7 @@ export class OpenChart {
     if ((await read?.tombstones)?.length === 0) noteNoErasedCharts(institution, subject)
     const [stored] = await Promise.all([
       readStoredChart(institution, subject, log),
-      // The check will need it.
+      // Fetch the patient's limits on collection meanwhile, since the check will need them.
       isInstitutionChart ? undefined : collectionRule(institution, subject),
     ]).catch(async (error: unknown) => {
       if (errorCode(error) !== 'RPC_NOT_FOUND') throw error
@@ -90,7 +93,10 @@ export class OpenChart {
     return new OpenChart(institution, new StoredChart(institution, log, []), tagKey)
   }
 
-  /** The place of a name such as `Condition/7`. It is keyed, so it differs for each patient. */
+  /**
+   * Derives the record for a name such as `Condition/7`. Its id is keyed, and differs for each
+   * patient.
+   */
   placeOf(name: string): ChartRecord {
     return this.stored.byId(idInChart(this.scope.subject, entryKeyOf(this.scope, name)))
   }
@@ -122,7 +128,7 @@ export class OpenChart {
   }
 
   /** `meta.lastUpdated` of the newest version, if it has one. */
-  async changedMsOf({ packed }: ChartRecord): Promise<number | undefined> {
+  async readChangedMs({ packed }: ChartRecord): Promise<number | undefined> {
     const entry = packed.at(-1)
     const note = entry && (await this.stored.noteOf(entry))
     const changedMs = (note && decodeNote(note)?.changedMs) ?? undefined
@@ -130,7 +136,7 @@ export class OpenChart {
   }
 }
 
-/** The charts of one turn, each read once. Open a chart to write under its lock. */
+/** The charts of one check, each read once. Hold a chart's lock before opening it for a write. */
 export class OpenCharts {
   readonly #institution: Institution
   readonly #early: EarlyLogs | undefined

@@ -31,150 +31,172 @@ import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { SOURCE } from '../ids.ts'
 import { OpenChart } from './chart.ts'
-import { Journal, type ChartChange } from './journal.ts'
-import { rebase, type Checked } from './overtaken.ts'
+import { Journal, type ChartChange } from './store/journal.ts'
+import { rebase, type CheckedResource } from './store/overtaken.ts'
 import { chartLock } from '../../core/locks.ts'
 
 const CHARTS_AT_ONCE = 4
 
+/** What one request stores in one chart. */
 export interface Change {
   readonly chart: OpenChart
   readonly resources: readonly PlannedResource[]
-  /** Those that become new versions. */
-  readonly changed: readonly Checked[]
+  /** The resources that become new versions. */
+  readonly changed: readonly CheckedResource[]
+  /** The change may need several imports. */
   readonly mayBeSplit: boolean
-  /** Whether it may go on top of a version that was stored after the check. */
-  mayFollow(resource: Checked): boolean
-  onReplaced(resource: Checked): void
+  /** Whether a resource may go on top of a version that was stored after the check. */
+  mayFollow(resource: CheckedResource): boolean
 }
 
 /** The new version of each record, by its id in hex. */
-export type Versions = Map<string, number>
+export type Versions = ReadonlyMap<string, number>
 
+export interface CommitResult {
+  readonly versions: Versions
+  /** The resources that were left out, because another program's write has replaced them. */
+  readonly replaced: ReadonlySet<CheckedResource>
+}
+
+/** Names the writer, as each stored version records it. */
 export function authorshipOf({ details, client, grant: { author } }: Caller): Authorship {
   if (author === undefined) return { writer: details.who, writerAccount: toHex(client.signer().id) }
   const person = author.isPatient ? 'The patient' : details.who
   return { writer: `${person} (${details.device})`, writerAccount: author.account }
 }
 
-interface CommitParts {
-  readonly by: Authorship
-  /** Takes what is stored. */
-  readonly versions: Versions
-  /** Called with a chart's lock as soon as that chart is done. */
-  readonly release: (key: string) => void
-}
+/** Stores changes, and keeps track of what is stored. After a failure, `commit` may be called again. */
+export class Committer {
+  readonly #context: GatewayContext
+  readonly #versions = new Map<string, number>()
+  readonly #replaced = new Set<CheckedResource>()
 
-/** The caller holds the lock of each chart. Throws `Overtaken` only if it has stored nothing. */
-export async function commit(
-  context: GatewayContext,
-  changes: readonly Change[],
-  { by, versions, release }: CommitParts,
-): Promise<void> {
-  const byChart = [...Map.groupBy(changes, ({ chart }) => chart)].map(([chart, parts]) => ({
-    chart,
-    parts,
-    resources: parts.flatMap((each) => each.resources),
-    changed: parts.flatMap((each) => each.changed),
-  }))
-  const storeAll = (): Promise<void> =>
-    forEachBounded(byChart, CHARTS_AT_ONCE, async ({ chart, parts, resources, changed }) => {
-      // A repeated request also finishes what follows a patient's packs, such as relabelling.
-      if (changed.length > 0 || (resources.length > 0 && !chart.isInstitutionChart))
-        await store(context, chart, { resources }, versions).catch(async (error: unknown) => {
-          if (!(error instanceof Overtaken) || (changed.length > 0 && !hasSteps)) throw error
-          for (const part of parts) {
-            const change = { account: chart.account, resources: part.resources }
-            const stored = await complete(context, change, part.mayFollow, versions)
-            const kept = new Set(stored.map(({ name }) => name))
-            for (const each of part.changed) if (!kept.has(each.name)) part.onReplaced(each)
-            const names = new Set(part.changed.map(({ name }) => name))
-            await addUnreported(
-              { ...part, changed: stored.filter(({ name }) => names.has(name)) },
-              versions,
-            )
-          }
-        })
-      for (const each of parts) await addUnreported(each, versions)
-      release(chartLock(chart.account))
+  constructor(context: GatewayContext) {
+    this.#context = context
+  }
+
+  /**
+   * Stores the changes, and calls `release` with each chart's lock as soon as that chart is done.
+   * Throws `Overtaken` only if it has stored nothing.
+   */
+  async commit(
+    changes: readonly Change[],
+    by: Authorship,
+    release: (lock: string) => void,
+  ): Promise<CommitResult> {
+    const byChart = [...Map.groupBy(changes, ({ chart }) => chart)].map(([chart, parts]) => ({
+      chart,
+      parts,
+      resources: parts.flatMap((each) => each.resources),
+      changed: parts.flatMap((each) => each.changed),
+    }))
+    const changing = byChart
+      .filter(({ changed }) => changed.length > 0)
+      .map(({ chart, changed }) => ({ account: chart.account, resources: changed, by }))
+    const hasSteps = changing.length > 1 || changes.some(({ mayBeSplit }) => mayBeSplit)
+    const storeAll = (): Promise<void> =>
+      forEachBounded(byChart, CHARTS_AT_ONCE, async ({ chart, parts, resources, changed }) => {
+        // A repeated request also finishes what follows a patient's packs, such as relabelling.
+        if (changed.length > 0 || (resources.length > 0 && !chart.isInstitutionChart))
+          await this.#store(chart, { resources }).catch(async (error: unknown) => {
+            const mayStartAgain = changed.length > 0 && !hasSteps
+            if (!(error instanceof Overtaken) || mayStartAgain) throw error
+            for (const part of parts) await this.#completeOvertaken(part)
+          })
+        for (const part of parts) await this.#addUnreported(chart, part.changed)
+        release(chartLock(chart.account))
+      })
+    if (hasSteps) await this.#context.service(Journal).cover(changing, storeAll)
+    else await storeAll()
+    return { versions: this.#versions, replaced: this.#replaced }
+  }
+
+  /**
+   * Stores a change that can no longer be refused on top of the chart as it is now. Returns the
+   * resources that no later write has replaced.
+   */
+  complete(
+    { account, ...change }: ChartChange,
+    mayFollow: Change['mayFollow'],
+  ): Promise<readonly CheckedResource[]> {
+    const { institution } = this.#context
+    // Each attempt goes on from the last, whose version may be stored although its response was lost.
+    let resources: readonly CheckedResource[] = change.resources
+    return untilStored(institution.client, async () => {
+      const chart = await OpenChart.open(withAnswers(institution), account)
+      resources = await rebase(chart, resources, mayFollow)
+      await this.#store(chart, { ...change, resources }, chart.stored.log.head.revision)
+      return resources
     })
-  const changing = byChart
-    .filter(({ changed }) => changed.length > 0)
-    .map(({ chart, changed }) => ({ account: chart.account, resources: changed, by }))
-  const hasSteps = changing.length > 1 || changes.some(({ mayBeSplit }) => mayBeSplit)
-  await (hasSteps ? context.service(Journal).cover(changing, storeAll) : storeAll())
-}
+  }
 
-/** For a change that can no longer be refused. Returns the resources that nothing has replaced. */
-function complete(
-  context: GatewayContext,
-  { account, ...change }: ChartChange,
-  mayFollow: Change['mayFollow'],
-  versions: Versions,
-): Promise<readonly Checked[]> {
-  // Each attempt goes on from the last, whose version may be stored although its response was lost.
-  let resources: readonly Checked[] = change.resources
-  return untilStored(context.institution.client, async () => {
-    const chart = await OpenChart.open(withAnswers(context.institution), account)
-    resources = await rebase(chart, resources, mayFollow)
-    await store(context, chart, { ...change, resources }, versions, chart.stored.log.head.revision)
-    return resources
-  })
-}
+  async #completeOvertaken({ chart, resources, changed, mayFollow }: Change): Promise<void> {
+    const stored = await this.complete({ account: chart.account, resources }, mayFollow)
+    const storedNames = new Set(stored.map(({ name }) => name))
+    for (const each of changed) if (!storedNames.has(each.name)) this.#replaced.add(each)
+    const changedNames = new Set(changed.map(({ name }) => name))
+    await this.#addUnreported(
+      chart,
+      stored.filter(({ name }) => changedNames.has(name)),
+    )
+  }
 
-/** The importer reports no version that it finds stored, as after a lost response. */
-async function addUnreported({ chart, changed }: Change, versions: Versions): Promise<void> {
-  const missing = changed.filter(({ name }) => !versions.has(recordIdIn(name)!))
-  if (missing.length === 0) return
-  const stored = await readStoredChart(withAnswers(chart.institution), chart.scope.subject)
-  for (const each of missing) {
-    const place = stored.find(chart.scope, each)
-    if (latestVersion(place) > each.onlyAfter!)
-      versions.set(toHex(place.record), each.onlyAfter! + 1)
+  /** Notes the versions that the importer found stored and so did not report, as after a lost response. */
+  async #addUnreported(chart: OpenChart, changed: readonly CheckedResource[]): Promise<void> {
+    const versions = this.#versions
+    const missing = changed.filter(({ name }) => !versions.has(recordIdIn(name)!))
+    if (missing.length === 0) return
+    const stored = await readStoredChart(withAnswers(chart.institution), chart.scope.subject)
+    for (const each of missing) {
+      const place = stored.find(chart.scope, each)
+      if (latestVersion(place) > each.onlyAfter!)
+        versions.set(toHex(place.record), each.onlyAfter! + 1)
+    }
+  }
+
+  /** Imports resources into one chart, and notes their versions. */
+  async #store(
+    { institution, isInstitutionChart, scope: { subject }, tagKey }: OpenChart,
+    { resources, by }: Omit<ChartChange, 'account'>,
+    atRevision?: number,
+  ): Promise<void> {
+    const { logger } = this.#context
+    const onStored = ({ record, version }: StoredRecord): void => {
+      this.#versions.set(toHex(record), version)
+    }
+    if (isInstitutionChart) {
+      const message = await importProviders(institution, SOURCE, resources, {
+        by,
+        atRevision,
+        onStored: (_resource, stored) => onStored(stored),
+      })
+      if (message !== undefined) throw new SteleError({ code: 'IMPORT_CHART_FULL', message })
+      return
+    }
+    const { stillOpen } = await importChart(institution, { subject, tagKey }, resources, {
+      source: SOURCE,
+      by,
+      atRevision,
+      onStored: (_subject, _resource, stored) => onStored(stored),
+      onLateFailure: (error) =>
+        logger.warn({ account: toHex(subject), error }, 'the labels of a write were not finished'),
+    })
+    // The caller may not know of those records, so only the operator is told.
+    if (stillOpen.length > 0) {
+      const message =
+        'format 1 records cite a closed resource and stay open; see stele record repack'
+      logger.warn({ records: stillOpen.length }, message)
+    }
   }
 }
 
-/** The importer skips what is stored already, and what a later write has replaced. */
+/** Finishes a change from the journal. It skips what is stored already or has been replaced since. */
 export async function replay(context: GatewayContext, change: ChartChange): Promise<void> {
   await context.locks
-    .run(chartLock(change.account), () => complete(context, change, () => false, new Map()))
+    .run(chartLock(change.account), () => new Committer(context).complete(change, () => false))
     .catch((error: unknown) => {
       // The patient has been erased since.
       if (errorCode(error) !== 'GATEWAY_NO_PATIENT') throw error
     })
   await flushIndex(context.institution.door)
-}
-
-/** Adds what it stores to `versions`. */
-async function store(
-  { logger }: GatewayContext,
-  { institution, isInstitutionChart, scope: { subject }, tagKey }: OpenChart,
-  { resources, by }: Omit<ChartChange, 'account'>,
-  versions: Versions,
-  atRevision?: number,
-): Promise<void> {
-  const onStored = ({ record, version }: StoredRecord): void =>
-    void versions.set(toHex(record), version)
-  if (isInstitutionChart) {
-    const message = await importProviders(institution, SOURCE, resources, {
-      by,
-      atRevision,
-      onStored: (_resource, stored) => onStored(stored),
-    })
-    if (message !== undefined) throw new SteleError({ code: 'IMPORT_CHART_FULL', message })
-    return
-  }
-  const { stillOpen } = await importChart(institution, { subject, tagKey }, resources, {
-    source: SOURCE,
-    by,
-    atRevision,
-    onStored: (_subject, _resource, stored) => onStored(stored),
-    onLateFailure: (error) =>
-      logger.warn({ account: toHex(subject), error }, 'the labels of a write were not finished'),
-  })
-  // The caller may not know of those records, so only the operator is told.
-  if (stillOpen.length > 0) {
-    const message = 'format 1 records cite a closed resource and stay open; see stele record repack'
-    logger.warn({ records: stillOpen.length }, message)
-  }
 }

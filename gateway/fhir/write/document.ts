@@ -13,15 +13,19 @@ import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { labellerOf } from '../../core/labeller.ts'
 import { tooLarge } from '../../core/refusal.ts'
-import { outcomeOf, type OutcomeIssue, refuseApplications } from '../http.ts'
-import { importedWrite, uuidFrom, type Imported } from './imported.ts'
+import { outcomeOf, refuseApplications, type OutcomeIssue } from '../http.ts'
+import { importedWrite, uuidFrom, type Imported } from './parse/imported.ts'
+import { parseWrite } from './parse/parse-write.ts'
 import { asRefusal, noPatient } from './refusals.ts'
 import { groupedWarnings, writeWarning } from './responses.ts'
-import type { Written } from './results.ts'
-import { transact } from './transact.ts'
-import { ENTRIES_MAX, isWritable, writeOf, type Write } from './write.ts'
+import type { Written } from './store/results.ts'
+import { requireWritten, transact } from './transact.ts'
+import { ENTRIES_MAX, isWritable, type ParsedWrite } from './write.ts'
 
-/** Some servers answer `$summary` with a searchset that starts with the Composition. */
+/**
+ * Whether a resource is a document Bundle. Some servers answer `$summary` with a searchset that
+ * starts with the Composition.
+ */
 export function isDocument({ resourceType, type, entry }: JsonObject): boolean {
   if (resourceType !== 'Bundle' || type === 'transaction' || type === 'batch') return false
   return (
@@ -29,11 +33,14 @@ export function isDocument({ resourceType, type, entry }: JsonObject): boolean {
   )
 }
 
-/** `bundle` is `body`, parsed. Returns an OperationOutcome that names each entry left out. */
+/** Stores a document, and returns an OperationOutcome that names each entry left out. */
 export const storeDocument = async (...args: Parameters<typeof fileDocument>): Promise<object> =>
   (await fileDocument(...args)).outcome
 
-/** `composition` is undefined unless every entry was stored. */
+/**
+ * Stores a document's entries. `bundle` is `body`, parsed. The result has a `composition` only if
+ * every entry was stored.
+ */
 export async function fileDocument(
   context: GatewayContext,
   caller: Caller,
@@ -42,42 +49,30 @@ export async function fileDocument(
 ): Promise<{ readonly outcome: object; readonly composition: Written | undefined }> {
   refuseApplications(caller)
   const warnings = new WarningList()
-  const entries = await entriesOf(caller, body, bundle, warnings.add).catch((error: unknown) => {
+  const parsed = await parseEntries(caller, body, bundle, warnings.add).catch((error: unknown) => {
     throw asRefusal(error) ?? error
   })
-  const writes = entries.map(({ write }) => write)
-  const fatal = writes.find(
+  const fatal = parsed.find(
     ({ refusal }) => refusal?.status === 403 || refusal?.code === 'FHIR_BAD_ENTRY',
   )
   if (fatal !== undefined) throw fatal.refusal!
-  const [patient, other] = writes.filter(({ type }) => type === 'Patient')
-  if (patient === undefined || other !== undefined)
+  if (parsed.filter(isPatient).length !== 1)
     throw noPatient('a document must have exactly one Patient')
-  nameEntries(caller, writes, bundle)
+  const entries = withBusinessNames(caller, parsed, bundle)
 
-  // The labels of the Composition hold for every entry, as those of the bundle do.
-  const labels = writes
-    .filter(({ type }) => type === 'Composition')
-    .flatMap(({ resource }) => {
-      const { confidentiality, sensitivities } = labellerOf(context).judgeLabels(resource)
-      return 'RV'.includes(confidentiality) ? [confidentiality, ...sensitivities] : []
-    })
-  const security = [
-    ...new Set(entries.flatMap((each) => each.security)),
-    ...labels.map((code) => ({ code })),
-  ]
-  const written = await transact(context, caller, [...new Set([patient, ...writes])], {
-    isAtomic: false,
-    security,
-    patient,
-  })
-  if (patient.refusal !== undefined) throw patient.refusal
+  const patientFirst = [...entries.filter(isPatient), ...entries.filter((each) => !isPatient(each))]
+  const options = { isAtomic: false, isDocument: true, security: documentLabels(context, entries) }
+  const outcomes = await transact(context, caller, patientFirst, options)
+  const patient = requireWritten(outcomes[0]!)
+  const byEntry = new Map(patientFirst.map((each, at) => [each, outcomes[at]!]))
 
   const errors: OutcomeIssue[] = []
-  for (const { write, fault, entry } of entries) {
+  for (const each of entries) {
+    const { fault, entry } = each
+    const outcome = byEntry.get(each)!
     const name = `entry ${entry}`
-    if (write.refusal !== undefined) {
-      const diagnostics = `${name} was not stored: ${write.refusal.message}`
+    if (outcome.kind === 'refused') {
+      const diagnostics = `${name} was not stored: ${outcome.refusal.message}`
       errors.push({
         severity: 'error',
         code: 'processing',
@@ -87,35 +82,63 @@ export async function fileDocument(
       continue
     }
     if (fault !== undefined) warnings.add(faultWarning(name, fault))
-    for (const each of written.get(write)!.warnings) warnings.add(writeWarning(name, each))
+    for (const message of requireWritten(outcome).warnings)
+      warnings.add(writeWarning(name, message))
   }
-  const stored = [...written.values()].filter(({ isChanged }) => isChanged).length
-  const diagnostics = `stored ${stored} new versions for Patient/${written.get(patient)!.id}`
+  const stored = outcomes.filter((each) => each.kind === 'stored' && each.written.isChanged).length
+  const diagnostics = `stored ${stored} new versions for Patient/${patient.id}`
   const summary = { severity: 'information', code: 'informational', diagnostics } as const
-  const isWhole = errors.length === 0 && writes[0]!.type === 'Composition'
+  const first = byEntry.get(entries[0]!)!
+  const isWhole = errors.length === 0 && first.write.type === 'Composition'
   return {
     outcome: outcomeOf([summary, ...errors, ...groupedWarnings(warnings)]),
-    composition: isWhole ? written.get(writes[0]!) : undefined,
+    composition: isWhole ? requireWritten(first) : undefined,
   }
 }
 
-/** Without a time, nothing would keep an older document from replacing the entries of a newer one. */
-function nameEntries({ scopes }: Caller, writes: readonly Write[], bundle: JsonObject): void {
+const isPatient = ({ write }: Entry): boolean => write.type === 'Patient'
+
+/** Collects the labels that hold for every entry: those of the bundle and of a restricted Composition. */
+function documentLabels(context: GatewayContext, entries: readonly Entry[]): unknown[] {
+  const codes = entries
+    .filter(({ write }) => write.type === 'Composition')
+    .map(({ write }) => labellerOf(context).judgeLabels(write.resource))
+    .filter(({ confidentiality }) => confidentiality === 'R' || confidentiality === 'V')
+    .flatMap(({ confidentiality, sensitivities }) => [confidentiality, ...sensitivities])
+  const ofBundle = new Set(entries.flatMap(({ security }) => security))
+  return [...ofBundle, ...codes.map((code) => ({ code }))]
+}
+
+/**
+ * Returns the entries with the names by which a later document updates them. A document without a
+ * time gets none, because nothing would keep it from replacing the entries of a newer one.
+ */
+function withBusinessNames(
+  { scopes }: Caller,
+  entries: readonly Entry[],
+  bundle: JsonObject,
+): readonly Entry[] {
+  const writes = entries.map(({ write }) => write)
   const composition = writes.find(({ type }) => type === 'Composition')?.resource
   const documentMs = msOf(textAt(composition, 'date') || textAt(bundle, 'timestamp'))
-  if (documentMs === undefined) return
-  businessNames(writes.map(({ resource }) => resource)).forEach((names, at) => {
-    const write = writes[at]!
-    if (names.length === 0 || !scopes.allows(write.type, 'u')) return
-    write.businessNames = names
-    Object.assign(write.resource, withState(write.resource, { documentMs }))
+  if (documentMs === undefined) return entries
+  const namesByEntry = businessNames(writes.map(({ resource }) => resource))
+  return entries.map((entry, at) => {
+    const { write } = entry
+    const names = namesByEntry[at]!
+    if (names.length === 0 || !scopes.allows(write.type, 'u')) return entry
+    const resource = { ...write.resource, ...withState(write.resource, { documentMs }) }
+    return { ...entry, write: { ...write, resource, businessNames: names } }
   })
 }
 
 type Entry = Imported & { readonly entry: number; readonly security: readonly unknown[] }
 
-/** Each is a create: the ids in a document are its author's, and must not meet the caller's aliases. */
-async function entriesOf(
+/**
+ * Turns each entry into a create. The ids in a document are its author's, and must not be taken for
+ * the caller's aliases.
+ */
+async function parseEntries(
   caller: Caller,
   body: Uint8Array,
   json: JsonObject,
@@ -129,16 +152,18 @@ async function entriesOf(
   const entries: Entry[] = []
   const taken = new Set<string>()
   for (const { resourceType, bytes, entry, bundle, fullUrl = '' } of resources) {
-    const lasts = !taken.has(fullUrl) && (UUID_URN.test(fullUrl) || /^https?:/.test(fullUrl))
+    const hasLastingUrl =
+      !taken.has(fullUrl) && (UUID_URN.test(fullUrl) || /^https?:/.test(fullUrl))
     taken.add(fullUrl)
-    const name = lasts ? fullUrl : `${digest} ${entries.length}`
+    const name = hasLastingUrl ? fullUrl : `${digest} ${entries.length}`
     // Two senders may both call their server localhost.
-    const scoped = lasts ? JSON.stringify([caller.grant.profile.id, name]) : name
+    const scoped = hasLastingUrl ? JSON.stringify([caller.grant.profile.id, name]) : name
     const uuid = UUID_URN.test(name) ? undefined : uuidFrom(Buffer.from(scoped))
-    const toWrite = (url: string, resource: JsonObject): Write => ({
-      ...writeOf(caller, { method: 'POST', url, fullUrl: fullUrl || undefined }, resource, []),
-      uuid,
-    })
+    const toWrite = (url: string, resource: JsonObject): ParsedWrite => {
+      const request = { method: 'POST', url, fullUrl: fullUrl || undefined }
+      const { write, refusal } = parseWrite(caller, request, resource, [])
+      return { write: { ...write, uuid }, refusal }
+    }
     const unusable = isWritable(resourceType)
       ? undefined
       : `the type ${resourceType} cannot be written.`

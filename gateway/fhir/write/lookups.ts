@@ -1,4 +1,7 @@
-/** What one request asks about stored data. Every search runs under the caller's account. */
+/**
+ * Looks up aliases, patients, charts and conditions for one request, and remembers the answers.
+ * Every search runs under the caller's account.
+ */
 import { followChartLog } from '../../../client/charts/log-cache.ts'
 import { applicationOf } from '../../../clinical/origin.ts'
 import {
@@ -28,16 +31,30 @@ import { ConditionScans } from '../search/list-condition.ts'
 import { parametersOf } from '../search/parameters.ts'
 import { parseQuery } from '../search/query.ts'
 import { withoutTwins } from '../search/twins.ts'
-import { ownMatches } from './app-records.ts'
+import { findOwnMatches } from './rules/app-records.ts'
 import { OpenChart } from './chart.ts'
 import { checkIdentity } from './mismatches.ts'
 import { severalMatches } from './refusals.ts'
 
-/** Each match from a proposal takes a decision. Beyond so many, a request opens its charts at once. */
+/**
+ * Each match that the search index proposes costs an access decision. After this many, a request
+ * lists its charts instead.
+ */
 const PROPOSED_MATCHES_MAX = 64
 
+interface MatchOptions {
+  /** Match only within this chart. */
+  readonly chart?: OpenChart
+  /** The only candidates. */
+  readonly among?: readonly Served[]
+  /** An earlier answer in this request is good enough. */
+  readonly isRepeated?: boolean
+  /** It is for a patch or a deletion. The hospital then finds an application's record, if no other matches. */
+  readonly createsNothing?: boolean
+}
+
 export class Lookups {
-  /** Of the patients that were looked up, by account. */
+  /** The tag keys of the patients that were looked up, by account. */
   readonly tagKeys = new Map<string, Uint8Array>()
   readonly logs: EarlyLogs
   readonly #context: GatewayContext
@@ -61,7 +78,10 @@ export class Lookups {
     return this.#caller.scopes.allows(type, 's')
   }
 
-  /** What a write reads. Only an application's patient scopes and granular scopes count for that. */
+  /**
+   * Opens the reading through which a write reads or searches. Of an application's scopes, only
+   * patient scopes and granular scopes count for that.
+   */
   async reading(permission: 'r' | 's'): Promise<RequestReading> {
     return this.#caller.grant.connection === undefined
       ? new RequestReading(this.#context, this.#caller, { usesSession: true })
@@ -83,7 +103,7 @@ export class Lookups {
     )
   }
 
-  /** Sets an id apart from the same id of other callers. UUIDs and the server's ids need not be. */
+  /** Prefixes `name` with the caller's namespace, unless `id` is unique or a shared alias. */
   async qualify(type: string, id: string, name: string): Promise<string> {
     const isUnique = isLedgerId(id) || UUID_URN.test(`urn:uuid:${id}`)
     if (isUnique || (await this.isShared(type, id))) return name
@@ -94,7 +114,10 @@ export class Lookups {
     return `${this.#context.service(Aliases).spaceOf(this.#caller)} ${name}`
   }
 
-  /** An alias must not hide a record or an account of the ledger, nor replace another alias. */
+  /**
+   * Whether the caller may take an alias. It must not hide a record or an account of the ledger,
+   * nor replace another alias.
+   */
   async isFree({ type, alias, id }: Alias): Promise<boolean> {
     const taken = await this.alias(type, alias)
     if (taken !== undefined) return taken !== id && this.isOrphaned(type, alias)
@@ -146,7 +169,7 @@ export class Lookups {
     })
   }
 
-  /** To look names up. It is not under the chart's lock. */
+  /** Opens a chart without its lock, only to look names up. */
   chart(account: string): Promise<OpenChart> {
     return this.#once(`open ${account}`, () => OpenChart.open(this.#context.institution, account))
   }
@@ -187,72 +210,67 @@ export class Lookups {
   }
 
   /**
-   * The id of the only match that the caller may read, within `chart` if one is given. With
-   * `isRepeated`, an earlier answer in this request is good enough. With `createsNothing`, the
-   * hospital also finds an application's record, if no other matches. By an identifier, an
-   * application also finds its own records that it cannot read.
+   * Returns the id of the only match of a condition that the caller may read, and throws if there
+   * are several. By an identifier, an application also finds its own records that it cannot read.
    */
   async match(
     type: string,
     query: string,
-    {
-      chart,
-      among,
-      isRepeated = false,
-      createsNothing = false,
-    }: {
-      readonly chart?: OpenChart
-      /** The only candidates. */
-      readonly among?: readonly Served[]
-      readonly isRepeated?: boolean
-      readonly createsNothing?: boolean
-    } = {},
+    options: MatchOptions = {},
   ): Promise<string | undefined> {
     const reading = await this.reading('s')
     requireScope(reading.caller, type, 's')
     const parameters = new URLSearchParams(query)
     // A search ignores these, so the condition would match more than its sender meant.
-    if (
-      [...parameters].some(([name, value]) => value === '' || /^_(?!id$|lastUpdated$)/.test(name))
+    const hasIgnored = [...parameters].some(
+      ([name, value]) => value === '' || /^_(?!id$|lastUpdated$)/.test(name),
     )
-      throw badRequest('a condition takes only search parameters, each with a value')
-    const search = async (): Promise<string | undefined> => {
-      if (chart !== undefined && isNew(chart)) return undefined
-      if (chart?.isInstitutionChart === false) parameters.append('patient', chart.account)
-      // A scan would miss an application's own records that it cannot read.
-      const scans = createsNothing && !this.#caller.grant.author ? this.#scans : undefined
-      const options = { isLocal: true, scans, listsCharts: this.#matches >= PROPOSED_MATCHES_MAX }
-      const known = await parametersOf(type)
-      const parsed = parseQuery(type, parameters, known)
-      const found = among
-        ? await keepMatches(reading, among, parsed, known)
-        : await findMatches(reading, parsed, known, options)
-      // A record that did not open must not count as absent.
-      reading.requireSettled()
-      if (chart?.isInstitutionChart === false) this.#matches += found.length
-      // A reference may lead into a merged account. A write has gone to its match already.
-      const accounts =
-        chart &&
-        (isRepeated && !chart.isInstitutionChart
-          ? await this.accounts(chart.account)
-          : [chart.account])
-      const all = found.filter(({ subject }) => accounts?.includes(toHex(subject)) ?? true)
-      // A patch or a deletion would reach only one of a provider's records.
-      const distinct = createsNothing ? all : withoutTwins(parsed, all)
-      const own = distinct.filter((each) => this.#mayMatch(each))
-      const takesAny = parameters.has('_id') || (createsNothing && !this.#caller.grant.author)
-      const readable = (own.length === 0 && takesAny ? all : own).map(({ id }) => id)
-      const tagged = new Set(await ownMatches(this.#caller, this, parsed, chart))
-      const [match, other] = [...readable.filter((id) => !tagged.has(id)), ...tagged]
-      if (other !== undefined) throw severalMatches()
-      return match
-    }
-    return isRepeated ? this.#once(`match ${chart?.account} ${type}?${query}`, search) : search()
+    if (hasIgnored) throw badRequest('a condition takes only search parameters, each with a value')
+    const search = (): Promise<string | undefined> => this.#search(reading, type, query, options)
+    if (!options.isRepeated) return search()
+    return this.#once(`match ${options.chart?.account} ${type}?${query}`, search)
+  }
+
+  async #search(
+    reading: RequestReading,
+    type: string,
+    query: string,
+    { chart, among, isRepeated, createsNothing }: MatchOptions,
+  ): Promise<string | undefined> {
+    const parameters = new URLSearchParams(query)
+    if (chart !== undefined && isEmpty(chart)) return undefined
+    if (chart?.isInstitutionChart === false) parameters.append('patient', chart.account)
+    // A scan would miss an application's own records that it cannot read.
+    const scans = createsNothing && !this.#caller.grant.author ? this.#scans : undefined
+    const options = { isLocal: true, scans, listsCharts: this.#matches >= PROPOSED_MATCHES_MAX }
+    const known = await parametersOf(type)
+    const parsed = parseQuery(type, parameters, known)
+    const found = among
+      ? await keepMatches(reading, among, parsed, known)
+      : await findMatches(reading, parsed, known, options)
+    // A record that did not open must not count as absent.
+    reading.requireSettled()
+    if (chart?.isInstitutionChart === false) this.#matches += found.length
+    // A reference may lead into a merged account. A write has gone to its match already.
+    let accounts = chart && [chart.account]
+    if (isRepeated && chart?.isInstitutionChart === false)
+      accounts = await this.accounts(chart.account)
+    const all = found.filter(({ subject }) => accounts?.includes(toHex(subject)) ?? true)
+    // A patch or a deletion would reach only one of a provider's records.
+    const distinct = createsNothing ? all : withoutTwins(parsed, all)
+    const own = distinct.filter((each) => this.#mayMatch(each))
+    const takesAny = parameters.has('_id') || (createsNothing && !this.#caller.grant.author)
+    const readable = (own.length === 0 && takesAny ? all : own).map(({ id }) => id)
+    const tagged = new Set(await findOwnMatches(this.#caller, this, parsed, chart))
+    const [match, other] = [...readable.filter((id) => !tagged.has(id)), ...tagged]
+    if (other !== undefined) throw severalMatches()
+    return match
   }
 
   /**
-   * An application's conditions match only its own records, and nobody else's match those. Otherwise
-   * it could take an identifier first, and the hospital's conditional create would store nothing.
+   * Whether the caller's condition may match a record. An application's conditions match only its
+   * own records, and nobody else's match those. Otherwise it could take an identifier first, and
+   * the hospital's conditional create would store nothing.
    */
   #mayMatch({ json, writerAccount }: Served): boolean {
     const { author } = this.#caller.grant
@@ -265,6 +283,6 @@ export class Lookups {
   }
 }
 
-/** It holds at most the patient file from her enrolment. */
-const isNew = ({ stored: { log, originals } }: OpenChart): boolean =>
+/** Whether a chart holds at most the patient file from her enrolment. */
+const isEmpty = ({ stored: { log, originals } }: OpenChart): boolean =>
   log.head.revision <= 1 && log.chart.entries.every(isBackupCopy) && originals.size === 0

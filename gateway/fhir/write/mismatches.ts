@@ -1,6 +1,8 @@
 /**
+ * Limits how often a caller may send details that contradict a patient's account.
+ *
  * Whether a Patient is accepted tells if its birth date is right, and that date is an invitation's
- * second factor. So a caller gets only a few contradictions for each patient.
+ * second factor. Without a limit, a caller could guess it.
  */
 import { createHmac } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
@@ -33,15 +35,17 @@ const KEPT_MS = 30 * DAY_MS
 /** A keyed digest of each refused identity → when it was first sent. */
 type Mismatches = Readonly<Record<string, number>>
 
-/** By `CALLER PATIENT`. */
+/** Opens the store of mismatches. A key is the caller's account, a space, and the patient's. */
 export const mismatchStore = (context: GatewayContext): Promise<Store<Mismatches>> =>
   context.store('mismatches', {
     patientsOf: (_known, key) => key.split(' ').slice(1),
     expiresAt: (known) => Math.max(...Object.values(known)) + KEPT_MS,
   })
 
-/** Saves each message a file read. It changes only under the store's lock for that key. */
-class Cached {
+/**
+ * Saves each message a read of the store. An entry changes only under the store's lock for its key.
+ */
+class MismatchCache {
   readonly byKey = new LRUCache<string, Mismatches>({ max: 20_000 })
 }
 
@@ -65,7 +69,10 @@ export async function checkIdentity(
   })
 }
 
-/** `resolvePatient` within the caller's limit. Over the limit is a doubt, so a feed loses nothing. */
+/**
+ * Finds a message's patient, and counts each mismatch against the sender. Over the limit it returns
+ * a doubt instead of throwing, so that a feed holds the message and loses nothing.
+ */
 export async function resolveFor(
   context: GatewayContext,
   callerAccount: string,
@@ -104,12 +111,12 @@ export async function countMismatch(
     .update(JSON.stringify([key, splitNotes(identity).identity]))
     .digest('hex')
   await store.exclusive(key, async () => {
-    const { byKey } = context.service(Cached)
+    const { byKey } = context.service(MismatchCache)
     const known = recent(byKey.get(key) ?? (await store.get(key)))
     byKey.set(key, known)
     const count = Object.keys(known).length
     const isNew = !(digest in known)
-    if (isNew && count >= MISMATCHES_MAX) throw limited(known)
+    if (isNew && count >= MISMATCHES_MAX) throw limitReached(known)
     const record = async (): Promise<void> => {
       if (!isNew) return
       byKey.delete(key)
@@ -126,7 +133,7 @@ export async function countMismatch(
   })
 }
 
-function limited(known: Mismatches): Refusal {
+function limitReached(known: Mismatches): Refusal {
   const day = new Date(Math.min(...Object.values(known)) + KEPT_MS + DAY_MS).toISOString()
   return new Refusal(
     403,

@@ -5,7 +5,7 @@ import { badRequest, Refusal } from '../../core/refusal.ts'
 export const noPatient = (message: string): Refusal =>
   new Refusal(422, 'GATEWAY_NO_PATIENT', message)
 
-/** The same for an id that nobody has and for another institution's patient. */
+/** The refusal is the same for an id that nobody has and for another institution's patient. */
 export const unknownPatient = (): Refusal =>
   noPatient('the patient is not one of this institution; create the Patient first')
 
@@ -41,10 +41,15 @@ export const isStale = (refusal: Refusal | undefined): boolean => refusal?.messa
 export const notWritable = (message: string): Refusal =>
   new Refusal(405, 'GATEWAY_NOT_WRITABLE', message)
 
-/** Their messages quote no data. Their details may name accounts, and stay behind. */
+/**
+ * The importer's errors that the caller can correct. Their messages quote no data and are passed
+ * on. Their details may name accounts, and are not.
+ */
 const CALLER_FAULT = /^(?:FHIR_|CCDA_|HL7|IMPORT_CHART_FULL$|IMPORT_RESOURCE_TOO_LARGE$)/
 
-/** Undefined if the error is not the caller's to correct. */
+/**
+ * Turns an error into the refusal to send. Returns undefined if it is not the caller's to correct.
+ */
 export function asRefusal(error: unknown): Refusal | undefined {
   if (error instanceof Refusal) return error
   if (!(error instanceof SteleError)) return undefined

@@ -7,12 +7,13 @@ import { copiesAmong } from '../read/copy.ts'
 import { informed, outcomeOf, type OutcomeIssue } from '../http.ts'
 import { readVersion } from '../interactions/instance.ts'
 import { Lookups } from './lookups.ts'
-import type { Written } from './results.ts'
+import type { Written } from './store/results.ts'
 import type { Write } from './write.ts'
 
 export type Preference = 'minimal' | 'representation' | 'operationoutcome'
 
-export const preferenceOf = (header: string | string[] | undefined): Preference | undefined =>
+/** Reads the `return` preference of a `Prefer` header. */
+export const parsePreference = (header: string | string[] | undefined): Preference | undefined =>
   /\breturn="?(minimal|representation|operationoutcome)\b/.exec(
     String(header).toLowerCase(),
   )?.[1] as Preference | undefined
@@ -31,16 +32,26 @@ export const warningOf = (diagnostics: string): OutcomeIssue => ({
 export const groupedWarnings = (warnings: WarningList): OutcomeIssue[] =>
   warnings.groups().flatMap(groupLines).map(warningOf)
 
-/** Those that differ only in the reference that they quote are counted together. */
+/**
+ * Makes a warning for an import's report. Warnings that differ only in a quoted reference are
+ * counted together.
+ */
 export const writeWarning = (place: string, message: string): ImportWarning => ({
   kind: 'write',
   message: `${place}: ${message}`,
   rule: message.replace(/[/?:]\S+/g, ''),
 })
 
+export function describeEffect({
+  status,
+  isChanged,
+}: Written): 'created' | 'updated' | 'unchanged' {
+  if (status === 201) return 'created'
+  return isChanged ? 'updated' : 'unchanged'
+}
+
 export function outcomeOfWritten(written: Written): object {
-  const verb = written.status === 201 ? 'created' : written.isChanged ? 'updated' : 'unchanged'
-  const diagnostics = `${verb}: ${locationOf(written)}`
+  const diagnostics = `${describeEffect(written)}: ${locationOf(written)}`
   return outcomeOf([
     { severity: 'information', code: 'informational', diagnostics },
     ...written.warnings.map(warningOf),
@@ -50,8 +61,11 @@ export function outcomeOfWritten(written: Written): object {
 export const outcomeOfDeletion = ({ deletes }: Write): object =>
   informed(deletes?.served ? 'withdrawn' : 'nothing that the caller can read was left to withdraw')
 
-/** A resource that the caller did not send is shown only if the caller may read it. */
-export async function representationOf(
+/**
+ * Returns the resource for a response's body. A resource that the caller did not send is shown only
+ * if the caller may read it.
+ */
+export async function readRepresentation(
   context: GatewayContext,
   caller: Caller,
   { resource, type, id }: Written,

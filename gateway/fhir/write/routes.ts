@@ -6,10 +6,10 @@ import { forbidden, Refusal, tooLarge } from '../../core/refusal.ts'
 import { authenticate, grantOf, refuseApplications } from '../http.ts'
 import { limitValues } from '../json.ts'
 import { Unfiled } from '../unfiled.ts'
-import { WriteAdmission } from './admission.ts'
-import { ApplicationLimits, withinRoom } from './app-limits.ts'
-import { Journal } from './journal.ts'
-import { keepOpen, WriteLoad } from './load.ts'
+import { WriteAdmission } from './http/admission.ts'
+import { ApplicationLimits, limitChunkedBody } from './rules/app-limits.ts'
+import { Journal } from './store/journal.ts'
+import { keepOpen, WriteLoad } from './http/load.ts'
 import { mismatchStore } from './mismatches.ts'
 
 export const BODY_BYTES_MAX = 64 * 2 ** 20
@@ -17,7 +17,7 @@ const JOURNAL_PAUSE_MS = 2000
 
 type Handler = (request: FastifyRequest, reply: FastifyReply) => Promise<unknown>
 
-interface Accepted {
+interface AcceptedBody {
   readonly types: RegExp
   /** For the refusal of another content type. */
   readonly wanted: string
@@ -25,31 +25,32 @@ interface Accepted {
   readonly takesGzip?: boolean
 }
 
-const RESOURCE: Accepted = {
+const RESOURCE: AcceptedBody = {
   types: /^application\/(?:fhir\+json|json|json\+fhir)$/,
   wanted: 'application/fhir+json; XML is not supported',
   bytesMax: BODY_BYTES_MAX,
 }
-const PATCH: Accepted = {
+const PATCH: AcceptedBody = {
   ...RESOURCE,
   types: /^application\/(?:json-patch\+)?json$/,
   wanted: 'a JSON Patch as application/json-patch+json',
 }
-/** As base64 it grows by a third. */
-const FILE: Accepted = { types: /^/, wanted: 'any type', bytesMax: (BODY_BYTES_MAX / 4) * 3 }
-const NDJSON: Accepted = {
+/** The raw content of a Binary. Its limit is lower, because it grows by a third as base64. */
+const FILE: AcceptedBody = { types: /^/, wanted: 'any type', bytesMax: (BODY_BYTES_MAX / 4) * 3 }
+const NDJSON: AcceptedBody = {
   types: /^application\/(?:fhir\+ndjson|(?:x-)?ndjson|(?:x-)?gzip)$/,
   wanted: 'the resources themselves as application/fhir+ndjson; no URL is fetched',
   bytesMax: Number.MAX_SAFE_INTEGER,
   takesGzip: true,
 }
-const CONVERTED: Accepted = {
+const CONVERTED: AcceptedBody = {
   types: /hl7|cda|^(?:text|application)\/xml$|^text\/plain$|^application\/(?:fhir\+)?json$/,
   wanted: 'HL7 v2 as x-application/hl7-v2+er7, C-CDA as application/xml, or a FHIR document',
   bytesMax: BODY_BYTES_MAX,
 }
 
-function checkHeaders({ headers, params, url }: FastifyRequest, usual: Accepted): void {
+/** Refuses a body of the wrong type, encoding or size before it is read. */
+function checkHeaders({ headers, params, url }: FastifyRequest, usual: AcceptedBody): void {
   const unsupported = (message: string): Refusal => new Refusal(415, 'GATEWAY_BAD_REQUEST', message)
   const type = (headers['content-type'] ?? '').split(';', 1)[0]!.trim().toLowerCase()
   const isBinary = (params as { type?: string }).type === 'Binary' && !url.includes('$validate')
@@ -64,6 +65,7 @@ function checkHeaders({ headers, params, url }: FastifyRequest, usual: Accepted)
     throw tooLarge(`the body may have at most ${accepted.bytesMax / 2 ** 20} MiB`)
 }
 
+/** Registers the routes, and starts the task that finishes interrupted transactions. */
 export async function serveWrites(
   app: FastifyInstance,
   context: GatewayContext,
@@ -79,14 +81,15 @@ export async function serveWrites(
   const load = new WriteLoad()
   const route = (
     server: FastifyInstance,
-    [method, url]: readonly [string, string],
-    accepted: Accepted,
+    method: string,
+    url: string,
+    accepted: AcceptedBody,
     answer: Handler,
   ): void => {
     const hooks = context.service(WriteAdmission).hooks(async (request, caller) => {
       if (url.includes('$')) refuseApplications(caller)
       const { connection, author } = caller.grant
-      // A batch may only read.
+      // The base URL is exempt, because a batch may hold nothing but reads.
       if (url !== '' && connection !== undefined && author === undefined)
         throw forbidden('this application has no scope to write')
       checkHeaders(request, accepted)
@@ -107,48 +110,43 @@ export async function serveWrites(
         const grant = await grantOf(context, request)
         if (grant.connection === undefined) return load.receive(request, reply)
         limits.reserve(grant, request, reply)
-        return withinRoom(request, load.receive(request, reply))
+        return limitChunkedBody(request, load.receive(request, reply))
       },
       onError: keepOpen,
       handler,
     })
   }
 
-  route(app, ['POST', ''], RESOURCE, async (request, reply) =>
-    (await import('./bundle.ts')).writeBundle(context, request, reply),
+  route(app, 'POST', '', RESOURCE, async (request, reply) =>
+    (await import('./http/bundle.ts')).writeBundle(context, request, reply),
   )
-  const single = [
-    ['POST', '/:type'],
-    ['PUT', '/:type'],
-    ['PUT', '/:type/:id'],
-  ] as const
-  for (const each of single) {
-    route(app, each, RESOURCE, async (request, reply) =>
-      (await import('./single.ts')).writeOne(context, request, reply),
-    )
-  }
+  const createOrUpdate: Handler = async (request, reply) =>
+    (await import('./single.ts')).writeOne(context, request, reply)
+  route(app, 'POST', '/:type', RESOURCE, createOrUpdate)
+  route(app, 'PUT', '/:type', RESOURCE, createOrUpdate)
+  route(app, 'PUT', '/:type/:id', RESOURCE, createOrUpdate)
   const change: Handler = async (request, reply) =>
     (await import('./single.ts')).changeOne(context, request, reply)
   for (const url of ['/:type', '/:type/:id']) {
-    route(app, ['PATCH', url], PATCH, change)
-    route(app, ['DELETE', url], RESOURCE, change)
-    route(app, ['POST', `${url}/$validate`], RESOURCE, async (request, reply) =>
-      (await import('./validate.ts')).validate(context, request, reply),
+    route(app, 'PATCH', url, PATCH, change)
+    route(app, 'DELETE', url, RESOURCE, change)
+    route(app, 'POST', `${url}/$validate`, RESOURCE, async (request, reply) =>
+      (await import('./http/validate.ts')).validate(context, request, reply),
     )
   }
-  route(app, ['POST', '/$ingest'], CONVERTED, ingest)
-  route(app, ['POST', '/Patient/$merge'], RESOURCE, async (request, reply) => {
+  route(app, 'POST', '/$ingest', CONVERTED, ingest)
+  route(app, 'POST', '/Patient/$merge', RESOURCE, async (request, reply) => {
     limitValues(request.body as Uint8Array | undefined)
-    return (await import('./merge-operation.ts')).mergeOperation(context, request, reply)
+    return (await import('./http/merge-operation.ts')).mergeOperation(context, request, reply)
   })
   app.get('/fhir/Patient/:id/$conflicts', async (request, reply) => {
     await authenticate(context, request)
-    return (await import('./conflicts.ts')).reportConflicts(context, request, reply)
+    return (await import('./http/conflicts.ts')).reportConflicts(context, request, reply)
   })
   // In a scope of its own, where the body stays a stream.
   await app.register(async (scope) => {
     scope.removeAllContentTypeParsers()
     scope.addContentTypeParser('*', (_request, stream, done) => done(null, stream))
-    route(scope, ['POST', '/$import'], NDJSON, bulkImport)
+    route(scope, 'POST', '/$import', NDJSON, bulkImport)
   })
 }

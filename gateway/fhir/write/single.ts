@@ -7,16 +7,22 @@ import type { GatewayContext } from '../../core/context.ts'
 import { authenticate, baseUrlOf, sendFhir } from '../http.ts'
 import { parseBody, parseUpload } from './body.ts'
 import { fileDocument, isDocument } from './document.ts'
-import { changeOf } from './existing.ts'
-import { feedIdentity, isIdentityFeed } from './identity-feed.ts'
+import { parsePatchOrDelete } from './parse/patch-or-delete.ts'
+import { feedIdentity, isIdentityFeed } from './http/identity-feed.ts'
+import { parseWrite, type WriteRequest } from './parse/parse-write.ts'
 import { isStale } from './refusals.ts'
-import { etagOf, locationOf, outcomeOfDeletion, outcomeOfWritten } from './responses.ts'
-import { preferenceOf, representationOf } from './responses.ts'
-import type { Written } from './results.ts'
-import { transact } from './transact.ts'
-import { writeOf, type Write, type WriteRequest } from './write.ts'
+import {
+  etagOf,
+  locationOf,
+  outcomeOfDeletion,
+  outcomeOfWritten,
+  parsePreference,
+  readRepresentation,
+} from './responses.ts'
+import type { Written } from './store/results.ts'
+import { requireWritten, transact, type WriteOutcome } from './transact.ts'
 
-const askedBy = ({ method, url, headers }: FastifyRequest): WriteRequest => ({
+const toWriteRequest = ({ method, url, headers }: FastifyRequest): WriteRequest => ({
   method,
   url: url.replace(/^.*?\/fhir\//, ''),
   ifMatch: headers['if-match'],
@@ -24,6 +30,7 @@ const askedBy = ({ method, url, headers }: FastifyRequest): WriteRequest => ({
   ifNoneExist: headers['if-none-exist']?.toString(),
 })
 
+/** Handles a POST or a PUT. */
 export async function writeOne(
   context: GatewayContext,
   request: FastifyRequest,
@@ -39,37 +46,45 @@ export async function writeOne(
     return send(context, caller, reply, { ...composition, type, resource: undefined }, outcome)
   }
   const issues = (await loadValidator()).validate(plain, { takesLongIds: true })
-  const write = writeOf(caller, askedBy(request), json, issues)
-  const written = isIdentityFeed(write)
-    ? await feedIdentity(context, caller, write)
-    : await transact(context, caller, [write], { isAtomic: true })
-  if (write.refusal !== undefined) throw write.refusal
-  return send(context, caller, reply, written.get(write)!)
+  const parsed = parseWrite(caller, toWriteRequest(request), json, issues)
+  if (isIdentityFeed(parsed))
+    return send(context, caller, reply, await feedIdentity(context, caller, parsed.write))
+  const [outcome] = await transact(context, caller, [parsed], { isAtomic: true })
+  return send(context, caller, reply, requireWritten(outcome!))
 }
 
-/** Without If-Match, a change that another writer overtakes starts again from the new version. */
+/**
+ * Handles a PATCH or a DELETE. Without If-Match, a change that another writer overtakes starts
+ * again from the new version.
+ */
 export async function changeOne(
   context: GatewayContext,
   request: FastifyRequest,
   reply: FastifyReply,
 ): Promise<FastifyReply> {
   const caller = await authenticate(context, request)
-  const asked = askedBy(request)
-  const attempt = async (): Promise<[Write, Written | undefined]> => {
-    const write = await changeOf(context, caller, asked, request.body as Uint8Array | undefined)
-    if (write.refusal !== undefined) throw write.refusal
-    const written = await transact(context, caller, [write], { isAtomic: true, isAttempt: true })
-    if (isStale(write.refusal)) throw new Overtaken('', { cause: write.refusal })
-    return [write, written.get(write)]
+  const asked = toWriteRequest(request)
+  const attempt = async (): Promise<WriteOutcome> => {
+    const parsed = await parsePatchOrDelete(
+      context,
+      caller,
+      asked,
+      request.body as Uint8Array | undefined,
+    )
+    if (parsed.refusal !== undefined) throw parsed.refusal
+    const [outcome] = await transact(context, caller, [parsed], { isAtomic: true, isAttempt: true })
+    if (outcome?.kind === 'refused' && isStale(outcome.refusal))
+      throw new Overtaken('', { cause: outcome.refusal })
+    return outcome!
   }
-  const [write, written] = await context.locks.run(`change ${asked.url}`, () =>
+  const outcome = await context.locks.run(`change ${asked.url}`, () =>
     untilStored(context.institution.client, attempt),
   )
-  if (write.refusal !== undefined) throw write.refusal
-  if (write.deletes) return sendFhir(reply, 200, outcomeOfDeletion(write))
-  return send(context, caller, reply, written!)
+  if (outcome.kind === 'deleted') return sendFhir(reply, 200, outcomeOfDeletion(outcome.write))
+  return send(context, caller, reply, requireWritten(outcome))
 }
 
+/** Sends the response to a stored write, with the body that the `Prefer` header asks for. */
 async function send(
   context: GatewayContext,
   caller: Caller,
@@ -82,10 +97,10 @@ async function send(
   const location = `${baseUrlOf(context)}/${locationOf(result)}`
   reply.headers({ location, 'content-location': location, etag: etagOf(result) })
   if (lastUpdated !== undefined) reply.header('last-modified', new Date(lastUpdated).toUTCString())
-  const preference = preferenceOf(headers['prefer']) ?? 'representation'
+  const preference = parsePreference(headers['prefer']) ?? 'representation'
   if (preference === 'minimal') return reply.code(status).send()
   const resource =
-    preference === 'representation' ? await representationOf(context, caller, result) : undefined
+    preference === 'representation' ? await readRepresentation(context, caller, result) : undefined
   // Medplum's client takes an attachment's address from this element, which R4 does not have.
   if (resource && type === 'Binary' && 'x-medplum' in headers)
     return sendFhir(reply, status, { ...resource, url: `${baseUrlOf(context)}/Binary/${id}` })

@@ -1,112 +1,169 @@
-/** Writes that go to no chart, and the copies that a chart takes of what it cites among them. */
+/**
+ * Handles the writes that go to no chart: entries of the hospital's catalogue, and uploaded files
+ * that no record cites yet. `Unfiled` keeps both. A chart takes its own copy of each that it cites.
+ */
 import { randomUUID } from 'node:crypto'
-import { collectionRule } from '../../../institution/writes/collection.ts'
-import { asObject, asText } from '../../../interop/fhir/json.ts'
-import { fromHex } from '../../../primitives/bytes.ts'
+import { asObject, asText, type JsonObject } from '../../../interop/fhir/json.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
+import { Refusal } from '../../core/refusal.ts'
 import { baseUrlOf } from '../http.ts'
 import { isLedgerId } from '../ids.ts'
-import { mayBeInCatalogue, Unfiled, type UnfiledEntry } from '../unfiled.ts'
-import type { Homed } from './homes.ts'
-import type { Lookups } from './lookups.ts'
-import { requireNoneMatch } from './preconditions.ts'
-import { inRequest, LITERAL, type ReferenceParts } from './references.ts'
-import { staleVersion } from './refusals.ts'
-import type { Written } from './results.ts'
-import { rewrite } from './rewrite.ts'
-import { conditionNameOf, Siblings } from './siblings.ts'
-import { linksIn, uuidOf, type Write } from './write.ts'
+import { mayBeInCatalogue, Unfiled, type UnfiledEntry, type UnfiledPlace } from '../unfiled.ts'
+import type { AdmittedRequest } from './rules/admit.ts'
+import { catchRefusal, checkEach, refuseAll, Refused, type Refusals } from './outcome.ts'
+import { requireNoneMatch } from './parse/preconditions.ts'
+import { LITERAL, resolveInRequest, type ReferenceParts } from './check/references.ts'
+import { staleVersion, writtenTwice } from './refusals.ts'
+import type { Written } from './store/results.ts'
+import { rewrite } from './check/rewrite.ts'
+import { BundleReferences, normalizeCondition } from './bundle-references.ts'
+import type { WriteTargets } from './check/targets.ts'
+import { linksIn, uuidOf, type ParsedWrite, type Write } from './write.ts'
 
-/** Adds a copy of each upload or catalogue entry that is cited, as if the request had held it. */
-export async function withCopies(
+/** The place of each write that has one in the catalogue or among the uploads. */
+export type UnfiledPlaces = ReadonlyMap<Write, UnfiledPlace | undefined>
+
+export interface PlacedStandalone {
+  readonly writes: readonly Write[]
+  /** For each write that repeats a condition, the first write with that condition. */
+  readonly repeats: ReadonlyMap<Write, Write>
+  /** The places that were known before, and those of `writes`. */
+  readonly unfiledPlaces: UnfiledPlaces
+  readonly refusals: Refusals
+}
+
+interface DraftedStandalone {
+  /** The new versions to store. */
+  readonly entries: readonly UnfiledEntry[]
+  readonly results: ReadonlyMap<Write, Written>
+}
+
+/**
+ * Finds the uploads and catalogue entries that the writes update or cite. Each cited one becomes a
+ * further write, as if the request had held a copy of it.
+ */
+export async function findUnfiled(
   context: GatewayContext,
   caller: Caller,
-  writes: readonly Write[],
+  sent: readonly ParsedWrite[],
   onlyType?: string,
-): Promise<Write[]> {
+): Promise<{ readonly copies: ParsedWrite[]; readonly places: UnfiledPlaces }> {
   const unfiled = context.service(Unfiled)
-  const siblings = new Siblings(writes, baseUrlOf(context))
-  const all = [...writes]
+  const bundle = BundleReferences.index(
+    sent.map(({ write }) => write),
+    baseUrlOf(context),
+  )
+  const places = new Map<Write, UnfiledPlace | undefined>()
   const seen = new Set<string>()
-  for (const write of all) {
-    if (write.refusal !== undefined) continue
-    if (write.id !== undefined) write.unfiled = await unfiled.find(caller, write.type, write.id)
+  // The queue grows, because a copy may cite further entries.
+  const queue = [...sent]
+  for (const { write, refusal } of queue) {
+    if (refusal !== undefined) continue
+    if (write.id !== undefined) places.set(write, await unfiled.find(caller, write.type, write.id))
     for (const { target } of linksIn(write)) {
       const [, type = '', id] =
-        LITERAL.exec(siblings.relative(asText(target['reference']) ?? '')) ?? []
+        LITERAL.exec(bundle.relative(asText(target['reference']) ?? '')) ?? []
       const name = `${type}/${id}`
-      if (id === undefined || seen.has(name) || siblings.find(name)) continue
+      if (id === undefined || seen.has(name) || bundle.find(name)) continue
       if (onlyType !== undefined && type !== onlyType) continue
       seen.add(name)
       const entry = await unfiled.find(caller, type, id)
       const served = entry && (await unfiled.serve(caller, entry))
-      if (served) all.push({ resource: served.json, type, id, isUpdate: true, isCopy: true })
+      if (!served) continue
+      const copy = { resource: served.json, type, id, isUpdate: true, isCopy: true }
+      queue.push({ write: { ...copy, randomName: randomUUID() } })
     }
   }
-  return all
+  return { copies: queue.slice(sent.length), places }
 }
 
-/**
- * Only the record that cites a file tells whether it may be collected. So if its patient has
- * forbidden anything, a file that comes alone loses its home, and waits for that record.
- */
-export async function deferUpload(
-  { institution }: GatewayContext,
-  placed: readonly Homed[],
-  mayStandAlone: (write: Write) => boolean,
-): Promise<void> {
-  for (const { write, homes } of placed) {
-    const [account] = homes
-    if (write.type !== 'Binary' || account === undefined || !mayStandAlone(write)) continue
-    if ((await collectionRule(institution, fromHex(account))).length > 0) homes.clear()
+/** Finds the entry that each write creates or updates, and checks its preconditions. */
+export async function placeStandalone(
+  request: AdmittedRequest,
+  writes: readonly Write[],
+  known: UnfiledPlaces,
+): Promise<PlacedStandalone> {
+  const unfiledPlaces = new Map(known)
+  const repeats = findRepeats(writes)
+  const distinct = writes.filter((write) => !repeats.has(write))
+  const checked = await checkEach(distinct, async (write) => {
+    const place = await findPlace(request, write)
+    unfiledPlaces.set(write, place)
+    if (write.ifMatch !== undefined && write.ifMatch !== place.version) throw staleVersion()
+    if (place.text !== undefined) requireNoneMatch(write.ifNoneMatch, place.version)
+  })
+  const refusals = new Map(checked.refusals)
+  for (const [write, first] of repeats) {
+    if (write.isUpdate) refusals.set(write, writtenTwice())
+    else unfiledPlaces.set(write, unfiledPlaces.get(first))
   }
+  return { writes, repeats, unfiledPlaces, refusals }
 }
 
-/** Gives a write its `unfiled`. A new one has version 0. */
-export async function placeAlone(
-  context: GatewayContext,
-  caller: Caller,
-  lookups: Lookups,
+/** Drafts the placed writes, unless one was refused or the store has no capacity for them. */
+export async function draftStandalone(
+  { context, caller, bundle, lookups }: AdmittedRequest,
+  { writes, repeats, unfiledPlaces, refusals }: PlacedStandalone,
+  targets: WriteTargets,
+): Promise<DraftedStandalone | Refused> {
+  if (refusals.size > 0) return new Refused(refusals)
+  const parts = { bundle, lookups, targets, unfiledPlaces }
+  const distinct = writes.filter((write) => !repeats.has(write))
+  const drafts = await Promise.all(
+    distinct.map((write) => draftEntry(context, caller, write, parts)),
+  )
+  const results = new Map(distinct.map((write, at) => [write, drafts[at]!.written]))
+  for (const [write, first] of repeats)
+    results.set(write, { ...results.get(first)!, status: 200, isChanged: false })
+  const entries = drafts.flatMap(({ entry }) => entry ?? [])
+  if (entries.length > 0) {
+    const capacity = await catchRefusal(() => context.service(Unfiled).requireRoom(entries))
+    if (capacity instanceof Refusal) return new Refused(refuseAll(writes, capacity))
+  }
+  return { entries, results }
+}
+
+/** Finds a write's entry by its condition or its id. A new entry has version 0. */
+async function findPlace(
+  { context, caller, lookups }: AdmittedRequest,
   write: Write,
-): Promise<void> {
+): Promise<UnfiledPlace> {
   const unfiled = context.service(Unfiled)
-  const { type, id: alias, condition, ifMatch } = write
+  const { type, id: alias, condition } = write
   const among = condition === undefined ? undefined : await unfiled.list(caller, type)
   const match = among?.length ? await lookups.match(type, condition!, { among }) : undefined
   const name = match ?? alias ?? uuidOf(write) ?? randomUUID()
   const id = unfiled.idFor(caller, type, name)
-  write.unfiled = (await unfiled.find(caller, type, name)) ?? { type, id, alias, version: 0 }
-  if (ifMatch !== undefined && ifMatch !== write.unfiled.version) throw staleVersion()
-  if (write.unfiled.text !== undefined) requireNoneMatch(write.ifNoneMatch, write.unfiled.version)
+  return (await unfiled.find(caller, type, name)) ?? { type, id, alias, version: 0 }
 }
 
-/** For each write that repeats a condition, the first write with that condition. */
-export function findRepeats(writes: readonly Write[]): Map<Write, Write> {
+function findRepeats(writes: readonly Write[]): Map<Write, Write> {
   const repeats = new Map<Write, Write>()
-  for (const [condition, [first, ...later]] of Map.groupBy(writes, conditionNameOf)) {
+  for (const [condition, [first, ...later]] of Map.groupBy(writes, normalizeCondition)) {
     if (condition === undefined) continue
     for (const write of later) repeats.set(write, first!)
   }
   return repeats
 }
 
-/** The next version of a placed write, unless the stored one stays, and what the caller is told. */
-export async function draftAlone(
+/** Drafts the next version of an entry, unless the stored one stays, and what the caller is told. */
+async function draftEntry(
   context: GatewayContext,
   caller: Caller,
   write: Write,
-  parts: Pick<ReferenceParts, 'siblings' | 'lookups' | 'targets'>,
+  parts: Omit<ReferenceParts, 'institutionChart'>,
 ): Promise<{ readonly entry: UnfiledEntry | undefined; readonly written: Written }> {
   const unfiled = context.service(Unfiled)
-  const before = write.unfiled!
+  const before = parts.unfiledPlaces.get(write)!
   const { type } = write
-  const replaced = new Map()
-  const references = {} as Record<string, string>
+  // References within the request are rewritten now. Chosen ids stay, with their targets beside them.
+  const replaced = new Map<JsonObject, JsonObject>()
+  const references: Record<string, string> = {}
   for (const { target } of linksIn(write)) {
-    const given = parts.siblings.relative(asText(target['reference']) ?? '')
+    const given = parts.bundle.relative(asText(target['reference']) ?? '')
     const [, to = '', name] = LITERAL.exec(given) ?? []
-    const sibling = inRequest(given, parts)
+    const sibling = resolveInRequest(given, parts)
     if (sibling !== undefined) replaced.set(target, { reference: sibling })
     if (sibling !== undefined || name === undefined || isLedgerId(name)) continue
     const id = mayBeInCatalogue(to)
@@ -121,7 +178,7 @@ export async function draftAlone(
   const { resource: draft, digest } = rewrite(write.resource, stamp, replacements)
   const isNew = before.text === undefined
   const isChanged = isNew || (write.isUpdate && digest !== before.digest)
-  const version = before.version + Number(isChanged)
+  const version = isChanged ? before.version + 1 : before.version
   const resource = { ...draft, id, meta: { ...asObject(draft['meta']), versionId: `${version}` } }
   const text = JSON.stringify(resource)
   const content = { version, timeMs, references, digest, text, size: Buffer.byteLength(text) }

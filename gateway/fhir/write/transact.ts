@@ -1,427 +1,247 @@
 /**
- * Carries out the writes of one FHIR request: checks them all, enrols new patients, and stores.
+ * Carries out the writes of one FHIR request. Each step has a folder:
  *
- * No resource is stored until every remaining write has passed its checks. A refusal stops an
- * atomic request. Any other request is tried again without the refused write. Each attempt has
- * these steps:
+ * 1. `http/` and `parse/` turn the request into writes, and call `transact`.
+ * 2. `rules/` decides what this kind of caller may write.
+ * 3. `patients/` finds the account of each Patient.
+ * 4. `placement/` finds the charts to which each resource belongs. New patients are then enrolled.
+ * 5. `check/` drafts the new versions under the charts' locks, and checks that the charts take them.
+ * 6. `store/` commits the versions, then stores what belongs to no chart, and then deletes.
  *
- * 1. Find each Patient's account, and the charts to which each resource belongs.
- * 2. If a patient is new, look for what would be refused, and then enrol the patient.
- * 3. Take a turn at the charts (`turns.ts`), and draft and check the new versions.
- * 4. Remember identities and chosen ids, and `commit` the versions.
- * 5. Store the resources that belong to no chart, and carry out the deletions.
+ * Steps 1 to 5 can refuse a write, and no resource is stored until every remaining write has passed
+ * them. A refusal stops an atomic request. Any other request starts again at step 3 without the
+ * refused write. A refusal in step 6, such as the ledger's, is thrown.
  *
  * The locks of chosen ids are always taken before those of charts. Locks order only this gateway's
  * requests. If another program changes a record first, `Overtaken` restarts the attempt.
  *
  * Nothing is rolled back, so a late refusal can leave an empty account. The journal covers only the
- * versions of step 4. After a failure, step 5 is completed only if the caller sends the request
- * again.
+ * versions in charts. After a failure, the rest of step 6 is completed only if the caller sends the
+ * request again.
  */
-import { claimIdentity } from '../../../institution/enrolment/identity-check.ts'
-import { retry } from '../../../institution/core/retry.ts'
-import { forgetTombstones } from '../../../institution/tombstones/consult.ts'
 import { untilStored } from '../../../institution/writes/chart-writes.ts'
-import { asText, valuesAt } from '../../../interop/fhir/json.ts'
-import { forEachBounded } from '../../../primitives/bounded.ts'
-import { toHex } from '../../../primitives/bytes.ts'
+import { memoize } from '../../../primitives/memoize.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
-import { baseUrlOf } from '../http.ts'
-import { Aliases } from '../aliases.ts'
-import { isLedgerId } from '../ids.ts'
-import { mayBeInCatalogue, Unfiled } from '../unfiled.ts'
-import { rulesFor, type WriteRules } from './app-rules.ts'
-import { OpenCharts } from './chart.ts'
-import { ChosenIds } from './chosen-ids.ts'
-import { authorshipOf } from './commit.ts'
-import { personalDevices } from './devices.ts'
-import { findHomes, replaceAccounts, type Homed } from './homes.ts'
-import { labellerOf } from '../../core/labeller.ts'
 import { withLocks } from '../../core/locks.ts'
-import { Lookups } from './lookups.ts'
-import { followMerge } from './merged.ts'
-import { awaitQueuedMessages } from './named-patients.ts'
+import { Refusal } from '../../core/refusal.ts'
 import {
-  enrol,
+  admitRequest,
+  type Admission,
+  type AdmittedRequest,
+  type TransactOptions,
+} from './rules/admit.ts'
+import type { OpenCharts } from './chart.ts'
+import { checkBeforeEnrolment, checkWrites, type CheckedRequest } from './check/check-writes.ts'
+import { authorshipOf } from './commit.ts'
+import { enrol, refuseErasedPatients, type Enrolment } from './patients/enrolment.ts'
+import type { PlacedWrite } from './placement/find-charts.ts'
+import { awaitQueuedMessages } from './patients/named-patients.ts'
+import {
+  catchRefusal,
+  checkEach,
+  mergeRefusals,
+  Refused,
+  type CheckResults,
+  type Refusals,
+} from './outcome.ts'
+import {
   findPatient,
-  identityOf,
-  refuseIfErased,
-  registers,
+  isAliasOfAnother,
+  type Patients,
   type PatientTarget,
-} from './patients.ts'
-import { Preparation, type PrepareParts } from './prepare.ts'
-import { noPatient, writtenTwice } from './refusals.ts'
-import { requireStored, resultsOf, type Written } from './results.ts'
-import { Siblings } from './siblings.ts'
-import { deferUpload, draftAlone, findRepeats, placeAlone, withCopies } from './standalone.ts'
-import { ChartTurns, type CheckedRequest } from './turns.ts'
-import { checkWithdrawal, withdraw } from './withdrawals.ts'
-import { linksIn, movedBy, refusing, type Write } from './write.ts'
+} from './patients/find-patient.ts'
+import { placeWrites, withEnrolledAccounts, type Placement } from './placement/placement.ts'
+import { describeResults, type Written } from './store/results.ts'
+import { placeStandalone, type UnfiledPlaces } from './standalone.ts'
+import { ChartWriteQueue, planLocks } from './store/chart-write-queue.ts'
+import type { ParsedWrite, Write } from './write.ts'
 
-export interface TransactOptions {
-  /** One refusal stops all writes. Otherwise the others are stored. */
-  readonly isAtomic: boolean
-  /** `meta.security` of the bundle, which holds for every entry. */
-  readonly security?: readonly unknown[]
-  /** For a bulk import, which takes ids in the server's format as the sender's. */
-  readonly isImport?: boolean
-  /** The Patient of a document. Nothing is stored without it, or in another patient's chart. */
-  readonly patient?: Write
-  /** The caller makes the writes from stored records, and so handles `Overtaken` itself. */
-  readonly isAttempt?: boolean
-}
+/** What became of a write. It is `skipped` if another's refusal stopped it, or if it is an unused copy. */
+export type WriteOutcome = {
+  readonly write: Write
+  /** The accounts, in hex, whose charts it was last meant for. */
+  readonly chartAccounts: Iterable<string>
+} & (
+  | { readonly kind: 'stored'; readonly written: Written }
+  | { readonly kind: 'deleted' }
+  | { readonly kind: 'refused'; readonly refusal: Refusal }
+  | { readonly kind: 'skipped' }
+)
+
+type Results = ReadonlyMap<Write, Written>
+
+const PATIENT_LOOKUPS_AT_ONCE = 8
 
 /**
- * Resolves once the writes are committed. A write that is not in the result has a `refusal`, or was
- * stopped by another's.
+ * Checks and stores the writes. Returns their outcomes in the order of `sent`, followed by those of
+ * the uploads and catalogue entries that were copied for them.
  */
 export async function transact(
   context: GatewayContext,
   caller: Caller,
-  sent: readonly Write[],
+  sent: readonly ParsedWrite[],
   options: TransactOptions,
-): Promise<ReadonlyMap<Write, Written>> {
-  // The ids in a document are its author's, but only this gateway can have named an upload.
-  const onlyType = options.patient && 'Binary'
-  // A chart's copy from the catalogue is not an application's to change.
-  const writes = caller.grant.author ? sent : await withCopies(context, caller, sent, onlyType)
-  const run = new Run(context, caller, writes, options)
-  await run.rules.admit(writes)
+): Promise<WriteOutcome[]> {
+  const admission = await admitRequest(context, caller, sent, options)
+  const { writes } = admission.request
   // An application writes only its own records, which no message changes.
   if (!caller.grant.author) await awaitQueuedMessages(context, caller, writes)
   // Two requests must not give one alias to two resources.
   const named = writes.filter(({ id, type, isCopy }) => id && (!isCopy || type === 'Binary'))
   const ids = named.map(({ type, id }) => `alias ${type}/${id}`)
+  const transaction = new Transaction(admission)
+  const attempt = (): Promise<WriteOutcome[]> => transaction.attempt()
   return withLocks(context.locks, ids, () =>
-    options.isAttempt
-      ? run.attempt()
-      : untilStored(context.institution.client, () => run.attempt()),
+    options.isAttempt ? attempt() : untilStored(context.institution.client, attempt),
   )
 }
 
-type Patients = Map<Write, PatientTarget>
-
-/** Where the writes of one attempt go. */
-interface Placement {
-  /** Those that were not refused before. */
-  readonly open: readonly Write[]
-  readonly patients: Patients
-  readonly homed: readonly Homed[]
-  /** Those that belong to no chart. */
-  readonly alone: readonly Write[]
+/** Returns the result of a create or an update that nothing else has stopped, or throws its refusal. */
+export function requireWritten(outcome: WriteOutcome): Written {
+  if (outcome.kind === 'refused') throw outcome.refusal
+  if (outcome.kind !== 'stored') throw new Error(`a write has no result, as it was ${outcome.kind}`)
+  return outcome.written
 }
 
-const isClean = (writes: readonly Write[]): boolean =>
-  writes.every(({ refusal }) => refusal === undefined)
+/** Runs the steps, and remembers those of their outcomes that still hold when they start again. */
+class Transaction {
+  readonly #request: AdmittedRequest
+  #refusals: Refusals
+  #unfiledPlaces: UnfiledPlaces
+  readonly #enrolments = new Map<Write, Enrolment>()
+  readonly #chartAccounts = new Map<Write, ReadonlySet<string>>()
+  /** Asked only once for each Patient, because her enrolment could change the answer. */
+  readonly #hidesSharedAlias = memoize((write: Write) => isAliasOfAnother(this.#request, write))
 
-const chartsOf = (homed: readonly Homed[]): Set<string> =>
-  new Set(homed.flatMap(({ homes }) => [...homes]))
-
-const deletedBy = (writes: readonly Write[]) =>
-  writes.flatMap(({ deletes }) => deletes?.served ?? [])
-
-/** For a write that a chart takes. A Device sent with a patient's records may be hers, whatever its id. */
-const updatesCatalogue = ({ type, unfiled, patches }: Write): boolean =>
-  unfiled !== undefined && type !== 'Binary' && (type !== 'Device' || patches !== undefined)
-
-class Run {
-  readonly rules: WriteRules
-  readonly #context: GatewayContext
-  readonly #caller: Caller
-  readonly #writes: readonly Write[]
-  readonly #options: TransactOptions
-  readonly #lookups: Lookups
-  readonly #siblings: Siblings
-  readonly #institutionChart: string
-
-  constructor(
-    context: GatewayContext,
-    caller: Caller,
-    writes: readonly Write[],
-    options: TransactOptions,
-  ) {
-    this.#context = context
-    this.#caller = caller
-    this.#writes = writes
-    this.#options = options
-    this.#lookups = new Lookups(context, caller)
-    this.#siblings = new Siblings(writes, baseUrlOf(context))
-    for (const device of personalDevices(writes, this.#siblings)) device.isPersonal = true
-    const isRelay = options.isImport === true || options.patient !== undefined
-    this.rules = rulesFor({
-      context,
-      caller,
-      lookups: this.#lookups,
-      siblings: this.#siblings,
-      isRelay,
-    })
-    this.#institutionChart = toHex(context.institution.client.signer().id)
+  constructor({ request, refusals, unfiledPlaces }: Admission) {
+    this.#request = request
+    this.#refusals = refusals
+    this.#unfiledPlaces = unfiledPlaces
   }
 
-  /** A pass that stores nothing has refused a write or enrolled a patient, so the passes end. */
-  async attempt(): Promise<ReadonlyMap<Write, Written>> {
+  /** Repeats the steps until they store. Each repeat follows a refusal or an enrolment, so this ends. */
+  async attempt(): Promise<WriteOutcome[]> {
     for (;;) {
-      const open = this.#writes.filter(({ refusal }) => refusal === undefined)
-      const isStopped =
-        this.#options.isAtomic && this.#writes.some(({ refusal, isCopy }) => refusal && !isCopy)
-      if (isStopped || this.#options.patient?.refusal || open.length === 0) return new Map()
-
-      const patients = await this.#findPatients(open)
-      if (!isClean(open)) continue
-      const placement = await this.#place(open, patients)
-      if (!isClean(open) || !(await this.#enrolNewcomers(placement))) continue
-      const written = await this.#store(placement)
-      if (written !== undefined) return written
+      const pending = this.#request.writes.filter((write) => !this.#refusals.has(write))
+      if (pending.length === 0 || this.#isStopped()) return this.#outcomes(undefined)
+      const result = await this.#runSteps(pending)
+      if (result instanceof Refused) this.#refuse(result.refusals)
+      else if (result !== 'start again') return this.#outcomes(result)
     }
   }
 
-  async #findPatients(writes: readonly Write[]): Promise<Patients> {
-    const { isImport = false } = this.#options
-    const patients: Patients = new Map()
-    const sent = writes.filter(({ type, deletes }) => type === 'Patient' && deletes === undefined)
-    await forEachBounded(sent, 8, (write) =>
-      refusing([write], async () => {
-        patients.set(
-          write,
-          await findPatient(this.#context, this.#caller, this.#lookups, write, isImport),
-        )
-      }),
-    )
-    return patients
-  }
+  /** Steps 3 to 6, in order. */
+  async #runSteps(pending: readonly Write[]): Promise<Results | Refused | 'start again'> {
+    const request = this.#request
 
-  async #place(open: readonly Write[], patients: Patients): Promise<Placement> {
-    const writes = open.filter(({ deletes }) => deletes === undefined)
-    const context = this.#context
-    const lookups = this.#lookups
-    const siblings = this.#siblings
-    const { security = [] } = this.#options
-    const provisional = new Set(
-      [...patients.values()].flatMap((each) => (each.isProvisional ? each.account : [])),
-    )
-    const labeller = labellerOf(context)
-    const isBundleOpen = labeller.judgeLabels({ meta: { security } }).confidentiality === 'U'
-    const institutionChart = this.#institutionChart
-    const mayStandAlone = this.#standaloneRule(isBundleOpen)
-    const placed = await findHomes(writes, {
-      mayStandAlone,
-      siblings,
-      lookups,
-      accounts: new Map([...patients].map(([write, { account }]) => [write, account])),
-      institutionChart,
-      // What a patient adds stays hers if a merge is undone.
-      followMerge: (each) =>
-        this.#caller.grant.author?.isPatient ||
-        [...each.homes].some((home) => provisional.has(home))
-          ? Promise.resolve()
-          : followMerge(each, lookups),
-      isUnlabelled: ({ type, resource, inExport }) =>
-        isBundleOpen && !inExport?.floor && labeller.judge(type, resource).confidentiality === 'U',
+    const patients = await this.#findPatients(pending)
+    if (patients.refusals.size > 0) return new Refused(patients.refusals)
+
+    const provisional = await this.#findCharts(pending, patients.passed)
+    if (provisional instanceof Refused) return provisional
+
+    const placement = await this.#enrolNewPatients(provisional)
+    if (placement instanceof Refused || placement === 'start again') return placement
+
+    // The queue locks the charts, calls `check`, and commits the versions that it returns.
+    const committed = await request.context.service(ChartWriteQueue).submit({
+      ...planLocks(request, placement),
+      by: authorshipOf(request.caller),
+      logs: request.lookups.logs,
+      check: (charts) => this.#check(placement, charts),
     })
-    for (const { write, homes } of placed) write.homes = homes
-    if (open.length === 1) await deferUpload(context, placed, mayStandAlone)
-    const homed = placed.filter(({ homes }) => homes.size > 0)
-    const alone: Write[] = []
-    for (const { write, homes, patients: named } of placed.filter((each) => !each.write.isCopy)) {
-      const isListed = updatesCatalogue(write) && named.size === 0
-      if (homes.size === 0 || (isListed && mayStandAlone(write))) alone.push(write)
-    }
-    const only = this.#options.patient && patients.get(this.#options.patient)!.account
-    for (const { write, homes } of only === undefined ? [] : homed) {
-      const hers = provisional.has(only!) ? [only] : await lookups.accounts(only!)
-      const allowed = [institutionChart, ...hers]
-      if ([...homes].some((home) => !allowed.includes(home)))
-        write.refusal ??= noPatient('it is about another patient than the document')
-    }
-    return { open, patients, homed, alone }
+    if (committed instanceof Refused) return committed
+
+    return describeResults(request, committed, this.#enrolments)
   }
 
-  /** Puts their accounts into the placement. False if the request must be placed again. */
-  async #enrolNewcomers({ open, patients, homed }: Placement): Promise<boolean> {
-    const newcomers = open.filter((write) => patients.get(write)?.isProvisional)
-    if (newcomers.length === 0) return true
-    const context = this.#context
-    const lookups = this.#lookups
-    const { isImport, isAtomic } = this.#options
-    const isRegistration = !isImport && this.#writes.length === 1 && registers(newcomers[0]!)
-    for (const write of isRegistration ? [] : newcomers)
-      await refuseIfErased(context, lookups, write, patients.get(write)!.account, homed)
-    if (!isClean(open)) return false
+  #findPatients(writes: readonly Write[]): Promise<CheckResults<PatientTarget>> {
+    const patients = writes.filter(({ type, deletes }) => type === 'Patient' && !deletes)
+    const find = async (write: Write): Promise<PatientTarget> =>
+      findPatient(this.#request, write, {
+        hidesSharedAlias: await this.#hidesSharedAlias(write),
+        enrolled: this.#enrolments.get(write),
+      })
+    return checkEach(patients, find, PATIENT_LOOKUPS_AT_ONCE)
+  }
 
-    // So that a request that fails enrols nobody. Only a chart that exists needs the full check.
-    const existing = chartsOf(homed)
-    for (const write of newcomers) existing.delete(patients.get(write)!.account)
-    existing.delete(this.#institutionChart)
-    const rehearsal = new Preparation(homed, this.#prepareParts(patients))
-    if (!(await rehearsal.draft({ isDry: existing.size === 0 }))) return false
-    if (existing.size > 0 && !(await rehearsal.check(existing))) return false
+  async #findCharts(pending: readonly Write[], patients: Patients): Promise<Placement | Refused> {
+    const known = { patients, refusals: this.#refusals, unfiledPlaces: this.#unfiledPlaces }
+    const { placed, outcome } = await placeWrites(this.#request, pending, known)
+    this.#rememberCharts(placed)
+    return outcome
+  }
 
-    // A bulk import runs long after its admission.
-    const minHeight = isImport ? undefined : this.#caller.admittedAt
-    for (const write of newcomers) {
-      await refusing([write], () => enrol(context, lookups, write, minHeight))
-      if (isAtomic && write.refusal !== undefined) break
-    }
+  /** Enrols the patients who have no account, and returns the placement with their real accounts. */
+  async #enrolNewPatients(placement: Placement): Promise<Placement | Refused | 'start again'> {
+    const { pending, patients } = placement
+    const newcomers = pending.filter((write) => patients.get(write)?.isProvisional)
+    if (newcomers.length === 0) return placement
+
+    const refused =
+      (await refuseErasedPatients(this.#request, placement, newcomers)) ??
+      (await checkBeforeEnrolment(this.#request, placement, this.#unfiledPlaces)) ??
+      (await this.#enrol(newcomers, patients))
+    if (refused) return refused
     // An account that was there after all may be merged, or be that of another entry.
-    if (!newcomers.every(({ enrolled }) => enrolled?.isNew)) return false
-    const accounts = new Map<string, string>()
-    for (const [write, found] of await this.#findPatients(newcomers)) {
-      accounts.set(patients.get(write)!.account, found.account)
-      patients.set(write, found)
-    }
-    for (const each of homed) replaceAccounts(each, accounts)
-    return isClean(open)
+    if (!newcomers.every((write) => this.#enrolments.get(write)!.isNew)) return 'start again'
+
+    const found = await this.#findPatients(newcomers)
+    const enrolled = withEnrolledAccounts(placement, found.passed)
+    this.#rememberCharts(enrolled.writesInCharts)
+    return Refused.ifAny(found.refusals) ?? enrolled
   }
 
-  async #store(placement: Placement): Promise<Map<Write, Written> | undefined> {
-    const { open, patients, homed, alone } = placement
-    const accounts = chartsOf(homed)
-    for (const { subject } of deletedBy(open)) accounts.add(toHex(subject))
-    // The institution chart's lock also guards what is in no chart.
-    if (alone.length > 0) accounts.add(this.#institutionChart)
-    const { unfiled, condition } = open[0]!
-    const isSingle = open.length === 1 && homed.length === 1 && !unfiled
-    // Patients and providers are found by their identifiers, so each must see the one before.
-    const isShared = isSingle && patients.size === 0 && !accounts.has(this.#institutionChart)
-    const place = condition === undefined ? 'anywhere' : 'first'
-    const standalone = new Map<Write, Written>()
-    const done = await this.#context.service(ChartTurns).take({
-      accounts: [...accounts],
-      shares: isShared ? place : undefined,
-      by: authorshipOf(this.#caller),
-      logs: this.#lookups.logs,
-      check: (charts) => this.#check(placement, charts, standalone),
+  async #enrol(newcomers: readonly Write[], patients: Patients): Promise<Refused | undefined> {
+    const { isAtomic, onEnrolled } = this.#request.options
+    const refusals = new Map<Write, Refusal>()
+    for (const write of newcomers) {
+      const enrolment = await catchRefusal(() => enrol(this.#request, write, patients.get(write)!))
+      if (enrolment instanceof Refusal) {
+        refusals.set(write, enrolment)
+        if (isAtomic) break
+      } else {
+        this.#enrolments.set(write, enrolment)
+        if (enrolment.isNew) onEnrolled?.()
+      }
+    }
+    return Refused.ifAny(refusals)
+  }
+
+  async #check(placement: Placement, charts: OpenCharts): Promise<CheckedRequest | Refused> {
+    const request = this.#request
+    const standalone = await placeStandalone(request, placement.standalone, this.#unfiledPlaces)
+    this.#unfiledPlaces = standalone.unfiledPlaces
+    this.#refuse(standalone.refusals)
+    // The checks go on after such a refusal, so that a transaction reports its other faults too.
+    return checkWrites(request, placement, standalone, charts)
+  }
+
+  #refuse(refusals: Refusals): void {
+    this.#refusals = mergeRefusals([this.#refusals, refusals])
+  }
+
+  #rememberCharts(placed: readonly PlacedWrite[]): void {
+    for (const { write, chartAccounts } of placed) this.#chartAccounts.set(write, chartAccounts)
+  }
+
+  /** Whether a refusal ends the whole request. */
+  #isStopped(): boolean {
+    const { writes, options } = this.#request
+    if (options.isDocument && this.#refusals.has(writes[0]!)) return true
+    return options.isAtomic && [...this.#refusals.keys()].some(({ isCopy }) => !isCopy)
+  }
+
+  /** Lists what became of each write. `results` is undefined if nothing was committed. */
+  #outcomes(results: Results | undefined): WriteOutcome[] {
+    return this.#request.writes.map((write) => {
+      const chartAccounts = this.#chartAccounts.get(write) ?? []
+      const refusal = this.#refusals.get(write)
+      if (refusal) return { kind: 'refused', refusal, write, chartAccounts }
+      const written = results?.get(write)
+      if (written) return { kind: 'stored', written, write, chartAccounts }
+      return { kind: results && write.deletes ? 'deleted' : 'skipped', write, chartAccounts }
     })
-    if (done === undefined) return undefined
-    const filed = homed.map(({ write }) => write)
-    const results = await resultsOf(this.#aliasReader(), filed, done.preparation, done.versions)
-    return new Map([...results, ...standalone])
-  }
-
-  /** Runs under the locks. `standalone` takes the results of the writes that are in no chart. */
-  async #check(
-    { open, patients, homed, alone }: Placement,
-    charts: OpenCharts,
-    standalone: Map<Write, Written>,
-  ): Promise<CheckedRequest | undefined> {
-    const context = this.#context
-    const caller = this.#caller
-    const lookups = this.#lookups
-    const unfiled = context.service(Unfiled)
-    const deleted = deletedBy(open)
-    const preparation = new Preparation(homed, this.#prepareParts(patients), charts)
-    const repeats = findRepeats(alone)
-    const distinct = alone.filter((write) => !repeats.has(write))
-    for (const write of distinct)
-      await refusing([write], () => placeAlone(context, caller, lookups, write))
-    for (const [write, first] of repeats) {
-      if (write.isUpdate) write.refusal = writtenTwice()
-      else write.unfiled = first.unfiled
-    }
-    if (!(await preparation.draft())) return undefined
-    await this.rules.checkTargets(preparation)
-    if (!isClean(homed.map(({ write }) => write)) || !(await preparation.check())) return undefined
-    if (deleted.length > 0) await this.#checkDeletions(open, preparation)
-    if (!isClean(open)) return undefined
-    const linked = { siblings: this.#siblings, lookups, targets: preparation.targets }
-    const drafts = await Promise.all(
-      distinct.map((each) => draftAlone(context, caller, each, linked)),
-    )
-    distinct.forEach((write, at) => standalone.set(write, drafts[at]!.written))
-    for (const [write, first] of repeats)
-      standalone.set(write, { ...standalone.get(first)!, status: 200, isChanged: false })
-    const entries = drafts.flatMap(({ entry }) => entry ?? [])
-    if (entries.length > 0) await refusing(alone, () => unfiled.requireRoom(entries))
-    if (isClean(open)) await this.#rememberPatients(preparation, open, patients)
-    if (isClean(open)) await this.rules.count?.(preparation)
-    if (!isClean(open)) return undefined
-
-    const moved = homed.flatMap(({ write }) => movedBy(write) ?? [])
-    if (entries.length + moved.length + deleted.length === 0) return { preparation }
-    return {
-      preparation,
-      async afterCommit(versions) {
-        requireStored(preparation, versions)
-        for (const entry of entries) await unfiled.put(entry)
-        for (const entry of moved) await unfiled.drop(entry)
-        await withdraw(context, caller, deleted)
-      },
-    }
-  }
-
-  #prepareParts(patients: Patients): PrepareParts {
-    const { security = [], isImport = false, patient } = this.#options
-    return {
-      checkReplaced: this.rules.checkReplaced,
-      context: this.#context,
-      lookups: this.#lookups,
-      ids: new ChosenIds(this.#context, this.#caller, this.#lookups),
-      siblings: this.#siblings,
-      patients,
-      security,
-      takesAnyId: isImport,
-      by: authorshipOf(this.#caller),
-      author: this.#caller.grant.author,
-      isDocument: patient !== undefined,
-      isAtomic: this.#options.isAtomic,
-    }
-  }
-
-  /** No consent guards the catalogue, so nothing that may be about a patient goes there. */
-  #standaloneRule(isBundleOpen: boolean): (write: Write) => boolean {
-    let ofRefused: Set<Write | undefined> | undefined
-    return (write) => {
-      const { type, id, resource, unfiled, isCopy } = write
-      ofRefused ??= new Set(
-        this.#writes
-          .flatMap((each) => (each.refusal ? linksIn(each) : []))
-          .map(({ target }) => this.#siblings.find(asText(target['reference']) ?? '')),
-      )
-      if (isCopy) return true
-      if (!isBundleOpen || ofRefused.has(write) || isLedgerId(id ?? '')) return false
-      if (write.isPersonal || (type === 'Device' && write.inExport?.floor)) return false
-      // A record may cite a chosen id already, and would never fetch the upload.
-      if (type === 'Binary') return !this.#options.isImport && (!id || unfiled !== undefined)
-      const { confidentiality } = labellerOf(this.#context).judgeLabels(resource)
-      const hasPatient = valuesAt(resource, 'contained.resourceType').includes('Patient')
-      return mayBeInCatalogue(type) && !'RV'.includes(confidentiality) && !hasPatient
-    }
-  }
-
-  async #checkDeletions(writes: readonly Write[], { targets }: Preparation): Promise<void> {
-    const charts = new OpenCharts(this.#context.institution)
-    const written = new Set([...writes, ...[...targets.values()].flat()].map(({ id }) => id))
-    for (const write of writes) {
-      const served = write.deletes?.served
-      if (served) await refusing([write], () => checkWithdrawal(charts, served, written))
-    }
-  }
-
-  /** The report of a bulk import shows no ids. */
-  #aliasReader(): ReturnType<Aliases['reader']> {
-    if (this.#options.isImport) return async () => undefined
-    return this.#context.service(Aliases).reader(this.#caller)
-  }
-
-  async #rememberPatients(
-    { targets }: Preparation,
-    writes: readonly Write[],
-    patients: ReadonlyMap<Write, PatientTarget>,
-  ): Promise<void> {
-    const { client, door: custodian } = this.#context.institution
-    for (const write of writes.filter((each) => patients.has(each))) {
-      const { chart, keeps } = targets.get(write)![0]!
-      if (keeps) continue
-      forgetTombstones(chart.stored)
-      const identity = await identityOf(this.#lookups, write)
-      await refusing([write], () =>
-        retry(client, () =>
-          patients.get(write)!.corrects
-            ? custodian.claimIdentity(chart.scope.subject, identity, 'correct')
-            : claimIdentity(custodian, chart.scope.subject, identity, 'add'),
-        ),
-      )
-    }
   }
 }

@@ -1,0 +1,103 @@
+/** Runs the checks that need a request's charts, in order, and returns what is to be committed. */
+import { Unfiled } from '../../unfiled.ts'
+import type { AdmittedRequest } from '../rules/admit.ts'
+import { OpenCharts } from '../chart.ts'
+import type { Versions } from '../commit.ts'
+import { draftWrites, findTargets } from './drafts.ts'
+import { recordIdentities } from '../patients/enrolment.ts'
+import { Refused } from '../outcome.ts'
+import { provisionalAccounts } from '../patients/find-patient.ts'
+import { allChartAccounts, type Placement } from '../placement/placement.ts'
+import { prepareChanges, type PreparedWrites } from './prepare.ts'
+import { requireStored, type Written } from '../store/results.ts'
+import { draftStandalone, type PlacedStandalone, type UnfiledPlaces } from '../standalone.ts'
+import { entryMovedBy } from './targets.ts'
+import { checkDeletions, deletedBy, withdraw } from '../store/withdrawals.ts'
+import type { Write } from '../write.ts'
+
+/** A request whose remaining writes have all passed. */
+export interface CheckedRequest extends PreparedWrites {
+  /** What the caller will be told of the writes to the catalogue and the uploads. */
+  readonly standaloneResults: ReadonlyMap<Write, Written>
+  /** What is left to do under the locks. Without it, each chart is free as soon as it is stored. */
+  readonly afterCommit?: (versions: Versions) => Promise<void>
+}
+
+/** Checks the writes under the locks of their charts. It stores no resource. */
+export async function checkWrites(
+  request: AdmittedRequest,
+  placement: Placement,
+  standalone: PlacedStandalone,
+  charts: OpenCharts,
+): Promise<CheckedRequest | Refused> {
+  const { context, caller, rules } = request
+  const { pending, patients, writesInCharts } = placement
+  const parts = { request, patients, charts, unfiledPlaces: standalone.unfiledPlaces }
+
+  const targets = await findTargets(writesInCharts, parts)
+  if (targets instanceof Refused) return targets
+  if (writesInCharts.some(({ write }) => standalone.refusals.has(write)))
+    return new Refused(standalone.refusals)
+
+  const drafted = await draftWrites(targets, parts)
+  if (drafted instanceof Refused) return drafted
+
+  const againstRules = await rules.checkTargets(drafted.targets)
+  if (againstRules) return againstRules
+
+  const prepared = await prepareChanges(drafted, parts)
+  if (prepared instanceof Refused) return prepared
+
+  const badDeletions = await checkDeletions(context, pending, prepared.targets)
+  if (badDeletions) return badDeletions
+
+  const unfiledDrafts = await draftStandalone(request, standalone, prepared.targets)
+  if (unfiledDrafts instanceof Refused) return unfiledDrafts
+
+  // These two come last, because each records something when it passes.
+  const contradicted = await recordIdentities(request, placement, prepared.targets)
+  if (contradicted) return contradicted
+  const overQuota = await rules.chargeQuota?.(prepared)
+  if (overQuota) return overQuota
+
+  const { entries, results } = unfiledDrafts
+  const checked = { ...prepared, standaloneResults: results }
+  const moved = writesInCharts.flatMap((each) => entryMovedBy(each) ?? [])
+  const deleted = deletedBy(pending)
+  if (entries.length + moved.length + deleted.length === 0) return checked
+  return {
+    ...checked,
+    async afterCommit(versions) {
+      requireStored(prepared, versions)
+      const unfiled = context.service(Unfiled)
+      for (const entry of entries) await unfiled.put(entry)
+      for (const entry of moved) await unfiled.drop(entry)
+      await withdraw(context, caller, deleted)
+    },
+  }
+}
+
+/** Tries the checks with empty charts for the new patients, so that a bad request enrols nobody. */
+export async function checkBeforeEnrolment(
+  request: AdmittedRequest,
+  { patients, writesInCharts }: Placement,
+  unfiledPlaces: UnfiledPlaces,
+): Promise<Refused | undefined> {
+  const charts = new OpenCharts(request.context.institution)
+  // Only a patient's chart that exists needs the full check.
+  const existing = allChartAccounts(writesInCharts)
+  existing.delete(request.institutionChart)
+  for (const account of provisionalAccounts(patients)) {
+    charts.addEmpty(account)
+    existing.delete(account)
+  }
+  const parts = { request, patients, charts, unfiledPlaces }
+
+  const targets = await findTargets(writesInCharts, parts)
+  if (targets instanceof Refused) return targets
+  const drafted = await draftWrites(targets, parts, { isDryRun: existing.size === 0 })
+  if (drafted instanceof Refused) return drafted
+  if (existing.size === 0) return undefined
+  const prepared = await prepareChanges(drafted, parts, existing)
+  return prepared instanceof Refused ? prepared : undefined
+}

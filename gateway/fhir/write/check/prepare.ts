@@ -1,0 +1,164 @@
+/**
+ * Asks of each chart whether it takes its drafts, and prepares the changes to commit. This is where
+ * the patient's limits on collection, her erasures and withdrawn records refuse a write.
+ */
+import { latestVersion } from '../../../../institution/charts/stored-chart.ts'
+import type { StoredVersion } from '../../../../institution/charts/version-rules.ts'
+import { previewChart } from '../../../../institution/ingest/import-preview.ts'
+import { isForInstitutionChart } from '../../../../institution/writes/institution-chart.ts'
+import type { FhirResource } from '../../../../interop/fhir/fhir-resource.ts'
+import { recognise } from '../../../../interop/fhir/record.ts'
+import { forEachBounded } from '../../../../primitives/bounded.ts'
+import { groupBy } from '../../../../primitives/group-by.ts'
+import { forbidden, Refusal } from '../../../core/refusal.ts'
+import type { OpenChart } from '../chart.ts'
+import { ChosenIds } from '../store/chosen-ids.ts'
+import type { Change } from '../commit.ts'
+import { CHECKS_AT_ONCE, keepStored, type CheckParts, type DraftedWrites } from './drafts.ts'
+import { labelWrites, type LabelledWrite } from './labelled-writes.ts'
+import { keepLevels } from './left-out.ts'
+import type { Lookups } from '../lookups.ts'
+import { catchRefusal, mergeRefusals, refuseAll, Refused, type Refusals } from '../outcome.ts'
+import { noPatient, notCollected, recordClosed } from '../refusals.ts'
+import { allTargets, type WriteTarget } from './targets.ts'
+import type { Write } from '../write.ts'
+
+const SENSITIVE_PROVIDER = 'it refers to sensitive data, so it cannot go into the directory'
+
+export interface PreparedWrites extends DraftedWrites {
+  /** One change for each chart. */
+  readonly changes: readonly Change[]
+  /** The writes that become new versions. */
+  readonly changed: readonly LabelledWrite[]
+  /** Records the ids that the caller chose. Call it before the commit. */
+  readonly rememberIds: () => Promise<void>
+}
+
+interface CheckedChart {
+  readonly change: Change
+  readonly changed: readonly LabelledWrite[]
+}
+
+/**
+ * Labels the drafts, and checks them against their charts, or only against those of `onlyAccounts`.
+ * It stores nothing but the levels of refused writes.
+ */
+export async function prepareChanges(
+  drafted: DraftedWrites,
+  parts: CheckParts,
+  onlyAccounts?: ReadonlySet<string>,
+): Promise<PreparedWrites | Refused> {
+  const { request, patients } = parts
+  const targets = allTargets(drafted.targets).filter((target) => drafted.drafts.has(target))
+  const labelled = labelWrites(request, drafted, targets)
+  if (labelled instanceof Refused) return labelled
+
+  const ids = new ChosenIds(request, patients)
+  const withMemos: LabelledWrite[] = []
+  for (const { target, resource } of labelled) {
+    const aliasMemo = await ids.sealMemo(target, drafted.targets.get(target.placed.write)!)
+    withMemos.push({ target, resource: aliasMemo ? { ...resource, aliasMemo } : resource })
+  }
+
+  const warning = 'it was stored before and has been updated since; the update stays'
+  const remaining = keepStored(drafted, await findResentCreates(withMemos), warning)
+  const writes = withMemos.filter(({ target }) => remaining.drafts.has(target))
+
+  const toCheck = writes.filter(({ target }) => onlyAccounts?.has(target.chart.account) ?? true)
+  const charts = await checkCharts(toCheck, request.lookups)
+  if (charts instanceof Refused) {
+    await keepLevels(writes, charts.refusals, parts)
+    return charts
+  }
+  const changed = charts.flatMap((each) => each.changed)
+  const changedTargets = new Set(changed.map(({ target }) => target))
+  return {
+    ...remaining,
+    changes: charts.map(({ change }) => change),
+    changed,
+    rememberIds: () => ids.remember(remaining.targets.values(), changedTargets),
+  }
+}
+
+async function checkCharts(
+  writes: readonly LabelledWrite[],
+  lookups: Lookups,
+): Promise<CheckedChart[] | Refused> {
+  const passed: CheckedChart[] = []
+  const refusals: Refusals[] = []
+  const byChart = [...groupBy(writes, ({ target }) => target.chart)]
+  await forEachBounded(byChart, CHECKS_AT_ONCE, async ([chart, list]) => {
+    const checked = await checkChart(chart, list, lookups)
+    if (checked instanceof Refused) refusals.push(checked.refusals)
+    else passed.push(checked)
+  })
+  return Refused.ifAny(mergeRefusals(refusals)) ?? passed
+}
+
+/** Previews the import into one chart, and refuses the writes that it would leave out. */
+async function checkChart(
+  chart: OpenChart,
+  writes: readonly LabelledWrite[],
+  lookups: Lookups,
+): Promise<CheckedChart | Refused> {
+  const resources = writes.map(({ resource }) => resource)
+  const byEntry = new Map(
+    writes.map(({ resource, target }) => [resource.entry, target.placed.write]),
+  )
+  const preview = await catchRefusal(() =>
+    previewChart(chart.institution, chart.stored, chart.scope, resources),
+  )
+  if (preview instanceof Refusal) return new Refused(refuseAll([...byEntry.values()], preview))
+  const changedEntries = new Set(preview.versions.map(({ known }) => known.resource.entry))
+  const changed = writes.filter(({ resource }) => changedEntries.has(resource.entry))
+
+  const refusals = new Map<Write, Refusal>()
+  const refuse = ({ entry }: FhirResource, refusal: Refusal): void => {
+    const write = byEntry.get(entry)!
+    if (!refusals.has(write)) refusals.set(write, refusal)
+  }
+  for (const each of resources) {
+    if (chart.isInstitutionChart && !isForInstitutionChart(each))
+      refuse(each, noPatient(SENSITIVE_PROVIDER))
+  }
+  for (const each of preview.refused) refuse(each, notCollected())
+  for (const { resource, state } of preview.closed) refuse(resource, recordClosed(state))
+  for (const { target, resource } of changed) {
+    const isReplacing = latestVersion(target.place) > 0 && !target.placed.write.isCopy
+    if (isReplacing && !lookups.mayUpdate(resource.resourceType))
+      refuse(resource, forbidden(`the token lacks the scope ${resource.resourceType}.u`))
+  }
+  if (refusals.size > 0) return new Refused(refusals)
+
+  const change: Change = {
+    chart,
+    resources,
+    changed: changed.map(({ resource }) => resource),
+    mayBeSplit: preview.mayBeSplit,
+    mayFollow({ entry, joins }) {
+      if (!changedEntries.has(entry)) return false
+      const { ifMatch, ifNoneMatch, isUpdate } = byEntry.get(entry)!
+      return ifMatch === undefined && ifNoneMatch === undefined && (isUpdate || joins !== undefined)
+    },
+  }
+  return { change, changed }
+}
+
+/** Finds the creates that are sent again after their record was updated. They must not undo that. */
+async function findResentCreates(writes: readonly LabelledWrite[]): Promise<WriteTarget[]> {
+  const resent: WriteTarget[] = []
+  for (const { target, resource } of writes) {
+    const { chart, place, placed } = target
+    if (placed.write.isUpdate || latestVersion(place) < 2) continue
+    const { live } = chart.stored.compare(chart.scope, place, recognise([resource])[0]!)
+    if (await isSuperseded(live)) resent.push(target)
+  }
+  return resent
+}
+
+/** Whether an earlier version has the same content, and the newest has not. */
+async function isSuperseded(versions: readonly StoredVersion[]): Promise<boolean> {
+  if ((await versions.at(-1)?.isSame()) !== false) return false
+  for (const each of versions) if (await each.isSame()) return true
+  return false
+}

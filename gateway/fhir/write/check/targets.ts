@@ -1,0 +1,186 @@
+/** Decides which record each write becomes a version of, and so its id. */
+import { everTagged } from '../../../../institution/charts/log-index.ts'
+import { taggerOf } from '../../../../institution/charts/resource-entry.ts'
+import { latestVersion, type ChartRecord } from '../../../../institution/charts/stored-chart.ts'
+import { isCopyable } from '../../../../interop/fhir/copyable.ts'
+import { asText, type JsonObject } from '../../../../interop/fhir/json.ts'
+import { UUID_URN } from '../../../../interop/fhir/names.ts'
+import { bytesToText, fromHex, toHex } from '../../../../primitives/bytes.ts'
+import { newestOf } from '../../../../primitives/calls/chart-log.ts'
+import { isIdInChart } from '../../../../primitives/calls/pack-labels.ts'
+import type { TagMeaning } from '../../../../privacy/tags.ts'
+import { badRequest, type Refusal } from '../../../core/refusal.ts'
+import { isLedgerId } from '../../ids.ts'
+import type { UnfiledPlace } from '../../unfiled.ts'
+import type { OpenChart } from '../chart.ts'
+import type { PlacedWrite } from '../placement/find-charts.ts'
+import { isShared } from '../placement/linked-charts.ts'
+import type { Lookups } from '../lookups.ts'
+import type { Patients } from '../patients/find-patient.ts'
+import { requireNoneMatch } from '../parse/preconditions.ts'
+import { noPatient, staleVersion } from '../refusals.ts'
+import { identifierNames, isOwnIdentifier } from '../bundle-references.ts'
+import { uuidOf, type Write } from '../write.ts'
+
+/** A write in one chart. */
+export interface WriteTarget {
+  readonly placed: PlacedWrite
+  readonly chart: OpenChart
+  /** The record with its stored versions. A new record has none. */
+  readonly place: ChartRecord
+  /** The resource's id: the account for a Patient, and otherwise the record id. */
+  readonly id: string
+  /** The stored resource stays as it is, as after a conditional create with a match. */
+  readonly keepsStored: boolean
+  /** The record is erased or about to be. The write will be refused, once its level is known. */
+  readonly isErased?: boolean
+  /** The resource with its writer's marks, if `checkReplaced` has checked it as an order. */
+  readonly attributed?: JsonObject | undefined
+}
+
+/** The targets of each write, in the order of the request. */
+export type WriteTargets = ReadonlyMap<Write, readonly WriteTarget[]>
+
+export const allTargets = (targets: WriteTargets): WriteTarget[] => [...targets.values()].flat()
+
+export const resourceToStore = ({ attributed, placed }: WriteTarget): JsonObject =>
+  attributed ?? placed.write.resource
+
+/** The upload or catalogue entry that is dropped once a chart has this write. */
+export const entryMovedBy = ({ write, unfiled }: PlacedWrite): UnfiledPlace | undefined =>
+  write.type === 'Binary' || write.isPersonal ? unfiled : undefined
+
+export interface TargetParts {
+  readonly lookups: Lookups
+  /** An id in the server's format may be a sender's own, as in another gateway's export. */
+  readonly takesAnyId: boolean
+  readonly patients: Patients
+}
+
+const notThisPatients = (type: string): Refusal =>
+  noPatient(
+    `this patient has no ${type} with this id; a resource cannot move to another patient, ` +
+      'and ids of 64 hexadecimal digits are assigned by the server',
+  )
+
+/** Finds a write's record in one chart. Throws if its id or a precondition does not fit. */
+export async function findTarget(
+  placed: PlacedWrite,
+  chart: OpenChart,
+  parts: TargetParts,
+): Promise<WriteTarget> {
+  const { write } = placed
+  const { type, isUpdate, ifMatch } = write
+  const isPatient = type === 'Patient'
+  const place = isPatient
+    ? chart.stored.byName(chart.scope, `Patient/${chart.account}`)
+    : ((await findRequested(write, chart, parts)) ?? (await findEarlierOrNew(write, chart, parts)))
+  const version = latestVersion(place)
+  const id = isPatient ? chart.account : toHex(place.record)
+  const state = place.packed.at(-1)?.state ?? place.original?.state ?? 'live'
+  // A drug is erased with its last prescription, and the next one brings it back.
+  const isGone = state === 'erased' && (type !== 'Medication' || isLedgerId(write.id ?? ''))
+  if (isGone || chart.stored.log.chart.waiting.has(bytesToText(place.record)))
+    return { placed, chart, place, id, keepsStored: false, isErased: true }
+  const own = asText(write.resource['id']) ?? ''
+  if (isUpdate && isLedgerId(own) && own !== id && !parts.takesAnyId)
+    throw badRequest('the id of the resource is not that of the record to update')
+  const moved = entryMovedBy(placed)
+  const current = moved?.version ?? version
+  if (ifMatch !== undefined && ifMatch !== current) throw staleVersion()
+  const isStored = version > 0 && state === 'live' && !chart.stored.isLost(place.packed.at(-1))
+  if (isStored || moved?.text !== undefined) requireNoneMatch(write.ifNoneMatch, current)
+  return { placed, chart, place, id, keepsStored: isStored && yieldsToStored(write, chart, parts) }
+}
+
+/** Whether the write leaves its record as it is, if that record exists. */
+function yieldsToStored(
+  write: Write,
+  chart: OpenChart,
+  { patients, lookups }: TargetParts,
+): boolean {
+  if (write.type === 'Patient') return patients.get(write)!.keepsStored
+  if (write.isUpdate) return false
+  return (
+    write.condition !== undefined || (chart.isInstitutionChart && !lookups.mayUpdate(write.type))
+  )
+}
+
+/** The record that the request names by a condition or an id. */
+async function findRequested(
+  write: Write,
+  chart: OpenChart,
+  { lookups, takesAnyId }: TargetParts,
+): Promise<ChartRecord | undefined> {
+  const { type, id, condition } = write
+  const isSearched =
+    condition !== undefined && !(chart.isInstitutionChart && isOwnIdentifier(write))
+  const match = isSearched ? await lookups.match(type, condition, { chart }) : undefined
+  if (match !== undefined) return chart.stored.byId(fromHex(match))
+  if (id === undefined) return undefined
+  const record = (await lookups.alias(type, id)) ?? (isLedgerId(id) ? id : undefined)
+  if (record === undefined) return undefined
+  const found = await chart.ofType(type, record)
+  if (found !== undefined) return found
+  // An alias is recorded before its resource, which a failure may then have kept out.
+  const mayBeNew =
+    record === id
+      ? takesAnyId && (await lookups.chartOf(type, id)) === undefined
+      : isIdInChart(chart.scope.subject, fromHex(record)) ||
+        (isShared(type) && !chart.isInstitutionChart) ||
+        isCopyable(write.resource) ||
+        (await lookups.isOrphaned(type, id))
+  if (!mayBeNew) throw notThisPatients(type)
+  return undefined
+}
+
+/** The names under which a write is recognized when it is sent again. */
+export function lastingNames(write: Write, { isInstitutionChart }: OpenChart): string[] {
+  const ids = [write.id, uuidOf(write)].flatMap((id) => (id ? `${write.type}/${id}` : []))
+  return isInstitutionChart
+    ? [...identifierNames(write), ...ids]
+    : [...ids, ...(write.businessNames ?? [])]
+}
+
+/** Finds a record by one of its lasting names. */
+export function findNamed(chart: OpenChart, name: string): ChartRecord | undefined {
+  const found = chart.named(name)
+  if (found !== undefined) return found
+  // Other ids than UUIDs may mean something else in the files that `record put` stored.
+  const isUnambiguous = name.includes('?') || UUID_URN.test(name.replace(/^\w+\//, 'urn:uuid:'))
+  return isUnambiguous ? chart.tagged(name) : undefined
+}
+
+/** The record of an earlier write with one of these names, or else the place for a new one. */
+async function findEarlierOrNew(
+  write: Write,
+  chart: OpenChart,
+  { lookups }: TargetParts,
+): Promise<ChartRecord> {
+  const { type, id } = write
+  const names = await Promise.all(
+    lastingNames(write, chart).map((name) =>
+      id !== undefined && name === `${type}/${id}` ? lookups.qualify(type, id, name) : name,
+    ),
+  )
+  for (const name of names) {
+    const found = findNamed(chart, name)
+    if (found !== undefined) return found
+  }
+  return lostUnderCondition(write, chart) ?? chart.placeOf(names[0] ?? write.randomName)
+}
+
+/** A conditional write is tagged with its condition, because no search can match it once it is lost. */
+export const conditionTagsOf = ({ type, condition }: Write): TagMeaning[] =>
+  condition === undefined
+    ? []
+    : [{ kind: 'source', system: 'urn:stele:condition', value: `${type}?${condition}` }]
+
+/** The record whose newest version was written under the same condition, and is lost. */
+function lostUnderCondition(write: Write, { stored, scope }: OpenChart): ChartRecord | undefined {
+  if (stored.log.lost === undefined) return undefined
+  const [tag] = conditionTagsOf(write).map(taggerOf(scope.tags))
+  const entry = tag && everTagged(stored.log, tag).at(-1)
+  const isLost = entry?.state === 'live' && newestOf(entry) === entry && stored.isLost(entry)
+  return isLost ? stored.byKey(entry.key) : undefined
+}

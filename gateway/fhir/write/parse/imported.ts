@@ -1,0 +1,96 @@
+/** Turns a line of a bulk import, or an entry of a document, into a write, even if it is invalid. */
+import {
+  faultOf,
+  originalOf,
+  requireDispensable,
+  restricted,
+  typeOf,
+  type Fault,
+} from '../../../../interop/fhir/imperfect.ts'
+import { asText, valuesAt, type JsonObject } from '../../../../interop/fhir/json.ts'
+import { SUBJECT_FIELDS } from '../../../../interop/fhir/subjects.ts'
+import { narrativeFault } from '../../../../interop/validation/narrative.ts'
+import type { Validator } from '../../../../interop/validation/validate.ts'
+import { sha256Hex } from '../../../../primitives/hash.ts'
+import { RESOURCE_TYPES } from '../../../../primitives/resource-types.ts'
+import { Refusal } from '../../../core/refusal.ts'
+import { parseBody } from '../body.ts'
+import { catchRefusal } from '../outcome.ts'
+import { noPatient } from '../refusals.ts'
+import type { ParsedWrite } from '../write.ts'
+
+export interface Imported extends ParsedWrite {
+  /** What is wrong with the resource, and so in which form it is kept. */
+  readonly fault: Fault | undefined
+}
+
+/**
+ * Derives a UUID from content, so that repeating a resource without a lasting id stores nothing
+ * new.
+ */
+export const uuidFrom = (bytes: Uint8Array): string =>
+  sha256Hex(bytes).replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*/, '$1-$2-$3-$4-$5')
+
+/**
+ * Makes the write for an imported resource. An unusable resource is wrapped as an "original", which
+ * keeps its bytes as sent. `unusable` is a reason to keep even a valid resource only as an
+ * original.
+ */
+export async function importedWrite(
+  bytes: Uint8Array,
+  validator: Validator,
+  toWrite: (type: string, resource: JsonObject) => ParsedWrite,
+  unusable?: string,
+): Promise<Imported> {
+  const { json, plain } = parseBody(bytes)
+  const type = asText(json['resourceType']) ?? ''
+  const contentFault = faultOf(
+    plain,
+    validator,
+    RESOURCE_TYPES.includes(type)
+      ? undefined
+      : 'resourceType must name a resource type of FHIR R4.',
+  )
+  const fault = unusable === undefined ? contentFault : faultOf(plain, validator, unusable)
+  if (fault === undefined) return { ...toWrite(type, json), fault }
+
+  escapeNarratives(json)
+  // Routing takes only a Reference for a subject.
+  for (const field of SUBJECT_FIELDS) {
+    const subjects = valuesAt(json, field).map((each) =>
+      asText(each) ? { reference: each } : each,
+    )
+    if (valuesAt(json, field).some(asText))
+      json[field] = subjects.length > 1 ? subjects : subjects[0]
+  }
+  const kept = fault.kind === 'original' ? originalOf({ json, bytes }) : json
+  const resource =
+    contentFault === undefined || contentFault.kind === 'invalid' ? kept : restricted(kept)
+  const { write, refusal } = toWrite(asText(resource['resourceType']) ?? '', resource)
+  if (fault.kind !== 'left-out' && fault.kind !== 'original') return { write, refusal, fault }
+
+  const checked = await catchRefusal(() => requireDispensable(json, fault, {}))
+  const indispensable = checked instanceof Refusal ? checked : undefined
+  if (fault.kind === 'left-out') {
+    // Any other refusal would let a document go in without this entry's labels.
+    const message = `it does not tell clearly which patient it is about: ${fault.rule}`
+    return { write, refusal: indispensable ?? noPatient(message), fault }
+  }
+  const standsFor = `${typeOf(json) ?? type}/${asText(json['id']) ?? ''}`
+  return { write: { ...write, standsFor }, refusal: refusal ?? indispensable, fault }
+}
+
+/**
+ * Turns each narrative that is not safe XHTML into text, in place, since applications show it as
+ * HTML.
+ */
+function escapeNarratives(value: unknown): void {
+  if (typeof value !== 'object' || value === null) return
+  const object = value as Record<string, unknown>
+  Object.values(object).forEach(escapeNarratives)
+  if (object['div'] === undefined) return
+  const div = asText(object['div']) ?? JSON.stringify(object['div'])
+  if (narrativeFault(div) === undefined) return
+  const text = div.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;')
+  object['div'] = `<div xmlns="http://www.w3.org/1999/xhtml">${text}</div>`
+}

@@ -1,0 +1,98 @@
+/** The first step of `transact`: completes a request's writes, and applies the rules for its writer. */
+import { toHex } from '../../../../primitives/bytes.ts'
+import type { Caller } from '../../../auth/caller.ts'
+import type { GatewayContext } from '../../../core/context.ts'
+import type { Refusal } from '../../../core/refusal.ts'
+import { baseUrlOf } from '../../http.ts'
+import type { UnfiledPlace } from '../../unfiled.ts'
+import { findPersonalDevices } from '../placement/devices.ts'
+import { Lookups } from '../lookups.ts'
+import type { Refusals } from '../outcome.ts'
+import { BundleReferences } from '../bundle-references.ts'
+import { findUnfiled, type UnfiledPlaces } from '../standalone.ts'
+import { rulesFor, type WriteRules } from './write-rules.ts'
+import type { ParsedWrite, Write } from '../write.ts'
+
+export interface TransactOptions {
+  /** One refusal stops all writes. Otherwise the others are stored. */
+  readonly isAtomic: boolean
+  /** `meta.security` of the bundle, which holds for every entry. */
+  readonly security?: readonly unknown[]
+  /** For a bulk import, which takes ids in the server's format as the sender's. */
+  readonly isImport?: boolean
+  /**
+   * The writes are the entries of a document, and the first is its Patient. Nothing is stored
+   * without that Patient, or in another patient's chart.
+   */
+  readonly isDocument?: boolean
+  /** The caller makes the writes from stored records, and so handles `Overtaken` itself. */
+  readonly isAttempt?: boolean
+  /** Called for each new account. The account remains even if the request then fails. */
+  readonly onEnrolled?: () => void
+}
+
+/** The parts of a request that are the same for all later steps. */
+export interface AdmittedRequest {
+  readonly context: GatewayContext
+  readonly caller: Caller
+  readonly options: TransactOptions
+  /** The writes that were sent, in order and including the refused ones, and then the copies. */
+  readonly writes: readonly Write[]
+  readonly bundle: BundleReferences
+  readonly lookups: Lookups
+  readonly rules: WriteRules
+  /** The institution's own account, in hex. Its chart holds practitioners and other providers. */
+  readonly institutionChart: string
+}
+
+export interface Admission {
+  readonly request: AdmittedRequest
+  readonly refusals: Refusals
+  readonly unfiledPlaces: UnfiledPlaces
+}
+
+export async function admitRequest(
+  context: GatewayContext,
+  caller: Caller,
+  sent: readonly ParsedWrite[],
+  options: TransactOptions,
+): Promise<Admission> {
+  // The ids in a document are its author's, but only this gateway can have named an upload.
+  const onlyType = options.isDocument ? 'Binary' : undefined
+  // A chart's copy from the catalogue is not an application's to change.
+  const { copies, places } = caller.grant.author
+    ? { copies: [], places: new Map<Write, UnfiledPlace>() }
+    : await findUnfiled(context, caller, sent, onlyType)
+  const parsed = [...sent, ...copies]
+  const original = parsed.map(({ write }) => write)
+  const bundle = BundleReferences.index(original, baseUrlOf(context))
+  const personal = findPersonalDevices(original, bundle, places)
+
+  const lookups = new Lookups(context, caller)
+  const isRelay = options.isImport === true || options.isDocument === true
+  const rules = rulesFor({ context, caller, lookups, bundle, isRelay })
+  const admitted = await rules.admit(parsed)
+
+  const writes: Write[] = []
+  const refusals = new Map<Write, Refusal>()
+  const unfiledPlaces = new Map<Write, UnfiledPlace | undefined>()
+  for (const [at, before] of original.entries()) {
+    const { write: marked, refusal } = admitted[at]!
+    const write = personal.has(before) ? { ...marked, isPersonal: true } : marked
+    writes.push(write)
+    unfiledPlaces.set(write, places.get(before))
+    if (refusal !== undefined) refusals.set(write, refusal)
+  }
+  const institutionChart = toHex(context.institution.client.signer().id)
+  const request = {
+    context,
+    caller,
+    options,
+    writes,
+    bundle: bundle.withWrites(writes),
+    lookups,
+    rules,
+    institutionChart,
+  }
+  return { request, refusals, unfiledPlaces }
+}

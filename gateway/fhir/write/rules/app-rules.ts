@@ -1,0 +1,244 @@
+/**
+ * The rules for what approved applications write (ADR 0129). `transact` applies them, and every
+ * write of the FHIR API passes through it.
+ *
+ * 1. `admit` runs before any lookup. It checks the person, the patient, the content and the scopes,
+ *    and marks each resource. No refusal depends on a record that the application cannot read.
+ * 2. `checkTargets` runs under the charts' locks. However a write has found its record, that record
+ *    must be new or the application's own.
+ * 3. `chargeQuota` charges a patient for the versions that are about to be stored.
+ */
+import { requestChart } from '../../../../client/actions/request-chart.ts'
+import { latestVersion } from '../../../../institution/charts/stored-chart.ts'
+import type { JsonObject } from '../../../../interop/fhir/json.ts'
+import { judgeInThread } from '../../../../interop/labels/document-thread.ts'
+import { fromHex, toHex } from '../../../../primitives/bytes.ts'
+import { idInChart, isIdInChart } from '../../../../primitives/calls/pack-labels.ts'
+import { groupBy } from '../../../../primitives/group-by.ts'
+import { memoize } from '../../../../primitives/memoize.ts'
+import type { Author } from '../../../auth/caller.ts'
+import { WriteScopes, type Permission } from '../../../auth/scopes.ts'
+import { requireLicence } from '../../../auth/standing.ts'
+import { DocumentLimits } from '../../../core/document-limits.ts'
+import { labellerOf } from '../../../core/labeller.ts'
+import { forbidden, Refusal, tooLarge, unauthenticated } from '../../../core/refusal.ts'
+import { isLedgerId } from '../../ids.ts'
+import { unlinked } from '../../interactions/instance.ts'
+import { filterOf } from '../../interactions/open-reading.ts'
+import type { Served } from '../../read/served.ts'
+import { checkContent, requirePatient, sanitizeReferences, type Cited } from './app-content.ts'
+import { APPLICATION_LIMITS, ApplicationLimits, checkPatientsResource } from './app-limits.ts'
+import { isOwn, withMarks, withoutMarks } from './app-marks.ts'
+import { attributeToWriter, withoutAttribution, type Writer } from './orders.ts'
+import {
+  catchRefusal,
+  checkEach,
+  mergeRefusals,
+  refuseAll,
+  Refused,
+  type Refusals,
+} from '../outcome.ts'
+import type { PreparedWrites } from '../check/prepare.ts'
+import { noPatient, recordClosed } from '../refusals.ts'
+import type { WriteTarget, WriteTargets } from '../check/targets.ts'
+import type { Deleted } from '../store/withdrawals.ts'
+import type { RuleParts, WriteRules } from './write-rules.ts'
+import { uuidOf, type ParsedWrite, type Write } from '../write.ts'
+
+const TRAIL_REASON = 'To add, change or withdraw records with this application.'
+
+/** The refusal is the same for a record that is another's, withheld or unknown. */
+const notOwn = (): Refusal =>
+  forbidden(
+    'an application can change, replace or group only records that it wrote for this person; create with POST',
+  )
+
+/**
+ * The refusal is the same for a patient who is unknown, is another institution's, or has not
+ * consented.
+ */
+const notItsPatient = (): Refusal =>
+  noPatient('an application writes only to a chart of this institution that its token opens')
+
+export class ApplicationRules implements WriteRules {
+  readonly #author: Author
+  readonly #parts: RuleParts
+  readonly #scopes: WriteScopes
+  readonly #writer: Writer
+  /** The writes that the quota has counted, so that a repeated check charges nothing. */
+  readonly #counted = new Set<Write>()
+  readonly #reads = new Map<string, Served | undefined>()
+  readonly #accountsOf = memoize((patient: string) => this.#openPatient(patient))
+
+  constructor(author: Author, writer: Writer, parts: RuleParts) {
+    this.#author = author
+    this.#parts = parts
+    this.#writer = writer
+    this.#scopes = new WriteScopes(parts.caller.grant.scope)
+  }
+
+  async admit(sent: readonly ParsedWrite[]): Promise<readonly ParsedWrite[]> {
+    const { context } = this.#parts
+    if (sent.length > APPLICATION_LIMITS.entries)
+      throw tooLarge(`an application writes at most ${APPLICATION_LIMITS.entries} entries at once`)
+    const refused = new Set(sent.filter(({ refusal }) => refusal).map(({ write }) => write))
+    if (refused.size === sent.length) return sent
+    if (!this.#author.isPatient) await requireLicence(context, fromHex(this.#author.account))
+    const admitted: ParsedWrite[] = []
+    for (const { write, refusal } of sent) {
+      const result = refusal ?? (await catchRefusal(() => this.#admit(write, refused)))
+      if (result instanceof Refusal) refused.add(write)
+      admitted.push(result instanceof Refusal ? { write, refusal: result } : { write: result })
+    }
+    // The body and its files can take minutes, in which she may have stopped the application.
+    if (!(await this.#author.isStillApproved()))
+      throw unauthenticated('the approval of this application has ended')
+    return admitted
+  }
+
+  async checkTargets(targets: WriteTargets): Promise<Refused | undefined> {
+    const { refusals } = await checkEach([...targets.keys()], async (write) => {
+      for (const target of targets.get(write)!) await this.#checkTarget(write, target)
+    })
+    return Refused.ifAny(refusals)
+  }
+
+  async chargeQuota({ changed }: PreparedWrites): Promise<Refused | undefined> {
+    if (!this.#author.isPatient) return undefined
+    const limits = this.#parts.context.service(ApplicationLimits)
+    const uncounted = changed.filter(({ target }) => !this.#counted.has(target.placed.write))
+    const refusals: Refusals[] = []
+    for (const [account, list] of groupBy(uncounted, ({ target }) => target.chart.account)) {
+      const writes = list.map(({ target }) => target.placed.write)
+      const sizes = list.map(({ resource }) => resource.bytes.length)
+      const charged = await catchRefusal(() => limits.count(account, sizes))
+      if (charged instanceof Refusal) refusals.push(refuseAll(writes, charged))
+      for (const write of writes) this.#counted.add(write)
+    }
+    return Refused.ifAny(mergeRefusals(refusals))
+  }
+
+  async #checkTarget(write: Write, { chart, place, id, keepsStored }: WriteTarget): Promise<void> {
+    if (!write.allowedAccounts?.includes(chart.account)) throw notItsPatient()
+    if (latestVersion(place) === 0) return this.#requireScope(write.resource, 'c')
+    if (!isOwn(this.#author, chart, place)) throw notOwn()
+    // The hospital may have withdrawn it, and a new version would bring it back.
+    if (place.packed.at(-1)!.state !== 'live') throw recordClosed('withdrawn')
+    if (keepsStored || !this.#scopes.asReading('u').limitsOn(write.type, 'r')) return
+    await this.#requireScope(write.resource, 'u')
+    const before = await this.#read(write.type, id)
+    if (before === undefined)
+      throw forbidden('under a scope with a query, an update must be able to read its record')
+    await this.#requireScope(before.json, 'u')
+  }
+
+  /** Checks one write, and returns it with its marks. It may cite none of the `refused` entries. */
+  async #admit(write: Write, refused: ReadonlySet<Write>): Promise<Write> {
+    if (write.deletes) {
+      await this.#admitDeletion(write.deletes.served)
+      return write
+    }
+    const { context, bundle } = this.#parts
+    const { type, id, isUpdate } = write
+    const author = this.#author
+    const unmarked = withoutMarks(withoutAttribution(write.resource), author)
+    if (author.isPatient) checkPatientsResource(unmarked)
+    checkContent(unmarked, author.isPatient)
+    const patient = requirePatient(unmarked, bundle)
+    const cited = sanitizeReferences({ ...write, resource: unmarked }, bundle, refused)
+    const marked = withMarks(unmarked, author, patient)
+    await this.#requireScope(marked, isUpdate ? 'u' : 'c')
+
+    const accounts = await this.#accountsOf(patient)
+    if (id !== undefined) cited.push({ type, id, mustBeOwn: true })
+    for (const each of cited) await this.#checkCited(each, accounts)
+    const resource = author.isPatient
+      ? marked
+      : await attributeToWriter(marked, this.#writer, context.config.orders)
+    // A bundle that is sent again is known by its UUIDs, which must name nobody else's records.
+    const given = uuidOf(write)
+    const uuid = given && toHex(context.secret(`entry ${author.client} ${author.account} ${given}`))
+    const admitted = { ...write, resource, uuid, allowedAccounts: accounts }
+    if (!author.isPatient || type !== 'DocumentReference') return admitted
+
+    context.service(DocumentLimits).countTry(patient)
+    const labeller = await context.locks.run('own document', () =>
+      judgeInThread(labellerOf(context), JSON.parse(JSON.stringify(resource)) as object),
+    )
+    return { ...admitted, labeller }
+  }
+
+  /**
+   * Checks that the application may withdraw a version. `checkDeletions` later makes sure that it
+   * is still the newest.
+   */
+  async #admitDeletion(served: Deleted | undefined): Promise<void> {
+    if (served === undefined) return
+    // A record that it cannot read matches no scope with a query.
+    await this.#requireScope(served.json ?? { resourceType: served.type }, 'd')
+    const accounts = await this.#accountsOf(toHex(served.subject))
+    await this.#checkCited({ type: served.type, id: served.id, mustBeOwn: true }, accounts)
+  }
+
+  /**
+   * Returns the accounts of a patient for whom the application may write. The ledger decides that,
+   * on a listing that selects no record, and so her trail names the writer.
+   */
+  async #openPatient(patient: string): Promise<readonly string[]> {
+    const { context, caller, lookups } = this.#parts
+    if ((await lookups.patient(patient)) !== patient) throw notItsPatient()
+    const accounts = this.#author.isPatient ? [patient] : await lookups.accounts(patient)
+    if (caller.charts?.some((each) => accounts.includes(toHex(each.subject))) === false)
+      throw notItsPatient()
+    const subject = fromHex(patient)
+    const { decision } = await requestChart(
+      caller.client,
+      {
+        subject,
+        action: 'query',
+        records: [idInChart(subject, new Uint8Array(16))],
+        purpose: caller.purpose,
+        details: { ...caller.details, reason: TRAIL_REASON },
+      },
+      { signal: context.signal },
+    )
+    if (decision.decision !== 'permit') throw notItsPatient()
+    return accounts
+  }
+
+  /**
+   * Throws unless a cited record is the application's own or, where that suffices, readable to it.
+   */
+  async #checkCited({ type, id, mustBeOwn }: Cited, accounts: readonly string[]): Promise<void> {
+    const holder = accounts.find(
+      (each) => isLedgerId(id) && isIdInChart(fromHex(each), fromHex(id)),
+    )
+    if (holder) {
+      const chart = await this.#parts.lookups.chart(holder)
+      const record = await chart.ofType(type, id)
+      if (record !== undefined && isOwn(this.#author, chart, record)) return
+    }
+    if (mustBeOwn) throw notOwn()
+    const served = await this.#read(type, id)
+    if (served === undefined || !accounts.includes(toHex(served.subject)))
+      throw forbidden(`an application can cite only a ${type} of the same chart that it can read`)
+  }
+
+  async #read(type: string, id: string): Promise<Served | undefined> {
+    const name = `${type}/${id}`
+    if (this.#reads.has(name)) return this.#reads.get(name)
+    if (this.#reads.size >= APPLICATION_LIMITS.entries)
+      throw tooLarge(`an application cites at most ${APPLICATION_LIMITS.entries} records at once`)
+    const reading = await this.#parts.lookups.reading('r')
+    const mayRead = reading.caller.scopes.allows(type, 'r')
+    this.#reads.set(name, mayRead ? await unlinked(reading, type, id, 0) : undefined)
+    return this.#reads.get(name)
+  }
+
+  async #requireScope(json: JsonObject, permission: Permission): Promise<void> {
+    const type = String(json['resourceType'])
+    const scopes = this.#scopes.asReading(permission)
+    if (!scopes.allows(type, 'r') || !(await filterOf(scopes, 'r').admits({ type, json })))
+      throw forbidden(`the token has no scope ${type}.${permission} that covers this resource`)
+  }
+}

@@ -1,0 +1,75 @@
+/** Carries out the DELETEs of a request. The caller holds the lock of each chart. */
+import { withdrawRecords } from '../../../../client/actions/withdraw-records.ts'
+import { latestVersion } from '../../../../institution/charts/stored-chart.ts'
+import { toHex } from '../../../../primitives/bytes.ts'
+import type { Caller } from '../../../auth/caller.ts'
+import type { GatewayContext } from '../../../core/context.ts'
+import { badRequest } from '../../../core/refusal.ts'
+import { noteDeletion } from '../../deletions.ts'
+import type { Served } from '../../read/served.ts'
+import { Unfiled } from '../../unfiled.ts'
+import { OpenCharts } from '../chart.ts'
+import { checkEach, Refused } from '../outcome.ts'
+import { staleVersion } from '../refusals.ts'
+import { allTargets, type WriteTargets } from '../check/targets.ts'
+import type { Write } from '../write.ts'
+
+/**
+ * The record that a DELETE names. It has no `size` if it is in no chart. If its writer cannot read
+ * it, `size` is 0 and it has no `json`.
+ */
+export type Deleted = Pick<Served, 'type' | 'id' | 'subject' | 'record' | 'version' | 'size'> &
+  Partial<Pick<Served, 'json'>>
+
+export const deletedBy = (writes: readonly Write[]): Deleted[] =>
+  writes.flatMap(({ deletes }) => deletes?.served ?? [])
+
+/** Refuses the deletion of a record that the request also writes, or that has changed since it was read. */
+export async function checkDeletions(
+  { institution }: GatewayContext,
+  writes: readonly Write[],
+  targets: WriteTargets,
+): Promise<Refused | undefined> {
+  const deletions = writes.filter(({ deletes }) => deletes?.served)
+  if (deletions.length === 0) return undefined
+  const charts = new OpenCharts(institution)
+  const written = new Set([...writes, ...allTargets(targets)].map(({ id }) => id))
+  const { refusals } = await checkEach(deletions, ({ deletes }) =>
+    checkWithdrawal(charts, deletes!.served!, written),
+  )
+  return Refused.ifAny(refusals)
+}
+
+async function checkWithdrawal(
+  charts: OpenCharts,
+  { id, subject, record, version, size }: Deleted,
+  written: ReadonlySet<string | undefined>,
+): Promise<void> {
+  if (written.has(id)) throw badRequest('another entry of the request writes the same resource')
+  if (size === undefined) return
+  const { stored } = await charts.open(toHex(subject))
+  // A newer version may be one that the caller cannot read.
+  if (latestVersion(stored.byId(record)) !== version) throw staleVersion()
+}
+
+/** Deletes catalogue entries and uploads, and withdraws the records of charts on the ledger. */
+export async function withdraw(
+  context: GatewayContext,
+  caller: Caller,
+  list: readonly Deleted[],
+): Promise<void> {
+  const { institution, signal, logger } = context
+  const unfiled = context.service(Unfiled)
+  for (const { type, id } of list) {
+    const entry = await unfiled.find(caller, type, id)
+    await (entry ? unfiled.delete(entry) : noteDeletion(context, caller, type, id))
+  }
+  const inCharts = list.filter(({ size }) => size !== undefined)
+  for (const own of Map.groupBy(inCharts, ({ subject }) => toHex(subject)).values()) {
+    const records = own.map(({ record }) => record)
+    const withdrawal = { subject: own[0]!.subject, records, reason: 'deleted-at-source' } as const
+    await withdrawRecords(institution.client, withdrawal, { signal })
+    const account = toHex(caller.client.signer().id)
+    logger.info({ account, records: records.length }, 'withdrew records for a FHIR caller')
+  }
+}
