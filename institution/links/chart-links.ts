@@ -1,4 +1,10 @@
-/** Resolves the links of an input in one chart, and gives each resource its link tags (ADR 0107). */
+/**
+ * Resolves the links of an input in one chart, and gives each resource its link tags (ADR 0107).
+ * The ledger uses them to close linked records together.
+ *
+ * An "original" is a stored message or document, and is linked with the records made from it. Any
+ * record is linked with the files and drugs that it cites.
+ */
 import { CITED_TYPES, isClinicalType } from '../../interop/fhir/originals.ts'
 import { bytesToText, equalBytes, fromHex } from '../../primitives/bytes.ts'
 import { recordIdOf, tagsOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
@@ -13,8 +19,8 @@ import { instanceOf, taggerOf, typeAndCodes, type Tagger } from '../charts/resou
 import type { StoredChart } from '../charts/stored-chart.ts'
 import { citableNames, type InputLinks, type Linkable } from './input-links.ts'
 
-/** The room of one entry, in tags. A citation takes that of five others. */
-const ROOM = { tags: 2000, perCitation: 5, citations: 300, names: 8 } as const
+/** How many tags one entry can have. A citation takes the space of five more tags. */
+const ENTRY_LIMITS = { tags: 2000, perCitation: 5, citations: 300, names: 8 } as const
 
 /** The common types come first, because a reference by UUID is tried with each. */
 const CLINICAL_TYPES = [
@@ -22,11 +28,12 @@ const CLINICAL_TYPES = [
 ].filter(isClinicalType)
 
 export const fitsInEntry = (tags: readonly Uint8Array[]): boolean =>
-  tags.length + ROOM.perCitation * tags.filter((tag) => isLinkTag(tag, 'citation')).length <=
-  ROOM.tags
+  tags.length +
+    ENTRY_LIMITS.perCitation * tags.filter((tag) => isLinkTag(tag, 'citation')).length <=
+  ENTRY_LIMITS.tags
 
-/** For resources that are stored already, whose writer no longer says what their names mean. */
-export interface Hindsight<Resource extends Linkable> {
+/** Settles ambiguous names when linking stored resources, whose writer can no longer be asked. */
+export interface StoredNameResolver<Resource extends Linkable> {
   /** Picks one of the entries that have the same name. */
   readonly choose: (named: readonly ChartEntry[]) => ChartEntry | undefined
   /** The same input in the accounts that are merged with the chart. */
@@ -39,7 +46,7 @@ export class ChartLinks<Resource extends Linkable> {
   readonly #scope: RecordScope
   readonly #tagOf: Tagger
   readonly #recordOf: (resource: Resource) => Uint8Array
-  readonly #hindsight: Hindsight<Resource> | undefined
+  readonly #storedResolver: StoredNameResolver<Resource> | undefined
 
   /** `recordOf` gives the record that a resource of the input is, or will be. */
   constructor(
@@ -47,14 +54,14 @@ export class ChartLinks<Resource extends Linkable> {
     chart: Pick<StoredChart, 'log' | 'byId'>,
     scope: RecordScope,
     recordOf: (resource: Resource) => Uint8Array,
-    hindsight?: Hindsight<Resource>,
+    storedResolver?: StoredNameResolver<Resource>,
   ) {
     this.input = input
     this.#chart = chart
     this.#scope = scope
     this.#tagOf = taggerOf(scope.tags)
     this.#recordOf = recordOf
-    this.#hindsight = hindsight
+    this.#storedResolver = storedResolver
   }
 
   /** The stored records, in any state, that an original lists and the input does not have. */
@@ -69,27 +76,31 @@ export class ChartLinks<Resource extends Linkable> {
     return names.filter((name) => this.#find(name, CLINICAL_TYPES) === undefined)
   }
 
-  /** A resource's other tags with its links. They replace any links that those tags had. */
+  /**
+   * Returns the `given` tags of a resource with its link tags, which replace any links among them.
+   */
   withTags(resource: Resource, given: readonly Uint8Array[]): readonly Uint8Array[] {
-    const citations = this.#citations(resource).slice(0, ROOM.citations)
-    const marks = this.#marks(resource)
-    const keys = this.#madeKeys(resource)
+    const citations = this.#citationTags(resource).slice(0, ENTRY_LIMITS.citations)
+    const marks = this.#citableTags(resource)
+    const keys = this.#repeatedKeys(resource)
     const hadLinks = given.some((tag) => isLinkTag(tag))
     if (!hadLinks && citations.length + marks.length + keys.length === 0) return given
     const { histories } = this.#chart.log.chart
     const others = given.filter((tag) => !isLinkTag(tag) && !histories.has(bytesToText(tag)))
     const tags = [...others, ...marks, ...citations]
     if (keys.length === 0) return tags
-    const room = ROOM.tags - tags.length - ROOM.perCitation * citations.length - 1
+    const freeTags =
+      ENTRY_LIMITS.tags - tags.length - ENTRY_LIMITS.perCitation * citations.length - 1
     // If not all fit, the mark shows that. The closed ones are listed, since they decide its fate.
     const rank = (key: Uint8Array): number =>
       ['withdrawn', 'erased'].indexOf(histories.get(bytesToText(key))?.at(-1)!.state ?? '')
-    const ranked = keys.length <= room ? keys : keys.toSorted((a, b) => rank(b) - rank(a))
-    const listed = ranked.slice(0, Math.max(room, 0))
+    const ranked = keys.length <= freeTags ? keys : keys.toSorted((a, b) => rank(b) - rank(a))
+    const listed = ranked.slice(0, Math.max(freeTags, 0))
     return [...tags, originalMark(keys.length, listed), ...listed]
   }
 
-  #madeKeys(resource: Resource): Uint8Array[] {
+  /** Lists the entry keys of the records whose content a resource repeats. */
+  #repeatedKeys(resource: Resource): Uint8Array[] {
     const made = this.input.made.get(resource)
     const mayRepeat =
       ['Binary', 'DocumentReference'].includes(resource.resourceType) ||
@@ -107,34 +118,43 @@ export class ChartLinks<Resource extends Linkable> {
     return distinct(keys)
   }
 
-  /** A file is known by its key. Its names are for records that cited it before it was stored. */
-  #marks(resource: Resource): Uint8Array[] {
+  /**
+   * Makes the tags by which a file or a drug is cited: one for its key, and one for each name, for
+   * records that cited it before it was stored.
+   */
+  #citableTags(resource: Resource): Uint8Array[] {
     if (!CITED_TYPES.has(resource.resourceType)) return []
     const kind = resource.resourceType === 'Binary' ? 'file' : 'drug'
     const record = this.#recordOf(resource)
     const isOwnId = (name: string): boolean => equalBytes(fromHex(recordIdIn(name) ?? ''), record)
     const names = citableNames(resource).filter((name) => !isOwnId(name))
-    const values = [record, ...names.slice(0, ROOM.names).map((name) => this.#hashOf(name))]
+    const values = [record, ...names.slice(0, ENTRY_LIMITS.names).map((name) => this.#hashOf(name))]
     const before = this.#chart.byId(record).packed.at(-1)
     const kept = before ? tagsOf(before).filter((tag) => isLinkTag(tag, kind)) : []
     return distinct([
-      ...kept.slice(0, 4 * ROOM.names),
+      ...kept.slice(0, 4 * ENTRY_LIMITS.names),
       ...values.map((value) => linkTag(kind, value)),
     ])
   }
 
-  #citations(resource: Resource): Uint8Array[] {
+  /**
+   * Makes a tag for each file or drug that a resource cites: by key if it is known, and else by
+   * name.
+   */
+  #citationTags(resource: Resource): Uint8Array[] {
     const { inside, outside } = this.input.citedBy(resource)
     // A converter's original lists stored records by UUID, and cites no stored file.
     const isListing = resource.madeInto !== undefined && resource.resourceType !== 'Composition'
-    const values = (isListing ? [] : outside).flatMap((name) => {
+    const storedNames = isListing ? [] : outside
+    const values = storedNames.flatMap((name) => {
       const record = this.#find(name, [...CITED_TYPES])
       if (record === undefined) return [this.#hashOf(name)]
       // This source's own file of that name may still come.
       const entry = recordIdIn(name) ? undefined : this.#chart.byId(record).packed.at(-1)
       const source = this.#tagOf({ kind: 'source', ...this.#scope.source })
-      const isOthers = entry !== undefined && resource.cites !== undefined && !hasTag(entry, source)
-      return isOthers ? [record, this.#hashOf(name)] : [record]
+      const isOfOtherSource =
+        entry !== undefined && resource.cites !== undefined && !hasTag(entry, source)
+      return isOfOtherSource ? [record, this.#hashOf(name)] : [record]
     })
     return distinct(
       [...inside.map(this.#recordOf), ...values].map((value) => linkTag('citation', value)),
@@ -145,7 +165,7 @@ export class ChartLinks<Resource extends Linkable> {
     return this.#tagOf(secretOf('link', [name]))
   }
 
-  /** The packed record of one of the types that a name means. */
+  /** Finds the packed record of one of the types that a name means. */
   #find(name: string, types: readonly string[]): Uint8Array | undefined {
     const id = /^urn:uuid:(.+)$/.exec(name)?.[1]
     const stated = /^(\w+)[/?]/.exec(name)?.[1] ?? ''
@@ -165,12 +185,12 @@ export class ChartLinks<Resource extends Linkable> {
       const tagged = everTagged(log, this.#tagOf(instanceOf(id ? `${type}/${id}` : name)))
       // Two sources may both have a Condition/1.
       const entry =
-        this.#hindsight?.choose(tagged) ??
+        this.#storedResolver?.choose(tagged) ??
         tagged.findLast((each) => hasTag(each, source)) ??
         tagged.at(-1)
       if (entry !== undefined) return recordIdOf(log.chart, entry)
     }
-    return this.#hindsight?.merged.flatMap((other) => other.#find(name, types) ?? [])[0]
+    return this.#storedResolver?.merged.flatMap((other) => other.#find(name, types) ?? [])[0]
   }
 }
 

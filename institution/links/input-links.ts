@@ -1,4 +1,7 @@
-/** The links among the resources of one input, as their content shows them. It reads no chart. */
+/**
+ * Finds the links among the resources of one input, from their content alone: which records an
+ * original (a stored message or document) was made into, and which files and drugs a record cites.
+ */
 import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
 import { referenceNames } from '../../interop/fhir/citations.ts'
 import { asText, type JsonObject } from '../../interop/fhir/json.ts'
@@ -18,7 +21,9 @@ export interface Linkable extends Pick<
   FhirResource,
   'resourceType' | 'id' | 'reference' | 'bytes'
 > {
-  /** From the planner. Without them, the id and the content are read. */
+  /**
+   * Its names, and the names that it cites, from the planner. Without them, its content is read.
+   */
   readonly citedAs?: readonly string[]
   readonly cites?: readonly string[]
   /** The records whose content it repeats, if its writer knows them. They replace what it lists. */
@@ -35,8 +40,8 @@ const NONE: Targets<never> = { inside: [], outside: [] }
 const CITED_NAME = /^(?:Binary|Medication)[/?]/
 /** In these, a reference that states no type may name a file or a drug of an earlier input. */
 const CITING_TYPE = /^(?:Communication|DiagnosticReport|DocumentReference|Media|Medication\w*)$/
-/** The label graph has names with a word in front, such as "holding Binary/7". */
-const isPlain = (name: string): boolean => !/^[a-z]+ /.test(name)
+/** Whether a name lacks the qualifier that the label graph can add, as in "holding Binary/7". */
+const isUnqualified = (name: string): boolean => !/^[a-z]+ /.test(name)
 
 const jsonOf = ({ bytes }: Linkable): JsonObject => parseOnce(bytes)
 
@@ -44,7 +49,9 @@ const jsonOf = ({ bytes }: Linkable): JsonObject => parseOnce(bytes)
 export function citableNames({ resourceType, id, reference, citedAs = [] }: Linkable): string[] {
   const own = id === undefined ? [] : [`${resourceType}/${id}`]
   const urn = id?.length === 36 ? [`urn:uuid:${id.toLowerCase()}`] : []
-  return [...new Set([...own, ...urn, ...referenceNames(reference), ...citedAs.filter(isPlain)])]
+  return [
+    ...new Set([...own, ...urn, ...referenceNames(reference), ...citedAs.filter(isUnqualified)]),
+  ]
 }
 
 export class InputLinks<Resource extends Linkable> {
@@ -65,14 +72,15 @@ export class InputLinks<Resource extends Linkable> {
     for (const each of this.#resources) {
       if (!ORIGINAL_TYPES.has(each.resourceType) && each.madeInto === undefined) continue
       const listed = each.madeInto ?? listedIn(jsonOf(each))
-      if (listed !== undefined) made.set(each, this.#recordsOf(each, listed))
+      if (listed !== undefined) made.set(each, this.#resolveListed(each, listed))
     }
     // A copy, because the letters join the map.
     for (const [original, records] of new Map(made)) {
-      for (const [letter, quoted] of this.#repeating(original, records))
+      for (const { letter, quoted } of this.#findQuotingLetters(original, records))
         if (!made.has(letter)) made.set(letter, quoted)
     }
-    return (this.#made = made)
+    this.#made = made
+    return made
   }
 
   /** The files and drugs that a resource cites. */
@@ -80,7 +88,7 @@ export class InputLinks<Resource extends Linkable> {
     const { resourceType } = resource
     if (TRAIL_TYPES.has(resourceType) || resourceType === 'Binary') return NONE
     const names =
-      resource.cites?.filter(isPlain) ??
+      resource.cites?.filter(isUnqualified) ??
       linksOf(jsonOf(resource)).flatMap(({ target }) => referenceNames(asText(target['reference'])))
     const mayBeCited = (name: string): boolean =>
       CITED_NAME.test(name) || (/^(?:urn:|\?)/.test(name) && CITING_TYPE.test(resourceType))
@@ -99,13 +107,15 @@ export class InputLinks<Resource extends Linkable> {
   following(out: Iterable<Resource>): Map<Resource, Resource> {
     const causes = new Map([...out].map((each) => [each, each]))
     if (causes.size === 0) return causes
-    const citations = (this.#cited.length === 0 ? [] : this.#resources).flatMap((citer) =>
+    const possibleCiters = this.#cited.length === 0 ? [] : this.#resources
+    const citations = possibleCiters.flatMap((citer) =>
       this.citedBy(citer).inside.map((cited) => ({ citer, cited })),
     )
     const citers = groupBy(citations, ({ cited }) => cited)
     const follow = (resource: Resource, cause: Resource | undefined): void => {
       if (cause !== undefined && !causes.has(resource)) causes.set(resource, causes.get(cause)!)
     }
+    // Repeat until a pass adds nothing.
     for (let before = 0; before < causes.size;) {
       before = causes.size
       for (const [original, { inside }] of this.made)
@@ -119,20 +129,20 @@ export class InputLinks<Resource extends Linkable> {
     return new Map([...causes].filter(([resource, cause]) => resource !== cause))
   }
 
-  /** All versions that the input has of it. */
+  /** Finds the resources with a name. There are several if the input has several versions. */
   #named(name: string): Resource[] {
-    this.#names ??= groupBy(
-      this.#resources.flatMap((resource) =>
-        [
-          ...new Set([resource.reference, `urn:uuid:${resource.id}`, ...citableNames(resource)]),
-        ].map((own) => ({ own, resource })),
-      ),
-      ({ own }) => own,
-    )
+    if (this.#names === undefined) {
+      const named = this.#resources.flatMap((resource) => {
+        const names = [resource.reference, `urn:uuid:${resource.id}`, ...citableNames(resource)]
+        return [...new Set(names)].map((own) => ({ own, resource }))
+      })
+      this.#names = groupBy(named, ({ own }) => own)
+    }
     return this.#names.get(name)?.map(({ resource }) => resource) ?? []
   }
 
-  #recordsOf(original: Resource, listed: readonly string[]): Targets<Resource> {
+  /** Resolves what an original lists into clinical resources of the input, and names of others. */
+  #resolveListed(original: Resource, listed: readonly string[]): Targets<Resource> {
     const references = new Set(listed)
     const inside = new Set<Resource>()
     const outside: string[] = []
@@ -154,10 +164,10 @@ export class InputLinks<Resource extends Linkable> {
   }
 
   /** The letters and files that came with an original, each with the records that it quotes. */
-  *#repeating(
+  *#findQuotingLetters(
     original: Resource,
     { inside }: Targets<Resource>,
-  ): Generator<[Resource, Targets<Resource>]> {
+  ): Generator<{ letter: Resource; quoted: Targets<Resource> }> {
     const isLetter = ({ resourceType }: Resource): boolean => resourceType === 'DocumentReference'
     const facts = inside.filter(({ resourceType }) => !ORIGINAL_TYPES.has(resourceType))
     if (facts.length === 0) return
@@ -168,7 +178,7 @@ export class InputLinks<Resource extends Linkable> {
     for (const letter of new Set([...inside.filter(isLetter), ...files])) {
       const words = wordsOfFile(jsonOf(letter))
       const quoted = facts.filter((fact) => quotes(words, contentOf(fact)))
-      if (quoted.length > 0) yield [letter, { inside: quoted, outside: [] }]
+      if (quoted.length > 0) yield { letter, quoted: { inside: quoted, outside: [] } }
     }
   }
 }

@@ -1,4 +1,8 @@
-/** Keeps an original, a file or a drug out of a chart together with the records that it goes with. */
+/**
+ * Keeps a resource out of a chart together with the records that it is linked with: an original (a
+ * stored message or document) with any record made from it, and a file or a drug with all that cite
+ * it. See docs/reference/spec/links.md.
+ */
 import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
 import type { KnownResource } from '../../interop/fhir/record.ts'
 import { bytesToText } from '../../primitives/bytes.ts'
@@ -10,69 +14,99 @@ import type { ClosedVersion } from '../charts/version-rules.ts'
 import { ChartLinks } from './chart-links.ts'
 import { InputLinks } from './input-links.ts'
 
-/** The versions that an input has of one record, and which of them are to be stored. */
-interface Group {
-  readonly versions: readonly KnownResource[]
-  readonly isNew: boolean[]
+/** One resource of an input, as judged without regard to its links. */
+export interface JudgedVersion {
+  readonly known: KnownResource
   readonly found: ChartRecord
+  /** It becomes a new version, needs none, or stays out because its record is withdrawn or erased. */
+  readonly verdict: 'new' | 'not needed' | ClosedVersion['state']
 }
 
-interface Closed {
-  readonly resource: FhirResource
-  readonly state: ClosedVersion['state']
+type ClosedStates = ReadonlyMap<FhirResource, ClosedVersion['state']>
+
+interface LinkedPlan {
+  readonly links: ChartLinks<FhirResource>
+  /** The versions to store, in the given order. */
+  readonly toStore: readonly JudgedVersion[]
+  readonly closed: ClosedStates
 }
 
-/** Takes a plan in which each resource was judged alone. It changes `isNew`, and returns the rest. */
+/** Revises the verdicts on an input's resources by the links among them and with the chart. */
 export function applyLinks(
   chart: StoredChart,
   scope: RecordScope,
-  groups: readonly Group[],
-  closedAlone: readonly Closed[],
-): { readonly links: ChartLinks<FhirResource>; readonly closed: Closed[] } {
-  const places = new Map(
-    groups.flatMap((group) => group.versions.map(({ resource }, at) => [resource, { group, at }])),
-  )
-  const recordOf = (resource: FhirResource): Uint8Array => places.get(resource)!.group.found.record
-  const input = new InputLinks([...places.keys()])
+  judged: readonly JudgedVersion[],
+): LinkedPlan {
+  const byResource = new Map(judged.map((each) => [each.known.resource, each]))
+  const resources = [...byResource.keys()]
+  const recordOf = (resource: FhirResource): Uint8Array => byResource.get(resource)!.found.record
+  const input = new InputLinks(resources)
   const links = new ChartLinks(input, chart, scope, recordOf)
-  const closed = new Map(closedAlone.map((each) => [each.resource, each]))
-  const isWaiting = (record: Uint8Array): boolean =>
-    chart.log.chart.waiting.has(bytesToText(record))
-  const isNew = (resource: FhirResource): boolean => {
-    const { group, at } = places.get(resource)!
-    return group.isNew[at]!
+
+  const toStore = new Set<JudgedVersion>()
+  const closed = new Map<FhirResource, ClosedVersion['state']>()
+  for (const each of judged) {
+    if (each.verdict === 'new') toStore.add(each)
+    else if (each.verdict !== 'not needed') closed.set(each.known.resource, each.verdict)
   }
-  const setNew = (resource: FhirResource, value: boolean): void => {
-    const { group, at } = places.get(resource)!
-    group.isNew[at] = value
-  }
-  const keepOut = (resource: FhirResource, state: Closed['state']): void => {
-    if (isNew(resource)) closed.set(resource, { resource, state })
-    setNew(resource, false)
+  const isNew = (resource: FhirResource): boolean => toStore.has(byResource.get(resource)!)
+  const keepOut = (resource: FhirResource, state: ClosedVersion['state']): void => {
+    if (isNew(resource)) closed.set(resource, state)
+    toStore.delete(byResource.get(resource)!)
   }
 
-  const isErased = (record: Uint8Array): boolean =>
-    isWaiting(record) || chart.byId(record).packed.at(-1)?.state === 'erased'
-  for (const original of input.made.keys())
-    if (isNew(original) && links.storedRecordsOf(original).some(isErased))
+  // 1. An original that lists an erased record would bring that record's content back.
+  for (const original of input.made.keys()) {
+    if (isNew(original) && links.storedRecordsOf(original).some((each) => isErased(chart, each)))
       keepOut(original, 'erased')
-  // A drug that was erased with its last prescription comes back only for a new one.
-  for (const drug of places.keys()) {
-    if (drug.resourceType !== 'Medication' || !isErased(recordOf(drug))) continue
-    const stored = everTagged(chart.log, linkTag('citation', recordOf(drug)))
-    if (stored.length > 0 && stored.every(({ state }) => state !== 'live')) keepOut(drug, 'erased')
   }
-  const citers = new Set(closed.size === 0 ? [] : [...places.keys()].filter(isNew))
-  for (const citer of citers) {
-    for (const drug of input.made.has(citer) ? [] : input.citedBy(citer).inside) {
-      if (drug.resourceType !== 'Medication' || isWaiting(recordOf(drug))) continue
-      if (closed.get(drug)?.state !== 'erased') continue
-      closed.delete(drug)
-      setNew(drug, true)
-      citers.add(drug)
+
+  // 2. A drug that was erased with its last prescription comes back only for a new one.
+  const drugs = resources.filter(({ resourceType }) => resourceType === 'Medication')
+  for (const drug of drugs) if (isErasedWithCiters(chart, recordOf(drug))) keepOut(drug, 'erased')
+  const revivable = drugs.filter(
+    (drug) => closed.get(drug) === 'erased' && !isErasurePending(chart, recordOf(drug)),
+  )
+  for (const drug of findCitedDrugs(input, resources.filter(isNew), new Set(revivable))) {
+    closed.delete(drug)
+    toStore.add(byResource.get(drug)!)
+  }
+
+  // 3. What stays out takes its originals along, and the files and drugs that nothing else cites.
+  for (const [resource, cause] of input.following(closed.keys()))
+    keepOut(resource, closed.get(cause)!)
+  return { links, toStore: judged.filter((each) => toStore.has(each)), closed }
+}
+
+const isErasurePending = (chart: StoredChart, record: Uint8Array): boolean =>
+  chart.log.chart.waiting.has(bytesToText(record))
+
+const isErased = (chart: StoredChart, record: Uint8Array): boolean =>
+  isErasurePending(chart, record) || chart.byId(record).packed.at(-1)?.state === 'erased'
+
+/** Whether a record is erased, was once cited, and is cited by no live record. */
+function isErasedWithCiters(chart: StoredChart, record: Uint8Array): boolean {
+  if (!isErased(chart, record)) return false
+  const citers = everTagged(chart.log, linkTag('citation', record))
+  return citers.length > 0 && citers.every(({ state }) => state !== 'live')
+}
+
+/** Finds the `drugs` that `citers` cite, directly or through each other. Originals do not count. */
+function findCitedDrugs(
+  input: InputLinks<FhirResource>,
+  citers: readonly FhirResource[],
+  drugs: ReadonlySet<FhirResource>,
+): Set<FhirResource> {
+  const cited = new Set<FhirResource>()
+  if (drugs.size === 0) return cited
+  const queue = [...citers]
+  for (const citer of queue) {
+    if (input.made.has(citer)) continue
+    for (const drug of input.citedBy(citer).inside) {
+      if (!drugs.has(drug) || cited.has(drug)) continue
+      cited.add(drug)
+      queue.push(drug)
     }
   }
-  for (const [resource, cause] of input.following(closed.keys()))
-    keepOut(resource, closed.get(cause)!.state)
-  return { links, closed: [...closed.values()] }
+  return cited
 }

@@ -1,4 +1,7 @@
-/** Puts placeholders where a resource names other records (docs/reference/spec/links.md#names). */
+/**
+ * Replaces the displays of other records in a resource with placeholders, so that it cannot reveal
+ * a record that is closed to its reader (docs/reference/spec/links.md#names).
+ */
 import { NAME_OF } from '../../client/charts/record-names.ts'
 import { parseWithDecimals } from '../../interop/fhir/decimals.ts'
 import { ownWords, type NamedReference } from '../../interop/fhir/displays.ts'
@@ -27,7 +30,10 @@ export function narrativeEditor(
   )
 }
 
-/** Edits the text, so that decimals and layout stay. `resource` is parsed from `bytes`. */
+/**
+ * Returns the resource with a placeholder for each display in `named`. It edits the text, so that
+ * decimals and layout stay. `resource` is parsed from `bytes`.
+ */
 export function withPlaceholders(
   bytes: Uint8Array,
   resource: JsonObject,

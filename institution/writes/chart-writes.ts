@@ -50,12 +50,15 @@ const OUTDATED: ReadonlySet<unknown> = new Set([
 
 const OVERTAKEN_MAX = 16
 
-/** What a write was worked out from has changed. Whoever worked it out must do so again. */
+/** Another writer has changed what a write was planned from, so the caller must plan it again. */
 export class Overtaken extends Error {}
 
 /** The ledger has not taken a write, but its records may be unchanged. */
 export class Outdated extends Overtaken {
-  /** The length of the chart's log, or 0 for a change that held at one revision. While that grows, a writer keeps trying. */
+  /**
+   * The length of the chart's log, or 0 for a change that held at one revision. While that grows, a
+   * writer keeps trying.
+   */
   rows = 0
 }
 
@@ -69,7 +72,8 @@ export async function untilStored<T>(
   kind: typeof Overtaken = Overtaken,
 ): Promise<T> {
   let progress = { rows: -1, atMs: 0 }
-  for (let overtaken = 0; ;) {
+  let overtaken = 0
+  for (;;) {
     const startMs = client.nowMs()
     try {
       return await attempt()
@@ -80,7 +84,10 @@ export async function untilStored<T>(
         const atMs = error.cause === undefined ? client.nowMs() : startMs
         if (error.rows > progress.rows) progress = { rows: error.rows, atMs }
         if (client.nowMs() < progress.atMs + IMPORT_DEFAULTS.patienceMs) continue
-      } else if (++overtaken < OVERTAKEN_MAX) continue
+      } else {
+        overtaken++
+        if (overtaken < OVERTAKEN_MAX) continue
+      }
       throw error.cause ?? updatePending('other writers keep changing the chart')
     }
   }
@@ -165,9 +172,12 @@ export interface Appended<Entry extends EntryInput> extends Pick<
 > {
   readonly kinds: readonly LabelKind[]
   readonly entries: readonly Entry[]
-  /** The same for the same entries at the same revision, so that an incomplete import goes on. */
+  /**
+   * Derives the import's id. It is the same for the same entries and revision, so that an
+   * incomplete import goes on.
+   */
   readonly importId?: (entries: readonly Entry[], revision: number) => Uint8Array
-  /** Default: the custodian's. */
+  /** Stores each pack's keys. By default they go straight to the custodian. */
   readonly keepPack?: PackKeyStore['keepPack'] | undefined
   /** Called for each entry once it is visible. */
   readonly onStored: (entry: Entry, stored: StoredRecord) => void

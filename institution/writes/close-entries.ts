@@ -16,7 +16,9 @@ import { withoutCurrentMark } from '../../primitives/calls/current-mark.ts'
 
 export type Relabelling = EntryLabels & { readonly kinds: readonly LabelKind[] }
 
-/** The new labels of packed records, and the records that no relabelling can close. */
+/**
+ * Works out the new labels of packed records, and lists the records that no relabelling can close.
+ */
 export function planClosing(
   chart: StoredChart,
   scope: RecordScope,
@@ -32,6 +34,7 @@ export function planClosing(
     const entry = packed.at(-1)
     if ((entry?.state ?? original?.state ?? 'live') !== 'live') continue
     if (entry === undefined) {
+      // The record is in format 1, which cannot be relabelled, or is not stored at all.
       const confidentiality = original?.versions[original.current - 1]!.confidentiality ?? null
       if (confidentiality !== null && isWithinConfidentiality(needed, confidentiality)) continue
       const place = { subject: scope.subject, resource: name, source }
@@ -43,7 +46,7 @@ export function planClosing(
       })
       continue
     }
-    const now = raised.get(toHex(record)) ?? {
+    const current = raised.get(toHex(record)) ?? {
       ...decodeFlags(flagsOf(entry)),
       record,
       tags: tagsOf(entry),
@@ -51,12 +54,12 @@ export function planClosing(
     }
     const missing = topicFacets(sensitivities)
       .map((meaning) => scope.tags.tagOf(meaning))
-      .filter((tag) => !now.tags.some((each) => equalBytes(each, tag)))
-    const confidentiality = highest(now.confidentiality, needed)
-    if (missing.length === 0 && confidentiality === now.confidentiality) continue
+      .filter((tag) => !current.tags.some((each) => equalBytes(each, tag)))
+    const confidentiality = highest(current.confidentiality, needed)
+    if (missing.length === 0 && confidentiality === current.confidentiality) continue
     // The custodian decides again whether it may open as current.
-    const tags = [...withoutCurrentMark(now.tags), ...missing]
-    raised.set(toHex(record), { ...now, confidentiality, tags })
+    const tags = [...withoutCurrentMark(current.tags), ...missing]
+    raised.set(toHex(record), { ...current, confidentiality, tags })
   }
   return {
     raised: [...raised.values()].map((each) => withAllergyMark(each, scope.tags)),
@@ -64,7 +67,10 @@ export function planClosing(
   }
 }
 
-/** Sends nothing if every record is closed already. Returns the records that are still too open. */
+/**
+ * Raises records to the levels that they need, and returns those that are still too open. It sends
+ * nothing if every record is closed already.
+ */
 export async function closeEntries(
   parts: PackParts,
   scope: RecordScope,
@@ -79,6 +85,7 @@ export async function closeEntries(
   })
 }
 
+/** Commits new labels to the ledger, in as many transactions as they need. */
 export async function sendLabels(
   { client }: PackParts,
   chart: StoredChart,
@@ -91,9 +98,10 @@ export async function sendLabels(
       const labels = packLabelsOf(part, alike[0]!.kinds, client.random)
       await sendChartCall(client, 'relabel', {
         subject: chart.log.chart.subject,
-        revision: revision++,
+        revision,
         labels,
       })
+      revision++
       onRelabelled?.(part.length)
     }
   }

@@ -28,27 +28,33 @@ import { withErasedLevels } from './erased-levels.ts'
 type Labels = Pick<EntryFlags, 'class' | 'confidentiality'> & {
   readonly tags: readonly Uint8Array[]
 }
-type Refusal = (labels: Labels, kinds: readonly LabelKind[]) => boolean
+type IsForbidden = (labels: Labels, kinds: readonly LabelKind[]) => boolean
 
 interface Asker extends SharedAnswers {
   readonly client: Client
   readonly member: number
 }
 
-/** Each rule goes by the tags of `owner`: the patient's account, or one that is merged with it. */
-export type Rules = readonly { readonly owner: Uint8Array; readonly isRefused: Refusal }[]
+/**
+ * A patient's limits on collection. Each rule goes by the tags of `owner`: the patient's account,
+ * or one that is merged with it.
+ */
+export type Rules = readonly { readonly owner: Uint8Array; readonly isRefused: IsForbidden }[]
 
-/** A network without directives, or another institution's patient, for whom the ledger will decide. */
+/**
+ * The errors that mean that no directives can be listed: the network has none yet, or the patient
+ * is another institution's. The ledger then decides alone.
+ */
 const UNLISTED = ['UPGRADE_VOTE_MISSING', 'RPC_METHOD_UNKNOWN', 'RPC_NOT_FOUND']
 
 type OwnedTerms = DirectiveTerms & { readonly owner: string }
 
-const decoded = ({ patient, terms }: Record<'patient' | 'terms', string>): OwnedTerms => ({
+const decodeTerms = ({ patient, terms }: Record<'patient' | 'terms', string>): OwnedTerms => ({
   owner: patient,
   ...decode(directiveTerms, fromHex(terms)),
 })
 
-/** Those in force, with those of merged accounts. */
+/** Fetches a patient's directives that are in force, including those of merged accounts. */
 export async function directivesOf({ client }: Asker, subject: Uint8Array): Promise<OwnedTerms[]> {
   const patient = toHex(subject)
   let inherited: readonly { patient: string; terms: string }[] = []
@@ -68,13 +74,13 @@ export async function directivesOf({ client }: Asker, subject: Uint8Array): Prom
       status === 'active' || keepsLimits ? [{ patient, terms }] : [],
     )
     .concat(inherited)
-    .map(decoded)
+    .map(decodeTerms)
 }
 
-async function rulesOf(parts: Asker, subject: Uint8Array): Promise<Rules> {
-  // A round brings them with the chart.
+async function readRules(parts: Asker, subject: Uint8Array): Promise<Rules> {
+  // A client that batches its reads of charts gets the directives along with the chart.
   const asked = sharesRows(parts.client) ? askedChart(parts, subject) : undefined
-  const sent = (await asked)?.log.collection?.map(decoded)
+  const sent = (await asked)?.log.collection?.map(decodeTerms)
   const listed = (sent ?? (await directivesOf(parts, subject))).filter(({ rules }) =>
     rules.some(({ actions }) => actions.includes('collect')),
   )
@@ -84,11 +90,14 @@ async function rulesOf(parts: Asker, subject: Uint8Array): Promise<Rules> {
   }))
 }
 
-/** Decides as the ledger will. */
+/**
+ * Returns a test of whether the directives forbid collecting a record. It decides as the ledger
+ * will.
+ */
 export function refusalOf(
   { client, member }: Asker,
   directives: readonly DirectiveTerms[],
-): Refusal {
+): IsForbidden {
   const account = client.signer().id
   const matcher = directiveMatcher(directives, {
     timeMs: BigInt(client.nowMs()),
@@ -112,10 +121,11 @@ export function refusalOf(
   }
 }
 
+/** Reads a patient's limits on collection, once for each write. */
 export const collectionRule = (
   parts: Pick<Institution, 'client' | 'member'> & SharedAnswers,
   patient: Uint8Array,
-): Promise<Rules> => askOnce(parts, `collection ${toHex(patient)}`, () => rulesOf(parts, patient))
+): Promise<Rules> => askOnce(parts, `collection ${toHex(patient)}`, () => readRules(parts, patient))
 
 /**
  * The resources that may be stored in this format. An original of a forbidden record is left out
@@ -152,7 +162,10 @@ export async function collectable(
   return resources.filter((each) => !forbidden.has(each) && !following.has(each))
 }
 
-/** For the rules of `owner`. An erased account has no tag key, and then none of its tags matches. */
+/**
+ * Returns the tagger for the rules of `owner`. An erased account has no tag key, and then none of
+ * its tags matches.
+ */
 export async function taggerFor(
   { client, door }: Pick<Institution, 'client' | 'door'>,
   { subject, tags }: Pick<RecordScope, 'subject' | 'tags'>,
@@ -168,7 +181,10 @@ export function resolverAmong(resources: readonly PlannedResource[], outer: Reso
   return (reference) => own(reference) ?? outer(reference)
 }
 
-/** For one file. `kinds` are the labels that were looked for. Throws `COLLECTION_REFUSED`. */
+/**
+ * Throws `COLLECTION_REFUSED` if a single file may be forbidden. `kinds` are the kinds of label
+ * that were looked for in it.
+ */
 export async function requireCollectable(
   parts: Asker,
   subject: Uint8Array,
@@ -176,7 +192,7 @@ export async function requireCollectable(
   kinds: readonly LabelKind[],
 ): Promise<void> {
   // The file has no tags of a merged account, so it may hold whatever that one refuses.
-  const isForbidden = (await rulesOf(parts, subject)).some(({ owner, isRefused }) =>
+  const isForbidden = (await readRules(parts, subject)).some(({ owner, isRefused }) =>
     isRefused(labels, equalBytes(owner, subject) ? kinds : []),
   )
   if (!isForbidden) return

@@ -54,7 +54,7 @@ import { findRecord, recordIdOf, type RecordScope } from '../charts/record-looku
 import { entryKeyIn, recordIdIn, RecordNames } from '../charts/record-names.ts'
 import { IMPORT_DEFAULTS, retry, retryUnawaited } from '../core/retry.ts'
 import { Outdated } from './chart-writes.ts'
-import { isPlain, noteAnswer } from './plain-citations.ts'
+import { inheritsNothing, noteAnswer } from './plain-citations.ts'
 import { toRemnants } from '../../custodian-api/labels/remnants.ts'
 import { PATIENT_LABEL } from '../../interop/fhir/citations.ts'
 
@@ -70,6 +70,7 @@ export interface OpenRecord {
   readonly needed: Confidentiality
 }
 
+/** The level to which a record must be raised. */
 export interface Need extends Level {
   readonly source: string
   readonly name: string
@@ -77,7 +78,10 @@ export interface Need extends Level {
   readonly keys: readonly Uint8Array[]
 }
 
-/** A resource cites this if its writer kept remnants, so that no level need be guessed for it. */
+/**
+ * A marker that a resource cites if its writer kept remnants, which are the levels of resources
+ * that were left out. No level then needs to be guessed for it.
+ */
 export const KEEPS_REMNANTS = 'remnants kept'
 
 const EVERY_RESOURCE = { packed: NO_LABELS, others: null, indexSoon: false }
@@ -92,13 +96,20 @@ export class EarlierLabels {
   readonly #parts: Parts
   readonly #others: readonly Uint8Array[]
   /** What the custodian was told of each of `resources`. */
-  #told = new Map<object, RememberedLabels>()
+  #sentLabels = new Map<object, RememberedLabels>()
+  /** The resources whose descriptors have a memo. */
   readonly #withMemo = new Set<object>()
+  /** Those of `#withMemo` that are committed. */
   readonly #packed = new Set<object>()
   #marks: readonly string[] = []
-  /** The labels go with the keys. */
+  /**
+   * The resources are assumed to inherit nothing, and their labels are sent with the pack's keys.
+   */
   #isAssumed = false
-  /** As of the last pack's keys. Undefined if no labels have gone with any. */
+  /**
+   * Whether the custodian had nothing left to do at the last pack. Undefined if no pack took
+   * labels.
+   */
   #wasSettled: boolean | undefined
 
   /** `others` are the merged accounts, whose records a resource may cite too. */
@@ -120,33 +131,36 @@ export class EarlierLabels {
 
   /** As `apply` for resources that inherit nothing, but without a call. `keepPack` checks that. */
   assumePlain(resources: readonly PlannedResource[]): void {
-    this.#told = new Map(resources.map((each) => [each, this.#labelsOf(each)]))
+    this.#sentLabels = new Map(resources.map((each) => [each, this.#toLabels(each)]))
     this.resources = resources
     this.#isAssumed = true
   }
 
-  /** Before each pack's transaction. After a wrong assumption, it raises `resources` and throws. */
+  /**
+   * Gives the custodian a pack's keys, before the pack's transaction. If `assumePlain` turns out to
+   * be wrong, it raises `resources` and throws `Outdated`.
+   */
   readonly keepPack = async (keys: PackKeys, entries: readonly EntryInput[]): Promise<void> => {
     const { door: custodian } = this.#parts
     if (!this.#isAssumed) return custodian.keepPack(keys, entries)
     const { added, isSettled } = await custodian.keepWrite(keys, entries, labelsOf(this.#items()))
-    this.#wasSettled = isSettled && isPlain(added)
-    if (isPlain(added)) return
+    this.#wasSettled = isSettled && inheritsNothing(added)
+    if (inheritsNothing(added)) return
     this.#inherit(added)
     throw new Outdated()
   }
 
   #inherit(added: LabelsAdded): void {
-    const told = this.resources.map((each) => this.#told.get(each)!)
+    const told = this.resources.map((each) => this.#sentLabels.get(each)!)
     noteAnswer(this.#scope.subject, this.resources, added)
     this.resources = this.#raise(this.resources, added)
-    this.#told = new Map(this.resources.map((each, at) => [each, told[at]!]))
+    this.#sentLabels = new Map(this.resources.map((each, at) => [each, told[at]!]))
     this.#packed.clear()
     this.#isAssumed = false
   }
 
   #items(): Item[] {
-    return [...this.#told.values()].flatMap(itemsOf)
+    return [...this.#sentLabels.values()].flatMap(itemsOf)
   }
 
   /**
@@ -155,10 +169,13 @@ export class EarlierLabels {
    * raises a level since then commits later, and finds these records when it finishes.
    */
   get isSettled(): boolean {
-    return this.#wasSettled === true && this.#packed.size === this.#told.size
+    return this.#wasSettled === true && this.#packed.size === this.#sentLabels.size
   }
 
-  /** Call it first, for a chart with an erasure or a limit on collection. */
+  /**
+   * Adds `KEEPS_REMNANTS` to each resource. Call it first, for a chart with an erasure or a limit
+   * on collection.
+   */
   markResources(): void {
     this.#marks = [KEEPS_REMNANTS]
   }
@@ -171,15 +188,15 @@ export class EarlierLabels {
     const passing = resources.filter(mayPassLevel)
     if (passing.length === 0) return []
     const closed = (await this.preview(passing)).filter((each) => isClosed(packLevel(each)))
-    await this.#add(passing.flatMap((each) => itemsOf(toRemnants(this.#labelsOf(each)))))
+    await this.#add(passing.flatMap((each) => itemsOf(toRemnants(this.#toLabels(each)))))
     return closed.map((each) =>
-      toNeed({ resource: this.#labelsOf(each).resources[0]!, level: packLevel(each) }),
+      toNeed({ resource: this.#toLabels(each).resources[0]!, level: packLevel(each) }),
     )
   }
 
   /** As `apply`, but the custodian learns nothing. */
   async preview(resources: readonly PlannedResource[]): Promise<PlannedResource[]> {
-    const items = resources.flatMap((each) => itemsOf(this.#labelsOf(each)))
+    const items = resources.flatMap((each) => itemsOf(this.#toLabels(each)))
     return this.#raise(resources, await this.#add(items, true))
   }
 
@@ -189,34 +206,39 @@ export class EarlierLabels {
     isPreview: boolean,
   ): Promise<PlannedResource[]> {
     const { client, door: custodian } = this.#parts
-    const labels = labelsOf(resources.flatMap((each) => itemsOf(this.#labelsOf(each))))
+    const labels = labelsOf(resources.flatMap((each) => itemsOf(this.#toLabels(each))))
     const asked = { subject: this.#scope.subject, labels, isPreview }
     return this.#raise(resources, await retry(client, () => custodian.replaceLabels(asked)))
   }
 
   /** The descriptor for the entry of a resource from `apply`, with its memo if that fits. */
   describe(resource: object, entry: MemoEntry, tagKey: Uint8Array): Uint8Array {
-    const items = itemsOf(this.#told.get(resource)!)
+    const items = itemsOf(this.#sentLabels.get(resource)!)
     const descriptor = withMemo(entry, items, tagKey, this.#parts.client.random)
     if (descriptor !== undefined) this.#withMemo.add(resource)
     return descriptor ?? entry.descriptor
   }
 
-  /** The resource's entry is committed. */
+  /** Notes that a resource's entry is committed. */
   stored(resource: object): void {
     if (this.#withMemo.has(resource)) this.#packed.add(resource)
   }
 
-  /** After packs: has `close` raise the records that may be too open, and returns those that stay so. */
+  /**
+   * Ends an import of packs. It has `close` raise the records that may be too open, and returns
+   * those that stay so.
+   */
   async finishPacks(
     { indexSoon }: Pick<FinishLabels, 'indexSoon'>,
     close: (needs: Need[]) => Promise<OpenRecord[]>,
   ): Promise<{ readonly open: OpenRecord[]; readonly isBackedUp: boolean }> {
     const { client, door: custodian } = this.#parts
-    // There was no pack to take them along.
+    // There was no pack to take the labels along.
     if (this.#isAssumed && this.#wasSettled === undefined) await this.#add(this.#items())
-    const packed = labelsOf([...this.#packed].flatMap((each) => itemsOf(this.#told.get(each)!)))
-    const others = [...this.#told]
+    const packed = labelsOf(
+      [...this.#packed].flatMap((each) => itemsOf(this.#sentLabels.get(each)!)),
+    )
+    const others = [...this.#sentLabels]
       .flatMap(([each, { resources }]) => (this.#packed.has(each) ? [] : resources))
       .map(({ source, name }) => ({ source, name }))
     const { inherited, isBackedUp } = await this.#finish({ packed, others, indexSoon })
@@ -227,20 +249,21 @@ export class EarlierLabels {
     return { open, isBackedUp }
   }
 
-  #labelsOf(planned: PlannedResource): RememberedLabels {
+  #toLabels(planned: PlannedResource): RememberedLabels {
     const { name, former, citedAs, cites, leaves, alsoCitedAs = [], alsoCites = [] } = planned
     const level = packLevel(planned)
     const more = isClosed(level) ? alsoCitedAs.map((each) => verdictUnder(each, level)) : []
     const resource = {
       ...this.#entry(name, null),
-      keys: [...new Set([name, former?.name ?? name])].flatMap((each) => this.#keysOf(each)),
+      keys: [...new Set([name, former?.name ?? name])].flatMap((each) => this.#possibleKeys(each)),
       citedAs: [...citedAs, ...alsoCitedAs].map(wellFormed),
       cites: [...cites, ...alsoCites, ...this.#marks].map(wellFormed),
     }
     return { verdicts: [...leaves.map(toRemembered), ...more], resources: [resource] }
   }
 
-  #keysOf(name: string): Uint8Array[] {
+  /** Lists the entry keys that the record of a name may have. */
+  #possibleKeys(name: string): Uint8Array[] {
     const derived = (): Uint8Array => firstHalf(recordIdOf(this.#scope, name, 0))
     const id = recordIdIn(name)
     if (id === undefined) return [derived()]
@@ -249,8 +272,11 @@ export class EarlierLabels {
     return [firstHalf(record), ...(isIdInChart(this.#scope.subject, record) ? [] : [derived()])]
   }
 
+  /**
+   * Returns the resources at their inherited levels. Packed levels are bit sets, so `|` joins them.
+   */
   #raise(resources: readonly PlannedResource[], known: LabelsAdded): PlannedResource[] {
-    if (isPlain(known)) return [...resources]
+    if (inheritsNothing(known)) return [...resources]
     const inherited = new Map<string, number>()
     const byKey = new Map<string, number>()
     const names = new RecordNames(known.named)
@@ -274,7 +300,10 @@ export class EarlierLabels {
     })
   }
 
-  /** After format 1: notes the stored levels by name, and returns the records that are too open. */
+  /**
+   * Ends an import in format 1. It notes the stored levels by name, and returns the records that
+   * are too open.
+   */
   async finish(stored: ReadonlyMap<string, Confidentiality>): Promise<OpenRecord[]> {
     await this.#add([...stored].map(([name, level]) => this.#entry(name, level)))
     const { inherited } = await this.#finish(EVERY_RESOURCE)
@@ -309,6 +338,9 @@ export class EarlierLabels {
     return { source, name: wellFormed(name), citedAs: [], cites: [], storedAt, keys: [] }
   }
 
+  /**
+   * Sends labels to the custodian, and returns what they inherit in this and the merged accounts.
+   */
   async #add(items: readonly Item[], isPreview = false): Promise<LabelsAdded> {
     const { client, door: custodian } = this.#parts
     const asked = { subject: this.#scope.subject, labels: labelsOf(items), isPreview }
@@ -336,7 +368,10 @@ function toNeed({ resource: { source, name, keys }, level }: Inherited): Need {
   return { source, name, keys, ...unpackLevel(level) }
 }
 
-/** An open record is reported under one of its names, and is left out under all of them. */
+/**
+ * Leaves out the records that are still open. Each is reported under one name, but may have
+ * several.
+ */
 function withoutOpen(inherited: readonly Inherited[], open: readonly OpenRecord[]): Inherited[] {
   const ids = new Set(open.map(({ source, resource: name }) => idOf({ source, name })))
   const namesOf = ({ resource }: Inherited): string[] => [
@@ -354,7 +389,10 @@ function toRemembered(verdict: PlannedResource['leaves'][number]): RememberedVer
   return { name: wellFormed(name), confidentiality, sensitivities: [...sensitivities] }
 }
 
-/** Names come from files, and the codec takes no lone surrogate or leading byte order mark. */
+/**
+ * Makes a name encodable. Names come from files, and the codec takes no lone surrogate or leading
+ * byte order mark.
+ */
 function wellFormed(name: string): string {
   return name.toWellFormed().replace(/^\uFEFF+/, '')
 }

@@ -8,7 +8,10 @@ import { findErasedLevels } from '../tombstones/consult.ts'
 
 const citedBy = ({ cites, alsoCites = [] }: PlannedResource): string[] => [...cites, ...alsoCites]
 
-/** In the same order. A resource that cites an erased record leaves a verdict under that name. */
+/**
+ * Returns the resources in the same order. Each that cites an erased record gains a verdict with
+ * that record's level, under the cited name.
+ */
 export async function withErasedLevels(
   chart: StoredChart,
   scope: RecordScope,

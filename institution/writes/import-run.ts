@@ -11,27 +11,34 @@ import { historyOf } from '../../primitives/calls/chart-log.ts'
 import type { Confidentiality } from '../../primitives/calls/labels.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
-import { appendEntries, changeChart } from './chart-writes.ts'
+import { otherAccounts } from '../charts/merged-charts.ts'
+import type { RecordScope } from '../charts/record-lookup.ts'
+import {
+  forgetStoredChart,
+  latestVersion,
+  readStoredChart,
+  type StoredChart,
+} from '../charts/stored-chart.ts'
+import type { Institution } from '../core/institution.ts'
+import { retry } from '../core/retry.ts'
+import { requireTagKey } from '../enrolment/identity-check.ts'
+import { appendEntries, changeChart, type StoredRecord } from './chart-writes.ts'
 import { closeEntries } from './close-entries.ts'
 import { collectable, collectionRule, resolverAmong } from './collection.ts'
-import { importProviders, isForInstitutionChart } from './institution-chart.ts'
 import { EarlierLabels, type Need, type OpenRecord } from './earlier-labels.ts'
-import { requireTagKey } from '../enrolment/identity-check.ts'
-import type { Institution } from '../core/institution.ts'
-import { otherAccounts } from '../charts/merged-charts.ts'
-import { areAwaited, keepsDisplays } from './input-names.ts'
-import { noteRefused, refusedFinder } from './refused-names.ts'
-import { planEntries, type PackImportOptions, type VersionPlan } from './pack-import.ts'
-import { seemPlain } from './plain-citations.ts'
-import { importResources, type StoredRecord } from './record-import.ts'
-import type { RecordScope } from '../charts/record-lookup.ts'
-import { retry } from '../core/retry.ts'
-import { forgetStoredChart, latestVersion, readStoredChart } from '../charts/stored-chart.ts'
-import type { StoredChart } from '../charts/stored-chart.ts'
 import { withErasedLevels } from './erased-levels.ts'
+import { areDisplayedEarlier, keepsDisplays } from './input-names.ts'
+import { importProviders, isForInstitutionChart } from './institution-chart.ts'
+import { planEntries, type PackImportOptions, type VersionPlan } from './pack-import.ts'
+import { likelyInheritNothing } from './plain-citations.ts'
+import { importResources } from './record-import.ts'
+import { noteRefused, refusedFinder } from './refused-names.ts'
 
 export const PATIENTS_AT_ONCE = 4
-/** No retry cures these, so they are thrown only after the other patients are stored. */
+/**
+ * The errors that concern only one account. No retry cures these, so they are thrown only after the
+ * other patients are stored.
+ */
 const OF_ONE_ACCOUNT: ReadonlySet<string | undefined> = new Set([
   'IMPORT_CHART_FULL',
   'IMPORT_CHART_ERASED',
@@ -85,19 +92,26 @@ export interface RunCallbacks extends Pick<PackImportOptions, 'by'> {
 }
 
 export interface RunOptions extends RunCallbacks, Pick<RecordScope, 'source'> {
+  /** The custodian is to update the search index without being asked again. */
   readonly indexSoon: boolean
   /**
-   * A process that stays gives this, and a settled write then returns before its labels are
-   * finished. It gets the error if that fails. The chart's next write or backup makes up for it.
+   * Lets a write with nothing left to raise return before its labels are finished, and gets the
+   * error if finishing fails. The chart's next write or backup makes up for that. Only a
+   * long-running process may give it.
    */
   readonly onLateFailure?: (error: unknown) => void
 }
 
 type Parts = Pick<Institution, 'client' | 'door' | 'member'> & Partial<Pick<Institution, 'senders'>>
-type Route = Readonly<Record<'subject' | 'tagKey', Uint8Array>>
+type ChartKeys = Readonly<Record<'subject' | 'tagKey', Uint8Array>>
 
-/** For resources that were worked out from the chart as `parts` has read it. */
-interface Basis extends Partial<Pick<PackImportOptions, 'atRevision' | 'resolve' | 'onStored'>> {
+/**
+ * What the caller knows already, if it has worked the resources out from the chart as `parts` read
+ * it.
+ */
+interface KnownToCaller extends Partial<
+  Pick<PackImportOptions, 'atRevision' | 'resolve' | 'onStored'>
+> {
   readonly parts?: Parts
   /** The caller's scope of the route, in which it has already derived the record ids. */
   readonly scope?: RecordScope
@@ -113,10 +127,12 @@ function without<T>(all: readonly T[], some: readonly T[]): T[] {
 }
 
 export class ImportRun {
+  /** The records that need a higher level, and could not be raised. */
   readonly stillOpen: OpenRecord[][] = []
   readonly skipped = { withdrawn: 0, erased: 0, directory: 0 }
   /** The names of resources without a patient that went into a patient's account. */
   readonly placed = new Set<string>()
+  /** The errors that `defer` has put off. */
   readonly deferred: unknown[] = []
   relabelled = 0
   refused = 0
@@ -140,9 +156,14 @@ export class ImportRun {
     return { ...this.#made, alreadyStored: Math.max(rest, 0) }
   }
 
-  readonly countEnrolled = (): void => void this.#made.enrolled++
+  readonly countEnrolled = (): void => {
+    this.#made.enrolled++
+  }
 
-  /** Those that are then neither stored nor skipped count as already stored. */
+  /**
+   * Counts the resources for an account. Those that are then neither stored nor skipped count as
+   * already stored.
+   */
   countOffered(subject: Uint8Array, resources: readonly PlannedResource[]): void {
     this.#offered += resources.length
     this.options.onAccount?.(subject, resources)
@@ -162,7 +183,10 @@ export class ImportRun {
     this.options.onStored?.(subject, resource, stored, this.#progress())
   }
 
-  /** After a failure: what it changed stays counted, and a repetition counts the rest again. */
+  /**
+   * Resets the counts after a failed attempt. What it changed stays counted, and a repetition
+   * counts the rest again.
+   */
   forgetAttempt(): void {
     this.#offered = 0
     this.refused = 0
@@ -174,12 +198,14 @@ export class ImportRun {
     return { offered: this.#offered, sent: this.#sent, stored: this.#made.stored }
   }
 
+  /** Keeps an error that concerns only one account for later, and throws any other. */
   readonly defer = (error: unknown): void => {
     if (!OF_ONE_ACCOUNT.has(errorCode(error))) throw error
     this.deferred.push(error)
   }
 
-  async storeFormatOne(route: Route, selected: readonly PlannedResource[]): Promise<void> {
+  /** Stores one account's resources as single records, in the older format 1. */
+  async storeFormatOne(route: ChartKeys, selected: readonly PlannedResource[]): Promise<void> {
     const { client, door: custodian, member } = this.parts
     const scope = this.scopeOf(route)
     const labels = new EarlierLabels(scope, this.parts)
@@ -199,10 +225,14 @@ export class ImportRun {
     this.stillOpen.push(await labels.finish(levels))
   }
 
+  /**
+   * Stores one account's resources in packs, and brings the labels of its earlier records up to
+   * date.
+   */
   async storePacks(
-    route: Route,
+    route: ChartKeys,
     selected: readonly PlannedResource[],
-    basis: Basis = {},
+    basis: KnownToCaller = {},
   ): Promise<void> {
     const { parts = this.parts, resolve = this.#resolve, atRevision, onStored, sharesLater } = basis
     const scope = basis.scope ?? this.scopeOf(route)
@@ -213,24 +243,28 @@ export class ImportRun {
     const own = await this.#withoutProviders(parts, scope, selected)
     const others = await otherAccounts(parts, subject)
     const labels = new EarlierLabels(scope, this.parts, others)
-    const citing = await withErasedLevels(before, scope, own)
-    const ofForbidden = await labels.leaveOut(basis.forbidden ?? [])
-    const { allowed, needs } = await this.#withoutForbidden(scope, labels, citing, basis)
-    const refused = [...(basis.forbidden ?? []), ...without(citing, allowed)]
+    const offered = await withErasedLevels(before, scope, own)
+    const { forbidden = [] } = basis
+    const forbiddenNeeds = await labels.leaveOut(forbidden)
+    const { allowed, needs } = await this.#withoutForbidden(scope, labels, offered, basis)
+    const refused = [...forbidden, ...without(offered, allowed)]
     await noteRefused(parts, subject, refused)
 
     // 2. Raise each resource to the level of what it cites, even if that is left out.
     const rules = await collectionRule(parts, subject)
     if (rules.length > 0 || before.log.chart.lastErasure >= 0) labels.markResources()
-    const isPartial = allowed.length < own.length || ofForbidden.length > 0
-    const isAssumed =
-      others.length === 0 && !isPartial && (await this.#seemPlain(parts, scope, allowed))
-    if (isAssumed) labels.assumePlain(allowed)
+    const isPartial = allowed.length < own.length || forbiddenNeeds.length > 0
+    const assumesNoInheritance =
+      others.length === 0 &&
+      !isPartial &&
+      (await this.#mayAssumeNoInheritance(parts, scope, allowed))
+    if (assumesNoInheritance) labels.assumePlain(allowed)
     else await labels.apply(allowed)
-    const areFinal = atRevision === undefined && !isAssumed
-    if (areFinal) this.countOffered(subject, labels.resources)
+    const areLevelsFinal = atRevision === undefined && !assumesNoInheritance
+    if (areLevelsFinal) this.countOffered(subject, labels.resources)
 
-    let wereAwaited = refused.length > 0 && (others.length > 0 || keepsDisplays(before, scope))
+    let hasDisplaysToRemove =
+      refused.length > 0 && (others.length > 0 || keepsDisplays(before, scope))
     const write = async (chart: StoredChart): Promise<VersionPlan['closed']> => {
       // 3. Plan the versions that the chart lacks, unless a preview has done so.
       const planned = await planEntries(chart, scope, recognise(labels.resources), {
@@ -245,37 +279,42 @@ export class ImportRun {
         },
       })
       const added = planned.entries.filter(({ version }) => version === 1)
-      wereAwaited ||= areAwaited(
+      hasDisplaysToRemove ||= areDisplayedEarlier(
         chart,
         scope,
         added.map(({ known }) => known.resource),
       )
-      // 4. Hand over the keys beside the staging, and commit.
+      // 4. Send the keys to the custodian and the ciphertext to the nodes, and commit.
       await appendEntries(parts, chart, { ...planned, keepPack: labels.keepPack })
       return planned.closed
     }
     const closed = await changeChart(parts, subject, write, atRevision)
     for (const { state } of closed) this.skipped[state]++
     this.refused += own.length - allowed.length
-    if (!areFinal) this.countOffered(subject, labels.resources)
+    if (!areLevelsFinal) this.countOffered(subject, labels.resources)
 
     // 5. Close the earlier records that cite what is closed now, and back up what no memo holds.
     const erased = closed.filter(({ state }) => state === 'erased').map(({ resource }) => resource)
-    await this.#closeStoredVersions(scope, [...ofForbidden, ...needs])
-    if (labels.isSettled) void this.#closeEarlier(scope, labels).catch(this.options.onLateFailure)
-    else this.stillOpen.push(await this.#finish(scope, labels, erased as PlannedResource[]))
+    await this.#closeStoredVersions(scope, [...forbiddenNeeds, ...needs])
+    if (labels.isSettled)
+      void this.#raiseEarlierRecords(scope, labels).catch(this.options.onLateFailure)
+    else this.stillOpen.push(await this.#finishLabels(scope, labels, erased as PlannedResource[]))
     if (!sharesLater) await this.shareLabels([subject, ...others])
 
-    // 6. Take the names of new and refused records out of those that came before them.
-    if (wereAwaited) await retry(parts.client, () => this.parts.door.removeNames({ subject }))
+    // 6. Take the displays of new and refused records out of those that came before them.
+    if (hasDisplaysToRemove)
+      await retry(parts.client, () => this.parts.door.removeNames({ subject }))
   }
 
-  /** Keeps remnants of what the patient forbids. A remnant may pass a forbidden topic on to the rest. */
+  /**
+   * Leaves out what the patient forbids, and has the custodian remember its levels. Those may pass
+   * a forbidden topic on to the rest, so it repeats until no more is left out.
+   */
   async #withoutForbidden(
     scope: RecordScope,
     labels: EarlierLabels,
     resources: readonly PlannedResource[],
-    basis: Basis,
+    basis: KnownToCaller,
   ): Promise<{ readonly allowed: readonly PlannedResource[]; readonly needs: Need[] }> {
     const allowed = await this.#allowed(scope, resources, 2, basis)
     const needs = await labels.leaveOut(without(resources, allowed))
@@ -286,7 +325,7 @@ export class ImportRun {
   }
 
   /** Stores none of the resources, but closes every record that storing them would have closed. */
-  async leaveOut(route: Route, resources: readonly PlannedResource[]): Promise<void> {
+  async leaveOut(route: ChartKeys, resources: readonly PlannedResource[]): Promise<void> {
     const scope = this.scopeOf(route)
     const chart = await readStoredChart(this.parts, scope.subject)
     const others = await otherAccounts(this.parts, scope.subject)
@@ -304,26 +343,31 @@ export class ImportRun {
   }
 
   /** Raises the records of an account, and of those merged with it, to what the custodian knows. */
-  async closeCiters(route: Route): Promise<void> {
+  async closeCiters(route: ChartKeys): Promise<void> {
     const scope = this.scopeOf(route)
     const others = await otherAccounts(this.parts, scope.subject)
     if (others.length > 0) await this.shareLabels([scope.subject, ...others])
-    else this.stillOpen.push(await this.#finish(scope, new EarlierLabels(scope, this.parts)))
+    else this.stillOpen.push(await this.#finishLabels(scope, new EarlierLabels(scope, this.parts)))
   }
 
-  /** The newest version of a record gives its level to the older ones, also if it is left out. */
+  /**
+   * Raises stored records to the levels of their newest versions, even though those were left out.
+   */
   async #closeStoredVersions(scope: RecordScope, needs: readonly Need[]): Promise<void> {
-    const open = await closeEntries(this.parts, scope, needs, (count) => (this.relabelled += count))
+    const open = await this.#relabel(scope, needs)
     if (open.length > 0) this.stillOpen.push(open.filter(({ record }) => record !== null))
   }
 
-  /** Only new records: a stored one may inherit through what its earlier versions cite. */
-  async #seemPlain(
+  /**
+   * Whether to assume that the resources inherit nothing. That is safe only for new records, since
+   * a stored one may inherit through what its earlier versions cite.
+   */
+  async #mayAssumeNoInheritance(
     parts: Parts,
     scope: RecordScope,
     resources: readonly PlannedResource[],
   ): Promise<boolean> {
-    if (!this.options.onLateFailure || !seemPlain(scope.subject, resources)) return false
+    if (!this.options.onLateFailure || !likelyInheritNothing(scope.subject, resources)) return false
     const chart = await readStoredChart(parts, scope.subject)
     return resources.every((each) => latestVersion(chart.find(scope, each)) === 0)
   }
@@ -337,30 +381,43 @@ export class ImportRun {
       const tagKey = await retry(client, () => requireTagKey(custodian, subject))
       const scope = this.scopeOf({ subject, tagKey })
       forgetStoredChart(this.parts, subject)
-      const open = await this.#finish(scope, new EarlierLabels(scope, this.parts))
+      const open = await this.#finishLabels(scope, new EarlierLabels(scope, this.parts))
       const known = new Set(this.stillOpen.flat().map(({ record, resource }) => record ?? resource))
       this.stillOpen.push(open.filter(({ record, resource }) => !known.has(record ?? resource)))
     }
   }
 
-  async #finish(
+  /**
+   * Raises earlier records and has the labels backed up. Returns the records that stay too open.
+   */
+  async #finishLabels(
     scope: RecordScope,
     labels: EarlierLabels,
     erased: readonly PlannedResource[] = [],
   ): Promise<OpenRecord[]> {
-    const { open, isBackedUp } = await this.#closeEarlier(scope, labels)
+    const { open, isBackedUp } = await this.#raiseEarlierRecords(scope, labels)
     if (erased.length > 0) await this.#forgetErased(scope, erased)
     if (!isBackedUp) await retry(this.parts.client, () => this.parts.door.backUp(scope.subject))
     return open
   }
 
-  #closeEarlier(scope: RecordScope, labels: EarlierLabels): ReturnType<typeof labels.finishPacks> {
-    return labels.finishPacks(this.options, (needs) =>
-      closeEntries(this.parts, scope, needs, (count) => (this.relabelled += count)),
-    )
+  #raiseEarlierRecords(
+    scope: RecordScope,
+    labels: EarlierLabels,
+  ): ReturnType<typeof labels.finishPacks> {
+    return labels.finishPacks(this.options, (needs) => this.#relabel(scope, needs))
   }
 
-  /** The custodian was told of every resource, also of those that stayed out as erased. */
+  #relabel(scope: RecordScope, needs: readonly Need[]): Promise<OpenRecord[]> {
+    return closeEntries(this.parts, scope, needs, (count) => {
+      this.relabelled += count
+    })
+  }
+
+  /**
+   * Has the custodian forget the resources that stayed out as erased, since it was told of them
+   * too.
+   */
   async #forgetErased(scope: RecordScope, resources: readonly PlannedResource[]): Promise<void> {
     const { client, door: custodian } = this.parts
     const { subject } = scope
@@ -377,7 +434,7 @@ export class ImportRun {
     await retry(client, () => custodian.forgetRecords(subject, records))
   }
 
-  /** Returns why the institution chart took nothing, if so. */
+  /** Stores resources in the institution chart. If it takes none, this returns the reason. */
   async storeProviders(resources: readonly PlannedResource[]): Promise<string | undefined> {
     const subject = this.parts.client.signer().id
     this.countOffered(subject, resources)
@@ -391,7 +448,10 @@ export class ImportRun {
     return refusal
   }
 
-  /** A practitioner that the account already holds stays there, so that its record goes on. */
+  /**
+   * Leaves out what belongs to the institution chart. A practitioner that the account already holds
+   * stays there, so that its record goes on.
+   */
   async #withoutProviders(
     parts: Parts,
     scope: RecordScope,
@@ -404,17 +464,20 @@ export class ImportRun {
     )
   }
 
+  /**
+   * Returns the resources that may be collected, and notes in `placed` those that name no patient.
+   */
   #allowed(
     scope: RecordScope,
     selected: readonly PlannedResource[],
     format: 1 | 2,
-    { parts = this.parts, resolve = this.#resolve }: Basis = {},
+    { parts = this.parts, resolve = this.#resolve }: KnownToCaller = {},
   ): Promise<readonly PlannedResource[]> {
     for (const { owner, name } of selected) if (owner === 'nobody') this.placed.add(name)
     return collectable(parts, scope, selected, { format, resolve })
   }
 
-  scopeOf({ subject, tagKey }: Route): RecordScope {
+  scopeOf({ subject, tagKey }: ChartKeys): RecordScope {
     return { subject, tags: createTagDictionary(tagKey), source: this.options.source }
   }
 

@@ -1,5 +1,6 @@
 /**
- * Takes the names of other records out of the resources of one write (ADR 0145).
+ * Takes the displays of other records out of the resources of one write, so that a reference cannot
+ * reveal a record that is closed to its reader (ADR 0145).
  *
  * A display goes only if its record can give a reader the name, or is closed. Any other is stored
  * as it came, and `custodian/links/stored-names.ts` deals with it once its record is there.
@@ -7,10 +8,14 @@
 import type { Authorship } from '../../client/packs/descriptor.ts'
 import { identifierKey } from '../../custodian-api/patients/patient-identity.ts'
 import { TITLES_PER_REQUEST } from '../../custodian-api/requests.ts'
-import { findNamedReferences, hasPrivateName } from '../../interop/fhir/displays.ts'
-import type { NamedReference } from '../../interop/fhir/displays.ts'
+import {
+  findNamedReferences,
+  hasPrivateName,
+  type NamedReference,
+} from '../../interop/fhir/displays.ts'
 import { titleOf, type Resolver } from '../../interop/fhir/facets.ts'
 import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
+import type { JsonObject } from '../../interop/fhir/json.ts'
 import type { KnownResource } from '../../interop/fhir/record.ts'
 import { areTwoServers, fullName, indexReferences } from '../../interop/fhir/references.ts'
 import { identifiersOf } from '../../interop/fhir/search.ts'
@@ -24,15 +29,23 @@ import type { RecordScope } from '../charts/record-lookup.ts'
 import { taggerOf, writtenBy } from '../charts/resource-entry.ts'
 import { readStoredChart, type StoredChart } from '../charts/stored-chart.ts'
 import { retry } from '../core/retry.ts'
+import { citableNames } from '../links/input-links.ts'
+import { UNKNOWN_RECORD, withPlaceholders, type NamedRecord } from '../links/placeholders.ts'
 import { hasErasedChart } from '../tombstones/consult.ts'
 import { parseResource } from '../tombstones/fingerprints.ts'
-import { citableNames } from '../links/input-links.ts'
-import { awaitsRecord, KEEPS_DISPLAY } from './named-targets.ts'
-import { findInAccounts, NamedTargets, type StoredTarget } from './named-targets.ts'
-import { UNKNOWN_RECORD, withPlaceholders, type NamedRecord } from '../links/placeholders.ts'
+import {
+  awaitsRecord,
+  findInAccounts,
+  KEEPS_DISPLAY,
+  NamedTargets,
+  type StoredTarget,
+} from './named-targets.ts'
 import type { FindRefused } from './refused-names.ts'
 
-/** Further missing records are left to the custodian's next pass. */
+/**
+ * The most missing records that one version is tagged with. Further missing records are left to the
+ * custodian's next pass.
+ */
 const AWAITED_MAX = 16
 
 export interface NamingInput {
@@ -51,7 +64,7 @@ export interface NamingInput {
   readonly by: Authorship | undefined
 }
 
-export interface Unnamed {
+export interface WithoutDisplays {
   /** Undefined if the resource is stored as it came. */
   readonly content: Uint8Array | undefined
   /** Further tags, if it keeps a display. */
@@ -60,23 +73,28 @@ export interface Unnamed {
 
 type Written = FhirResource & { readonly by?: Authorship }
 
+/**
+ * What a reference leads to, which decides whether its display goes. It goes for `replace`, and for
+ * `stored` if the custodian finds that the record has a title. For `not found`, it goes if the
+ * record may have been erased or refused.
+ */
 type Outcome =
   | { readonly kind: 'not clinical' | 'uncertain' | 'not found' }
   | { readonly kind: 'replace' | 'untitled'; readonly record: Uint8Array }
   | ({ readonly kind: 'stored' } & StoredTarget)
 
 /** Returns what to store for each of `written` that names another record. */
-export async function takeOutNames(
+export async function removeDisplays(
   input: NamingInput,
   written: readonly Written[],
-): Promise<Map<FhirResource, Unnamed>> {
+): Promise<Map<FhirResource, WithoutDisplays>> {
   const naming = written.flatMap((resource) => {
     if (resource.resourceType === 'Binary') return []
     const json = parseResource(resource)
     const references = findNamedReferences(json)
     return references.length === 0 ? [] : [{ resource, json, references }]
   })
-  const results = new Map<FhirResource, Unnamed>()
+  const results = new Map<FhirResource, WithoutDisplays>()
   if (naming.length === 0) return results
 
   const judge = outcomeFinder(input, await openAccounts(input))
@@ -98,29 +116,43 @@ export async function takeOutNames(
   const refused = mayBeErased
     ? new Set<NamedReference>(unknown)
     : await input.findRefused?.(unknown)
-  for (const { resource, json, outcomes } of judged) {
-    const replaced = outcomes.flatMap((each): NamedRecord[] => {
-      if (refused?.has(each)) return [{ ...each, record: UNKNOWN_RECORD }]
-      if (!('record' in each)) return []
-      return each.kind === 'replace' || titled.has(toHex(each.record)) ? [each] : []
-    })
-    const missing = outcomes.filter(
-      (each) => !('record' in each) && each.reference && !refused?.has(each),
-    )
-    const awaited = missing.slice(0, AWAITED_MAX).map(({ reference }) => awaitsRecord(reference))
-    results.set(resource, {
-      content: replaced.length > 0 ? withPlaceholders(resource.bytes, json, replaced) : undefined,
-      marks: replaced.length < outcomes.length ? [KEEPS_DISPLAY, ...awaited] : [],
-    })
-  }
+  for (const each of judged) results.set(each.resource, replaceDisplays(each, titled, refused))
   return results
 }
 
+interface JudgedResource {
+  readonly resource: FhirResource
+  readonly json: JsonObject
+  readonly outcomes: readonly (NamedReference & Outcome)[]
+}
+
+/** Puts placeholders for the displays that can go, and tags the resource if any others stay. */
+function replaceDisplays(
+  { resource, json, outcomes }: JudgedResource,
+  titled: ReadonlySet<string>,
+  refused: ReadonlySet<NamedReference> | undefined,
+): WithoutDisplays {
+  const replaced = outcomes.flatMap((each): NamedRecord[] => {
+    if (refused?.has(each)) return [{ ...each, record: UNKNOWN_RECORD }]
+    if (!('record' in each)) return []
+    return each.kind === 'replace' || titled.has(toHex(each.record)) ? [each] : []
+  })
+  const missing = outcomes.filter(
+    (each) => !('record' in each) && each.reference && !refused?.has(each),
+  )
+  const awaited = missing.slice(0, AWAITED_MAX).map(({ reference }) => awaitsRecord(reference))
+  return {
+    content: replaced.length > 0 ? withPlaceholders(resource.bytes, json, replaced) : undefined,
+    marks: replaced.length < outcomes.length ? [KEEPS_DISPLAY, ...awaited] : [],
+  }
+}
+
+/** Whether any version in the chart was stored with a display that may have to go later. */
 export const keepsDisplays = ({ log }: StoredChart, { tags }: RecordScope): boolean =>
   everTagged(log, tags.tagOf(KEEPS_DISPLAY)).length > 0
 
 /** Whether a stored version has the display of one of these new records. */
-export function areAwaited(
+export function areDisplayedEarlier(
   { log }: StoredChart,
   { tags }: RecordScope,
   resources: readonly FhirResource[],
@@ -130,7 +162,9 @@ export function areAwaited(
   return isUsed(KEEPS_DISPLAY) && resources.flatMap(citableNames).map(awaitsRecord).some(isUsed)
 }
 
-/** The chart, and then those that are merged with it. */
+/**
+ * Returns a finder of records for the chart, and then one for each chart that is merged with it.
+ */
 async function openAccounts({ chart, scope }: NamingInput): Promise<NamedTargets[]> {
   const { parts, log } = chart
   const accounts = [new NamedTargets(log, scope.tags)]
@@ -172,6 +206,7 @@ function outcomeFinder(
   }
 }
 
+/** Returns a function that finds the resource of the same write that a reference means. */
 function inputFinder(
   resources: readonly KnownResource[],
 ): (named: NamedReference, from: FhirResource) => KnownResource | undefined {

@@ -15,7 +15,10 @@ import { readStoredChart } from '../charts/stored-chart.ts'
 
 type Parts = Pick<Institution, 'client' | 'door' | 'member'>
 
-/** A labelled practitioner says something about a patient, and so stays with that patient. */
+/**
+ * Whether a resource is an unlabelled provider. A labelled practitioner says something about a
+ * patient, and so stays with that patient.
+ */
 export const isForInstitutionChart = ({
   owner,
   resourceType,
@@ -24,8 +27,8 @@ export const isForInstitutionChart = ({
   owner === 'nobody' && confidentiality === 'U' && DIRECTORY_TYPES.has(resourceType)
 
 /**
- * Returns why the resources could not be stored, if the institution chart is full or its key is
- * lost.
+ * Stores resources in the institution chart. If that is full or its key is lost, this returns the
+ * reason instead.
  */
 export async function importProviders(
   parts: Parts,
@@ -51,7 +54,10 @@ export async function importProviders(
   }
 }
 
-/** The custodian keeps it like a patient's. The first import makes it. */
+/**
+ * Fetches the institution chart's tag key from the custodian, and makes it on first use. Returns
+ * undefined if the key is lost.
+ */
 export async function keptInstitutionTagKey(
   parts: Parts,
   subject: Uint8Array,

@@ -45,6 +45,7 @@ export interface StoredTarget {
   readonly isCertain: boolean
 }
 
+/** Resolves references in one chart: by record id, by the sender's name, or by identifier. */
 export class NamedTargets {
   readonly #log: ChartLog
   readonly #tags: TagDictionary

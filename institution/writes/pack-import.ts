@@ -2,41 +2,57 @@
 import type { Authorship } from '../../client/packs/descriptor.ts'
 import type { EntryInput } from '../../client/packs/plan-packs.ts'
 import { fingerprintKeyOf } from '../../custodian-api/patients/tombstone-blocks.ts'
-import type { PlannedResource } from '../../interop/fhir/plan.ts'
-import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
 import { fullUrlOf, resolverOf, type Resolver } from '../../interop/fhir/facets.ts'
+import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
 import type { Naming } from '../../interop/fhir/names.ts'
+import type { PlannedResource } from '../../interop/fhir/plan.ts'
 import type { KnownResource } from '../../interop/fhir/record.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { tagsOf } from '../../primitives/calls/chart-log.ts'
+import { withoutCurrentMark } from '../../primitives/calls/current-mark.ts'
 import { encodeFlags, LABEL_KINDS } from '../../primitives/calls/pack-labels.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { LINKS_PROTOCOL } from '../../primitives/protocol.ts'
 import type { TagMeaning } from '../../privacy/tags.ts'
-import { askOnce, type SharedAnswers } from '../core/answers.ts'
 import { hasProtocol } from '../charts/chart-room.ts'
-import { appendEntries, changeChart, Overtaken } from './chart-writes.ts'
-import type { Appended, StoredRecord } from './chart-writes.ts'
 import { encodeNote, keyedDigest } from '../charts/entry-note.ts'
-import type { ChartLinks } from '../links/chart-links.ts'
-import type { Linkable } from '../links/input-links.ts'
-import { takeOutNames, type Unnamed } from './input-names.ts'
-import type { FindRefused } from './refused-names.ts'
-import { applyLinks } from '../links/left-out.ts'
 import { secretOf, type RecordScope } from '../charts/record-lookup.ts'
 import { recordIdIn } from '../charts/record-names.ts'
-import { instanceOf, resourceEntry, taggerOf, withSummaryFlags } from '../charts/resource-entry.ts'
-import type { EntryContent, Tagger } from '../charts/resource-entry.ts'
-import { IMPORT_DEFAULTS } from '../core/retry.ts'
+import {
+  instanceOf,
+  resourceEntry,
+  taggerOf,
+  withSummaryFlags,
+  type EntryContent,
+  type Tagger,
+} from '../charts/resource-entry.ts'
 import { revokesStayCopy, stayCopySealer } from '../charts/stay-copies.ts'
-import { latestVersion, readStoredChart } from '../charts/stored-chart.ts'
-import type { ChartRecord, PackParts, StoredChart } from '../charts/stored-chart.ts'
+import {
+  latestVersion,
+  readStoredChart,
+  type ChartRecord,
+  type PackParts,
+  type StoredChart,
+} from '../charts/stored-chart.ts'
 import { SUMMARY_RULE } from '../charts/summary-rule.ts'
+import { findBar, hasPlace, versionsByName, type ClosedVersion } from '../charts/version-rules.ts'
+import { askOnce, type SharedAnswers } from '../core/answers.ts'
+import { IMPORT_DEFAULTS } from '../core/retry.ts'
+import type { ChartLinks } from '../links/chart-links.ts'
+import type { Linkable } from '../links/input-links.ts'
+import { applyLinks, type JudgedVersion } from '../links/left-out.ts'
 import { afterTombstones, findBarred, type Moved } from '../tombstones/consult.ts'
 import { fingerprintTags } from '../tombstones/fingerprints.ts'
-import { findBar, hasPlace, versionsByName, type ClosedVersion } from '../charts/version-rules.ts'
-import { withoutCurrentMark } from '../../primitives/calls/current-mark.ts'
+import {
+  appendEntries,
+  changeChart,
+  Overtaken,
+  type Appended,
+  type StoredRecord,
+} from './chart-writes.ts'
+import { removeDisplays, type WithoutDisplays } from './input-names.ts'
+import type { FindRefused } from './refused-names.ts'
 
 export interface PackImportOptions {
   /** Called for each new record version, once it is visible. */
@@ -70,7 +86,7 @@ export interface WrittenResource extends FhirResource, Moved, Pick<Linkable, 'ma
   readonly mayChange?: readonly string[]
   /** The sender's own `meta.lastUpdated`, or empty, where the gateway has replaced it. */
   readonly sentUpdated?: string
-  /** Goes into its descriptor. */
+  /** The sealed id that its sender chose, which goes into its descriptor. */
   readonly aliasMemo?: string
   readonly moreTags?: readonly TagMeaning[]
 }
@@ -82,7 +98,10 @@ interface EntryMaker {
   entryOf(resource: WrittenResource, resolve: Resolver, by?: Authorship): EntryContent
 }
 
-/** One for the preview and all attempts of a write, so that each tag and entry is made once. */
+/**
+ * Returns the maker of a chart's entries. The preview and all attempts of a write share it, so that
+ * each tag and entry is made once.
+ */
 export const entryMakerOf = (
   parts: SharedAnswers,
   { subject, tags, source }: RecordScope,
@@ -106,8 +125,12 @@ export const entryMakerOf = (
 
 export interface NewVersion extends Pick<EntryInput, 'record' | 'version'> {
   readonly known: KnownResource
+  /** It is the first packed version of a record that began in format 1. */
   readonly continues: boolean
-  /** Never in the future: a source whose clock was ahead once would block its own corrections. */
+  /**
+   * When the source changed it. This is never in the future, or a source whose clock was once ahead
+   * would block its own corrections.
+   */
   readonly changedMs: number | undefined
 }
 
@@ -128,74 +151,100 @@ export async function planVersions(
   resources: readonly KnownResource[],
   nowMs: number,
 ): Promise<VersionPlan> {
-  const groups = versionsByName(resources).map((versions) => ({
+  const records = versionsByName(resources).map((versions, at) => ({
+    at,
     versions,
-    isNew: [] as boolean[],
     found: chart.find(scope, versions[0]!),
   }))
-  const closed: VersionPlan['closed'][number][] = []
-  const barred = await findBarred(chart, scope, resources)
-  const clamp = ({ changedMs }: FhirResource): number | undefined =>
-    changedMs && Math.min(changedMs, nowMs)
-
-  await forEachBounded(groups, IMPORT_DEFAULTS.atOnce, async ({ versions, isNew, found }) => {
-    for (const [at, known] of versions.entries()) {
-      const { resource } = known
-      const { onlyAfter = latestVersion(found), isChange }: WrittenResource = resource
-      if (onlyAfter !== latestVersion(found)) {
-        // The next version may be this one, from an attempt whose response was lost.
-        if (await isStored(chart, scope, known, onlyAfter + 1)) continue
-        throw new Overtaken()
-      }
-      const stored = chart.compare(scope, found, known, resource.isCurrent)
-      const planned = versions
-        .filter((_, i) => isNew[i])
-        .map((earlier) => ({
-          level: earlier.resource.confidentiality,
-          isSame: async () => earlier.digest === known.digest,
-          findKeys: async () => timeOf(clamp(earlier.resource)),
-        }))
-      const current = { confidentiality: resource.confidentiality, ...timeOf(clamp(resource)) }
-      // Like a higher level, this makes a new version of the same content.
-      const closesStay =
-        revokesStayCopy(scope.tags, resource, found.packed.at(-1)) &&
-        (await stored.live.at(-1)?.isSame())
-      const isThere =
-        !isChange &&
-        !closesStay &&
-        (await hasPlace(
-          current,
-          [...stored.live, ...planned].slice(resource.isCurrent === true ? -1 : 0),
-          at === versions.length - 1,
-        ))
-      const bar = isThere ? undefined : await findBar(resource, stored.closed, nowMs)
-      const state = bar?.state ?? barred.get(known)
-      if (state !== undefined) closed.push({ resource, state })
-      isNew[at] = !isThere && state === undefined
-    }
+  const parts = { chart, scope, nowMs, barred: await findBarred(chart, scope, resources) }
+  const judged: JudgedVersion[][] = records.map(() => [])
+  await forEachBounded(records, IMPORT_DEFAULTS.atOnce, async ({ at, versions, found }) => {
+    judged[at] = await judgeVersions(versions, found, parts)
   })
+  const { links, toStore, closed } = applyLinks(chart, scope, judged.flat())
+  return {
+    versions: numberVersions(toStore, links, nowMs),
+    links,
+    closed: [...closed].map(([resource, state]) => ({ resource, state })),
+  }
+}
 
-  const linked = applyLinks(chart, scope, groups, closed)
+interface JudgingParts {
+  readonly chart: StoredChart
+  readonly scope: RecordScope
+  readonly nowMs: number
+  /** The resources that a tombstone keeps out. */
+  readonly barred: Awaited<ReturnType<typeof findBarred>>
+}
 
+const clampChangedMs = ({ changedMs }: FhirResource, nowMs: number): number | undefined =>
+  changedMs && Math.min(changedMs, nowMs)
+
+/** Compares each version that an input has of one record with the stored ones and those before it. */
+async function judgeVersions(
+  versions: readonly KnownResource[],
+  found: ChartRecord,
+  { chart, scope, nowMs, barred }: JudgingParts,
+): Promise<JudgedVersion[]> {
+  const judged: JudgedVersion[] = []
+  for (const [at, known] of versions.entries()) {
+    const { resource } = known
+    const { onlyAfter = latestVersion(found), isChange }: WrittenResource = resource
+    if (onlyAfter !== latestVersion(found)) {
+      // The next version may be this one, from an attempt whose response was lost.
+      if (!(await isStored(chart, scope, known, onlyAfter + 1))) throw new Overtaken()
+      judged.push({ known, found, verdict: 'not needed' })
+      continue
+    }
+    const stored = chart.compare(scope, found, known, resource.isCurrent)
+    const planned = judged
+      .filter(({ verdict }) => verdict === 'new')
+      .map(({ known: earlier }) => ({
+        level: earlier.resource.confidentiality,
+        isSame: async () => earlier.digest === known.digest,
+        findKeys: async () => timeOf(clampChangedMs(earlier.resource, nowMs)),
+      }))
+    const history = [...stored.live, ...planned]
+    const compared = resource.isCurrent === true ? history.slice(-1) : history
+    const current = {
+      confidentiality: resource.confidentiality,
+      ...timeOf(clampChangedMs(resource, nowMs)),
+    }
+    // Revoking a stay's copy for studies makes a new version of the same content, as a higher level does.
+    const closesStay =
+      revokesStayCopy(scope.tags, resource, found.packed.at(-1)) &&
+      (await stored.live.at(-1)?.isSame())
+    const isLast = at === versions.length - 1
+    const isCovered = !isChange && !closesStay && (await hasPlace(current, compared, isLast))
+    const bar = isCovered ? undefined : await findBar(resource, stored.closed, nowMs)
+    const closedState = bar?.state ?? barred.get(known)
+    judged.push({ known, found, verdict: closedState ?? (isCovered ? 'not needed' : 'new') })
+  }
+  return judged
+}
+
+/** Gives the new versions their numbers, and returns them in the order of `VersionPlan.versions`. */
+function numberVersions(
+  toStore: readonly JudgedVersion[],
+  links: ChartLinks<FhirResource>,
+  nowMs: number,
+): NewVersion[] {
   const rounds: NewVersion[][] = []
   const counts = new Map<string, number>()
-  for (const { versions, isNew, found } of groups) {
+  for (const { known, found } of toStore) {
     const { record, original, packed } = found
-    for (const known of versions.filter((_, at) => isNew[at])) {
-      // Counted by record, because two names can lead to one record of release 0.1.0.
-      const round = counts.get(toHex(record)) ?? 0
-      counts.set(toHex(record), round + 1)
-      const continues = round === 0 && original !== undefined && packed.length === 0
-      const version = latestVersion(found) + round + 1
-      rounds[round] ??= []
-      rounds[round].push({ known, record, version, continues, changedMs: clamp(known.resource) })
-    }
+    // Counted by record, because two names can lead to one record of release 0.1.0.
+    const round = counts.get(toHex(record)) ?? 0
+    counts.set(toHex(record), round + 1)
+    const continues = round === 0 && original !== undefined && packed.length === 0
+    const version = latestVersion(found) + round + 1
+    rounds[round] ??= []
+    const changedMs = clampChangedMs(known.resource, nowMs)
+    rounds[round].push({ known, record, version, continues, changedMs })
   }
   // An original stands for the versions that its records have by then, so it follows them.
-  const isOriginal = ({ known }: NewVersion): number =>
-    Number(linked.links.input.made.has(known.resource))
-  for (const round of rounds) round.sort((a, b) => isOriginal(a) - isOriginal(b))
-  return { versions: rounds.flat(), ...linked }
+  const rank = ({ known }: NewVersion): number => (links.input.made.has(known.resource) ? 1 : 0)
+  return rounds.flatMap((round) => round.sort((a, b) => rank(a) - rank(b)))
 }
 
 interface LastPlan {
@@ -243,7 +292,10 @@ const timeOf = (changedMs: number | undefined): { readonly changedMs?: number } 
 
 type PlannedEntry = EntryInput & Pick<NewVersion, 'known'>
 
-/** What the chart lacks of the resources. An incomplete import goes on where it stopped. */
+/**
+ * Makes the entries for what the chart lacks of the resources. An incomplete import goes on where
+ * it stopped.
+ */
 export async function planEntries(
   chart: StoredChart,
   scope: RecordScope,
@@ -255,7 +307,7 @@ export async function planEntries(
   const resolve: Resolver = (reference) => own(reference) ?? outer?.(reference)
   const plan = await planOnce(chart, scope, resources)
   if (plan.closed.some(({ resource }) => 'onlyAfter' in resource)) throw new Overtaken()
-  const unnamed = await takeOutNames(
+  const withoutDisplays = await removeDisplays(
     {
       chart,
       scope,
@@ -271,8 +323,8 @@ export async function planEntries(
   return {
     closed: plan.closed,
     kinds: LABEL_KINDS,
-    entries: await entriesOf(chart, scope, plan, unnamed, { ...options, resolve }),
-    importId: (entries, revision) => importIdOf(scope, revision, entries),
+    entries: await buildEntries(chart, scope, plan, withoutDisplays, { ...options, resolve }),
+    importId: (entries, revision) => deriveImportId(scope, revision, entries),
     onStored: ({ known }, stored) => onStored(known.resource, stored),
     ...(onProgress && { onProgress }),
   }
@@ -293,12 +345,12 @@ export function importPacked(
   return changeChart(parts, scope.subject, write, options.atRevision)
 }
 
-/** The entries of a plan's new versions, with their notes, tags and links. */
-async function entriesOf(
+/** Builds the entries of a plan's new versions, with their notes, tags and links. */
+async function buildEntries(
   chart: StoredChart,
   scope: RecordScope,
   plan: VersionPlan,
-  unnamed: ReadonlyMap<FhirResource, Unnamed>,
+  withoutDisplays: ReadonlyMap<FhirResource, WithoutDisplays>,
   { resolve, by, describe }: PackImportOptions & { readonly resolve: Resolver },
 ): Promise<readonly PlannedEntry[]> {
   const { parts } = chart
@@ -306,7 +358,7 @@ async function entriesOf(
   const withStayCopy = stayCopySealer(scope.tags, parts.client.random)
   const unlinked = plan.versions.map(({ changedMs, ...place }) => {
     const { resource, digest } = place.known
-    const { content, marks = [] } = unnamed.get(resource) ?? {}
+    const { content, marks = [] } = withoutDisplays.get(resource) ?? {}
     const value = content ? keyedDigest(scope.tags, fromHex(digest)) : fromHex(digest)
     const note = encodeNote({
       content: { kind: 'digest', value },
@@ -339,8 +391,8 @@ async function entriesOf(
 }
 
 /**
- * A rule may name a record by the id that its first version had. If a later version comes under the
- * record id and that first id is not known, its tag cannot be told from the others, so all stay.
+ * Adds the tags of a record's first version, if that had an id which is no longer known. A
+ * patient's rule may name the record by that id, and its tag cannot be told from the others.
  */
 function withFirstTags(
   tags: readonly Uint8Array[],
@@ -353,13 +405,16 @@ function withFirstTags(
   const before = new Set(withoutCurrentMark(tagsOf(first)).map(toHex))
   const names = [own, ...(otherNames?.[own] ?? [])]
   if (names.some((each) => before.has(toHex(tagOf(instanceOf(each)))))) return tags
-  // It held for the first version only.
+  // The tag of the summary's rule held for the first version only.
   before.delete(toHex(tagOf(SUMMARY_RULE)))
   return [...new Set([...tags.map(toHex), ...before])].map(fromHex)
 }
 
-/** Covers all that decides how entries divide into packs. It is keyed, because the ledger shows it. */
-function importIdOf(
+/**
+ * Derives an import's id from all that decides how its entries divide into packs. It is keyed,
+ * because the ledger shows it.
+ */
+function deriveImportId(
   { tags }: RecordScope,
   revision: number,
   entries: readonly PlannedEntry[],

@@ -1,6 +1,8 @@
 /**
- * Remembers which citations of a chart have lately passed on neither a level nor a former name. It
- * only predicts the custodian's answer: a wrong prediction costs a second pack, and opens nothing.
+ * Predicts that a write inherits nothing, which saves it a call to the custodian.
+ *
+ * It remembers which cited names of a chart have lately passed on neither a confidentiality level
+ * nor a former name. A wrong prediction costs a second pack, and opens nothing.
  */
 import { LRUCache } from 'lru-cache'
 import { QUALIFIER } from '../../custodian-api/labels/names.ts'
@@ -14,7 +16,10 @@ type Citing = Pick<PlannedResource, 'cites' | 'citedAs' | 'leaves'>
 const RESOURCES_MAX = 64
 const NAMES_PER_CHART_MAX = 256
 
-/** The time limit is how long the names of an erased record can stay in memory. */
+/**
+ * Those names for each account. The time limit is how long the names of an erased record can stay
+ * in memory.
+ */
 const byAccount = new LRUCache<string, ReadonlySet<string>>({
   maxSize: 4 * 1024 * 1024,
   sizeCalculation: (names) => [...names].reduce((sum, name) => sum + 64 + name.length, 512),
@@ -23,30 +28,38 @@ const byAccount = new LRUCache<string, ReadonlySet<string>>({
   noUpdateTTL: true,
 })
 
-export const isPlain = ({ inherited, named }: LabelsAdded): boolean =>
+export const inheritsNothing = ({ inherited, named }: LabelsAdded): boolean =>
   inherited.length === 0 && named.length === 0
 
 const areFewAndOpen = (resources: readonly Citing[]): boolean =>
   resources.length <= RESOURCES_MAX && resources.every(({ leaves }) => leaves.length === 0)
 
-/** A result or a file also cites its own name, which is new with every record. */
+/** Lists the names that a resource cites, except its own, which is new with every record. */
 const othersCitedBy = ({ cites, citedAs }: Citing): string[] =>
   cites.filter((name) => !citedAs.includes(name.replace(QUALIFIER, '')))
 
-export function seemPlain(subject: Uint8Array, resources: readonly Citing[]): boolean {
+/**
+ * Whether the resources are few, unlabelled, and cite only names that have lately passed on
+ * nothing.
+ */
+export function likelyInheritNothing(subject: Uint8Array, resources: readonly Citing[]): boolean {
   const names = byAccount.get(toHex(subject))
   if (names === undefined || !areFewAndOpen(resources)) return false
   return resources.flatMap(othersCitedBy).every((name) => names.has(name))
 }
 
+/** Learns from the custodian's answer for a write. */
 export function noteAnswer(
   subject: Uint8Array,
   resources: readonly Citing[],
   added: LabelsAdded,
 ): void {
   const account = toHex(subject)
-  if (!isPlain(added) || !areFewAndOpen(resources)) return void byAccount.delete(account)
-  if (seemPlain(subject, resources)) return
+  if (!inheritsNothing(added) || !areFewAndOpen(resources)) {
+    byAccount.delete(account)
+    return
+  }
+  if (likelyInheritNothing(subject, resources)) return
   const names = [...(byAccount.get(account) ?? []), ...resources.flatMap(othersCitedBy)]
   byAccount.set(account, new Set(names.slice(-NAMES_PER_CHART_MAX)))
 }

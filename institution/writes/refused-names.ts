@@ -29,7 +29,10 @@ interface LimitedChart extends Pick<RecordScope, 'subject' | 'tags'> {
   readonly others: readonly Uint8Array[]
 }
 
-/** Returns those whose displays must go. A limit by a kind of label outside `kinds` counts as met. */
+/**
+ * Picks the references to missing records whose displays must go. A limit by a kind of label
+ * outside `kinds` counts as met.
+ */
 export type FindRefused = (
   missing: readonly NamedReference[],
   kinds?: readonly LabelKind[],
@@ -44,6 +47,7 @@ const asRefused = (names: readonly string[]): string[] =>
     .filter((name) => name !== '' && !QUALIFIER.test(name))
     .map((name) => hashName(`refused ${name}`))
 
+/** Has the custodian remember, as hashes, the names of resources that were not collected. */
 export async function noteRefused(
   { client, door }: Parts,
   subject: Uint8Array,
@@ -65,7 +69,10 @@ export async function noteRefused(
   await retry(client, () => door.addLabels({ subject, labels, isPreview: false }))
 }
 
-/** Asks what a resource would inherit if it cited the verdicts of each reference. */
+/**
+ * Finds the references whose names `noteRefused` has noted. It asks the custodian what a resource
+ * would inherit if it cited those verdicts.
+ */
 async function findNoted(
   { client, door }: Parts,
   subject: Uint8Array,
@@ -81,7 +88,10 @@ async function findNoted(
   return inherited.map(({ resource }) => missing[Number(resource.name)]!)
 }
 
-/** A reference counts if its record was refused, or if its type, id or words meet a limit. */
+/**
+ * Makes a chart's `FindRefused`. A reference counts if its record was refused, or if its type, id
+ * or words meet a limit.
+ */
 export function refusedFinder(parts: Parts, chart: LimitedChart): FindRefused {
   return async (missing, kinds = LABEL_KINDS) => {
     if (chart.rules.length === 0 || missing.length === 0) return new Set()
@@ -94,11 +104,9 @@ export function refusedFinder(parts: Parts, chart: LimitedChart): FindRefused {
       for (const named of missing) {
         const { type, reference, display: text } = named
         const { confidentiality, sensitivities } = labeller.judge('Condition', { code: { text } })
-        const tags = [
-          ...(type ? typeAndCodes(type, []) : []),
-          ...(reference ? [instanceOf(localName(reference))] : []),
-          ...topicFacets(sensitivities),
-        ].map(tagOf)
+        const meanings = type ? [...typeAndCodes(type, [])] : []
+        if (reference) meanings.push(instanceOf(localName(reference)))
+        const tags = [...meanings, ...topicFacets(sensitivities)].map(tagOf)
         const labels = { class: coarseClass(type ?? '', {}), confidentiality, tags }
         if (isRefused(labels, kinds)) refused.add(named)
       }

@@ -8,12 +8,15 @@ export async function withScratchSpools<T>(
 ): Promise<T> {
   const store = new ScratchStore()
   const newSpool = (): CipherSpool => {
-    const places = new Map<string, readonly [number, number]>()
+    const places = new Map<string, { readonly offset: number; readonly length: number }>()
     return {
       put: async (section, index, chunk) => {
-        places.set(`${section}/${index}`, [store.append(chunk), chunk.length])
+        places.set(`${section}/${index}`, { offset: store.append(chunk), length: chunk.length })
       },
-      get: async (section, index) => store.read(...places.get(`${section}/${index}`)!),
+      get: async (section, index) => {
+        const { offset, length } = places.get(`${section}/${index}`)!
+        return store.read(offset, length)
+      },
     }
   }
   try {
