@@ -21,10 +21,13 @@ interface FullPages {
 }
 
 const PAGE_ALIASES = 128
-/** About 200 bytes each. A chart counts for at most a quarter, so that a larger one stays cached. */
+/**
+ * The size of the cache, in aliases of about 200 bytes. A chart counts for at most a quarter of it,
+ * so that a larger one stays cached.
+ */
 const CACHED_ALIASES = 400_000
 
-/** Run `add` and `delete` of one prefix in turns. */
+/** Reads and changes the lists. The caller must not run two changes of one prefix at once. */
 export class AliasLists {
   readonly #open: () => Promise<AliasStore>
   readonly #cache = new LRUCache<string, FullPages>({
@@ -68,6 +71,7 @@ export class AliasLists {
     this.#cache.delete(prefix)
   }
 
+  /** Returns the aliases of a chart's full pages, and reads only the pages that are not cached. */
   async #fullPages(prefix: string, count: number): Promise<ReadonlyMap<string, string>> {
     if (count === 0) return new Map()
     const full = this.#cache.get(prefix) ?? { count: 0, aliases: new Map<string, string>() }
@@ -91,6 +95,7 @@ export class AliasLists {
   }
 
   async #page(key: string): Promise<AliasPage> {
-    return ((await (await this.#open()).get(key)) ?? {}) as AliasPage
+    const store = await this.#open()
+    return ((await store.get(key)) ?? {}) as AliasPage
   }
 }

@@ -68,6 +68,9 @@ export class AliasRecovery {
     )
   }
 
+  /**
+   * Waits until the aliases are complete, or throws a 503. `unknown` is an id that was not found.
+   */
   async #require(unknown: string | undefined): Promise<void> {
     // Reading by the server's ids needs no custodian, and an ordinary start must not change that.
     if ((unknown === undefined || isLedgerId(unknown)) && !this.#position.isRebuilding) return
@@ -75,8 +78,8 @@ export class AliasRecovery {
     const untilMs = performance.now() + REQUEST_WAIT_MS
     const when = (error: unknown): boolean =>
       isRetryable(error) && !awaitsRecovery(error) && performance.now() < untilMs
-    if (!(await finishesWithin(REQUEST_WAIT_MS, retry(this.complete, { when, pauseMs: 500 }))))
-      throw this.#unfinished()
+    const completing = retry(this.complete, { when, pauseMs: 500 })
+    if (!(await finishesWithin(REQUEST_WAIT_MS, completing))) throw this.#unfinished()
   }
 
   #unfinished(): Refusal {
@@ -85,6 +88,7 @@ export class AliasRecovery {
       : new Refusal(503, 'GATEWAY_UNAVAILABLE', 'the ids are not checked yet; try again')
   }
 
+  /** Restores the aliases of all charts that have changed above a height. */
   async #readAbove(height: number): Promise<void> {
     const incomplete = new Set<string>()
     for await (const accounts of this.#changedCharts(height)) {
@@ -119,7 +123,10 @@ export class AliasRecovery {
     if (this.#position.isRebuilding) for await (const { items } of subjectPages(client)) yield items
   }
 
-  /** Returns false if some entries did not open. */
+  /**
+   * Restores the missing aliases of one chart from its memos. Returns false if some entries did not
+   * open.
+   */
   async #readChart(account: string, height: number): Promise<boolean> {
     const { institution, signal } = this.#context
     const aliases = this.#context.service(Aliases)
@@ -174,6 +181,7 @@ export class AliasRecovery {
     return (await hasLoss(from)) && !(await hasLoss(to))
   }
 
+  /** Writes the ledger's height to the slot that is further from it. */
   async #noteHeight(): Promise<void> {
     const { institution, signal } = this.#context
     const { height } = (await institution.client.call('chain_info', {}, { signal })).asOf
@@ -182,10 +190,12 @@ export class AliasRecovery {
     const distances = noted.map((each) => Math.abs(height - each))
     if (distances.every((each) => each === 0)) return
     await this.#position.advance()
-    await (await this.#store()).put(SLOTS[distances.indexOf(Math.max(...distances))]!, height)
+    const slot = SLOTS[distances.indexOf(Math.max(...distances))]!
+    const store = await this.#store()
+    await store.put(slot, height)
   }
 
-  /** A slot that was never written gives -1. */
+  /** Reads the noted heights. A slot that was never written gives -1. */
   async #heights(): Promise<number[]> {
     const store = await this.#store()
     return Promise.all(SLOTS.map(async (slot) => (await store.get(slot)) ?? -1))

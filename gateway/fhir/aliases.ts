@@ -1,8 +1,9 @@
 /**
- * The ids that callers chose. Each belongs to the caller's id space, so two systems can both have a
- * `Patient/1`. Those of release 0.2.0 have no space, and the callers of that time still share them.
+ * Keeps aliases, which are the ids that callers chose. Each belongs to the caller's id space, so
+ * two systems can both have a `Patient/1`. Those of release 0.2.0 have no space, and the callers of
+ * that time still share them.
  *
- * `SPACE Type/alias` holds the id. `AliasLists` has the way back, for each chart.
+ * The key `SPACE Type/alias` holds the server's id. `AliasLists` has the way back, for each chart.
  */
 import { groupBy } from '../../primitives/group-by.ts'
 import type { Caller } from '../auth/caller.ts'
@@ -29,6 +30,7 @@ export type AliasMemo = [space: string, type: string, alias: string, isOneWay: b
 type Asker = Pick<Caller, 'grant'>
 
 const CHART_BYTES_MAX = 32 * 1024 * 1024
+const WRITES_AT_ONCE = 16
 const STAFF_SPACE = 'staff'
 
 export class Aliases {
@@ -53,19 +55,22 @@ export class Aliases {
     return client === undefined ? STAFF_SPACE : (client.idSpace ?? client.id)
   }
 
-  /** It is asynchronous, because the threads of an import ask the main thread for it. */
+  /**
+   * Returns the key that seals aliases into charts. It is asynchronous, because the threads of an
+   * import ask the main thread for it.
+   */
   async memoKey(): Promise<Uint8Array> {
     return this.#context.secret('alias memos')
   }
 
-  /** On disk when this returns. */
+  /** Stores aliases in the caller's space. They are on disk when this resolves. */
   setAll(caller: Asker, aliases: readonly Alias[]): Promise<void> {
     return this.setInSpace(this.spaceOf(caller), aliases)
   }
 
   /**
-   * Those that are not stored. An alias that leads to another record is left alone, unless
-   * `hasLeft` says that it has moved out of that record's chart.
+   * Picks the aliases that are not stored. An alias that leads to another record is left alone,
+   * unless `hasLeft` says that it has moved out of that record's chart.
    */
   async missing<T extends Alias>(
     space: string,
@@ -96,8 +101,8 @@ export class Aliases {
         // The chart's list comes first, because erasure finds the aliases through it.
         const added = list.map(({ type, alias, id }) => [`${space} ${type}/${id}`, alias])
         await this.#lists.add(prefix, Object.fromEntries(added))
-        for (let at = 0; at < list.length; at += 16) {
-          const part = list.slice(at, at + 16).filter(({ isOneWay }) => !isOneWay)
+        for (let at = 0; at < list.length; at += WRITES_AT_ONCE) {
+          const part = list.slice(at, at + WRITES_AT_ONCE).filter(({ isOneWay }) => !isOneWay)
           await Promise.all(
             part.map(({ type, alias, id }) => store.put(`${space} ${type}/${alias}`, id)),
           )
@@ -106,7 +111,10 @@ export class Aliases {
     }
   }
 
-  /** The id in hex. Undefined if the text is neither the caller's alias nor in the form of an id. */
+  /**
+   * Returns the server's id in hex, or undefined if the text is neither the caller's alias nor in
+   * the form of an id.
+   */
   async resolve(caller: Asker, type: string, idOrAlias: string): Promise<string | undefined> {
     if (!isFhirId(idOrAlias)) return undefined
     const name = `${type}/${idOrAlias}`
@@ -154,17 +162,16 @@ export class Aliases {
   }
 
   /**
-   * `Type/id` → the aliases by which `writer` may have cited it. Those of all spaces count unless
-   * the writer is a present client. Both are accounts in hex.
+   * Maps each `Type/id` of a chart to the aliases by which `writer` may have cited it. The aliases
+   * of all spaces count unless the writer is a present client. Both arguments are accounts in hex.
    */
   async ofChart(account: string, writer?: string): Promise<ReadonlyMap<string, readonly string[]>> {
     const all = (await this.#listOf(prefixOf('Patient', account))).all()
     const space = all.length === 0 ? undefined : await this.#spaceOfClient(writer)
     const isOlder = space !== undefined && (await this.olderSpaces()).includes(space)
-    const list = all.filter(
-      ([name]) =>
-        space === undefined || (name.includes(' ') ? name.startsWith(`${space} `) : isOlder),
-    )
+    const isInSpace = (name: string): boolean =>
+      name.includes(' ') ? name.startsWith(`${space} `) : isOlder
+    const list = space === undefined ? all : all.filter(([name]) => isInSpace(name))
     const byName = groupBy(list, ([name]) => name.slice(name.indexOf(' ') + 1))
     return new Map([...byName].map(([name, each]) => [name, each.map(([, alias]) => alias)]))
   }
@@ -178,13 +185,17 @@ export class Aliases {
       if (known === undefined) await store.put('older', [STAFF_SPACE, ...spaces])
       return known ?? [STAFF_SPACE, ...spaces]
     }
-    return (this.#older ??= read().catch((error: unknown) => {
+    this.#older ??= read().catch((error: unknown) => {
       this.#older = undefined
       throw error
-    }))
+    })
+    return this.#older
   }
 
-  /** An alias may be a patient number, so it must not outlive the chart. */
+  /**
+   * Deletes an erased chart's aliases. An alias may be a patient number, so it must not outlive the
+   * chart.
+   */
   async #dropChart(prefix: string): Promise<void> {
     const store = await this.#store()
     await this.#context.locks.run(`aliases ${prefix}`, async () => {
@@ -219,12 +230,14 @@ export class Aliases {
 
   async #shared(caller: Asker, name: string): Promise<string | undefined> {
     if (!(await this.olderSpaces()).includes(this.spaceOf(caller))) return undefined
-    return (await (await this.#store()).get(name)) as string | undefined
+    const store = await this.#store()
+    return (await store.get(name)) as string | undefined
   }
 
   async #store(): Promise<AliasStore> {
     const files = await this.files()
-    return (this.#cached ??= new CachedStore(files))
+    this.#cached ??= new CachedStore(files)
+    return this.#cached
   }
 
   files(): Promise<Store<string | AliasPage>> {

@@ -1,6 +1,7 @@
 /**
- * Facts about charts that every institution may have proven: where a record is, and when it was
- * stored. A caller learns them only for records that the ledger has opened to that caller.
+ * Reads facts about charts from the ledger, with proofs: where a record is, and when it was stored.
+ * Every institution may read them. A caller learns them only for records that the ledger has opened
+ * to that caller.
  */
 import { LRUCache } from 'lru-cache'
 import { entriesUpTo } from '../../primitives/cache-limit.ts'
@@ -24,7 +25,7 @@ import type { GatewayContext } from '../core/context.ts'
 const HEADS = Uint8Array.of(7, 1)
 const ROWS = Uint8Array.of(7, 2)
 const PREFIXES = Uint8Array.of(7, 6)
-/** Of the `consent` contract. */
+/** A table of the `consent` contract. */
 const DIRECTIVES = Uint8Array.of(3, 7)
 const grantRow = struct({
   patient: fixedBytes(32),
@@ -42,14 +43,14 @@ async function proven(context: GatewayContext, key: Uint8Array): Promise<Uint8Ar
 }
 
 /** Proven facts that never change. Keys and accounts are in hex. */
-class Settled {
+class FactCache {
   readonly subjects = new LRUCache<string, string>(entriesUpTo(20_000))
   readonly enrollers = new LRUCache<string, number>(entriesUpTo(20_000))
 }
 
 /** The member that enrolled an account that exists. */
 export async function enrollerOf(context: GatewayContext, account: Uint8Array): Promise<number> {
-  const { enrollers } = context.service(Settled)
+  const { enrollers } = context.service(FactCache)
   const { institution, signal } = context
   const member =
     enrollers.get(toHex(account)) ??
@@ -58,11 +59,12 @@ export async function enrollerOf(context: GatewayContext, account: Uint8Array): 
   return member
 }
 
+/** Finds the chart whose account starts with these 16 bytes, in which its records' ids end. */
 export async function subjectOfPrefix(
   context: GatewayContext,
   prefix: Uint8Array,
 ): Promise<Uint8Array | undefined> {
-  const { subjects } = context.service(Settled)
+  const { subjects } = context.service(FactCache)
   const known = subjects.get(toHex(prefix))
   if (known !== undefined) return fromHex(known)
   const value = await proven(context, concatBytes(PREFIXES, prefix))
@@ -71,7 +73,10 @@ export async function subjectOfPrefix(
   return subject
 }
 
-/** The id of a record that began in format 1 does not end in its chart's prefix. */
+/**
+ * Finds the account whose chart holds a record. The id of a record that began in format 1 does not
+ * end in its chart's prefix.
+ */
 export async function subjectOfRecord(
   context: GatewayContext,
   record: Uint8Array,
@@ -95,7 +100,7 @@ export async function patientOfConsent(
     : directive && decode(directiveRow, directive).patient
 }
 
-export async function chartHeadOf(
+export async function fetchChartHead(
   context: GatewayContext,
   subject: Uint8Array,
 ): Promise<ChartHead | undefined> {
@@ -103,11 +108,12 @@ export async function chartHeadOf(
   return value && decode(chartHead, value)
 }
 
+/** Fetches a chart's whole log, and folds it into the chart's state. */
 export async function provenLog(
   context: GatewayContext,
   subject: Uint8Array,
 ): Promise<{ readonly rows: readonly ChartRow[]; readonly chart: Chart }> {
-  const length = (await chartHeadOf(context, subject))?.revision ?? 0
+  const length = (await fetchChartHead(context, subject))?.revision ?? 0
   const keys = Array.from({ length }, (_, at) => concatBytes(ROWS, subject, u32Bytes(at)))
   const byKey = new Map<string, ChartRow>()
   const keep = (key: Uint8Array, value: Uint8Array | undefined): void => {

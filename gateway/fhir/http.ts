@@ -38,20 +38,26 @@ const ISSUE_TYPES: Readonly<Record<number, string>> = {
 
 export const baseUrlOf = ({ config }: GatewayContext): string => `${config.fhir!.url}/fhir`
 
-/** A body can take minutes to arrive, and its sender may be suspended meanwhile. */
+/**
+ * How long a caller's authentication is reused within a request. A body can take minutes to arrive,
+ * and its sender may be suspended meanwhile.
+ */
 const ADMISSION_AGE_MS_MAX = 250
 
 const grants = new WeakMap<FastifyRequest, Grant>()
 const admissions = new WeakMap<FastifyRequest, { caller: Caller; atMs: number }>()
 
-/** What the request's token says. The ledger has yet to confirm it. */
+/** Verifies the request's token, and returns what it grants. The ledger has yet to confirm that. */
 export async function grantOf(context: GatewayContext, request: FastifyRequest): Promise<Grant> {
   if (!grants.has(request))
     grants.set(request, await context.service(Tokens).verify(request.headers.authorization))
   return grants.get(request)!
 }
 
-/** Call it in a route's `onRequest` too, so that no body is read for a stranger. */
+/**
+ * Returns the request's caller, once the ledger has confirmed its standing. Call it in a route's
+ * `onRequest` too, so that no body is read for a stranger.
+ */
 export async function authenticate(
   context: GatewayContext,
   request: FastifyRequest,
@@ -79,13 +85,16 @@ export async function authenticate(
   return caller
 }
 
-/** For operations. An application may share its user's profile, and so could reach her exports. */
+/**
+ * Keeps applications away from an operation. An application may share its user's profile, and so
+ * could reach her exports.
+ */
 export function refuseApplications({ grant }: Caller): void {
   if (grant.connection !== undefined)
     throw forbidden('an application can only read, search and write single records')
 }
 
-/** `resource` is JSON text, or a value to serialise. */
+/** Sends a FHIR response. `resource` is JSON text, or a value to serialise. */
 export const sendFhir = (
   reply: FastifyReply,
   status: number,
@@ -108,7 +117,7 @@ export const outcomeOf = (issue: readonly OutcomeIssue[]): object => ({
 export const informed = (diagnostics: string): object =>
   outcomeOf([{ severity: 'information', code: 'informational', diagnostics }])
 
-/** A refusal lists several issues in `details.issues`. */
+/** Makes the OperationOutcome of a refusal, which may list several issues in `details.issues`. */
 export function outcomeOfRefusal({ status, code, message, details }: Refusal): object {
   const own = { severity: 'error', code: ISSUE_TYPES[status] ?? 'invalid', diagnostics: message }
   const issues = (details['issues'] ?? [own]) as readonly OutcomeIssue[]
@@ -140,7 +149,7 @@ export async function requireJson({ url, headers, query }: FastifyRequest): Prom
 const unreadable = (status = 400): Refusal =>
   new Refusal(status, 'GATEWAY_BAD_REQUEST', `the request is malformed (${STATUS_CODES[status]})`)
 
-/** For the errors that come before any route, which Fastify would answer in its own format. */
+/** Handles the errors that come before any route, which Fastify would answer in its own format. */
 export const EARLY_ERRORS: Pick<FastifyServerOptions, 'frameworkErrors' | 'clientErrorHandler'> = {
   frameworkErrors: ({ statusCode }, _request, reply) =>
     void sendRefusal(reply as FastifyReply, unreadable(statusCode)),

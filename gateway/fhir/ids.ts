@@ -8,11 +8,14 @@ export const SOURCE = { ...IMPORTER, value: 'FHIR gateway' } as const
 export const isLedgerId = (id: string): boolean => /^[0-9a-f]{64}$/.test(id)
 
 /**
- * FHIR's grammar allows `.` and `..`, but in a URL they would name another path. It allows only 64
- * characters, but Epic sends more.
+ * Whether the gateway accepts a text as an id. FHIR's grammar allows `.` and `..`, but in a URL
+ * they would name another path. It allows only 64 characters, but Epic sends more.
  */
 export const isFhirId = (id: string): boolean => /^(?!\.\.?$)[A-Za-z0-9.-]{1,255}$/.test(id)
 
-/** The first 16 bytes of the account, in hex. */
+/**
+ * Returns the first 16 bytes, in hex, of the account that an id belongs to. A record's id ends in
+ * them.
+ */
 export const prefixOf = (type: string, id: string): string =>
   type === 'Patient' ? id.slice(0, 32) : id.slice(32)

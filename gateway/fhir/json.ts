@@ -10,11 +10,20 @@ export type FhirJson = Record<string, unknown>
 
 export const DEPTH_MAX = 64
 export const HEAP_BYTES = getHeapStatistics().heap_size_limit
-/** A write holds several parsed copies of its body, and some as text. */
+/**
+ * What a value and a byte of a body cost on the heap. A write holds several parsed copies of its
+ * body, and some as text.
+ */
 const HEAP_BYTES_PER = { value: 600, byte: 8 } as const
-/** Sample exports have at least 17 bytes for each value, which makes 4 million in a full body. */
+/**
+ * The most values in a body. Sample exports have at least 17 bytes for each value, which makes 4
+ * million in a full body.
+ */
 export const VALUES_MAX = Math.min(6_000_000, Math.floor(HEAP_BYTES / HEAP_BYTES_PER.value))
-/** They have 40 bytes for each object or list. Parsed, `{},` takes twenty times its size. */
+/**
+ * Limits the density of objects and lists, because `{},` takes twenty times its size once parsed.
+ * Sample exports have 40 bytes for each.
+ */
 const CONTAINERS = { free: 10_000, bytesEach: 10 } as const
 const [QUOTE, BACKSLASH, COMMA, OPEN_LIST, OPEN_OBJECT, CLOSE_LIST, CLOSE_OBJECT] =
   Buffer.from('"\\,[{]}')
@@ -32,7 +41,10 @@ function decode(bytes: Uint8Array): string {
   }
 }
 
-/** Each comma and opening bracket counts as a value. The count stops once it is over a limit. */
+/**
+ * Counts JSON's values without parsing it. Each comma and opening bracket counts as a value. The
+ * count stops once it is over a limit.
+ */
 function measure(bytes: Uint8Array): Record<'values' | 'containers' | 'depth', number> {
   let containers = 0
   let commas = 0
@@ -69,7 +81,10 @@ export function limitValues(bytes: Uint8Array = new Uint8Array(0)): void {
     throw tooLarge(`the JSON has more than one object or list in ${CONTAINERS.bytesEach} bytes`)
 }
 
-/** `JSON.stringify` writes the numbers back as they were. Throws a `Refusal`. */
+/**
+ * Parses a resource, or with `[` a JSON Patch. `JSON.stringify` writes the numbers back as they
+ * were. Throws a `Refusal`.
+ */
 export function parseFhirJson(bytes: Uint8Array | undefined, opening: '{' | '[' = '{'): FhirJson {
   // A list is a patch, which always comes from a caller.
   if (opening === '[') limitValues(bytes)

@@ -18,8 +18,8 @@ interface Selection {
 }
 
 /**
- * The answer includes every consent, revocation and record that was committed before the call. It
- * ends early once it has more than `max` charts.
+ * Lists the selected charts that the caller may read. The answer includes every consent, revocation
+ * and record that was committed before the call. It ends early once it has more than `max` charts.
  */
 export async function readableCharts(
   { institution, signal }: GatewayContext,

@@ -19,12 +19,18 @@ export const CATALOGUE_TYPES: ReadonlySet<string> = new Set([
   'OperationDefinition',
   'SearchParameter',
 ])
-/** Of the Devices it has only the equipment. The others are records of their patients. */
+/**
+ * Whether the catalogue can hold a type. Of the Devices it has only the equipment. The others are
+ * records of their patients.
+ */
 export const mayBeInCatalogue = (type: string): boolean =>
   CATALOGUE_TYPES.has(type) || type === 'Device'
 
-/** The weight of the catalogue, and of one caller's uploads. */
+/**
+ * The most that the catalogue, or one caller's uploads, may weigh, and how long an upload is kept.
+ */
 export const UNFILED_LIMITS = { weight: 128 * 2 ** 20, uploadMs: 24 * 3_600_000 } as const
+/** An entry weighs its size in bytes plus this. */
 const ENTRY_WEIGHT = 4096
 
 export interface UnfiledEntry {
@@ -35,16 +41,17 @@ export interface UnfiledEntry {
   /** The id space of its last writer, and what each of its references is in any other. */
   readonly space: string
   readonly references: Readonly<Record<string, string>>
-  /** Of an upload: the only caller who finds it. */
+  /** For an upload: the only caller who finds it. */
   readonly owner?: string | undefined
   readonly version: number
   readonly timeMs: number
   readonly size: number
   readonly digest: string
-  /** Undefined once it is deleted. An upload's is only on disk. */
+  /** The resource as JSON, or undefined once it is deleted. An upload's text is only on disk. */
   readonly text?: string | undefined
 }
 
+/** A stored entry, or with version 0 the place for a new one. */
 export type UnfiledPlace = Pick<UnfiledEntry, 'type' | 'id' | 'version'> & Partial<UnfiledEntry>
 
 /** The form in which reads serve a record. Its `subject` is the institution chart's. */
@@ -60,7 +67,10 @@ const keyOf = ({ type, id }: UnfiledPlace): string => `${type}/${id}`
 const inMemory = (entry: UnfiledEntry): UnfiledEntry =>
   entry.owner === undefined ? entry : { ...entry, text: '' }
 
-/** An application of one patient searches the medicines and devices of that chart. */
+/**
+ * Whether a caller's search for a type goes to the catalogue. An application of one patient
+ * searches the medicines and devices of that chart instead.
+ */
 const isListedFor = ({ charts }: Caller, type: string): boolean =>
   mayBeInCatalogue(type) &&
   (charts === undefined || !/^(?:Device|Medication|Substance)$/.test(type))
@@ -84,7 +94,10 @@ export class Unfiled {
     return alias !== undefined && this.idFor(caller, type, alias) === id ? alias : id
   }
 
-  /** It also finds what was deleted from the catalogue. */
+  /**
+   * Finds an entry by its id or the caller's alias. It also finds what was deleted from the
+   * catalogue.
+   */
   async find(caller: Caller, type: string, name: string): Promise<UnfiledEntry | undefined> {
     const mayExist = type === 'Binary' ? !caller.grant.connection : mayBeInCatalogue(type)
     if (!mayExist || !isFhirId(name)) return undefined
@@ -93,7 +106,10 @@ export class Unfiled {
     return [undefined, caller.grant.profile.id].includes(entry?.owner) ? entry : undefined
   }
 
-  /** Undefined for a type that is not in the caller's catalogue. */
+  /**
+   * Lists the catalogue's entries of a type. Returns undefined for a type that is not in the
+   * caller's catalogue.
+   */
   async list(caller: Caller, type: string): Promise<Served[] | undefined> {
     if (!isListedFor(caller, type)) return undefined
     const entries = [...(await this.#all()).values()].filter((each) => each.type === type)
@@ -101,14 +117,20 @@ export class Unfiled {
     return served.filter((each) => each !== undefined)
   }
 
+  /**
+   * Returns an entry as the caller reads it, unless it is deleted or the caller's scopes limit its
+   * type.
+   */
   async serve(caller: Caller, entry: UnfiledEntry): Promise<Served | undefined> {
     const { type, version, owner } = entry
     if (isLimited(caller, type)) return undefined
-    const { text } = (owner ? await (await this.store()).get(keyOf(entry)) : entry) ?? {}
+    const text = owner ? await this.#readUpload(entry) : entry.text
     if (text === undefined) return undefined
     const id = this.shownId(caller, entry)
     const json: FhirJson = { ...parseFhirJson(Buffer.from(text)), id }
-    for (const { target } of entry.space === this.spaceOf(caller) ? [] : linksOf(json)) {
+    // The writer's aliases mean nothing in another id space.
+    const foreignLinks = entry.space === this.spaceOf(caller) ? [] : linksOf(json)
+    for (const { target } of foreignLinks) {
       const reference = entry.references[String(target['reference'])]
       if (typeof reference === 'string') Object.assign(target, { reference })
     }
@@ -117,6 +139,7 @@ export class Unfiled {
     return { type, id, subject, record, version, json, target: { type, id }, date: undefined }
   }
 
+  /** Throws if the entries repeat each other, or would exceed the weight limit. */
   async requireRoom(added: readonly UnfiledEntry[]): Promise<void> {
     const replaced = new Set(added.map(keyOf))
     if (replaced.size < added.length) throw badRequest('two entries write the same resource')
@@ -135,10 +158,12 @@ export class Unfiled {
     all.set(keyOf(entry), inMemory(entry))
   }
 
+  /** Carries out a DELETE. A catalogue entry stays without its text, so that a read gets a 410. */
   delete(entry: UnfiledEntry): Promise<void> {
     return entry.owner ? this.drop(entry) : this.put({ ...entry, text: undefined, size: 0 })
   }
 
+  /** Removes an entry without a trace. */
   async drop(entry: UnfiledPlace): Promise<void> {
     const all = await this.#all()
     await (await this.store()).delete(keyOf(entry))
@@ -158,15 +183,21 @@ export class Unfiled {
     })
   }
 
+  async #readUpload(entry: UnfiledEntry): Promise<string | undefined> {
+    const store = await this.store()
+    return (await store.get(keyOf(entry)))?.text
+  }
+
   #all(): Promise<Map<string, UnfiledEntry>> {
     const load = async (): Promise<Map<string, UnfiledEntry>> => {
       const all = new Map<string, UnfiledEntry>()
       for await (const [key, entry] of (await this.store()).entries()) all.set(key, inMemory(entry))
       return all
     }
-    return (this.#loaded ??= load().catch((error: unknown) => {
+    this.#loaded ??= load().catch((error: unknown) => {
       this.#loaded = undefined
       throw error
-    }))
+    })
+    return this.#loaded
   }
 }

@@ -32,7 +32,7 @@ t.test('an item stays unless enough newer ones are connected to it by codes', as
     timeMs: fc.option(fc.integer({ min: -3, max: 3 })),
   })
   const holds = (items, max) => {
-    const kept = newestByCode(items, max).flatMap(([, group]) => group)
+    const kept = newestByCode(items, max).flatMap((group) => group.items)
     return items.every((each) => {
       const group = new Set([each])
       for (const { codes } of group)

@@ -15,7 +15,7 @@ export interface Notice extends Copy, Moment {
 export interface NoticeQuery {
   /** The notices are complete up to this block. Default: the newest. */
   readonly height?: number | undefined
-  /** A test that holds from some block on. */
+  /** Picks the closings to report. It must hold for every block after one for which it holds. */
   readonly isRecent: (moment: Moment) => boolean
   readonly hasType: (type: string) => boolean
   readonly hasChart: (subject: string) => boolean | Promise<boolean>
@@ -39,17 +39,17 @@ export async function* findNotices(
     const findNewest = newestClosingFinder((await recent.inChart(subject)).filter(query.isRecent))
     // Several records can have one URL, as the Patients of a chart do.
     const touched = [...Map.groupBy(copies, noticeUrl)]
-      .filter(([, alike]) => alike.some(({ record }) => findNewest(record)))
+      .filter(([, sameUrl]) => sameUrl.some(({ record }) => findNewest(record)))
       .sort(([a], [b]) => (a < b ? -1 : 1))
-      .map(([, alike]) => alike)
+      .map(([, sameUrl]) => sameUrl)
     const closed = await recent.closedAmong(
       subject,
       touched.flat().map(({ record }) => record),
     )
-    for (const alike of touched) {
-      const copy = alike.findLast(({ record }) => findNewest(record))!
+    for (const sameUrl of touched) {
+      const copy = sameUrl.findLast(({ record }) => findNewest(record))!
       const { height, timeMs, isUndo } = findNewest(copy.record)!
-      const isGone = alike.every(({ record }) => closed.has(record))
+      const isGone = sameUrl.every(({ record }) => closed.has(record))
       if (isGone || isUndo) yield { ...copy, height, timeMs, isGone }
     }
   }

@@ -23,6 +23,7 @@ const RECORDS_PER_CALL = 512
 /** A start reads so many blocks again, since a recovery of the chain may have replaced the last. */
 const REREAD_BLOCKS = 256
 
+/** A withdrawal, an erasure or an undo, of some records or of a whole chart. */
 export type Closing = RpcChartClosings['items'][number]
 export type Moment = Pick<Closing, 'height' | 'timeMs'>
 
@@ -41,7 +42,10 @@ export function newestClosingFinder(
   return (record) => byRecord.get(record) ?? ofChart
 }
 
-/** The final row of an announced erasure would repeat its notice, and show that it was no deletion. */
+/**
+ * Whether `next` only repeats a known closing. The final row of an announced erasure would repeat
+ * its notice, and show that it was no deletion.
+ */
 const repeats = (known: Closing, next: Closing): boolean =>
   known.transaction === next.transaction &&
   (known.height < next.height || isDeepStrictEqual(known, next))
@@ -87,11 +91,11 @@ export class RecentClosings {
       this.#height ??= await this.#load()
       const after = this.#height
       if (after >= height) return
-      let page = await this.#ask(after)
+      let page = await this.#fetchClosings(after)
       const reached = page.height
       await this.#add(page.items)
       while (page.next !== null) {
-        page = await this.#ask(after, page.next)
+        page = await this.#fetchClosings(after, page.next)
         await this.#add(page.items)
       }
       this.#height = reached
@@ -139,10 +143,13 @@ export class RecentClosings {
   async #load(): Promise<number> {
     let isDamaged = false
     this.#charts.clear()
-    const entries = (await this.#store()).entries(() => void (isDamaged = true))
+    const entries = (await this.#store()).entries(() => {
+      isDamaged = true
+    })
     for await (const [subject, closings] of entries) this.#index(subject, closings)
     if (isDamaged) return this.#startOver()
-    const height = (await this.#storedHeight()) ?? (await this.#ask(Number.MAX_SAFE_INTEGER)).height
+    const height =
+      (await this.#storedHeight()) ?? (await this.#fetchClosings(Number.MAX_SAFE_INTEGER)).height
     return Math.max(0, height - REREAD_BLOCKS)
   }
 
@@ -158,7 +165,7 @@ export class RecentClosings {
     return 0
   }
 
-  #ask(after: number, from?: RpcChartClosings['next']): Promise<RpcChartClosings> {
+  #fetchClosings(after: number, from?: RpcChartClosings['next']): Promise<RpcChartClosings> {
     const { institution, signal } = this.#context
     const params = { after, ...(from && { from }), consistency: 'linearizable' } as const
     return institution.client

@@ -27,7 +27,7 @@ export interface Copy {
   readonly id: string
 }
 
-/** The id is left out if it is the record's. */
+/** The stored form of a copy. The id is left out if it is the record's. */
 type Line = readonly [holder: string, record: string, type: string, id?: string]
 
 interface KnownChart {
@@ -58,7 +58,7 @@ export class ServedCopies {
    */
   async note(caller: Pick<Caller, 'grant'>, copies: readonly Copy[]): Promise<void> {
     if (copies.length === 0) return
-    const holder = this.#holderOf(caller)
+    const holder = this.#derivePseudonym(caller)
     const byChart = [...Map.groupBy(copies, ({ subject }) => subject)]
     await forEachBounded(byChart, CHARTS_AT_ONCE, async ([subject, own]) => {
       const lines = own.map(({ record, type, id }): Line =>
@@ -77,6 +77,7 @@ export class ServedCopies {
     })
   }
 
+  /** Writes the lines that `note` could not. */
   saveUnsaved(): Promise<void> {
     return this.#context.locks.run('unsaved copies', async () => {
       while (this.#unsaved.length > 0) {
@@ -91,7 +92,7 @@ export class ServedCopies {
   /** Lists what a caller was served of one chart. */
   async heldBy(caller: Caller, subject: string): Promise<Copy[]> {
     await this.saveUnsaved()
-    const wanted = this.#holderOf(caller)
+    const wanted = this.#derivePseudonym(caller)
     const copies: Copy[] = []
     for await (const { lines } of this.#pages(subject))
       for (const [holder, record, type, id = record] of lines)
@@ -118,6 +119,7 @@ export class ServedCopies {
     })
   }
 
+  /** Adds the lines that a chart's list lacks, and starts a new page whenever one is full. */
   #append(subject: string, lines: readonly Line[]): Promise<void> {
     return this.#exclusive(subject, async (store) => {
       const known = this.#charts.get(subject) ?? (await this.#load(subject))
@@ -126,12 +128,12 @@ export class ServedCopies {
       while (fresh.length > 0) {
         const before = (await this.#readPage(subject, known.lastPage)) ?? []
         const added = fresh.splice(0, PAGE_LINES - before.length)
-        if (added.length === 0) known.lastPage++
-        else
-          await store.put(`${subject} ${known.lastPage}`, [
-            ...before,
-            ...added.map(([, line]) => line),
-          ])
+        if (added.length === 0) {
+          known.lastPage++
+          continue
+        }
+        const page = [...before, ...added.map(([, line]) => line)]
+        await store.put(`${subject} ${known.lastPage}`, page)
         for (const [digest] of added) known.digests.add(digest)
       }
       // The cache measures only a new object.
@@ -171,7 +173,8 @@ export class ServedCopies {
     return store.exclusive(subject, () => task(store))
   }
 
-  #holderOf({ grant }: Pick<Caller, 'grant'>): string {
+  /** Derives the pseudonym under which a caller's copies are listed. */
+  #derivePseudonym({ grant }: Pick<Caller, 'grant'>): string {
     const secret = this.#context.secret(`holder ${grant.copyHolder ?? grant.profile.id}`)
     return toHex(secret.subarray(0, 10))
   }

@@ -14,7 +14,10 @@ import { ImportJobs, interrupted, setReport, type ImportJob } from './jobs.ts'
 import { openJournal, withoutJournal } from './journal.ts'
 import { BulkImport } from './run.ts'
 
-/** A smaller import that a caller waits for starts again, so that its report lists every issue. */
+/**
+ * From this size on, an import that its caller waits for keeps checkpoints. A smaller one starts
+ * again, so that its report lists every issue.
+ */
 const RESUMED_LINES_MIN = 100_000
 const SORTING = 'sorting by patient'
 
@@ -53,7 +56,10 @@ export async function bulkImport(
     .send()
 }
 
-/** `grant` has only the scopes that the client's registration still allows. */
+/**
+ * Continues a job after a restart, from its stored body. `grant` has only the scopes that the
+ * client's registration still allows.
+ */
 export async function resumeImport(
   context: GatewayContext,
   job: ImportJob,
@@ -86,7 +92,10 @@ async function read(
   }
 }
 
-/** Returns the report, and closes `run`. Without a job, the caller is waiting. */
+/**
+ * Sorts and stores the lines, closes `run`, and returns the report. Without a job, the caller is
+ * waiting.
+ */
 async function store(
   context: GatewayContext,
   caller: Caller,
@@ -101,7 +110,8 @@ async function store(
     const isResumable = job !== undefined || size.lines >= RESUMED_LINES_MIN
     const found = { key, saved: isResumable ? await checkpoints.get(key) : undefined }
     // A resumed job passes over its own checkpoints, which lack the issues that its journal has.
-    const earlier = job ? (job.earlier ??= found) : found
+    if (job) job.earlier ??= found
+    const earlier = job?.earlier ?? found
     const report = await run.store(size, {
       signal,
       isAsync: job !== undefined,
@@ -109,8 +119,10 @@ async function store(
       async save(checkpoint) {
         if (isResumable) await checkpoints.put(key, { ...checkpoint, timeMs: Date.now() })
       },
-      onProgress: (text) => job && (job.progress = text),
-      once: job
+      onProgress(text) {
+        if (job) job.progress = text
+      },
+      storeOnce: job
         ? await openJournal(context, caller, job, signal)
         : withoutJournal(context, caller, receivedMs),
     })

@@ -11,25 +11,33 @@ import { hasSeveralPatients, type JudgedLine } from './judge-lines.ts'
 import { indexLines } from './lines.ts'
 
 export interface PartCharts {
-  /** In the order of storing. Each starts with a line that no other chart of the import owns. */
+  /**
+   * The lines of each chart, in the order of storing. Each list starts with a line that no other
+   * chart of the import owns.
+   */
   readonly charts: readonly (readonly JudgedLine[])[]
-  /** They name no patient, and their links do not lead to exactly one. */
+  /** The lines that name no patient, and whose links do not lead to exactly one. */
   readonly unclear: readonly JudgedLine[]
 }
 
-/** The sort gives a device or a file to one part, even if several patients cite it. */
+/**
+ * Makes a line that is about nobody a shared one. The sort gives a device or a file to one part,
+ * even if several patients cite it.
+ */
 const withFinalRole = (line: JudgedLine): JudgedLine =>
   line.kind === 'clinical' && line.owner === OWNER.nobody ? { ...line, role: 'shared' } : line
 
+/** Groups a part's lines by chart, each with the shared lines that it cites. */
 export function chartsOf(stage: IndexedPart['stage'], judged: readonly JudgedLine[]): PartCharts {
   const lines = judged.map(withFinalRole)
   const own = lines.filter(({ role }) => role === 'own')
   // An open practitioner is stored once, in the institution chart. Each chart copies other shared
   // lines.
-  const shared = lines.filter(
-    ({ role, kind, floor }) =>
-      role === 'shared' && (kind === 'directory' && floor === 0) === (stage === 'directory'),
-  )
+  const shared = lines.filter(({ role, kind, floor }) => {
+    if (role !== 'shared') return false
+    const isOpenProvider = kind === 'directory' && floor === 0
+    return stage === 'directory' ? isOpenProvider : !isOpenProvider
+  })
   const offering = indexLines(shared, 'offers')
   const withShared = (some: readonly JudgedLine[]): JudgedLine[] => {
     const all = new Set(some)
@@ -38,15 +46,14 @@ export function chartsOf(stage: IndexedPart['stage'], judged: readonly JudgedLin
     return [...all]
   }
   if (stage === 'directory') return { charts: [withShared(own)], unclear: [] }
-  // It would go to the catalogue, which no consent guards, although it cites a patient's record.
+  // These lines cite patients' records, so they must not go to the catalogue, which no consent guards.
   if (stage === 'rest' && hasSeveralPatients(lines)) return { charts: [], unclear: own }
   if (stage === 'rest') return { charts: [own], unclear: [] }
 
   const names = chartNames(own, hasSeveralPatients(lines))
   // A reference that fits several Patients must find them all stored, so that it is refused.
-  const placed = [...names.keys()].sort(
-    (a, b) => Number(b.kind === 'patient') - Number(a.kind === 'patient') || a.number - b.number,
-  )
+  const rank = ({ kind }: JudgedLine): number => (kind === 'patient' ? 0 : 1)
+  const placed = [...names.keys()].sort((a, b) => rank(a) - rank(b) || a.number - b.number)
   return {
     charts: [...groupBy(placed, (line) => names.get(line)).values()].map(withShared),
     unclear: withShared(own.filter((line) => !names.has(line))),
@@ -72,10 +79,11 @@ function chartNames(own: readonly JudgedLine[], isMixed: boolean): Map<JudgedLin
   const waiting = [...own]
   for (const line of waiting) {
     const { owner, offers, needs } = line
-    if (names.has(line) || owner === OWNER.several || (isMixed && owner < 0)) continue
+    const hasOwner = owner >= 0
+    if (names.has(line) || owner === OWNER.several || (isMixed && !hasOwner)) continue
     const neighbours = [...citing(offers), ...offering(needs)]
     const neighbour = neighbours.find(
-      (each) => names.has(each) && (owner < 0 || each.owner === owner),
+      (each) => names.has(each) && (!hasOwner || each.owner === owner),
     )
     if (neighbour === undefined) continue
     names.set(line, names.get(neighbour)!)

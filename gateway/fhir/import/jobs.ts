@@ -18,7 +18,7 @@ import type { Store } from '../../core/store.ts'
 import { hasRoom } from '../export/spool.ts'
 import type { StoredBatch } from './run.ts'
 
-/** Each has a thread that sorts. */
+/** The most imports at once. Each has a thread that sorts. */
 const RUNNING_MAX = 16
 const REPORTS_MAX = 100
 const CHECKPOINT_KEPT_MS = 7 * DAY_MS
@@ -27,14 +27,14 @@ const PAGE_BYTES = 1024 * 1024
 const VALUE_BYTES_MAX = 512 * 1024 * 1024
 const TEXT_DELETED = 'the text was deleted, because data of a patient in this import was erased'
 
-/** Its owner is the id of the caller's profile. */
+/** An import that runs in the background. Its owner is the id of the caller's profile. */
 export interface ImportJob extends Job {
   /** When the body began to arrive. */
   readonly receivedMs: number
   /** How many pages of the body and entries of the journal may exist. */
   pages: number
   batches: number
-  /** Set while the whole body is stored. It holds no token. */
+  /** The caller's grant, without its token. It is set only while the whole body is stored. */
   grant?: Grant
   /** The checkpoint of an earlier import of the same body. The journal begins there. */
   earlier?: { readonly key: string; readonly saved: Checkpoint | undefined }
@@ -116,7 +116,7 @@ export class ImportJobs {
   ): AsyncGenerator<Uint8Array> {
     const store = await this.#bodies()
     let isKept = this.#context.service(Tokens).renewGrant(grant) !== undefined
-    for await (const page of pagesOf(body)) {
+    for await (const page of splitIntoPages(body)) {
       yield page
       if (!isKept) continue
       const text = page.toString('base64')
@@ -140,7 +140,10 @@ export class ImportJobs {
     if (job.hasErasure) await this.#deleteBody(job)
   }
 
-  /** The job counts a value before it is written, so a crash leaves none that is not counted. */
+  /**
+   * Allocates the key of a job's next page or journal entry. The job counts a value before it is
+   * written, so a crash leaves none that is not counted.
+   */
   async nextKey(job: ImportJob, counter: 'pages' | 'batches'): Promise<string> {
     const number = job[counter]++
     await this.table.save(job)
@@ -159,7 +162,10 @@ export class ImportJobs {
     })
   }
 
-  /** They let a new import of the same body continue one that has failed or was cancelled. */
+  /**
+   * Opens the checkpoints. They let a new import of the same body continue one that has failed or
+   * was cancelled.
+   */
   checkpoints(): Promise<Store<Checkpoint & { readonly timeMs: number }>> {
     return this.#context.store('import-checkpoints', {
       ...NO_PATIENTS,
@@ -167,12 +173,16 @@ export class ImportJobs {
     })
   }
 
-  /** The bodies of all running imports share the room of one export. They are stored as base64. */
+  /**
+   * Estimates the size, as base64, of the bodies of all running imports. Together they may take the
+   * disk space of one export.
+   */
   #storedCharacters(): number {
     const running = [...this.table.all.values()].filter(({ expiresMs }) => expiresMs === undefined)
     return running.reduce((sum, { pages }) => sum + (pages * PAGE_BYTES * 4) / 3, 0)
   }
 
+  /** Deletes a job's body and the texts of its report, after an erasure in one of its charts. */
   async #followErasure(id: string): Promise<void> {
     await this.table.edit(id, (job) => {
       job.hasErasure = true
@@ -213,12 +223,13 @@ async function deleteNumbered<T>(store: Store<T>, id: string, count: number): Pr
   for (let number = 0; number < count; number++) await store.delete(`${id} ${number}`)
 }
 
-async function* pagesOf(body: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
+async function* splitIntoPages(body: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
   const chunks: Uint8Array[] = []
   let bytes = 0
   for await (const chunk of body) {
     chunks.push(chunk)
-    if ((bytes += chunk.length) < PAGE_BYTES) continue
+    bytes += chunk.length
+    if (bytes < PAGE_BYTES) continue
     yield Buffer.concat(chunks.splice(0))
     bytes = 0
   }

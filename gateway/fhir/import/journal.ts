@@ -29,7 +29,7 @@ export async function openJournal(
   caller: Caller,
   job: ImportJob,
   signal: AbortSignal,
-): Promise<ImportControl['once']> {
+): Promise<ImportControl['storeOnce']> {
   const { client } = context.institution
   const jobs = context.service(ImportJobs)
   const entries = await jobs.journal()
@@ -90,7 +90,7 @@ export function withoutJournal(
   context: GatewayContext,
   caller: Caller,
   receivedMs: number,
-): ImportControl['once'] {
+): ImportControl['storeOnce'] {
   return (_batch, store) =>
     store(async (writes, storeWrites) => {
       const screened = await retry(context.institution.client, () =>

@@ -23,14 +23,17 @@ export interface JudgedLine extends Line, ExportVerdict {
   readonly owner: number
 }
 
-/** The write reports the faults of each line that it stores. */
+/** Drops the planner's warnings. The write reports the faults of each line that it stores. */
 const warn = (): void => {}
 
 export const hasSeveralPatients = (lines: readonly Line[]): boolean =>
   lines.some(({ role }) => role === 'foreign') ||
   new Set(lines.filter(({ kind }) => kind === 'patient').map(({ patient }) => patient)).size > 1
 
-/** False if a level could leave the patient's lines, and return through another patient's. */
+/**
+ * Whether one write sees all that decides the lines' levels. It does not if a level could leave the
+ * patient's lines, and return through another patient's.
+ */
 function staysInOneWrite(lines: readonly Line[]): boolean {
   const own = lines.filter(({ role }) => role === 'own')
   const offering = indexLines(
@@ -41,7 +44,10 @@ function staysInOneWrite(lines: readonly Line[]): boolean {
   return !isCited && !hasSeveralPatients(own)
 }
 
-/** Holds one resource in memory at a time, and lets other requests run in between. */
+/**
+ * Returns the lines with their owners and levels. It holds one resource in memory at a time, and
+ * lets other requests run in between.
+ */
 export async function judgeLines(
   sorted: SortedExport<LineNote>,
   lines: readonly Line[],
@@ -59,7 +65,7 @@ export async function judgeLines(
     isPreview: true,
   })
   const validator = await loadValidator()
-  const rest = gently(signal, 1)
+  const yieldToOthers = gently(signal, 1)
   const decoder = new TextDecoder()
   const rows: number[] = []
   for (const line of lines) {
@@ -69,7 +75,7 @@ export async function judgeLines(
     // A resource that is kept as an original has two rows, and the second is the one to store.
     rows.push(planner.count - 1)
     while (roles.length < planner.count) roles.push(line.role)
-    await rest()
+    await yieldToOthers()
   }
   // The planner would refuse the whole part for a repeated id. `refusedRepeats` refuses only lines.
   const { graph, owners, lacksBinary, store, stayCopyOf } = planner.finish()
@@ -82,7 +88,10 @@ export async function judgeLines(
   }))
 }
 
-/** An unreadable Patient stops a file. Here it passes on its labels, and its write refuses it. */
+/**
+ * Prepares a possibly invalid resource for the planner. An unreadable Patient stops a file. Here it
+ * passes on its labels, and its write refuses it.
+ */
 function screened(raw: RawResource, validator: Validator): RawResource[] {
   try {
     return screen([raw], validator, warn)

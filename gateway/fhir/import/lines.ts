@@ -12,24 +12,31 @@ import { groupBy } from '../../../primitives/group-by.ts'
 import { Refusal, tooLarge } from '../../core/refusal.ts'
 import { limitValues, parseFhirJson } from '../json.ts'
 
+const NEWLINE = 0x0a
 const USELESS_LINES_MAX = 1_000_000
 
+/** What is remembered of a line while its content is on disk. */
 export interface LineNote {
-  /** From 1. */
+  /** The line's number, from 1. */
   readonly number: number
   /** `Type/id`, if it has an id. */
   readonly name: string | undefined
   readonly kind: Ties['kind']
   /** How it names its patient. */
   readonly patient: string | undefined
-  /** Those of its `Ties`. They are hashed, because all lines of a chart must fit in memory. */
+  /**
+   * The names by which it can be cited, and in `needs` those that it cites. They are hashed,
+   * because all lines of a chart must fit in memory.
+   */
   readonly offers: readonly number[]
   readonly needs: readonly number[]
 }
 
 export type Line = LineNote & IndexedPart['lines'][number]
 
-/** Returns the number of lines that it has added to `sorted`. */
+/**
+ * Adds each line of a body to `sorted`, or reports its refusal. Returns the number of added lines.
+ */
 export async function readLines(
   body: AsyncIterable<Uint8Array>,
   sorted: SortedExport<LineNote>,
@@ -38,9 +45,10 @@ export async function readLines(
 ): Promise<number> {
   let number = 0
   let added = 0
-  for await (const bytes of split(gunzipped(body, 'the body'), lineBytesMax)) {
+  for await (const bytes of splitLines(gunzipped(body, 'the body'), lineBytesMax)) {
+    number++
     // Otherwise a small gzip file could keep the gateway busy for days, and never fill its disk.
-    if (++number - 2 * added > USELESS_LINES_MAX) throw tooLarge('too many lines hold no resource')
+    if (number - 2 * added > USELESS_LINES_MAX) throw tooLarge('too many lines hold no resource')
     if (bytes.every((byte) => byte <= 0x20)) continue
     try {
       limitValues(bytes)
@@ -53,7 +61,7 @@ export async function readLines(
         labeller.judge(raw.resourceType, raw.json).confidentiality !== 'U'
       )
         ties = { ...ties, kind: 'shared' }
-      await sorted.add(bytes, noteOf(raw, ties), ties)
+      await sorted.add(bytes, describeLine(raw, ties), ties)
       added++
     } catch (error) {
       if (!(error instanceof Refusal)) throw error
@@ -63,7 +71,7 @@ export async function readLines(
   return added
 }
 
-async function* split(
+async function* splitLines(
   chunks: AsyncIterable<Uint8Array>,
   lineBytesMax: number,
 ): AsyncGenerator<Uint8Array> {
@@ -71,29 +79,33 @@ async function* split(
   let length = 0
   const add = (part: Uint8Array): void => {
     parts.push(part)
-    if ((length += part.length) > lineBytesMax)
-      throw tooLarge(`a line may have at most ${lineBytesMax} bytes`)
+    length += part.length
+    if (length > lineBytesMax) throw tooLarge(`a line may have at most ${lineBytesMax} bytes`)
   }
   for await (const chunk of chunks) {
     let start = 0
-    for (let end = chunk.indexOf(10); end >= 0; end = chunk.indexOf(10, (start = end + 1))) {
+    for (let end = chunk.indexOf(NEWLINE); end >= 0; end = chunk.indexOf(NEWLINE, start)) {
       add(chunk.subarray(start, end))
       yield Buffer.concat(parts)
       parts = []
       length = 0
+      start = end + 1
     }
     add(chunk.subarray(start))
   }
   if (length > 0) yield Buffer.concat(parts)
 }
 
-/** A line of an unreadable type is sorted as the type that it seems to mean. */
+/**
+ * Wraps a line for the planner. A line of an unreadable type is sorted as the type that it seems to
+ * mean.
+ */
 export function rawResourceOf(json: JsonObject, bytes: Uint8Array, number: number): RawResource {
   const resourceType = isResource(json) ? String(json['resourceType']) : (typeOf(json) ?? 'Basic')
   return { resourceType, json, bytes, entry: number }
 }
 
-function noteOf({ json, entry: number }: RawResource, ties: Ties): LineNote {
+function describeLine({ json, entry: number }: RawResource, ties: Ties): LineNote {
   const { kind, people, offers, needs } = ties
   const id = asText(json['id'])
   return {
@@ -118,7 +130,10 @@ export function indexLines<T extends Line>(
   return (names) => names.flatMap((name) => byName.get(name) ?? []).map(({ line }) => line)
 }
 
-/** Throws if the part is so long that it lacks some of its own lines. */
+/**
+ * Reads the notes of a part's lines. Throws if the part is so long that it lacks some of its own
+ * lines.
+ */
 export function linesOf(sorted: SortedExport<LineNote>, part: IndexedPart): Line[] {
   if (part.isCutShort && part.lines.every(({ role }) => role === 'own'))
     throw tooLarge('one patient may have at most a million lines in an import')

@@ -8,57 +8,71 @@ export interface PartLimits {
 
 export interface Parts<T> {
   readonly parts: readonly (readonly T[])[]
-  /** With all that they refer to, they fit in no part. */
+  /** The lines that fit in no part together with all that they refer to. */
   readonly tooLarge: readonly T[]
+}
+
+interface Part<T> {
+  readonly lines: Set<T>
+  bytes: number
 }
 
 /** Bounds the work on long chains of references, as a multiple of the lines and references. */
 const STEPS_PER_ITEM = 16
 
-const bytesOf = (lines: readonly Line[]): number =>
+const totalBytes = (lines: readonly Line[]): number =>
   lines.reduce((sum, { length }) => sum + length, 0)
 
 /**
- * Each part has the Patient and everything that its lines refer to, so references resolve and labels
- * are inherited as in one request. A line that comes again in a later part is found unchanged.
+ * Divides lines into parts within the limits. Each part has the Patient and everything that its
+ * lines refer to, so references resolve and labels are inherited as in one request. A line that
+ * comes again in a later part is found unchanged.
  */
 export function divideLines<T extends Line>(
   lines: readonly T[],
   { linesMax, bytesMax }: PartLimits,
 ): Parts<T> {
-  if (lines.length <= linesMax && bytesOf(lines) <= bytesMax)
+  if (lines.length <= linesMax && totalBytes(lines) <= bytesMax)
     return { parts: [lines], tooLarge: [] }
   const offering = indexLines(lines, 'offers')
   const patient = lines.find(({ kind }) => kind === 'patient')
-  let steps = STEPS_PER_ITEM * lines.reduce((sum, { needs }) => sum + 1 + needs.length, 0)
-  const newPart = () => ({ lines: new Set<T>(), bytes: 0 })
-  const placed = new Set<T>()
+  let stepsLeft = STEPS_PER_ITEM * lines.reduce((sum, { needs }) => sum + 1 + needs.length, 0)
+  const newPart = (): Part<T> => ({ lines: new Set(), bytes: 0 })
 
-  const add = (part: ReturnType<typeof newPart>, line: T): boolean => {
+  /** Returns the lines that a part needs in order to take `line`, or undefined if they do not fit. */
+  const findAddition = (part: Part<T>, line: T): T[] | undefined => {
     const needed = new Set(part.lines.size === 0 && patient ? [patient, line] : [line])
     let { bytes } = part
     for (const each of needed) {
       bytes += each.length
-      if (bytes > bytesMax || part.lines.size + needed.size > linesMax) return false
+      if (bytes > bytesMax || part.lines.size + needed.size > linesMax) return undefined
       for (const target of offering(each.needs)) {
-        if (steps-- < 0) return false
+        if (stepsLeft < 0) return undefined
+        stepsLeft--
         if (!part.lines.has(target)) needed.add(target)
       }
     }
-    for (const each of needed) {
-      part.lines.add(each)
-      placed.add(each)
-    }
-    part.bytes = bytes
-    return true
+    return [...needed]
   }
 
   const parts = [newPart()]
+  const placed = new Set<T>()
   for (const line of lines) {
-    if (steps < 0) break
-    if (placed.has(line) || add(parts.at(-1)!, line)) continue
-    const next = newPart()
-    if (add(next, line)) parts.push(next)
+    if (stepsLeft < 0) break
+    if (placed.has(line)) continue
+    let part = parts.at(-1)!
+    let addition = findAddition(part, line)
+    if (addition === undefined) {
+      part = newPart()
+      addition = findAddition(part, line)
+      if (addition === undefined) continue
+      parts.push(part)
+    }
+    for (const each of addition) {
+      part.lines.add(each)
+      placed.add(each)
+    }
+    part.bytes += totalBytes(addition)
   }
   return {
     parts: parts.map((part) => [...part.lines]),

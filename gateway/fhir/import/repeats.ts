@@ -4,9 +4,10 @@ import { groupBy } from '../../../primitives/group-by.ts'
 import { badRequest, Refusal } from '../../core/refusal.ts'
 import type { Line } from './lines.ts'
 
-function factsOf(json: JsonObject): { timeMs: number; birth: string; family: string } {
+function readDetails(json: JsonObject): { timeMs: number; birth: string; family: string } {
+  const timeMs = Date.parse(asText(asObject(json['meta'])?.['lastUpdated']) ?? '')
   return {
-    timeMs: Date.parse(asText(asObject(json['meta'])?.['lastUpdated']) ?? ''),
+    timeMs: Number.isNaN(timeMs) ? -Infinity : timeMs,
     birth: asText(json['birthDate']) ?? '',
     family: asText(asObject(asList(json['name'])[0])?.['family'])?.toLowerCase() ?? '',
   }
@@ -14,7 +15,10 @@ function factsOf(json: JsonObject): { timeMs: number; birth: string; family: str
 
 const differ = (texts: readonly string[]): boolean => new Set(texts.filter(Boolean)).size > 1
 
-/** The lines that must not be stored. Of repeats that have no order, the write takes the first. */
+/**
+ * Refuses each line that has a newer repeat, or all lines if different people have the Patient's
+ * id. Of repeats that have no order, the write takes the first.
+ */
 export function refusedRepeats(
   lines: readonly Line[],
   read: (line: Line) => JsonObject,
@@ -22,7 +26,7 @@ export function refusedRepeats(
   const refused = new Map<Line, Refusal>()
   for (const [name, same] of groupBy(lines, (line) => line.name)) {
     if (name === undefined || same.length === 1) continue
-    const all = same.map((line) => ({ line, ...factsOf(read(line)) }))
+    const all = same.map((line) => ({ line, ...readDetails(read(line)) }))
     const areStrangers =
       name === same[0]!.patient &&
       differ(all.map(({ birth }) => birth)) &&
@@ -32,9 +36,9 @@ export function refusedRepeats(
       const refusal = new Refusal(409, 'PATIENT_MISMATCH', message)
       return new Map(lines.map((line) => [line, refusal]))
     }
-    const newestMs = all.reduce((most, { timeMs }) => (timeMs > most ? timeMs : most), -Infinity)
+    const newestMs = all.reduce((most, { timeMs }) => Math.max(most, timeMs), -Infinity)
     for (const { line, timeMs } of all)
-      if (newestMs > (Number.isNaN(timeMs) ? -Infinity : timeMs))
+      if (timeMs < newestMs)
         refused.set(line, badRequest('another line has a newer version of this resource'))
   }
   return refused

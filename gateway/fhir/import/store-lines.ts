@@ -24,7 +24,10 @@ export type LineResult =
 
 type StoreWrites = (writes: readonly ParsedWrite[]) => Promise<WriteOutcome[]>
 /** Wraps `store`, so that a job can refuse writes before it, and correct their outcomes after it. */
-export type Around = (writes: readonly ParsedWrite[], store: StoreWrites) => Promise<WriteOutcome[]>
+export type StoreWrapper = (
+  writes: readonly ParsedWrite[],
+  store: StoreWrites,
+) => Promise<WriteOutcome[]>
 
 export const refusedLine = (refusal: Refusal): LineResult => ({
   outcome: 'refused',
@@ -40,7 +43,7 @@ export async function storeLines(
   caller: Caller,
   lines: readonly (JudgedLine & { readonly bytes: Uint8Array })[],
   onEnrolled: (count: number) => void,
-  around: Around = (writes, store) => store(writes),
+  wrapper: StoreWrapper = (writes, store) => store(writes),
 ): Promise<LineResult[]> {
   const imported: Imported[] = []
   for (const { bytes } of lines) imported.push(await parseLine(caller, bytes))
@@ -60,7 +63,7 @@ export async function storeLines(
     },
   }
   const store: StoreWrites = (screened) => transact(context, caller, screened, options)
-  const outcomes = await around(writes, store).finally(() => onEnrolled(enrolled))
+  const outcomes = await wrapper(writes, store).finally(() => onEnrolled(enrolled))
   return imported.map(({ fault }, at) => {
     const outcome = outcomes[at]!
     if (outcome.kind === 'refused') return refusedLine(outcome.refusal)

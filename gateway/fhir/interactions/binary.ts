@@ -7,6 +7,7 @@ import type { FhirJson } from '../json.ts'
 const RESOURCE_TYPES = /^application\/(?:fhir\+\w+|\w+\+fhir|json)$/
 const MEDIA_TYPE = /^[\w.+-]+\/[\w.+-]+(?: *; *[\w-]+=(?:[\w.+-]+|"[\w.+/ -]*"))*$/
 
+/** Whether the `Accept` header prefers the file itself to the Binary resource. */
 export function wantsContent({
   headers,
   query,
@@ -23,7 +24,10 @@ export function wantsContent({
   return best.content > best.resource || (best.resource === 0 && 'x-medplum' in headers)
 }
 
-/** A sender chose the bytes and their type, so no browser may run them. The listener sets `nosniff`. */
+/**
+ * Sends the file as a download. A sender chose the bytes and their type, so no browser may run
+ * them. The listener sets `nosniff`.
+ */
 export function sendContent(reply: FastifyReply, binary: FhirJson): FastifyReply {
   const type = asText(binary['contentType']) ?? ''
   const context = asText(asObject(binary['securityContext'])?.['reference']) ?? ''

@@ -9,7 +9,10 @@ import { dateTest, parseRange, rangeOf } from '../search/matching.ts'
 const EARLIEST = '0001'
 const LATEST = '9999'
 
-/** The first that a resource has counts. The time of care comes before that of writing it down. */
+/**
+ * The elements that date a resource. The first that a resource has counts. The time of care comes
+ * before that of writing it down.
+ */
 const TIMES = `effectiveDateTime effectivePeriod effectiveInstant effectiveTiming
   performedDateTime performedPeriod occurrenceDateTime occurrencePeriod occurrenceTiming
   onsetDateTime onsetPeriod.start collection.collectedDateTime collection.collectedPeriod
@@ -20,21 +23,22 @@ const TIMES = `effectiveDateTime effectivePeriod effectiveInstant effectiveTimin
   date dateTime dateWritten dateAsserted authored authoredOn issued recorded recordedDate
   recordedOn created content.attachment.creation timestamp`.split(/\s+/)
 
-/** Their date says when something began that goes on until it is ended. */
+/** The types whose date says when something began that goes on until it is ended. */
 const LASTING = `AllergyIntolerance CarePlan Condition Consent DeviceRequest DeviceUseStatement Flag
   Goal MedicationRequest MedicationStatement NutritionOrder ServiceRequest`.split(/\s+/)
 
+/** The statuses of care that has ended. */
 const OVER = `completed finished fulfilled final amended corrected stopped revoked cancelled
   rejected not-done not-taken inactive resolved entered-in-error`.split(/\s+/)
 
 export interface CareRange {
-  /** Equal for equal ranges. */
+  /** A cache key, which is equal for equal ranges. */
   readonly name: string
   /** Whether the time from the first to the last of these dates touches the range. */
   overlaps(dates: readonly string[]): boolean
 }
 
-function boundOf(params: URLSearchParams, name: string): string | undefined {
+function parseBound(params: URLSearchParams, name: string): string | undefined {
   // A client that does not escape the `+` of a time zone sends a space.
   const [date, ...more] = params.getAll(name).map((each) => each.replace(' ', '+'))
   if (more.length > 0) throw badRequest(`${name} must appear once`)
@@ -43,11 +47,14 @@ function boundOf(params: URLSearchParams, name: string): string | undefined {
   return date
 }
 
-/** Undefined without `start` and `end`. Each is included whole, at its precision. */
+/**
+ * Reads the parameters `start` and `end`, if either is given. Each is included whole, at its
+ * precision.
+ */
 export function parseCareRange(params: URLSearchParams): CareRange | undefined {
   if (!params.has('start') && !params.has('end')) return undefined
-  const start = boundOf(params, 'start') ?? EARLIEST
-  const end = boundOf(params, 'end') ?? LATEST
+  const start = parseBound(params, 'start') ?? EARLIEST
+  const end = parseBound(params, 'end') ?? LATEST
   const isBefore = dateTest(`eb${start}`)!
   const isAfter = dateTest(`sa${end}`)!
   if (isBefore(end) && isAfter(start)) throw badRequest('end must not be before start')
@@ -60,7 +67,10 @@ export function parseCareRange(params: URLSearchParams): CareRange | undefined {
 const isDate = (value: unknown): value is string =>
   typeof value === 'string' && parseRange(value) !== undefined
 
-/** Of a date, a Period or a Timing. What is over does not go on, even if it states no end. */
+/**
+ * Lists the bounds of a date, a Period or a Timing. Care that is over does not go on, even if it
+ * states no end.
+ */
 function datesIn(time: unknown, isOver: boolean): string[] {
   if (isDate(time)) return [time]
   const { start, end } = asObject(time) ?? {}
@@ -70,7 +80,7 @@ function datesIn(time: unknown, isOver: boolean): string[] {
   return parts.flatMap((each) => datesIn(each, isOver))
 }
 
-function timesOf(json: FhirJson): unknown[] {
+function findTimes(json: FhirJson): unknown[] {
   if (isDate(json['start'])) return [json['start'], json['end']]
   for (const path of TIMES) {
     const times = valuesAt(json, path).filter((each) => rangeOf(each) !== undefined)
@@ -79,21 +89,29 @@ function timesOf(json: FhirJson): unknown[] {
   return []
 }
 
-/** The care lasted from the earliest of these dates to the latest. Empty if it states no time. */
+/** Finds the end that a lasting resource states or implies, which need not be a date. */
+function findEnd(json: FhirJson, time: unknown, asOfMs: number): unknown {
+  // A course may outlast the time in which its prescription can be filled.
+  const dispenseRequest = { ...asObject(json['dispenseRequest']), validityPeriod: undefined }
+  const ends = [json, { ...json, dispenseRequest }].flatMap((each) => endOf(each, asOfMs) ?? [])
+  const ownEnd = ends.sort().at(-1)
+  return ownEnd ?? (lastDayOf(json) || valuesAt(time, 'end')[0])
+}
+
+/**
+ * Lists a resource's dates of care. The care lasted from the earliest of these dates to the latest.
+ * Empty if it states no time.
+ */
 export function careDatesOf(json: FhirJson, nowMs: number): string[] {
   const status = statusOf(json['clinicalStatus'] ?? json['lifecycleStatus'] ?? json['status'])
   const isOver = OVER.includes(status)
-  const times = timesOf(json)
+  const times = findTimes(json)
   const stated = times.flatMap((each) => datesIn(each, isOver))
   if (!LASTING.includes(json['resourceType'] as string)) return stated
 
   // What is over has had its late starts and refills, so an implied end counts at once.
   const asOfMs = isOver ? Date.parse(LATEST) : nowMs
-  // A course may outlast the time in which its prescription can be filled.
-  const dispenseRequest = { ...asObject(json['dispenseRequest']), validityPeriod: undefined }
-  const ends = [json, { ...json, dispenseRequest }].flatMap((each) => endOf(each, asOfMs) ?? [])
-  const ownEnd = ends.sort().at(-1)
-  const end = ownEnd ?? (lastDayOf(json) || valuesAt(times[0], 'end')[0])
+  const end = findEnd(json, times[0], asOfMs)
   const isOfOneVisit =
     status === '' && valuesAt(json, 'category.coding.code').includes('encounter-diagnosis')
   // An end such as "at 12 years" may lie anywhere.

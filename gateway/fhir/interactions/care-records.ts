@@ -13,11 +13,14 @@ import { judgeBodies } from '../search/hits.ts'
 import { SERVED_TYPES } from '../search/parameters.ts'
 import { careDatesOf, type CareRange } from './care-dates.ts'
 
-/** They record no care, and come with the records that cite them. */
+/** The types that record no care, and come with the records that cite them. */
 const SUPPORTING = ['Binary', 'Medication', 'Substance', ...PROVIDER_TYPES]
-/** A record without a date goes by its visit, and a Provenance by its targets. */
+/**
+ * The references that date a record without a date of its own: its visit, or a Provenance's
+ * targets.
+ */
 const ANCHORS = ['encounter', 'context', 'context.encounter', 'target']
-/** From a Provenance to its target, and from there to the visit. */
+/** How many such references are followed: from a Provenance to its target, and on to the visit. */
 const ANCHOR_DEPTH = 2
 
 interface Facts {
@@ -37,7 +40,10 @@ interface Source {
 
 const idIn = (name: string): string => /\/([0-9a-f]{64})\b/.exec(name)?.[1] ?? ''
 
-/** For one request. References may lead from one of the patient's accounts to another. */
+/**
+ * Selects the records for one request. References may lead from one of the patient's accounts to
+ * another.
+ */
 export class CareRecords {
   readonly #range: CareRange
   readonly #reading: RequestReading
@@ -49,7 +55,10 @@ export class CareRecords {
     this.#reading = reading
   }
 
-  /** The ids of the records in the range, among them all of these types. */
+  /**
+   * Returns the ids of the records of these types that lie in the range. It may include other
+   * types.
+   */
   async find(
     subject: Uint8Array,
     types: readonly string[],
@@ -67,20 +76,23 @@ export class CareRecords {
       return listing.ofTypes(asked).filter((row) => !SUPPORTING.includes(certainTypeOf(row) ?? ''))
     })
     const ids = (await Promise.all(lists)).flat().map(({ id }) => id)
-    for (let depth = 0, next = ids; depth <= ANCHOR_DEPTH; depth++) {
-      await this.#learn(next)
+    let next = ids
+    for (let depth = 0; depth <= ANCHOR_DEPTH; depth++) {
+      await this.#loadFacts(next)
       next = next.flatMap((id) => this.#facts.get(id)?.anchors ?? [])
     }
     const found = new Set(ids.filter((id) => this.#isInRange(id, ANCHOR_DEPTH)))
-    if (needsAll) await this.#addSupporting(found)
-    return found
+    return needsAll ? this.#withSupporting(found) : found
   }
 
   #isVisible(type: string): boolean {
     return this.#reading.caller.scopes.allows(type, 'r')
   }
 
-  /** What cannot be placed in time is kept. */
+  /**
+   * Whether a record or one of its anchors lies in the range. What cannot be placed in time is
+   * kept.
+   */
   #isInRange(id: string, depth: number): boolean {
     const facts = this.#facts.get(id)
     if (facts === undefined || SUPPORTING.includes(facts.type)) return false
@@ -89,7 +101,9 @@ export class CareRecords {
     return anchors.length === 0 || anchors.some((each) => this.#isInRange(each, depth - 1))
   }
 
-  async #addSupporting(found: Set<string>): Promise<void> {
+  /** Returns the ids with those of the supporting records that they cite, directly or not. */
+  async #withSupporting(ids: ReadonlySet<string>): Promise<Set<string>> {
+    const found = new Set(ids)
     for (let next = [...found]; next.length > 0;) {
       // A Provenance names all that came in one delivery, whatever its dates.
       const cited = next.flatMap((id) => {
@@ -97,16 +111,20 @@ export class CareRecords {
         const anchors = new Set(facts.anchors)
         return facts.cited.filter((each) => !anchors.has(each))
       })
-      await this.#learn(cited)
+      await this.#loadFacts(cited)
       next = [...new Set(cited)].filter(
         (id) => !found.has(id) && SUPPORTING.includes(this.#facts.get(id)?.type ?? ''),
       )
       for (const id of next) found.add(id)
     }
+    return found
   }
 
-  /** A record that does not open gets no facts, and the response warns of it. */
-  async #learn(ids: readonly string[]): Promise<void> {
+  /**
+   * Reads the dates and references of records into `#facts`. A record that does not open gets no
+   * facts, and the response warns of it.
+   */
+  async #loadFacts(ids: readonly string[]): Promise<void> {
     const unknown = [...new Set(ids)].filter((id) => !this.#facts.has(id))
     const learning = this.#sources.map(async ({ chart, rows, memo }) => {
       const due = unknown.flatMap((id) => rows.get(id) ?? [])
@@ -116,7 +134,7 @@ export class CareRecords {
       await judgeBodies(chart, due, memo, async (batch) => {
         await this.#reading.link(batch)
         const names = await chart.names()
-        return (served) => this.#factsOf(served, names)
+        return (served) => this.#extractFacts(served, names)
       })
       for (const row of due) {
         const facts = memo.get(row)
@@ -126,13 +144,17 @@ export class CareRecords {
     await Promise.all(learning)
   }
 
-  /** Most of a chart is Observations, whose descriptors spare opening them. */
+  /**
+   * Whether an Observation's descriptor puts it outside the range, which spares opening most of a
+   * chart.
+   */
   #isResultOutside(row: Row): boolean {
-    const date = certainTypeOf(row) === 'Observation' && outlineOf(row)?.json['effectiveDateTime']
+    if (certainTypeOf(row) !== 'Observation') return false
+    const date = outlineOf(row)?.json['effectiveDateTime']
     return typeof date === 'string' && !this.#range.overlaps([date])
   }
 
-  #factsOf(served: Served, names: Names): Facts {
+  #extractFacts(served: Served, names: Names): Facts {
     const { type, json, date, target } = served
     const dates = type === 'Provenance' ? [] : careDatesOf(json, Date.now())
     // A file that is not FHIR has its date only in its descriptor.

@@ -13,19 +13,32 @@ const TYPE = 'DocumentReference'
 const CCD = 'http://loinc.org|34133-9'
 const AS_IN_A_SEARCH = ['patient', '_count', '_elements', '_summary']
 
+/** Makes a test for each value of a date parameter. `eb` is "ends before", and `sa` "starts after". */
+function parseDateTests(
+  params: URLSearchParams,
+  name: string,
+  prefix: 'eb' | 'sa',
+): ((time: unknown) => boolean)[] {
+  return params.getAll(name).map((date) => {
+    const test = dateTest(prefix + date)
+    if (test === undefined) throw badRequest(`${name} must be a date such as 2024-03-09T08:00:00Z`)
+    return test
+  })
+}
+
+/**
+ * Finds all documents of a date range. Without a range it finds the newest of each type, and without
+ * a type it prefers the newest CCD.
+ */
 export async function docref(reading: RequestReading, params: URLSearchParams): Promise<FhirJson> {
   const request = new PageRequest(reading, `${TYPE}/$docref`, params)
   const asked = request.params
   allowOnly(asked, [...AS_IN_A_SEARCH, 'start', 'end', 'type', 'on-demand', 'profile'])
-  const outside = Object.entries({ start: 'eb', end: 'sa' }).flatMap(([name, prefix]) =>
-    asked.getAll(name).map((date) => {
-      const test = dateTest(prefix + date)
-      if (test === undefined)
-        throw badRequest(`${name} must be a date such as 2024-03-09T08:00:00Z`)
-      return test
-    }),
-  )
-  const isDated = outside.length > 0
+  const outOfRangeTests = [
+    ...parseDateTests(asked, 'start', 'eb'),
+    ...parseDateTests(asked, 'end', 'sa'),
+  ]
+  const isDated = outOfRangeTests.length > 0
   const onDemand = oneOf('on-demand', asked.get('on-demand') ?? 'false', ['true', 'false'])
   if (onDemand === 'true' || asked.has('profile'))
     reading.warn(
@@ -38,18 +51,18 @@ export async function docref(reading: RequestReading, params: URLSearchParams): 
 
   return groupedSearchset(reading, request, parseQuery(TYPE, search, await parametersOf(TYPE)), {
     facts(json) {
-      const [care, ...made] = ['context.period', 'date', 'content.attachment.creation'].map(
-        (path) => valuesAt(json, path)[0],
-      )
-      const written = made.find(Boolean)
+      const [care] = valuesAt(json, 'context.period')
+      const written = ['date', 'content.attachment.creation']
+        .map((path) => valuesAt(json, path)[0])
+        .find(Boolean)
       const time = care ?? written
-      const isOutside = outside.some((test) => time === undefined || test(time))
+      const isOutside = outOfRangeTests.some((test) => time === undefined || test(time))
       if (isOutside || onDemand === 'true' || json['docStatus'] === 'entered-in-error') return null
       // Every summary of a life covers the care since birth, so its period cannot tell the newest.
       return factsOf(json['type'], written ?? valuesAt(care, 'end')[0] ?? care)
     },
     groups(items) {
-      if (isDated) return [['', items]]
+      if (isDated) return [{ name: '', items }]
       const summaries = asked.has('type') ? [] : items.filter(({ codes }) => codes.includes(CCD))
       return newestByCode(summaries.length > 0 ? summaries : items, 1)
     },

@@ -5,10 +5,13 @@ import type { RequestReading } from '../read/reading.ts'
 import { lastUpdatedOf, type Served } from '../read/served.ts'
 import { urlOf } from '../search/bundle.ts'
 
-/** Each level of references costs a decision. */
+/** How deep references are followed. Each level costs an access decision. */
 const LEVELS_MAX = 8
 
-export async function documentOf(reading: RequestReading, composition: Served): Promise<Served> {
+export async function assembleDocument(
+  reading: RequestReading,
+  composition: Served,
+): Promise<Served> {
   const all = [composition]
   const seen = new Set([`Composition/${composition.id}`])
   await reading.link(all)

@@ -3,29 +3,36 @@ import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import { PAGE_LIMITS } from '../../../primitives/calls/chart-requests.ts'
 import { requireScope } from '../../auth/caller.ts'
 import { badRequest, notFound } from '../../core/refusal.ts'
-import { locate } from '../locate.ts'
 import type { FhirJson } from '../json.ts'
-import { entryOf, MATCH, PageRequest } from '../search/bundle.ts'
-import { judgeBodies, openPage, type RowHit } from '../search/hits.ts'
-import { parseWantedRange } from '../search/matching.ts'
-import type { SortKey } from '../search/paging.ts'
-import { SERVED_TYPES } from '../search/parameters.ts'
-import { allowOnly, parseCount } from '../search/query.ts'
+import { locate } from '../locate.ts'
 import type { Chart } from '../read/chart.ts'
 import { certainTypeOf, type Row } from '../read/listing.ts'
 import { withMergeLinks } from '../read/merged.ts'
 import { collect } from '../read/permits.ts'
 import { PROVIDER_TYPES, type RequestReading } from '../read/reading.ts'
 import { updatedMs, type Served } from '../read/served.ts'
+import { entryOf, MATCH, PageRequest } from '../search/bundle.ts'
+import { judgeBodies, openPage, type RowHit } from '../search/hits.ts'
+import { parseWantedRange } from '../search/matching.ts'
+import type { SortKey } from '../search/paging.ts'
+import { SERVED_TYPES } from '../search/parameters.ts'
+import { allowOnly, parseCount } from '../search/query.ts'
 import { parseCareRange } from './care-dates.ts'
 import { CareRecords } from './care-records.ts'
 import { joinHospitals } from './hospitals.ts'
 
 export const EVERYTHING_COUNT_MAX = 50_000
-/** They ask for the patient's charts at other hospitals too. */
+/** The parameters that ask for the patient's charts at other hospitals too. */
 export const JOIN_PARAMETERS = ['hospitals', 'patient']
-/** Sorts after every type. What a chart cites is known only once all of it was read. */
+/**
+ * The sort key of cited providers, which comes after every type. What a chart cites is known only
+ * once all of it was read.
+ */
 const CITED = '~'
+/** The sort key of the Patient, which comes before every type. */
+const PATIENT_FIRST = ''
+
+export const isPatientHit = ({ key }: RowHit): boolean => key[0] === PATIENT_FIRST
 
 export interface EverythingOptions {
   readonly types?: readonly string[] | undefined
@@ -35,24 +42,33 @@ export interface EverythingOptions {
   readonly only?: ReadonlySet<string> | undefined
 }
 
-function sinceMsOf(since: EverythingOptions['since']): number {
+function parseSince(since: EverythingOptions['since']): number {
   const ms = typeof since === 'string' ? parseWantedRange(since)?.start : (since ?? 0)
   if (ms === undefined) throw badRequest('_since must be an instant, such as 2024-03-09T08:00:00Z')
   return ms
 }
 
-interface Kind {
+interface TypeAndTime {
   readonly type: string
   readonly timeMs: number
 }
 
-const kindOf = (served: Served): Kind => ({ type: served.type, timeMs: updatedMs(served) })
+const typeAndTime = (served: Served): TypeAndTime => ({
+  type: served.type,
+  timeMs: updatedMs(served),
+})
 
-/** With one Patient, the newest. Opens the bodies whose descriptors do not tell the type. */
-async function withKinds(chart: Chart, rows: readonly Row[]): Promise<(Kind & { row: Row })[]> {
-  const opened = await chart.memo<Kind>('kinds')
+/**
+ * Finds each row's type and time, and drops all Patients but the newest. It opens the bodies whose
+ * descriptors do not tell the type.
+ */
+async function classifyRows(
+  chart: Chart,
+  rows: readonly Row[],
+): Promise<(TypeAndTime & { row: Row })[]> {
+  const opened = await chart.memo<TypeAndTime>('kinds')
   const uncertain = rows.filter((row) => certainTypeOf(row) === undefined)
-  await judgeBodies(chart, uncertain, opened, async () => kindOf)
+  await judgeBodies(chart, uncertain, opened, async () => typeAndTime)
   const all = rows.flatMap((row) => {
     const { type = certainTypeOf(row), timeMs = row.timeMs ?? 0 } = opened.get(row) ?? {}
     return type === undefined ? [] : { row, type, timeMs }
@@ -70,22 +86,27 @@ interface Selection {
   readonly isSmall: boolean
   /** Links opened hits, and returns those that are still wanted. */
   finish(opened: readonly Served[]): Promise<Served[]>
-  /** Reads the records that `finish` has not seen in this read session. */
+  /**
+   * Returns the cited providers. To find them, it reads the records that `finish` has not seen in
+   * this read session.
+   */
   cited(): Promise<Served[]>
 }
 
-/** Undefined if the caller may see nothing of the chart. */
+/**
+ * Selects the wanted records of one account. Returns undefined if the caller may see nothing of it.
+ */
 async function select(
   reading: RequestReading,
   subject: Uint8Array,
   { types, since, only }: EverythingOptions,
   { count, isFirstPage } = { count: Infinity, isFirstPage: true },
 ): Promise<Selection | undefined> {
-  const sinceMs = sinceMsOf(since)
+  const sinceMs = parseSince(since)
   const chart = reading.chart(subject)
-  const isVisible = ({ type }: Pick<Kind, 'type'>): boolean =>
+  const isVisible = ({ type }: Pick<TypeAndTime, 'type'>): boolean =>
     reading.caller.scopes.allows(type, 'r')
-  const isWanted = ({ type, timeMs }: Kind): boolean =>
+  const isWanted = ({ type, timeMs }: TypeAndTime): boolean =>
     isVisible({ type }) && (types?.includes(type) ?? true) && (timeMs || Infinity) >= sinceMs
   const wanted = SERVED_TYPES.filter((type) => isWanted({ type, timeMs: 0 }))
   // The audit trail should show no more than the caller gets. Citations need the whole chart.
@@ -93,7 +114,7 @@ async function select(
   const isWhole = wanted.length === SERVED_TYPES.length || (hasProviders && types !== undefined)
   const listing = await chart.listing(isWhole ? count : 0)
   const rows = isWhole ? listing.rows : listing.ofTypes(wanted)
-  const visible = (await withKinds(chart, rows)).filter(isVisible)
+  const visible = (await classifyRows(chart, rows)).filter(isVisible)
   const isKnown = visible.length > 0 || listing.rows.some((row) => isVisible(chart.targetOf(row)))
   if (!isKnown && chart.missing.size === 0) return undefined
 
@@ -103,13 +124,17 @@ async function select(
   return {
     hits: kept
       .filter(isWanted)
-      .map(({ row, type }) => ({ key: [type === 'Patient' ? '' : type, row.id], chart, row })),
+      .map(({ row, type }) => ({
+        key: [type === 'Patient' ? PATIENT_FIRST : type, row.id],
+        chart,
+        row,
+      })),
     isSmall: citing.length <= PAGE_LIMITS.entriesMax,
     async finish(opened) {
       await reading.link(opened)
       for (const each of opened)
         citations.set(listing.byId.get(toHex(each.record))!, reading.citedBy(each))
-      return opened.filter((each) => isWanted(kindOf(each)))
+      return opened.filter((each) => isWanted(typeAndTime(each)))
     },
     async cited() {
       await judgeBodies(chart, citing, citations, async (batch) => {
@@ -117,23 +142,28 @@ async function select(
         return (served) => reading.citedBy(served)
       })
       const found = await reading.providerRecords(citing.flatMap((row) => citations.get(row) ?? []))
-      return found.filter((each) => isWanted(kindOf(each)))
+      return found.filter((each) => isWanted(typeAndTime(each)))
     },
   }
 }
 
 /** As `select`, over all accounts of the patient, with one Patient. */
 export async function selectMerged(
-  ...[reading, subject, ...rest]: Parameters<typeof select>
+  reading: RequestReading,
+  subject: Uint8Array,
+  options: EverythingOptions,
+  paging?: { count: number; isFirstPage: boolean },
 ): Promise<Selection | undefined> {
   const charts = await reading.chartsOf(subject)
-  const found = await Promise.all(charts.map((chart) => select(reading, chart.subject, ...rest)))
+  const found = await Promise.all(
+    charts.map((chart) => select(reading, chart.subject, options, paging)),
+  )
   const parts = found.filter((each) => each !== undefined)
   if (charts.length === 1 || parts.length === 0) return parts[0]
   const hits = parts.flatMap((each) => each.hits)
-  const patient = hits.find(({ key }) => key[0] === '')
+  const patient = hits.find(isPatientHit)
   return {
-    hits: hits.filter((hit) => hit.key[0] !== '' || hit === patient),
+    hits: hits.filter((hit) => !isPatientHit(hit) || hit === patient),
     isSmall: parts.every(({ isSmall }) => isSmall),
     async finish(opened) {
       const finished = charts.map(
@@ -142,7 +172,8 @@ export async function selectMerged(
       )
       const kept = new Set((await Promise.all(finished)).flat())
       const page = opened.filter((each) => kept.has(each))
-      const joined = page[0]?.type === 'Patient' && (await reading.patient(charts[0]!.subject))
+      if (page[0]?.type !== 'Patient') return page
+      const joined = await reading.patient(charts[0]!.subject)
       if (!joined) return page
       await reading.link([joined])
       return page.with(0, joined)
@@ -155,8 +186,8 @@ export async function selectMerged(
 }
 
 /**
- * One account in linked batches of bounded size, the institution chart last. None if it is
- * withheld.
+ * Yields one account's records in batches of bounded size, with their references resolved, and then
+ * the providers that they cite. It yields nothing if the chart is withheld.
  */
 export async function* streamEverything(
   reading: RequestReading,
@@ -172,8 +203,8 @@ export async function* streamEverything(
   yield selection.cited()
 }
 
-/** For work that needs all of it in memory. Empty if the caller may see nothing of the chart. */
-export function everythingOf(
+/** Collects all of `streamEverything` in memory. */
+export function collectEverything(
   reading: RequestReading,
   subject: Uint8Array,
   options: EverythingOptions,
@@ -182,8 +213,9 @@ export function everythingOf(
 }
 
 /**
- * Ids are random, so a page in their order opens every pack of a large chart. There, records that
- * were stored together stay together. The first page chooses, and the cursor's length tells the rest.
+ * Gives a large chart's hits sort keys by time, so that records that were stored together share a
+ * page. Ids are random, so a page in their order would open every pack. The first page chooses the
+ * order, and the cursor's length tells the later ones.
  */
 function inPageOrder(hits: readonly RowHit[], after: SortKey | undefined): readonly RowHit[] {
   const isByTime = after === undefined ? hits.length > PAGE_LIMITS.entriesMax : after.length > 2
@@ -195,6 +227,15 @@ function inPageOrder(hits: readonly RowHit[], after: SortKey | undefined): reado
   }))
 }
 
+/** Reads `_type`. Undefined means all types. */
+function parseTypes(asked: URLSearchParams): string[] | undefined {
+  const listed = asked.getAll('_type').flatMap((list) => list.split(',').map((each) => each.trim()))
+  if (!listed.every((type) => SERVED_TYPES.includes(type)))
+    throw badRequest('_type must list FHIR R4 resource types')
+  return listed.length === 0 ? undefined : [...new Set(listed)]
+}
+
+/** Answers one page of the operation. The cited providers follow the chart's own records. */
 export async function everything(
   reading: RequestReading,
   id: string,
@@ -205,17 +246,17 @@ export async function everything(
   const asked = request.params
   allowOnly(asked, ['start', 'end', '_type', '_since', '_count', ...JOIN_PARAMETERS])
   const count = parseCount(asked.get('_count') ?? `${EVERYTHING_COUNT_MAX}`, EVERYTHING_COUNT_MAX)
-  const listed = asked.getAll('_type').flatMap((list) => list.split(',').map((each) => each.trim()))
-  if (!listed.every((type) => SERVED_TYPES.includes(type)))
-    throw badRequest('_type must list FHIR R4 resource types')
-  const types = listed.length === 0 ? undefined : [...new Set(listed)]
+  const types = parseTypes(asked)
   const range = parseCareRange(asked)
-  const since = sinceMsOf(asked.get('_since') ?? undefined)
+  const since = parseSince(asked.get('_since') ?? undefined)
 
   const { subject } = await locate(reading, 'Patient', id)
   const { after } = request
-  if (JOIN_PARAMETERS.some((name) => asked.has(name)))
-    await joinHospitals(reading, subject, asked, !after)
+  if (JOIN_PARAMETERS.some((name) => asked.has(name))) {
+    const found = await joinHospitals(reading, subject, asked, !after)
+    // The link to the next page names them, so that it has the same charts without another lookup.
+    for (const each of found) asked.append('patient', each)
+  }
   if (reading.isInstitutionChart(subject)) throw notFound()
   const isFirstPage = after === undefined
   const only =

@@ -1,9 +1,12 @@
-/** What an application's `fhirUser` names, where no chart stores it. */
+/** Makes up the resources that an application's token names, where no chart stores them. */
 import { toHex } from '../../../primitives/bytes.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { FhirJson } from '../json.ts'
 
-/** Undefined for any other resource or caller. */
+/**
+ * Returns the Practitioner for the caller's own `fhirUser`, and undefined for any other id or
+ * caller.
+ */
 export function ownPractitioner(
   { grant: { profile, scope }, client }: Caller,
   type: string,
@@ -14,9 +17,12 @@ export function ownPractitioner(
   return { resourceType: 'Practitioner', id, active: true, name: [{ text: profile.name }] }
 }
 
-/** For a token's patient whose chart shows no Patient, as after an invitation. It tells nothing new. */
+/**
+ * Returns a Patient with only an id, for a token's patient whose chart shows none, as after an
+ * invitation. It tells the caller nothing new.
+ */
 export function barePatient({ grant }: Caller, type: string, id: string): FhirJson | undefined {
-  const [home] = grant.charts ?? []
-  const isOwn = type === 'Patient' && home !== undefined && id === toHex(home.subject)
+  const [first] = grant.charts ?? []
+  const isOwn = type === 'Patient' && first !== undefined && id === toHex(first.subject)
   return isOwn ? { resourceType: 'Patient', id } : undefined
 }

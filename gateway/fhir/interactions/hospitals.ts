@@ -20,58 +20,63 @@ import type { Served } from '../read/served.ts'
 import { patientsWith } from '../search/indexes.ts'
 import { matchesToken, parseToken, type Token } from '../search/matching.ts'
 
-/** Each costs one of the caller's daily lookups. */
+/** The most identifiers to look up. Each costs one of the caller's daily lookups. */
 const IDENTIFIERS_MAX = 8
 const NAMED_MAX = 16
 
-const isDescribed = ({ names, birthDates }: Person): boolean =>
+const hasNameAndBirthDate = ({ names, birthDates }: Person): boolean =>
   birthDates.length > 0 &&
   !isUnnamed({ ...NO_IDENTITY, names: names.map(({ text }) => text), birthDates: [...birthDates] })
 
-/** An identifier may be shared or mistyped, so both must state a real name and a birth date that agree. */
+/**
+ * Whether two Patients can safely be taken for one person. An identifier may be shared or mistyped,
+ * so both must state a real name and a birth date that agree.
+ */
 export function areOnePerson(a: FhirJson, b: FhirJson): boolean {
   const people = [personOf(a), personOf(b)]
   const differs = (name: string): boolean =>
     [a, b].every((each) => (each[name] ?? 'unknown') !== 'unknown') &&
     JSON.stringify(a[name]) !== JSON.stringify(b[name])
-  const [ours = [], theirs = []] = people.map(({ identifiers }) =>
+  const [ourSsns = [], theirSsns = []] = people.map(({ identifiers }) =>
     identifiers
       .filter((each) => isSsn(each) && !isPlaceholder(each))
       .map(({ value }) => value.replaceAll(/\D/g, '')),
   )
   return (
-    people.every(isDescribed) &&
+    people.every(hasNameAndBirthDate) &&
     !DIFFERS.name(a, b) &&
     !DIFFERS.birthDate(a, b) &&
     !['gender', 'multipleBirthInteger'].some(differs) &&
-    (ours.length * theirs.length === 0 || ours.some((each) => theirs.includes(each)))
+    (ourSsns.length === 0 ||
+      theirSsns.length === 0 ||
+      ourSsns.some((each) => theirSsns.includes(each)))
   )
 }
 
 /** The numbers that identify her, national ones first. */
-function numbersOf(patient: FhirJson): Identifier[] {
+function searchableIdentifiers(patient: FhirJson): Identifier[] {
   const { identifiers, roles: { shared = [], secondary = [] } = {} } = personOf(patient)
   const all = new Map([...secondary, ...identifiers].map((each) => [identifierKey(each), each]))
   for (const each of shared) all.delete(identifierKey(each))
   return [...all.values()].filter((each) => each.system !== '' && !isPlaceholder(each))
 }
 
-/** Hospitals spell one number differently. This is the index's spelling. */
-const termOf = ({ system, value }: Identifier): string | undefined =>
+/** Spells an identifier as the search index does, since hospitals spell one number differently. */
+const toIndexTerm = ({ system, value }: Identifier): string | undefined =>
   identifierTerms(system, value)[0]?.value
 
 function showsNumber(wanted: Token, own: unknown): boolean {
-  const term = termOf({ system: wanted.system ?? '', value: wanted.code! })
-  return term ? identifiersOf(own).map(termOf).includes(term) : matchesToken(wanted, own)
+  const term = toIndexTerm({ system: wanted.system ?? '', value: wanted.code! })
+  return term ? identifiersOf(own).map(toIndexTerm).includes(term) : matchesToken(wanted, own)
 }
 
-const survivorOf = async (
+const readSurvivor = async (
   reading: RequestReading,
   account: Uint8Array,
 ): Promise<Served | undefined> => reading.patient((await reading.chartsOf(account))[0]!.subject)
 
-/** Her Patients, by the sealed notes that came with her consents to the caller. */
-async function notedWith(reading: RequestReading, { subject }: Served): Promise<Served[]> {
+/** Finds her other Patients by the sealed notes that came with her consents to the caller. */
+async function findNotedPatients(reading: RequestReading, { subject }: Served): Promise<Served[]> {
   const { client } = reading.caller
   const { signal } = reading.context
   const lists = (await reading.chartsOf(subject)).map(({ hex }) =>
@@ -82,48 +87,61 @@ async function notedWith(reading: RequestReading, { subject }: Served): Promise<
     }),
   )
   const noted = (await Promise.all(lists)).flatMap(({ patients }) => patients[0]?.accounts ?? [])
-  const found = await Promise.all(noted.map((each) => survivorOf(reading, each.subject)))
+  const found = await Promise.all(noted.map((each) => readSurvivor(reading, each.subject)))
   return found.filter((each) => each !== undefined)
 }
 
-/**
- * Skips the numbers in `searched`, and adds the others. A hospital without a consent for the caller
- * leaves no trace in the result or the warnings.
- */
-function lookUp(
-  reading: RequestReading,
-  { json }: Served,
-  searched: Set<string>,
-): Promise<Served[]> {
-  const due: Token[] = []
-  for (const { system, value } of numbersOf(json)) {
-    const term = termOf({ system, value })
-    if (term === undefined || searched.has(term)) continue
-    if (searched.add(term).size <= IDENTIFIERS_MAX) due.push({ system, code: value })
-    else reading.warn('too-costly', `only ${IDENTIFIERS_MAX} identifiers were looked up`)
+/** Searches other hospitals by identifier, and for each identifier at most once. */
+class IdentifierSearch {
+  readonly #reading: RequestReading
+  readonly #searched: Set<string>
+
+  constructor(reading: RequestReading, searchedTerms: readonly string[] = []) {
+    this.#reading = reading
+    this.#searched = new Set(searchedTerms)
   }
-  if (!purposeCovers('TREAT', reading.caller.purpose))
-    reading.warn('suppressed', 'other hospitals are searched only for a treatment purpose')
-  else if (searched.size === 0)
-    reading.warn('suppressed', 'the Patient has no identifier by which to search other hospitals')
-  return patientsWith(reading, due, false, showsNumber)
+
+  /**
+   * Finds the Patients who share a number with this one. A hospital without a consent for the caller
+   * leaves no trace in the result or the warnings.
+   */
+  find({ json }: Served): Promise<Served[]> {
+    const reading = this.#reading
+    const due: Token[] = []
+    for (const { system, value } of searchableIdentifiers(json)) {
+      const term = toIndexTerm({ system, value })
+      if (term === undefined || this.#searched.has(term)) continue
+      this.#searched.add(term)
+      if (this.#searched.size <= IDENTIFIERS_MAX) due.push({ system, code: value })
+      else reading.warn('too-costly', `only ${IDENTIFIERS_MAX} identifiers were looked up`)
+    }
+    if (!purposeCovers('TREAT', reading.caller.purpose))
+      reading.warn('suppressed', 'other hospitals are searched only for a treatment purpose')
+    else if (this.#searched.size === 0)
+      reading.warn('suppressed', 'the Patient has no identifier by which to search other hospitals')
+    return patientsWith(reading, due, false, showsNumber)
+  }
 }
 
-/** Returns the ids of those that it has joined to the first. With `searched`, it looks for more. */
+/**
+ * Joins to the first Patient those whose details agree, and returns their ids. With `search`, it
+ * looks for more than the named ones.
+ */
 async function joinAgreeing(
   reading: RequestReading,
   first: Served,
   named: readonly Served[],
-  searched: Set<string> | undefined,
+  search: IdentifierSearch | undefined,
 ): Promise<string[]> {
   const joined: Served[] = []
-  const candidates = [first, ...named, ...(searched ? await notedWith(reading, first) : [])]
+  const candidates = [first, ...named]
+  if (search) candidates.push(...(await findNotedPatients(reading, first)))
   // The loop also visits what it adds: a third hospital may share a number only with the second.
   for (const each of candidates) {
     if (joined.some(({ id }) => id === each.id)) continue
     if (joined.every(({ json }) => areOnePerson(json, each.json))) {
       joined.push(each)
-      if (searched) candidates.push(...(await lookUp(reading, each, searched)))
+      if (search) candidates.push(...(await search.find(each)))
     } else {
       const reason = 'its details differ or are too few, so it may be another person'
       reading.warn('conflict', `the records of Patient/${each.id} are left out: ${reason}`)
@@ -134,37 +152,39 @@ async function joinAgreeing(
 }
 
 /**
- * Joins the charts that `hospitals=all` finds and that `patient` names. It adds those found to
- * `params`, so that later pages have the same charts without another lookup.
+ * Joins the charts that `hospitals=all` finds and that `patient` names into the reading. Returns
+ * the ids of the joined Patients that `patient` did not name.
  */
 export async function joinHospitals(
   reading: RequestReading,
   subject: Uint8Array,
   params: URLSearchParams,
   isFirstPage = true,
-): Promise<void> {
+): Promise<string[]> {
   const named = params.getAll('patient').flatMap((list) => list.split(','))
   const ids = named.map((each) => each.replace(/^Patient\//, ''))
   if (params.getAll('hospitals').some((each) => each !== 'all'))
     throw badRequest('hospitals must be all')
   if (!ids.every(isFhirId) || (isFirstPage && ids.length > NAMED_MAX))
     throw badRequest(`patient must be ID or Patient/ID, at most ${NAMED_MAX} times`)
-  if (reading.confined) return
+  if (reading.confined) return []
   if (params.has('hospitals')) requireScope(reading.caller, 'Patient', 's')
 
   reading.reportOutages()
-  const first = await survivorOf(reading, subject)
-  if (first === undefined)
-    return reading.warn('suppressed', 'no other chart was joined, because that needs the Patient')
-  const searched = isFirstPage && params.has('hospitals') ? new Set<string>() : undefined
+  const first = await readSurvivor(reading, subject)
+  if (first === undefined) {
+    reading.warn('suppressed', 'no other chart was joined, because that needs the Patient')
+    return []
+  }
+  const search = isFirstPage && params.has('hospitals') ? new IdentifierSearch(reading) : undefined
   const candidates: Served[] = []
   for (const id of ids) {
-    const patient = await survivorOf(reading, (await locate(reading, 'Patient', id)).subject)
+    const patient = await readSurvivor(reading, (await locate(reading, 'Patient', id)).subject)
     if (patient !== undefined) candidates.push(patient)
     else reading.warn('not-found', `Patient/${id} could not be read, so its records are left out`)
   }
-  for (const id of await joinAgreeing(reading, first, candidates, searched))
-    if (!ids.includes(id)) params.append('patient', id)
+  const joined = await joinAgreeing(reading, first, candidates, search)
+  return joined.filter((id) => !ids.includes(id))
 }
 
 /** Joins the charts of the one person who has the identifier, and returns her first account. */
@@ -187,7 +207,8 @@ export async function joinIdentified(
     const issues = [{ severity: 'error', code: 'multiple-matches', diagnostics }]
     throw new Refusal(412, 'GATEWAY_BAD_REQUEST', diagnostics, { issues })
   }
-  const term = termOf({ system: token.system ?? '', value: token.code })
-  if (!reading.confined) await joinAgreeing(reading, first, found, new Set(term ? [term] : []))
+  const term = toIndexTerm({ system: token.system ?? '', value: token.code })
+  if (!reading.confined)
+    await joinAgreeing(reading, first, found, new IdentifierSearch(reading, term ? [term] : []))
   return fromHex(first.id)
 }

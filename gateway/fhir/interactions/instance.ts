@@ -19,15 +19,20 @@ import type { RequestReading } from '../read/reading.ts'
 import { lastUpdatedOf, updatedMs, type Served } from '../read/served.ts'
 import { provenancesNamed } from '../us-core/provenance.ts'
 import { Unfiled } from '../unfiled.ts'
-import { documentOf } from './document.ts'
+import { assembleDocument } from './document.ts'
 
-/** Each version costs a decision. */
+/** The size of a history's page. Each version costs an access decision. */
 export const HISTORY_COUNT = { default: 20, max: 100 } as const
+
+const VERSIONS_AT_ONCE = 10
 
 export const etagOf = ({ version }: Served): string => `W/"${version}"`
 
-/** For a resource that was not found. Only a caller who knew of it learns that it was deleted. */
-export async function absent(
+/**
+ * Makes the 404 or 410 for a resource that was not found. Only a caller who knew of it learns that
+ * it was deleted.
+ */
+export async function notFoundOrGone(
   { context, caller }: RequestReading,
   type: string,
   id: string,
@@ -37,18 +42,21 @@ export async function absent(
   return isGone ? new Refusal(410, 'GATEWAY_RECORD_CLOSED', 'the resource was deleted') : notFound()
 }
 
-/** Not linked. Version 0 is the newest. */
-export async function unlinked(
+/** Reads a version with its references as they are stored. Version 0 is the newest. */
+export async function readAsStored(
   reading: RequestReading,
   type: string,
   name: string,
   version: number,
 ): Promise<Served | undefined> {
-  const [consent] = type === 'Consent' ? await consentsNamed(reading, [name]) : []
-  if (consent !== undefined) return consent
-  const [derived] =
-    type === 'Provenance' && version <= 1 ? await provenancesNamed(reading, [name]) : []
-  if (derived !== undefined) return derived
+  if (type === 'Consent') {
+    const [consent] = await consentsNamed(reading, [name])
+    if (consent !== undefined) return consent
+  }
+  if (type === 'Provenance' && version <= 1) {
+    const [derived] = await provenancesNamed(reading, [name])
+    if (derived !== undefined) return derived
+  }
   const unfiled = reading.context.service(Unfiled)
   const entry = await unfiled.find(reading.caller, type, name)
   if (entry !== undefined)
@@ -58,12 +66,12 @@ export async function unlinked(
     const newest = await reading.patient(subject)
     if (newest === undefined) reading.requireComplete()
     if (newest === undefined || [0, newest.version].includes(version)) return newest
-    return versionOf(reading, newest, version)
+    return readFromChart(reading, newest, version)
   }
-  return versionOf(reading, { type, id, subject, record: fromHex(id) }, version)
+  return readFromChart(reading, { type, id, subject, record: fromHex(id) }, version)
 }
 
-async function versionOf(
+async function readFromChart(
   reading: RequestReading,
   { type, id, subject, record }: Pick<Served, 'type' | 'id' | 'subject' | 'record'>,
   version: number,
@@ -74,20 +82,50 @@ async function versionOf(
     served?.type === 'Composition' &&
     reading.caller.scopes.allows(served.type, 'r')
   )
-    return documentOf(reading, served)
+    return assembleDocument(reading, served)
   return served?.type === type ? { ...served, id } : undefined
 }
 
-/** Undefined both if it does not exist and if it is withheld. It checks no scope. */
+/**
+ * Reads a version, and resolves its references. Returns undefined both if it does not exist and if
+ * it is withheld. It checks no scope.
+ */
 export async function readVersion(
   reading: RequestReading,
   type: string,
   id: string,
   version = 0,
 ): Promise<Served | undefined> {
-  const served = await unlinked(reading, type, id, version)
+  const served = await readAsStored(reading, type, id, version)
   if (served !== undefined) await reading.link([served])
   return served
+}
+
+/** Reads the permitted ones of these versions, and warns of each that is lost. */
+async function readVersions(
+  reading: RequestReading,
+  newest: Served,
+  numbers: readonly number[],
+): Promise<Served[]> {
+  const read = async (version: number): Promise<Served | undefined> => {
+    if (version === newest.version) return newest
+    try {
+      return await readFromChart(reading, newest, version)
+    } catch (error) {
+      if (errorCode(error) !== RECORD_LOST) throw error
+      reading.warn(
+        'incomplete',
+        `version ${version} is missing, and lost for good (${RECORD_LOST})`,
+      )
+      return undefined
+    }
+  }
+  const versions: (Served | undefined)[] = []
+  for (let at = 0; at < numbers.length; at += VERSIONS_AT_ONCE) {
+    const batch = await Promise.all(numbers.slice(at, at + VERSIONS_AT_ONCE).map(read))
+    versions.push(...batch)
+  }
+  return versions.filter((each) => each !== undefined)
 }
 
 function historyParameters(asked: URLSearchParams): { count: number; sinceMs: number } {
@@ -151,7 +189,10 @@ export async function typeHistory(
   return request.bundle('history', entries, total, next, watermark)
 }
 
-/** Newest first, without the versions that are withheld. Only a single page has a total. */
+/**
+ * Lists a resource's versions, newest first, without those that are withheld. Only a history that
+ * fits one page has a total.
+ */
 export async function history(
   reading: RequestReading,
   type: string,
@@ -162,27 +203,14 @@ export async function history(
   const request = new PageRequest(reading, `${type}/${id}/_history`, params)
   const { count, sinceMs } = historyParameters(request.params)
 
-  const newest = await unlinked(reading, type, id, 0)
-  if (newest === undefined) throw await absent(reading, type, id)
+  const newest = await readAsStored(reading, type, id, 0)
+  if (newest === undefined) throw await notFoundOrGone(reading, type, id)
   const first = Math.min(newest.version, Number(request.after?.[0] ?? Infinity) - 1)
   // What is in no chart has only its newest version.
   const oldest = newest.size === undefined ? newest.version : 1
   const numbers = Array.from({ length: Math.min(count, first - oldest + 1) }, (_, at) => first - at)
-  const versions: Served[] = []
-  const older = (version: number): Promise<Served | void> =>
-    versionOf(reading, newest, version).catch((error: unknown) => {
-      if (errorCode(error) !== RECORD_LOST) throw error
-      reading.warn(
-        'incomplete',
-        `version ${version} is missing, and lost for good (${RECORD_LOST})`,
-      )
-    })
-  for (let at = 0; at < numbers.length; at += 10) {
-    const part = numbers
-      .slice(at, at + 10)
-      .map(async (each) => (each === newest.version ? newest : older(each)))
-    versions.push(...((await Promise.all(part)).filter((each) => each?.type === type) as Served[]))
-  }
+  const opened = await readVersions(reading, newest, numbers)
+  const versions = opened.filter((each) => each.type === type)
   const page = versions.filter((each) => (updatedMs(each) || Infinity) >= sinceMs)
   await reading.link(page)
   reading.handOut(page)

@@ -15,11 +15,11 @@ import { searchset } from '../search/searchset.ts'
 import { subsetter } from '../search/subset.ts'
 import { docref } from './docref.ts'
 import { lastn } from './lastn.ts'
-import { everything, everythingOf, type EverythingOptions } from './everything.ts'
+import { everything, collectEverything, type EverythingOptions } from './everything.ts'
 import { openReading } from './open-reading.ts'
 import { summary } from './summary.ts'
 import { barePatient, ownPractitioner } from './fhir-user.ts'
-import { absent, history, readVersion, typeHistory } from './instance.ts'
+import { notFoundOrGone, history, readVersion, typeHistory } from './instance.ts'
 import { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 
@@ -27,7 +27,10 @@ export type { Served }
 
 const IN_SESSION = { usesSession: true }
 
-/** Undefined both if it does not exist and if it is withheld. The caller checks the scope. */
+/**
+ * Reads a resource. Returns undefined both if it does not exist and if it is withheld. It checks no
+ * scope.
+ */
 export function readResource(
   context: GatewayContext,
   caller: Caller,
@@ -38,10 +41,10 @@ export function readResource(
 }
 
 /**
- * All matches, in no order. A gap is a 503, so an empty list means that the caller can see none.
- * A record whose loss was accepted counts as absent, so that a conditional write can store it again.
- * The caller checks the scope. By default a patient's identifier is looked up here only. The
- * references in the matches may still be as stored.
+ * Finds all matches, in no order. A record that does not open gives a 503, so an empty list means
+ * that the caller can see none. A record whose loss was accepted counts as absent, so that a
+ * conditional write can store it again. The caller checks the scope. By default a patient's
+ * identifier is looked up here only. The references in the matches may still be as stored.
  */
 export async function findResources(
   context: GatewayContext,
@@ -68,7 +71,7 @@ export async function readEverything(
   options: EverythingOptions = {},
 ): Promise<{ readonly resources: readonly Served[]; readonly issues: RequestReading['issues'] }> {
   const reading = new RequestReading(context, caller, IN_SESSION)
-  const resources = await everythingOf(reading, subject, options)
+  const resources = await collectEverything(reading, subject, options)
   return { resources, issues: reading.issues }
 }
 
@@ -80,7 +83,7 @@ export interface Answer {
   readonly hasGaps?: boolean
 }
 
-interface Asked {
+interface InteractionRequest {
   readonly reading: RequestReading
   readonly type: string
   readonly id: string
@@ -98,11 +101,15 @@ export interface Interaction {
   /** What a POST carries. Without it, there is only GET. */
   readonly post?: 'form' | 'parameters'
   readonly isPostOnly?: true
+  /** The types that do not have it. */
   readonly except?: readonly string[]
-  readonly answer: (asked: Asked) => Promise<Answer>
+  readonly answer: (asked: InteractionRequest) => Promise<Answer>
 }
 
-async function read({ reading, type, id, params }: Asked, version = 0): Promise<Answer> {
+async function read(
+  { reading, type, id, params }: InteractionRequest,
+  version = 0,
+): Promise<Answer> {
   const user = version === 0 ? ownPractitioner(reading.caller, type, id) : undefined
   if (user !== undefined) return { resource: user }
   requireScope(reading.caller, type, 'r')
@@ -112,24 +119,26 @@ async function read({ reading, type, id, params }: Asked, version = 0): Promise<
     params.get('_elements')?.split(','),
   )
   const served = await readVersion(reading, type, id, version)
-  const bare = !served && version === 0 && barePatient(reading.caller, type, id)
-  if (bare) return { resource: bare }
-  if (served === undefined) throw await absent(reading, type, id)
+  if (served === undefined) {
+    const bare = version === 0 ? barePatient(reading.caller, type, id) : undefined
+    if (bare) return { resource: bare }
+    throw await notFoundOrGone(reading, type, id)
+  }
   reading.handOut([served])
   const hasGaps = reading.issues.some(({ code }) => code === 'incomplete')
   return { resource: subsetOf(served.json), served, hasGaps }
 }
 
-async function vread(asked: Asked): Promise<Answer> {
+async function vread(asked: InteractionRequest): Promise<Answer> {
   if (!/^[1-9]\d{0,8}$/.test(asked.last)) throw notFound()
   return read(asked, Number(asked.last))
 }
 
-async function search({ reading, type, params, isLenient }: Asked): Promise<Answer> {
+async function search({ reading, type, params, isLenient }: InteractionRequest): Promise<Answer> {
   return { resource: await searchset(reading, type, params, isLenient) }
 }
 
-function searchCompartment(asked: Asked): Promise<Answer> {
+function searchCompartment(asked: InteractionRequest): Promise<Answer> {
   const { id, last: type } = asked
   if (!SERVED_TYPES.includes(type)) throw noInteraction()
   const params = new URLSearchParams([
@@ -139,7 +148,10 @@ function searchCompartment(asked: Asked): Promise<Answer> {
   return search({ ...asked, type, params })
 }
 
-/** The first that fits a path answers it. The routes and `metadata` come from this list. */
+/**
+ * All reading interactions. The first that fits a path answers it. The routes and `metadata` come
+ * from this list.
+ */
 export const INTERACTIONS: readonly Interaction[] = [
   { code: 'search-type', path: ':type', answer: search },
   { path: ':type/_search', post: 'form', answer: search },
@@ -212,7 +224,7 @@ export const INTERACTIONS: readonly Interaction[] = [
 const noInteraction = (): Refusal =>
   notFound('this server has no such interaction; see /fhir/metadata')
 
-function partsOf(path: string): string[] {
+function splitPath(path: string): string[] {
   try {
     return path.split('/').filter(Boolean).map(decodeURIComponent)
   } catch {
@@ -220,7 +232,17 @@ function partsOf(path: string): string[] {
   }
 }
 
-/** `url` is relative to the base. `posted` is the body of a POST. Throws a `Refusal`. */
+function matchesPath({ path }: Interaction, parts: readonly string[]): boolean {
+  const steps = path.split('/')
+  const fits = (step: string, at: number): boolean =>
+    step === ':id' ? isFhirId(parts[at]!) : step.startsWith(':') || step === parts[at]
+  return steps.length === parts.length && steps.every(fits)
+}
+
+/**
+ * Runs the interaction that a URL names, and notes the served records. `url` is relative to the
+ * base. `posted` is the body of a POST. Throws a `Refusal`.
+ */
 export async function answer(
   context: GatewayContext,
   caller: Caller,
@@ -229,17 +251,12 @@ export async function answer(
   prefer = '',
 ): Promise<Answer> {
   const [path = '', ...query] = url.split('?')
-  const parts = partsOf(path)
+  const parts = splitPath(path)
   const params = new URLSearchParams([
     ...new URLSearchParams(query.join('?')),
     ...(posted?.params ?? []),
   ])
-  const found = INTERACTIONS.find((each) => {
-    const steps = each.path.split('/')
-    const fits = (step: string, at: number): boolean =>
-      step === ':id' ? isFhirId(parts[at]!) : step.startsWith(':') || step === parts[at]
-    return steps.length === parts.length && steps.every(fits)
-  })
+  const found = INTERACTIONS.find((each) => matchesPath(each, parts))
   const [type = '', id = ''] = parts
   const isAllowed = posted === undefined ? !found?.isPostOnly : found?.post !== undefined
   if (!found || !isAllowed || !SERVED_TYPES.includes(type) || found.except?.includes(type))
@@ -261,7 +278,7 @@ export async function answer(
   return answered
 }
 
-/** For a GET entry of a batch. It never throws: a failure is an OperationOutcome. */
+/** Answers a GET entry of a batch. It never throws: a failure is an OperationOutcome. */
 export async function answerGet(
   context: GatewayContext,
   caller: Caller,

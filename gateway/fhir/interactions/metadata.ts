@@ -35,7 +35,7 @@ interface Operation {
   readonly documentation?: string
 }
 
-/** A test compares them with the routes. */
+/** The operations that the statement lists. A test compares them with the routes. */
 const OPERATIONS: readonly Operation[] = [
   {
     type: '*',
@@ -75,7 +75,10 @@ const OPERATIONS: readonly Operation[] = [
   },
 ]
 
-/** The statements of IHE's actors require XML, so they are not in `instantiates`. */
+/**
+ * The supported implementation guides. The statements of IHE's actors require XML, so they are not
+ * in `instantiates`.
+ */
 const GUIDES = [
   `${US_CORE}/ImplementationGuide/hl7.fhir.us.core|6.1.0`,
   'http://hl7.org/fhir/smart-app-launch/ImplementationGuide/hl7.fhir.uv.smart-app-launch',
@@ -90,8 +93,11 @@ const OTHER_RESOURCES: readonly ({ type: string } & Record<string, unknown>)[] =
   SUBSCRIPTION_CAPABILITY,
 ]
 
-/** R4's definition lacks the other endpoints. They are in `.well-known`. */
-const oauthUrisOf = (context: GatewayContext): object => ({
+/**
+ * Makes SMART's extension with the OAuth endpoints. R4's definition lacks the other endpoints. They
+ * are in `.well-known`.
+ */
+const oauthExtension = (context: GatewayContext): object => ({
   url: 'http://fhir-registry.smarthealthit.org/StructureDefinition/oauth-uris',
   extension: ['authorize', 'token'].map((url) => ({
     url,
@@ -99,9 +105,9 @@ const oauthUrisOf = (context: GatewayContext): object => ({
   })),
 })
 
-const securityOf = (context: GatewayContext): object => ({
+const describeSecurity = (context: GatewayContext): object => ({
   // The extension requires an authorization endpoint, and approval needs the portal.
-  ...(context.config.portal && { extension: [oauthUrisOf(context)] }),
+  ...(context.config.portal && { extension: [oauthExtension(context)] }),
   cors: true,
   service: [
     {
@@ -123,14 +129,14 @@ const WRITING = {
   conditionalUpdate: true,
 }
 
-const listRuleOf = (type: string): string =>
+const describeListRule = (type: string): string =>
   "lists across this institution's patients. A list takes every parameter, and its pages may be short or empty. " +
   `It sorts only by ${sortParametersOf(type).join(' or ')}. ` +
   `It can be counted and takes _offset if it has no filter but ${countedParametersOf(type).join(', ')}.`
 
-function searchRuleOf({ type, filters }: TypeParameters): string {
+function describeSearchRule({ type, filters }: TypeParameters): string {
   if (type === 'Patient')
-    return `A search without _id, identifier, name, family, given or birthdate ${listRuleOf(type)}`
+    return `A search without _id, identifier, name, family, given or birthdate ${describeListRule(type)}`
   if (PROVIDER_TYPES.includes(type))
     return "A search without patient or _id is in this institution's directory."
   if (CATALOGUE_TYPES.has(type))
@@ -145,7 +151,7 @@ function searchRuleOf({ type, filters }: TypeParameters): string {
   if (type === 'Bundle')
     return `${rule} Only documents can be created. To find one, search for its Composition, which has the same id.`
   if (!isListedType(type)) return rule
-  const list = `A search without ${places} ${listRuleOf(type)}`
+  const list = `A search without ${places} ${describeListRule(type)}`
   const few = `For a caller who may read at most ${SEARCH_LIMITS.placesMax} charts`
   return type in UNINDEXED ? `${list} ${few}, ${UNINDEXED[type]} looks in all of them.` : list
 }
@@ -153,26 +159,27 @@ function searchRuleOf({ type, filters }: TypeParameters): string {
 const operationsOn = (...types: (string | undefined)[]): object[] =>
   OPERATIONS.flatMap(({ type, ...operation }) => (types.includes(type) ? [operation] : []))
 
-function writesOf(type: string): string[] {
+function writeInteractions(type: string): string[] {
   if (LEDGER_TYPES.includes(type)) return []
   if (type === 'Bundle') return ['create']
-  return ['create', 'update', 'patch', ...(type === 'Patient' ? [] : ['delete'])]
+  if (type === 'Patient') return ['create', 'update', 'patch']
+  return ['create', 'update', 'patch', 'delete']
 }
 
-/** FHIR allows no empty list. */
+/** Leaves out the empty lists, which FHIR does not allow. */
 const withoutEmpty = (lists: Record<string, readonly string[]>): object =>
   Object.fromEntries(Object.entries(lists).filter(([, list]) => list.length > 0))
 
-async function resourceOf(type: string): Promise<object> {
+async function describeResource(type: string): Promise<object> {
   const known = await parametersOf(type)
-  const writes = writesOf(type)
+  const writes = writeInteractions(type)
   const reads = INTERACTIONS.flatMap(({ code, except }) =>
     except?.includes(type) ? [] : (code ?? []),
   )
   const byPatient = type === 'Patient' ? [] : PATIENT_PARAMETERS
   return {
     type,
-    documentation: searchRuleOf(known),
+    documentation: describeSearchRule(known),
     interaction: [...reads, ...writes].map((code) => ({ code })),
     readHistory: reads.includes('vread') && !CATALOGUE_TYPES.has(type),
     ...(writes.includes('update') && WRITING),
@@ -213,8 +220,8 @@ export async function statementOf(context: GatewayContext): Promise<object> {
       {
         mode: 'server',
         documentation: `Searches also take ${RESULT_PARAMETERS.map((each) => `\`${each}\``).join(', ')}.`,
-        security: securityOf(context),
-        resource: [...(await Promise.all(types.map(resourceOf))), ...OTHER_RESOURCES],
+        security: describeSecurity(context),
+        resource: [...(await Promise.all(types.map(describeResource))), ...OTHER_RESOURCES],
         interaction: [{ code: 'transaction' }, { code: 'batch' }],
         operation: operationsOn(undefined),
         compartment: ['http://hl7.org/fhir/CompartmentDefinition/patient'],
@@ -223,7 +230,7 @@ export async function statementOf(context: GatewayContext): Promise<object> {
   }
 }
 
-/** It needs no token. */
+/** Registers the route, which needs no token. */
 export function serveMetadata(app: FastifyInstance, context: GatewayContext): void {
   let statement: Promise<string> | undefined
   app.get('/fhir/metadata', async (request, reply) => {

@@ -13,18 +13,26 @@ import { keepMatches, rowTest } from '../search/filter.ts'
 import { judgeBodies, openPage, type RowHit } from '../search/hits.ts'
 import { includedBy } from '../search/includes.ts'
 import { rangeOf, tokensOf } from '../search/matching.ts'
-import { parametersOf } from '../search/parameters.ts'
+import { parametersOf, type TypeParameters } from '../search/parameters.ts'
 import { placesOf } from '../search/places.ts'
 import { preload } from '../search/preload.ts'
 import type { Query } from '../search/query.ts'
 import { subsetter } from '../search/subset.ts'
+
+interface Group<T> {
+  readonly name: string
+  readonly items: T[]
+}
 
 export interface Facts {
   readonly codes: readonly string[]
   readonly timeMs: number | null
 }
 
-/** Two unknown codes are not the same code. Without any other, the text stands for the concept. */
+/**
+ * Extracts the codes and the time by which a match is grouped. Codes that mean "unknown" do not
+ * count, and without any other the text stands for the concept.
+ */
 export function factsOf(concept: unknown, date: unknown): Facts {
   const codes = tokensOf(concept)
     .filter(({ system = '' }) => !/\/(?:v3-NullFlavor|data-absent-reason)$/.test(system))
@@ -41,50 +49,52 @@ export function factsOf(concept: unknown, date: unknown): Facts {
  * Items that share a code, directly or through others, form a group, which is named after its
  * smallest code. Each keeps its `max` newest, and those that tie with the last of them.
  */
-export function newestByCode<T extends Facts>(items: readonly T[], max: number): [string, T[]][] {
+export function newestByCode<T extends Facts>(items: readonly T[], max: number): Group<T>[] {
+  // A union-find over the codes.
   const parents = new Map<string, string>()
-  function rootOf(code: string): string {
+  function findRoot(code: string): string {
     const path: string[] = []
-    for (; parents.has(code); code = parents.get(code)!) path.push(code)
-    for (const each of path) parents.set(each, code)
-    return code
+    let root = code
+    while (parents.has(root)) {
+      path.push(root)
+      root = parents.get(root)!
+    }
+    for (const each of path) parents.set(each, root)
+    return root
   }
   for (const { codes } of items) {
-    const [root, ...others] = [...new Set(codes.map(rootOf))].sort()
+    const [root, ...others] = [...new Set(codes.map(findRoot))].sort()
     for (const each of others) parents.set(each, root!)
   }
   const timeOf = ({ timeMs }: T): number => timeMs ?? Number.MIN_SAFE_INTEGER
-  return [...Map.groupBy(items, ({ codes }) => rootOf(codes[0]!))].map(([name, group]) => {
-    const last = group
-      .sort((a, b) => timeOf(b) - timeOf(a))
-      .slice(0, max)
-      .at(-1)!
-    return [name, group.filter((each) => timeOf(each) >= timeOf(last))]
+  return [...Map.groupBy(items, ({ codes }) => findRoot(codes[0]!))].map(([name, group]) => {
+    const newestFirst = group.toSorted((a, b) => timeOf(b) - timeOf(a))
+    const last = newestFirst.slice(0, max).at(-1)!
+    return { name, items: newestFirst.filter((each) => timeOf(each) >= timeOf(last)) }
   })
 }
 
 export interface Selection {
-  /** Null leaves a match out. */
+  /** Extracts a match's codes and time, or returns null to leave it out. */
   readonly facts: (json: FhirJson) => Facts | null
   /** The search parameters that cover all that `facts` reads, if a descriptor can state them. */
   readonly reads?: readonly string[]
-  /** Gets the matches of one patient. */
-  readonly groups: <T extends Facts>(items: T[]) => [string, T[]][]
+  /** Groups the matches of one patient, and keeps those to return. */
+  readonly groups: <T extends Facts>(items: T[]) => Group<T>[]
 }
 
-export async function groupedSearchset(
+type Match = Facts & Omit<RowHit, 'key'> & { readonly patient: string }
+
+/** Finds the matches with their facts. It opens only the records whose descriptors do not suffice. */
+async function collectMatches(
   reading: RequestReading,
-  request: PageRequest,
   query: Query,
-  { facts, reads, groups }: Selection,
-): Promise<FhirJson> {
-  requireScope(reading.caller, query.type, 's')
-  if (query.patients.length + query.patientIdentifiers.length === 0 && !reading.confined)
-    throw badRequest('this operation needs the parameter patient')
-  const known = await parametersOf(query.type)
+  known: TypeParameters,
+  { facts, reads }: Selection,
+): Promise<Match[]> {
   const { charts = reading.confined ?? [] } = await placesOf(reading, query, known, false)
   const test = await rowTest(reading, query, known)
-  const matches: (Facts & Omit<RowHit, 'key'> & { patient: string })[] = []
+  const matches: Match[] = []
   await forEachBounded(charts, CHARTS_AT_ONCE, async (chart) => {
     const rows = (await chart.listing()).ofTypes([query.type])
     const found = new WeakMap<Row, Facts | null>()
@@ -110,16 +120,32 @@ export async function groupedSearchset(
     for (const row of rows)
       if (found.get(row)) matches.push({ ...found.get(row)!, chart, row, patient })
   })
+  return matches
+}
+
+/** Runs a search, and returns one page of its groups: by patient, by group, and then newest first. */
+export async function groupedSearchset(
+  reading: RequestReading,
+  request: PageRequest,
+  query: Query,
+  selection: Selection,
+): Promise<FhirJson> {
+  requireScope(reading.caller, query.type, 's')
+  if (query.patients.length + query.patientIdentifiers.length === 0 && !reading.confined)
+    throw badRequest('this operation needs the parameter patient')
+  const known = await parametersOf(query.type)
+  const matches = await collectMatches(reading, query, known, selection)
   const hits = [...Map.groupBy(matches, ({ patient }) => patient)].flatMap(([patient, own]) =>
-    groups(own).flatMap(([name, group]) =>
-      // The key travels in a cursor, and a name may be long.
-      group.map((each) => ({
+    selection.groups(own).flatMap(({ name, items }) =>
+      // The name is hashed, because the key travels in a cursor and a name may be long.
+      items.map((each) => ({
         ...each,
         key: [patient, hash('sha256', name), each.timeMs, each.row.id],
       })),
     ),
   )
-  const opened = await openPage(hits, [false, false, true], query.count, request.after)
+  const isDescending = [false, false, true]
+  const opened = await openPage(hits, isDescending, query.count, request.after)
   const page = await keepMatches(reading, opened.page, query, known)
   await reading.link(page)
   const included = await includedBy(reading, page, query.includes, known)

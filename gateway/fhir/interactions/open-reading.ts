@@ -8,7 +8,10 @@ import { RequestReading } from '../read/reading.ts'
 import { matchesToken, parseToken } from '../search/matching.ts'
 import { parametersOf } from '../search/parameters.ts'
 
-/** A parameter that a type lacks matches none of its resources. */
+/**
+ * Makes the filter that admits only what the queries of granular scopes cover. A parameter that a
+ * type lacks matches none of its resources.
+ */
 export function filterOf(scopes: ReadScopes, permission: 'r' | 's'): ScopeFilter {
   const limitsOn = memoize((type: string) => scopes.limitsOn(type, permission))
   const parameters = memoize(parametersOf)
@@ -29,7 +32,10 @@ export function filterOf(scopes: ReadScopes, permission: 'r' | 's'): ScopeFilter
   }
 }
 
-/** `reading.caller` has those scopes, and the reading's charts withhold what lies outside them. */
+/**
+ * Opens a reading under the token's scopes. `reading.caller` has those scopes, and the reading's
+ * charts withhold what lies outside them.
+ */
 export async function openReading(
   context: GatewayContext,
   caller: Caller,

@@ -14,14 +14,15 @@ import { answer, INTERACTIONS, type Interaction } from './interactions.ts'
 import { updatedMs } from '../read/served.ts'
 
 /** A Reference, Coding or Identifier as a query would have it. */
-function plainValue(given: unknown): unknown {
+function toQueryValue(given: unknown): unknown {
   const { reference, system, value, code = value } = asObject(given) ?? {}
   if (typeof code !== 'string') return reference ?? given
   const parts = typeof system === 'string' ? [system, code] : [code]
   return parts.map((each) => each.replace(/[\\|,$]/g, '\\$&')).join('|')
 }
 
-function postedBy(
+/** Reads the parameters in the body of a POST, which is a form or a Parameters resource. */
+function parsePosted(
   request: FastifyRequest,
   kind: Interaction['post'],
 ): Parameters<typeof answer>[3] {
@@ -37,11 +38,10 @@ function postedBy(
     return { params: new URLSearchParams(), body }
   if (body['resourceType'] !== 'Parameters') throw badRequest('the body must be a Parameters')
   const params = new URLSearchParams()
-  for (const { name, resource, ...rest } of asList(body['parameter']).map(
-    (each) => asObject(each) ?? {},
-  )) {
+  for (const parameter of asList(body['parameter'])) {
+    const { name, resource, ...rest } = asObject(parameter) ?? {}
     if (name === 'resource' && resource !== undefined) continue
-    const value = plainValue(Object.entries(rest).find(([key]) => key.startsWith('value'))?.[1])
+    const value = toQueryValue(Object.entries(rest).find(([key]) => key.startsWith('value'))?.[1])
     if (asText(name) === undefined || !['string', 'number', 'boolean'].includes(typeof value))
       throw badRequest('each parameter needs a name and a primitive value')
     params.append(name as string, String(value))
@@ -50,17 +50,23 @@ function postedBy(
 }
 
 export function serveReads(app: FastifyInstance, context: GatewayContext): void {
-  context.spawn('id spaces', async () => void (await context.service(Aliases).olderSpaces()))
+  context.spawn('id spaces', async () => {
+    await context.service(Aliases).olderSpaces()
+  })
   context.keepSwept(context.service(Aliases).files())
   context.service(RecentClosings).start()
   for (const { path, post, isPostOnly } of INTERACTIONS) {
+    const method = isPostOnly ? [] : ['GET']
+    if (post) method.push('POST')
     app.route({
-      method: [...(isPostOnly ? [] : ['GET']), ...(post ? ['POST'] : [])],
+      method,
       url: `/fhir/${path}`,
-      onRequest: async (request) => void (await authenticate(context, request)),
+      onRequest: async (request) => {
+        await authenticate(context, request)
+      },
       handler: async (request, reply) => {
         const caller = await authenticate(context, request)
-        const posted = request.method === 'POST' ? postedBy(request, post) : undefined
+        const posted = request.method === 'POST' ? parsePosted(request, post) : undefined
         const prefer = request.headers['prefer']?.toString()
         const url = request.url.replace(/^.*?\/fhir\//, '')
         const { resource, served, hasGaps } = await context

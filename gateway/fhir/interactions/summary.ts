@@ -8,21 +8,26 @@ import { locate } from '../locate.ts'
 import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { allowOnly } from '../search/query.ts'
-import { JOIN_PARAMETERS, selectMerged } from './everything.ts'
+import { isPatientHit, JOIN_PARAMETERS, selectMerged } from './everything.ts'
 import { joinHospitals, joinIdentified } from './hospitals.ts'
 
-const TYPES = `Patient AllergyIntolerance Condition Medication MedicationRequest MedicationStatement
+const REQUIRED_TYPES =
+  `Patient AllergyIntolerance Condition Medication MedicationRequest MedicationStatement
   MedicationDispense MedicationAdministration Observation DiagnosticReport`.split(/\s+/)
 /** A token without one of these still gets a summary, which says what it lacks. */
-const FURTHER_TYPES = `Consent Flag ServiceRequest Device DeviceUseStatement Procedure Immunization
+const OPTIONAL_TYPES = `Consent Flag ServiceRequest Device DeviceUseStatement Procedure Immunization
   CarePlan Encounter Specimen`.split(/\s+/)
-/** They are all in memory at once. Device readings do not count. */
+/** The most records in a summary. They are all in memory at once. Device readings do not count. */
 const RECORDS_MAX = 250_000
 
 const PROFILE =
   /^http:\/\/hl7\.org\/fhir\/uv\/ips\/StructureDefinition\/(?:Composition|Bundle)-uv-ips(?:\||$)/
 
-async function subjectOf(
+/**
+ * Finds the patient's account, and joins her charts at other hospitals if the request asks for
+ * them.
+ */
+async function findAndJoinCharts(
   reading: RequestReading,
   id: string | undefined,
   params: URLSearchParams,
@@ -38,22 +43,22 @@ async function subjectOf(
   return subject
 }
 
-/** Without an id, the parameter `identifier` names the patient. */
+/** Builds the summary of a patient. Without an id, the parameter `identifier` names the patient. */
 export async function summary(
   reading: RequestReading,
   id: string | undefined,
   params: URLSearchParams,
 ): Promise<FhirJson> {
   // Without one of these, a stopped medicine or a withdrawn result could look current.
-  for (const type of TYPES) requireScope(reading.caller, type, 'r')
-  const limited = TYPES.find((type) => reading.filter?.limits(type))
+  for (const type of REQUIRED_TYPES) requireScope(reading.caller, type, 'r')
+  const limited = REQUIRED_TYPES.find((type) => reading.filter?.limits(type))
   if (limited !== undefined)
     throw forbidden(`a summary needs the scope ${limited}.r without a query`)
-  const unread = FURTHER_TYPES.filter(
+  const unread = OPTIONAL_TYPES.filter(
     (type) => !reading.caller.scopes.allows(type, 'r') || reading.filter?.limits(type),
   )
-  const types = [...TYPES, ...FURTHER_TYPES.filter((type) => !unread.includes(type))]
-  const subject = await subjectOf(reading, id, params)
+  const types = [...REQUIRED_TYPES, ...OPTIONAL_TYPES.filter((type) => !unread.includes(type))]
+  const subject = await findAndJoinCharts(reading, id, params)
   const selection = await selectMerged(reading, subject, { types })
   if (selection === undefined) {
     reading.requireComplete()
@@ -75,7 +80,7 @@ export async function summary(
       throw badRequest(`a summary takes at most ${RECORDS_MAX} records; search by type and date`)
   }
   // `finish` joins the Patients of merged accounts only at the start of a batch.
-  const parts = Map.groupBy(selection.hits, ({ key, chart }) => (key[0] === '' ? 'Patient' : chart))
+  const parts = Map.groupBy(selection.hits, (hit) => (isPatientHit(hit) ? 'Patient' : hit.chart))
   for (const hits of parts.values())
     for await (const batch of hits[0]!.chart.open(hits.map(({ row }) => row)))
       keep(await selection.finish(batch))

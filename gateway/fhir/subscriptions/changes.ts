@@ -13,14 +13,14 @@ export class ChartChanges {
     this.#context = context
   }
 
-  /** At or above everything that was committed before the call. */
+  /** Returns a height at or above everything that was committed before the call. */
   async height(): Promise<number> {
     const { institution, signal } = this.#context
     const params = { after: Number.MAX_SAFE_INTEGER, consistency: 'linearizable' } as const
     return (await institution.client.callSigned('custody_changed', params, { signal })).height
   }
 
-  /** Resolves once there is a block above `height`. */
+  /** Waits for a block above `height`, and returns the charts that have changed since. */
   after(height: number, signal: AbortSignal): Promise<RpcChangedCharts> {
     signal.throwIfAborted()
     const poll =

@@ -21,7 +21,10 @@ import { authorize, type Authorized, type Subscription } from './subscription.ts
 
 const PAUSE_MS = { first: 500, max: 60_000 } as const
 const FAILING_MS_MAX = 24 * 3_600_000
-/** Checking a large chart before each of many notifications would cost more than sending them. */
+/**
+ * How long a check of the subscriber's permission is reused. Checking a large chart before each of
+ * many notifications would cost more than sending them.
+ */
 const PERMISSION_AGE_MS_MAX = 250
 
 export class Delivery {
@@ -42,36 +45,28 @@ export class Delivery {
     this.#signal = signal
   }
 
-  /** Ends when `signal` aborts, or the status has become `error`. */
+  /** Follows the ledger and delivers, until `signal` aborts or the status has become `error`. */
   async run(): Promise<void> {
     const context = this.#context
     try {
-      const authorized = await this.#persist(async () =>
+      const authorized = await this.#withRetries(async () =>
         authorize(context, await this.#caller(), this.#subscription),
       )
       await this.#reportErasedPatients(authorized)
       if (this.#subscription.endMs <= Date.now()) return
-      for (let { cursor } = this.#subscription; ;) {
-        const { height, changes } = await this.#persist(async () => {
-          const changed = await context.service(ChartChanges).after(cursor, this.#signal)
-          const caller = await this.#caller()
-          const watched = await watchedCharts(context, caller, authorized, changed)
-          const deleted = await deletionsAfter(
-            context,
-            caller,
-            authorized.query.type,
-            watched,
-            cursor,
-          )
-          const stored = await permittedChanges(context, caller, watched, cursor)
-          const changes = [...deleted, ...stored].sort((a, b) => a.height - b.height)
-          return { height: changed.height, changes }
-        })
+      let { cursor } = this.#subscription
+      for (;;) {
+        const { height, changes } = await this.#withRetries(() =>
+          this.#nextChanges(authorized, cursor),
+        )
         for (const [at, change] of changes.entries()) {
           if ('isGone' in change) await this.#deliverDeletion(authorized, change)
           else await this.#deliver(authorized, change)
-          if (changes[at + 1]?.height !== change.height)
-            await this.#persist(() => this.#update({ cursor: change.height, failure: undefined }))
+          const isLastOfBlock = changes[at + 1]?.height !== change.height
+          if (isLastOfBlock)
+            await this.#withRetries(() =>
+              this.#update({ cursor: change.height, failure: undefined }),
+            )
         }
         if (this.#subscription.failure) await this.#update({ failure: undefined })
         cursor = height
@@ -81,12 +76,27 @@ export class Delivery {
     }
   }
 
+  /** Waits for blocks after `cursor`, and lists their changes and deletions, oldest first. */
+  async #nextChanges(
+    authorized: Authorized,
+    cursor: number,
+  ): Promise<{ readonly height: number; readonly changes: (Change | Notice)[] }> {
+    const context = this.#context
+    const changed = await context.service(ChartChanges).after(cursor, this.#signal)
+    const caller = await this.#caller()
+    const watched = await watchedCharts(context, caller, authorized, changed)
+    const deleted = await deletionsAfter(context, caller, authorized.query.type, watched, cursor)
+    const stored = await permittedChanges(context, caller, watched, cursor)
+    const changes = [...deleted, ...stored].sort((a, b) => a.height - b.height)
+    return { height: changed.height, changes }
+  }
+
   /** Sends the deletions that are still due for patients whom an erasure took out of the criteria. */
   async #reportErasedPatients(authorized: Authorized): Promise<void> {
     const { erased, cursor } = this.#subscription
     if (erased === undefined) return
     const charts = { subjects: [...erased.accounts], height: Infinity }
-    const notices = await this.#persist(async () =>
+    const notices = await this.#withRetries(async () =>
       deletionsAfter(this.#context, await this.#caller(), authorized.query.type, charts, cursor),
     )
     for (const notice of notices) await this.#deliverDeletion(authorized, notice)
@@ -94,7 +104,7 @@ export class Delivery {
   }
 
   #deliverDeletion({ url }: Authorized, notice: Notice): Promise<void> {
-    return this.#persist(async () => {
+    return this.#withRetries(async () => {
       // A client that has been shut out meanwhile gets nothing more.
       await this.#caller()
       const { term, logger } = this.#context
@@ -106,7 +116,10 @@ export class Delivery {
     })
   }
 
-  /** The resources wait in memory only. A retry checks the permission again, but does not read. */
+  /**
+   * Reads the matches of one change, and sends each. The resources wait in memory only. A retry
+   * checks the permission again, but does not read.
+   */
   async #deliver({ query, url }: Authorized, change: Change): Promise<void> {
     let known = { versions: new Set<string>(), atMs: -Infinity }
     const permitted = async (): Promise<ReadonlySet<string>> => {
@@ -119,20 +132,20 @@ export class Delivery {
       }
       return known.versions
     }
-    const matches = await this.#persist(async () =>
+    const matches = await this.#withRetries(async () =>
       (await permitted()).size === 0
         ? []
         : readMatches(this.#context, await this.#caller(), query, change),
     )
     // A delivery that seems to fail may still arrive, so the copies are noted before the first.
     if (this.#subscription.payload !== undefined)
-      await this.#persist(() =>
+      await this.#withRetries(() =>
         this.#context.service(ServedCopies).note(this.#subscription, copiesAmong(matches)),
       )
     // The reading may have opened a newer version than the check saw.
     known.atMs = -Infinity
     for (const served of matches) {
-      await this.#persist(async () => {
+      await this.#withRetries(async () => {
         if (!(await permitted()).has(versionKey(served.record, served.version))) return
         this.#context.term?.require()
         await send(url, this.#subscription, served, this.#signal)
@@ -141,6 +154,7 @@ export class Delivery {
     }
   }
 
+  /** Authenticates the subscriber again, under its client's current registration. */
   async #caller(): Promise<Caller> {
     const grant = this.#context.service(Tokens).renewGrant(this.#subscription.grant)
     if (grant === undefined) throw forbidden('the client is no longer registered')
@@ -151,7 +165,7 @@ export class Delivery {
   }
 
   /** Repeats `task` until it succeeds. Gives up after a day, or at once if repeating cannot help. */
-  async #persist<T>(task: () => Promise<T>): Promise<T> {
+  async #withRetries<T>(task: () => Promise<T>): Promise<T> {
     this.#signal.throwIfAborted()
     return retry(task, {
       when: (error) => this.#recordFailure(error),
@@ -160,7 +174,7 @@ export class Delivery {
     })
   }
 
-  /** Returns whether the subscription goes on. */
+  /** Notes a failure in the subscription, and returns whether to try again. */
   async #recordFailure(error: unknown): Promise<boolean> {
     this.#signal.throwIfAborted()
     const { status, code, message } = refusalOf(error, this.#context.logger)

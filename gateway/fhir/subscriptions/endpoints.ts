@@ -8,14 +8,17 @@ const ANY_LOOPBACK = 'loopback'
 const URL_LENGTH_MAX = 2048
 const HEADERS_MAX = 16
 const HEADER = /^([\w!#$%&'*+.^`|~-]{1,100}):[ \t]*([!-~][ -~]{0,4095})$/
-/** These would change where a request goes, or how it is read. */
+/** The headers that would change where a request goes, or how it is read. */
 const RESERVED =
   /^(?:host|connection|keep-alive|upgrade|expect|te|trailer|transfer-encoding|forwarded|(?:content|proxy|sec|x-forwarded|x-http|x-method|x-original|x-rewrite)-.*)$/i
 
 export const invalidSubscription = (message: string): Refusal =>
   new Refusal(422, 'SUBSCRIPTION_INVALID', message)
 
-/** Undefined unless it is https or on loopback, and has no credentials or fragment. */
+/**
+ * Parses a URL. Returns undefined unless it is https or on loopback, and has no credentials or
+ * fragment.
+ */
 function safeUrl(text: string): URL | undefined {
   const url = text.length > URL_LENGTH_MAX || text.includes('#') ? null : URL.parse(text)
   if (url === null || url.username !== '' || url.password !== '') return undefined
@@ -25,11 +28,12 @@ function safeUrl(text: string): URL | undefined {
   return isSafe ? url : undefined
 }
 
-/** Throws `CONFIG_INVALID`. */
+/** Throws `CONFIG_INVALID` if a client's allow-list has an unsafe entry. */
 export function checkAllowLists({ config, isDevelopment }: GatewayContext): void {
   for (const [at, { endpoints }] of config.clients.entries()) {
     for (const entry of endpoints) {
-      if (entry === ANY_LOOPBACK ? isDevelopment : safeUrl(entry)?.search === '') continue
+      const isValid = entry === ANY_LOOPBACK ? isDevelopment : safeUrl(entry)?.search === ''
+      if (isValid) continue
       throw invalidConfig(
         `clients.${at}.endpoints`,
         entry === ANY_LOOPBACK
@@ -40,7 +44,10 @@ export function checkAllowLists({ config, isDevelopment }: GatewayContext): void
   }
 }
 
-/** A prefix ends at a path segment. Throws `SUBSCRIPTION_ENDPOINT_REFUSED`. */
+/**
+ * Returns the endpoint's URL if an entry of the list is a prefix of it, in whole path segments.
+ * Throws `SUBSCRIPTION_ENDPOINT_REFUSED` otherwise.
+ */
 export function allowedEndpoint(endpoint: string, allowList: readonly string[]): URL {
   const refuse = (rule: string): Refusal =>
     new Refusal(422, 'SUBSCRIPTION_ENDPOINT_REFUSED', `channel.endpoint ${rule}`)
@@ -57,7 +64,7 @@ export function allowedEndpoint(endpoint: string, allowList: readonly string[]):
   return url
 }
 
-/** `lines` is `channel.header`. Throws `SUBSCRIPTION_INVALID`. */
+/** Parses `channel.header` into the pairs that `Headers` takes. Throws `SUBSCRIPTION_INVALID`. */
 export function headersOf(lines: readonly string[]): [string, string][] {
   if (lines.length > HEADERS_MAX)
     throw invalidSubscription(`channel.header may have at most ${HEADERS_MAX} items`)

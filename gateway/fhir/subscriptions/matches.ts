@@ -21,7 +21,7 @@ export interface Change {
   readonly records: readonly string[]
 }
 
-/** Subscriptions share a round of changes, and so these answers. */
+/** Caches each account's merged accounts for one poll of changes, which all subscriptions share. */
 const accountsInRound = new WeakMap<RpcChangedCharts, Map<string, Promise<string[]>>>()
 
 function mergedWith(
@@ -36,7 +36,8 @@ function mergedWith(
       known.delete(account)
       throw error
     })
-  accountsInRound.set(round, known.set(account, answer))
+  known.set(account, answer)
+  accountsInRound.set(round, known)
   return answer
 }
 
@@ -52,7 +53,9 @@ export async function watchedCharts(
     if (subjects?.length === 0) break
     const named = await Promise.all(list.map((id) => locate({ context, caller }, 'Patient', id)))
     const ids = new Set(named.map(({ id }) => id))
-    for (const account of subjects?.filter((subject) => !ids.has(subject)) ?? [...ids]) {
+    // A changed chart also counts if it is merged with a named one.
+    const toCheck = subjects === null ? [...ids] : subjects.filter((subject) => !ids.has(subject))
+    for (const account of toCheck) {
       const accounts = await mergedWith(context, changed, account)
       if (accounts.some((each) => ids.has(each))) for (const each of accounts) ids.add(each)
     }
@@ -103,7 +106,10 @@ export async function permittedChanges(
   return changes
 }
 
-/** Opens the changed descriptors, and then only the bodies of the criteria's type. */
+/**
+ * Reads the records of a change that match the criteria. It opens their descriptors, and then only
+ * the bodies of the criteria's type.
+ */
 export async function readMatches(
   context: GatewayContext,
   caller: Caller,

@@ -14,35 +14,40 @@ export type NamedPatients = Readonly<Record<string, string>>
 
 const OF_PATIENT = /^(?:_id|identifier)$/
 
-function partsOf(criteria: string): { type: string; params: [name: string, values: string[]][] } {
-  const [type = '', ...query] = criteria.replace(/^\//, '').split('?')
-  const params = [...new URLSearchParams(query.join('?'))]
-  return { type, params: params.map(([name, text]) => [name, splitAt(text, ',')]) }
+interface SplitCriteria {
+  readonly type: string
+  readonly params: readonly { readonly name: string; readonly values: string[] }[]
 }
 
-/** Looks up only what is not `known`. Identifiers find only this institution's patients. */
+function splitCriteria(criteria: string): SplitCriteria {
+  const [type = '', ...query] = criteria.replace(/^\//, '').split('?')
+  const params = [...new URLSearchParams(query.join('?'))]
+  return { type, params: params.map(([name, text]) => ({ name, values: splitAt(text, ',') })) }
+}
+
+/**
+ * Finds the account behind each value of the criteria that names a patient, unless it is `known`.
+ * Identifiers find only this institution's patients.
+ */
 export async function namedPatients(
   context: GatewayContext,
   { criteria, grant }: Subscription,
   known: NamedPatients,
 ): Promise<NamedPatients> {
-  const { type, params } = partsOf(criteria)
-  async function accountOf(name: string, value: string): Promise<string | undefined> {
+  const { type, params } = splitCriteria(criteria)
+  async function findAccount(name: string, value: string): Promise<string | undefined> {
     const isPatient = (type === 'Patient' ? OF_PATIENT : BY_PATIENT).test(name)
-    if (isPatient && name.endsWith('identifier'))
-      return (
-        await findPatientAccount(
-          context.institution,
-          value.replace(/^\|/, '').slice(0, 200).toWellFormed(),
-        )
-      )?.patient
+    if (isPatient && name.endsWith('identifier')) {
+      const identifier = value.replace(/^\|/, '').slice(0, 200).toWellFormed()
+      return (await findPatientAccount(context.institution, identifier))?.patient
+    }
     const id = /(?:^|\/)Patient\/([^/]+)$/.exec(value)?.[1] ?? (isPatient ? value : undefined)
     return id && context.service(Aliases).resolve({ grant }, 'Patient', id)
   }
   const named: Record<string, string> = {}
-  for (const [name, values] of params) {
+  for (const { name, values } of params) {
     for (const value of values) {
-      const account = known[`${name}=${value}`] ?? (await accountOf(name, unescaped(value)))
+      const account = known[`${name}=${value}`] ?? (await findAccount(name, unescaped(value)))
       if (account) named[`${name}=${value}`] = account
     }
   }
@@ -51,17 +56,20 @@ export async function namedPatients(
 
 /** Returns criteria of the same type that match nothing. */
 export const criteriaForNobody = (criteria: string): string =>
-  `${partsOf(criteria).type}?_id=erased`
+  `${splitCriteria(criteria).type}?_id=erased`
 
-/** Undefined if a parameter loses all its values, since leaving it out would match more. */
+/**
+ * Removes the values that name erased patients. Returns undefined if a parameter loses all its
+ * values, since leaving it out would match more.
+ */
 export function criteriaWithout(
   criteria: string,
   isErased: (naming: string) => boolean,
 ): string | undefined {
-  const { type, params } = partsOf(criteria)
+  const { type, params } = splitCriteria(criteria)
   const rest = new URLSearchParams()
   let hasChanged = false
-  for (const [name, values] of params) {
+  for (const { name, values } of params) {
     const left = values.filter((value) => !isErased(`${name}=${value}`))
     if (left.length === 0) return undefined
     hasChanged ||= left.length < values.length

@@ -9,17 +9,17 @@ import { parseFhirJson } from '../json.ts'
 import { splitAt, unescaped } from '../search/matching.ts'
 import { allowOnly } from '../search/query.ts'
 import { checkAllowLists } from './endpoints.ts'
-import { resourceOf, termsOf, type Subscription } from './subscription.ts'
+import { toResource, parseTerms, type Subscription } from './subscription.ts'
 import { Subscriptions } from './subscriptions.ts'
 
-type One = { Params: { id: string } }
+type ById = { Params: { id: string } }
 
 const BODY_BYTES_MAX = 64 * 1024
 /** Search parameter → its type, and the field that must equal it. */
 const PARAMETERS = {
-  _id: ['token', 'id'],
-  status: ['token', 'status'],
-  url: ['uri', 'endpoint'],
+  _id: { type: 'token', field: 'id' },
+  status: { type: 'token', field: 'status' },
+  url: { type: 'uri', field: 'endpoint' },
 } as const
 
 /** Its entry in the CapabilityStatement. */
@@ -28,7 +28,7 @@ export const SUBSCRIPTION_CAPABILITY = {
   documentation: 'The channel rest-hook, for registered systems. Each sees only its own.',
   interaction: ['create', 'read', 'search-type', 'update', 'delete'].map((code) => ({ code })),
   updateCreate: false,
-  searchParam: Object.entries(PARAMETERS).map(([name, [type]]) => ({ name, type })),
+  searchParam: Object.entries(PARAMETERS).map(([name, { type }]) => ({ name, type })),
 }
 
 export async function serveSubscriptions(
@@ -40,7 +40,9 @@ export async function serveSubscriptions(
   await subscriptions.load()
   const path = '/fhir/Subscription'
   const base = `${baseUrlOf(context)}/Subscription`
-  const onRequest = async (request: FastifyRequest) => void (await authenticate(context, request))
+  const onRequest = async (request: FastifyRequest): Promise<void> => {
+    await authenticate(context, request)
+  }
   const options = { onRequest, bodyLimit: BODY_BYTES_MAX }
   const callerWith = async (request: FastifyRequest, permission: Permission): Promise<Caller> => {
     const caller = await authenticate(context, request)
@@ -48,11 +50,11 @@ export async function serveSubscriptions(
     return caller
   }
   const answer = (reply: FastifyReply, status: number, each: Subscription): FastifyReply =>
-    sendFhir(reply.header('etag', `W/"${each.version}"`), status, resourceOf(each))
+    sendFhir(reply.header('etag', `W/"${each.version}"`), status, toResource(each))
 
   app.post(path, options, async (request, reply) => {
     const caller = await callerWith(request, 'c')
-    const terms = termsOf(parseFhirJson(request.body as Buffer | undefined))
+    const terms = parseTerms(parseFhirJson(request.body as Buffer | undefined))
     const created = await subscriptions.create(caller, terms)
     return answer(reply.header('location', `${base}/${created.id}`), 201, created)
   })
@@ -62,7 +64,7 @@ export async function serveSubscriptions(
     const { searchParams, search } = new URL(request.url, base)
     allowOnly(searchParams, Object.keys(PARAMETERS))
     const isMatch = (each: Subscription): boolean =>
-      Object.entries(PARAMETERS).every(([name, [, field]]) =>
+      Object.entries(PARAMETERS).every(([name, { field }]) =>
         searchParams
           .getAll(name)
           .every((list) => splitAt(list, ',').map(unescaped).includes(each[field])),
@@ -72,7 +74,7 @@ export async function serveSubscriptions(
       .filter(isMatch)
       .map((each) => ({
         fullUrl: `${base}/${each.id}`,
-        resource: resourceOf(each),
+        resource: toResource(each),
         search: { mode: 'match' },
       }))
     return sendFhir(reply, 200, {
@@ -84,20 +86,20 @@ export async function serveSubscriptions(
     })
   })
 
-  app.get<One>(`${path}/:id`, options, async (request, reply) =>
+  app.get<ById>(`${path}/:id`, options, async (request, reply) =>
     answer(reply, 200, subscriptions.get(await callerWith(request, 'r'), request.params.id)),
   )
 
-  app.put<One>(`${path}/:id`, options, async (request, reply) => {
+  app.put<ById>(`${path}/:id`, options, async (request, reply) => {
     const caller = await callerWith(request, 'u')
     const { id } = request.params
     const json = parseFhirJson(request.body as Buffer | undefined)
     if (json['id'] !== id) throw badRequest('the id of the resource must be that in the URL')
     const ifMatch = request.headers['if-match']
-    return answer(reply, 200, await subscriptions.update(caller, id, termsOf(json), ifMatch))
+    return answer(reply, 200, await subscriptions.update(caller, id, parseTerms(json), ifMatch))
   })
 
-  app.delete<One>(`${path}/:id`, options, async (request, reply) => {
+  app.delete<ById>(`${path}/:id`, options, async (request, reply) => {
     await subscriptions.delete(await callerWith(request, 'd'), request.params.id)
     return reply.code(204).send()
   })

@@ -44,14 +44,14 @@ export interface Subscription extends Terms {
   readonly failure?: { readonly message: string; readonly sinceMs: number } | undefined
 }
 
-function textOf(name: string, value: unknown): string {
+function requireText(name: string, value: unknown): string {
   if (typeof value === 'string' && value.trim() !== '' && value.length <= TEXT_LENGTH_MAX)
     return value
   throw invalidSubscription(`${name} must be text of 1 to ${TEXT_LENGTH_MAX} characters`)
 }
 
-/** Throws a `Refusal`. */
-export function termsOf(json: FhirJson): Terms {
+/** Validates a Subscription resource, and returns its terms. Throws a `Refusal`. */
+export function parseTerms(json: FhirJson): Terms {
   const { resourceType, status, reason, criteria, end, channel } = json
   if (resourceType !== 'Subscription') throw badRequest('the body must be a Subscription')
   const { type, endpoint, payload, header = [], modifierExtension } = asObject(channel) ?? {}
@@ -64,16 +64,17 @@ export function termsOf(json: FhirJson): Terms {
   if (payload !== undefined && format === undefined)
     throw invalidSubscription(`channel.payload must be absent, or ${PAYLOADS.join(' or ')}`)
   if (!Array.isArray(header)) throw invalidSubscription('channel.header must be a list')
-  const lines = header.map((line) => textOf('channel.header', line))
+  const lines = header.map((line) => requireText('channel.header', line))
+  // Parsing refuses a malformed or reserved header.
   headersOf(lines)
-  const endMs = end === undefined ? Infinity : Date.parse(textOf('end', end))
+  const endMs = end === undefined ? Infinity : Date.parse(requireText('end', end))
   if (!(endMs > Date.now())) throw invalidSubscription('end must be an instant in the future')
   return {
     status: status === 'off' ? 'off' : 'active',
-    reason: textOf('reason', reason),
-    criteria: textOf('criteria', criteria),
+    reason: requireText('reason', reason),
+    criteria: requireText('criteria', criteria),
     endMs: Math.min(endMs, Date.now() + LIFETIME_MS_MAX),
-    endpoint: textOf('channel.endpoint', endpoint),
+    endpoint: requireText('channel.endpoint', endpoint),
     payload: format,
     header: lines,
   }
@@ -111,7 +112,7 @@ export async function authorize(
   return { query, patients, url: allowedEndpoint(endpoint, client.endpoints) }
 }
 
-export function resourceOf(subscription: Subscription): object {
+export function toResource(subscription: Subscription): object {
   const { id, version, status, reason, criteria, failure, endpoint, payload, header } = subscription
   return {
     resourceType: 'Subscription',

@@ -21,12 +21,18 @@ import { authorize, type Subscription, type Terms } from './subscription.ts'
 
 const PER_CLIENT_MAX = 100
 const SWEEP_MS = 1_000
-/** A patient may be enrolled after a subscription has named her. */
-const NAMING_MS = 60_000
+/**
+ * How often the criteria's patients are looked up again. A patient may be enrolled after a
+ * subscription has named her.
+ */
+const PATIENT_LOOKUP_MS = 60_000
 const ERASED_REASON = 'An erased patient was removed from the criteria.'
 
-/** The mark that ends these terms, so that an older copy of the store sends nothing under them. */
-const markOf = ({ id, version, updatedMs }: Subscription): string =>
+/**
+ * The key under which a version is revoked, so that a restored copy of the store sends nothing
+ * under it.
+ */
+const revocationKey = ({ id, version, updatedMs }: Subscription): string =>
   `subscription ${id} ${version} ${updatedMs}`
 
 export class Subscriptions {
@@ -40,6 +46,7 @@ export class Subscriptions {
     this.#marks = context.service(NetworkMarks)
   }
 
+  /** Reads the stored subscriptions, and starts the tasks that deliver and expire them. */
   async load(): Promise<void> {
     for await (const [id, each] of (await this.#store()).entries()) this.#all.set(id, each)
     const clients = this.#context.service(Clients)
@@ -51,36 +58,38 @@ export class Subscriptions {
         await this.#exclusive(grant, () => (isRemoved ? this.#remove(id) : this.#stop(id)))
       }
     })
-    this.#context.keepSwept(this.#named())
-    this.#context.every('finding the patients of subscriptions', NAMING_MS, async () => {
+    this.#context.keepSwept(this.#patientStore())
+    this.#context.every('finding the patients of subscriptions', PATIENT_LOOKUP_MS, async () => {
       for (const { id, grant } of this.#all.values())
         await this.#exclusive(grant, () => this.#notePatients(id))
     })
     this.#context.every('tending subscriptions', SWEEP_MS, async () => {
-      for (const { id, grant } of this.#all.values()) {
-        await this.#exclusive(grant, async () => {
-          const subscription = this.#all.get(id)
-          if (subscription === undefined) return
-          const isOver =
-            subscription.endMs <= Date.now() ||
-            clients.wasRemoved(grant.profile) ||
-            (!this.#deliveries.has(id) && (await this.#marks.has(markOf(subscription))))
-          // This also starts a delivery again that a failing disk has ended.
-          if (!isOver) this.#start(subscription)
-          else await this.#remove(id)
-        })
-      }
+      for (const { id, grant } of this.#all.values())
+        await this.#exclusive(grant, () => this.#startOrRemove(id))
     })
   }
 
-  /** Oldest change first. */
+  /** Removes a subscription that has ended, and makes sure that any other is being delivered. */
+  async #startOrRemove(id: string): Promise<void> {
+    const subscription = this.#all.get(id)
+    if (subscription === undefined) return
+    const isOver =
+      subscription.endMs <= Date.now() ||
+      this.#context.service(Clients).wasRemoved(subscription.grant.profile) ||
+      (!this.#deliveries.has(id) && (await this.#marks.has(revocationKey(subscription))))
+    // This also starts a delivery again that a failing disk has ended.
+    if (!isOver) this.#start(subscription)
+    else await this.#remove(id)
+  }
+
+  /** Lists the caller's subscriptions, the least recently changed first. */
   of({ grant }: Caller): Subscription[] {
     return [...this.#all.values()]
       .filter((each) => each.grant.profile.id === grant.profile.id)
       .sort((a, b) => a.updatedMs - b.updatedMs)
   }
 
-  /** Another caller's subscription looks like none. */
+  /** Returns one of the caller's subscriptions. Another caller's subscription looks like none. */
   get(caller: Caller, id: string): Subscription {
     const found = this.#all.get(id)
     if (found?.grant.profile.id !== caller.grant.profile.id) throw notFound()
@@ -99,7 +108,10 @@ export class Subscriptions {
     })
   }
 
-  /** After `error` it delivers what was missed. After `off` it starts from now. */
+  /**
+   * Replaces a subscription's terms. After `error` it delivers what was missed. After `off` it
+   * starts from now.
+   */
   update(caller: Caller, id: string, terms: Terms, ifMatch?: string): Promise<Subscription> {
     return this.#exclusive(caller.grant, async () => {
       const before = this.get(caller, id)
@@ -113,15 +125,18 @@ export class Subscriptions {
       const { erased: owed, criteria } = this.get(caller, id)
       const erased = owed && { ...owed, isLast: owed.isLast && terms.criteria === criteria }
       const updated = await this.#put(caller, terms, { id, version: version + 1, cursor, erased })
-      await this.#marks.add(markOf(before))
+      await this.#marks.add(revocationKey(before))
       return updated
     })
   }
 
-  /** Nothing is sent once this returns. The 404 of a repeated request also counts as done. */
+  /**
+   * Deletes a subscription. Nothing is sent once this returns. The 404 of a repeated request also
+   * counts as done.
+   */
   delete(caller: Caller, id: string): Promise<void> {
     return this.#exclusive(caller.grant, async () => {
-      await this.#marks.add(markOf(this.get(caller, id)))
+      await this.#marks.add(revocationKey(this.get(caller, id)))
       await this.#remove(id)
     }).finally(() => this.#marks.confirm())
   }
@@ -138,11 +153,14 @@ export class Subscriptions {
     return subscription
   }
 
-  /** A client can subscribe while the custodian is down, so a failure waits for the next round. */
+  /**
+   * Stores which accounts the criteria name, so that an erasure finds the subscription. A client
+   * can subscribe while the custodian is down, so a failure waits for the next round.
+   */
   async #notePatients(id: string): Promise<void> {
     const subscription = this.#all.get(id)
     if (subscription === undefined || this.#context.signal.aborted) return
-    const store = await this.#named()
+    const store = await this.#patientStore()
     const known = (await store.get(id)) ?? {}
     const named = await namedPatients(this.#context, subscription, known).catch(
       (error: unknown) => {
@@ -156,7 +174,10 @@ export class Subscriptions {
     if (!isDeepStrictEqual(named, known)) await store.put(id, named)
   }
 
-  /** The version stays, so that the mark of a later change also ends a restored copy. */
+  /**
+   * Takes erased patients out of the criteria. The version stays, so that revoking it later also
+   * ends a restored copy.
+   */
   async #forgetErased(id: string, named: NamedPatients, ended: Ended): Promise<void> {
     const isErased = (naming: string): boolean => ended.hasPatient(named[naming] ?? '')
     await this.#stop(id)
@@ -178,14 +199,14 @@ export class Subscriptions {
       await this.#save({ ...before, criteria, reason: ERASED_REASON, erased })
     }
     const left = Object.entries(named).filter(([naming]) => !isErased(naming))
-    await (await this.#named()).swap(id, named, Object.fromEntries(left))
+    await (await this.#patientStore()).swap(id, named, Object.fromEntries(left))
   }
 
   async #remove(id: string): Promise<void> {
     await this.#stop(id)
     await (await this.#store()).delete(id)
     this.#all.delete(id)
-    await (await this.#named()).delete(id)
+    await (await this.#patientStore()).delete(id)
   }
 
   #start(subscription: Subscription): void {
@@ -215,7 +236,7 @@ export class Subscriptions {
     return this.#context.locks.run(`subscriptions of ${profile.id}`, task)
   }
 
-  #named(): Promise<Store<NamedPatients>> {
+  #patientStore(): Promise<Store<NamedPatients>> {
     return this.#context.store('subscription-patients', {
       bytesMax: 1024 * 1024,
       patientsOf: (named) => Object.values(named),

@@ -10,7 +10,7 @@ import { requireScope, type Caller } from '../../../auth/caller.ts'
 import type { GatewayContext } from '../../../core/context.ts'
 import { badRequest, forbidden, notFound, Refusal, tooLarge } from '../../../core/refusal.ts'
 import { isFhirId } from '../../ids.ts'
-import { absent, unlinked } from '../../interactions/instance.ts'
+import { notFoundOrGone, readAsStored } from '../../interactions/instance.ts'
 import type { RequestReading } from '../../read/reading.ts'
 import { referencesIn } from '../../read/references.ts'
 import type { Served } from '../../read/served.ts'
@@ -85,10 +85,10 @@ async function findExisting(
   // An application that cannot read must not learn from the refusal that another's record exists.
   const mayLook = caller.grant.connection === undefined || reading.caller.scopes.allows(type, 'r')
   let served: Served | Deleted | undefined
-  if (mayLook) served = await unlinked(reading, type, id, 0)
+  if (mayLook) served = await readAsStored(reading, type, id, 0)
   if (isDelete) served ??= await findOwnRecord(caller, lookups, type, id)
   if (served === undefined) {
-    const refusal = await absent(reading, type, id)
+    const refusal = await notFoundOrGone(reading, type, id)
     if (isDelete && refusal.status === 410) return undefined
     throw refusal
   }

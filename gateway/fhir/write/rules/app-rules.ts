@@ -23,7 +23,7 @@ import { DocumentLimits } from '../../../core/document-limits.ts'
 import { labellerOf } from '../../../core/labeller.ts'
 import { forbidden, Refusal, tooLarge, unauthenticated } from '../../../core/refusal.ts'
 import { isLedgerId } from '../../ids.ts'
-import { unlinked } from '../../interactions/instance.ts'
+import { readAsStored } from '../../interactions/instance.ts'
 import { filterOf } from '../../interactions/open-reading.ts'
 import type { Served } from '../../read/served.ts'
 import { checkContent, requirePatient, sanitizeReferences, type Cited } from './app-content.ts'
@@ -231,7 +231,7 @@ export class ApplicationRules implements WriteRules {
       throw tooLarge(`an application cites at most ${APPLICATION_LIMITS.entries} records at once`)
     const reading = await this.#parts.lookups.reading('r')
     const mayRead = reading.caller.scopes.allows(type, 'r')
-    this.#reads.set(name, mayRead ? await unlinked(reading, type, id, 0) : undefined)
+    this.#reads.set(name, mayRead ? await readAsStored(reading, type, id, 0) : undefined)
     return this.#reads.get(name)
   }
 

@@ -6,7 +6,7 @@ import { decodeFlags } from '../../../../primitives/calls/pack-labels.ts'
 import { hasTag } from '../../../../primitives/calls/record-links.ts'
 import type { Caller } from '../../../auth/caller.ts'
 import { Refusal } from '../../../core/refusal.ts'
-import { unlinked } from '../../interactions/instance.ts'
+import { readAsStored } from '../../interactions/instance.ts'
 import { dropResolved } from '../../read/logical-references.ts'
 import { referencesIn } from '../../read/references.ts'
 import { authorshipOf } from '../commit.ts'
@@ -34,7 +34,7 @@ export async function readReplaced(
   const reading = await lookups.reading('r')
   const mayRead = reading.caller.scopes.allows(write.type, 'r') && !chart.stored.isLost(entry)
   const served = mayRead
-    ? await unlinked(reading, write.type, id, 0).catch(ignoreUnreadable)
+    ? await readAsStored(reading, write.type, id, 0).catch(ignoreUnreadable)
     : undefined
   if (served?.version !== latestVersion(place)) {
     const account = authorshipOf(caller).writerAccount
