@@ -85,7 +85,7 @@ function insertSlot(document: object, target: Pointer): Pointer | undefined {
   const holder = valueAt(document, target.parent())
   if (isLeaf(holder)) return undefined
   const isAppend = isEnd && Array.isArray(holder)
-  const slot = isAppend ? new Pointer(target.tokens.with(-1, String(holder.length))) : target
+  const slot = isAppend ? new Pointer([...target.parent().tokens, String(holder.length)]) : target
   const [error] = applyPatch(document, [{ op: 'add', path: `${slot}`, value: 0 }])
   return error ? undefined : slot
 }

@@ -197,7 +197,8 @@ export async function attributeToWriter(
   const earlier = replaced ? kindsReplaced(textAt(json, 'resourceType'), replaced) : []
   const forbiddenKind = earlier.find((kind) => findRoleFault(kind, writer, config))
   const fault = forbiddenKind
-    ? `only a role that may ${ACTIONS[forbiddenKind]} can change this record (the gateway's setting orders.${forbiddenKind}); create a new request with the intent proposal`
+    ? `only a role that may ${ACTIONS[forbiddenKind]} can change this record (the gateway's setting orders.${forbiddenKind}); ` +
+      'create a new request with the intent proposal'
     : [own, ...parts].find((each) => each.fault)?.fault
   if (fault === undefined) return withTag(json, tag)
   if (config.refuseUnconfirmed) throw forbidden(fault)
