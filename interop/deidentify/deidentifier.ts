@@ -23,7 +23,7 @@ import { hasPersonColumn, personWord } from './person-column.ts'
 import { hasComparatorColumn, isBound, readingsAlong } from './quantity.ts'
 import { emptyReport } from './report.ts'
 import type { DeidentifyReport } from './report.ts'
-import { findResourceOwner, findRowOwner, hasBlankOwner } from './row-owner.ts'
+import { findResourceOwner, findRowOwner, createOwnerFillDown } from './row-owner.ts'
 import { personNumber, personOfRow } from './row-person.ts'
 import { dayOf, highestAge } from './safe-harbor.ts'
 import type { Day } from './safe-harbor.ts'
@@ -83,6 +83,7 @@ export function createDeidentifier(mapping: Mapping, { asOf, projectKey, duplica
   const pastAges = mapping.columns.flatMap(({ take, path }, at) => (take === 'age' && !termsOf(path).some(isBirthMember) ? [at] : []))
   const filters = mapping.columns.map((each, at) => (['text', 'number'].includes(each.take) ? new ColumnFilter(each, at, report) : undefined))
   const context: ColumnContext = { level, filters, units: mapping.columns.map(() => new Set()), mapping, tellsPastAges: pastAges.length > 0, asOf: mapping.asOf ?? asOf, report, ...(mapping.dates === 'shift' && projectKey !== undefined && { projectKey }) }
+  const fillDownOwner = createOwnerFillDown()
   const seen = new Set<string>()
 
   /** True when the person is new. */
@@ -177,7 +178,7 @@ export function createDeidentifier(mapping: Mapping, { asOf, projectKey, duplica
     const owner = findRowOwner(record, line, table)
     if (duplicates === undefined) report.persons = seen.add(owner).size
     else if (!admit({ known: marks, left: marks }, { line })) return []
-    return rowOf({ resourceType: 'Row', resource: record, date: undefined, subject: undefined, reference: '', confidentiality }, undefined, [], { ...personOfRow(record, key ?? place), owner: hasBlankOwner(record) ? 'unknown' : owner })
+    return rowOf({ resourceType: 'Row', resource: record, date: undefined, subject: undefined, reference: '', confidentiality }, undefined, [], { ...personOfRow(record, key ?? place), owner: fillDownOwner(record, owner) })
   }
   const reviews = (): ColumnReview[] => filters.flatMap((filter) => filter?.review(context.asOf.year) ?? [])
   return { addBundle, addResources, addRow, reviews, finishRow: (row) => row.map((cell, at) => filters[at]?.finish(cell) ?? cell), report: () => report }

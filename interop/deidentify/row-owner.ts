@@ -34,8 +34,22 @@ export function findRowOwner(
   return number === undefined ? `table ${table} line ${line}` : `id ${number}`
 }
 
-/** Whether the row leaves its person's number blank. All such rows may be about one person. */
-export function hasBlankOwner(record: Readonly<Record<string, string>>): boolean {
+/**
+ * Returns a function that tells whom each row counts for among those who share a value. A sheet may
+ * give a number only in a person's first row, so a blank one counts for the person above, if any.
+ */
+export function createOwnerFillDown(): (
+  record: Readonly<Record<string, string>>,
+  owner: string,
+) => string {
+  let above: string | undefined
+  return (record, owner) => {
+    if (!hasBlankOwner(record)) above = owner
+    return above ?? owner
+  }
+}
+
+function hasBlankOwner(record: Readonly<Record<string, string>>): boolean {
   const numbers = Object.entries(record).filter(([heading, cell]) =>
     OWNER_COLUMNS.some((fits) => fits(heading, cell.trim() || '0')),
   )

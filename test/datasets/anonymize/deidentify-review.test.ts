@@ -316,12 +316,11 @@ t.test('chart numbers do not pass for clinical codes', async (t) => {
 })
 
 t.test('rows with a blank id do not make a value shared', async (t) => {
-  const { first } = await runColumn(
-    times(30, () => 'Orla'),
-    {},
-    { idHeading: 'patient_id', idAt: () => '' },
-  )
-  t.strictSame(first.kept, [])
+  const cells = times(30, () => 'Orla')
+  const keptWith = async (idAt) =>
+    (await runColumn(cells, {}, { idHeading: 'patient_id', idAt })).first.kept
+  t.strictSame(await keptWith((at) => (at % 10 === 0 ? `p${at}` : '')), [])
+  t.strictSame(await keptWith(() => ''), cells, 'a column that was emptied names nobody')
 })
 
 t.test('durations, small numbers, listed doses and harmless headings stay', async (t) => {
