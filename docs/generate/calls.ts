@@ -8,6 +8,7 @@ import {
 } from '../../rpc/calls/catalogue.ts'
 import { code, table } from './authority.ts'
 import { readOutcomes } from './call-outcomes.ts'
+import { CONTRACT_PURPOSES } from './contracts.ts'
 
 const NOTICE =
   '<!-- Generated from the contracts and rpc/calls/ by `npm run docs`. Do not edit. -->'
@@ -109,11 +110,14 @@ function renderEvent(contract: string, event: string): string {
 async function renderContract(contract: string, names: readonly string[]): Promise<string> {
   const description = describeContracts(await readOutcomes()).contracts[contract]
   if (description === undefined) throw new Error(`add ${contract} to contracts/protocols.ts`)
+  const purpose = CONTRACT_PURPOSES[contract]
+  if (purpose === undefined) throw new Error(`add ${contract} to docs/generate/contracts.ts`)
   const { calls, events, codes } = description
   return `# The \`${contract}\` contract
 
 ${NOTICE}
 
+${purpose}
 [Contract calls](README.md) explains the encoding and the notation. The [contract's README](../../../contracts/${contract}/README.md)
 has its rules and its state.
 
@@ -157,6 +161,7 @@ async function renderIndex(): Promise<string> {
 
 ${NOTICE}
 
+Contract calls are how a program changes the ledger, for example to grant a consent or to ask for a chart.
 A [transaction](../spec/transaction.md) makes one call of one contract, and [\`tx_send\`](../rpc.md#tx_send) submits it. These
 pages describe each call under the newest protocol. \`rpc.discover\` returns the same facts under \`x-contracts\`, with JSON
 Schemas. [Call the ledger from any language](../../integrators/any-language.md) has a working program.
