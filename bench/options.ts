@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util'
-import type { Endpoint } from './fhir-server.ts'
+import type { Endpoint } from './hospital/fhir-server.ts'
 
 /** Names that `--only` takes, in the order in which they run. `chart` and the others in `ONLY_WHEN_NAMED` are not in the default run. */
 export const FIGURES = ['ceiling', 'idle', 'latency', 'throughput', 'decisions', 'coin', 'policy', 'reads', 'catch-up', 'failover', 'anonymization', 'growth', 'join', 'chart', 'search', 'gateway', 'feed', 'wide-area', 'fhir', 'capacity', 'recall', 'presentation', 'study'] as const

@@ -4,11 +4,15 @@
  */
 import type { DetailedError, ValidationError } from '@cedar-policy/cedar-wasm/nodejs'
 import { nearestWord } from '../primitives/nearest-word.ts'
-import type { ConsortiumPolicy } from '../primitives/policy.ts'
-import { describeProblem, invalidPolicy, parsePolicyFile } from '../primitives/policy-file.ts'
-import type { PolicyFile } from '../primitives/policy-file.ts'
-import type { PolicyProblem, PolicyRule } from '../primitives/policy-rules.ts'
-import { entityType, schemaText, vocabulary } from '../primitives/policy-schema.ts'
+import type { ConsortiumPolicy } from '../primitives/policy/policy.ts'
+import {
+  describeProblem,
+  invalidPolicy,
+  parsePolicyFile,
+} from '../primitives/policy/policy-file.ts'
+import type { PolicyFile } from '../primitives/policy/policy-file.ts'
+import type { PolicyProblem, PolicyRule } from '../primitives/policy/policy-rules.ts'
+import { entityType, schemaText, vocabulary } from '../primitives/policy/policy-schema.ts'
 import { policySet, withEngine } from './engine.ts'
 
 export interface CheckedPolicy {

@@ -1,5 +1,5 @@
 import type { RpcAuditEntry } from '../primitives/rpc-types.ts'
-import { timeoutSignal } from '../primitives/timeout-signal.ts'
+import { timeoutSignal } from '../primitives/async/timeout-signal.ts'
 import { withTransport, type Client, type SignedOptions } from './create-client.ts'
 import { collectPages } from './pages.ts'
 import { unlessSilent } from './transports/silence.ts'

@@ -1,5 +1,5 @@
 /** Lets a record and a consent match when they spell one code system differently. */
-import { codeSystemUri } from '../primitives/code-systems.ts'
+import { codeSystemUri } from '../primitives/terminology/code-systems.ts'
 import type { TagMeaning } from '../privacy/tags.ts'
 
 /**

@@ -1,7 +1,7 @@
 /** Finds resource types and codes in a consent that are misspelled, and so would match no record. */
-import { codeSystemUri, SYSTEM_SPELLINGS } from '../primitives/code-systems.ts'
+import { codeSystemUri, SYSTEM_SPELLINGS } from '../primitives/terminology/code-systems.ts'
 import { editDistance, nearestWord } from '../primitives/nearest-word.ts'
-import { RESOURCE_TYPES } from '../primitives/resource-types.ts'
+import { RESOURCE_TYPES } from '../primitives/terminology/resource-types.ts'
 import type { TagMeaning } from '../privacy/tags.ts'
 
 export interface Misspelling {

@@ -15,4 +15,4 @@ export const webRandom: Random = {
 export type NowMs = () => number
 export const platformNow: NowMs = () => Date.now()
 
-export { sleep } from '../primitives/retry.ts'
+export { sleep } from '../primitives/async/retry.ts'

@@ -2,7 +2,7 @@
  * Which records the first step of break-glass opens (ADR 0117). The ledger applies their levels.
  * After a release, a rule that takes in more records needs a new `SUMMARY_RULE`.
  */
-import { groupBy } from '../primitives/group-by.ts'
+import { groupBy } from '../primitives/collections/group-by.ts'
 import { isAdministrativeAlert } from './administrative-alerts.ts'
 import { bloodGroup } from './blood-group.ts'
 import { isPersonalContact } from './contacts.ts'

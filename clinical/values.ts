@@ -1,6 +1,6 @@
 /** Puts FHIR's data types into words. Each function gives '' for what it cannot read. */
 import { text } from './words/words.ts'
-import { codeSystemUri } from '../primitives/code-systems.ts'
+import { codeSystemUri } from '../primitives/terminology/code-systems.ts'
 import { codeName } from './code-names.ts'
 import { isObject, joined, listOf, lookUp, objectOf, textAt, textOf, textsAt } from './json.ts'
 import { valuesAt, type Json } from './json.ts'

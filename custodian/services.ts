@@ -1,6 +1,6 @@
 /** Constructs the custodian's services, connects them, and lists their background tasks. */
 import { equalBytes } from '../primitives/bytes.ts'
-import { VOLUME_LIMITS } from '../primitives/calls/volumes.ts'
+import { VOLUME_LIMITS } from '../primitives/calls/charts/volumes.ts'
 import type { Logger } from '../primitives/ports.ts'
 import type { ChartLog } from '../client/actions/get-chart-log.ts'
 import { followChartLog } from '../client/charts/log-cache.ts'

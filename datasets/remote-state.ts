@@ -8,7 +8,7 @@ import type { StateView } from '../contracts/runtime/ports.ts'
 import { readerOf, type Reader } from '../contracts/runtime/table.ts'
 import { fromHex, toHex } from '../primitives/bytes.ts'
 import { SteleError } from '../primitives/error.ts'
-import { poll } from '../primitives/retry.ts'
+import { poll } from '../primitives/async/retry.ts'
 
 /**
  * - `final`: any certified block. The node may be behind the others.

@@ -1,7 +1,7 @@
 /** Recognizes wearable data by the start of a file. It is cheap, and loads no parser. */
 import { SteleError } from '../primitives/error.ts'
-import { withHead } from './fhir/json-values.ts'
-import { encodingOf } from './fhir/text.ts'
+import { withHead } from './fhir/import/json-values.ts'
+import { encodingOf } from './fhir/import/text.ts'
 
 export type WearableFormat = 'open-mhealth' | 'apple-health' | 'fitbit'
 

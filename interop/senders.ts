@@ -1,5 +1,5 @@
 /** The settings of each system that sends messages or documents, and which of them apply. */
-import { groupBy } from '../primitives/group-by.ts'
+import { groupBy } from '../primitives/collections/group-by.ts'
 
 /** One of a sender's own codes, and the standard code that it means. */
 export interface LocalCode {

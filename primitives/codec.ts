@@ -1,14 +1,14 @@
 import { Packr } from 'msgpackr'
 import { compareBytes, maybeFromHex, toHex } from './bytes.ts'
 import { SteleError } from './error.ts'
-import { isPlain } from './codec-heads.ts'
-import { MISS } from './codec-read.ts'
-import { drain, newSink } from './codec-write.ts'
-import type { Fault, JsonValue, Schema, Value } from './codec-types.ts'
+import { isPlain } from './codec/codec-heads.ts'
+import { MISS } from './codec/codec-read.ts'
+import { drain, newSink } from './codec/codec-write.ts'
+import type { Fault, JsonValue, Schema, Value } from './codec/codec-types.ts'
 import type { Slab } from './slab.ts'
 
-export * from './codec-types.ts'
-export * from './codec-schema.ts'
+export * from './codec/codec-types.ts'
+export * from './codec/codec-schema.ts'
 
 /** Every limit of the codec. A decoder given no limit of its own refuses more than this. */
 export const CODEC_LIMITS = { bytesMax: 2 * 1024 * 1024 } as const

@@ -1,5 +1,5 @@
 import { createSigner, verify, verifyNative } from '#signature'
-import type { Signer } from './signature-native.ts'
+import type { Signer } from './platform/signature-native.ts'
 
 export { createSigner, verify, verifyNative }
 export type { Signer }

@@ -1,7 +1,7 @@
 import { compareBytes, concatBytes, toHex, utf8Bytes } from '../primitives/bytes.ts'
 import { invariant } from '../primitives/assert.ts'
 import { TAG_BYTES, TAGS_PER_SECTION } from '../primitives/calls/labels.ts'
-import { LABEL_KINDS } from '../primitives/calls/pack-labels.ts'
+import { LABEL_KINDS } from '../primitives/calls/charts/pack-labels.ts'
 import { SteleError } from '../primitives/error.ts'
 import { hmacSha256 } from '../primitives/hmac.ts'
 import { requireLength } from './web-crypto.ts'

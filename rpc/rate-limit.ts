@@ -1,5 +1,5 @@
 import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../primitives/cache-limit.ts'
+import { entriesUpTo } from '../primitives/collections/cache-limit.ts'
 import type { Clock } from '../primitives/ports.ts'
 import { rpcError } from './refuse.ts'
 import type { RateClass } from './registry.ts'

@@ -1,10 +1,12 @@
 // The portal is built once for each language, so that a reader loads the words of one alone.
 import { existsSync, readdirSync } from 'node:fs'
-import { basename, dirname, join } from 'node:path'
+import { dirname, join, relative, sep } from 'node:path'
 
 export const CATALOGUE = join(import.meta.dirname, '../portal/text')
-/** Each folder of the catalogue is a translation. */
+/** A folder of the catalogue that is named by a language's code is a translation. */
 export const TRANSLATIONS = readdirSync(CATALOGUE).filter((name) => /^[a-z]{2,3}$/.test(name))
+
+const isInside = (folder, path) => path.startsWith(folder + sep)
 
 /** A Vite plugin that puts `text/LANGUAGE/x.ts`, if there is one, in the place of `text/x.ts`. */
 export function translated(language) {
@@ -13,16 +15,19 @@ export function translated(language) {
     name: 'translated',
     enforce: 'pre',
     resolveId(source, importer = '') {
-      const from = dirname(importer)
-      const own = join(folder, basename(source))
-      const isText = from !== folder && dirname(join(from, source)) === CATALOGUE
-      return isText && existsSync(own) ? own : null
+      if (!source.startsWith('.') || isInside(folder, importer)) return null
+      const english = join(dirname(importer), source)
+      if (!isInside(CATALOGUE, english)) return null
+      const translation = join(folder, relative(CATALOGUE, english))
+      return existsSync(translation) ? translation : null
     },
     // The exports that a translation leaves out are those for staff.
-    transform: (code, id) =>
-      dirname(id) === folder && existsSync(join(CATALOGUE, basename(id)))
-        ? `${code}\nexport * from '../${basename(id)}'`
-        : null,
+    transform(code, id) {
+      if (!isInside(folder, id)) return null
+      const english = join(CATALOGUE, relative(folder, id))
+      if (!existsSync(english)) return null
+      return `${code}\nexport * from '${relative(dirname(id), english)}'`
+    },
     transformIndexHtml: (html) => html.replace('<html lang="en"', `<html lang="${language}"`),
   }
 }

@@ -103,7 +103,7 @@ t.test('each pattern of indeterminacy finds what it is meant to find', async (t)
 })
 
 /** Folders that also run in a browser; the files with a native half are reached through `#cipher`, `#hash`, `#hpke`, `#http`, `#signature` and `#text` alone. */
-const NATIVE_HALVES = ['client/transports/exchange-native.ts', 'privacy/hpke-native.ts', 'privacy/credentials/library-native.ts', 'primitives/cipher-native.ts', 'primitives/hash-native.ts', 'primitives/signature-native.ts', 'primitives/text-native.ts']
+const NATIVE_HALVES = ['client/transports/exchange-native.ts', 'privacy/hpke-native.ts', 'privacy/credentials/library-native.ts', 'primitives/platform/cipher-native.ts', 'primitives/platform/hash-native.ts', 'primitives/platform/signature-native.ts', 'primitives/platform/text-native.ts']
 
 t.test('primitives, privacy and client run in a browser: no module of Node, no native library', async (t) => {
   const wrong = imports.filter(({ from, specifier }) => ['primitives', 'privacy', 'client', 'clinical'].includes(from.room) && !NATIVE_HALVES.includes(from.path) && /^(?:node:|sodium-native|classic-level|libp2p|fastify|pino|ws$)/.test(specifier))

@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { parseSync, Visitor } from 'vite'
 import { SOURCES } from '../host/build-version.ts'
-import { longerValuesIn } from './helpers/source-values.ts'
+import { longerValuesIn } from './helpers/checks/source-values.ts'
 
 const ROOT = join(import.meta.dirname, '..')
 const LOOSE = /^(match(Only)?(Strict)?|has|hasStrict|resolveMatch|rejects|throws)$/

@@ -3,8 +3,8 @@ import { hash } from 'node:crypto'
 import { appendFileSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
-import { groupBy } from '../../primitives/group-by.ts'
-import { patientBundle } from '../chart-bundle.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
+import { patientBundle } from '../charts/chart-bundle.ts'
 
 const UUID = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g
 const PATIENTS_PER_WRITE = 100

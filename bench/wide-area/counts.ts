@@ -1,6 +1,6 @@
 /** The round trips in a row of each job. The benchmark reports them, and a test bounds them. */
-import { send, stay } from '../feed-sender.ts'
-import { untilApplied } from '../feed.ts'
+import { send, stay } from '../hospital/feed-sender.ts'
+import { untilApplied } from '../hospital/feed.ts'
 import { chartOpening, growByMessages, growByWrites, newBundle, writeOne } from './jobs.ts'
 import type { Job } from './jobs.ts'
 import type { WideNetwork } from './network.ts'

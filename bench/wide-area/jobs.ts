@@ -1,10 +1,10 @@
 /** The jobs that wait for other members. Member 1 writes, and member 2 reads. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fromHex } from '../../client/index.ts'
-import { patientBundle } from '../chart-bundle.ts'
-import { newNumber, send, stay, STAY_MESSAGES } from '../feed-sender.ts'
-import { pulse, type Entry } from '../fhir-data.ts'
-import type { GatewayNetwork } from '../gateway-network.ts'
+import { patientBundle } from '../charts/chart-bundle.ts'
+import { newNumber, send, stay, STAY_MESSAGES } from '../hospital/feed-sender.ts'
+import { pulse, type Entry } from '../hospital/fhir-data.ts'
+import type { GatewayNetwork } from '../hospital/gateway-network.ts'
 
 /** The part that is measured. It runs once. */
 export type Job = () => Promise<unknown>

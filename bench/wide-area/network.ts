@@ -5,7 +5,7 @@ import { setYamlValue } from '../../host/yaml-writer.ts'
 import { loadConfig } from '../../node/config/config.ts'
 import { CLEAR, TcpLink, type Weather } from '../../test/nemesis/tcp-link.ts'
 import type { Cleanup } from '../cleanup.ts'
-import { startGatewayNetwork, type GatewayNetwork } from '../gateway-network.ts'
+import { startGatewayNetwork, type GatewayNetwork } from '../hospital/gateway-network.ts'
 
 /** Most members are followers, so the jobs run at followers, and the last member leads. */
 const LEADER = 4

@@ -1,7 +1,7 @@
 /** Writes, the feed and charts when the members are far apart. */
 import type { Cleanup } from '../cleanup.ts'
-import { messagesPerSecond, nameOfLoad } from '../feed.ts'
-import { openFeed, type GatewayNetwork } from '../gateway-network.ts'
+import { messagesPerSecond, nameOfLoad } from '../hospital/feed.ts'
+import { openFeed, type GatewayNetwork } from '../hospital/gateway-network.ts'
 import { timeMs } from '../measure.ts'
 import type { Sizes } from '../options.ts'
 import type { Row } from '../report.ts'

@@ -1,17 +1,17 @@
 /** `stele alerts`: what a privacy officer should look at. */
 import { Option } from 'commander'
 import type { Command } from 'commander'
-import { describeAlerts, listAlerts, watchAlerts } from '../../client/actions/alerts.ts'
+import { describeAlerts, listAlerts, watchAlerts } from '../../client/actions/audit/alerts.ts'
 import type { Client } from '../../client/create-client.ts'
-import { ALERT_RULES } from '../../primitives/access-alerts.ts'
+import { ALERT_RULES } from '../../primitives/rows/access-alerts.ts'
 import type { RpcAlert } from '../../primitives/rpc-types.ts'
 import { DAY_MS } from '../../primitives/time.ts'
-import { gapText, timeText } from '../support/audit-text.ts'
+import { gapText, timeText } from '../support/text/audit-text.ts'
 import { openPerson } from '../support/command-options.ts'
-import { personOptions } from '../support/network-options.ts'
+import { personOptions } from '../support/options/network-options.ts'
 import type { PersonOptions } from '../support/command-options.ts'
-import { dateRangeOptions, rangeOf } from '../support/date-range.ts'
-import type { DateRangeOptions } from '../support/date-range.ts'
+import { dateRangeOptions, rangeOf } from '../support/options/date-range.ts'
+import type { DateRangeOptions } from '../support/options/date-range.ts'
 import { dim, print, printJson, say, suggest } from '../support/output.ts'
 
 interface AlertsOptions extends PersonOptions, DateRangeOptions {

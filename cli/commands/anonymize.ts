@@ -5,7 +5,7 @@ import type { ReleaseSource } from '../../datasets/anonymize/make-release.ts'
 import type { SpecOptions } from '../../datasets/anonymize/options.ts'
 import { collect, integer } from '../support/command-options.ts'
 import { bad, EXIT, good, print, printJson } from '../support/output.ts'
-import { formatReading, tableOptions } from '../support/table-options.ts'
+import { formatReading, tableOptions } from '../support/options/table-options.ts'
 
 interface Options extends SpecOptions {
   readonly definition?: string

@@ -1,6 +1,6 @@
 /** `stele client`: the systems and applications that may call the FHIR API. */
 import { Option, type Command } from 'commander'
-import { approveReadBack, listReadBack } from '../../client/actions/read-back.ts'
+import { approveReadBack, listReadBack } from '../../client/actions/staff/read-back.ts'
 import type { Client } from '../../client/create-client.ts'
 import type { PortalAddress } from '../../client/gateway/call.ts'
 import { listFhirClients, newClientSecret, parseClientKeys } from '../../client/portal/clients.ts'

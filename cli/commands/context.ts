@@ -12,9 +12,9 @@ import {
   NAME_PATTERN,
   readContexts,
   withNamed,
-} from '../support/context-file.ts'
-import type { Context, SavedContexts } from '../support/context-file.ts'
-import { chainOfGenesis } from '../support/context-options.ts'
+} from '../support/contexts/context-file.ts'
+import type { Context, SavedContexts } from '../support/contexts/context-file.ts'
+import { chainOfGenesis } from '../support/contexts/context-options.ts'
 import { print, printJson, say, table } from '../support/output.ts'
 import { urlOf } from '../support/rpc-connection.ts'
 

@@ -4,16 +4,16 @@ import {
   listWaitingErasures,
   skipErasureDelay,
   undoErasure,
-} from '../../client/actions/waiting-erasures.ts'
-import type { WaitingErasure } from '../../client/actions/waiting-erasures.ts'
+} from '../../client/actions/erasure/waiting-erasures.ts'
+import type { WaitingErasure } from '../../client/actions/erasure/waiting-erasures.ts'
 import { resultOf } from '../../client/failed-call.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { timeText } from '../support/audit-text.ts'
+import { timeText } from '../support/text/audit-text.ts'
 import { openDesk } from '../support/command-options.ts'
-import { institutionOptions } from '../support/network-options.ts'
-import { confirmErasure, requireWayToConfirm } from '../support/erasure-options.ts'
-import { countOf } from '../support/erasure-report.ts'
+import { institutionOptions } from '../support/options/network-options.ts'
+import { confirmErasure, requireWayToConfirm } from '../support/options/erasure-options.ts'
+import { countOf } from '../support/text/erasure-report.ts'
 import { EXIT, print, printJson, say, table } from '../support/output.ts'
 import { usage } from '../support/usage.ts'
 import { governanceOptions, readGovernance } from './custody/custody-recover.ts'

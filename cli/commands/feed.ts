@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import { acceptFeedLoss, getFeedQueue } from '../../client/portal/feed.ts'
 import type { FeedGap, FeedQueueStatus } from '../../client/portal/feed.ts'
-import { commandText } from '../support/command-text.ts'
+import { commandText } from '../support/text/command-text.ts'
 import { EXIT, plain, print, printJson } from '../support/output.ts'
 import { atOwnGateway, ownGatewayOptions, type OwnGatewayOptions } from '../support/own-gateway.ts'
 import { timeText } from '../support/usage.ts'

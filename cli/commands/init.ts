@@ -5,7 +5,7 @@ import type { Command } from 'commander'
 import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { certificateQuorum, commitQuorum } from '../../primitives/member-set.ts'
-import type { ConsortiumPolicy } from '../../primitives/policy.ts'
+import type { ConsortiumPolicy } from '../../primitives/policy/policy.ts'
 import { print, printJson, say, table } from '../support/output.ts'
 
 interface Options { readonly network: string; readonly member: readonly string[]; readonly members?: number; readonly out: string; readonly host: string; readonly portBase: number; readonly policy?: string; readonly json?: boolean }

@@ -8,10 +8,10 @@ import { toHex } from '../../primitives/bytes.ts'
 import { ROLES, SPECIALTIES } from '../../primitives/calls/attributes.ts'
 import type { Role, Specialty } from '../../primitives/calls/attributes.ts'
 import { openDesk } from '../support/command-options.ts'
-import { institutionOptions } from '../support/network-options.ts'
+import { institutionOptions } from '../support/options/network-options.ts'
 import { print, printJson, table } from '../support/output.ts'
-import { parseIdentifier } from '../support/patient-options.ts'
-import { patientId, staffId } from '../support/references.ts'
+import { parseIdentifier } from '../support/options/patient-options.ts'
+import { patientId, staffId } from '../support/names/references.ts'
 import { usage } from '../support/usage.ts'
 
 interface InviteOptions {

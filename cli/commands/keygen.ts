@@ -3,7 +3,7 @@ import { join, relative, resolve } from 'node:path'
 import { InvalidArgumentError } from 'commander'
 import type { Command } from 'commander'
 import { SteleError } from '../../primitives/error.ts'
-import { keyPassphraseOptions, keyPassphrases, type KeyPassphraseFiles } from '../support/key-options.ts'
+import { keyPassphraseOptions, keyPassphrases, type KeyPassphraseFiles } from '../support/options/key-options.ts'
 import { print, printJson } from '../support/output.ts'
 
 interface Options extends KeyPassphraseFiles { readonly member: string; readonly number: number; readonly node?: number; readonly out: string; readonly address: readonly string[]; readonly passphraseFile?: string; readonly rpcPort: number; readonly rpcName?: string; readonly join?: boolean; readonly json?: boolean }

@@ -1,9 +1,9 @@
 /** `stele patients`: the people who have given the clinician a consent and a note. */
 import type { Command } from 'commander'
 import { listPatients } from '../../client/actions/list-patients.ts'
-import { counted } from '../support/chart-text.ts'
+import { counted } from '../support/text/chart-text.ts'
 import { openPerson } from '../support/command-options.ts'
-import { personOptions } from '../support/network-options.ts'
+import { personOptions } from '../support/options/network-options.ts'
 import type { PersonOptions } from '../support/command-options.ts'
 import { print, printJson, say, suggest } from '../support/output.ts'
 import { patientsTable } from '../support/patient-accounts.ts'

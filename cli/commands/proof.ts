@@ -3,10 +3,10 @@ import { resolve } from 'node:path'
 import type { Command } from 'commander'
 import { SteleError } from '../../primitives/error.ts'
 import { hexBytes, openNodes, openPerson } from '../support/command-options.ts'
-import { nodeOptions } from '../support/network-options.ts'
+import { nodeOptions } from '../support/options/network-options.ts'
 import type { NodeOptions, PersonOptions } from '../support/command-options.ts'
 import { good, print, printJson, say } from '../support/output.ts'
-import { accountId, consentId, recordId } from '../support/references.ts'
+import { accountId, consentId, recordId } from '../support/names/references.ts'
 
 interface ProofOptions extends NodeOptions {
   readonly transaction?: Uint8Array

@@ -4,7 +4,7 @@ import {
   revokeConsentEverywhere,
 } from '../../client/actions/consent-everywhere.ts'
 import type { Everywhere } from '../../client/actions/consent-everywhere.ts'
-import { eraseRecords, getErasureStatus } from '../../client/actions/erase.ts'
+import { eraseRecords, getErasureStatus } from '../../client/actions/erasure/erase.ts'
 import { listPatients } from '../../client/actions/list-patients.ts'
 import { readChart, readMergedChart } from '../../client/actions/read-chart.ts'
 import { waitForReceipt } from '../../client/actions/wait-for-receipt.ts'

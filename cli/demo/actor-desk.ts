@@ -14,8 +14,8 @@ import { createTagDictionary } from '../../privacy/tags.ts'
 import { keysFromSeeds } from '../../client/account.ts'
 import { serveActor } from './actor-main.ts'
 import type { Card } from './actor-person.ts'
-import { setAuditors } from '../../client/actions/auditors.ts'
-import { publishDirectory } from '../../client/actions/publish-directory.ts'
+import { setAuditors } from '../../client/actions/audit/auditors.ts'
+import { publishDirectory } from '../../client/actions/staff/publish-directory.ts'
 import { toHex } from '../../primitives/bytes.ts'
 
 type Kind = CallArgs<'identity', 'enroll'>['kind']

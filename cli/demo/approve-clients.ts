@@ -1,7 +1,7 @@
 /** Approves the `readBack` clients of a development gateway, as a member's operator would. */
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { approveReadBack, listReadBack } from '../../client/actions/read-back.ts'
+import { approveReadBack, listReadBack } from '../../client/actions/staff/read-back.ts'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import type { GatewayConfig } from '../../gateway/config/config.ts'
 import { readBackClients } from '../../gateway/auth/read-back-clients.ts'

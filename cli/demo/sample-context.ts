@@ -2,9 +2,9 @@
 import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { equalBytes, fromHex } from '../../primitives/bytes.ts'
-import { changeContexts, readContexts, withNamed } from '../support/context-file.ts'
-import type { Context } from '../support/context-file.ts'
-import { chainOfGenesis } from '../support/context-options.ts'
+import { changeContexts, readContexts, withNamed } from '../support/contexts/context-file.ts'
+import type { Context } from '../support/contexts/context-file.ts'
+import { chainOfGenesis } from '../support/contexts/context-options.ts'
 import { removeIfAbandoned } from './sample-network.ts'
 import type { SampleNetwork } from './sample-network.ts'
 

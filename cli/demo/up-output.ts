@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { delimiter, dirname, join } from 'node:path'
 import { LAUNCHER } from '../devnet/children.ts'
-import { CONTEXTS_VARIABLE, contextsPath } from '../support/context-file.ts'
+import { CONTEXTS_VARIABLE, contextsPath } from '../support/contexts/context-file.ts'
 import { table } from '../support/output.ts'
 import type { SavedContext } from './sample-context.ts'
 import type { SampleNetwork } from './sample-network.ts'

@@ -1,5 +1,5 @@
 /** Waits for the nodes of a development network to serve. */
-import { poll } from '../../primitives/retry.ts'
+import { poll } from '../../primitives/async/retry.ts'
 
 const POLL_MS = 50
 

@@ -1,7 +1,7 @@
 /** Turns the options of `stele setup` into a plan, and asks a person for those that are missing. */
 import { resolve } from 'node:path'
 import { URL_PATH } from '../../gateway/config/url-path.ts'
-import { displayText } from '../../primitives/staff-directory.ts'
+import { displayText } from '../../primitives/staff-directory/staff-directory.ts'
 import { usage } from '../support/usage.ts'
 import type { GivenTls } from './certificates.ts'
 import type { SitePlan } from './create.ts'

@@ -2,7 +2,7 @@
 import { readFile, rm } from 'node:fs/promises'
 import { createInvitation } from '../../client/portal/invitations.ts'
 import { exists } from '../../host/files.ts'
-import { poll } from '../../primitives/retry.ts'
+import { poll } from '../../primitives/async/retry.ts'
 import { openDesk } from '../support/command-options.ts'
 import { plain, say } from '../support/output.ts'
 import type { Configs } from './services.ts'

@@ -6,7 +6,7 @@ import { SteleError } from '../../primitives/error.ts'
 import { DETAILS_LIMITS } from '../../privacy/audit-details.ts'
 import type { AuditDetails } from '../../privacy/audit-details.ts'
 import { readTextFile } from '../../host/text.ts'
-import { selectedContext } from './context-selection.ts'
+import { selectedContext } from './contexts/context-selection.ts'
 
 export interface DetailsOptions { readonly details?: string; readonly reason?: string; readonly wallet: string; readonly context?: string }
 

@@ -1,7 +1,7 @@
 /** Opens the accounts that a `stele consent` command acts on: the person's own, or a ward's. */
 import { Option } from 'commander'
 import type { Command } from 'commander'
-import { listWalletWards } from '../../client/actions/list-wallet-wards.ts'
+import { listWalletWards } from '../../client/actions/family/list-wallet-wards.ts'
 import { listPatientConsents } from '../../client/actions/patient-consents.ts'
 import { ownAccounts } from '../../client/charts/own-accounts.ts'
 import type { PatientAccount, StoredConsent } from '../../client/directives/stored.ts'
@@ -17,7 +17,7 @@ import { openPerson, unlockWallet } from './command-options.ts'
 import type { Person, PersonOptions } from './command-options.ts'
 import { say } from './output.ts'
 import { hospitalName, isRelationGiven, openWholeWallet } from './patient-accounts.ts'
-import { prefixOf } from './references.ts'
+import { prefixOf } from './names/references.ts'
 
 export interface AccountsOptions extends PersonOptions {
   readonly allHospitals?: boolean

@@ -6,9 +6,9 @@ import type {
   RpcPlannedChange,
   RpcWaitingSuccession,
 } from '../../primitives/rpc-types.ts'
-import { step, stepsText, type Step } from './steps.ts'
+import { step, stepsText, type Step } from './text/steps.ts'
 import { timeText } from './usage.ts'
-import { describeOpenSuccession } from '../../primitives/open-succession.ts'
+import { describeOpenSuccession } from '../../primitives/custody/open-succession.ts'
 import type { ChangeTerms } from '../../primitives/calls/planned-change.ts'
 import { affectedNode } from '../../institution/core/share-effects.ts'
 

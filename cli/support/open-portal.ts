@@ -4,13 +4,13 @@ import type { Client } from '../../client/create-client.ts'
 import { callPortalSigned, type PortalAddress } from '../../client/gateway/call.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { openPerson, signingAs, type Person } from './command-options.ts'
-import { personOptions } from './network-options.ts'
-import { selectedContext } from './context-selection.ts'
-import { portalsOf, type PortalOptions } from './portal-addresses.ts'
+import { personOptions } from './options/network-options.ts'
+import { selectedContext } from './contexts/context-selection.ts'
+import { portalsOf, type PortalOptions } from './contexts/portal-addresses.ts'
 import { urlOf } from './rpc-connection.ts'
 import { usage } from './usage.ts'
 
-export { fetchSettings, portalsOf, type PortalOptions } from './portal-addresses.ts'
+export { fetchSettings, portalsOf, type PortalOptions } from './contexts/portal-addresses.ts'
 
 export interface OpenPortal extends Person {
   /** The portal of the institution that enrolled the account. */

@@ -4,7 +4,7 @@ import type { Command } from 'commander'
 import type { Client } from '../../client/create-client.ts'
 import type { PortalAddress } from '../../client/gateway/call.ts'
 import { openDesk } from './command-options.ts'
-import { institutionOptions } from './network-options.ts'
+import { institutionOptions } from './options/network-options.ts'
 import { usage } from './usage.ts'
 
 export interface OwnGatewayOptions {

@@ -4,7 +4,7 @@ import type { CheckedPolicy } from '../../cedar/check.ts'
 import { readInput } from '../../host/input-file.ts'
 import { decodeText } from '../../host/text.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { POLICY_FILE_BYTES_MAX } from '../../primitives/policy-file.ts'
+import { POLICY_FILE_BYTES_MAX } from '../../primitives/policy/policy-file.ts'
 import { say } from './output.ts'
 
 /** The text of a policy file or a file of cases; `-` is standard input. Throws `INPUT_UNREADABLE`. */

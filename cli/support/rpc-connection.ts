@@ -3,7 +3,7 @@ import type { Command } from 'commander'
 import type { RequestOptions } from '../../client/transports/transport.ts'
 import { nodeTransports } from '../../institution/core/node-transports.ts'
 import type { RpcMethod, RpcParams, RpcResult } from '../../primitives/rpc-types.ts'
-import { contextOptions, RPC_VARIABLE } from './context-options.ts'
+import { contextOptions, RPC_VARIABLE } from './contexts/context-options.ts'
 
 export const DEFAULT_RPC = 'http://127.0.0.1:8545'
 

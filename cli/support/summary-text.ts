@@ -1,5 +1,5 @@
 import { bad, good, plain, print, table } from './output.ts'
-import { formatReading } from './table-options.ts'
+import { formatReading } from './options/table-options.ts'
 import type { ReleaseSummary } from '../../datasets/anonymize/summary.ts'
 import type { Warning } from '../../datasets/anonymize/protections.ts'
 

@@ -4,7 +4,7 @@ import type { Client } from '../../client/create-client.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import type { TagMeaning } from '../../privacy/tags.ts'
-import { counted } from './chart-text.ts'
+import { counted } from './text/chart-text.ts'
 import { say } from './output.ts'
 
 export interface KnownTags {

@@ -1,9 +1,9 @@
 /** Looks up the names of the people and institutions that consents mention. */
 import { toHex } from '../../primitives/bytes.ts'
-import type { Actor, DirectiveTerms } from '../../primitives/calls/directives.ts'
+import type { Actor, DirectiveTerms } from '../../primitives/calls/directives/directives.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { entryOfPerson, provenPeople, withLinked } from '../staff/people.ts'
-import { getDirectories } from './get-directories.ts'
+import { getDirectories } from './staff/get-directories.ts'
 
 /** For `describeConsent`. The names come from the verified staff directories. */
 export async function findActorNames(

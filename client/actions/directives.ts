@@ -1,7 +1,7 @@
 /** Writes and lists directives: consents with exceptions, and refusals (docs/reference/spec/consent.md). */
 import { fromHex, toHex } from '../../primitives/bytes.ts'
-import { directiveTerms } from '../../primitives/calls/directives.ts'
-import type { DirectiveTerms } from '../../primitives/calls/directives.ts'
+import { directiveTerms } from '../../primitives/calls/directives/directives.ts'
+import type { DirectiveTerms } from '../../primitives/calls/directives/directives.ts'
 import { decode } from '../../primitives/codec.ts'
 import { signedOf } from '../charts/sources.ts'
 import { sendUnlessWithdrawn, sendUntilAccepted } from '../consent-sequence.ts'

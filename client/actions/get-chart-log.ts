@@ -1,8 +1,8 @@
 /** Reads a chart's log. */
-import { foldChart } from '../../primitives/calls/chart-log.ts'
-import { chartRow } from '../../primitives/calls/chart-row.ts'
-import type { Chart, ChartHead } from '../../primitives/calls/chart-log.ts'
-import type { ChartRow } from '../../primitives/calls/chart-row.ts'
+import { foldChart } from '../../primitives/calls/charts/chart-log.ts'
+import { chartRow } from '../../primitives/calls/charts/chart-row.ts'
+import type { Chart, ChartHead } from '../../primitives/calls/charts/chart-log.ts'
+import type { ChartRow } from '../../primitives/calls/charts/chart-row.ts'
 import { decode } from '../../primitives/codec.ts'
 import { fetchRows } from '../charts/log-pages.ts'
 import type { Client, SignedOptions } from '../create-client.ts'

@@ -1,6 +1,6 @@
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { decode, toJson } from '../../primitives/codec.ts'
-import { openedEvent, type OpenedEvent } from '../../primitives/calls/chart-requests.ts'
+import { openedEvent, type OpenedEvent } from '../../primitives/calls/charts/chart-requests.ts'
 import { decisionEvent, type DecisionEvent } from '../../primitives/calls/index.ts'
 import { foundEvent } from '../../primitives/calls/search.ts'
 import { errorCode } from '../../primitives/error.ts'

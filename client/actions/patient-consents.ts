@@ -1,6 +1,6 @@
 /** Stores, amends and explains the consents of one patient account, grants and directives alike. */
 import { equalBytes } from '../../primitives/bytes.ts'
-import type { DirectiveTerms } from '../../primitives/calls/directives.ts'
+import type { DirectiveTerms } from '../../primitives/calls/directives/directives.ts'
 import { signedOf } from '../charts/sources.ts'
 import { invalid } from '../consent-choices.ts'
 import { sendUntilAccepted } from '../consent-sequence.ts'

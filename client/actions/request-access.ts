@@ -1,6 +1,6 @@
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import type { Action, DecisionEvent, Purpose } from '../../primitives/calls/index.ts'
-import type { OpenedEvent } from '../../primitives/calls/chart-requests.ts'
+import type { OpenedEvent } from '../../primitives/calls/charts/chart-requests.ts'
 import { accountRow } from '../../primitives/calls/identity.ts'
 import { array, decode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'

@@ -16,11 +16,11 @@
  * and the caller can resume with `id` and `pending`. The custodian and the nodes later delete the
  * keys and shares of a pack that was never registered.
  */
-import { PACK_RECEIPT_VERSION } from '../../primitives/calls/charts.ts'
-import type { RegisterPackArgs } from '../../primitives/calls/charts.ts'
-import { newcomerOf } from '../../primitives/calls/newcomers.ts'
-import type { LabelKind } from '../../primitives/calls/pack-labels.ts'
-import { GROUP_LIMITS } from '../../primitives/group-limits.ts'
+import { PACK_RECEIPT_VERSION } from '../../primitives/calls/charts/charts.ts'
+import type { RegisterPackArgs } from '../../primitives/calls/charts/charts.ts'
+import { newcomerOf } from '../../primitives/calls/charts/newcomers.ts'
+import type { LabelKind } from '../../primitives/calls/charts/pack-labels.ts'
+import { GROUP_LIMITS } from '../../primitives/custody/group-limits.ts'
 import type { Transaction } from '../../primitives/transaction.ts'
 import { memorySpool } from '../cipher-spool.ts'
 import type { CipherSpool } from '../cipher-spool.ts'

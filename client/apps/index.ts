@@ -1,6 +1,6 @@
 /** A patient or a clinician answers a SMART application. Each answer gives the address to go on to. */
 import { fromHex, toHex } from '../../primitives/bytes.ts'
-import { confirmLink } from '../actions/staff-links.ts'
+import { confirmLink } from '../actions/staff/staff-links.ts'
 import type { Client } from '../create-client.ts'
 import { callPortalSigned, signedMethod, type PortalAddress } from '../gateway/call.ts'
 import { accountsOf, type HospitalOutcome, type Sharer } from '../portal/sharing/accounts.ts'

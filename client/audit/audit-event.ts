@@ -1,7 +1,7 @@
 /** Maps an audit entry to a FHIR R4 AuditEvent. */
 import { concatBytes, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
-import { WHOLE_CHART } from '../../primitives/calls/chart-requests.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { WHOLE_CHART } from '../../primitives/calls/charts/chart-requests.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { sha256Hex } from '../../primitives/hash.ts'
 import type { RpcMergeEntry } from '../../primitives/rpc-types.ts'
 import type { ExportedEntry } from './exported-entry.ts'

@@ -6,7 +6,7 @@ import {
   roleRow,
   successorKey,
   successorRow,
-} from '../../primitives/audit-rows.ts'
+} from '../../primitives/rows/audit-rows.ts'
 import { ROLES } from '../../primitives/calls/attributes.ts'
 import { accountRow } from '../../primitives/calls/identity.ts'
 import { decode } from '../../primitives/codec.ts'

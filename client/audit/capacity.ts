@@ -1,6 +1,6 @@
 /** Tells in which capacity the requester of an audit entry acted. */
-import type { Capacity } from '../../primitives/calls/chart-requests.ts'
-import type { OpenedEvent } from '../../primitives/calls/chart-requests.ts'
+import type { Capacity } from '../../primitives/calls/charts/chart-requests.ts'
+import type { OpenedEvent } from '../../primitives/calls/charts/chart-requests.ts'
 import type { RpcAuditEntry } from '../../primitives/rpc-types.ts'
 
 export interface CapacityFacts {

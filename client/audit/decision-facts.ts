@@ -1,8 +1,8 @@
 /** Says what the events of a verified receipt prove, for a reader who has only the file. */
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import type { DecisionEvent } from '../../primitives/calls/access.ts'
-import { WHOLE_CHART } from '../../primitives/calls/chart-requests.ts'
-import type { OpenedEvent } from '../../primitives/calls/chart-requests.ts'
+import { WHOLE_CHART } from '../../primitives/calls/charts/chart-requests.ts'
+import type { OpenedEvent } from '../../primitives/calls/charts/chart-requests.ts'
 import type { DecodedEvent } from '../transaction.ts'
 import { PURPOSE_WORDS } from './words.ts'
 

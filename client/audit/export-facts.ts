@@ -1,5 +1,5 @@
 /** What both formats of an export say about an entry. */
-import { printable } from '../../primitives/staff-directory.ts'
+import { printable } from '../../primitives/staff-directory/staff-directory.ts'
 import type { ExportedEntry } from './exported-entry.ts'
 import { auditSentence } from './sentence.ts'
 

@@ -1,6 +1,6 @@
 /** One entry of an exported audit trail. */
 import type { Requester } from './requesters.ts'
-import type { DescribedEntry } from '../actions/describe-audit.ts'
+import type { DescribedEntry } from '../actions/audit/describe-audit.ts'
 
 export interface ExportedEntry extends DescribedEntry {
   readonly chain: Uint8Array

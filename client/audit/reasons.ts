@@ -2,7 +2,7 @@
 import type { RpcExplained, RpcFinding } from '../../primitives/rpc-types.ts'
 import { OPENING_CAUSES } from '../../primitives/calls/explanations.ts'
 import type { Cause } from '../../primitives/calls/explanations.ts'
-import { printable } from '../../primitives/staff-directory.ts'
+import { printable } from '../../primitives/staff-directory/staff-directory.ts'
 import { counted } from './sentence.ts'
 import { regular } from './words.ts'
 

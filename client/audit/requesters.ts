@@ -1,5 +1,5 @@
 /** Says who the accounts in an audit trail are, from the ledger and the signed staff directories. */
-import { roleKey, roleRow } from '../../primitives/audit-rows.ts'
+import { roleKey, roleRow } from '../../primitives/rows/audit-rows.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { ROLES } from '../../primitives/calls/attributes.ts'
 import type { Role } from '../../primitives/calls/attributes.ts'
@@ -7,7 +7,7 @@ import { newClientKeysKey, newClientKeysRow } from '../../primitives/calls/clien
 import type { Account } from '../../primitives/calls/identity.ts'
 import { decode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
-import { isStaffOf } from '../../primitives/staff-directory.ts'
+import { isStaffOf } from '../../primitives/staff-directory/staff-directory.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { provenAccounts, provenMembers, provenValues } from '../proven-rows.ts'
 import { fetchDirectory } from '../staff/fetch-directory.ts'
@@ -15,7 +15,7 @@ import type { DirectoryState } from '../staff/fetch-directory.ts'
 import { nameAt } from '../staff/former-names.ts'
 import { entryOfPerson, provenPeople, withLinked } from '../staff/people.ts'
 import type { Attempt } from './attempt.ts'
-import { INSTITUTION_ENTRY } from '../../primitives/staff-directory-parts.ts'
+import { INSTITUTION_ENTRY } from '../../primitives/staff-directory/staff-directory-parts.ts'
 import { fetchNameReports, findNameChange, type NameChange } from '../staff/name-changes.ts'
 
 /** Nothing here comes from what the requester typed. */

@@ -1,7 +1,7 @@
 /** Groups the decisions of an audit trail into visits. One reading of a chart can take many. */
 import { bytesToText, toHex } from '../../primitives/bytes.ts'
 import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
-import type { DescribedEntry } from '../actions/describe-audit.ts'
+import type { DescribedEntry } from '../actions/audit/describe-audit.ts'
 import { listAudit } from '../actions/list-audit.ts'
 import type { AuditEntry } from '../actions/list-audit.ts'
 import type { Client } from '../create-client.ts'

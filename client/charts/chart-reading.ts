@@ -4,8 +4,8 @@
  * the bodies that pass.
  */
 import { compareBytes, equalBytes, toHex } from '../../primitives/bytes.ts'
-import { PAGE_LIMITS } from '../../primitives/calls/chart-requests.ts'
-import type { EntryPart } from '../../primitives/calls/chart-requests.ts'
+import { PAGE_LIMITS } from '../../primitives/calls/charts/chart-requests.ts'
+import type { EntryPart } from '../../primitives/calls/charts/chart-requests.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { openChartPage } from '../actions/request-chart.ts'
 import type { ChartDecision, ChartRequestInput } from '../packs/request-types.ts'

@@ -4,10 +4,10 @@
  */
 import { invariant } from '../../primitives/assert.ts'
 import { bytesToText } from '../../primitives/bytes.ts'
-import { chartRow } from '../../primitives/calls/chart-row.ts'
-import type { ChartEntry, PackChange } from '../../primitives/calls/chart-log.ts'
-import type { ChartRow } from '../../primitives/calls/chart-row.ts'
-import type { PackLabels } from '../../primitives/calls/pack-labels.ts'
+import { chartRow } from '../../primitives/calls/charts/chart-row.ts'
+import type { ChartEntry, PackChange } from '../../primitives/calls/charts/chart-log.ts'
+import type { ChartRow } from '../../primitives/calls/charts/chart-row.ts'
+import type { PackLabels } from '../../primitives/calls/charts/pack-labels.ts'
 import { decode } from '../../primitives/codec.ts'
 import { SizedCache } from './sized-cache.ts'
 

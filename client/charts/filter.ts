@@ -1,5 +1,5 @@
 /** Narrows a chart by what its descriptors say. This runs at the reader: nodes cannot read them. */
-import { codeSystemUri } from '../../primitives/code-systems.ts'
+import { codeSystemUri } from '../../primitives/terminology/code-systems.ts'
 import { invalidCall } from '../packs/invalid.ts'
 import type { Descriptor, DescriptorCode } from '../packs/descriptor.ts'
 

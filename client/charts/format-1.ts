@@ -5,7 +5,7 @@
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { readRecord } from '../actions/read-record.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { invalidResponse } from '../packs/invalid.ts'

@@ -1,7 +1,7 @@
 /** Groups patients' notes into persons. A name never links two accounts; only their notes do. */
 import { wordsOf } from '../../clinical/names.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { NoteContent } from '../../privacy/patient-note.ts'
 
 export interface OpenedNote {

@@ -1,8 +1,8 @@
 /** Keeps the logs of the charts that a client works on, and fetches only their new rows. */
 import { bytesToText } from '../../primitives/bytes.ts'
-import { startFold } from '../../primitives/calls/chart-log.ts'
-import type { ChartFold } from '../../primitives/calls/chart-log.ts'
-import type { ChartRow } from '../../primitives/calls/chart-row.ts'
+import { startFold } from '../../primitives/calls/charts/chart-log.ts'
+import type { ChartFold } from '../../primitives/calls/charts/chart-log.ts'
+import type { ChartRow } from '../../primitives/calls/charts/chart-row.ts'
 import type { ChartLog } from '../actions/get-chart-log.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { bytesOf } from '../hex.ts'

@@ -1,7 +1,7 @@
 /** Fetches the rows of a chart's log, in as many calls as it takes. */
 import { toHex } from '../../primitives/bytes.ts'
-import { chartHead } from '../../primitives/calls/chart-log.ts'
-import type { ChartHead } from '../../primitives/calls/chart-log.ts'
+import { chartHead } from '../../primitives/calls/charts/chart-log.ts'
+import type { ChartHead } from '../../primitives/calls/charts/chart-log.ts'
 import { decode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { RpcResult } from '../../primitives/rpc-types.ts'

@@ -1,7 +1,7 @@
 /** Finds the patient accounts of a wallet, and runs one step at each so that none stops the others. */
 import { toHex } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
-import { retry } from '../../primitives/retry.ts'
+import { retry } from '../../primitives/async/retry.ts'
 import type { Account } from '../account.ts'
 import { checkAccount } from '../actions/check-account.ts'
 import type { Client } from '../create-client.ts'

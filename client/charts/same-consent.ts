@@ -1,7 +1,7 @@
 /** Recognises the consents that one grant left at several accounts. The ledger does not link them. */
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import type { ConsentTerms } from '../../primitives/calls/index.ts'
-import { RESOURCE_TYPES } from '../../primitives/resource-types.ts'
+import { RESOURCE_TYPES } from '../../primitives/terminology/resource-types.ts'
 import type { RpcConsent } from '../../primitives/rpc-types.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import type { TagDictionary } from '../../privacy/tags.ts'

@@ -1,11 +1,11 @@
 /** Names the institutions that records come from, as the ledger proves them. */
-import { successorKey, successorRow } from '../../primitives/audit-rows.ts'
+import { successorKey, successorRow } from '../../primitives/rows/audit-rows.ts'
 import { accountRow } from '../../primitives/calls/identity.ts'
 import type { Account as AccountRow } from '../../primitives/calls/identity.ts'
 import { memberRow } from '../../primitives/calls/membership.ts'
 import { decode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
-import { poll } from '../../primitives/retry.ts'
+import { poll } from '../../primitives/async/retry.ts'
 import { getStateProof } from '../actions/get-state-proof.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'

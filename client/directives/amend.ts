@@ -1,7 +1,15 @@
 /** Changes some parts of a consent's terms and keeps the others, whether or not the wallet can name them. */
 import type { ConsentTerms } from '../../primitives/calls/consent.ts'
-import { areRulesValid, DIRECTIVE_LIMITS, NO_END } from '../../primitives/calls/directives.ts'
-import type { Condition, DirectiveTerms, Rule } from '../../primitives/calls/directives.ts'
+import {
+  areRulesValid,
+  DIRECTIVE_LIMITS,
+  NO_END,
+} from '../../primitives/calls/directives/directives.ts'
+import type {
+  Condition,
+  DirectiveTerms,
+  Rule,
+} from '../../primitives/calls/directives/directives.ts'
 import type { Action } from '../../primitives/calls/labels.ts'
 import type { TagDictionary } from '../../privacy/tags.ts'
 import { dayStart, invalid } from '../consent-choices.ts'

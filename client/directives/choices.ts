@@ -8,8 +8,13 @@ import {
   localPurposeId,
   NO_END,
   RULE_ACTIONS,
-} from '../../primitives/calls/directives.ts'
-import type { Actor, DirectiveTerms, Rule, RuleAction } from '../../primitives/calls/directives.ts'
+} from '../../primitives/calls/directives/directives.ts'
+import type {
+  Actor,
+  DirectiveTerms,
+  Rule,
+  RuleAction,
+} from '../../primitives/calls/directives/directives.ts'
 import { CONFIDENTIALITIES } from '../../primitives/calls/labels.ts'
 import type { Confidentiality } from '../../primitives/calls/labels.ts'
 import { PURPOSES } from '../../primitives/calls/purposes.ts'

@@ -1,11 +1,11 @@
 /** Finds what may surprise the patient about a new consent: refusals that override it, and older records. */
-import { directiveMatcher } from '../../primitives/calls/directive-matcher.ts'
-import type { RuleUse } from '../../primitives/calls/directive-matcher.ts'
-import type { Labelled } from '../../primitives/calls/condition-bits.ts'
-import { conditionsOf } from '../../primitives/calls/directives.ts'
-import type { DirectiveTerms, Rule } from '../../primitives/calls/directives.ts'
+import { directiveMatcher } from '../../primitives/calls/directives/directive-matcher.ts'
+import type { RuleUse } from '../../primitives/calls/directives/directive-matcher.ts'
+import type { Labelled } from '../../primitives/calls/directives/condition-bits.ts'
+import { conditionsOf } from '../../primitives/calls/directives/directives.ts'
+import type { DirectiveTerms, Rule } from '../../primitives/calls/directives/directives.ts'
 import { COARSE_CLASSES, CONFIDENTIALITIES } from '../../primitives/calls/labels.ts'
-import { encodeFlags } from '../../primitives/calls/pack-labels.ts'
+import { encodeFlags } from '../../primitives/calls/charts/pack-labels.ts'
 import type { StoredConsent } from './stored.ts'
 
 export interface Override {

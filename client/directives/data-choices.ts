@@ -1,5 +1,5 @@
 /** Compiles the kinds of data that a rule names to conditions on the labels of an entry. */
-import type { Condition } from '../../primitives/calls/directives.ts'
+import type { Condition } from '../../primitives/calls/directives/directives.ts'
 import { COARSE_CLASSES, CONFIDENTIALITIES } from '../../primitives/calls/labels.ts'
 import type { CoarseClass, Confidentiality } from '../../primitives/calls/labels.ts'
 import { SteleError } from '../../primitives/error.ts'

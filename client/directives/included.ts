@@ -1,6 +1,10 @@
 /** Single records that a permit opens although its types, levels or topics leave them out. */
 import { toHex } from '../../primitives/bytes.ts'
-import { NO_END, type DirectiveTerms, type Rule } from '../../primitives/calls/directives.ts'
+import {
+  NO_END,
+  type DirectiveTerms,
+  type Rule,
+} from '../../primitives/calls/directives/directives.ts'
 import { canonicalCondition } from '../fhir-consent/conditions.ts'
 import { compileRule } from './choices.ts'
 import { NO_CONDITION } from './data-choices.ts'

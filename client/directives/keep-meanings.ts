@@ -1,5 +1,5 @@
 /** Before a patient erases everything, leaves the meanings of her refusals for her next account. */
-import { isRefusal } from '../../primitives/calls/directives.ts'
+import { isRefusal } from '../../primitives/calls/directives/directives.ts'
 import { fingerprintKeyOf } from '../../privacy/fingerprint-key.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { fetchMeanings, findMeanings, sendMeanings } from './meanings.ts'

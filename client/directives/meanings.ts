@@ -5,8 +5,8 @@
  * fingerprint key, which the custodian keeps when it destroys the tag key.
  */
 import { concatBytes, equalBytes, fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
-import { conditionsOf } from '../../primitives/calls/directives.ts'
-import type { DirectiveTerms } from '../../primitives/calls/directives.ts'
+import { conditionsOf } from '../../primitives/calls/directives/directives.ts'
+import type { DirectiveTerms } from '../../primitives/calls/directives/directives.ts'
 import { KEYS_PER_ROLE_MAX } from '../../primitives/calls/identity.ts'
 import { decode, encode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'

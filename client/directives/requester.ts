@@ -1,6 +1,6 @@
 /** What a patient can know about the reader whom a rule names. */
-import type { RuleUse } from '../../primitives/calls/directive-matcher.ts'
-import type { Actor } from '../../primitives/calls/directives.ts'
+import type { RuleUse } from '../../primitives/calls/directives/directive-matcher.ts'
+import type { Actor } from '../../primitives/calls/directives/directives.ts'
 import { getAccount } from '../actions/identity.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 

@@ -1,6 +1,6 @@
 /** Tells the ledger which refusals a wallet has signed for each of its merged accounts. */
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
-import { isRefusal } from '../../primitives/calls/directives.ts'
+import { isRefusal } from '../../primitives/calls/directives/directives.ts'
 import { getMergeStatus } from '../actions/on-demand.ts'
 import { sendAndWait } from '../actions/wait-for-receipt.ts'
 import type { Client } from '../create-client.ts'

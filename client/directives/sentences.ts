@@ -1,10 +1,19 @@
 /** Says in plain sentences what a directive or a grant means. */
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { ROLES, SPECIALTIES } from '../../primitives/calls/attributes.ts'
-import { conditionsOf, groupId, localPurposeId } from '../../primitives/calls/directives.ts'
-import type { Actor, Condition, DirectiveTerms, Rule } from '../../primitives/calls/directives.ts'
+import {
+  conditionsOf,
+  groupId,
+  localPurposeId,
+} from '../../primitives/calls/directives/directives.ts'
+import type {
+  Actor,
+  Condition,
+  DirectiveTerms,
+  Rule,
+} from '../../primitives/calls/directives/directives.ts'
 import { CONFIDENTIALITIES } from '../../primitives/calls/labels.ts'
-import { codeSystemUri } from '../../primitives/code-systems.ts'
+import { codeSystemUri } from '../../primitives/terminology/code-systems.ts'
 import type { TagDictionary, TagMeaning } from '../../privacy/tags.ts'
 import { PURPOSE_WORDS } from '../audit/words.ts'
 import { guessDataPeriod } from '../fhir-consent/data-period.ts'

@@ -1,7 +1,11 @@
 /** Lists an account's grants and directives in one form, and finds a consent's counterparts. */
 import { compareBytes, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
-import { actor, condition, directiveTerms } from '../../primitives/calls/directives.ts'
-import type { Condition, DirectiveTerms, Rule } from '../../primitives/calls/directives.ts'
+import { actor, condition, directiveTerms } from '../../primitives/calls/directives/directives.ts'
+import type {
+  Condition,
+  DirectiveTerms,
+  Rule,
+} from '../../primitives/calls/directives/directives.ts'
 import type { Action, CoarseClass } from '../../primitives/calls/labels.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
 import { encode } from '../../primitives/codec.ts'

@@ -1,6 +1,6 @@
 /** Picks the consents that a revocation or an amendment means, at each of a patient's accounts. */
 import { equalBytes } from '../../primitives/bytes.ts'
-import type { Actor } from '../../primitives/calls/directives.ts'
+import type { Actor } from '../../primitives/calls/directives/directives.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { ConsentChoices } from '../consent-choices.ts'
 import type { Client, SignedOptions } from '../create-client.ts'

@@ -2,5 +2,5 @@
 export { attachmentOf, attachmentsIn, binaryAt, contentOf, filesIn } from './content.ts'
 export { isAttachment, namesAnother, narrativeOf, type AttachedFile } from './content.ts'
 export { isNoteCut, NOTE_ATTRIBUTES, NOTE_TAGS, noteText } from './note.ts'
-export { addPdfPolyfills } from '../../primitives/pdf-polyfills.ts'
+export { addPdfPolyfills } from '../../primitives/platform/pdf-polyfills.ts'
 export type { Part as NotePart } from './tree.ts'

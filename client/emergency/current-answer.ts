@@ -1,5 +1,5 @@
 /** Reads and gives a patient's answer on whether break-glass may open her current sensitive items. */
-import { answerKey, answerRow } from '../../primitives/calls/current-mark.ts'
+import { answerKey, answerRow } from '../../primitives/calls/charts/current-mark.ts'
 import { featureKeys, featureRow } from '../../primitives/calls/features.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { CURRENT_PROTOCOL } from '../../primitives/protocol.ts'

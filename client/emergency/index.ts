@@ -1,8 +1,8 @@
 /** The entry `stele/emergency`: break-glass, the card and notices, so that other apps stay smaller. */
-export * from '../actions/break-glass.ts'
-export * from '../actions/emergency-choices.ts'
-export * from '../actions/emergency-reviews.ts'
-export * from '../actions/notices.ts'
+export * from '../actions/emergency/break-glass.ts'
+export * from '../actions/emergency/emergency-choices.ts'
+export * from '../actions/emergency/emergency-reviews.ts'
+export * from '../actions/family/notices.ts'
 export type { NoticeStep } from '../notices/next-steps.ts'
 export type { Notice, NoticeEvent } from '../notices/notice.ts'
 export { CARD_WARNING, emergencyCardBlocks, emergencyCardSvg } from './card-image.ts'

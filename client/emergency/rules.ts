@@ -1,6 +1,9 @@
 /** The directives that stand for a patient's choices for break-glass. */
 import { equalBytes } from '../../primitives/bytes.ts'
-import { directiveTerms, type DirectiveTerms } from '../../primitives/calls/directives.ts'
+import {
+  directiveTerms,
+  type DirectiveTerms,
+} from '../../primitives/calls/directives/directives.ts'
 import { encode } from '../../primitives/codec.ts'
 import { compileDirective, type RuleChoices } from '../directives/choices.ts'
 

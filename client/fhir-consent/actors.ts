@@ -1,7 +1,7 @@
 /** Converts between the actors of a provision and those of a rule. */
 import { toHex } from '../../primitives/bytes.ts'
 import { ROLES, SPECIALTIES } from '../../primitives/calls/attributes.ts'
-import type { Actor } from '../../primitives/calls/directives.ts'
+import type { Actor } from '../../primitives/calls/directives/directives.ts'
 import { Element, quoted } from './element.ts'
 import { CONSENT_URIS, currentSystem, SYSTEMS } from './vocabulary.ts'
 

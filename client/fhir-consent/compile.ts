@@ -2,8 +2,8 @@
  * Compiles a FHIR R4 Consent to the terms of a directive
  * (docs/reference/interfaces/fhir-consent.md).
  */
-import { directiveTerms } from '../../primitives/calls/directives.ts'
-import type { DirectiveTerms, Rule } from '../../primitives/calls/directives.ts'
+import { directiveTerms } from '../../primitives/calls/directives/directives.ts'
+import type { DirectiveTerms, Rule } from '../../primitives/calls/directives/directives.ts'
 import { encode } from '../../primitives/codec.ts'
 import type { TagDictionary, TagMeaning } from '../../privacy/tags.ts'
 import { hasOnlyCustodians, identifiedActor, unresolvedActors } from './actors.ts'

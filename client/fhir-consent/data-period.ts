@@ -1,6 +1,6 @@
 /** Converts between a `dataPeriod` and the year, month and day tags that cover it. */
 import { toHex } from '../../primitives/bytes.ts'
-import type { Condition } from '../../primitives/calls/directives.ts'
+import type { Condition } from '../../primitives/calls/directives/directives.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import type { TagDictionary, TagMeaning } from '../../privacy/tags.ts'
 import type { Element } from './element.ts'

@@ -1,6 +1,6 @@
 /** Reads untrusted FHIR JSON strictly, and names the path of whatever it refuses. */
 import { maybeFromHex } from '../../primitives/bytes.ts'
-import { DIRECTIVE_LIMITS } from '../../primitives/calls/directives.ts'
+import { DIRECTIVE_LIMITS } from '../../primitives/calls/directives/directives.ts'
 import { clientError } from '../errors.ts'
 import type { BaseError } from '../errors.ts'
 

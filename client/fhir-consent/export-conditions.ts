@@ -3,11 +3,11 @@
  * as the same condition. Any other condition goes into Stele's modifier extension.
  */
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
-import { condition as conditionSchema } from '../../primitives/calls/directives.ts'
-import type { Condition, Rule } from '../../primitives/calls/directives.ts'
+import { condition as conditionSchema } from '../../primitives/calls/directives/directives.ts'
+import type { Condition, Rule } from '../../primitives/calls/directives/directives.ts'
 import { encode } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { RESOURCE_TYPES } from '../../primitives/resource-types.ts'
+import { RESOURCE_TYPES } from '../../primitives/terminology/resource-types.ts'
 import type { TagDictionary, TagMeaning } from '../../privacy/tags.ts'
 import { RESOURCE_TYPE_SYSTEM } from '../consent-choices.ts'
 import {

@@ -4,8 +4,8 @@
  */
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import type { ConsentTerms } from '../../primitives/calls/consent.ts'
-import { localPurposeId } from '../../primitives/calls/directives.ts'
-import type { Actor, DirectiveTerms, Rule } from '../../primitives/calls/directives.ts'
+import { localPurposeId } from '../../primitives/calls/directives/directives.ts'
+import type { Actor, DirectiveTerms, Rule } from '../../primitives/calls/directives/directives.ts'
 import { CONFIDENTIALITIES, isWithinConfidentiality } from '../../primitives/calls/labels.ts'
 import type { TagDictionary } from '../../privacy/tags.ts'
 import { identifierOf } from './actors.ts'

@@ -1,6 +1,6 @@
 /** Converts between a FHIR Period, which includes both ends, and milliseconds with an exclusive end. */
-import { NO_END } from '../../primitives/calls/directives.ts'
-import type { Rule } from '../../primitives/calls/directives.ts'
+import { NO_END } from '../../primitives/calls/directives/directives.ts'
+import type { Rule } from '../../primitives/calls/directives/directives.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import type { Element } from './element.ts'
 

@@ -4,8 +4,8 @@ import {
   DIRECTIVE_LIMITS,
   localPurposeId,
   RULE_ACTIONS,
-} from '../../primitives/calls/directives.ts'
-import type { Condition, Rule, RuleAction } from '../../primitives/calls/directives.ts'
+} from '../../primitives/calls/directives/directives.ts'
+import type { Condition, Rule, RuleAction } from '../../primitives/calls/directives/directives.ts'
 import { isPurpose } from '../../primitives/calls/purposes.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
 import { readActors } from './actors.ts'

@@ -2,7 +2,7 @@
  * The code systems of a FHIR Consent, and what their codes mean on the ledger
  * (docs/reference/interfaces/fhir-consent.md).
  */
-import type { Rule, RuleAction } from '../../primitives/calls/directives.ts'
+import type { Rule, RuleAction } from '../../primitives/calls/directives/directives.ts'
 
 const HL7 = 'http://terminology.hl7.org/CodeSystem'
 

@@ -1,11 +1,11 @@
 /** Works out from the logs of a patient's accounts what goes with some records, and what stays. */
-import { historyOf, newestOf, recordIdOf } from '../../primitives/calls/chart-log.ts'
-import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
-import { marksOf } from '../../primitives/calls/link-tags.ts'
-import { citersOf, leftoverOf, linkedFold } from '../../primitives/calls/record-links.ts'
-import { madeFrom, storedLabels } from '../../primitives/calls/record-links.ts'
-import type { Linked, LinkedChart } from '../../primitives/calls/record-links.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { historyOf, newestOf, recordIdOf } from '../../primitives/calls/charts/chart-log.ts'
+import type { Chart, ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import { marksOf } from '../../primitives/calls/charts/link-tags.ts'
+import { citersOf, leftoverOf, linkedFold } from '../../primitives/calls/charts/record-links.ts'
+import { madeFrom, storedLabels } from '../../primitives/calls/charts/record-links.ts'
+import type { Linked, LinkedChart } from '../../primitives/calls/charts/record-links.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { isLive, mergedAmong, openingFor } from './opening.ts'
 
 export interface LinkedRecord {

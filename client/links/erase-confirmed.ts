@@ -1,6 +1,6 @@
 /** A patient's erasure of records, together with the linked ones that she has seen and confirmed. */
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
-import { CHART_LIMITS } from '../../primitives/calls/charts.ts'
+import { CHART_LIMITS } from '../../primitives/calls/charts/charts.ts'
 import type { Account } from '../account.ts'
 import { eraseRecords, type Erased } from '../actions/on-demand.ts'
 import type { Client } from '../create-client.ts'

@@ -3,10 +3,10 @@
  * not name its call, so this repeats the check of `charts.eraseLinked` as of that row's block.
  */
 import { equalBytes } from '../../primitives/bytes.ts'
-import { historyOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
-import type { ChartRow } from '../../primitives/calls/chart-row.ts'
-import { marksOf } from '../../primitives/calls/link-tags.ts'
-import { leftoverOf, linkedFold } from '../../primitives/calls/record-links.ts'
+import { historyOf, type ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import type { ChartRow } from '../../primitives/calls/charts/chart-row.ts'
+import { marksOf } from '../../primitives/calls/charts/link-tags.ts'
+import { leftoverOf, linkedFold } from '../../primitives/calls/charts/record-links.ts'
 import type { ChartLog } from '../actions/get-chart-log.ts'
 import { listErasures, type Erasure, type SubjectOptions } from '../actions/on-demand.ts'
 import { followChartLog } from '../charts/log-cache.ts'

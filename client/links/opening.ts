@@ -3,11 +3,15 @@
  * the patient: `contracts/access/link-judge.ts` decides, and the tests compare the two.
  */
 import { toHex } from '../../primitives/bytes.ts'
-import { newestOf, recordIdOf } from '../../primitives/calls/chart-log.ts'
-import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
-import { marksOf } from '../../primitives/calls/link-tags.ts'
-import { citersOf, linkedFold, madeFrom } from '../../primitives/calls/record-links.ts'
-import type { Linked, LinkedChart, MergedCharts } from '../../primitives/calls/record-links.ts'
+import { newestOf, recordIdOf } from '../../primitives/calls/charts/chart-log.ts'
+import type { Chart, ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import { marksOf } from '../../primitives/calls/charts/link-tags.ts'
+import { citersOf, linkedFold, madeFrom } from '../../primitives/calls/charts/record-links.ts'
+import type {
+  Linked,
+  LinkedChart,
+  MergedCharts,
+} from '../../primitives/calls/charts/record-links.ts'
 
 export const mergedAmong =
   (charts: readonly LinkedChart[]): MergedCharts =>

@@ -4,7 +4,7 @@ import type { Client } from '../create-client.ts'
 import { consequencesOf, type Consequences } from './consequences.ts'
 import { hasLinks } from './has-links.ts'
 import { withMergedLogs, type MergedOptions } from './merged-logs.ts'
-import type { SubjectOptions } from '../actions/erase.ts'
+import type { SubjectOptions } from '../actions/erasure/erase.ts'
 
 export type { LinkedRecord } from './consequences.ts'
 

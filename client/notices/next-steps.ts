@@ -1,7 +1,7 @@
 /** Finds the notices that their reader can still act on. */
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { PETITION_TIMES } from '../../primitives/calls/guardians.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { Notice } from './notice.ts'
 
 /** `check` asks a patient to look at the audit trail, the consents or the erasures. */

@@ -1,7 +1,7 @@
 /** A notice with its decoded event. */
 import { toHex } from '../../primitives/bytes.ts'
-import { chartsEvents } from '../../primitives/calls/charts.ts'
-import { directiveEvents } from '../../primitives/calls/directives.ts'
+import { chartsEvents } from '../../primitives/calls/charts/charts.ts'
+import { directiveEvents } from '../../primitives/calls/directives/directives.ts'
 import { emergencyEvents } from '../../primitives/calls/emergency.ts'
 import { guardiansEvents } from '../../primitives/calls/guardians.ts'
 import { searchEvents } from '../../primitives/calls/search.ts'

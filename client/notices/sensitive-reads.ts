@@ -2,7 +2,7 @@
 import { equalBytes } from '../../primitives/bytes.ts'
 import { EMERGENCY_LIMITS } from '../../primitives/calls/emergency.ts'
 import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
-import { describeAudit } from '../actions/describe-audit.ts'
+import { describeAudit } from '../actions/audit/describe-audit.ts'
 import type { AuditEntry } from '../actions/list-audit.ts'
 import { trailPages } from '../audit/trail-range.ts'
 import type { Client, SignedOptions } from '../create-client.ts'

@@ -1,7 +1,7 @@
 /** Fetches the ciphertext that a permit opened, and checks it against the decision. */
 import { maybeFromBase64, toHex } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
-import { isPackFault } from '../../primitives/pack-fault.ts'
+import { isPackFault } from '../../primitives/custody/pack-fault.ts'
 import { verifyServedPack, type ServedEntry } from '../../privacy/packs/pack-format.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { invalidResponse } from './invalid.ts'

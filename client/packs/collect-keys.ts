@@ -17,13 +17,13 @@
  * enough.
  */
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
-import type { EntryPart, OpenedEvent } from '../../primitives/calls/chart-requests.ts'
+import type { EntryPart, OpenedEvent } from '../../primitives/calls/charts/chart-requests.ts'
 import {
   dealingHash,
   dealing as dealingSchema,
   HOLDERS_MAX,
-} from '../../primitives/calls/charts.ts'
-import type { Dealing } from '../../primitives/calls/charts.ts'
+} from '../../primitives/calls/charts/charts.ts'
+import type { Dealing } from '../../primitives/calls/charts/charts.ts'
 import { decode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { RpcSealedShares } from '../../primitives/rpc-types.ts'

@@ -18,13 +18,13 @@
  * dealing on the ledger.
  */
 import { toBase64, toHex } from '../../primitives/bytes.ts'
-import { shareReceiptBytes } from '../../primitives/calls/charts.ts'
-import type { SignedDealing } from '../../primitives/calls/charts.ts'
+import { shareReceiptBytes } from '../../primitives/calls/charts/charts.ts'
+import type { SignedDealing } from '../../primitives/calls/charts/charts.ts'
 import { PLAN_STATE_KEY, planRow } from '../../primitives/calls/planned-change.ts'
 import { decode, encode } from '../../primitives/codec.ts'
-import { dealingTarget, type IncomingNode } from '../../primitives/dealing-target.ts'
+import { dealingTarget, type IncomingNode } from '../../primitives/custody/dealing-target.ts'
 import { errorCode } from '../../primitives/error.ts'
-import { GROUP_LIMITS } from '../../primitives/group-limits.ts'
+import { GROUP_LIMITS } from '../../primitives/custody/group-limits.ts'
 import type { RpcKeptBox, RpcShareHolders, RpcShareReceipts } from '../../primitives/rpc-types.ts'
 import { verify } from '../../primitives/signature.ts'
 import { releaseQuorum } from '../../primitives/signed-head.ts'

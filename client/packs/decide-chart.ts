@@ -3,9 +3,9 @@
  * begins. A large chart is divided into volumes, which are requested one at a time.
  */
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
-import type { ChartRequest } from '../../primitives/calls/chart-requests.ts'
-import { localPurposeId } from '../../primitives/calls/directives.ts'
-import { firstHalf } from '../../primitives/calls/pack-labels.ts'
+import type { ChartRequest } from '../../primitives/calls/charts/chart-requests.ts'
+import { localPurposeId } from '../../primitives/calls/directives/directives.ts'
+import { firstHalf } from '../../primitives/calls/charts/pack-labels.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { detailsHash } from '../../privacy/audit-details.ts'
 import { createSealKeyPair, type SealKeyPair } from '../../privacy/seal.ts'

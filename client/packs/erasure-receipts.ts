@@ -1,6 +1,6 @@
 /** Finds out which nodes have carried out an erasure, from the ledger and from their receipts. */
 import { maybeFromHex, toHex } from '../../primitives/bytes.ts'
-import { erasureReceiptBytes } from '../../primitives/calls/charts.ts'
+import { erasureReceiptBytes } from '../../primitives/calls/charts/charts.ts'
 import { erasureKeys, erasureRow } from '../../primitives/calls/erasures.ts'
 import type { ErasureRow } from '../../primitives/calls/erasures.ts'
 import { decode } from '../../primitives/codec.ts'

@@ -6,9 +6,9 @@
  * - Gaps are named from the permit, so they tell nothing of the records that it withheld.
  */
 import { toHex } from '../../primitives/bytes.ts'
-import type { OpenedEvent } from '../../primitives/calls/chart-requests.ts'
+import type { OpenedEvent } from '../../primitives/calls/charts/chart-requests.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
-import { isPackFault, RECORD_LOST } from '../../primitives/pack-fault.ts'
+import { isPackFault, RECORD_LOST } from '../../primitives/custody/pack-fault.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError, isRetryable } from '../errors.ts'
 import { bytesOf } from '../hex.ts'

@@ -5,10 +5,10 @@
  * its own retries and its own error.
  */
 import { toBase64, toHex } from '../../primitives/bytes.ts'
-import { ROUND_ITEMS_MAX, signersOf } from '../../primitives/calls/charts.ts'
-import type { RegisterPackArgs } from '../../primitives/calls/charts.ts'
+import { ROUND_ITEMS_MAX, signersOf } from '../../primitives/calls/charts/charts.ts'
+import type { RegisterPackArgs } from '../../primitives/calls/charts/charts.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
-import { GROUP_LIMITS } from '../../primitives/group-limits.ts'
+import { GROUP_LIMITS } from '../../primitives/custody/group-limits.ts'
 import type {
   RpcKeptBox,
   RpcParams,

@@ -3,7 +3,7 @@
  * organizations under the patient, so programs still ask for them with the patient as the subject.
  */
 import { toHex } from '../../primitives/bytes.ts'
-import { isIdInChart } from '../../primitives/calls/pack-labels.ts'
+import { isIdInChart } from '../../primitives/calls/charts/pack-labels.ts'
 import { genesisAccountId } from '../../primitives/genesis.ts'
 import type { ReadOptions, ReadSection } from './read-types.ts'
 import type { AccessDecision, AccessInput } from '../actions/request-access.ts'

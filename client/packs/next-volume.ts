@@ -1,6 +1,6 @@
 /** Asks a node which volume of a chart to request next. */
 import { toHex } from '../../primitives/bytes.ts'
-import { chartRequest, type ChartRequest } from '../../primitives/calls/chart-requests.ts'
+import { chartRequest, type ChartRequest } from '../../primitives/calls/charts/chart-requests.ts'
 import { encode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { Client, SignedOptions } from '../create-client.ts'

@@ -1,10 +1,14 @@
 /** Divides the entries of an import into packs, and writes their labels as the ledger holds them. */
 import { bytesToText, compareBytes } from '../../primitives/bytes.ts'
-import { CHART_LIMITS } from '../../primitives/calls/charts.ts'
+import { CHART_LIMITS } from '../../primitives/calls/charts/charts.ts'
 import { TAG_BYTES, TAGS_PER_SECTION } from '../../primitives/calls/labels.ts'
-import { isLinkTag } from '../../primitives/calls/link-tags.ts'
-import { encodeFlags, firstHalf, PACK_LIMITS } from '../../primitives/calls/pack-labels.ts'
-import type { EntryFlags, LabelKind, PackLabels } from '../../primitives/calls/pack-labels.ts'
+import { isLinkTag } from '../../primitives/calls/charts/link-tags.ts'
+import { encodeFlags, firstHalf, PACK_LIMITS } from '../../primitives/calls/charts/pack-labels.ts'
+import type {
+  EntryFlags,
+  LabelKind,
+  PackLabels,
+} from '../../primitives/calls/charts/pack-labels.ts'
 import type { Random } from '../../primitives/ports.ts'
 import type { ByteStream } from '../../privacy/encrypt-section.ts'
 import { PACK_BYTES } from '../../privacy/packs/pack-format.ts'

@@ -1,7 +1,7 @@
 /** Encrypts the entries of one pack under fresh keys. Nothing leaves the process here. */
-import type { PackFile, RegisterPackArgs } from '../../primitives/calls/charts.ts'
-import { idInChart, PACK_LIMITS } from '../../primitives/calls/pack-labels.ts'
-import type { LabelKind } from '../../primitives/calls/pack-labels.ts'
+import type { PackFile, RegisterPackArgs } from '../../primitives/calls/charts/charts.ts'
+import { idInChart, PACK_LIMITS } from '../../primitives/calls/charts/pack-labels.ts'
+import type { LabelKind } from '../../primitives/calls/charts/pack-labels.ts'
 import { rootOfHashes } from '../../primitives/merkle.ts'
 import type { Random } from '../../primitives/ports.ts'
 import { BLOB_LIMITS, blobId, chunkHash } from '../../privacy/blob.ts'

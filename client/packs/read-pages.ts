@@ -6,7 +6,7 @@
  * that fails or is left early first waits for the pages that it has started, so it abandons no
  * deposit.
  */
-import type { EntryPart } from '../../primitives/calls/chart-requests.ts'
+import type { EntryPart } from '../../primitives/calls/charts/chart-requests.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { SendOptions } from '../actions/send-transaction.ts'
 import type { WaitOptions } from '../actions/wait-for-receipt.ts'

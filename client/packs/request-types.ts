@@ -1,5 +1,9 @@
 /** A request for one page of a chart, and the ledger's decision on it. */
-import type { Capacity, EntryPart, OpenedEvent } from '../../primitives/calls/chart-requests.ts'
+import type {
+  Capacity,
+  EntryPart,
+  OpenedEvent,
+} from '../../primitives/calls/charts/chart-requests.ts'
 import type { Action, CoarseClass, Purpose } from '../../primitives/calls/index.ts'
 import type { AuditDetails } from '../../privacy/audit-details.ts'
 import type { SealKeyPair } from '../../privacy/seal.ts'

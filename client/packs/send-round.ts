@@ -8,13 +8,17 @@
  * An item that a round leaves out has changed nothing on the ledger.
  */
 import { toBase64, toHex } from '../../primitives/bytes.ts'
-import type { chartsEvents } from '../../primitives/calls/charts.ts'
-import { newcomer } from '../../primitives/calls/newcomers.ts'
-import { columnsOf, revealResults, roundReceiptBytes } from '../../primitives/calls/rounds.ts'
-import type { RoundArgs, RoundItem } from '../../primitives/calls/rounds.ts'
+import type { chartsEvents } from '../../primitives/calls/charts/charts.ts'
+import { newcomer } from '../../primitives/calls/charts/newcomers.ts'
+import {
+  columnsOf,
+  revealResults,
+  roundReceiptBytes,
+} from '../../primitives/calls/charts/rounds.ts'
+import type { RoundArgs, RoundItem } from '../../primitives/calls/charts/rounds.ts'
 import { encode, type Infer } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { GROUP_LIMITS } from '../../primitives/group-limits.ts'
+import { GROUP_LIMITS } from '../../primitives/custody/group-limits.ts'
 import type { RpcParams } from '../../primitives/rpc-types.ts'
 import { verify } from '../../primitives/signature.ts'
 import { TRANSACTION_LIMITS, type Transaction } from '../../primitives/transaction.ts'

@@ -1,7 +1,7 @@
 /** Lists the steps that officers have taken for a patient, from proven state, and words them. */
 import { toHex } from '../../primitives/bytes.ts'
 import { decode, u32 } from '../../primitives/codec.ts'
-import { paperKeys, paperStepRow, type PaperStepRow } from '../../primitives/paper-rows.ts'
+import { paperKeys, paperStepRow, type PaperStepRow } from '../../primitives/rows/paper-rows.ts'
 import { PAPER_PROTOCOL } from '../../primitives/protocol.ts'
 import { getStateProof } from '../actions/get-state-proof.ts'
 import { attemptInto } from '../audit/attempt.ts'

@@ -1,6 +1,6 @@
 /** The recoveries, appointments and hand-overs of one patient's accounts, with who acted. */
 import { fromHex, toHex } from '../../primitives/bytes.ts'
-import { listNotices } from '../actions/notices.ts'
+import { listNotices } from '../actions/family/notices.ts'
 import { attemptInto, type AuditGap } from '../audit/attempt.ts'
 import { loadRequesters } from '../audit/requesters.ts'
 import type { Client } from '../create-client.ts'

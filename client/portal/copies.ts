@@ -1,9 +1,9 @@
 /** Copies and printouts that staff make at a patient's request. */
-import { flagsOf, newestOf, recordIdOf } from '../../primitives/calls/chart-log.ts'
+import { flagsOf, newestOf, recordIdOf } from '../../primitives/calls/charts/chart-log.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { COPY_PURPOSES } from '../../primitives/calls/copies.ts'
-import type { DirectiveTerms } from '../../primitives/calls/directives.ts'
-import { isInternal } from '../../primitives/calls/pack-labels.ts'
+import type { DirectiveTerms } from '../../primitives/calls/directives/directives.ts'
+import { isInternal } from '../../primitives/calls/charts/pack-labels.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { COPIES_PROTOCOL } from '../../primitives/protocol.ts'
 import { DAY_MS } from '../../primitives/time.ts'

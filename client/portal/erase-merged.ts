@@ -1,7 +1,7 @@
 /** Carries an erasure of everything on to the merged accounts: the patient's part, and her hospital's. */
 import { toHex } from '../../primitives/bytes.ts'
 import type { Account } from '../account.ts'
-import { erasePatient } from '../actions/erase.ts'
+import { erasePatient } from '../actions/erasure/erase.ts'
 import { getMergeStatus } from '../actions/on-demand.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { callPortalSigned, type PortalAddress } from '../gateway/call.ts'

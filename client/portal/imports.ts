@@ -1,6 +1,6 @@
 /** Previews and imports a file through the institution's gateway, as an administrator or clerk. */
 import { SteleError } from '../../primitives/error.ts'
-import { retry } from '../../primitives/retry.ts'
+import { retry } from '../../primitives/async/retry.ts'
 import type { Client } from '../create-client.ts'
 import { callPortalSigned, type PortalAddress } from '../gateway/call.ts'
 import { uploadSigned } from '../gateway/upload.ts'

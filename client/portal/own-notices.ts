@@ -1,6 +1,6 @@
 /** The notices about a wallet's own patient accounts, with the people in them and the next step. */
 import { equalBytes } from '../../primitives/bytes.ts'
-import { listNotices } from '../actions/notices.ts'
+import { listNotices } from '../actions/family/notices.ts'
 import { attemptInto, type AuditGap } from '../audit/attempt.ts'
 import { loadRequesters, type Requester } from '../audit/requesters.ts'
 import type { Client } from '../create-client.ts'

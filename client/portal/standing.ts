@@ -1,10 +1,10 @@
 /** Proves what kind of account something is, and the role that its institution certifies now. */
-import { roleKey, roleRow } from '../../primitives/audit-rows.ts'
+import { roleKey, roleRow } from '../../primitives/rows/audit-rows.ts'
 import { ROLES, type Role } from '../../primitives/calls/attributes.ts'
 import { accountRow, type Account } from '../../primitives/calls/identity.ts'
 import { decode } from '../../primitives/codec.ts'
 import { genesisAccountId } from '../../primitives/genesis.ts'
-import { isStaffOf } from '../../primitives/staff-directory.ts'
+import { isStaffOf } from '../../primitives/staff-directory/staff-directory.ts'
 import { stateKeyOf } from '../../primitives/state-key.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { provenValues } from '../proven-rows.ts'

@@ -1,7 +1,7 @@
 /** Finds the page of hits on which most nodes agree, and names those that signed another. */
 import { bytesToText, concatBytes } from '../../primitives/bytes.ts'
 import { encode } from '../../primitives/codec.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { hitPage } from '../../privacy/search/messages.ts'
 import type { HitPage, LookUpAnswer } from '../../privacy/search/messages.ts'
 import type { SearchFault } from './types.ts'

@@ -1,5 +1,5 @@
 /** Proves which hospitals have an index, and what it consists of now. */
-import { successorKey, successorRow } from '../../primitives/audit-rows.ts'
+import { successorKey, successorRow } from '../../primitives/rows/audit-rows.ts'
 import { concatBytes, toHex, u32Bytes } from '../../primitives/bytes.ts'
 import { memberRow } from '../../primitives/calls/membership.ts'
 import { indexGap, indexRow, nameKeyRow, withNameKey } from '../../primitives/calls/search.ts'

@@ -1,5 +1,5 @@
 /** Refuses slips in a term that would otherwise look like a search without hits. */
-import { codeSystemUri } from '../../primitives/code-systems.ts'
+import { codeSystemUri } from '../../primitives/terminology/code-systems.ts'
 import { searchError } from '../../privacy/search/errors.ts'
 import type { Term } from '../../privacy/search/segment.ts'
 import { parseTerm } from '../../privacy/search/terms.ts'

@@ -1,6 +1,6 @@
 /** A search up to its handles: the permit, the tokens and the pages (docs/reference/spec/search.md). */
 import { mayMissHits } from '../../primitives/calls/search.ts'
-import { retry } from '../../primitives/retry.ts'
+import { retry } from '../../primitives/async/retry.ts'
 import { searchError } from '../../privacy/search/errors.ts'
 import { loadGroup } from '../../privacy/search/group.ts'
 import { queryBytes } from '../../privacy/search/messages.ts'

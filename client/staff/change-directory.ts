@@ -1,7 +1,10 @@
 /** Applies an institution's change to its staff directory. */
 import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
-import type { StaffDirectory, StaffEntry } from '../../primitives/staff-directory.ts'
+import type {
+  StaffDirectory,
+  StaffEntry,
+} from '../../primitives/staff-directory/staff-directory.ts'
 
 export interface DirectoryChange {
   /** The institution's display name. A new directory starts with its name on the ledger. */

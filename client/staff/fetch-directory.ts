@@ -1,14 +1,17 @@
 /** Fetches one member's staff directory from every node, and picks the newest that it signed. */
 import { equalBytes } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { openPart } from '../../primitives/staff-directory-parts.ts'
+import { openPart } from '../../primitives/staff-directory/staff-directory-parts.ts'
 import type {
   DirectoryPart,
   FormerName,
   SignedPart,
-} from '../../primitives/staff-directory-parts.ts'
-import { openDirectory, supersedes } from '../../primitives/staff-directory.ts'
-import type { SignedDirectory, StaffDirectory } from '../../primitives/staff-directory.ts'
+} from '../../primitives/staff-directory/staff-directory-parts.ts'
+import { openDirectory, supersedes } from '../../primitives/staff-directory/staff-directory.ts'
+import type {
+  SignedDirectory,
+  StaffDirectory,
+} from '../../primitives/staff-directory/staff-directory.ts'
 import { withTransport } from '../create-client.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { bytesOf } from '../hex.ts'

@@ -1,8 +1,8 @@
 /** Fetches the parts of a large staff directory, and joins them with its main document. */
 import { toHex } from '../../primitives/bytes.ts'
-import { PART_COUNT, partOf } from '../../primitives/staff-directory-parts.ts'
-import type { DirectoryPart } from '../../primitives/staff-directory-parts.ts'
-import type { StaffDirectory } from '../../primitives/staff-directory.ts'
+import { PART_COUNT, partOf } from '../../primitives/staff-directory/staff-directory-parts.ts'
+import type { DirectoryPart } from '../../primitives/staff-directory/staff-directory-parts.ts'
+import type { StaffDirectory } from '../../primitives/staff-directory/staff-directory.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 
 /** What a node says that it holds. A node of release 0.2.0 names none. */

@@ -1,7 +1,7 @@
 /** Keeps the names that staff had before a rename, so that an audit entry shows the name of its time. */
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
-import type { FormerName } from '../../primitives/staff-directory-parts.ts'
-import type { StaffEntry } from '../../primitives/staff-directory.ts'
+import type { FormerName } from '../../primitives/staff-directory/staff-directory-parts.ts'
+import type { StaffEntry } from '../../primitives/staff-directory/staff-directory.ts'
 
 /** The former names after `before` has become `after`. A forgotten entry loses them too. */
 export function formerNamesAfter(

@@ -1,7 +1,7 @@
 /** Asks the nodes whether a directory's name for a past time is the one that they saw at that time. */
 import { toHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
-import { CHANGES_ACCOUNTS_MAX } from '../../primitives/staff-directory-parts.ts'
+import { CHANGES_ACCOUNTS_MAX } from '../../primitives/staff-directory/staff-directory-parts.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { askEveryNode } from './fetch-directory.ts'
 

@@ -1,11 +1,21 @@
 /** Reads an institution's staff directory at its own node, and decides where changed entries go. */
 import { toHex } from '../../primitives/bytes.ts'
 import { encode } from '../../primitives/codec.ts'
-import { groupBy } from '../../primitives/group-by.ts'
-import { openPart, partOf } from '../../primitives/staff-directory-parts.ts'
-import type { DirectoryPart, SignedPart } from '../../primitives/staff-directory-parts.ts'
-import { DIRECTORY_LIMITS, openDirectory, staffEntry } from '../../primitives/staff-directory.ts'
-import type { SignedDirectory, StaffEntry } from '../../primitives/staff-directory.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
+import { openPart, partOf } from '../../primitives/staff-directory/staff-directory-parts.ts'
+import type {
+  DirectoryPart,
+  SignedPart,
+} from '../../primitives/staff-directory/staff-directory-parts.ts'
+import {
+  DIRECTORY_LIMITS,
+  openDirectory,
+  staffEntry,
+} from '../../primitives/staff-directory/staff-directory.ts'
+import type {
+  SignedDirectory,
+  StaffEntry,
+} from '../../primitives/staff-directory/staff-directory.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { bytesOf } from '../hex.ts'
 import { fetchParts, headsFor } from './fetch-parts.ts'

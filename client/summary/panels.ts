@@ -9,7 +9,7 @@ import { isResultLine, groupByTest, type Group, type Row } from '../../clinical/
 import { quantityOf, type Convert } from '../../clinical/units/quantities.ts'
 import { numberWords, unitWords } from '../../clinical/values.ts'
 import { text } from '../../clinical/words/words.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { Item } from './items.ts'
 
 export interface PanelCell {

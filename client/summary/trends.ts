@@ -1,5 +1,5 @@
 /** Finds the results that can be drawn over time: those with one test and one unit. */
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { listOf, objectOf, textAt, type Json } from '../../clinical/json.ts'
 import { LOINC_PREFIX } from '../../clinical/terminology/tests.ts'
 import type { Row } from '../../clinical/summary/rows.ts'

@@ -1,5 +1,5 @@
 /** The list of allergies, with the most dangerous first. */
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { describeReactions, type RecordFacts } from '../facts.ts'
 import { lookUp, textAt, textsAt, valuesAt } from '../json.ts'
 import { mergeParts, type SummaryPart } from './parts.ts'

@@ -1,5 +1,5 @@
 /** Orders and directives about resuscitation. None replaces another: all are shown, newest first. */
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { plannedDirectives } from '../emergency-kind.ts'
 import { hasFlag, type RecordFacts } from '../facts.ts'
 import { distinct, joined, textAt, textsAt, valuesAt } from '../json.ts'

@@ -1,5 +1,5 @@
 /** Builds the summary's cultures: one line for each organism of each specimen. None replaces another. */
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { hasFlag, type RecordFacts } from '../facts.ts'
 import { compare, distinct, joined, objectOf, textAt, textsAt, valuesAt } from '../json.ts'
 import { isCulture, verdictIn, readVerdict } from '../microbiology.ts'

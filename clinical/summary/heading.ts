@@ -1,5 +1,5 @@
 /** Whom to call and the blood group, for the patient's heading. */
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { bloodGroup } from '../blood-group.ts'
 import { isPersonalContact, rankContact } from '../contacts.ts'
 import type { RecordFacts } from '../facts.ts'

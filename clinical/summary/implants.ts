@@ -1,5 +1,5 @@
 /** The implants that a patient has, from devices, diagnoses and the operations that put them in. */
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { deviceTerms, isEquipment, isImplant } from '../emergency-kind.ts'
 import { ownTitle, typeWords, type RecordFacts } from '../facts.ts'
 import { compare, distinct, joined, textAt, textsAt, valuesAt, type Json } from '../json.ts'

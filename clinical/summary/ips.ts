@@ -1,5 +1,5 @@
 /** A chart's summary as an International Patient Summary (IPS 2.0), and the records of such a bundle. */
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { ReadOptions } from '../flags.ts'
 import { ipsCited, ipsPatient, ipsResource, ipsUse, SOURCE } from './ips-resources.ts'
 import { hasFlag, type RecordFacts } from '../facts.ts'

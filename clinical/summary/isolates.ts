@@ -2,7 +2,7 @@
  * Groups microbiology results into isolates: an organism with its susceptibilities and other tests.
  * A result that could belong to either of two organisms is kept apart, never guessed.
  */
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { RecordFacts } from '../facts.ts'
 import { listOf, objectOf, textAt, textsAt, valuesAt } from '../json.ts'
 import { ANTIMICROBIAL, hasOrganismCode, isCulture, isSusceptibility } from '../microbiology.ts'

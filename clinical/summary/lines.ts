@@ -1,6 +1,6 @@
 /** Makes the parts that all lines share: names, codes, sources and conflicts. */
-import { codeSystemUri } from '../../primitives/code-systems.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { codeSystemUri } from '../../primitives/terminology/code-systems.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { isFiller } from '../fillers.ts'
 import type { Flag } from '../flags.ts'
 import type { RecordFacts } from '../facts.ts'

@@ -1,5 +1,5 @@
 /** Sorts records into the summary's lists, apart from medicines and results, and builds those lists. */
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { isOperation, type EmergencyKind } from '../emergency-kind.ts'
 import type { RecordFacts } from '../facts.ts'
 import { compare } from '../json.ts'

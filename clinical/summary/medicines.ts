@@ -1,5 +1,5 @@
 /** The list of current medicines. docs/reference/clinical/medicines.md has the rules. */
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { dosagesOf, lastDayOf, startOf } from '../course.ts'
 import { dosageKey } from '../dosage.ts'
 import { hasFlag, describeValue, type RecordFacts } from '../facts.ts'

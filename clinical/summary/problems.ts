@@ -1,5 +1,5 @@
 /** The problem list, and beside it the diagnoses of past visits and the grave illnesses that are over. */
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { hasFlag, type RecordFacts } from '../facts.ts'
 import { distinct, textAt } from '../json.ts'
 import { disagree } from '../patient.ts'

@@ -3,7 +3,7 @@
  * any record calls it current, it stays current, and a record that says otherwise becomes a
  * conflict.
  */
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { endOf } from '../course.ts'
 import { hasFlag, type RecordFacts } from '../facts.ts'
 import { distinct, joined, textAt } from '../json.ts'

@@ -1,5 +1,5 @@
 /** The latest result of each test, with its range and trend. */
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { bloodGroup } from '../blood-group.ts'
 import type { ReadOptions } from '../flags.ts'
 import type { Entry, Links } from '../links.ts'

@@ -1,5 +1,5 @@
 /** Groups results by test, for the summary, its graphs and its panels. When in doubt, they stay apart. */
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { emergencyKindOf } from '../emergency-kind.ts'
 import { hasFlag, type RecordFacts } from '../facts.ts'
 import { distinct, textsAt } from '../json.ts'

@@ -2,7 +2,7 @@
  * Groups medicine records by product, such as one strength and form of a drug, and relates the
  * products of one drug. Records are grouped only if their names or codes prove them the same.
  */
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { dosagesOf } from '../course.ts'
 import type { RecordFacts } from '../facts.ts'
 import { compare, distinct, textAt, textsAt, valuesAt } from '../json.ts'

@@ -2,8 +2,8 @@
  * Groups the records of one allergy, problem or procedure. Two records are grouped only if they
  * have the same name, or share a code that is known to mean one thing.
  */
-import { codeSystemUri } from '../../primitives/code-systems.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { codeSystemUri } from '../../primitives/terminology/code-systems.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { codeName } from '../code-names.ts'
 import type { RecordFacts } from '../facts.ts'
 import { isFillerName } from '../fillers.ts'

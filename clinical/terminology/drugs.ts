@@ -1,5 +1,5 @@
 /** Recognises a drug by its name or its code. A name with any unknown word is not recognised. */
-import { codeSystemUri } from '../../primitives/code-systems.ts'
+import { codeSystemUri } from '../../primitives/terminology/code-systems.ts'
 import { distinct, textAt, valuesAt } from '../json.ts'
 import { conceptWords, foldedWords } from '../values.ts'
 import { DISTINCT_SALTS, FORMS, JOINING_WORDS, LOCAL_PATCHES, METALS } from './drug-forms.ts'

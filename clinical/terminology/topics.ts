@@ -1,5 +1,5 @@
 /** Decides by its codes and names whether a concept belongs to a topic, such as implants. */
-import { codeSystemUri } from '../../primitives/code-systems.ts'
+import { codeSystemUri } from '../../primitives/terminology/code-systems.ts'
 import { distinct, listOf, textAt, textsAt, valuesAt } from '../json.ts'
 import { conceptWords, folded } from '../values.ts'
 

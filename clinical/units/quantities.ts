@@ -1,5 +1,5 @@
 /** Compares quantities with each other and with their reference ranges. */
-import { codeSystemUri } from '../../primitives/code-systems.ts'
+import { codeSystemUri } from '../../primitives/terminology/code-systems.ts'
 import { listOf, objectOf, textAt, textOf, valuesAt, type Json } from '../json.ts'
 import { conceptOrCode, conceptWords } from '../values.ts'
 import { ucumCode } from './spellings.ts'

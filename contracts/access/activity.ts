@@ -1,6 +1,6 @@
 /** Lists what accounts do to patients under each patient's custodian, for its alerts. */
-import { encodeActivity } from '../../primitives/access-alerts.ts'
-import type { Activity } from '../../primitives/access-alerts.ts'
+import { encodeActivity } from '../../primitives/rows/access-alerts.ts'
+import type { Activity } from '../../primitives/rows/access-alerts.ts'
 import { equalBytes, u32Bytes } from '../../primitives/bytes.ts'
 import { custodianMember } from '../charts/read.ts'
 import { accounts } from '../identity/accounts.ts'

@@ -17,12 +17,12 @@
  * pass its grounds as `only`.
  */
 import { equalBytes } from '../../primitives/bytes.ts'
-import { flagsOf, newestOf } from '../../primitives/calls/chart-log.ts'
-import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
-import type { Capacity, ChartRequest } from '../../primitives/calls/chart-requests.ts'
-import type { Labelled } from '../../primitives/calls/condition-bits.ts'
+import { flagsOf, newestOf } from '../../primitives/calls/charts/chart-log.ts'
+import type { ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import type { Capacity, ChartRequest } from '../../primitives/calls/charts/chart-requests.ts'
+import type { Labelled } from '../../primitives/calls/directives/condition-bits.ts'
 import { OPENING_ACTIONS } from '../../primitives/calls/labels.ts'
-import { isInternal } from '../../primitives/calls/pack-labels.ts'
+import { isInternal } from '../../primitives/calls/charts/pack-labels.ts'
 import { LINKS_PROTOCOL, PLANS_PROTOCOL } from '../../primitives/protocol.ts'
 import { custodianMember, hasChart } from '../charts/read.ts'
 import { RECOVERY_TIMES } from '../charts/custody.ts'

@@ -17,19 +17,19 @@
  */
 import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
 import type { DecisionEvent } from '../../primitives/calls/access.ts'
-import { flagsOf, newestOf } from '../../primitives/calls/chart-log.ts'
-import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
-import { PAGE_LIMITS, RECIPIENTS_MAX } from '../../primitives/calls/chart-requests.ts'
+import { flagsOf, newestOf } from '../../primitives/calls/charts/chart-log.ts'
+import type { Chart, ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import { PAGE_LIMITS, RECIPIENTS_MAX } from '../../primitives/calls/charts/chart-requests.ts'
 import type {
   ChartSelection,
   EntryPart,
   OpenedEvent,
   OpenedPack,
-} from '../../primitives/calls/chart-requests.ts'
-import { dealingHash } from '../../primitives/calls/charts.ts'
-import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
-import { VOLUME_LIMITS } from '../../primitives/calls/volumes.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+} from '../../primitives/calls/charts/chart-requests.ts'
+import { dealingHash } from '../../primitives/calls/charts/charts.ts'
+import { decodeFlags } from '../../primitives/calls/charts/pack-labels.ts'
+import { VOLUME_LIMITS } from '../../primitives/calls/charts/volumes.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { VOLUMES_PROTOCOL } from '../../primitives/protocol.ts'
 import { originsOf, placeFinder, type Placement } from '../charts/placement.ts'
 import { detailsRecipients } from '../charts/read.ts'

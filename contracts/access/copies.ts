@@ -7,7 +7,7 @@
  */
 import { equalBytes } from '../../primitives/bytes.ts'
 import { copyKindOf, copyPurposeId } from '../../primitives/calls/copies.ts'
-import { isInForce } from '../../primitives/calls/directive-matcher.ts'
+import { isInForce } from '../../primitives/calls/directives/directive-matcher.ts'
 import { actingRepresentatives } from '../../primitives/calls/guardians.ts'
 import { COPIES_PROTOCOL } from '../../primitives/protocol.ts'
 import { isStopped, liveDirectives, type ListedDirective } from '../consent/directives.ts'

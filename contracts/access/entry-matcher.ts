@@ -3,11 +3,11 @@
  * bit, so the work follows the size of the chart and not the number of grants.
  */
 import { bytesToText, compareBytes } from '../../primitives/bytes.ts'
-import type { Labelled } from '../../primitives/calls/condition-bits.ts'
+import type { Labelled } from '../../primitives/calls/directives/condition-bits.ts'
 import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
-import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
-import type { PackLabels } from '../../primitives/calls/pack-labels.ts'
-import { memoize } from '../../primitives/memoize.ts'
+import { decodeFlags } from '../../primitives/calls/charts/pack-labels.ts'
+import type { PackLabels } from '../../primitives/calls/charts/pack-labels.ts'
+import { memoize } from '../../primitives/collections/memoize.ts'
 import type { Basis } from '../consent/basis.ts'
 
 /** A grant requires up to four groups of tags. Each group has a lane of one bit per grant. */

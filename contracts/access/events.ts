@@ -1,8 +1,8 @@
 /** The events with which every call of version 2 announces its decision. */
 import { decisionEvent } from '../../primitives/calls/access.ts'
 import type { AccessRequest, DecisionEvent } from '../../primitives/calls/access.ts'
-import { openedEvent } from '../../primitives/calls/chart-requests.ts'
-import type { ChartRequest } from '../../primitives/calls/chart-requests.ts'
+import { openedEvent } from '../../primitives/calls/charts/chart-requests.ts'
+import type { ChartRequest } from '../../primitives/calls/charts/chart-requests.ts'
 import { hash } from '../../primitives/hash.ts'
 import type { ApplyContext } from '../runtime/contract.ts'
 import type { Grant } from './chart-decision.ts'

@@ -1,5 +1,5 @@
 /** Records why a request was decided as it was, where the requester cannot see it. */
-import type { Capacity } from '../../primitives/calls/chart-requests.ts'
+import type { Capacity } from '../../primitives/calls/charts/chart-requests.ts'
 import { explanation, FINDINGS_MAX } from '../../primitives/calls/explanations.ts'
 import type { Finding } from '../../primitives/calls/explanations.ts'
 import { encode } from '../../primitives/codec.ts'

@@ -1,7 +1,7 @@
 /** Applies the limits of stopped sharings to a decision (contracts/consent/limits.ts). */
-import { directiveMatcher } from '../../primitives/calls/directive-matcher.ts'
-import type { RuleUse, Ruling } from '../../primitives/calls/directive-matcher.ts'
-import { memoize } from '../../primitives/memoize.ts'
+import { directiveMatcher } from '../../primitives/calls/directives/directive-matcher.ts'
+import type { RuleUse, Ruling } from '../../primitives/calls/directives/directive-matcher.ts'
+import { memoize } from '../../primitives/collections/memoize.ts'
 import { directives, type ListedDirective } from '../consent/directives.ts'
 import { rulingsOnAnything } from '../consent/inherited.ts'
 import { isBoundBy, isSharing, isSignedByPatient } from '../consent/limits.ts'

@@ -8,17 +8,17 @@
  * A link never opens an entry that its own labels close. Whatever cannot be judged stays closed.
  */
 import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
-import { newestOf, type Chart, type ChartEntry } from '../../primitives/calls/chart-log.ts'
-import { marksOf } from '../../primitives/calls/link-tags.ts'
+import { newestOf, type Chart, type ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import { marksOf } from '../../primitives/calls/charts/link-tags.ts'
 import {
   citersOf,
   costOfLabels,
   linkedFold,
   madeFrom,
   metered,
-} from '../../primitives/calls/record-links.ts'
-import type { Linked, LinkedChart } from '../../primitives/calls/record-links.ts'
-import { memoize } from '../../primitives/memoize.ts'
+} from '../../primitives/calls/charts/record-links.ts'
+import type { Linked, LinkedChart } from '../../primitives/calls/charts/record-links.ts'
+import { memoize } from '../../primitives/collections/memoize.ts'
 import { NAMES_PROTOCOL } from '../../primitives/protocol.ts'
 import { versionLimits } from '../charts/tables.ts'
 import { backlogBytes } from '../charts/volumes/advance.ts'

@@ -1,8 +1,8 @@
 /** Finds a single record in either format, and applies withdrawals and erasures to format 1. */
-import { flagsOf, historyOf } from '../../primitives/calls/chart-log.ts'
-import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
-import type { Labelled } from '../../primitives/calls/condition-bits.ts'
-import { firstHalf, isIdInChart, isInternal } from '../../primitives/calls/pack-labels.ts'
+import { flagsOf, historyOf } from '../../primitives/calls/charts/chart-log.ts'
+import type { ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import type { Labelled } from '../../primitives/calls/directives/condition-bits.ts'
+import { firstHalf, isIdInChart, isInternal } from '../../primitives/calls/charts/pack-labels.ts'
 import { VOLUMES_PROTOCOL } from '../../primitives/protocol.ts'
 import { foldRecords } from '../charts/fold-records.ts'
 import { heads, marks } from '../charts/tables.ts'

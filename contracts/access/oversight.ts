@@ -1,7 +1,7 @@
 /** Lets the trail show that a privacy officer has read it. Such a permit opens no entry. */
 import { equalBytes } from '../../primitives/bytes.ts'
 import { ROLES } from '../../primitives/calls/attributes.ts'
-import { localPurposeId } from '../../primitives/calls/directives.ts'
+import { localPurposeId } from '../../primitives/calls/directives/directives.ts'
 import { isCustodyPurpose, OVERSIGHT } from '../../primitives/calls/oversight.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
 import { AUTHORITY_PROTOCOL, FAMILY_PROTOCOL } from '../../primitives/protocol.ts'

@@ -1,6 +1,6 @@
 /** Decides a request for one record under protocol 2. */
-import type { Capacity } from '../../primitives/calls/chart-requests.ts'
-import { isIdInChart } from '../../primitives/calls/pack-labels.ts'
+import type { Capacity } from '../../primitives/calls/charts/chart-requests.ts'
+import { isIdInChart } from '../../primitives/calls/charts/pack-labels.ts'
 import { capacityShown, decideUse, isAuthority } from './authority.ts'
 import type { Authority, ChartUse } from './authority.ts'
 import { capacityOf } from './capacities.ts'

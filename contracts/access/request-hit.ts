@@ -1,6 +1,6 @@
 /** Discloses one account's hits of a search, as a chart request that the patient sees. */
 import { accessCalls } from '../../primitives/calls/access.ts'
-import { WHOLE_CHART } from '../../primitives/calls/chart-requests.ts'
+import { WHOLE_CHART } from '../../primitives/calls/charts/chart-requests.ts'
 import { foundEvent } from '../../primitives/calls/search.ts'
 import { VOLUMES_PROTOCOL } from '../../primitives/protocol.ts'
 import { call, pass, refuserOf, sourcesOf } from '../runtime/contract.ts'

@@ -1,7 +1,7 @@
 /** Gives a format 1 section the form of a packed entry's labels, so that one matcher serves both. */
-import type { Labelled } from '../../primitives/calls/condition-bits.ts'
-import { encodeFlags, UNKNOWN_FLAGS } from '../../primitives/calls/pack-labels.ts'
-import type { LabelKind } from '../../primitives/calls/pack-labels.ts'
+import type { Labelled } from '../../primitives/calls/directives/condition-bits.ts'
+import { encodeFlags, UNKNOWN_FLAGS } from '../../primitives/calls/charts/pack-labels.ts'
+import type { LabelKind } from '../../primitives/calls/charts/pack-labels.ts'
 import type { Section } from '../../primitives/calls/records.ts'
 
 function labelled(flags: number, kinds: LabelKind[], tags: Uint8Array[]): Labelled {

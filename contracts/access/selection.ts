@@ -1,8 +1,8 @@
 /** Finds the entries that a request selects, without folding a large chart. From protocol 3 on. */
 import { equalBytes } from '../../primitives/bytes.ts'
-import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
-import type { ChartRequest } from '../../primitives/calls/chart-requests.ts'
-import { VOLUME_LIMITS } from '../../primitives/calls/volumes.ts'
+import type { ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import type { ChartRequest } from '../../primitives/calls/charts/chart-requests.ts'
+import { VOLUME_LIMITS } from '../../primitives/calls/charts/volumes.ts'
 import { originsOf } from '../charts/placement.ts'
 import { readChart } from '../charts/read.ts'
 import { heads } from '../charts/tables.ts'

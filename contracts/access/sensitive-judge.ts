@@ -2,17 +2,20 @@
  * The restricted entries that break-glass opens without a permit: allergies at level R, and from
  * protocol 5 on, current items (docs/reference/spec/consent.md#allergies-and-current-items).
  */
-import { hasWithdrawnRestricted, isRestrictedAllergy } from '../../primitives/calls/allergy-mark.ts'
-import type { Labelled } from '../../primitives/calls/condition-bits.ts'
-import { CURRENT_MARK } from '../../primitives/calls/current-mark.ts'
-import { directiveMatcher } from '../../primitives/calls/directive-matcher.ts'
-import type { RuleUse, Ruling } from '../../primitives/calls/directive-matcher.ts'
-import type { DirectiveTerms } from '../../primitives/calls/directives.ts'
+import {
+  hasWithdrawnRestricted,
+  isRestrictedAllergy,
+} from '../../primitives/calls/charts/allergy-mark.ts'
+import type { Labelled } from '../../primitives/calls/directives/condition-bits.ts'
+import { CURRENT_MARK } from '../../primitives/calls/charts/current-mark.ts'
+import { directiveMatcher } from '../../primitives/calls/directives/directive-matcher.ts'
+import type { RuleUse, Ruling } from '../../primitives/calls/directives/directive-matcher.ts'
+import type { DirectiveTerms } from '../../primitives/calls/directives/directives.ts'
 import { isWithinConfidentiality, type Confidentiality } from '../../primitives/calls/labels.ts'
-import { tagsIn } from '../../primitives/calls/link-tags.ts'
-import { decodeFlags, encodeFlags } from '../../primitives/calls/pack-labels.ts'
-import { hasTag } from '../../primitives/calls/record-links.ts'
-import { memoize } from '../../primitives/memoize.ts'
+import { tagsIn } from '../../primitives/calls/charts/link-tags.ts'
+import { decodeFlags, encodeFlags } from '../../primitives/calls/charts/pack-labels.ts'
+import { hasTag } from '../../primitives/calls/charts/record-links.ts'
+import { memoize } from '../../primitives/collections/memoize.ts'
 import { CURRENT_PROTOCOL } from '../../primitives/protocol.ts'
 import { revokedTerms, type ListedDirective } from '../consent/directives.ts'
 import { rulingsOnAnything } from '../consent/inherited.ts'

@@ -1,5 +1,5 @@
 /** What a decision needs when a node or a custodian makes it outside a block. */
-import { NO_END } from '../../primitives/calls/directives.ts'
+import { NO_END } from '../../primitives/calls/directives/directives.ts'
 import { readParameters } from '../membership/members.ts'
 import { protocolAt } from '../membership/protocol.ts'
 import type { Reader } from '../runtime/table.ts'

@@ -2,7 +2,7 @@
 import type { Cause, Finding } from '../../primitives/calls/explanations.ts'
 import type { ChainParameters } from '../../primitives/genesis.ts'
 import type { Reader } from '../runtime/table.ts'
-import type { Labelled } from '../../primitives/calls/condition-bits.ts'
+import type { Labelled } from '../../primitives/calls/directives/condition-bits.ts'
 
 export interface ConsentJudge {
   /** A refusal of everything, or else the first ground that could open something. */

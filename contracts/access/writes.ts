@@ -1,7 +1,7 @@
 /** Applies a patient's consents to what is stored about the patient, under protocol 2. */
-import { directiveMatcher } from '../../primitives/calls/directive-matcher.ts'
-import type { Labelled } from '../../primitives/calls/condition-bits.ts'
-import { conditionsOf } from '../../primitives/calls/directives.ts'
+import { directiveMatcher } from '../../primitives/calls/directives/directive-matcher.ts'
+import type { Labelled } from '../../primitives/calls/directives/condition-bits.ts'
+import { conditionsOf } from '../../primitives/calls/directives/directives.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
 import { actorFacts, liveDirectives } from '../consent/directives.ts'
 import { inheritedOnCollection } from '../consent/inherited.ts'

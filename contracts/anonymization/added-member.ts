@@ -1,5 +1,5 @@
 // Adds a member to a stored map without changing the bytes of the maps that lack it.
-import { MISS } from '../../primitives/codec-read.ts'
+import { MISS } from '../../primitives/codec/codec-read.ts'
 import { struct } from '../../primitives/codec.ts'
 import type { Infer, Schema } from '../../primitives/codec.ts'
 

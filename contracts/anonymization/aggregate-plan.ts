@@ -3,7 +3,7 @@ import { QUERY_LIMITS, queryFault } from '../../primitives/calls/aggregate-query
 import type { AggregateQuery, QueryAxis } from '../../primitives/calls/aggregate-query.ts'
 import type { AttributeDefinition, DatasetDefinition } from './kernel/index.ts'
 import { refuse } from './kernel/refuse.ts'
-import { divideBig, quotient } from './kernel/whole.ts'
+import { divideBig, quotient } from './kernel/arithmetic/whole.ts'
 
 /** Which position of an axis a row's cell has; undefined: none. */
 interface Axis { readonly column: string; readonly labels: readonly string[]; readonly placeOf: (cell: string) => number | undefined }

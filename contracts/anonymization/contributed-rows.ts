@@ -1,6 +1,6 @@
 import { MISSING_DEFAULT } from './kernel/index.ts'
 import type { DatasetDefinition } from './kernel/index.ts'
-import { maybePlaces } from './kernel/numbers.ts'
+import { maybePlaces } from './kernel/arithmetic/numbers.ts'
 import { refuse } from './kernel/refuse.ts'
 
 /**

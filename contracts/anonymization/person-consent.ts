@@ -1,7 +1,7 @@
 import { equalBytes } from '../../primitives/bytes.ts'
 import type { SelectedPerson } from '../../primitives/calls/anonymization.ts'
 import type { ConsentTerms } from '../../primitives/calls/consent.ts'
-import { NO_END } from '../../primitives/calls/directives.ts'
+import { NO_END } from '../../primitives/calls/directives/directives.ts'
 import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
 import { AUTHORITY_PROTOCOL, STOPPING_PROTOCOL } from '../../primitives/protocol.ts'

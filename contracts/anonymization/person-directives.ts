@@ -1,11 +1,16 @@
 /** What a person's directives say about exporting their row of a table (docs/reference/spec/consent.md). */
 import { equalBytes } from '../../primitives/bytes.ts'
-import { directiveMatcher } from '../../primitives/calls/directive-matcher.ts'
-import { conditionsOf } from '../../primitives/calls/directives.ts'
-import type { Actor, Directive, DirectiveTerms, Rule } from '../../primitives/calls/directives.ts'
+import { directiveMatcher } from '../../primitives/calls/directives/directive-matcher.ts'
+import { conditionsOf } from '../../primitives/calls/directives/directives.ts'
+import type {
+  Actor,
+  Directive,
+  DirectiveTerms,
+  Rule,
+} from '../../primitives/calls/directives/directives.ts'
 import { CONFIDENTIALITIES } from '../../primitives/calls/labels.ts'
 import type { Confidentiality } from '../../primitives/calls/labels.ts'
-import { encodeFlags } from '../../primitives/calls/pack-labels.ts'
+import { encodeFlags } from '../../primitives/calls/charts/pack-labels.ts'
 import { purposeCovers } from '../../primitives/calls/purposes.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
 import { STOPPING_PROTOCOL } from '../../primitives/protocol.ts'

@@ -3,9 +3,9 @@
  * readers can check the shares that other holders hand over later. They count for nothing else.
  */
 import { equalBytes } from '../../primitives/bytes.ts'
-import { signersOf } from '../../primitives/calls/charts.ts'
-import type { SignedDealing } from '../../primitives/calls/charts.ts'
-import type { DealingTarget } from '../../primitives/dealing-target.ts'
+import { signersOf } from '../../primitives/calls/charts/charts.ts'
+import type { SignedDealing } from '../../primitives/calls/charts/charts.ts'
+import type { DealingTarget } from '../../primitives/custody/dealing-target.ts'
 import { validTargets } from '../membership/plan.ts'
 import { call } from '../runtime/contract.ts'
 import type { Call } from '../runtime/contract.ts'

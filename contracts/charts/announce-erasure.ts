@@ -3,9 +3,9 @@
  * other closes the records and is announced; `settle-erasure.ts` ends its wait.
  */
 import { equalBytes } from '../../primitives/bytes.ts'
-import { announcingChanges } from '../../primitives/calls/announcements.ts'
-import { isBackupCopy, isInternalOf } from '../../primitives/calls/chart-log.ts'
-import { CHART_LIMITS, chartsCalls, chartsEvents } from '../../primitives/calls/charts.ts'
+import { announcingChanges } from '../../primitives/calls/charts/announcements.ts'
+import { isBackupCopy, isInternalOf } from '../../primitives/calls/charts/chart-log.ts'
+import { CHART_LIMITS, chartsCalls, chartsEvents } from '../../primitives/calls/charts/charts.ts'
 import type { AnnouncedRow } from '../../primitives/calls/erasures.ts'
 import { BLOCK_DAY_MS } from '../../primitives/time.ts'
 import { accounts } from '../identity/accounts.ts'

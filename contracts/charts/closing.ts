@@ -1,9 +1,9 @@
 /** What the calls that close records check under protocol 3. */
 import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
-import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
-import { CHART_LIMITS, chartsCalls } from '../../primitives/calls/charts.ts'
-import { areLabelsValid, isInternal } from '../../primitives/calls/pack-labels.ts'
-import type { PackLabels } from '../../primitives/calls/pack-labels.ts'
+import type { ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import { CHART_LIMITS, chartsCalls } from '../../primitives/calls/charts/charts.ts'
+import { areLabelsValid, isInternal } from '../../primitives/calls/charts/pack-labels.ts'
+import type { PackLabels } from '../../primitives/calls/charts/pack-labels.ts'
 import { records } from '../records/tables.ts'
 import { call, pass } from '../runtime/contract.ts'
 import type { CheckContext } from '../runtime/contract.ts'

@@ -1,5 +1,5 @@
 /** The state of compaction. No row is ever deleted, so old decisions still lead to the log. */
-import { compactionRow, originsRow, SMALL_PACK } from '../../primitives/calls/compactions.ts'
+import { compactionRow, originsRow, SMALL_PACK } from '../../primitives/calls/charts/compactions.ts'
 import { array, fixedBytes, struct, u32 } from '../../primitives/codec.ts'
 import { defineTable, idPart, u32Part } from '../runtime/table.ts'
 

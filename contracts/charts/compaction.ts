@@ -4,15 +4,15 @@
  * old packs stay for the delay of an erasure, and until then the move can be undone.
  */
 import { equalBytes } from '../../primitives/bytes.ts'
-import type { PackChange } from '../../primitives/calls/chart-log.ts'
+import type { PackChange } from '../../primitives/calls/charts/chart-log.ts'
 import {
   chartsCalls,
   chartsEvents,
   dealingHash,
   PACK_RECEIPT_VERSION,
-} from '../../primitives/calls/charts.ts'
-import type { CompactionRow } from '../../primitives/calls/compactions.ts'
-import { ascendBelow, isIdInChart, PACK_LIMITS } from '../../primitives/calls/pack-labels.ts'
+} from '../../primitives/calls/charts/charts.ts'
+import type { CompactionRow } from '../../primitives/calls/charts/compactions.ts'
+import { ascendBelow, isIdInChart, PACK_LIMITS } from '../../primitives/calls/charts/pack-labels.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import { overseesAll } from '../guardians/oversight.ts'
 import { accounts } from '../identity/accounts.ts'

@@ -1,5 +1,9 @@
 /** Records which nodes and custodians have carried out an erasure. */
-import { chartsCalls, chartsEvents, erasureReceiptBytes } from '../../primitives/calls/charts.ts'
+import {
+  chartsCalls,
+  chartsEvents,
+  erasureReceiptBytes,
+} from '../../primitives/calls/charts/charts.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import type { SignatureItem } from '../../primitives/signature.ts'
 import { nodes } from '../membership/tables.ts'

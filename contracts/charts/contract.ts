@@ -1,5 +1,5 @@
 /** The `charts` contract: packs of records, who holds their keys, and what was withdrawn or erased. */
-import { chartsCalls, chartsEvents } from '../../primitives/calls/charts.ts'
+import { chartsCalls, chartsEvents } from '../../primitives/calls/charts/charts.ts'
 import { FAMILY_PROTOCOL } from '../../primitives/protocol.ts'
 import { accounts } from '../identity/accounts.ts'
 import { isPrivacyOfficerOf } from '../identity/officers.ts'

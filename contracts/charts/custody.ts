@@ -4,7 +4,7 @@ import {
   chartsEvents,
   keyRecoveryBytes,
   successionBytes,
-} from '../../primitives/calls/charts.ts'
+} from '../../primitives/calls/charts/charts.ts'
 import { certificateQuorum } from '../../primitives/member-set.ts'
 import type { SignatureItem } from '../../primitives/signature.ts'
 import { BLOCK_DAY_MS } from '../../primitives/time.ts'

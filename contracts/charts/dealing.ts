@@ -1,7 +1,11 @@
 /** Checks and records who holds the shares of a pack's keys. */
 import { bytesToText } from '../../primitives/bytes.ts'
-import { chartsCalls, chartsEvents, shareReceiptBytes } from '../../primitives/calls/charts.ts'
-import type { Dealing, SignedDealing } from '../../primitives/calls/charts.ts'
+import {
+  chartsCalls,
+  chartsEvents,
+  shareReceiptBytes,
+} from '../../primitives/calls/charts/charts.ts'
+import type { Dealing, SignedDealing } from '../../primitives/calls/charts/charts.ts'
 import type { SignatureItem } from '../../primitives/signature.ts'
 import { validTargets } from '../membership/plan.ts'
 import { nodes } from '../membership/tables.ts'

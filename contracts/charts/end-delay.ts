@@ -1,6 +1,6 @@
 /** Ends the delay of a key recovery, once the members have voted for that with a replacement. */
 import { equalBytes } from '../../primitives/bytes.ts'
-import { chartsCalls, chartsEvents } from '../../primitives/calls/charts.ts'
+import { chartsCalls, chartsEvents } from '../../primitives/calls/charts/charts.ts'
 import { recoveryApproval } from '../../primitives/calls/recovery-approval.ts'
 import { certificateQuorum } from '../../primitives/member-set.ts'
 import { ballots, proposals, rosterTable } from '../membership/tables.ts'

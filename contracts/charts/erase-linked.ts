@@ -6,9 +6,9 @@
  * the work of a stolen operator key, so such an erasure is announced like any other.
  */
 import { equalBytes } from '../../primitives/bytes.ts'
-import { CHART_LIMITS, chartsCalls } from '../../primitives/calls/charts.ts'
-import { leftoverOf } from '../../primitives/calls/record-links.ts'
-import { memoize } from '../../primitives/memoize.ts'
+import { CHART_LIMITS, chartsCalls } from '../../primitives/calls/charts/charts.ts'
+import { leftoverOf } from '../../primitives/calls/charts/record-links.ts'
+import { memoize } from '../../primitives/collections/memoize.ts'
 import { mergeRowOf } from '../identity/merges/tables.ts'
 import { call, pass } from '../runtime/contract.ts'
 import { announce } from './announce-erasure.ts'

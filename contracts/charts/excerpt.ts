@@ -3,10 +3,10 @@
  * use them before it changes.
  */
 import { bytesToText } from '../../primitives/bytes.ts'
-import { undoneBy } from '../../primitives/calls/announcements.ts'
-import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
-import type { ChartRow } from '../../primitives/calls/chart-row.ts'
-import { firstHalf } from '../../primitives/calls/pack-labels.ts'
+import { undoneBy } from '../../primitives/calls/charts/announcements.ts'
+import type { Chart, ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import type { ChartRow } from '../../primitives/calls/charts/chart-row.ts'
+import { firstHalf } from '../../primitives/calls/charts/pack-labels.ts'
 import type { Reader } from '../runtime/table.ts'
 import { closedBy, labelsIn } from './volumes/backlog.ts'
 import { ChartIndex } from './volumes/chart-index.ts'

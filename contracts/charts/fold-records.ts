@@ -2,10 +2,10 @@
  * Reads some records of a chart under protocol 2, which meters the reading of the whole log.
  */
 import { bytesToText } from '../../primitives/bytes.ts'
-import { foldChart } from '../../primitives/calls/chart-log.ts'
-import type { Chart } from '../../primitives/calls/chart-log.ts'
-import type { ChartRow } from '../../primitives/calls/chart-row.ts'
-import type { PackLabels } from '../../primitives/calls/pack-labels.ts'
+import { foldChart } from '../../primitives/calls/charts/chart-log.ts'
+import type { Chart } from '../../primitives/calls/charts/chart-log.ts'
+import type { ChartRow } from '../../primitives/calls/charts/chart-row.ts'
+import type { PackLabels } from '../../primitives/calls/charts/pack-labels.ts'
 import type { Reader } from '../runtime/table.ts'
 import { readRows } from './read.ts'
 import { heads } from './tables.ts'

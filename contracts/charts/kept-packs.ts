@@ -1,7 +1,7 @@
 /** Says which keys and blobs of a chart must still be kept, at a cost that does not grow with the chart. */
 import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
-import type { ChartEntry, PackChange } from '../../primitives/calls/chart-log.ts'
-import { isInternal } from '../../primitives/calls/pack-labels.ts'
+import type { ChartEntry, PackChange } from '../../primitives/calls/charts/chart-log.ts'
+import { isInternal } from '../../primitives/calls/charts/pack-labels.ts'
 import type { Reader } from '../runtime/table.ts'
 import { origins } from './compaction-tables.ts'
 import { readEntries } from './excerpt.ts'

@@ -2,8 +2,8 @@
  * Ties the earlier versions of records to the records that they name (ADR 0145). It destroys
  * nothing and leaves no tombstone, and a later call can lift a limit.
  */
-import { chartsCalls } from '../../primitives/calls/charts.ts'
-import { firstHalf } from '../../primitives/calls/pack-labels.ts'
+import { chartsCalls } from '../../primitives/calls/charts/charts.ts'
+import { firstHalf } from '../../primitives/calls/charts/pack-labels.ts'
 import { NAMES_PROTOCOL } from '../../primitives/protocol.ts'
 import { call, pass, sourcesOf, type CheckContext } from '../runtime/contract.ts'
 import { findNamed, openChart } from './closing.ts'

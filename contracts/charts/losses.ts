@@ -5,8 +5,8 @@
  * clean-up reads it, so a pack that still opens is served as before. A claim of lost keys also joins
  * the member's list of dealings. A custodian that has the keys then deals again, which voids it.
  */
-import { chartsCalls, chartsEvents, dealingHash } from '../../primitives/calls/charts.ts'
-import { PACK_LIMITS } from '../../primitives/calls/pack-labels.ts'
+import { chartsCalls, chartsEvents, dealingHash } from '../../primitives/calls/charts/charts.ts'
+import { PACK_LIMITS } from '../../primitives/calls/charts/pack-labels.ts'
 import { array, fixedBytes, optional, struct, u32 } from '../../primitives/codec.ts'
 import { call, pass } from '../runtime/contract.ts'
 import { idPart, u32Part, type Reader } from '../runtime/table.ts'

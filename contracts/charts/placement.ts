@@ -1,9 +1,9 @@
 /** Where the ciphertext and the key shares of a logged entry are. */
 import { bytesToText } from '../../primitives/bytes.ts'
-import type { ChartEntry, PackChange } from '../../primitives/calls/chart-log.ts'
-import { originsBySlot, SMALL_PACK } from '../../primitives/calls/compactions.ts'
-import type { CompactionRow } from '../../primitives/calls/compactions.ts'
-import { isInternal } from '../../primitives/calls/pack-labels.ts'
+import type { ChartEntry, PackChange } from '../../primitives/calls/charts/chart-log.ts'
+import { originsBySlot, SMALL_PACK } from '../../primitives/calls/charts/compactions.ts'
+import type { CompactionRow } from '../../primitives/calls/charts/compactions.ts'
+import { isInternal } from '../../primitives/calls/charts/pack-labels.ts'
 import type { Reader } from '../runtime/table.ts'
 import { compactions, moves, origins } from './compaction-tables.ts'
 import { packs } from './tables.ts'

@@ -1,7 +1,7 @@
 /** Reads charts from the state. */
-import { foldChart } from '../../primitives/calls/chart-log.ts'
-import type { Chart } from '../../primitives/calls/chart-log.ts'
-import type { ChartRow } from '../../primitives/calls/chart-row.ts'
+import { foldChart } from '../../primitives/calls/charts/chart-log.ts'
+import type { Chart } from '../../primitives/calls/charts/chart-log.ts'
+import type { ChartRow } from '../../primitives/calls/charts/chart-row.ts'
 import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
 import { accounts } from '../identity/accounts.ts'
 import type { Account } from '../identity/accounts.ts'

@@ -3,8 +3,8 @@
  * operator key alone can replace a dealing with one that opens nothing. The ledger therefore lists
  * each member's dealings, and its custodian deals again over any that it did not make.
  */
-import { dealingHash } from '../../primitives/calls/charts.ts'
-import type { chartsCalls } from '../../primitives/calls/charts.ts'
+import { dealingHash } from '../../primitives/calls/charts/charts.ts'
+import type { chartsCalls } from '../../primitives/calls/charts/charts.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import { call } from '../runtime/contract.ts'
 import type { Call } from '../runtime/contract.ts'

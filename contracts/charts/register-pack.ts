@@ -5,8 +5,8 @@ import {
   chartsCalls,
   chartsEvents,
   PACK_RECEIPT_VERSION,
-} from '../../primitives/calls/charts.ts'
-import type { RegisterPackArgs } from '../../primitives/calls/charts.ts'
+} from '../../primitives/calls/charts/charts.ts'
+import type { RegisterPackArgs } from '../../primitives/calls/charts/charts.ts'
 import {
   areLabelsValid,
   ascendBelow,
@@ -14,7 +14,7 @@ import {
   isIdInChart,
   isInternal,
   PACK_LIMITS,
-} from '../../primitives/calls/pack-labels.ts'
+} from '../../primitives/calls/charts/pack-labels.ts'
 import { collectionRefusal } from '../access/writes.ts'
 import { receiptFault, receiptProofs } from '../records/receipts.ts'
 import type { Stored } from '../records/receipts.ts'

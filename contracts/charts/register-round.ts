@@ -6,11 +6,11 @@
  * are masked, and the cost shown is constant.
  */
 import { equalBytes } from '../../primitives/bytes.ts'
-import { chartsCalls, chartsEvents, signersOf } from '../../primitives/calls/charts.ts'
-import type { RegisterPackArgs } from '../../primitives/calls/charts.ts'
-import { newcomerId, type Newcomer } from '../../primitives/calls/newcomers.ts'
-import { hideResults, isRoundWellFormed, packsOf } from '../../primitives/calls/rounds.ts'
-import { roundReceiptBytes, type RoundArgs } from '../../primitives/calls/rounds.ts'
+import { chartsCalls, chartsEvents, signersOf } from '../../primitives/calls/charts/charts.ts'
+import type { RegisterPackArgs } from '../../primitives/calls/charts/charts.ts'
+import { newcomerId, type Newcomer } from '../../primitives/calls/charts/newcomers.ts'
+import { hideResults, isRoundWellFormed, packsOf } from '../../primitives/calls/charts/rounds.ts'
+import { roundReceiptBytes, type RoundArgs } from '../../primitives/calls/charts/rounds.ts'
 import type { SignatureItem } from '../../primitives/signature.ts'
 import { accounts } from '../identity/accounts.ts'
 import { unclaimedAccount } from '../identity/unclaimed.ts'

@@ -1,8 +1,8 @@
 /** Undoes withdrawals, with the governance key. What is erased, or waits for that, stays closed. */
 import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
-import { announcedBy, undoingChange } from '../../primitives/calls/announcements.ts'
-import { chartsCalls, reopeningBytes } from '../../primitives/calls/charts.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { announcedBy, undoingChange } from '../../primitives/calls/charts/announcements.ts'
+import { chartsCalls, reopeningBytes } from '../../primitives/calls/charts/charts.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { records } from '../records/tables.ts'
 import { call, pass } from '../runtime/contract.ts'
 import type { ApplyContext, CheckContext } from '../runtime/contract.ts'

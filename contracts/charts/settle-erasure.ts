@@ -1,6 +1,10 @@
 /** Ends the wait of an announced erasure: after its delay, or by the governance key. */
-import { undoingChange } from '../../primitives/calls/announcements.ts'
-import { chartsCalls, chartsEvents, erasureDecisionBytes } from '../../primitives/calls/charts.ts'
+import { undoingChange } from '../../primitives/calls/charts/announcements.ts'
+import {
+  chartsCalls,
+  chartsEvents,
+  erasureDecisionBytes,
+} from '../../primitives/calls/charts/charts.ts'
 import type { AnnouncedRow } from '../../primitives/calls/erasures.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { records } from '../records/tables.ts'

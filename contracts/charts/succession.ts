@@ -2,7 +2,7 @@
  * Succession under protocol 5. The successor's governance key names a recovery key. That key opens
  * the departed member's charts without a delay, and no others, until the successor ends the succession.
  */
-import { chartsCalls, chartsEvents } from '../../primitives/calls/charts.ts'
+import { chartsCalls, chartsEvents } from '../../primitives/calls/charts/charts.ts'
 import { successionKeyBytes } from '../../primitives/calls/planned-change.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import { planTable } from '../membership/plan-tables.ts'

@@ -1,15 +1,15 @@
 /** The state of the `charts` contract. */
-import { chartHead } from '../../primitives/calls/chart-log.ts'
-import { chartRow } from '../../primitives/calls/chart-row.ts'
+import { chartHead } from '../../primitives/calls/charts/chart-log.ts'
+import { chartRow } from '../../primitives/calls/charts/chart-row.ts'
 import {
   CHART_LIMITS,
   dealing,
   packFile,
   versionLimitFields,
-} from '../../primitives/calls/charts.ts'
+} from '../../primitives/calls/charts/charts.ts'
 import { announcedRow, erasureRow, queueRow } from '../../primitives/calls/erasures.ts'
 import type { QueueRow } from '../../primitives/calls/erasures.ts'
-import { PACK_LIMITS } from '../../primitives/calls/pack-labels.ts'
+import { PACK_LIMITS } from '../../primitives/calls/charts/pack-labels.ts'
 import { RECORD_LIMITS } from '../../primitives/calls/records.ts'
 import {
   array,

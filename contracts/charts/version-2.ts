@@ -1,8 +1,8 @@
 /** Version 2 of `charts`: erasures that wait, no duplicate ids, and an index for large charts. */
-import { chartsEvents } from '../../primitives/calls/charts.ts'
-import type { chartsCalls, RegisterPackArgs } from '../../primitives/calls/charts.ts'
+import { chartsEvents } from '../../primitives/calls/charts/charts.ts'
+import type { chartsCalls, RegisterPackArgs } from '../../primitives/calls/charts/charts.ts'
 import { actingRepresentatives } from '../../primitives/calls/guardians.ts'
-import { idInChart } from '../../primitives/calls/pack-labels.ts'
+import { idInChart } from '../../primitives/calls/charts/pack-labels.ts'
 import { decode } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import { institutionOf, noticeRows } from '../guardians/notices.ts'

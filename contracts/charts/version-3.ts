@@ -1,6 +1,6 @@
 /** Version 3 of `charts`: holders that were away, accepted losses, links, and rounds. */
-import { CITATIONS_PER_ROW_MAX } from '../../primitives/calls/link-tags.ts'
-import type { PackLabels } from '../../primitives/calls/pack-labels.ts'
+import { CITATIONS_PER_ROW_MAX } from '../../primitives/calls/charts/link-tags.ts'
+import type { PackLabels } from '../../primitives/calls/charts/pack-labels.ts'
 import { defineContract, type Call } from '../runtime/contract.ts'
 import { withAbsentHolders } from './absent-holders.ts'
 import { CHARTS_V3_CODES, refuse } from './codes.ts'

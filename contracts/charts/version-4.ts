@@ -1,8 +1,8 @@
 /** Version 4 of `charts`: dealings for a planned change of members, and succession without a delay. */
-import { hasHeldMessage } from '../../primitives/calls/chart-log.ts'
-import type { chartsCalls } from '../../primitives/calls/charts.ts'
+import { hasHeldMessage } from '../../primitives/calls/charts/chart-log.ts'
+import type { chartsCalls } from '../../primitives/calls/charts/charts.ts'
 import type { Infer } from '../../primitives/codec.ts'
-import { reachesTarget } from '../../primitives/dealing-target.ts'
+import { reachesTarget } from '../../primitives/custody/dealing-target.ts'
 import { planTable } from '../membership/plan-tables.ts'
 import { readDealingTarget } from '../membership/plan.ts'
 import { call, defineContract, type Call } from '../runtime/contract.ts'

@@ -4,7 +4,7 @@ import { COIN_LIMITS, coinAccountId, coinCalls } from '../../primitives/calls/co
 import { paymentId, POOL } from '../../primitives/calls/coin.ts'
 import type { SettingsOf } from '../../primitives/calls/features.ts'
 import { keyIdToPublicKey } from '../../primitives/signature.ts'
-import { divideBig } from '../anonymization/kernel/whole.ts'
+import { divideBig } from '../anonymization/kernel/arithmetic/whole.ts'
 import { settingsOf } from '../features/tables.ts'
 import { accounts } from '../identity/accounts.ts'
 import { call, pass } from '../runtime/contract.ts'

@@ -1,6 +1,6 @@
 /** Months in UTC, written as 202603, from block time and with whole numbers only. */
 import { DAY_MS } from '../../primitives/time.ts'
-import { quotient } from '../anonymization/kernel/whole.ts'
+import { quotient } from '../anonymization/kernel/arithmetic/whole.ts'
 
 /** Counts years from March, in eras of 400 years, so that a leap day comes last. */
 export function monthAt(timeMs: bigint): number {

@@ -1,6 +1,9 @@
 /** The room that carried refusals may take in a patient's list of directives. Part of consensus. */
 import { equalBytes } from '../../primitives/bytes.ts'
-import { directiveTerms, type DirectiveTerms } from '../../primitives/calls/directives.ts'
+import {
+  directiveTerms,
+  type DirectiveTerms,
+} from '../../primitives/calls/directives/directives.ts'
 import { encode } from '../../primitives/codec.ts'
 import { OPT_OUT } from './carry-opt-out.ts'
 import { fitsLimits } from './version-2.ts'

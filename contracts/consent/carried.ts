@@ -1,5 +1,5 @@
 /** The tables of refusals that follow a patient to a new account. They are empty before protocol 5. */
-import { carriedAs } from '../../primitives/calls/directives.ts'
+import { carriedAs } from '../../primitives/calls/directives/directives.ts'
 import { fixedBytes, type Infer } from '../../primitives/codec.ts'
 import { defineTable, idPart, type Reader } from '../runtime/table.ts'
 import type { ListedDirective } from './directives.ts'

@@ -6,7 +6,11 @@
  * patient's own, so she can revoke it once she has claimed the account, and no representative can.
  */
 import { consentCalls, consentEvents } from '../../primitives/calls/consent.ts'
-import { directiveTerms, NO_END, type DirectiveTerms } from '../../primitives/calls/directives.ts'
+import {
+  directiveTerms,
+  NO_END,
+  type DirectiveTerms,
+} from '../../primitives/calls/directives/directives.ts'
 import { encode } from '../../primitives/codec.ts'
 import { accounts } from '../identity/accounts.ts'
 import { call, pass, refuserOf } from '../runtime/contract.ts'

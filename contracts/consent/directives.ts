@@ -1,8 +1,8 @@
 /** The tables of directives, and how a decision reads them. */
 import { equalBytes } from '../../primitives/bytes.ts'
-import { DIRECTIVE_LIMITS, directiveRow } from '../../primitives/calls/directives.ts'
-import type { Directive, DirectiveTerms } from '../../primitives/calls/directives.ts'
-import type { RuleUse } from '../../primitives/calls/directive-matcher.ts'
+import { DIRECTIVE_LIMITS, directiveRow } from '../../primitives/calls/directives/directives.ts'
+import type { Directive, DirectiveTerms } from '../../primitives/calls/directives/directives.ts'
+import type { RuleUse } from '../../primitives/calls/directives/directive-matcher.ts'
 import { array, fixedBytes, struct, u32 } from '../../primitives/codec.ts'
 import { STOPPING_PROTOCOL } from '../../primitives/protocol.ts'
 import { accounts, certifiedValue } from '../identity/accounts.ts'

@@ -6,8 +6,8 @@
  * the sharing's last day. They are no refusal, though: a later consent passes them.
  */
 import { equalBytes } from '../../primitives/bytes.ts'
-import { isRefusal } from '../../primitives/calls/directives.ts'
-import type { Directive, DirectiveTerms } from '../../primitives/calls/directives.ts'
+import { isRefusal } from '../../primitives/calls/directives/directives.ts'
+import type { Directive, DirectiveTerms } from '../../primitives/calls/directives/directives.ts'
 
 /** A version of a directive, or of a grant, which only the patient can sign. */
 type Signed = Directive | { readonly sinceHeight: bigint }

@@ -1,7 +1,7 @@
 /** What a patient's rules can ask about a requester, who may have several accounts. */
 import { bytesToText } from '../../primitives/bytes.ts'
-import type { OtherAccount, RuleUse } from '../../primitives/calls/directive-matcher.ts'
-import type { Directive } from '../../primitives/calls/directives.ts'
+import type { OtherAccount, RuleUse } from '../../primitives/calls/directives/directive-matcher.ts'
+import type { Directive } from '../../primitives/calls/directives/directives.ts'
 import { lacksSignIn, lendersTo, personRowOf } from '../identity/persons.ts'
 import type { PersonSources } from '../identity/persons.ts'
 import { actorFacts } from './directives.ts'

@@ -5,8 +5,8 @@ import {
   areRulesValid,
   DIRECTIVE_LIMITS,
   directiveTerms,
-} from '../../primitives/calls/directives.ts'
-import type { Directive, DirectiveTerms } from '../../primitives/calls/directives.ts'
+} from '../../primitives/calls/directives/directives.ts'
+import type { Directive, DirectiveTerms } from '../../primitives/calls/directives/directives.ts'
 import { decode, encode } from '../../primitives/codec.ts'
 import type { Infer, Schema } from '../../primitives/codec.ts'
 import { noticeRows } from '../guardians/notices.ts'

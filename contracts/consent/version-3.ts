@@ -1,6 +1,6 @@
 /** Version 3 of `consent`: limits on what a representative writes. */
 import { equalBytes } from '../../primitives/bytes.ts'
-import type { Directive } from '../../primitives/calls/directives.ts'
+import type { Directive } from '../../primitives/calls/directives/directives.ts'
 import { refusalsOf } from '../guardians/oversight.ts'
 import { isSuspended, representationOf } from '../guardians/read.ts'
 import { defineContract, refuserOf, sourcesOf } from '../runtime/contract.ts'

@@ -1,8 +1,8 @@
 /** Version 4 of `consent`: every sharing can be stopped, and stopping opens nothing (limits.ts). */
 import { equalBytes } from '../../primitives/bytes.ts'
 import { consentCalls, consentEvents } from '../../primitives/calls/consent.ts'
-import { actor } from '../../primitives/calls/directives.ts'
-import type { Directive, DirectiveTerms } from '../../primitives/calls/directives.ts'
+import { actor } from '../../primitives/calls/directives/directives.ts'
+import type { Directive, DirectiveTerms } from '../../primitives/calls/directives/directives.ts'
 import { encode } from '../../primitives/codec.ts'
 import { holdsScarcePlace } from '../access/authors.ts'
 import { refusalsOf } from '../guardians/oversight.ts'

@@ -7,7 +7,7 @@
  */
 import { equalBytes } from '../../primitives/bytes.ts'
 import { consentCalls, consentEvents } from '../../primitives/calls/consent.ts'
-import { areRulesValid, isRefusal } from '../../primitives/calls/directives.ts'
+import { areRulesValid, isRefusal } from '../../primitives/calls/directives/directives.ts'
 import { custodianMember } from '../charts/read.ts'
 import { accounts } from '../identity/accounts.ts'
 import { call, defineContract, pass, refuserOf } from '../runtime/contract.ts'

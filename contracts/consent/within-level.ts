@@ -2,7 +2,7 @@
  * Keeps a representative from lifting a refusal that was written under a higher level than theirs.
  * Other consents and break-glass would then open records that they may not share.
  */
-import { isRefusal } from '../../primitives/calls/directives.ts'
+import { isRefusal } from '../../primitives/calls/directives/directives.ts'
 import { appointmentOf, wasWrittenAbove } from '../guardians/levels.ts'
 import { refuserOf, sourcesOf, type Call, type CheckContext } from '../runtime/contract.ts'
 import { CONSENT_V5_CODES } from './codes.ts'

@@ -1,6 +1,10 @@
 /** Which patients let break-glass open their current items at levels R and V (ADR 0153). */
-import { answerRow, type AnswerRow } from '../../primitives/calls/current-mark.ts'
-import { conditionsOf, isRefusal, type DirectiveTerms } from '../../primitives/calls/directives.ts'
+import { answerRow, type AnswerRow } from '../../primitives/calls/charts/current-mark.ts'
+import {
+  conditionsOf,
+  isRefusal,
+  type DirectiveTerms,
+} from '../../primitives/calls/directives/directives.ts'
 import { purposeCovers } from '../../primitives/calls/purposes.ts'
 import { CURRENT_PROTOCOL } from '../../primitives/protocol.ts'
 import { liveDirectives } from '../consent/directives.ts'

@@ -3,7 +3,7 @@
  * with a lower level can only take back a no, and a fall of the level takes back a yes.
  */
 import { equalBytes } from '../../primitives/bytes.ts'
-import { answerRow, type AnswerRow } from '../../primitives/calls/current-mark.ts'
+import { answerRow, type AnswerRow } from '../../primitives/calls/charts/current-mark.ts'
 import { struct, u64 } from '../../primitives/codec.ts'
 import { accountId } from '../../primitives/ids.ts'
 import type { ApplyContext } from '../runtime/contract.ts'

@@ -1,6 +1,6 @@
 /** Version 3 of `emergency`: a patient says whether break-glass may open her current items. */
 import { equalBytes } from '../../primitives/bytes.ts'
-import type { AnswerRow } from '../../primitives/calls/current-mark.ts'
+import type { AnswerRow } from '../../primitives/calls/charts/current-mark.ts'
 import { emergencyCalls } from '../../primitives/calls/emergency.ts'
 import type { CallArgs } from '../../primitives/calls/index.ts'
 import { isCustodianOf } from '../charts/read.ts'

@@ -1,7 +1,7 @@
 /** The highest level of an appointment, and of the consents that its holder wrote. */
 import { equalBytes } from '../../primitives/bytes.ts'
 import { UNLIMITED, type Appointment } from '../../primitives/calls/appointments.ts'
-import type { Directive } from '../../primitives/calls/directives.ts'
+import type { Directive } from '../../primitives/calls/directives/directives.ts'
 import type { AppointmentLevel } from '../../primitives/calls/guardians.ts'
 import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
 import { FAMILY_PROTOCOL } from '../../primitives/protocol.ts'

@@ -5,7 +5,7 @@
  */
 import { equalBytes } from '../../primitives/bytes.ts'
 import type { Nomination } from '../../primitives/calls/appointments.ts'
-import { NO_END } from '../../primitives/calls/directives.ts'
+import { NO_END } from '../../primitives/calls/directives/directives.ts'
 import {
   guardiansCalls,
   guardiansEvents,
@@ -14,7 +14,7 @@ import {
 } from '../../primitives/calls/guardians.ts'
 import type { Representative } from '../../primitives/calls/guardians.ts'
 import { PERSON_KINDS } from '../../primitives/calls/persons.ts'
-import { isOpenPetition } from '../../primitives/family-rows.ts'
+import { isOpenPetition } from '../../primitives/rows/family-rows.ts'
 import { custodianMember } from '../charts/read.ts'
 import { accounts } from '../identity/accounts.ts'
 import { needsConfirmation } from '../identity/inviters.ts'

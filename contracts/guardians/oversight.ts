@@ -1,6 +1,6 @@
 /** Tells whom a patient's refusals name, and which representatives may therefore see everything. */
 import { equalBytes } from '../../primitives/bytes.ts'
-import type { Actor, Rule } from '../../primitives/calls/directives.ts'
+import type { Actor, Rule } from '../../primitives/calls/directives/directives.ts'
 import { actingRepresentatives } from '../../primitives/calls/guardians.ts'
 import {
   AUTHORITY_PROTOCOL,

@@ -1,6 +1,6 @@
 /** Petitions: delayed requests, which the patient can veto, for access to an account or its keys. */
 import { equalBytes } from '../../primitives/bytes.ts'
-import { NO_END } from '../../primitives/calls/directives.ts'
+import { NO_END } from '../../primitives/calls/directives/directives.ts'
 import {
   guardiansCalls,
   guardiansEvents,

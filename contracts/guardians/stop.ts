@@ -1,7 +1,7 @@
 /** Voids one request by officers: a guardian vetoes it, or the institution's staff give it up. */
 import { STOPPED_EPOCH } from '../../primitives/calls/appointments.ts'
 import { guardiansCalls, guardiansEvents, petitionState } from '../../primitives/calls/guardians.ts'
-import { isOpenPetition } from '../../primitives/family-rows.ts'
+import { isOpenPetition } from '../../primitives/rows/family-rows.ts'
 import { BLOCK_DAY_MS } from '../../primitives/time.ts'
 import { custodianMember, isCustodianOf } from '../charts/read.ts'
 import { accounts } from '../identity/accounts.ts'

@@ -1,7 +1,7 @@
 /** An auditor's account acts as one until its institution ends the privacy officer's role. */
 import { equalBytes } from '../../primitives/bytes.ts'
 import { ROLES } from '../../primitives/calls/attributes.ts'
-import { CHART_LIMITS } from '../../primitives/calls/charts.ts'
+import { CHART_LIMITS } from '../../primitives/calls/charts/charts.ts'
 import type { identityCalls } from '../../primitives/calls/identity.ts'
 import { u64 } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'

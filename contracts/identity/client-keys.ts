@@ -2,7 +2,7 @@
  * Records that a gateway's client has a new key. The gateway holds the account's own keys, and they
  * stay the same, so without this report no trail would show that someone else may act as the client.
  */
-import { encodeActivity } from '../../primitives/access-alerts.ts'
+import { encodeActivity } from '../../primitives/rows/access-alerts.ts'
 import { u32Bytes } from '../../primitives/bytes.ts'
 import { NEW_KEYS_MAX, newClientKeysRow } from '../../primitives/calls/client-keys.ts'
 import { identityCalls, identityEvents } from '../../primitives/calls/identity.ts'

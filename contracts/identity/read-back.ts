@@ -4,7 +4,7 @@
  * renew the membership, and can withdraw the approval.
  */
 import { equalBytes } from '../../primitives/bytes.ts'
-import { groupId, READ_BACK_GROUP } from '../../primitives/calls/directives.ts'
+import { groupId, READ_BACK_GROUP } from '../../primitives/calls/directives/directives.ts'
 import type { identityCalls } from '../../primitives/calls/identity.ts'
 import {
   allowsReadBack,

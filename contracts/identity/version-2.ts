@@ -1,5 +1,5 @@
 /** Version 2 of `identity`: groups of staff, unclaimed accounts, and the list of auditors. */
-import { CHART_LIMITS } from '../../primitives/calls/charts.ts'
+import { CHART_LIMITS } from '../../primitives/calls/charts/charts.ts'
 import { auditors } from '../charts/tables.ts'
 import { defineContract } from '../runtime/contract.ts'
 import type { Call } from '../runtime/contract.ts'

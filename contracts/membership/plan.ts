@@ -1,6 +1,6 @@
 /** Reads the planned change: where dealings must go, and for whom the change still waits. */
 import type { Plan } from '../../primitives/calls/planned-change.ts'
-import { dealingTarget, type DealingTarget } from '../../primitives/dealing-target.ts'
+import { dealingTarget, type DealingTarget } from '../../primitives/custody/dealing-target.ts'
 import { PLANS_PROTOCOL } from '../../primitives/protocol.ts'
 import { custodianMember } from '../charts/read.ts'
 import { lateDealings, openSuccessions, subjectCounts } from '../charts/tables.ts'

@@ -7,9 +7,9 @@ import type { Action, CoarseClass, Confidentiality } from '../../primitives/call
 import type { ConsortiumPolicy, SearchField } from '../../primitives/calls/policy.ts'
 import { purposeAncestry } from '../../primitives/calls/purposes.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
-import { splitRules } from '../../primitives/policy-rules.ts'
-import type { PolicyRule } from '../../primitives/policy-rules.ts'
-import { entityType } from '../../primitives/policy-schema.ts'
+import { splitRules } from '../../primitives/policy/policy-rules.ts'
+import type { PolicyRule } from '../../primitives/policy/policy-rules.ts'
+import { entityType } from '../../primitives/policy/policy-schema.ts'
 
 /** A word is an entity of the type that its attribute is named after. A bigint is a time in ms. */
 type Fact = string | number | boolean | bigint

@@ -1,8 +1,8 @@
 /** The policy that a network starts with. */
 import { parses } from '../../cedar/engine.ts'
 import { SteleError } from '../../primitives/error.ts'
-import type { ConsortiumPolicy } from '../../primitives/policy.ts'
-import { acceptableRules } from '../../primitives/policy-rules.ts'
+import type { ConsortiumPolicy } from '../../primitives/policy/policy.ts'
+import { acceptableRules } from '../../primitives/policy/policy-rules.ts'
 import type { Writer } from '../runtime/table.ts'
 import { enact } from './in-force.ts'
 

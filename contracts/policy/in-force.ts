@@ -1,7 +1,7 @@
 /** Which policy is in force. */
 import type { ConsortiumPolicy, PolicyVersion } from '../../primitives/calls/policy.ts'
 import type { ChainParameters } from '../../primitives/genesis.ts'
-import { defaultPolicy } from '../../primitives/policy-default.ts'
+import { defaultPolicy } from '../../primitives/policy/policy-default.ts'
 import type { Reader, Writer } from '../runtime/table.ts'
 import { current, versions } from './tables.ts'
 

@@ -1,7 +1,7 @@
 /** What a policy learns about a requester. The account id is not part of it. */
 import { LICENCES, ROLES, SPECIALTIES } from '../../primitives/calls/attributes.ts'
 import type { DeclaredAttribute } from '../../primitives/calls/policy.ts'
-import { NONE } from '../../primitives/policy-schema.ts'
+import { NONE } from '../../primitives/policy/policy-schema.ts'
 import { hidesUsed, liveRequest } from '../credentials/anonymous.ts'
 import { accounts, attributes, certifiedValue } from '../identity/accounts.ts'
 import { takesPart } from '../membership/members.ts'

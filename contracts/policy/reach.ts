@@ -7,8 +7,8 @@
 import type { Role } from '../../primitives/calls/attributes.ts'
 import { COARSE_CLASSES, CONFIDENTIALITIES } from '../../primitives/calls/labels.ts'
 import { purposeAncestry, PURPOSES, type Purpose } from '../../primitives/calls/purposes.ts'
-import { vocabulary } from '../../primitives/policy-schema.ts'
-import { SEARCH_FIELDS, type DeclaredAttribute } from '../../primitives/policy.ts'
+import { vocabulary } from '../../primitives/policy/policy-schema.ts'
+import { SEARCH_FIELDS, type DeclaredAttribute } from '../../primitives/policy/policy.ts'
 import type { CompiledPolicy, PolicyFacts } from './compiled.ts'
 
 const HOUR_MS = 3_600_000n

@@ -2,7 +2,7 @@
  * Version 2 of `records`: format 1 cannot add to a record that is packed, withdrawn or erased, and
  * cannot store what the patient has forbidden to collect.
  */
-import { isIdInChart } from '../../primitives/calls/pack-labels.ts'
+import { isIdInChart } from '../../primitives/calls/charts/pack-labels.ts'
 import type { RegisterArgs } from '../../primitives/calls/records.ts'
 import { sectionLabels } from '../access/section-labels.ts'
 import { collectionRefusal } from '../access/writes.ts'

@@ -3,7 +3,7 @@ import type { ChainParameters } from '../../primitives/genesis.ts'
 import type { AccountKind, LimitedKind } from '../../primitives/ids.ts'
 import type { SignatureItem } from '../../primitives/signature.ts'
 import type { Reader, Writer } from './table.ts'
-import type { EventIndex } from '../../primitives/event-indexes.ts'
+import type { EventIndex } from '../../primitives/rows/event-indexes.ts'
 
 /** The block a call runs in. Block time is the only time there is (u64 ms). */
 export interface BlockContext {

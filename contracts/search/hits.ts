@@ -1,8 +1,8 @@
 /** Decides which hits of a search its requester may learn of. Nodes and the ledger both ask this. */
 import { equalBytes } from '../../primitives/bytes.ts'
-import { flagsOf } from '../../primitives/calls/chart-log.ts'
-import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
-import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
+import { flagsOf } from '../../primitives/calls/charts/chart-log.ts'
+import type { ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import { decodeFlags } from '../../primitives/calls/charts/pack-labels.ts'
 import type { HitRequest } from '../../primitives/calls/search.ts'
 import { VOLUMES_PROTOCOL } from '../../primitives/protocol.ts'
 import { openHandle } from '../../privacy/search/handle.ts'

@@ -11,7 +11,7 @@ import {
 import type { KeyDealing, SearchIndex, StoredSegment } from '../../primitives/calls/search.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import type { SignatureItem } from '../../primitives/signature.ts'
-import type { DealingTarget } from '../../primitives/dealing-target.ts'
+import type { DealingTarget } from '../../primitives/custody/dealing-target.ts'
 import { validTargets } from '../membership/plan.ts'
 import { nodes, rosterTable } from '../membership/tables.ts'
 import { receiptFault, receiptProofs } from '../records/receipts.ts'

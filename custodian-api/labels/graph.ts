@@ -3,8 +3,8 @@
  * it cites. Levels only rise, so an addition costs only what it raises.
  */
 import { PATIENT_LABEL } from '../../interop/fhir/citations.ts'
-import { HashIndex, hashText } from '../../interop/fhir/hash-index.ts'
-import { isClosed, packLevel, type Level } from '../../interop/fhir/spread.ts'
+import { HashIndex, hashText } from '../../interop/fhir/import/hash-index.ts'
+import { isClosed, packLevel, type Level } from '../../interop/fhir/import/spread.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type {
   RememberedLabels,

@@ -7,7 +7,7 @@ import type {
   RememberedResource,
   RememberedVerdict,
 } from '../patients/patient-file.ts'
-import { unpackLevel } from '../../interop/fhir/spread.ts'
+import { unpackLevel } from '../../interop/fhir/import/spread.ts'
 
 export type Item = RememberedVerdict | RememberedResource
 

@@ -4,7 +4,7 @@
  * as they would through the resource (ADR 0144).
  */
 import { toHex } from '../../primitives/bytes.ts'
-import { firstHalf } from '../../primitives/calls/pack-labels.ts'
+import { firstHalf } from '../../primitives/calls/charts/pack-labels.ts'
 import type { RememberedLabels, RememberedResource } from '../patients/patient-file.ts'
 import { idOf } from './items.ts'
 import { hashName, isHashed, lastName, QUALIFIER, termOfKey } from './names.ts'

@@ -2,7 +2,7 @@
 import { crc32 } from 'node:zlib'
 import { array, fixedBytes, optional, struct, text, u32 } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 
 export const CANDIDATE_LIMITS = { records: 100_000, values: 10_000, textBytes: 65_536 } as const
 /** The elements of a resource whose identifiers the index has. */

@@ -1,7 +1,7 @@
 /** A pack's entry keys and notes. The custodian stores the entries in the same encoding. */
 import type { PackKeys } from '../../client/packs/deal-keys.ts'
 import { isInline, type EntryInput } from '../../client/packs/plan-packs.ts'
-import { PACK_LIMITS } from '../../primitives/calls/pack-labels.ts'
+import { PACK_LIMITS } from '../../primitives/calls/charts/pack-labels.ts'
 import { array, bytes, fixedBytes, optional, struct, u32 } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import { PACK_BYTES } from '../../privacy/packs/pack-format.ts'

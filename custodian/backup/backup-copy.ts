@@ -11,9 +11,9 @@ import {
   isBackupCopy,
   isCopyRecord,
   recordIdOf,
-} from '../../primitives/calls/chart-log.ts'
-import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
-import { idInChart } from '../../primitives/calls/pack-labels.ts'
+} from '../../primitives/calls/charts/chart-log.ts'
+import type { Chart, ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import { idInChart } from '../../primitives/calls/charts/pack-labels.ts'
 import {
   array,
   bytes,

@@ -16,13 +16,18 @@ import { causeOf, resultOf } from '../../client/failed-call.ts'
 import { withRoom } from '../../client/packs/chart-index.ts'
 import type { Task } from '../../host/tasks.ts'
 import { bytesToText, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
-import { historyOf, isBackupCopy, recordIdOf, tagsOf } from '../../primitives/calls/chart-log.ts'
-import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
-import { CHART_LIMITS } from '../../primitives/calls/charts.ts'
+import {
+  historyOf,
+  isBackupCopy,
+  recordIdOf,
+  tagsOf,
+} from '../../primitives/calls/charts/chart-log.ts'
+import type { Chart, ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import { CHART_LIMITS } from '../../primitives/calls/charts/charts.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { ROUNDS_PROTOCOL } from '../../primitives/protocol.ts'
-import { retry } from '../../primitives/retry.ts'
+import { retry } from '../../primitives/async/retry.ts'
 import type { Transaction } from '../../primitives/transaction.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import {

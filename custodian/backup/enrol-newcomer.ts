@@ -16,7 +16,7 @@ import {
   storedForm,
   type PatientIdentity,
 } from '../../custodian-api/patients/patient-identity.ts'
-import { timeoutSignal } from '../../primitives/timeout-signal.ts'
+import { timeoutSignal } from '../../primitives/async/timeout-signal.ts'
 import { finish } from '../../institution/enrolment/enrolment.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'

@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto'
 import { join } from 'node:path'
 import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
-import { recordIdOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { recordIdOf, type ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { fileExists } from '../../storage/disk.ts'
 import { fileCipher } from '../../storage/file-cipher.ts'

@@ -12,9 +12,9 @@ import {
 } from '../../custodian-api/messages/candidates.ts'
 import { asList, type JsonObject } from '../../interop/fhir/json.ts'
 import { tokensOf } from '../../interop/fhir/tokens.ts'
-import { flagsOf, newestOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
-import { isInternal } from '../../primitives/calls/pack-labels.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { flagsOf, newestOf, type ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import { isInternal } from '../../primitives/calls/charts/pack-labels.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { resourceIn } from '../search/item-terms.ts'
 
 /**

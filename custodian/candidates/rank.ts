@@ -2,11 +2,11 @@
 import type { Candidate } from '../../custodian-api/messages/candidates.ts'
 import type { RankedRecords, Ranking } from '../../custodian-api/messages/ranking.ts'
 import { bytesToText, compareBytes } from '../../primitives/bytes.ts'
-import { flagsOf, recordIdOf } from '../../primitives/calls/chart-log.ts'
-import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
-import { marksOf } from '../../primitives/calls/link-tags.ts'
-import type { PackLabels } from '../../primitives/calls/pack-labels.ts'
-import { memoize } from '../../primitives/memoize.ts'
+import { flagsOf, recordIdOf } from '../../primitives/calls/charts/chart-log.ts'
+import type { Chart, ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import { marksOf } from '../../primitives/calls/charts/link-tags.ts'
+import type { PackLabels } from '../../primitives/calls/charts/pack-labels.ts'
+import { memoize } from '../../primitives/collections/memoize.ts'
 
 /** A live entry that may fit a question. */
 export interface Match {

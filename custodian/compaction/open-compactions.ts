@@ -11,7 +11,7 @@ import { custodianMember } from '../../contracts/charts/read.ts'
 import { packs } from '../../contracts/charts/tables.ts'
 import { governanceTable } from '../../contracts/membership/tables.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
-import type { CompactionRow } from '../../primitives/calls/compactions.ts'
+import type { CompactionRow } from '../../primitives/calls/charts/compactions.ts'
 import type { BlobRef } from '../../privacy/blob.ts'
 
 const BATCH = 32

@@ -7,7 +7,7 @@ import {
 } from '../../primitives/calls/erasures.ts'
 import type { ErasureScope } from '../../primitives/calls/erasures.ts'
 import { errorCode } from '../../primitives/error.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import { latestVersions } from './proven-erasures.ts'

@@ -1,8 +1,8 @@
 /** Announces the erasure of any number of records, for erasures that follow a merge or a move. */
-import { eraseRecords } from '../../client/actions/erase.ts'
+import { eraseRecords } from '../../client/actions/erasure/erase.ts'
 import type { Client } from '../../client/create-client.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { CHART_LIMITS } from '../../primitives/calls/charts.ts'
+import { CHART_LIMITS } from '../../primitives/calls/charts/charts.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 

@@ -7,7 +7,7 @@
  * patient's notes of the move. It remembers nothing, so it can be repeated at any time. After
  * several moves, each erasure that it announces is followed in turn by the chart before.
  */
-import { listErasures } from '../../client/actions/erase.ts'
+import { listErasures } from '../../client/actions/erasure/erase.ts'
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import { everTagged } from '../../institution/charts/log-index.ts'
 import { mergedLogs } from '../../institution/charts/merged-charts.ts'
@@ -24,8 +24,13 @@ import { dateFacets } from '../../interop/fhir/facets.ts'
 import { mainCodings, recordDate } from '../../interop/fhir/fields.ts'
 import { typeOf } from '../../interop/updates/elements.ts'
 import { bytesToText, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
-import { announcedBy, undoneBy } from '../../primitives/calls/announcements.ts'
-import { newestOf, recordIdOf, tagsOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { announcedBy, undoneBy } from '../../primitives/calls/charts/announcements.ts'
+import {
+  newestOf,
+  recordIdOf,
+  tagsOf,
+  type ChartEntry,
+} from '../../primitives/calls/charts/chart-log.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import { eraseInBatches, type FollowUpParts } from './erase-in-batches.ts'

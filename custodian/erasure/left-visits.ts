@@ -7,8 +7,12 @@ import { visitName } from '../../institution/updates/move-notes.ts'
 import { visitsNamedIn } from '../../institution/updates/visit-records.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { bytesToText } from '../../primitives/bytes.ts'
-import { historyOf, placeNumberOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
-import { CHART_LIMITS } from '../../primitives/calls/charts.ts'
+import {
+  historyOf,
+  placeNumberOf,
+  type ChartEntry,
+} from '../../primitives/calls/charts/chart-log.ts'
+import { CHART_LIMITS } from '../../primitives/calls/charts/charts.ts'
 import type { FollowUpParts } from './erase-in-batches.ts'
 
 export interface WithdrawnVersion {

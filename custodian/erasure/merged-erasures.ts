@@ -3,7 +3,7 @@
  * carries out their answer (ADR 0147). The ledger says which accounts are undecided. The review
  * queue only mirrors that, so it can be lost, and an answer to an outdated question erases nothing.
  */
-import { erasePatient, listErasures } from '../../client/actions/erase.ts'
+import { erasePatient, listErasures } from '../../client/actions/erasure/erase.ts'
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import { getMergeStatus, unmergeAccounts } from '../../client/actions/merges.ts'
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
@@ -15,7 +15,7 @@ import type {
 import { splitNotes } from '../../custodian-api/patients/patient-identity.ts'
 import { readStoredChart, type PackParts } from '../../institution/charts/stored-chart.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
-import { announcedBy } from '../../primitives/calls/announcements.ts'
+import { announcedBy } from '../../primitives/calls/charts/announcements.ts'
 import type { RpcMergeStatus } from '../../primitives/rpc-types.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import { eraseInBatches, type FollowUpParts } from './erase-in-batches.ts'

@@ -10,7 +10,7 @@ import {
   isStoredAsInternal,
   recordIdOf,
   type ChartEntry,
-} from '../../primitives/calls/chart-log.ts'
+} from '../../primitives/calls/charts/chart-log.ts'
 import { createTagDictionary, type TagDictionary } from '../../privacy/tags.ts'
 
 /**

@@ -9,7 +9,7 @@ import { heads, rows, subjectCounts, subjects } from '../../contracts/charts/tab
 import { progress } from '../../contracts/charts/volumes/tables.ts'
 import { remoteState, type RemoteState } from '../../datasets/remote-state.ts'
 import type { Task } from '../../host/tasks.ts'
-import type { PackChange } from '../../primitives/calls/chart-log.ts'
+import type { PackChange } from '../../primitives/calls/charts/chart-log.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'

@@ -6,7 +6,7 @@ import { sectionKeySchema } from '../../privacy/section-format.ts'
 import type { SectionKey } from '../../privacy/section-format.ts'
 import type { EncryptedFiles } from '../../storage/encrypted-files.ts'
 import type { VaultErrorCode } from '../../vault/errors.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import { foundBy, type StoreLayout } from '../lookup/indexed-files.ts'
 

@@ -3,7 +3,7 @@
  * also ends without a new record.
  */
 import { forEachBounded } from '../../primitives/bounded.ts'
-import { sleep } from '../../primitives/retry.ts'
+import { sleep } from '../../primitives/async/retry.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import type { LeftoverParts } from './leftovers.ts'
 import type { LinkProgress } from './progress.ts'

@@ -12,11 +12,16 @@ import {
   SUMMARY_RULE,
 } from '../../institution/charts/summary-rule.ts'
 import { bytesToText } from '../../primitives/bytes.ts'
-import { flagsOf, newestOf, recordIdOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
+import {
+  flagsOf,
+  newestOf,
+  recordIdOf,
+  type ChartEntry,
+} from '../../primitives/calls/charts/chart-log.ts'
 import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
-import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
-import { hasTag } from '../../primitives/calls/record-links.ts'
-import { memoize } from '../../primitives/memoize.ts'
+import { decodeFlags } from '../../primitives/calls/charts/pack-labels.ts'
+import { hasTag } from '../../primitives/calls/charts/record-links.ts'
+import { memoize } from '../../primitives/collections/memoize.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import type { StoredAccount } from './stored-account.ts'
 

@@ -2,8 +2,8 @@
  * Infers which erased record cited a file or a drug that nothing cites now. The record's content
  * is gone, so only its labels and its place in the log can tell.
  */
-import { newestOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
-import { hasTag } from '../../primitives/calls/record-links.ts'
+import { newestOf, type ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import { hasTag } from '../../primitives/calls/charts/record-links.ts'
 import { typeAndCodes } from '../../institution/charts/resource-entry.ts'
 import type { StoredAccount, StoredResource } from './stored-account.ts'
 

@@ -6,7 +6,10 @@ import { allowsCurrent, permitsOnlyLevelR, readAnswer } from '../../contracts/em
 import { mergeRowOf } from '../../contracts/identity/merges/tables.ts'
 import type { Reader } from '../../contracts/runtime/table.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
-import { hasWithdrawnRestricted, isAllergyRefusal } from '../../primitives/calls/allergy-mark.ts'
+import {
+  hasWithdrawnRestricted,
+  isAllergyRefusal,
+} from '../../primitives/calls/charts/allergy-mark.ts'
 import { CURRENT_PROTOCOL } from '../../primitives/protocol.ts'
 
 /**

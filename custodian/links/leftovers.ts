@@ -9,12 +9,16 @@ import type { Client } from '../../client/create-client.ts'
 import { causeOf } from '../../client/failed-call.ts'
 import { withRoom } from '../../client/packs/chart-index.ts'
 import { bytesToText, toHex } from '../../primitives/bytes.ts'
-import { announcedBy, undoneIn } from '../../primitives/calls/announcements.ts'
-import { recordIdOf } from '../../primitives/calls/chart-log.ts'
-import { leftoverOf, linkedFold, type Leftover } from '../../primitives/calls/record-links.ts'
+import { announcedBy, undoneIn } from '../../primitives/calls/charts/announcements.ts'
+import { recordIdOf } from '../../primitives/calls/charts/chart-log.ts'
+import {
+  leftoverOf,
+  linkedFold,
+  type Leftover,
+} from '../../primitives/calls/charts/record-links.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
-import { retry } from '../../primitives/retry.ts'
+import { retry } from '../../primitives/async/retry.ts'
 
 /** Calls are small, because one that costs too much holds up all of the institution's transactions. */
 const RECORDS_PER_CALL = 16

@@ -7,9 +7,14 @@ import type { Descriptor } from '../../client/packs/descriptor.ts'
 import { divideLabels, type EntryLabels } from '../../client/packs/plan-packs.ts'
 import type { Institution } from '../../institution/core/institution.ts'
 import type { PackParts } from '../../institution/charts/stored-chart.ts'
-import { flagsOf, recordIdOf, tagsOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
-import { decodeFlags, type LabelKind } from '../../primitives/calls/pack-labels.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import {
+  flagsOf,
+  recordIdOf,
+  tagsOf,
+  type ChartEntry,
+} from '../../primitives/calls/charts/chart-log.ts'
+import { decodeFlags, type LabelKind } from '../../primitives/calls/charts/pack-labels.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { BACKUP_TIMES } from '../backup/backups.ts'
 
 /** What it takes to store a new version. */

@@ -13,11 +13,16 @@
 import { divideIntoCalls, type AccountToLink, type LinkCall, type LinkPlan } from './link-plan.ts'
 import { CITED_TYPES, ORIGINAL_TYPES } from '../../interop/fhir/originals.ts'
 import { bytesToText } from '../../primitives/bytes.ts'
-import { flagsOf, newestOf, recordIdOf, tagsOf } from '../../primitives/calls/chart-log.ts'
-import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
-import { isLinkTag, linkTag, marksIn, originalMark } from '../../primitives/calls/link-tags.ts'
-import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { flagsOf, newestOf, recordIdOf, tagsOf } from '../../primitives/calls/charts/chart-log.ts'
+import type { ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import {
+  isLinkTag,
+  linkTag,
+  marksIn,
+  originalMark,
+} from '../../primitives/calls/charts/link-tags.ts'
+import { decodeFlags } from '../../primitives/calls/charts/pack-labels.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { distinct, fitsInEntry, type ChartLinks } from '../../institution/links/chart-links.ts'
 import { DOSE_TYPES, inferErasedCiter, type StoredFile } from './erased-citers.ts'
 import { importOf, StoredAccount, type StoredResource } from './stored-account.ts'

@@ -24,7 +24,7 @@ import {
   LINKS_PROTOCOL,
   NAMES_PROTOCOL,
 } from '../../primitives/protocol.ts'
-import { sleep } from '../../primitives/retry.ts'
+import { sleep } from '../../primitives/async/retry.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import { AGEING_SCHEDULE, visitDaily } from './ageing.ts'
 import { hasMarks, markCurrent, type MarkParts } from './mark-current.ts'

@@ -3,11 +3,11 @@
  * active medication or a pregnancy. It is safe to repeat.
  */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
-import { CURRENT_MARK } from '../../primitives/calls/current-mark.ts'
+import { CURRENT_MARK } from '../../primitives/calls/charts/current-mark.ts'
 import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
-import { flagsOf, newestOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
-import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
-import { hasTag } from '../../primitives/calls/record-links.ts'
+import { flagsOf, newestOf, type ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import { decodeFlags } from '../../primitives/calls/charts/pack-labels.ts'
+import { hasTag } from '../../primitives/calls/charts/record-links.ts'
 import { planAndRelabel, type LinkParts } from './link-patient.ts'
 import type { NameParts } from './link-plan.ts'
 import { keepFormerDefault } from './former-default.ts'

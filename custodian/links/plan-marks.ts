@@ -15,17 +15,17 @@ import type { FindRefused } from '../../institution/writes/refused-names.ts'
 import { topicFacets } from '../../interop/fhir/facets.ts'
 import { SENSITIVITY_BY_TOPIC, TOPICS } from '../../interop/labels/verdict.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { isRestrictedAllergy } from '../../primitives/calls/allergy-mark.ts'
+import { isRestrictedAllergy } from '../../primitives/calls/charts/allergy-mark.ts'
 import {
   flagsOf,
   newestOf,
   recordIdOf,
   tagsOf,
   type ChartEntry,
-} from '../../primitives/calls/chart-log.ts'
-import { CURRENT_MARK, withoutCurrentMark } from '../../primitives/calls/current-mark.ts'
-import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
-import { hasTag } from '../../primitives/calls/record-links.ts'
+} from '../../primitives/calls/charts/chart-log.ts'
+import { CURRENT_MARK, withoutCurrentMark } from '../../primitives/calls/charts/current-mark.ts'
+import { decodeFlags } from '../../primitives/calls/charts/pack-labels.ts'
+import { hasTag } from '../../primitives/calls/charts/record-links.ts'
 import { relabelCalls, type AccountToLink, type LinkCall, type LinkPlan } from './link-plan.ts'
 import { StoredAccount } from './stored-account.ts'
 import { StoredNames } from './stored-names.ts'

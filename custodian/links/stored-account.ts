@@ -6,13 +6,18 @@ import { asObject, type JsonObject } from '../../interop/fhir/json.ts'
 import { linksOf } from '../../interop/fhir/links.ts'
 import { CITED_TYPES, listedIn, ORIGINAL_TYPES } from '../../interop/fhir/originals.ts'
 import { bytesToText, utf8Bytes } from '../../primitives/bytes.ts'
-import { flagsOf, historyOf, newestOf, placeNumberOf } from '../../primitives/calls/chart-log.ts'
-import { recordIdOf, tagsOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
-import { isLinkTag } from '../../primitives/calls/link-tags.ts'
-import { isInternal } from '../../primitives/calls/pack-labels.ts'
-import { hasTag } from '../../primitives/calls/record-links.ts'
-import { groupBy } from '../../primitives/group-by.ts'
-import { memoize } from '../../primitives/memoize.ts'
+import {
+  flagsOf,
+  historyOf,
+  newestOf,
+  placeNumberOf,
+} from '../../primitives/calls/charts/chart-log.ts'
+import { recordIdOf, tagsOf, type ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import { isLinkTag } from '../../primitives/calls/charts/link-tags.ts'
+import { isInternal } from '../../primitives/calls/charts/pack-labels.ts'
+import { hasTag } from '../../primitives/calls/charts/record-links.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
+import { memoize } from '../../primitives/collections/memoize.ts'
 import { createTagDictionary, type TagDictionary } from '../../privacy/tags.ts'
 import { everTagged } from '../../institution/charts/log-index.ts'
 import { IMPORTER } from '../../institution/charts/record-lookup.ts'

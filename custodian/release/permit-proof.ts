@@ -11,7 +11,7 @@ import { records, sections } from '../../contracts/records/tables.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import type { DecisionEvent } from '../../primitives/calls/access.ts'
 import { errorCode } from '../../primitives/error.ts'
-import { retry } from '../../primitives/retry.ts'
+import { retry } from '../../primitives/async/retry.ts'
 
 /**
  * How to wait for a node that is behind. The newest block of a signed head is usually committed a

@@ -9,7 +9,7 @@ import { joinCodings } from '../../interop/fhir/medication.ts'
 import type { Labeller } from '../../interop/labels/labeller.ts'
 import { highest } from '../../interop/labels/verdict.ts'
 import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
-import { LABEL_KINDS, type LabelKind } from '../../primitives/calls/pack-labels.ts'
+import { LABEL_KINDS, type LabelKind } from '../../primitives/calls/charts/pack-labels.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { TagDictionary } from '../../privacy/tags.ts'
 import {

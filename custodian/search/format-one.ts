@@ -2,7 +2,7 @@
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import type { Client } from '../../client/create-client.ts'
 import { fromHex } from '../../primitives/bytes.ts'
-import { historyOf } from '../../primitives/calls/chart-log.ts'
+import { historyOf } from '../../primitives/calls/charts/chart-log.ts'
 
 export async function countFormatOne(
   client: Client,

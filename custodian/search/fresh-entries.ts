@@ -4,7 +4,7 @@ import { parseDescriptor } from '../../client/packs/descriptor.ts'
 import type { OpenPack, Plaintext } from '../../custodian-api/messages/pack-keys.ts'
 import { FULL_SPEED, gently } from '../../host/gently.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
+import type { ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
 import {
   readEntries,
   type ReadEntry,

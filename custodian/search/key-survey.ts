@@ -1,6 +1,6 @@
 /** Decides from the voters' answers whether the shares of the search keys must be dealt again. */
 import type { SearchIndex } from '../../primitives/calls/search.ts'
-import { isRepairable } from '../../primitives/pack-health.ts'
+import { isRepairable } from '../../primitives/custody/pack-health.ts'
 import type { RpcIndexState } from '../../primitives/rpc-types.ts'
 import { releaseQuorum } from '../../primitives/signed-head.ts'
 import type { DealingNote } from './index-progress.ts'

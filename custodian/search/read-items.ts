@@ -1,7 +1,7 @@
 /** Reads a chart's entries, and derives their terms. */
-import { flagsOf, newestOf } from '../../primitives/calls/chart-log.ts'
-import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
-import { isInternal } from '../../primitives/calls/pack-labels.ts'
+import { flagsOf, newestOf } from '../../primitives/calls/charts/chart-log.ts'
+import type { Chart, ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import { isInternal } from '../../primitives/calls/charts/pack-labels.ts'
 import type { IndexedItem } from '../../privacy/search/segment.ts'
 import type { ReadEntry, ReadParts } from '../../institution/charts/read-entries.ts'
 import type { FreshEntries } from './fresh-entries.ts'

@@ -7,7 +7,7 @@
  * time.
  */
 import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../../primitives/cache-limit.ts'
+import { entriesUpTo } from '../../primitives/collections/cache-limit.ts'
 import { bytesToText, compareBytes, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { SEARCH_LIMITS } from '../../primitives/calls/search.ts'
 import type { StoredSegment } from '../../primitives/calls/search.ts'

@@ -4,7 +4,7 @@
  */
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
-import { isInternalOf, tagsOf } from '../../primitives/calls/chart-log.ts'
+import { isInternalOf, tagsOf } from '../../primitives/calls/charts/chart-log.ts'
 import {
   findEntries,
   unlessDamaged,

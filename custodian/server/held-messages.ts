@@ -5,7 +5,7 @@
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import { entryContent } from '../../client/packs/open-entries.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
-import { historyOf, isInternalOf } from '../../primitives/calls/chart-log.ts'
+import { historyOf, isInternalOf } from '../../primitives/calls/charts/chart-log.ts'
 import {
   findEntries,
   unlessDamaged,

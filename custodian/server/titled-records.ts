@@ -3,7 +3,7 @@ import { followChartLog } from '../../client/charts/log-cache.ts'
 import { parseDescriptor } from '../../client/packs/descriptor.ts'
 import { findEntries, unlessDamaged } from '../../institution/charts/read-entries.ts'
 import type { ReadParts } from '../../institution/charts/read-entries.ts'
-import { historyOf, recordIdOf } from '../../primitives/calls/chart-log.ts'
+import { historyOf, recordIdOf } from '../../primitives/calls/charts/chart-log.ts'
 
 /**
  * Lists those of the records whose descriptor has a title. Leaves out a record that does not open,

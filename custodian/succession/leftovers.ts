@@ -2,7 +2,7 @@
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import type { Client } from '../../client/create-client.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { isInternalOf, newestOf, type Chart } from '../../primitives/calls/chart-log.ts'
+import { isInternalOf, newestOf, type Chart } from '../../primitives/calls/charts/chart-log.ts'
 import { erasureScope } from '../../primitives/calls/erasures.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { isInstitutionChart } from '../../institution/charts/institution-tag-key.ts'

@@ -3,8 +3,12 @@ import type { Client } from '../../client/create-client.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import { decode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
-import { compareProgress, finishedBy, OTHER_HOLDERS } from '../../primitives/queue-copies.ts'
-import { progressRecord, type QueueProgress } from '../../primitives/queue-copies.ts'
+import {
+  compareProgress,
+  finishedBy,
+  OTHER_HOLDERS,
+} from '../../primitives/custody/queue-copies.ts'
+import { progressRecord, type QueueProgress } from '../../primitives/custody/queue-copies.ts'
 import type { RpcQueueHolding } from '../../primitives/rpc-types.ts'
 
 /** Whether messages are queued, or may be. It asks the nodes, because the gateway may be stopped. */

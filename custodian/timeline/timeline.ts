@@ -21,9 +21,9 @@ import {
   placeNumberOf,
   recordIdOf,
   visibleHeights,
-} from '../../primitives/calls/chart-log.ts'
-import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
-import type { ChartRow } from '../../primitives/calls/chart-row.ts'
+} from '../../primitives/calls/charts/chart-log.ts'
+import type { ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import type { ChartRow } from '../../primitives/calls/charts/chart-row.ts'
 import type { RpcCustodySubjects } from '../../primitives/rpc-types.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import type { ReadEntry } from '../../institution/charts/read-entries.ts'

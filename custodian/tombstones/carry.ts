@@ -18,7 +18,7 @@ import {
 import { accounts } from '../../contracts/identity/accounts.ts'
 import type { Reader } from '../../contracts/runtime/table.ts'
 import { remoteState, type RemoteState } from '../../datasets/remote-state.ts'
-import { isOptOut } from '../../primitives/calls/opt-out.ts'
+import { isOptOut } from '../../primitives/calls/directives/opt-out.ts'
 import { CARRYING_PROTOCOL, OPT_OUT_PROTOCOL } from '../../primitives/protocol.ts'
 import { fingerprintKeyOf } from '../../privacy/fingerprint-key.ts'
 import type { TagDictionary } from '../../privacy/tags.ts'

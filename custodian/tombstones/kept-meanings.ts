@@ -9,7 +9,7 @@
 import type { Client } from '../../client/create-client.ts'
 import { fetchMeanings, findMeanings, type Meanings } from '../../client/directives/meanings.ts'
 import { openMeanings, sealMeanings, tagsOfTerms } from '../../client/directives/meanings.ts'
-import type { DirectiveTerms } from '../../primitives/calls/directives.ts'
+import type { DirectiveTerms } from '../../primitives/calls/directives/directives.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { fingerprintKeyOf } from '../../privacy/fingerprint-key.ts'

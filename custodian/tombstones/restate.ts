@@ -2,8 +2,15 @@
 import type { Meanings } from '../../client/directives/meanings.ts'
 import { canonicalCondition } from '../../client/fhir-consent/conditions.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
-import { condition as conditionSchema, conditionsOf } from '../../primitives/calls/directives.ts'
-import type { Condition, DirectiveTerms, Rule } from '../../primitives/calls/directives.ts'
+import {
+  condition as conditionSchema,
+  conditionsOf,
+} from '../../primitives/calls/directives/directives.ts'
+import type {
+  Condition,
+  DirectiveTerms,
+  Rule,
+} from '../../primitives/calls/directives/directives.ts'
 import { encode } from '../../primitives/codec.ts'
 import type { TagDictionary } from '../../privacy/tags.ts'
 

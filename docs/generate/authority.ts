@@ -1,8 +1,8 @@
 /** Renders the table of authority as docs/reference/authority.md. */
-import { CALLERS, callersOf } from '../../primitives/authority-callers.ts'
-import type { Row } from '../../primitives/authority-callers.ts'
-import { AUTHORITY } from '../../primitives/authority.ts'
-import { OPEN_ROUTES } from '../../primitives/open-routes.ts'
+import { CALLERS, callersOf } from '../../primitives/authority/authority-callers.ts'
+import type { Row } from '../../primitives/authority/authority-callers.ts'
+import { AUTHORITY } from '../../primitives/authority/authority.ts'
+import { OPEN_ROUTES } from '../../primitives/authority/open-routes.ts'
 
 export const code = (words: readonly string[]): string =>
   words.map((each) => `\`${each}\``).join(', ')
@@ -23,7 +23,7 @@ export function renderAuthority(): string {
   const open = Object.entries(OPEN_ROUTES).map(([listener, routes]) => [listener, code(routes)])
   return `# Who may do what
 
-<!-- Generated from primitives/authority.ts by \`npm run docs\`. Do not edit. -->
+<!-- Generated from primitives/authority/authority.ts by \`npm run docs\`. Do not edit. -->
 
 This page lists who may make each contract call, RPC method and gateway request under the newest
 protocol. The [security model](security.md) says what follows for each key and process.

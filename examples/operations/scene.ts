@@ -6,7 +6,7 @@ import { INSTITUTIONS } from '../../cli/demo/people.ts'
 import type { Stage } from '../../cli/demo/stage.ts'
 import { grantConsent } from '../../client/index.ts'
 import { setYamlValue } from '../../host/yaml-writer.ts'
-import { createAuthority } from '../../test/helpers/certificates.ts'
+import { createAuthority } from '../../test/helpers/networks/certificates.ts'
 import { openCast, type Cast, type Person } from '../shared/cast.ts'
 import { concept } from '../shared/fhir.ts'
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Step as Remaining } from '../../cli/support/steps.ts'
+import type { Step as Remaining } from '../../cli/support/text/steps.ts'
 import { createClient, readChart } from '../../client/index.ts'
 import { connectionOptions } from '../../host/node-access.ts'
 import { run, stele } from '../reconfigure/cli.ts'

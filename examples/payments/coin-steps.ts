@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { parse } from 'csv-parse/sync'
 import { addVolunteers } from '../../add-ons/studies/cli/volunteers.ts'
 import type { HeldPayment, Voucher } from '../../main/sdk/portal.ts'
-import { retry } from '../../primitives/retry.ts'
+import { retry } from '../../primitives/async/retry.ts'
 import type { Step } from '../shared/run-demo.ts'
 import type { Scene } from './scene.ts'
 

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { INSTITUTIONS } from '../../cli/demo/people.ts'
 import type { Stage } from '../../cli/demo/stage.ts'
-import { labellerOf } from '../../cli/support/import-options.ts'
+import { labellerOf } from '../../cli/support/options/import-options.ts'
 import {
   certifyAttribute,
   createClient,

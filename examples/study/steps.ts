@@ -15,7 +15,7 @@ import { listConsents, revokeConsent } from '../../client/actions/consent.ts'
 import type { Client } from '../../client/create-client.ts'
 import { listOfferedStudies, listPatientStudies, type StudyStatus } from '../../main/sdk/portal.ts'
 import { fromHex } from '../../primitives/bytes.ts'
-import { poll } from '../../primitives/retry.ts'
+import { poll } from '../../primitives/async/retry.ts'
 import { commandsOn, type NetworkScene } from '../shared/sample-scene.ts'
 import type { Say, Step } from '../shared/run-demo.ts'
 

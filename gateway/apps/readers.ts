@@ -3,12 +3,12 @@
  * application has its own account. All of a clinician's applications share a stand-in: a second
  * account that is linked to hers.
  */
-import { getLinkedAccounts, linkAccounts } from '../../client/actions/staff-links.ts'
+import { getLinkedAccounts, linkAccounts } from '../../client/actions/staff/staff-links.ts'
 import { sharesConsents } from '../../client/staff/people.ts'
 import { protocolAt } from '../../contracts/membership/protocol.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
-import { NO_END } from '../../primitives/calls/directives.ts'
+import { NO_END } from '../../primitives/calls/directives/directives.ts'
 import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
 import { CallerAccounts, type Profile } from '../auth/accounts.ts'
 import { entryOf } from '../auth/enrolled.ts'

@@ -6,7 +6,7 @@ import { CHART_PROOF, type AppRead, type AppRequest } from '../../client/apps/ty
 import { signedMethod } from '../../client/gateway/call.ts'
 import { mayAskForAccess } from '../../client/portal/access-request-terms.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { RESOURCE_TYPES } from '../../primitives/resource-types.ts'
+import { RESOURCE_TYPES } from '../../primitives/terminology/resource-types.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import { ApplicationScopes, parseScope } from '../auth/scopes.ts'
 import { Clients } from '../clients/clients.ts'

@@ -2,7 +2,7 @@
  * Gives each system and member of staff a ledger account of its own, so the trail names them, and
  * admits a caller only while the ledger does.
  */
-import { publishDirectory } from '../../client/actions/publish-directory.ts'
+import { publishDirectory } from '../../client/actions/staff/publish-directory.ts'
 import type { Client } from '../../client/create-client.ts'
 import { provenPeople, withLinked } from '../../client/staff/people.ts'
 import { fromHex } from '../../primitives/bytes.ts'

@@ -1,6 +1,6 @@
 /** Finds the ledger account of a caller, or enrols one, and remembers it in the store `callers`. */
 import { keysFromSeeds } from '../../client/account.ts'
-import { getDirectories, type StaffEntry } from '../../client/actions/get-directories.ts'
+import { getDirectories, type StaffEntry } from '../../client/actions/staff/get-directories.ts'
 import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
 import type { Card } from '../../institution/enrolment/card-file.ts'
 import { cardId, enrol } from '../../institution/enrolment/enrolment.ts'

@@ -2,7 +2,7 @@
 import { decodeProtectedHeader, type JWTPayload, type JWTVerifyGetKey } from 'jose'
 import type { Role } from '../../primitives/calls/attributes.ts'
 import { isPurpose, type Purpose } from '../../primitives/calls/purposes.ts'
-import { DIRECTORY_LIMITS, printable } from '../../primitives/staff-directory.ts'
+import { DIRECTORY_LIMITS, printable } from '../../primitives/staff-directory/staff-directory.ts'
 import type { GatewayConfig } from '../config/config.ts'
 import { forbidden, unauthenticated } from '../core/refusal.ts'
 import type { Grant } from './caller.ts'

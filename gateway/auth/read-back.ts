@@ -2,7 +2,7 @@
  * Refuses a client with `readBack` until the governance key has approved its account. Read-back
  * lets a system read the institution's own patients without a consent.
  */
-import { listReadBack } from '../../client/actions/read-back.ts'
+import { listReadBack } from '../../client/actions/staff/read-back.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { allowsReadBack } from '../../primitives/calls/read-back.ts'
 import { errorCode } from '../../primitives/error.ts'

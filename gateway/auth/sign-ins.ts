@@ -7,7 +7,7 @@ import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import { personRowOf } from '../../contracts/identity/persons.ts'
 import { protocolAt } from '../../contracts/membership/protocol.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
-import { NO_END } from '../../primitives/calls/directives.ts'
+import { NO_END } from '../../primitives/calls/directives/directives.ts'
 import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
 import type { GatewayContext } from '../core/context.ts'
 

@@ -1,5 +1,5 @@
 /** Whether everything of a patient is erased for good. */
-import { listErasures } from '../../client/actions/erase.ts'
+import { listErasures } from '../../client/actions/erasure/erase.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import type { GatewayContext } from './context.ts'
 

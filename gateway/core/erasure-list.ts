@@ -3,8 +3,8 @@
  * held messages. It is stored only to spare a start the proofs: whatever is missing is read again.
  */
 import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
-import { COPY_KEY_PREFIX } from '../../primitives/calls/chart-log.ts'
-import { chartRow } from '../../primitives/calls/chart-row.ts'
+import { COPY_KEY_PREFIX } from '../../primitives/calls/charts/chart-log.ts'
+import { chartRow } from '../../primitives/calls/charts/chart-row.ts'
 import { erasureKeys, erasureRow, erasureScope } from '../../primitives/calls/erasures.ts'
 import { fixedBytes } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'

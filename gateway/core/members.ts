@@ -1,5 +1,5 @@
 /** Finds the members that a caller names. */
-import { getDirectories } from '../../client/actions/get-directories.ts'
+import { getDirectories } from '../../client/actions/staff/get-directories.ts'
 import type { GatewayContext } from './context.ts'
 import { badRequest } from './refusal.ts'
 

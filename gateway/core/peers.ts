@@ -1,7 +1,7 @@
 /** Calls the gateways of other members as this institution. */
 import type { Static, TSchema } from 'typebox'
 import { Value } from 'typebox/value'
-import { timeoutSignal } from '../../primitives/timeout-signal.ts'
+import { timeoutSignal } from '../../primitives/async/timeout-signal.ts'
 import { failureOf } from '../../client/failed-call.ts'
 import { callPortalSigned } from '../../client/gateway/call.ts'
 import { portalOf } from './addresses.ts'

@@ -6,7 +6,7 @@ import { isDiskFull } from '../../host/disk-full.ts'
 import { stackOf } from '../../host/source-stacks.ts'
 import { awaitsRecovery } from '../../institution/core/retry.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
-import { RECORD_LOST } from '../../primitives/pack-fault.ts'
+import { RECORD_LOST } from '../../primitives/custody/pack-fault.ts'
 import type { Logger } from '../../primitives/ports.ts'
 
 /** An error for the caller. Its message is never logged, so it may quote the caller's own input. */

@@ -1,5 +1,5 @@
 /** Issues anonymous credentials to the institution's staff, for today and tomorrow. */
-import { getDirectories } from '../../client/actions/get-directories.ts'
+import { getDirectories } from '../../client/actions/staff/get-directories.ts'
 import { readParameters } from '../../contracts/membership/members.ts'
 import { policyInForce } from '../../contracts/policy/in-force.ts'
 import { principalOf } from '../../contracts/policy/principal.ts'

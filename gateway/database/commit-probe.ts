@@ -3,7 +3,7 @@
  * it waits neither for the disk nor for a synchronous standby.
  */
 import pg from 'pg'
-import { sleep } from '../../primitives/retry.ts'
+import { sleep } from '../../primitives/async/retry.ts'
 import { clientConfig, databaseError, refuseLocalCommits } from './connection.ts'
 import type { LeaseOptions, LeaseView } from './lease.ts'
 

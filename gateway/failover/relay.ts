@@ -6,7 +6,7 @@ import type { IncomingMessage, OutgoingHttpHeaders, RequestListener } from 'node
 import { Agent, createServer, request, type Server } from 'node:https'
 import type { Readable } from 'node:stream'
 import { errorCode } from '../../primitives/error.ts'
-import { sleep } from '../../primitives/retry.ts'
+import { sleep } from '../../primitives/async/retry.ts'
 import { HANDSHAKE_MS_MAX } from '../core/listener.ts'
 import { Refusal } from '../core/refusal.ts'
 import type { Holder, Lease } from '../database/lease.ts'

@@ -10,9 +10,13 @@ import type { Institution } from '../../institution/core/institution.ts'
 import { latestVersion } from '../../institution/charts/stored-chart.ts'
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import { concatBytes, fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
-import { isInternalOf, newestOf, type QueuePrefix } from '../../primitives/calls/chart-log.ts'
-import { CHART_LIMITS } from '../../primitives/calls/charts.ts'
-import { idInChart } from '../../primitives/calls/pack-labels.ts'
+import {
+  isInternalOf,
+  newestOf,
+  type QueuePrefix,
+} from '../../primitives/calls/charts/chart-log.ts'
+import { CHART_LIMITS } from '../../primitives/calls/charts/charts.ts'
+import { idInChart } from '../../primitives/calls/charts/pack-labels.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { Refusal } from '../core/refusal.ts'
 

@@ -1,7 +1,7 @@
 /** `POST $ingest`: HL7 v2 messages, or a C-CDA or FHIR document. */
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { looksLikeCcda } from '../../interop/ccda/detect.ts'
-import { groupLines, WarningList } from '../../interop/fhir/warnings.ts'
+import { groupLines, WarningList } from '../../interop/fhir/import/warnings.ts'
 import { readHeader } from '../../interop/hl7v2/ack.ts'
 import { looksLikeHl7v2, splitMessages } from '../../interop/hl7v2/split.ts'
 import type { Caller } from '../auth/caller.ts'

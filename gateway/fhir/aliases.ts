@@ -5,7 +5,7 @@
  *
  * The key `SPACE Type/alias` holds the server's id. `AliasLists` has the way back, for each chart.
  */
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { Caller } from '../auth/caller.ts'
 import { callersOf } from '../auth/enrolled.ts'
 import { clientIdOf, Clients, privateSpaceOf } from '../clients/clients.ts'

@@ -3,10 +3,10 @@
  * cannot open the summary, so every record that was open when the link was made counts.
  */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
-import { foldChart, isStoredAsInternal } from '../../primitives/calls/chart-log.ts'
-import type { ChartRow } from '../../primitives/calls/chart-row.ts'
-import { passesWithLinks } from '../../primitives/calls/link-needs.ts'
-import { linkedFold, type MergedCharts } from '../../primitives/calls/record-links.ts'
+import { foldChart, isStoredAsInternal } from '../../primitives/calls/charts/chart-log.ts'
+import type { ChartRow } from '../../primitives/calls/charts/chart-row.ts'
+import { passesWithLinks } from '../../primitives/calls/charts/link-needs.ts'
+import { linkedFold, type MergedCharts } from '../../primitives/calls/charts/record-links.ts'
 
 type Log = Pick<ChartLog, 'head' | 'rows' | 'chart'>
 

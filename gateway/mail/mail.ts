@@ -4,7 +4,7 @@
  */
 import { callPortalSigned } from '../../client/gateway/call.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
-import { timeoutSignal } from '../../primitives/timeout-signal.ts'
+import { timeoutSignal } from '../../primitives/async/timeout-signal.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { portalOf } from '../core/addresses.ts'
 import type { GatewayContext } from '../core/context.ts'

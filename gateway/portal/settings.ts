@@ -1,6 +1,6 @@
 /** Serves `settings.json`, which tells the page its network. */
 import type { FastifyInstance } from 'fastify'
-import { getDirectories } from '../../client/actions/get-directories.ts'
+import { getDirectories } from '../../client/actions/staff/get-directories.ts'
 import type { PortalSettings } from '../../client/gateway/settings.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { invalidConfig } from '../config/config.ts'

@@ -11,9 +11,9 @@ import { firstInstitutionTagKey } from '../../institution/charts/institution-tag
 import { hasChartLimit } from '../../institution/charts/chart-room.ts'
 import type { Institution } from '../../institution/core/institution.ts'
 import { concatBytes, fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
-import { historyOf, isInternalOf, recordIdOf } from '../../primitives/calls/chart-log.ts'
-import { CHART_LIMITS } from '../../primitives/calls/charts.ts'
-import { idInChart } from '../../primitives/calls/pack-labels.ts'
+import { historyOf, isInternalOf, recordIdOf } from '../../primitives/calls/charts/chart-log.ts'
+import { CHART_LIMITS } from '../../primitives/calls/charts/charts.ts'
+import { idInChart } from '../../primitives/calls/charts/pack-labels.ts'
 
 /**
  * How long to wait for a mark that cannot be read. A restored node may still be fetching

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import { AwsV4Signer } from 'aws4fetch'
 import { errorCode, SteleError } from '../../primitives/error.ts'
-import { retry } from '../../primitives/retry.ts'
+import { retry } from '../../primitives/async/retry.ts'
 import { bucketUrl, invalid, readCredentials } from './config.ts'
 import type { S3Config, S3Credentials } from './config.ts'
 import type { S3_ERRORS } from './errors.ts'

@@ -4,8 +4,8 @@
  */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
-import { tagsOf, type Chart, type ChartEntry } from '../../primitives/calls/chart-log.ts'
-import type { PackLabels } from '../../primitives/calls/pack-labels.ts'
+import { tagsOf, type Chart, type ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import type { PackLabels } from '../../primitives/calls/charts/pack-labels.ts'
 
 const includes = (tags: readonly Uint8Array[], tag: Uint8Array): boolean =>
   tags.some((each) => equalBytes(each, tag))

@@ -2,7 +2,7 @@
  * Works out which of an institution's records cannot be opened, and describes them without opening
  * them: the ledger has the time of each, and the patient's tag key reveals its type and source.
  */
-import { getDirectories } from '../../client/actions/get-directories.ts'
+import { getDirectories } from '../../client/actions/staff/get-directories.ts'
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import type { Client } from '../../client/create-client.ts'
 import type { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
@@ -14,11 +14,11 @@ import {
   newestOf,
   recordIdOf,
   tagsOf,
-} from '../../primitives/calls/chart-log.ts'
-import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
-import { isInternal } from '../../primitives/calls/pack-labels.ts'
-import { groupBy } from '../../primitives/group-by.ts'
-import { RESOURCE_TYPES } from '../../primitives/resource-types.ts'
+} from '../../primitives/calls/charts/chart-log.ts'
+import type { ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import { isInternal } from '../../primitives/calls/charts/pack-labels.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
+import { RESOURCE_TYPES } from '../../primitives/terminology/resource-types.ts'
 import type { RpcDamagedPacks } from '../../primitives/rpc-types.ts'
 import { createTagDictionary, type TagMeaning } from '../../privacy/tags.ts'
 import type { Institution } from '../core/institution.ts'

@@ -8,10 +8,10 @@ import { parseDescriptor, type Descriptor } from '../../client/packs/descriptor.
 import { entryContent, type OpenedEntry } from '../../client/packs/open-entries.ts'
 import { FULL_SPEED, gently } from '../../host/gently.ts'
 import { concatBytes, toHex } from '../../primitives/bytes.ts'
-import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
-import { firstHalf } from '../../primitives/calls/pack-labels.ts'
+import type { ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import { firstHalf } from '../../primitives/calls/charts/pack-labels.ts'
 import { errorCode } from '../../primitives/error.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { RpcIndexPacks } from '../../primitives/rpc-types.ts'
 import { chunkCount, type BlobRef } from '../../privacy/blob.ts'
 import {

@@ -2,7 +2,7 @@
 import type { Client } from '../../client/create-client.ts'
 import { collectPages } from '../../client/pages.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { firstHalf } from '../../primitives/calls/pack-labels.ts'
+import { firstHalf } from '../../primitives/calls/charts/pack-labels.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { sha256, sha256Hex } from '../../primitives/hash.ts'
 import type { RpcRecordVersion } from '../../primitives/rpc-types.ts'

@@ -1,7 +1,7 @@
 /** Joins the two ways to name a stored resource: by its record id, and by the id of its sender. */
 import { entryKeyIn, lastName, QUALIFIER, recordIdIn } from '../../custodian-api/labels/names.ts'
 import type { RememberedResource } from '../../custodian-api/patients/patient-file.ts'
-import type { PlannedResource } from '../../interop/fhir/plan.ts'
+import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
 import { toHex } from '../../primitives/bytes.ts'
 
 export { entryKeyIn, recordIdIn }

@@ -10,7 +10,7 @@ import type { Client, SignedOptions } from '../../client/create-client.ts'
 import { Rounds } from '../../client/packs/rounds.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
-import { ROW_LIMITS } from '../../primitives/row-limits.ts'
+import { ROW_LIMITS } from '../../primitives/rows/row-limits.ts'
 import type { RpcParams, RpcResult } from '../../primitives/rpc-types.ts'
 
 /** Runs a call at the own node. Undefined if that cannot be asked now. */

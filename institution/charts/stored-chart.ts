@@ -6,10 +6,13 @@
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import type { Client } from '../../client/create-client.ts'
 import type { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
-import type { Naming } from '../../interop/fhir/names.ts'
+import type { Naming } from '../../interop/fhir/import/names.ts'
 import { bytesToText, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
-import { flagsOf, historyOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
-import { placeNumberOf, recordIdOf as recordIdInChart } from '../../primitives/calls/chart-log.ts'
+import { flagsOf, historyOf, type ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import {
+  placeNumberOf,
+  recordIdOf as recordIdInChart,
+} from '../../primitives/calls/charts/chart-log.ts'
 import type { Confidentiality } from '../../primitives/calls/labels.ts'
 import {
   decodeFlags,
@@ -17,7 +20,7 @@ import {
   idInChart,
   isIdInChart,
   isInternal,
-} from '../../primitives/calls/pack-labels.ts'
+} from '../../primitives/calls/charts/pack-labels.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { RpcChartOriginals } from '../../primitives/rpc-types.ts'
 import { askOnce, type SharedAnswers } from '../core/answers.ts'

@@ -2,7 +2,7 @@
 import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
 import type { KnownResource } from '../../interop/fhir/record.ts'
 import { isWithinConfidentiality, type Confidentiality } from '../../primitives/calls/labels.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 
 /** A version that this institution has stored, compared with the resource at hand. */
 export interface StoredVersion {

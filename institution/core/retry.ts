@@ -7,7 +7,7 @@ import type { Client } from '../../client/create-client.ts'
 import { isRetryable } from '../../client/errors.ts'
 import { isDiskFull } from '../../host/disk-full.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { retry as retryStep } from '../../primitives/retry.ts'
+import { retry as retryStep } from '../../primitives/async/retry.ts'
 import type { Institution } from './institution.ts'
 
 /** Times in ms. */

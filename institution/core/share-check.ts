@@ -2,7 +2,7 @@
 import type { Client } from '../../client/create-client.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { CHARTS_PROTOCOL, runsProtocol } from '../../primitives/protocol.ts'
-import { poll } from '../../primitives/retry.ts'
+import { poll } from '../../primitives/async/retry.ts'
 import type { RpcMembership } from '../../primitives/rpc-types.ts'
 import { NO_EFFECTS, type Loss, type ShareEffects, type ShareSituation } from './share-effects.ts'
 

@@ -2,7 +2,7 @@
 import { toHex } from '../../primitives/bytes.ts'
 import type { MembershipChange } from '../../primitives/calls/membership.ts'
 import type { ChangeTerms } from '../../primitives/calls/planned-change.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { PLANS_PROTOCOL, runsProtocol } from '../../primitives/protocol.ts'
 import type { RpcCustodyStatus, RpcMembership } from '../../primitives/rpc-types.ts'
 import { releaseQuorum } from '../../primitives/signed-head.ts'

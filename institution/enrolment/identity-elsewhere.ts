@@ -2,7 +2,7 @@
  * Looks a patient's identifiers up at the other institutions, tells the patients who have them, and
  * brings their disputes to the review queue (docs/staff/patient-identity.md).
  */
-import { listNotices } from '../../client/actions/notices.ts'
+import { listNotices } from '../../client/actions/family/notices.ts'
 import { sendRawTransaction } from '../../client/actions/send-transaction.ts'
 import { waitForReceipt } from '../../client/actions/wait-for-receipt.ts'
 import type { Client } from '../../client/create-client.ts'

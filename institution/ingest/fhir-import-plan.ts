@@ -1,7 +1,7 @@
 /** Plans the import of FHIR files from disk, in bounded memory. */
 import { listInputFiles } from '../../host/input-files.ts'
 import { ScratchStore } from '../../host/scratch-store.ts'
-import { planImport, type ImportPlan, type PlanOptions } from '../../interop/fhir/plan.ts'
+import { planImport, type ImportPlan, type PlanOptions } from '../../interop/fhir/import/plan.ts'
 
 /**
  * Reads files, folders and standard input (`-`), and calls `use` with their plan. The plan can be

@@ -1,9 +1,9 @@
 /** Carries out an import plan: routes its patients, applies earlier labels, and stores. */
 import { resolverOf } from '../../interop/fhir/facets.ts'
-import type { ImportPlan, PlannedResource } from '../../interop/fhir/plan.ts'
+import type { ImportPlan, PlannedResource } from '../../interop/fhir/import/plan.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import { collectable } from '../writes/collection.ts'
 import { isForInstitutionChart } from '../writes/institution-chart.ts'

@@ -1,10 +1,10 @@
 /** Works out what storing resources in one chart would do, and changes nothing. */
 import { divideEntries } from '../../client/packs/plan-packs.ts'
 import { resolverOf } from '../../interop/fhir/facets.ts'
-import type { PlannedResource } from '../../interop/fhir/plan.ts'
+import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
 import { recognise } from '../../interop/fhir/record.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
-import { LABEL_KINDS } from '../../primitives/calls/pack-labels.ts'
+import { LABEL_KINDS } from '../../primitives/calls/charts/pack-labels.ts'
 import type { SharedAnswers } from '../core/answers.ts'
 import { requireRoom, spareBytesOf, surelyFit } from '../charts/chart-room.ts'
 import { collectable } from '../writes/collection.ts'

@@ -1,5 +1,5 @@
 /** Reads a file of the institution's own sensitive codes, words and labels. */
-import { encodingOf } from '../../interop/fhir/text.ts'
+import { encodingOf } from '../../interop/fhir/import/text.ts'
 import { parseLabelLists, type LabelLists } from '../../interop/labels/lists.ts'
 import { SteleError } from '../../primitives/error.ts'
 

@@ -3,14 +3,14 @@
  * files, because a stored resource lacks the labels that its sender put on the bundle.
  */
 import { resolverOf, topicFacets } from '../../interop/fhir/facets.ts'
-import type { PlannedResource } from '../../interop/fhir/plan.ts'
+import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
 import { LEVEL_BY_SENSITIVITY, type Sensitivity } from '../../interop/fhir/sensitivity-table.ts'
-import { isClosed } from '../../interop/fhir/tally.ts'
+import { isClosed } from '../../interop/fhir/import/tally.ts'
 import { compareConfidentiality, type Confidentiality } from '../../interop/labels/verdict.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { flagsOf, newestOf, recordIdOf, tagsOf } from '../../primitives/calls/chart-log.ts'
-import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
-import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
+import { flagsOf, newestOf, recordIdOf, tagsOf } from '../../primitives/calls/charts/chart-log.ts'
+import type { ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import { decodeFlags } from '../../primitives/calls/charts/pack-labels.ts'
 import { changeChart } from '../writes/chart-writes.ts'
 import { closeEntries, sendLabels, type Relabelling } from '../writes/close-entries.ts'
 import { EarlierLabels } from '../writes/earlier-labels.ts'
@@ -24,7 +24,7 @@ import { ImportRun } from '../writes/import-run.ts'
 import type { ResourceDraft } from '../writes/pack-import.ts'
 import { levelOf, type StoredChart } from '../charts/stored-chart.ts'
 import { withErasedLevels } from '../writes/erased-levels.ts'
-import { withoutCurrentMark } from '../../primitives/calls/current-mark.ts'
+import { withoutCurrentMark } from '../../primitives/calls/charts/current-mark.ts'
 
 export interface RelabelOptions {
   readonly isPreview: boolean

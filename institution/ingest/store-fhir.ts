@@ -2,12 +2,12 @@
  * Stores FHIR input. The writer stores most of it itself, and asks the custodian for the steps that
  * read stored content: finding outdated results, merging the Patient, and passing cancellations on.
  */
-import type { Naming } from '../../interop/fhir/names.ts'
-import type { PlannedResource } from '../../interop/fhir/plan.ts'
+import type { Naming } from '../../interop/fhir/import/names.ts'
+import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
 import { stateOf } from '../../interop/updates/state.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { AFFECTING_TYPES, mayAffectOthers } from '../../interop/updates/written.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { withAnswers } from '../core/answers.ts'
 import type { Route } from '../identity/import-routing.ts'
 import { ImportRun, type RunOptions } from '../writes/import-run.ts'

@@ -14,8 +14,8 @@ import {
 } from '../../interop/fhir/originals.ts'
 import { partsOf, quotes, TRAIL_TYPES, wordsOfFile } from '../../interop/fhir/originals.ts'
 import { parseOnce } from '../../interop/fhir/parse-once.ts'
-import { groupBy } from '../../primitives/group-by.ts'
-import { memoize } from '../../primitives/memoize.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
+import { memoize } from '../../primitives/collections/memoize.ts'
 
 export interface Linkable extends Pick<
   FhirResource,

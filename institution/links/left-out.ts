@@ -6,7 +6,7 @@
 import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
 import type { KnownResource } from '../../interop/fhir/record.ts'
 import { bytesToText } from '../../primitives/bytes.ts'
-import { linkTag } from '../../primitives/calls/link-tags.ts'
+import { linkTag } from '../../primitives/calls/charts/link-tags.ts'
 import { everTagged } from '../charts/log-index.ts'
 import type { RecordScope } from '../charts/record-lookup.ts'
 import type { ChartRecord, StoredChart } from '../charts/stored-chart.ts'

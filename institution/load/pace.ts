@@ -1,7 +1,7 @@
 /** Keeps a long load from crowding out live traffic, and carries it through an outage. */
 import { isRetryable } from '../../client/errors.ts'
 import { isDiskFull } from '../../host/disk-full.ts'
-import { retry } from '../../primitives/retry.ts'
+import { retry } from '../../primitives/async/retry.ts'
 import { awaitsRecovery } from '../core/retry.ts'
 
 /** How much longer than at its best a small request may take before the load backs off. */

@@ -17,7 +17,7 @@ import { hash, randomBytes } from 'node:crypto'
 import { DatabaseSync, type StatementSync } from 'node:sqlite'
 import { noScratchSpace } from '../../host/scratch-store.ts'
 import { serveThread } from '../../host/thread.ts'
-import type { Ties } from '../../interop/fhir/export-ties.ts'
+import type { Ties } from '../../interop/fhir/import/export-ties.ts'
 
 export interface Location {
   readonly position: number

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { extname } from 'node:path'
 import { noScratchSpace, ScratchStore } from '../../host/scratch-store.ts'
 import { Thread } from '../../host/thread.ts'
-import type { Ties } from '../../interop/fhir/export-ties.ts'
+import type { Ties } from '../../interop/fhir/import/export-ties.ts'
 import type { IndexedPart, Location, SortIndex } from './sort-thread.ts'
 
 const NEWLINE = 0x0a

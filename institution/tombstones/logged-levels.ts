@@ -7,13 +7,18 @@ import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import { entryKeyIn, qualifierOf } from '../../custodian-api/labels/names.ts'
 import { identifierKey } from '../../custodian-api/patients/patient-identity.ts'
 import { LEVEL_BY_SENSITIVITY } from '../../interop/fhir/sensitivity-table.ts'
-import { unpackLevel } from '../../interop/fhir/spread.ts'
+import { unpackLevel } from '../../interop/fhir/import/spread.ts'
 import { bytesToText, fromHex } from '../../primitives/bytes.ts'
-import { flagsOf, newestOf, type Chart, type ChartEntry } from '../../primitives/calls/chart-log.ts'
+import {
+  flagsOf,
+  newestOf,
+  type Chart,
+  type ChartEntry,
+} from '../../primitives/calls/charts/chart-log.ts'
 import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
-import { isInternal } from '../../primitives/calls/pack-labels.ts'
-import { hasTag } from '../../primitives/calls/record-links.ts'
-import { RESOURCE_TYPES } from '../../primitives/resource-types.ts'
+import { isInternal } from '../../primitives/calls/charts/pack-labels.ts'
+import { hasTag } from '../../primitives/calls/charts/record-links.ts'
+import { RESOURCE_TYPES } from '../../primitives/terminology/resource-types.ts'
 import { everTagged } from '../charts/log-index.ts'
 import { instanceOf, type Tagger } from '../charts/resource-entry.ts'
 import { levelOf } from '../charts/stored-chart.ts'

@@ -19,10 +19,10 @@ import {
   newestOf,
   recordIdOf,
   tagsOf,
-} from '../../primitives/calls/chart-log.ts'
-import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
-import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
-import { marksOf } from '../../primitives/calls/link-tags.ts'
+} from '../../primitives/calls/charts/chart-log.ts'
+import type { ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import { decodeFlags } from '../../primitives/calls/charts/pack-labels.ts'
+import { marksOf } from '../../primitives/calls/charts/link-tags.ts'
 import type { TagDictionary } from '../../privacy/tags.ts'
 import { closedMsOf, everTagged } from '../charts/log-index.ts'
 import { instanceOf, taggerOf, typeAndCodes, type Tagger } from '../charts/resource-entry.ts'

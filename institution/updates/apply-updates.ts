@@ -24,7 +24,7 @@ import {
   registeredMs,
   wasRevived,
 } from '../../interop/updates/patient-stamps.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { withAnswers } from '../core/answers.ts'
 import { collectable, collectionRule } from '../writes/collection.ts'
 import { requireTagKey } from '../enrolment/identity-check.ts'

@@ -9,9 +9,9 @@ import {
   placeNumberOf,
   recordIdOf,
   type ChartEntry,
-} from '../../primitives/calls/chart-log.ts'
-import { isInternal } from '../../primitives/calls/pack-labels.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+} from '../../primitives/calls/charts/chart-log.ts'
+import { isInternal } from '../../primitives/calls/charts/pack-labels.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { updatePending, type StoredRecord } from '../writes/chart-writes.ts'
 import { retry } from '../core/retry.ts'
 

@@ -1,9 +1,9 @@
 /** The update rules for input in FHIR, which otherwise replaces a resource as a whole. */
 import { isDeepStrictEqual } from 'node:util'
 import { asObject } from '../../interop/fhir/json.ts'
-import type { PlannedResource } from '../../interop/fhir/plan.ts'
+import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
 import { identifiersOf, searchName } from '../../interop/fhir/search.ts'
-import { packLevel } from '../../interop/fhir/spread.ts'
+import { packLevel } from '../../interop/fhir/import/spread.ts'
 import { mergePatient } from '../../interop/updates/patient.ts'
 import { isStale } from '../../interop/updates/versions.ts'
 import type { Resource } from '../../interop/updates/view.ts'

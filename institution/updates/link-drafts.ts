@@ -3,7 +3,7 @@
  * results. An erasure of those records then reaches the draft's record too.
  */
 import { textAt } from '../../clinical/json.ts'
-import type { PlannedResource } from '../../interop/fhir/plan.ts'
+import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
 import { citedIds } from '../../interop/updates/elements.ts'
 import { originOf } from '../../interop/updates/keys.ts'
 import { toHex } from '../../primitives/bytes.ts'

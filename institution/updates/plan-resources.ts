@@ -3,10 +3,10 @@
  * planner.
  */
 import { asObject, valuesAt } from '../../interop/fhir/json.ts'
-import { ImportPlan, type PlannedResource } from '../../interop/fhir/plan.ts'
-import { Planner } from '../../interop/fhir/planner.ts'
-import { memorySpool } from '../../interop/fhir/resource-store.ts'
-import { WarningList } from '../../interop/fhir/warnings.ts'
+import { ImportPlan, type PlannedResource } from '../../interop/fhir/import/plan.ts'
+import { Planner } from '../../interop/fhir/import/planner.ts'
+import { memorySpool } from '../../interop/fhir/import/resource-store.ts'
+import { WarningList } from '../../interop/fhir/import/warnings.ts'
 import type { Labeller } from '../../interop/labels/labeller.ts'
 import { citedIds } from '../../interop/updates/elements.ts'
 import type { Resource } from '../../interop/updates/view.ts'

@@ -1,6 +1,6 @@
 /** A message that a chart has already stores nothing, but its sender is told what is closed of it. */
 import type { Labeller } from '../../interop/labels/labeller.ts'
-import { newestOf } from '../../primitives/calls/chart-log.ts'
+import { newestOf } from '../../primitives/calls/charts/chart-log.ts'
 import type { ImportRun } from '../writes/import-run.ts'
 import { everTagged, hasClosedRecords } from '../charts/log-index.ts'
 import { resourcesOf } from '../enrolment/claim.ts'

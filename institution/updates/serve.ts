@@ -3,8 +3,8 @@
  * the writer without their content. in-custodian.ts is the writer's side.
  */
 import { LRUCache } from 'lru-cache'
-import type { PlannedResource } from '../../interop/fhir/plan.ts'
-import { packLevel } from '../../interop/fhir/spread.ts'
+import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
+import { packLevel } from '../../interop/fhir/import/spread.ts'
 import { createLabeller, type Labeller } from '../../interop/labels/labeller.ts'
 import { invariant } from '../../primitives/assert.ts'
 import { SteleError } from '../../primitives/error.ts'

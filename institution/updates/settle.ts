@@ -1,5 +1,5 @@
 /** Carries what was written in FHIR over to the other records of the chart, such as a cancellation. */
-import type { Naming } from '../../interop/fhir/names.ts'
+import type { Naming } from '../../interop/fhir/import/names.ts'
 import { forSentText, type Labeller } from '../../interop/labels/labeller.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { settleWritten } from '../../interop/updates/written.ts'

@@ -3,8 +3,8 @@
  * history and each sender's answer are then the same as after storing them one by one.
  */
 import { textAt } from '../../clinical/json.ts'
-import type { PlannedResource } from '../../interop/fhir/plan.ts'
-import { isClosed, packLevel } from '../../interop/fhir/spread.ts'
+import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
+import { isClosed, packLevel } from '../../interop/fhir/import/spread.ts'
 import { msOf } from '../../interop/updates/elements.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { hasClosedRecords } from '../charts/log-index.ts'

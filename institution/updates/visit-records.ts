@@ -11,7 +11,7 @@ import { idOf, numberOf, numbersOf, typeOf } from '../../interop/updates/element
 import { digestOf, stateOf } from '../../interop/updates/state.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { memoize } from '../../primitives/memoize.ts'
+import { memoize } from '../../primitives/collections/memoize.ts'
 import type { CurrentRecord, CurrentChart } from './current-chart.ts'
 import { nameOf } from './working-view.ts'
 import { isMessage, isOfPerson, visitNumbersIn } from './move-excerpts.ts'

@@ -2,7 +2,7 @@
 import { keysOf, stillHasKey } from '../../interop/updates/keys.ts'
 import type { ChartView, Resource } from '../../interop/updates/view.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
+import type { ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
 import type { ResourceDraft } from '../writes/pack-import.ts'
 import type { CurrentRecord, CurrentChart } from './current-chart.ts'
 

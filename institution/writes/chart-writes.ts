@@ -14,7 +14,7 @@ import { divideEntries, type EntryInput } from '../../client/packs/plan-packs.ts
 import { buildTransaction } from '../../client/transaction.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import type { CallArgs, CallName } from '../../primitives/calls/index.ts'
-import type { LabelKind } from '../../primitives/calls/pack-labels.ts'
+import type { LabelKind } from '../../primitives/calls/charts/pack-labels.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import {
   chartFull,

@@ -3,16 +3,16 @@ import { divideLabels, packLabelsOf, type EntryLabels } from '../../client/packs
 import { topicFacets } from '../../interop/fhir/facets.ts'
 import { highest } from '../../interop/labels/verdict.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
-import { flagsOf, tagsOf } from '../../primitives/calls/chart-log.ts'
+import { flagsOf, tagsOf } from '../../primitives/calls/charts/chart-log.ts'
 import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
-import { decodeFlags, type LabelKind } from '../../primitives/calls/pack-labels.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { decodeFlags, type LabelKind } from '../../primitives/calls/charts/pack-labels.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { changeChart, sendChartCall } from './chart-writes.ts'
 import type { Need, OpenRecord } from './earlier-labels.ts'
 import type { RecordScope } from '../charts/record-lookup.ts'
 import { withAllergyMark } from '../charts/resource-entry.ts'
 import { latestVersion, type PackParts, type StoredChart } from '../charts/stored-chart.ts'
-import { withoutCurrentMark } from '../../primitives/calls/current-mark.ts'
+import { withoutCurrentMark } from '../../primitives/calls/charts/current-mark.ts'
 
 export type Relabelling = EntryLabels & { readonly kinds: readonly LabelKind[] }
 

@@ -42,13 +42,13 @@ import type {
   RememberedResource,
   RememberedVerdict,
 } from '../../custodian-api/patients/patient-file.ts'
-import type { PlannedResource } from '../../interop/fhir/plan.ts'
-import { isClosed, packLevel, unpackLevel, type Level } from '../../interop/fhir/spread.ts'
+import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
+import { isClosed, packLevel, unpackLevel, type Level } from '../../interop/fhir/import/spread.ts'
 import { topicsOf, type Confidentiality } from '../../interop/labels/verdict.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
-import { firstHalf, isIdInChart } from '../../primitives/calls/pack-labels.ts'
+import { firstHalf, isIdInChart } from '../../primitives/calls/charts/pack-labels.ts'
 import type { Institution } from '../core/institution.ts'
 import { findRecord, recordIdOf, type RecordScope } from '../charts/record-lookup.ts'
 import { entryKeyIn, recordIdIn, RecordNames } from '../charts/record-names.ts'

@@ -1,7 +1,7 @@
 /** Brings the levels that tombstones hold into a write, so that `EarlierLabels` passes them on. */
 import { hashName } from '../../custodian-api/labels/names.ts'
-import type { PlannedResource } from '../../interop/fhir/plan.ts'
-import { unpackLevel } from '../../interop/fhir/spread.ts'
+import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
+import { unpackLevel } from '../../interop/fhir/import/spread.ts'
 import type { RecordScope } from '../charts/record-lookup.ts'
 import type { StoredChart } from '../charts/stored-chart.ts'
 import { findErasedLevels } from '../tombstones/consult.ts'

@@ -3,11 +3,11 @@
  * and messages all go through `storePacks`, which has their steps in order.
  */
 import type { Resolver } from '../../interop/fhir/facets.ts'
-import type { PlannedResource } from '../../interop/fhir/plan.ts'
+import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
 import { recognise } from '../../interop/fhir/record.ts'
-import { isClosed } from '../../interop/fhir/tally.ts'
+import { isClosed } from '../../interop/fhir/import/tally.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
-import { historyOf } from '../../primitives/calls/chart-log.ts'
+import { historyOf } from '../../primitives/calls/charts/chart-log.ts'
 import type { Confidentiality } from '../../primitives/calls/labels.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'

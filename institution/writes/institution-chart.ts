@@ -1,7 +1,7 @@
 /** The institution's own chart, which holds the resources that are about no patient. */
 import { firstInstitutionTagKey } from '../charts/institution-tag-key.ts'
 import { resolverOf } from '../../interop/fhir/facets.ts'
-import type { PlannedResource } from '../../interop/fhir/plan.ts'
+import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
 import { recognise } from '../../interop/fhir/record.ts'
 import { DIRECTORY_TYPES } from '../../interop/fhir/sensitivity.ts'
 import { errorCode } from '../../primitives/error.ts'

@@ -7,7 +7,7 @@
 import { LRUCache } from 'lru-cache'
 import { QUALIFIER } from '../../custodian-api/labels/names.ts'
 import type { LabelsAdded } from '../../custodian-api/messages/labels.ts'
-import type { PlannedResource } from '../../interop/fhir/plan.ts'
+import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
 import { toHex } from '../../primitives/bytes.ts'
 
 type Citing = Pick<PlannedResource, 'cites' | 'citedAs' | 'leaves'>

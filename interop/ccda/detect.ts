@@ -1,5 +1,5 @@
 /** Recognizes a CDA document without loading the converter. */
-import { encodingOf } from '../fhir/text.ts'
+import { encodingOf } from '../fhir/import/text.ts'
 
 /** Whether the first element in these bytes is a `ClinicalDocument`. */
 export function looksLikeCcda(head: Uint8Array): boolean {

@@ -1,9 +1,9 @@
 /** Parses a CDA document into a tree of elements, and finds elements in it. */
 import { SaxesParser, type SaxesTagNS } from 'saxes'
 import { SteleError } from '../../primitives/error.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { Spend } from '../conversion.ts'
-import { declaredEncodingOf } from '../fhir/text.ts'
+import { declaredEncodingOf } from '../fhir/import/text.ts'
 import { checkLimit } from './limits.ts'
 
 export interface Element {

@@ -1,9 +1,9 @@
 /** Groups the resources of an import plan by patient, and marks those that are no longer current. */
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { valuesAt, type JsonObject } from '../fhir/json.ts'
-import type { ImportPlan, PlannedPatient, PlannedResource } from '../fhir/plan.ts'
+import type { ImportPlan, PlannedPatient, PlannedResource } from '../fhir/import/plan.ts'
 import { localName } from '../fhir/references.ts'
-import type { ImportWarning } from '../fhir/warnings.ts'
+import type { ImportWarning } from '../fhir/import/warnings.ts'
 import type { SourceResource } from './deidentifier.ts'
 
 /** The DELETE entries of the files, by the `Type/id` that they name. */

@@ -1,6 +1,6 @@
 import { SteleError } from '../../primitives/error.ts'
 import { nearestWord } from '../../primitives/nearest-word.ts'
-import { RESOURCE_TYPES } from '../../primitives/resource-types.ts'
+import { RESOURCE_TYPES } from '../../primitives/terminology/resource-types.ts'
 import { asObject } from '../fhir/json.ts'
 import type { JsonObject } from '../fhir/json.ts'
 import { parsePath } from './path.ts'

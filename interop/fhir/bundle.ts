@@ -1,20 +1,20 @@
 import { SteleError } from '../../primitives/error.ts'
 import { createLabeller, type Labeller } from '../labels/labeller.ts'
-import { onlyErrors } from './input.ts'
+import { onlyErrors } from './import/input.ts'
 import { asObject } from './json.ts'
 import { checkDepth } from './json-spans.ts'
-import { patientFields } from './plan.ts'
-import { Planner } from './planner.ts'
-import { memorySpool } from './resource-store.ts'
-import { BUNDLE_LIMITS, parseJson, unpack, type BundleLimits } from './source.ts'
-import { unpackLevel } from './spread.ts'
-import { createDecoder, encodingOf, refuseOtherFormats } from './text.ts'
-import type { Warn } from './warnings.ts'
+import { patientFields } from './import/plan.ts'
+import { Planner } from './import/planner.ts'
+import { memorySpool } from './import/resource-store.ts'
+import { BUNDLE_LIMITS, parseJson, unpack, type BundleLimits } from './import/source.ts'
+import { unpackLevel } from './import/spread.ts'
+import { createDecoder, encodingOf, refuseOtherFormats } from './import/text.ts'
+import type { Warn } from './import/warnings.ts'
 import type { FhirResource } from './fhir-resource.ts'
 
 export type { FhirResource } from './fhir-resource.ts'
 
-export { BUNDLE_LIMITS, type BundleLimits } from './source.ts'
+export { BUNDLE_LIMITS, type BundleLimits } from './import/source.ts'
 
 /**
  * Maps a FHIR R4 Bundle to one description per entry, in entry order; nested bundles are unpacked. Pure: the same bytes give the same answer.

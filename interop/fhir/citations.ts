@@ -5,7 +5,7 @@
  */
 import { asList, asObject, asText, type JsonObject } from './json.ts'
 import type { Link } from './links.ts'
-import { isLasting, UUID_URN } from './names.ts'
+import { isLasting, UUID_URN } from './import/names.ts'
 import { localName } from './references.ts'
 import { decoded, identifiersOf, parseSearch, systemKey, type Identifier } from './search.ts'
 import { DIRECTORY_TYPES } from './sensitivity.ts'

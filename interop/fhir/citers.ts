@@ -5,7 +5,7 @@
  * Bundles of different patients may all count their ids from 1. So a reference that resolves within
  * its own bundle (a local one) takes a level only from a resource of the same chart or bundle.
  */
-import type { CitationGraph } from './spread.ts'
+import type { CitationGraph } from './import/spread.ts'
 
 /** The citers of a name that has more than this many are grouped once and kept. */
 const UNCACHED_CITERS_MAX = 16

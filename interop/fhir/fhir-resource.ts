@@ -2,7 +2,7 @@
 import type { CoarseClass } from './classes.ts'
 import type { Coding } from './codings.ts'
 import type { Confidentiality, Sensitivity } from './sensitivity.ts'
-import type { EntryRequest } from './source.ts'
+import type { EntryRequest } from './import/source.ts'
 
 /** One resource of a bundle, ready to become one record. */
 export interface FhirResource {

@@ -1,13 +1,13 @@
 /** Finds the patients that one resource is about or names. */
 import { asList, asObject, asText, valuesAt, type JsonObject } from './json.ts'
 import type { Link } from './links.ts'
-import { UUID_URN } from './names.ts'
-import type { Mention } from './patients.ts'
+import { UUID_URN } from './import/names.ts'
+import type { Mention } from './import/patients.ts'
 import { nameWords, NOBODY, personOf } from './person.ts'
 import { fullName, localName, patientName, saysPatient, targetNames } from './references.ts'
 import { decoded, identifiersOf, parseSearch, searchName } from './search.ts'
 import { DIRECTORY_TYPES } from './sensitivity.ts'
-import { placeOf, type RawResource } from './source.ts'
+import { placeOf, type RawResource } from './import/source.ts'
 
 /** A resource among the others of its bundle. */
 export interface Item {

@@ -1,5 +1,5 @@
 /** Use limits in the terms of GA4GH's Data Use Ontology (DUO), and whether they allow a use. */
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { genomicsError, quote } from './errors.ts'
 
 /** Shorthand → DUO number. */

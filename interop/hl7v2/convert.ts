@@ -1,6 +1,6 @@
 /** Converts HL7 v2 messages to FHIR R4. It loads a large library, so import it only when needed. */
 import { SteleError } from '../../primitives/error.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { Conversion, ConvertOptions } from '../conversion.ts'
 import { senderOf, type Senders } from '../senders.ts'
 import { readHeader, type Header } from './ack.ts'

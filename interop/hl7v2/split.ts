@@ -1,6 +1,6 @@
 /** Recognizes HL7 v2 input, and cuts it into messages without their batch and MLLP framing. */
 import { SteleError } from '../../primitives/error.ts'
-import { encodingOf } from '../fhir/text.ts'
+import { encodingOf } from '../fhir/import/text.ts'
 
 export interface SourceMessage {
   /** As in the input, from MSH to the end of the last segment. UTF-16 is converted to UTF-8. */

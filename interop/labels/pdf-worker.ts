@@ -1,6 +1,6 @@
 /** The thread of pdf-text.ts: finds a PDF's text, and whether the file shows more than that text. */
 import { workerData, type MessagePort } from 'node:worker_threads'
-import { addPdfPolyfills } from '../../primitives/pdf-polyfills.ts'
+import { addPdfPolyfills } from '../../primitives/platform/pdf-polyfills.ts'
 
 addPdfPolyfills()
 const { getDocument, OPS, Util } = await import('unpdf/pdfjs')

@@ -11,7 +11,7 @@ import { objectOf, textAt, textsAt, valuesAt, type Json } from '../../clinical/j
 import { utf8Bytes } from '../../primitives/bytes.ts'
 import { PATIENT_LABEL, type Citations } from '../fhir/citations.ts'
 import { linksOf } from '../fhir/links.ts'
-import { isClosed, packLevel } from '../fhir/spread.ts'
+import { isClosed, packLevel } from '../fhir/import/spread.ts'
 import type { Labeller } from './labeller.ts'
 
 export interface StayCopy {

@@ -15,7 +15,7 @@
  * results and marks them as possible duplicates.
  */
 import { valuesAt } from '../../clinical/json.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { Conversion } from '../conversion.ts'
 import { parseWithDecimals } from '../fhir/decimals.ts'
 import { isDocumentOnly } from '../fhir/originals.ts'

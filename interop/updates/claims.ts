@@ -3,7 +3,7 @@
  * changes only its own sender's claims, so the order in which senders arrive leaves no trace.
  */
 import { compare } from '../../clinical/json.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { Claim, Role, Stamp, Stated } from './state.ts'
 import { compareStamps } from './versions.ts'
 

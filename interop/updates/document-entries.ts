@@ -1,6 +1,6 @@
 /** Recognizes an entry of a FHIR document in a later one, which usually gives it a new `fullUrl`. */
 import { textAt } from '../../clinical/json.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { identifiersOf, searchName } from '../fhir/search.ts'
 import { codeOf, msOf, timeOf, typeOf } from './elements.ts'
 import { EVENTS } from './keys.ts'

@@ -1,7 +1,7 @@
 /** Settles an allergy, a diagnosis or a procedure from what each sender has said about it. */
 import { textAt, textsAt, valuesAt } from '../../clinical/json.ts'
 import { wordsOf } from '../../clinical/names.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { currentClaims, latestClaim, ownerStanding, STANDING, upheldValues } from './claims.ts'
 import { statusConcept, typeOf } from './elements.ts'
 import { digestOf, type Claim, type Stated } from './state.ts'

@@ -1,6 +1,6 @@
 /** Splits a resource into the fields that a message can change separately, and joins them again. */
 import { textAt } from '../../clinical/json.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { asList, asObject } from '../fhir/json.ts'
 import { isValue, typeOf } from './elements.ts'
 import { originOf } from './keys.ts'

@@ -4,7 +4,7 @@
  * An independent resource, such as a report, an order or a visit, is found by its own identifiers.
  * A member, such as a result or a specimen, is found within its group, which is usually its report.
  */
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { ChartDraft } from './draft.ts'
 import { reconcileWithQuotes } from './quotes.ts'
 import { idOf } from './elements.ts'

@@ -1,6 +1,6 @@
 /** Merges a version into a record, field by field. Each field keeps the stamp of its writer. */
 import { textAt } from '../../clinical/json.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { asObject, valuesAt } from '../fhir/json.ts'
 import { STANDING } from './claims.ts'
 import { clearDosage, shareDosage } from './dosage.ts'

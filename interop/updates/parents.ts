@@ -1,6 +1,6 @@
 /** Points a susceptibility at its organism, and any other child result at its parent, whose fate it shares. */
 import { textAt } from '../../clinical/json.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { CANDIDATES_MAX, distinctById, type ChartDraft } from './draft.ts'
 import { citedIds, codeOf, idOf, isEqual, typeOf, wordsOf } from './elements.ts'
 import type { Item } from './item.ts'

@@ -4,7 +4,7 @@
  * newer value wins.
  */
 import { isDeepStrictEqual as isEqual } from 'node:util'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { asList, asObject, asText, valuesAt, type JsonObject } from '../fhir/json.ts'
 import { identifierKey, personOf } from '../fhir/person.ts'
 import { identifiersOf } from '../fhir/search.ts'

@@ -1,5 +1,5 @@
 /** Withdraws the preliminary text that a final report has replaced, whichever arrives first. */
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { distinctById, type ChartDraft } from './draft.ts'
 import { citedIds, codeOf, msOf, sectionOf, timeOf, wordsOf } from './elements.ts'
 import type { Item } from './item.ts'

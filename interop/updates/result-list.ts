@@ -1,6 +1,6 @@
 /** Keeps a stored report's lists of results, specimens and attachments up to date. */
 import { textAt, valuesAt } from '../../clinical/json.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { ChartDraft } from './draft.ts'
 import { citedIds, codeOf, idOf, isVitalSign, timeOf, typeOf } from './elements.ts'
 import type { Item } from './item.ts'

@@ -2,7 +2,7 @@
  * Pairs incoming results with stored ones that code and time cannot tell apart, such as a culture's
  * organisms.
  */
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { ChartDraft } from './draft.ts'
 import { codeOf, isEqual, isSameTime, sectionOf, typeOf, valueOf, wordsOf } from './elements.ts'
 import { replaceItems, type Item } from './item.ts'

@@ -3,7 +3,7 @@
  * legacy result is one that an earlier release stored without a state, so that no key finds it.
  */
 import { textAt } from '../../clinical/json.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { CANDIDATES_MAX, isPossibleDuplicate, type ChartDraft } from './draft.ts'
 import {
   citedIds,

@@ -2,7 +2,7 @@
  * Matches the texts of narrative reports. The newest text replaces all earlier ones, however their
  * lines were split.
  */
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { distinctById, isPossibleDuplicate, type ChartDraft } from './draft.ts'
 import { codeOf, idOf, isSameTime, sectionOf, timeOf, wordsOf } from './elements.ts'
 import { replaceItems, type Item } from './item.ts'

@@ -5,7 +5,7 @@
  * new MSH-7. So only what one sender says about one visit, at the times in EVN, shows a return.
  */
 import { textAt } from '../../clinical/json.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { Conversion } from '../conversion.ts'
 import { codeOf, isVitalSign, numberOf } from './elements.ts'
 import { hasEventTime } from './event-time.ts'

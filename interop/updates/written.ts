@@ -1,6 +1,6 @@
 /** What a resource that was written in FHIR means for the other records of its chart. */
 import { textAt } from '../../clinical/json.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { ChartDraft } from './draft.ts'
 import { citedIds, idOf, msOf, typeOf } from './elements.ts'
 import { endDenials, isActive } from './lists.ts'

@@ -11,7 +11,7 @@ import { isBloodGroup, findConflictingResults } from '../../clinical/summary/res
 import { readAll, buildSummary } from '../../clinical/summary/summarize.ts'
 import type { Summary } from '../../clinical/summary/types.ts'
 import { personName } from '../../clinical/values.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { mainCodings, recordDate } from '../fhir/fields.ts'
 
 export interface SourcedResource {

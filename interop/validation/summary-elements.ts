@@ -1,5 +1,5 @@
 /** Cuts a resource down to the elements that R4 marks as mandatory or as part of its summary. */
-import { memoize } from '../../primitives/memoize.ts'
+import { memoize } from '../../primitives/collections/memoize.ts'
 import { asObject, type JsonObject } from '../fhir/json.ts'
 import { indexStructures } from './definition-files.ts'
 

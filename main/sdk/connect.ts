@@ -1,5 +1,10 @@
 /** Lets a program act as a person or an institution of a saved context, as `--as` does for a command. */
-import { actorOf, findContext, readContexts, type Context } from '../../cli/support/context-file.ts'
+import {
+  actorOf,
+  findContext,
+  readContexts,
+  type Context,
+} from '../../cli/support/contexts/context-file.ts'
 import { checkAccount } from '../../client/actions/check-account.ts'
 import { chainFromGenesis } from '../../client/chain.ts'
 import { createClient, type Client } from '../../client/create-client.ts'

@@ -3,7 +3,7 @@
  * is stored: what is kept in memory only saves reading the index again.
  */
 import { LRUCache } from 'lru-cache'
-import { decodeActivity } from '../../primitives/access-alerts.ts'
+import { decodeActivity } from '../../primitives/rows/access-alerts.ts'
 import { u32Bytes, u64Bytes } from '../../primitives/bytes.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import type { Alert } from '../../rpc/shapes/alert.ts'

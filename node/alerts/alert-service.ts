@@ -2,7 +2,7 @@
 import { readerOf } from '../../contracts/index.ts'
 import { nodes } from '../../contracts/membership/tables.ts'
 import type { Task } from '../../host/tasks.ts'
-import { ALERT_KINDS } from '../../primitives/access-alerts.ts'
+import { ALERT_KINDS } from '../../primitives/rows/access-alerts.ts'
 import type { MetricsRegister } from '../../primitives/ports.ts'
 import { HOUR_MS } from '../../primitives/time.ts'
 import type { Alert } from '../../rpc/shapes/alert.ts'

@@ -1,6 +1,6 @@
 /** Applies the alert rules to the activity at one institution, in the order of the chain. */
-import { ALERT_KINDS, ALERT_RULES } from '../../primitives/access-alerts.ts'
-import type { Activity, AlertKind } from '../../primitives/access-alerts.ts'
+import { ALERT_KINDS, ALERT_RULES } from '../../primitives/rows/access-alerts.ts'
+import type { Activity, AlertKind } from '../../primitives/rows/access-alerts.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { Alert } from '../../rpc/shapes/alert.ts'
 

@@ -9,7 +9,7 @@ import type { Caller } from '../../rpc/ports.ts'
 import type { Alerts } from '../../rpc/shapes/alert.ts'
 import type { AlertLog } from '../alerts/alert-log.ts'
 import { requireKey } from './caller-key.ts'
-import { requireCharts } from './chart.ts'
+import { requireCharts } from './charts/chart.ts'
 import type { Head } from './head.ts'
 import type { NodeView } from './node-view.ts'
 

@@ -4,7 +4,7 @@
  * mistakes of a MessagePack library: short integers, and fields out of order.
  */
 import { callSchema } from '../../primitives/calls/index.ts'
-import { MISS, readAscii, readCount, readNil } from '../../primitives/codec-read.ts'
+import { MISS, readAscii, readCount, readNil } from '../../primitives/codec/codec-read.ts'
 import * as codec from '../../primitives/codec.ts'
 import type { Cursor, Fault, Schema, SchemaShape } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'

@@ -15,9 +15,9 @@ import { rowAt } from '../../state/db/indexes.ts'
 import type { IndexReader } from '../../state/db/indexes.ts'
 import { rowKey } from '../../state/db/keyspace.ts'
 import { heightOf } from '../../state/db/trail-catalog.ts'
-import { maySeeChart } from './chart.ts'
+import { maySeeChart } from './charts/chart.ts'
 import type { NodeView } from './node-view.ts'
-import { trailLevel } from './trail-level.ts'
+import { trailLevel } from './family/trail-level.ts'
 
 type Parts = NodeView<'clock' | 'store' | 'world'>['parts']
 

@@ -1,11 +1,11 @@
 /** Tells every member's operator what endangers the packs of any member. */
 import { recoveries, successionKeys, successors } from '../../contracts/charts/tables.ts'
 import type { Reader } from '../../contracts/index.ts'
-import { isLost } from '../../primitives/pack-health.ts'
+import { isLost } from '../../primitives/custody/pack-health.ts'
 import type { NetworkShares, WaitingSuccession } from '../../rpc/shapes/planned-change.ts'
 import { countNeedingEveryHolder, type Survey } from '../charts/survey.ts'
 import { listOpenSuccessions } from './planned-change.ts'
-import { describeOpenSuccession } from '../../primitives/open-succession.ts'
+import { describeOpenSuccession } from '../../primitives/custody/open-succession.ts'
 
 /**
  * Lists the successions that need a recovery by hand. The ledger does not record their end, so one

@@ -7,7 +7,7 @@ import type { NotePort } from '../../rpc/methods/note.ts'
 import type { Caller } from '../../rpc/ports.ts'
 import type { NoteList, NoteOfMeanings, NoteStored } from '../../rpc/shapes/note.ts'
 import type { NoteService } from '../charts/note-service.ts'
-import { requireCharts } from './chart.ts'
+import { requireCharts } from './charts/chart.ts'
 import type { NodeView } from './node-view.ts'
 
 const PAGE_NOTES = 100

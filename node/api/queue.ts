@@ -2,7 +2,7 @@
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { decode, encode, fromJson, u64 } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { progressRecord } from '../../primitives/queue-copies.ts'
+import { progressRecord } from '../../primitives/custody/queue-copies.ts'
 import type { QueuePort } from '../../rpc/methods/queue.ts'
 import type { Caller } from '../../rpc/ports.ts'
 import type { QueueHolding } from '../../rpc/shapes/queue.ts'

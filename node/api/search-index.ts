@@ -34,7 +34,7 @@ import { awaitedVoters, currentTarget } from '../chain/dealing-target.ts'
 import { allMembers } from '../records/pack-inventory.ts'
 import { changedCharts } from '../charts/readable-charts.ts'
 import type { SearchKeyHolder } from '../search/key-holder.ts'
-import { requireCharts, requireHandoff } from './chart.ts'
+import { requireCharts, requireHandoff } from './charts/chart.ts'
 import type { NodeView } from './node-view.ts'
 
 type IndexNode = NodeView<'config' | 'executor' | 'rules' | 'store' | 'world'>

@@ -13,7 +13,7 @@ import type { SearchAnswers, SearchLogEntry } from '../../rpc/shapes/search.ts'
 import { isPageCursor, readPage } from '../../state/db/indexes.ts'
 import type { SearchRelay } from '../search/relay.ts'
 import type { TrailRows } from '../trail/trail-rows.ts'
-import { requireCharts } from './chart.ts'
+import { requireCharts } from './charts/chart.ts'
 import type { Head } from './head.ts'
 import type { NodeView } from './node-view.ts'
 

@@ -2,7 +2,7 @@
 import { basename, join } from 'node:path'
 import { toHex } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
-import { poll } from '../../primitives/retry.ts'
+import { poll } from '../../primitives/async/retry.ts'
 import { nodeFileSystem } from '../../state/fs/node-file-system.ts'
 import { hasLedger, readLedger, type LedgerImage } from '../../state/ledger/image.ts'
 import { RecordReader, SMALL_RECORD_BYTES } from '../../state/ledger/reader.ts'

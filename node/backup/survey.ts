@@ -1,6 +1,6 @@
 /** Looks at the backups in their destination. It reads names and sizes, and needs no passphrase. */
 import { errorCode } from '../../primitives/error.ts'
-import { sleep } from '../../primitives/retry.ts'
+import { sleep } from '../../primitives/async/retry.ts'
 import type { Config } from '../config/config.ts'
 import { isWhole, listBackups } from './catalogue.ts'
 import { isOnOwnDisk, requireDestination } from './destination.ts'

@@ -1,5 +1,5 @@
 /** The nodes to which key shares go, by the committed rules. */
-import { dealingTarget, type DealingTarget } from '../../primitives/dealing-target.ts'
+import { dealingTarget, type DealingTarget } from '../../primitives/custody/dealing-target.ts'
 import type { ChainRules } from './chain-rules.ts'
 
 export function currentTarget({

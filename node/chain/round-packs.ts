@@ -1,7 +1,7 @@
 /** Finds the packs of a round. Its receipt names no patient, so they come from the transaction. */
-import { chartsCalls, chartsEvents } from '../../primitives/calls/charts.ts'
-import type { RegisterPackArgs } from '../../primitives/calls/charts.ts'
-import { packsOf, revealResults } from '../../primitives/calls/rounds.ts'
+import { chartsCalls, chartsEvents } from '../../primitives/calls/charts/charts.ts'
+import type { RegisterPackArgs } from '../../primitives/calls/charts/charts.ts'
+import { packsOf, revealResults } from '../../primitives/calls/charts/rounds.ts'
 import { decode } from '../../primitives/codec.ts'
 import type { Receipt } from '../../primitives/receipt.ts'
 import type { TransactionBody } from '../../primitives/transaction.ts'

@@ -5,8 +5,8 @@ import { lossCounts, lossLists, lossTest } from '../../contracts/charts/losses.t
 import { compactionOf, originsOf } from '../../contracts/charts/placement.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { placeNumberOf, recordIdOf } from '../../primitives/calls/chart-log.ts'
-import type { OpenedPack } from '../../primitives/calls/chart-requests.ts'
+import { placeNumberOf, recordIdOf } from '../../primitives/calls/charts/chart-log.ts'
+import type { OpenedPack } from '../../primitives/calls/charts/chart-requests.ts'
 import type { ChartGaps } from '../../rpc/shapes/damage.ts'
 
 /** The compacted pack from which readers get the entries of this one, if there is one. */

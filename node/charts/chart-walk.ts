@@ -2,11 +2,11 @@
 import { readRows } from '../../contracts/charts/read.ts'
 import { heads } from '../../contracts/charts/tables.ts'
 import type { Reader } from '../../contracts/index.ts'
-import { bisect } from '../../primitives/bisect.ts'
+import { bisect } from '../../primitives/collections/bisect.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
-import { announcedBy, undoneBy } from '../../primitives/calls/announcements.ts'
-import type { ChartRow } from '../../primitives/calls/chart-row.ts'
-import { firstHalf } from '../../primitives/calls/pack-labels.ts'
+import { announcedBy, undoneBy } from '../../primitives/calls/charts/announcements.ts'
+import type { ChartRow } from '../../primitives/calls/charts/chart-row.ts'
+import { firstHalf } from '../../primitives/calls/charts/pack-labels.ts'
 
 /** A step ends with the row that brings its rows and keys to this number. */
 const STEP_SIZE = 512

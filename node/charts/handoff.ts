@@ -16,7 +16,7 @@
  */
 import type { Changes } from '../../host/changes.ts'
 import type { Task } from '../../host/tasks.ts'
-import { PAGE_LIMITS } from '../../primitives/calls/chart-requests.ts'
+import { PAGE_LIMITS } from '../../primitives/calls/charts/chart-requests.ts'
 import { array, boolean, decode, encode, fixedBytes, struct, u32 } from '../../primitives/codec.ts'
 import type { Schema } from '../../primitives/codec.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'

@@ -1,15 +1,15 @@
 /** Tells a record's own changes from new links or a place in the emergency summary, which are no news. */
 import type { Reader } from '../../contracts/index.ts'
 import { bytesToText } from '../../primitives/bytes.ts'
-import { undoneBy } from '../../primitives/calls/announcements.ts'
-import { flagsOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
-import type { ChartRow } from '../../primitives/calls/chart-row.ts'
-import type { Labelled } from '../../primitives/calls/condition-bits.ts'
-import { isLinkTag, tagsIn } from '../../primitives/calls/link-tags.ts'
-import { decodeFlags, SUMMARY_BIT } from '../../primitives/calls/pack-labels.ts'
-import { hasTag, storedLabels } from '../../primitives/calls/record-links.ts'
+import { undoneBy } from '../../primitives/calls/charts/announcements.ts'
+import { flagsOf, type ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import type { ChartRow } from '../../primitives/calls/charts/chart-row.ts'
+import type { Labelled } from '../../primitives/calls/directives/condition-bits.ts'
+import { isLinkTag, tagsIn } from '../../primitives/calls/charts/link-tags.ts'
+import { decodeFlags, SUMMARY_BIT } from '../../primitives/calls/charts/pack-labels.ts'
+import { hasTag, storedLabels } from '../../primitives/calls/charts/record-links.ts'
 import { isOneImport, keysOf, revisionOf, stepAt } from './chart-walk.ts'
-import { CURRENT_MARK } from '../../primitives/calls/current-mark.ts'
+import { CURRENT_MARK } from '../../primitives/calls/charts/current-mark.ts'
 import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
 
 interface LastChange {

@@ -7,7 +7,7 @@ import { recordUse } from '../../contracts/access/record-decision.ts'
 import { marks } from '../../contracts/charts/tables.ts'
 import { listRecords, readAccount, recordCount } from '../../contracts/index.ts'
 import { versions } from '../../contracts/records/tables.ts'
-import { memoize } from '../../primitives/memoize.ts'
+import { memoize } from '../../primitives/collections/memoize.ts'
 
 export type OlderUse = Pick<ChartUse, 'subject' | 'requester' | 'action' | 'purpose'>
 

@@ -1,9 +1,9 @@
 /** Reads the blobs of packs, from this node or another, and keeps the recent ones ready to serve. */
 import { LRUCache } from 'lru-cache'
 import { concatBytes, toHex } from '../../primitives/bytes.ts'
-import { PAGE_LIMITS } from '../../primitives/calls/chart-requests.ts'
+import { PAGE_LIMITS } from '../../primitives/calls/charts/chart-requests.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { isPackFault } from '../../primitives/pack-fault.ts'
+import { isPackFault } from '../../primitives/custody/pack-fault.ts'
 import { chunkCount } from '../../privacy/blob.ts'
 import type { BlobRef } from '../../privacy/blob.ts'
 import { loadPack, PACK_BYTES } from '../../privacy/packs/pack-format.ts'

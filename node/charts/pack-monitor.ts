@@ -25,7 +25,7 @@ import {
 } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
-import { isAtRisk, isLost, isRepairable } from '../../primitives/pack-health.ts'
+import { isAtRisk, isLost, isRepairable } from '../../primitives/custody/pack-health.ts'
 import type { Logger, MetricsRegister } from '../../primitives/ports.ts'
 import { HANDOFF_PROTOCOL } from '../../primitives/protocol.ts'
 import type { ShareStore } from '../../vault/shares/share-store.ts'

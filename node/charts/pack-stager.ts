@@ -1,6 +1,6 @@
 /** Brings the shares and small blobs of several new packs to each holder in one message. */
 import { readAccount, readerOf } from '../../contracts/index.ts'
-import { PACK_RECEIPT_VERSION } from '../../primitives/calls/charts.ts'
+import { PACK_RECEIPT_VERSION } from '../../primitives/calls/charts/charts.ts'
 import { storageReceiptBytes } from '../../primitives/calls/records.ts'
 import {
   array,
@@ -13,7 +13,7 @@ import {
 } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
-import { GROUP_LIMITS } from '../../primitives/group-limits.ts'
+import { GROUP_LIMITS } from '../../primitives/custody/group-limits.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { sealedSetBytes } from '../../privacy/packs/share-messages.ts'
 import { putSmallBlob, smallBlobRef } from '../../vault/blobs/put-small-blob.ts'

@@ -4,7 +4,7 @@ import { entryFilter, grantOf } from '../../contracts/access/chart-decision.ts'
 import { readEntries } from '../../contracts/charts/excerpt.ts'
 import { isDivided, Volumes } from '../../contracts/charts/volumes/volumes.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { PAGE_LIMITS } from '../../primitives/calls/chart-requests.ts'
+import { PAGE_LIMITS } from '../../primitives/calls/charts/chart-requests.ts'
 import { VOLUMES_PROTOCOL } from '../../primitives/protocol.ts'
 import type { PlannedPage } from '../../rpc/shapes/visit.ts'
 

@@ -6,7 +6,7 @@ import { compile } from '../../contracts/policy/compiled.ts'
 import { policyInForce } from '../../contracts/policy/in-force.ts'
 import type { StateView } from '../../contracts/runtime/ports.ts'
 import { bytesToText, equalBytes, toHex } from '../../primitives/bytes.ts'
-import { NO_END } from '../../primitives/calls/directives.ts'
+import { NO_END } from '../../primitives/calls/directives/directives.ts'
 import { isClosedByMerge } from '../../contracts/identity/merges/erasures.ts'
 import { groupOf } from '../../contracts/identity/merges/groups.ts'
 

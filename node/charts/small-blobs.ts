@@ -1,6 +1,6 @@
 /** Fetches many small blobs from one member in one request, for a page of small packs. */
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
-import { PAGE_LIMITS } from '../../primitives/calls/chart-requests.ts'
+import { PAGE_LIMITS } from '../../primitives/calls/charts/chart-requests.ts'
 import { array, bytes, decode, encode, fixedBytes, optional } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'

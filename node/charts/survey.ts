@@ -1,6 +1,6 @@
 /** What a node knows about all packs of the network, and what follows from it for a change of members. */
-import { reachesTarget, type DealingTarget } from '../../primitives/dealing-target.ts'
-import { isLost, needsEveryHolder } from '../../primitives/pack-health.ts'
+import { reachesTarget, type DealingTarget } from '../../primitives/custody/dealing-target.ts'
+import { isLost, needsEveryHolder } from '../../primitives/custody/pack-health.ts'
 import type { PackGroup } from '../records/pack-index.ts'
 
 export interface SurveyedGroup extends PackGroup {

@@ -4,8 +4,12 @@ import { linkedIndex } from '../../contracts/charts/volumes/citations.ts'
 import { mergeRowOf } from '../../contracts/identity/merges/tables.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { equalBytes, fromHex } from '../../primitives/bytes.ts'
-import { namedNeedsOf, type Needs, type VersionName } from '../../primitives/calls/link-needs.ts'
-import { memoize } from '../../primitives/memoize.ts'
+import {
+  namedNeedsOf,
+  type Needs,
+  type VersionName,
+} from '../../primitives/calls/charts/link-needs.ts'
+import { memoize } from '../../primitives/collections/memoize.ts'
 
 /** An answer ends with the version that brings it to this many links. */
 const LINKS_PER_ANSWER = 4096

@@ -1,8 +1,8 @@
 /** The two kinds of document of a staff directory. A node stores and spreads each kind apart. */
-import { openPart, PART_COUNT } from '../../primitives/staff-directory-parts.ts'
-import type { FormerName } from '../../primitives/staff-directory-parts.ts'
-import { openDirectory } from '../../primitives/staff-directory.ts'
-import type { StaffEntry } from '../../primitives/staff-directory.ts'
+import { openPart, PART_COUNT } from '../../primitives/staff-directory/staff-directory-parts.ts'
+import type { FormerName } from '../../primitives/staff-directory/staff-directory-parts.ts'
+import { openDirectory } from '../../primitives/staff-directory/staff-directory.ts'
+import type { StaffEntry } from '../../primitives/staff-directory/staff-directory.ts'
 
 export interface SignedDocument {
   readonly key: Uint8Array

@@ -2,7 +2,7 @@
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import type { Account } from '../../primitives/calls/identity.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { isStaffOf, supersedes } from '../../primitives/staff-directory.ts'
+import { isStaffOf, supersedes } from '../../primitives/staff-directory/staff-directory.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import { slotOf, type SignedDocument } from './directory-formats.ts'
 import type { DirectoryStore } from './directory-store.ts'

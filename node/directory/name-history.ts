@@ -9,15 +9,15 @@ import { rm } from 'node:fs/promises'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { fromHex, toHex, u32Bytes, utf8Bytes } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import {
   INSTITUTION_ENTRY,
   PART_COUNT,
   partOf,
   type FormerName,
-} from '../../primitives/staff-directory-parts.ts'
-import type { StaffEntry } from '../../primitives/staff-directory.ts'
+} from '../../primitives/staff-directory/staff-directory-parts.ts'
+import type { StaffEntry } from '../../primitives/staff-directory/staff-directory.ts'
 import { EncryptedFiles } from '../../storage/encrypted-files.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import { PARTS, slotOf } from './directory-formats.ts'

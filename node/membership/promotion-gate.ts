@@ -3,7 +3,7 @@ import { planTable } from '../../contracts/membership/plan-tables.ts'
 import { awaitedMembers, isSuccessionOpen } from '../../contracts/membership/plan.ts'
 import { openProposal, readRoster, type PendingStep, type Reader } from '../../contracts/index.ts'
 import { faultyMax } from '../../primitives/member-set.ts'
-import { isLost, type PackHolding } from '../../primitives/pack-health.ts'
+import { isLost, type PackHolding } from '../../primitives/custody/pack-health.ts'
 import type { Clock } from '../../primitives/ports.ts'
 import { releaseQuorum } from '../../primitives/signed-head.ts'
 

@@ -3,7 +3,7 @@ import { directives } from '../../contracts/consent/directives.ts'
 import { consents } from '../../contracts/consent/tables.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import type { Actor, Rule } from '../../primitives/calls/directives.ts'
+import type { Actor, Rule } from '../../primitives/calls/directives/directives.ts'
 import type { PackDatabase } from './pack-database.ts'
 
 /** Stands for a permit that names no actor. */

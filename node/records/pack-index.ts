@@ -1,6 +1,6 @@
 /** The packs of the whole network on disk, grouped by who enrolled the subject and by dealing. */
-import { groupBy } from '../../primitives/group-by.ts'
-import type { PackHolding } from '../../primitives/pack-health.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
+import type { PackHolding } from '../../primitives/custody/pack-health.ts'
 import type { PackDatabase } from './pack-database.ts'
 
 export interface Placement extends Omit<PackHolding, 'live' | 'predatesRekey'> {

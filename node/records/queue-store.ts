@@ -12,9 +12,13 @@ import { array, decode, encode, optional, struct, u32, u64 } from '../../primiti
 import type { Infer } from '../../primitives/codec.ts'
 import { sha256 } from '../../primitives/hash.ts'
 import type { Logger } from '../../primitives/ports.ts'
-import { compareProgress, finishedBy, HOLDER_LIMITS } from '../../primitives/queue-copies.ts'
-import { progressRecord } from '../../primitives/queue-copies.ts'
-import type { ProgressRecord, SealedCopy } from '../../primitives/queue-copies.ts'
+import {
+  compareProgress,
+  finishedBy,
+  HOLDER_LIMITS,
+} from '../../primitives/custody/queue-copies.ts'
+import { progressRecord } from '../../primitives/custody/queue-copies.ts'
+import type { ProgressRecord, SealedCopy } from '../../primitives/custody/queue-copies.ts'
 import { DiskSpace, freeBytesOf } from '../../storage/disk-space.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import { ObjectLog } from '../../storage/object-log.ts'

@@ -1,7 +1,7 @@
 /** Evaluates a query on one institution's segments. It does not judge consent. */
 import type { Pause } from '../../host/gently.ts'
 import { compareBytes, equalBytes } from '../../primitives/bytes.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { byAccount } from '../../privacy/search/by-account.ts'
 import type { SearchQuery } from '../../privacy/search/messages.ts'
 import { PATIENT_KEY } from '../../privacy/search/segment.ts'

@@ -1,6 +1,6 @@
 /** This node's own answers to the two steps of a search. */
 import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../../primitives/cache-limit.ts'
+import { entriesUpTo } from '../../primitives/collections/cache-limit.ts'
 import { readerOf } from '../../contracts/index.ts'
 import { sourcesAt } from '../../contracts/access/sources.ts'
 import { dealingOf } from '../../contracts/search/version-3.ts'

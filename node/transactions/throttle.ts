@@ -3,7 +3,7 @@
  * accounts waiting. Such work is in no block, so nothing else limits how often it is asked for.
  */
 import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../../primitives/cache-limit.ts'
+import { entriesUpTo } from '../../primitives/collections/cache-limit.ts'
 import { AUTHORISATION_CODES } from '../../contracts/index.ts'
 import type { AuthorisationCode } from '../../contracts/index.ts'
 import { SteleError } from '../../primitives/error.ts'

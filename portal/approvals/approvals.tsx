@@ -1,7 +1,7 @@
 /** The page of all requests that wait for approval. */
 import type { JSX } from 'preact'
 import { useWaitingChoices, WaitingChoice } from '../paper/waiting.tsx'
-import { text } from '../text/approvals-staff.ts'
+import { text } from '../text/staff/approvals-staff.ts'
 import { Loaded } from '../ui/load.tsx'
 import { Page } from '../ui/page.tsx'
 import { Empty } from '../ui/states.tsx'

@@ -3,7 +3,7 @@ import { fromHex } from 'stele'
 import { startPetition } from 'stele/family'
 import { keysFromHex, type ApprovalRequest, type RecoveryTerms } from 'stele/portal'
 import { dateWords } from 'stele/summary'
-import { text } from '../text/approvals-staff.ts'
+import { text } from '../text/staff/approvals-staff.ts'
 import { appointmentKind, takeoverKind } from '../representatives/request-kinds.tsx'
 import type { RequestKind } from './request-kind.ts'
 

@@ -13,7 +13,7 @@ import {
 import { useNetwork, useSession } from '../app/session.ts'
 import { deskRoleOf } from '../desk/roles.ts'
 import { explainWith, useStaff } from '../institution/use-staff.ts'
-import { text } from '../text/approvals-staff.ts'
+import { text } from '../text/staff/approvals-staff.ts'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { formatMoment } from '../ui/format.ts'
 import { List, Row } from '../ui/list.tsx'

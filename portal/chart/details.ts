@@ -11,8 +11,8 @@ import {
   type Json,
   type NotePart,
 } from 'stele/summary'
-import { text } from '../text/chart.ts'
-import { text as documentText } from '../text/documents.ts'
+import { text } from '../text/chart/chart.ts'
+import { text as documentText } from '../text/chart/documents.ts'
 import { filesOf } from './files.ts'
 
 export interface Detail {

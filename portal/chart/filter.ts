@@ -9,7 +9,7 @@ import {
   type Kind,
 } from 'stele/summary'
 import { wordsInside } from '../documents/search.ts'
-import { text } from '../text/chart.ts'
+import { text } from '../text/chart/chart.ts'
 
 export interface Filter {
   readonly words: string

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { joined, type Item, type Kind } from 'stele/summary'
-import { text } from '../text/chart.ts'
+import { text } from '../text/chart/chart.ts'
 import { Button } from '../ui/button.tsx'
 import { Field, Select } from '../ui/form.tsx'
 import { Card } from '../ui/page.tsx'

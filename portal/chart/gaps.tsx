@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import type { ChartResource, MissingRecord } from 'stele'
 import { useNetwork } from '../app/session.ts'
-import { text } from '../text/chart.ts'
+import { text } from '../text/chart/chart.ts'
 import { joinWords } from '../ui/format.ts'
 import { Note } from '../ui/page.tsx'
 import { withPlaceNames } from './sources.ts'

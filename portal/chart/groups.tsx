@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { dateWords, joined, type Item, type Kind } from 'stele/summary'
-import { text } from '../text/chart.ts'
+import { text } from '../text/chart/chart.ts'
 import { Button } from '../ui/button.tsx'
 import type { IconName } from '../ui/icon.tsx'
 import { List, Row } from '../ui/list.tsx'

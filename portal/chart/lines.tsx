@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import { chartWords, dateWords, joined } from 'stele/summary'
 import type { Culture, Fact, Line, Result } from 'stele/summary'
-import { text } from '../text/summary.ts'
+import { text } from '../text/chart/summary.ts'
 import { Flags } from './flags.tsx'
 
 /** The lists that also stand in the patient's heading. */

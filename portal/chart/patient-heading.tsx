@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { chartWords, dateWords, joined, sexWords, type Fact, type Summary } from 'stele/summary'
-import { text } from '../text/summary.ts'
+import { text } from '../text/chart/summary.ts'
 import { WARNINGS } from './lines.tsx'
 import { usePageHeader, usePrinting } from './printing.ts'
 import { warningLabel } from './warning-label.ts'

@@ -1,7 +1,7 @@
 /** Tells the lists of a chart when they are printed, and gives each printed page its header. */
 import { useLayoutEffect, useState } from 'preact/hooks'
 import { dayWords } from 'stele/summary'
-import { text } from '../text/summary.ts'
+import { text } from '../text/chart/summary.ts'
 import './print.css'
 
 /** Preact renders later than a script's `print()` takes the page, so the button announces it. */

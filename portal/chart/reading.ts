@@ -11,7 +11,7 @@ import {
 } from 'stele/summary'
 import type { Convert, Flag, Item, Panel, Summary, Trend } from 'stele/summary'
 import type { Network } from '../app/network.ts'
-import { text } from '../text/summary.ts'
+import { text } from '../text/chart/summary.ts'
 import type { ShownChart } from './gaps.tsx'
 import { withPlaceNames } from './sources.ts'
 

@@ -1,7 +1,7 @@
 /** One titled list of the summary. */
 import type { ComponentChildren, JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { text } from '../text/summary.ts'
+import { text } from '../text/chart/summary.ts'
 import { usePrinting } from './printing.ts'
 
 export interface SectionProps {

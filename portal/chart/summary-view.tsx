@@ -2,7 +2,7 @@
 import type { ComponentChildren, JSX } from 'preact'
 import { chartWords } from 'stele/summary'
 import type { Allergy, Fact, Line, Result, Summary } from 'stele/summary'
-import { text } from '../text/summary.ts'
+import { text } from '../text/chart/summary.ts'
 import { Badge } from '../ui/page.tsx'
 import type { ShownChart } from './gaps.tsx'
 import { closedWords, cultureParts, factParts, resultParts, sourcesOf, WARNINGS } from './lines.tsx'

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
 import { parseTests, type Test } from 'stele/summary'
-import { text } from '../text/clinician.ts'
+import { text } from '../text/staff/clinician.ts'
 import { Select } from '../ui/form.tsx'
 
 const codesOf = ({ codes }: Test): string =>

@@ -1,7 +1,7 @@
 /** The time that an emergency has left. */
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import { text } from '../text/clinician.ts'
+import { text } from '../text/staff/clinician.ts'
 import { Badge } from '../ui/page.tsx'
 
 export function Countdown({ untilMs }: { readonly untilMs: number }): JSX.Element {

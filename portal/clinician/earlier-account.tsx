@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import { getLinkedAccounts } from 'stele'
 import { useSession } from '../app/session.ts'
-import { text } from '../text/clinician.ts'
+import { text } from '../text/staff/clinician.ts'
 import { useLoad } from '../ui/load.tsx'
 import { Note } from '../ui/page.tsx'
 

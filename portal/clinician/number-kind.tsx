@@ -1,7 +1,7 @@
 /** Lets staff choose the kind of a patient's number by name. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { text } from '../text/clinician.ts'
+import { text } from '../text/staff/clinician.ts'
 import { Field, Select, type Option } from '../ui/form.tsx'
 
 const OTHER = ''

@@ -2,7 +2,7 @@
 import { SteleError } from 'stele'
 import { causeOf } from 'stele/portal'
 import { lookUp } from 'stele/summary'
-import { text } from '../text/clinician.ts'
+import { text } from '../text/staff/clinician.ts'
 import { UserError } from '../ui/states.tsx'
 
 export function explain(error: unknown): never {

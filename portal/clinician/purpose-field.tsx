@@ -1,7 +1,7 @@
 /** Asks for a purpose only if there is a choice. */
 import type { JSX } from 'preact'
 import { PURPOSE_WORDS, type Purpose } from 'stele/portal'
-import { text } from '../text/clinician.ts'
+import { text } from '../text/staff/clinician.ts'
 import { Select } from '../ui/form.tsx'
 
 const labelFor = (purpose: Purpose): string =>

@@ -1,6 +1,6 @@
 /** The screens of clinicians. A researcher gets only the search, and what it finds. */
 import type { Route } from '../app/router.ts'
-import { text } from '../text/chart-menu.ts'
+import { text } from '../text/chart/chart-menu.ts'
 import { isClinician, mayBreakGlass, maySearch, readsCharts } from './roles.ts'
 
 export const routes: readonly Route[] = [

@@ -5,7 +5,7 @@ import type { Purpose } from 'stele/portal'
 import { dateWords, joined } from 'stele/summary'
 import { withAdded } from '../chart/accounts.ts'
 import type { ShownChart } from '../chart/gaps.tsx'
-import { text } from '../text/clinician.ts'
+import { text } from '../text/staff/clinician.ts'
 import { joinWords } from '../ui/format.ts'
 
 export interface PatientAccount {

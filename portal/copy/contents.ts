@@ -3,7 +3,7 @@ import { contentOf, type AttachedFile, type Item, type Kind } from 'stele/summar
 import { detailsOf, UNCUT_WORDS, type Details } from '../chart/details.ts'
 import { withoutCitedFiles } from '../chart/files.ts'
 import type { PdfAnswer, PdfReader } from '../documents/pdf.ts'
-import { text } from '../text/chart.ts'
+import { text } from '../text/chart/chart.ts'
 
 /** A browser cannot lay out many more for print at once. */
 const PART_RECORDS = 2_000

@@ -9,8 +9,8 @@ import {
   type AttachedFile,
   type Json,
 } from 'stele/summary'
-import { text } from '../text/chart.ts'
-import { text as documentText } from '../text/documents.ts'
+import { text } from '../text/chart/chart.ts'
+import { text as documentText } from '../text/chart/documents.ts'
 import { Button } from '../ui/button.tsx'
 import { download } from '../ui/download.ts'
 import { Card, Note } from '../ui/page.tsx'

@@ -9,8 +9,8 @@ import {
   NOTE_TAGS,
   type NotePart,
 } from 'stele/summary'
-import { text as chartText } from '../text/chart.ts'
-import { text } from '../text/documents.ts'
+import { text as chartText } from '../text/chart/chart.ts'
+import { text } from '../text/chart/documents.ts'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Note } from '../ui/page.tsx'
 import { blobOf, showIn } from './picture.tsx'

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { usePrinting } from '../chart/printing.ts'
-import { text } from '../text/documents.ts'
+import { text } from '../text/chart/documents.ts'
 import { Button } from '../ui/button.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Note } from '../ui/page.tsx'

@@ -3,7 +3,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { contentOf, foldedWords, isNoteCut, narrativeOf, noteText, textsAt } from 'stele/summary'
 import type { AttachedFile, Item, NotePart } from 'stele/summary'
 import { filesOf } from '../chart/files.ts'
-import { text } from '../text/documents.ts'
+import { text } from '../text/chart/documents.ts'
 import { PdfReader } from './pdf.ts'
 
 const PAGES_MAX = 500

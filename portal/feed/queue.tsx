@@ -1,7 +1,7 @@
 /** The messages that are acknowledged, and still on their way into the charts. */
 import type { JSX } from 'preact'
 import type { FeedGap, FeedQueueStatus } from 'stele/portal'
-import { text } from '../text/feed.ts'
+import { text } from '../text/staff/feed.ts'
 import { formatMoment, formatNumber, joinWords } from '../ui/format.ts'
 import { Card, Facts, Note } from '../ui/page.tsx'
 

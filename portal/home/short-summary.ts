@@ -1,6 +1,6 @@
 /** Shortens a summary to a few lines. Every entry that is not named is counted. */
 import type { Fact, Summary } from 'stele/summary'
-import { text } from '../text/summary.ts'
+import { text } from '../text/chart/summary.ts'
 
 const NAMED_MAX = 3
 const COUNTED = [

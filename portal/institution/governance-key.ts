@@ -1,6 +1,6 @@
 /** Opens a governance key file in the browser, with errors in the portal's words. */
 import { errorCode, openGovernanceKey } from 'stele/portal'
-import { text } from '../text/proposals.ts'
+import { text } from '../text/staff/proposals.ts'
 import { UserError } from '../ui/states.tsx'
 
 const KEY_FILE_BYTES_MAX = 64 * 1024

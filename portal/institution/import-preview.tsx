@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import type { ImportPreview, PatientMatch } from 'stele/portal'
 import { dateWords } from 'stele/summary'
-import { text } from '../text/import.ts'
+import { text } from '../text/staff/import.ts'
 import { formatNumber } from '../ui/format.ts'
 import { List, Row, Table } from '../ui/list.tsx'
 import { Badge, Card, Note, type Tone } from '../ui/page.tsx'

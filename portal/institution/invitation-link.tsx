@@ -1,7 +1,7 @@
 /** A new invitation as a QR code and a link, to copy or print. */
 import type { JSX } from 'preact'
 import type { NewInvitation } from 'stele/portal'
-import { text } from '../text/invite.ts'
+import { text } from '../text/staff/invite.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { formatDate } from '../ui/format.ts'
@@ -9,8 +9,8 @@ import { Card, Note, Page } from '../ui/page.tsx'
 import { QrCode } from '../ui/qr-code.tsx'
 import { useStaff } from './use-staff.ts'
 import { Requests } from '../approvals/requests.tsx'
-import { text as approvals } from '../text/approvals-staff.ts'
-import { text as acting } from '../text/representatives-staff.ts'
+import { text as approvals } from '../text/staff/approvals-staff.ts'
+import { text as acting } from '../text/staff/representatives-staff.ts'
 
 export function InvitationLink(props: {
   readonly invitation: NewInvitation

@@ -12,7 +12,7 @@ import type {
   StaffMember,
 } from 'stele/portal'
 import { roleName } from '../text/common.ts'
-import { text } from '../text/invite.ts'
+import { text } from '../text/staff/invite.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { Check, Field, Form, Select, type Option } from '../ui/form.tsx'

@@ -5,7 +5,7 @@ import { cancelInvitation, findOwnPatients, listInvitations } from 'stele/portal
 import { dateWords } from 'stele/summary'
 import type { Invitation, NewInvitation, OwnPatient } from 'stele/portal'
 import { roleName } from '../text/common.ts'
-import { text } from '../text/invite.ts'
+import { text } from '../text/staff/invite.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { Field, Form } from '../ui/form.tsx'
@@ -20,9 +20,9 @@ import { explainWith, useStaff } from './use-staff.ts'
 import { ErasureReviews } from './erasure-reviews.tsx'
 import { Requests } from '../approvals/requests.tsx'
 import { InviteAgain } from '../recovery/invite-again.tsx'
-import { text as again } from '../text/approvals-staff.ts'
+import { text as again } from '../text/staff/approvals-staff.ts'
 import { InviteFor } from '../representatives/invite.tsx'
-import { text as acting } from '../text/representatives-staff.ts'
+import { text as acting } from '../text/staff/representatives-staff.ts'
 
 type Step =
   | { readonly name: 'start' | 'staff' }

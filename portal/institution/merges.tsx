@@ -11,7 +11,7 @@ import type {
   PatientPair,
 } from 'stele/portal'
 import { dateWords } from 'stele/summary'
-import { text } from '../text/patient-merges.ts'
+import { text } from '../text/staff/patient-merges.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { Dialog } from '../ui/dialog.tsx'

@@ -1,7 +1,7 @@
 /** Offers the kinds of number that the institution's patients have already. */
 import { listNumberSystems, type NumberSystem } from 'stele/portal'
 import { useNumberKind } from '../clinician/number-kind.tsx'
-import { issuerName, text } from '../text/clinician.ts'
+import { issuerName, text } from '../text/staff/clinician.ts'
 import type { Option } from '../ui/form.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { useStaff } from './use-staff.ts'

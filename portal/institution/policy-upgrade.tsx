@@ -1,7 +1,7 @@
 /** Offers to propose the roles of today's default policy, if the policy in force lacks them. */
 import type { JSX } from 'preact'
 import { proposePolicyUpgrade, reviewPolicyUpgrade } from 'stele/portal'
-import { text } from '../text/proposals.ts'
+import { text } from '../text/staff/proposals.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'

@@ -9,7 +9,7 @@ import {
 } from 'stele/portal'
 import type { Network } from '../app/network.ts'
 import { useNetwork } from '../app/session.ts'
-import { text } from '../text/proposals.ts'
+import { text } from '../text/staff/proposals.ts'
 import { Table } from '../ui/list.tsx'
 import { Card, Facts, Note } from '../ui/page.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import { listAllowedPurposes, PURPOSE_WORDS, type AllowedPurpose, type Role } from 'stele/portal'
 import { everydayPurposes } from '../clinician/purposes.ts'
-import { text } from '../text/invite.ts'
+import { text } from '../text/staff/invite.ts'
 import { joinWords } from '../ui/format.ts'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { useStaff } from './use-staff.ts'

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { castBallot, type Proposal } from 'stele/portal'
-import { text } from '../text/proposals.ts'
+import { text } from '../text/staff/proposals.ts'
 import { Button } from '../ui/button.tsx'
 import type { Change } from '../ui/change.tsx'
 import { Choice, Field, FileField, Form, Select } from '../ui/form.tsx'

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import type { NetworkView } from 'stele/portal'
 import { useNetwork } from '../app/session.ts'
-import { text } from '../text/planned-change-staff.ts'
+import { text } from '../text/staff/planned-change-staff.ts'
 import { formatMoment, formatNumber } from '../ui/format.ts'
 import { Note } from '../ui/page.tsx'
 

@@ -1,6 +1,6 @@
 /** Turns each figure of an institution's upkeep into a verdict and a sentence. */
 import type { Upkeep } from 'stele/portal'
-import { upkeepText as text } from '../text/network.ts'
+import { upkeepText as text } from '../text/staff/network.ts'
 import { formatDate, formatMoment, formatNumber } from '../ui/format.ts'
 
 export interface Finding {

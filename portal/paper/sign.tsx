@@ -10,7 +10,7 @@ import {
 import type { DeskPatient, PaperDraft, PaperWish } from 'stele/portal'
 import { useSession } from '../app/session.ts'
 import { explainWith, useStaff } from '../institution/use-staff.ts'
-import { text } from '../text/paper-staff.ts'
+import { text } from '../text/staff/paper-staff.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { Check, Form } from '../ui/form.tsx'

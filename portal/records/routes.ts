@@ -1,6 +1,6 @@
 /** A patient's records, and their erasure. */
 import { isPatient, type Route } from '../app/router.ts'
-import { text } from '../text/chart-menu.ts'
+import { text } from '../text/chart/chart-menu.ts'
 
 export const routes: readonly Route[] = [
   {

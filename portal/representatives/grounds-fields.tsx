@@ -9,7 +9,7 @@ import {
   type Relationship,
 } from 'stele/portal'
 import { useNetwork } from '../app/session.ts'
-import { text as staff } from '../text/representatives-staff.ts'
+import { text as staff } from '../text/staff/representatives-staff.ts'
 import { text } from '../text/representatives.ts'
 import { Choice, Field } from '../ui/form.tsx'
 

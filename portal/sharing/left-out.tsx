@@ -6,7 +6,7 @@ import type { IncludedRecord, LeftOut, SharingCheck, SharingChoices } from 'stel
 import { dateWords } from 'stele/summary'
 import { useNetwork, useSession } from '../app/session.ts'
 import { forgetChart, ownChart } from '../records/own-chart.ts'
-import { text } from '../text/left-out.ts'
+import { text } from '../text/chart/left-out.ts'
 import { Button } from '../ui/button.tsx'
 import { Check, Group } from '../ui/form.tsx'
 import { joinWords } from '../ui/format.ts'

@@ -3,7 +3,7 @@ import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type { PlannedChange as Plan } from 'stele/portal'
 import { useNetwork } from '../app/session.ts'
-import { text } from '../text/planned-change-staff.ts'
+import { text } from '../text/staff/planned-change-staff.ts'
 import { List, Row } from './list.tsx'
 import { Badge, Card, Note } from './page.tsx'
 

@@ -2,11 +2,11 @@ import { array, fixedBytes, oneOf, struct, u32, u64 } from '../codec.ts'
 import type { Infer } from '../codec.ts'
 import { accountId, hash32, transactionId } from '../ids.ts'
 import { sealKey } from '../seal-key.ts'
-import { chartRequest, openedEvent } from './chart-requests.ts'
+import { chartRequest, openedEvent } from './charts/chart-requests.ts'
 import { action, purpose } from './labels.ts'
 import { RECORD_LIMITS } from './records.ts'
 import { foundEvent, hitRequest } from './search.ts'
-import { volumeRequest } from './volumes.ts'
+import { volumeRequest } from './charts/volumes.ts'
 
 const sections = array(u32, { min: 1, max: RECORD_LIMITS.sectionsMax })
 

@@ -1,7 +1,7 @@
 import { array, struct, u32, u64, variant } from '../codec.ts'
 import type { Infer } from '../codec.ts'
 import { accountId, memberId, transactionId } from '../ids.ts'
-import { directiveCalls, directiveEvents } from './directives.ts'
+import { directiveCalls, directiveEvents } from './directives/directives.ts'
 import { action, coarseClass, confidentiality, purpose, tag } from './labels.ts'
 import { paperCalls } from './paper.ts'
 

@@ -1,6 +1,6 @@
 /** The local purposes that mark a chart request as a copy or a printout for the patient. */
 import { equalBytes } from '../bytes.ts'
-import { localPurposeId } from './directives.ts'
+import { localPurposeId } from './directives/directives.ts'
 
 const SYSTEM = 'urn:stele:purpose'
 

@@ -4,8 +4,8 @@ import { concatBytes, u32Bytes } from '../bytes.ts'
 import { array, boolean, fixedBytes, oneOf, struct, u32, u64 } from '../codec.ts'
 import type { Infer } from '../codec.ts'
 import { DAY_MS } from '../time.ts'
-import type { ChartRow } from './chart-row.ts'
-import { CHART_LIMITS } from './charts.ts'
+import type { ChartRow } from './charts/chart-row.ts'
+import { CHART_LIMITS } from './charts/charts.ts'
 
 const numbers = array(u32, { max: 1024 })
 

@@ -2,7 +2,7 @@
 import { array, oneOf, optional, struct, text, u32 } from '../codec.ts'
 import type { Infer } from '../codec.ts'
 import { accountId, transactionId } from '../ids.ts'
-import { CAPACITIES } from './chart-requests.ts'
+import { CAPACITIES } from './charts/chart-requests.ts'
 
 /** On what ground entries were opened. */
 export const OPENING_CAUSES = [

@@ -1,7 +1,7 @@
 import type { Infer, Schema } from '../codec.ts'
 import { accessCalls, accessEvents } from './access.ts'
 import { anonymizationCalls, anonymizationEvents } from './anonymization.ts'
-import { chartsCalls, chartsEvents } from './charts.ts'
+import { chartsCalls, chartsEvents } from './charts/charts.ts'
 import { claimsCalls, claimsEvents } from './claims.ts'
 import { coinCalls, coinEvents } from './coin.ts'
 import { consentCalls, consentEvents } from './consent.ts'

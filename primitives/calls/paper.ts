@@ -1,7 +1,7 @@
 /** The calls with which officers record the choices that a patient has signed on paper. */
 import { array, boolean, oneOf, optional, struct, type Infer } from '../codec.ts'
 import { accountId, transactionId } from '../ids.ts'
-import { directiveTerms } from './directives.ts'
+import { directiveTerms } from './directives/directives.ts'
 
 /** `closeCurrent` and `openCurrent` are her answer on current items, as in `emergency.answer`. */
 export const paperKind = oneOf('refusal', 'stop', 'closeCurrent', 'consent', 'lift', 'openCurrent')

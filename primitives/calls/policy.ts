@@ -2,10 +2,10 @@
 import { array, oneOf, struct, u32, u64 } from '../codec.ts'
 import type { Infer } from '../codec.ts'
 import { accountId, memberId, signature64, transactionId } from '../ids.ts'
-import { attributeName, attributeValue, consortiumPolicy, POLICY_LIMITS } from '../policy.ts'
+import { attributeName, attributeValue, consortiumPolicy, POLICY_LIMITS } from '../policy/policy.ts'
 import { ballotContent, membershipEvents } from './membership.ts'
 
-export * from '../policy.ts'
+export * from '../policy/policy.ts'
 
 /** A policy that came into force in the block of `height`. Versions count from 1. */
 export const policyVersionRow = struct({ version: u32, height: u64, policy: consortiumPolicy })

@@ -4,9 +4,9 @@
  * because a share has 256 bits of entropy.
  */
 import { concatBytes, equalBytes, u32Bytes } from '../../primitives/bytes.ts'
-import type { EntryPart } from '../../primitives/calls/chart-requests.ts'
-import type { Dealing } from '../../primitives/calls/charts.ts'
-import { ascendBelow, PACK_LIMITS } from '../../primitives/calls/pack-labels.ts'
+import type { EntryPart } from '../../primitives/calls/charts/chart-requests.ts'
+import type { Dealing } from '../../primitives/calls/charts/charts.ts'
+import { ascendBelow, PACK_LIMITS } from '../../primitives/calls/charts/pack-labels.ts'
 import { array, bytes, fixedBytes, struct, u32, where } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import { hash } from '../../primitives/hash.ts'

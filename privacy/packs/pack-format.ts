@@ -1,7 +1,7 @@
 /** Encrypts the entries of a pack, serves some of them with a proof, and opens them again. */
 import { equalBytes, toHex, u32Bytes } from '../../primitives/bytes.ts'
-import type { EntryPart, OpenedPack } from '../../primitives/calls/chart-requests.ts'
-import { PACK_LIMITS } from '../../primitives/calls/pack-labels.ts'
+import type { EntryPart, OpenedPack } from '../../primitives/calls/charts/chart-requests.ts'
+import { PACK_LIMITS } from '../../primitives/calls/charts/pack-labels.ts'
 import { decryptOnce, encryptOnce } from '../../primitives/cipher.ts'
 import {
   array,

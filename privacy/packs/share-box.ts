@@ -4,8 +4,8 @@
  */
 import { decryptOnce, encryptOnce } from '#cipher'
 import { concatBytes, u32Bytes } from '../../primitives/bytes.ts'
-import { dealing } from '../../primitives/calls/charts.ts'
-import { PACK_LIMITS } from '../../primitives/calls/pack-labels.ts'
+import { dealing } from '../../primitives/calls/charts/charts.ts'
+import { PACK_LIMITS } from '../../primitives/calls/charts/pack-labels.ts'
 import { array, decode, encode, fixedBytes, optional, struct, u32 } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'

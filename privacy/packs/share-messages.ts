@@ -1,7 +1,7 @@
 /** How shares travel: sealed from the custodian to each holder, and from each holder to a reader. */
 import { u32Bytes } from '../../primitives/bytes.ts'
-import { PAGE_LIMITS, WHOLE_CHART } from '../../primitives/calls/chart-requests.ts'
-import { ROUND_ITEMS_MAX } from '../../primitives/calls/charts.ts'
+import { PAGE_LIMITS, WHOLE_CHART } from '../../primitives/calls/charts/chart-requests.ts'
+import { ROUND_ITEMS_MAX } from '../../primitives/calls/charts/charts.ts'
 import {
   array,
   boolean,

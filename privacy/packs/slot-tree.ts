@@ -4,7 +4,7 @@
  * hashes in two trees would show which subtrees are empty.
  */
 import { concatBytes, equalBytes, u32Bytes } from '../../primitives/bytes.ts'
-import { PACK_LIMITS } from '../../primitives/calls/pack-labels.ts'
+import { PACK_LIMITS } from '../../primitives/calls/charts/pack-labels.ts'
 import { hash } from '../../primitives/hash.ts'
 import { nodeHash } from '../../primitives/merkle.ts'
 

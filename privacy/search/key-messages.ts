@@ -1,7 +1,7 @@
 /** How the shares of an institution's search keys travel from its custodian to a holder. */
 import { bytesToNumberLE } from '@noble/curves/utils.js'
 import { concatBytes, equalBytes, toHex, u32Bytes } from '../../primitives/bytes.ts'
-import { HOLDERS_MAX } from '../../primitives/calls/charts.ts'
+import { HOLDERS_MAX } from '../../primitives/calls/charts/charts.ts'
 import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
 import { INDEX_FIELDS, keyReceiptBytes } from '../../primitives/calls/search.ts'
 import type { KeyDealing } from '../../primitives/calls/search.ts'

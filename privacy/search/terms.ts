@@ -1,6 +1,6 @@
 /** The one spelling of each term, shared by those who index and those who search. */
 import type { SearchField } from '../../primitives/calls/policy.ts'
-import { codeSystemUri } from '../../primitives/code-systems.ts'
+import { codeSystemUri } from '../../primitives/terminology/code-systems.ts'
 import { searchError } from './errors.ts'
 import type { Term } from './segment.ts'
 

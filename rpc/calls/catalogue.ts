@@ -1,6 +1,6 @@
 /** Describes every contract call, for `rpc.discover` and for the pages in docs/reference/calls/. */
-import { CALLERS, callersOf } from '../../primitives/authority-callers.ts'
-import { AUTHORITY } from '../../primitives/authority.ts'
+import { CALLERS, callersOf } from '../../primitives/authority/authority-callers.ts'
+import { AUTHORITY } from '../../primitives/authority/authority.ts'
 import {
   callSchema,
   eventSchema,

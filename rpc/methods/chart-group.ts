@@ -1,8 +1,8 @@
 /** The requests of a group commit. `storeEntries` uses them. */
 import { Type } from 'typebox'
 import type { Static } from 'typebox'
-import { ROUND_ITEMS_MAX } from '../../primitives/calls/charts.ts'
-import { GROUP_LIMITS } from '../../primitives/group-limits.ts'
+import { ROUND_ITEMS_MAX } from '../../primitives/calls/charts/charts.ts'
+import { GROUP_LIMITS } from '../../primitives/custody/group-limits.ts'
 import type { Caller } from '../ports.ts'
 import { methodDefiner } from '../registry.ts'
 import { SAMPLE } from '../samples.ts'

@@ -1,6 +1,6 @@
 /** Methods for storing and reading packs. The SDK's chart actions use them. */
 import { Type } from 'typebox'
-import { PAGE_LIMITS } from '../../primitives/calls/chart-requests.ts'
+import { PAGE_LIMITS } from '../../primitives/calls/charts/chart-requests.ts'
 import { consistency, fresh, FRESHNESS_ERRORS } from '../consistency.ts'
 import type { Caller, ReadBarrier } from '../ports.ts'
 import { methodDefiner } from '../registry.ts'

@@ -1,6 +1,6 @@
 import { Type } from 'typebox'
 import { toHex } from '../../primitives/bytes.ts'
-import { directiveTerms, NO_END, type DirectiveTerms } from '../../primitives/calls/directives.ts'
+import { directiveTerms, NO_END, type DirectiveTerms } from '../../primitives/calls/directives/directives.ts'
 import { encode } from '../../primitives/codec.ts'
 import { consistency, fresh, FRESHNESS_ERRORS } from '../consistency.ts'
 import { toPage, toPageQuery } from '../cursor.ts'

@@ -1,7 +1,10 @@
 /** Methods for the institutions' signed staff directories. */
 import { Type, type Static } from 'typebox'
-import { CHANGES_ACCOUNTS_MAX, PART_COUNT } from '../../primitives/staff-directory-parts.ts'
-import { DIRECTORY_LIMITS } from '../../primitives/staff-directory.ts'
+import {
+  CHANGES_ACCOUNTS_MAX,
+  PART_COUNT,
+} from '../../primitives/staff-directory/staff-directory-parts.ts'
+import { DIRECTORY_LIMITS } from '../../primitives/staff-directory/staff-directory.ts'
 import type { Caller } from '../ports.ts'
 import { methodDefiner } from '../registry.ts'
 import { SAMPLE } from '../samples.ts'

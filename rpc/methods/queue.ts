@@ -1,6 +1,6 @@
 /** Methods with which a gateway keeps its queue of HL7 v2 messages at the other members. */
 import { Type } from 'typebox'
-import { HOLDER_LIMITS } from '../../primitives/queue-copies.ts'
+import { HOLDER_LIMITS } from '../../primitives/custody/queue-copies.ts'
 import type { Caller } from '../ports.ts'
 import { methodDefiner } from '../registry.ts'
 import { SAMPLE } from '../samples.ts'

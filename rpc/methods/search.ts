@@ -1,6 +1,6 @@
 /** Methods that serve a permitted search, and list searches for auditors. */
 import { Type } from 'typebox'
-import { HOLDERS_MAX } from '../../primitives/calls/charts.ts'
+import { HOLDERS_MAX } from '../../primitives/calls/charts/charts.ts'
 import { consistency, fresh, FRESHNESS_ERRORS } from '../consistency.ts'
 import { toPage, toPageQuery } from '../cursor.ts'
 import type { Caller, PageOf, PageQuery, ReadBarrier } from '../ports.ts'

@@ -3,10 +3,10 @@
  * In the RPC's released names, a read session is called `visit`.
  */
 import { Type } from 'typebox'
-import { PAGE_LIMITS } from '../../primitives/calls/chart-requests.ts'
+import { PAGE_LIMITS } from '../../primitives/calls/charts/chart-requests.ts'
 import { PURPOSES } from '../../primitives/calls/purposes.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
-import { ROW_LIMITS } from '../../primitives/row-limits.ts'
+import { ROW_LIMITS } from '../../primitives/rows/row-limits.ts'
 import { fresh, FRESHNESS_ERRORS, minHeight } from '../consistency.ts'
 import type { Caller, ReadBarrier } from '../ports.ts'
 import { methodDefiner } from '../registry.ts'

@@ -1,7 +1,7 @@
 /** The alerts for a privacy officer. */
 import { Type } from 'typebox'
 import type { Static } from 'typebox'
-import { ALERT_KINDS } from '../../primitives/access-alerts.ts'
+import { ALERT_KINDS } from '../../primitives/rows/access-alerts.ts'
 import { accountId, asOf, described, height, oneOf, record, timeMs } from '../schema.ts'
 
 /** `height` and `position` name the transaction that reached the threshold, and so the alert. */

@@ -1,7 +1,7 @@
 /** Why a request for access was decided as it was. */
 import { Type } from 'typebox'
 import type { Static } from 'typebox'
-import { CAPACITIES } from '../../primitives/calls/chart-requests.ts'
+import { CAPACITIES } from '../../primitives/calls/charts/chart-requests.ts'
 import { CLOSING_CAUSES, OPENING_CAUSES } from '../../primitives/calls/explanations.ts'
 import {
   accountId,

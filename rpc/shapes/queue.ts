@@ -1,6 +1,6 @@
 /** Results of the `queue` methods. */
 import { Type, type Static } from 'typebox'
-import { HOLDER_LIMITS } from '../../primitives/queue-copies.ts'
+import { HOLDER_LIMITS } from '../../primitives/custody/queue-copies.ts'
 import { hexUpTo, memberNumber, nodeNumber, nullable, oneOf, record, u64 } from '../schema.ts'
 
 export const queueOutcome = oneOf(

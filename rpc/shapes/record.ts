@@ -1,6 +1,6 @@
 import { Type } from 'typebox'
 import type { Static } from 'typebox'
-import { WITHDRAWAL_REASONS } from '../../primitives/calls/charts.ts'
+import { WITHDRAWAL_REASONS } from '../../primitives/calls/charts/charts.ts'
 import { accountId, blobId, described, hash, height, hexBytes, hexUpTo, memberNumber, nodeNumber, nullable, oneOf, record, recordId, timeMs, transactionId, u64 } from '../schema.ts'
 
 export const section = record({

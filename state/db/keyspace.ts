@@ -1,5 +1,5 @@
 import { concatBytes, u32Bytes, u64Bytes } from '../../primitives/bytes.ts'
-import { EVENT_INDEXES, type EventIndex } from '../../primitives/event-indexes.ts'
+import { EVENT_INDEXES, type EventIndex } from '../../primitives/rows/event-indexes.ts'
 
 /**
  * Every row of the database begins with one of these bytes. A number is never used again for another layout; a changed layout takes a new number and a

@@ -1,7 +1,7 @@
 // An approval counts only while its giver could give it again, and new keys never escape a refusal.
 import t from 'tap'
-import { DAY_MS } from '../helpers/chart-world.ts'
-import { person, ruleOf } from '../helpers/consent-world.ts'
+import { DAY_MS } from '../helpers/worlds/chart-world.ts'
+import { person, ruleOf } from '../helpers/worlds/consent-world.ts'
 import {
   ACCESS,
   FAMILY,
@@ -10,7 +10,7 @@ import {
   HOUR_MS,
   RECOVERY,
   TAKEOVER,
-} from '../helpers/family-scene.ts'
+} from '../helpers/scenes/family-scene.ts'
 
 const WEEK_MS = 7n * DAY_MS
 

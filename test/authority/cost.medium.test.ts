@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import t from 'tap'
 import { heads } from '../../contracts/charts/tables.ts'
-import { VOLUME_LIMITS } from '../../primitives/calls/volumes.ts'
+import { VOLUME_LIMITS } from '../../primitives/calls/charts/volumes.ts'
 import { DutyCycle } from '../../consensus/duty-cycle.ts'
 import { Mempool } from '../../consensus/mempool.ts'
 import {
@@ -20,9 +20,9 @@ import { bytes, encode, struct, u32 } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { DEFAULT_PARAMETERS } from '../../primitives/genesis.ts'
 import { createTransaction } from '../../primitives/transaction.ts'
-import { ConsentWorld, person, ruleOf, tagged } from '../helpers/consent-world.ts'
+import { ConsentWorld, person, ruleOf, tagged } from '../helpers/worlds/consent-world.ts'
 import { bytes32, ContractWorld } from '../helpers/contract-world.ts'
-import { bitTags, costlyRules } from '../helpers/costly-chart.ts'
+import { bitTags, costlyRules } from '../helpers/worlds/costly-chart.ts'
 
 t.setTimeout(180_000)
 const LIMIT = DEFAULT_PARAMETERS.blockCostMax

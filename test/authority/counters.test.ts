@@ -5,8 +5,8 @@ import { orders } from '../../contracts/drugs/tables.ts'
 import { writerOf } from '../../contracts/runtime/table.ts'
 import { orderId, textHash } from '../../primitives/calls/drugs.ts'
 import { bytes32 } from '../helpers/contract-world.ts'
-import * as drugs from '../helpers/drug-world.ts'
-import { setFeature } from '../helpers/features.ts'
+import * as drugs from '../helpers/worlds/drug-world.ts'
+import { setFeature } from '../helpers/worlds/features.ts'
 
 const U32_MAX = 2 ** 32 - 1
 const { MAKER, PHARMACY } = drugs

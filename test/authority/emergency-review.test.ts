@@ -1,8 +1,8 @@
 // A review that finds misuse ends all of the clinician's emergencies for the patient, and bars more.
 import t from 'tap'
 import { EMERGENCY_LIMITS } from '../../primitives/calls/emergency.ts'
-import { DAY_MS } from '../helpers/chart-world.ts'
-import { ConsentWorld } from '../helpers/consent-world.ts'
+import { DAY_MS } from '../helpers/worlds/chart-world.ts'
+import { ConsentWorld } from '../helpers/worlds/consent-world.ts'
 
 const GLASS = { capacity: 'emergency', purpose: 'BTG' }
 

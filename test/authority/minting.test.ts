@@ -2,7 +2,7 @@
 import t from 'tap'
 import { addMonths } from '../../contracts/coin/months.ts'
 import { supplyOf } from '../../contracts/coin/movements.ts'
-import { CoinWorld, SETTINGS } from '../helpers/coin-world.ts'
+import { CoinWorld, SETTINGS } from '../helpers/worlds/coin-world.ts'
 
 /** Member 1 opens 20 accounts, and confirms all 14 possible months for each. */
 function confirmEverything(world) {

@@ -4,7 +4,7 @@ import { LIVE_CONSENTS_MAX } from '../../contracts/consent/tables.ts'
 import { personRowOf } from '../../contracts/identity/persons.ts'
 import { ROLES } from '../../primitives/calls/attributes.ts'
 import { linkApproval } from '../../primitives/calls/persons.ts'
-import { ConsentWorld, levels, person, ruleOf } from '../helpers/consent-world.ts'
+import { ConsentWorld, levels, person, ruleOf } from '../helpers/worlds/consent-world.ts'
 import { signerOf, tagOf } from '../helpers/contract-world.ts'
 
 const ALL = ['a']

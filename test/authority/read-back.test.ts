@@ -8,10 +8,10 @@ import { ROLES } from '../../primitives/calls/attributes.ts'
 import { ballotBytes } from '../../primitives/calls/membership.ts'
 import { confirmationText, STAGED_UNTIL, stagedId } from '../../primitives/calls/read-back.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
-import { DAY_MS } from '../helpers/chart-world.ts'
-import { ConsentWorld } from '../helpers/consent-world.ts'
+import { DAY_MS } from '../helpers/worlds/chart-world.ts'
+import { ConsentWorld } from '../helpers/worlds/consent-world.ts'
 import { bytes32, signerOf } from '../helpers/contract-world.ts'
-import { approvalOf, approveReadBack, joinReadBack } from '../helpers/read-back.ts'
+import { approvalOf, approveReadBack, joinReadBack } from '../helpers/worlds/read-back.ts'
 
 const BOTH = ['closed', 'plain']
 

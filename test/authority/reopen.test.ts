@@ -1,15 +1,15 @@
 // The governance key undoes withdrawals, so the operator key alone closes no record for good.
 import t from 'tap'
-import { listWithdrawals, reopenRecords } from '../../client/actions/reopen-records.ts'
+import { listWithdrawals, reopenRecords } from '../../client/actions/erasure/reopen-records.ts'
 import { readChart, readRows } from '../../contracts/charts/read.ts'
 import * as tables from '../../contracts/charts/tables.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
-import { chartHead } from '../../primitives/calls/chart-log.ts'
-import { chartRow } from '../../primitives/calls/chart-row.ts'
-import { erasureDecisionBytes, reopeningBytes } from '../../primitives/calls/charts.ts'
+import { chartHead } from '../../primitives/calls/charts/chart-log.ts'
+import { chartRow } from '../../primitives/calls/charts/chart-row.ts'
+import { erasureDecisionBytes, reopeningBytes } from '../../primitives/calls/charts/charts.ts'
 import { encode } from '../../primitives/codec.ts'
 import { decodeTransaction } from '../../primitives/transaction.ts'
-import { ChartWorld } from '../helpers/chart-world.ts'
+import { ChartWorld } from '../helpers/worlds/chart-world.ts'
 import { bytes32, sectionOf, signerOf } from '../helpers/contract-world.ts'
 
 const OLD = bytes32('a record of format 1')

@@ -7,9 +7,9 @@ import { guardiansV2 } from '../../contracts/guardians/version-2.ts'
 import { identityV3 } from '../../contracts/identity/version-3.ts'
 import { activations } from '../../contracts/membership/tables.ts'
 import { writerOf } from '../../contracts/runtime/table.ts'
-import { keyChangeKey } from '../../primitives/family-rows.ts'
-import { DAY_MS } from '../helpers/chart-world.ts'
-import { ConsentWorld, keysOf, person, ruleOf } from '../helpers/consent-world.ts'
+import { keyChangeKey } from '../../primitives/rows/family-rows.ts'
+import { DAY_MS } from '../helpers/worlds/chart-world.ts'
+import { ConsentWorld, keysOf, person, ruleOf } from '../helpers/worlds/consent-world.ts'
 import { signerOf } from '../helpers/contract-world.ts'
 import {
   ACCESS,
@@ -18,7 +18,7 @@ import {
   HANDOVER,
   HOUR_MS,
   RECOVERY,
-} from '../helpers/family-scene.ts'
+} from '../helpers/scenes/family-scene.ts'
 
 const ALL = ['lab', 'topic']
 const changeOf = ({ world, subject }) => world.reader.get(keyChanges, subject)

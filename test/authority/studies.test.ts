@@ -3,8 +3,8 @@ import t from 'tap'
 import { mayBeReleased } from '../../contracts/anonymization/person-consent.ts'
 import { keyChanges } from '../../contracts/guardians/tables.ts'
 import { findWilling } from '../../datasets/federated/selection.ts'
-import { person, ruleOf } from '../helpers/consent-world.ts'
-import { familyScene } from '../helpers/family-scene.ts'
+import { person, ruleOf } from '../helpers/worlds/consent-world.ts'
+import { familyScene } from '../helpers/scenes/family-scene.ts'
 
 const RESEARCH = { actions: ['export'], purposes: ['HRESCH'] }
 

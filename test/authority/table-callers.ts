@@ -1,6 +1,6 @@
 // What the tests of the table of authority share: which callers a row admits, and what is left of a
 // caller whose authority has ended.
-import { callersOf } from '../../primitives/authority-callers.ts'
+import { callersOf } from '../../primitives/authority/authority-callers.ts'
 import { ROLES } from '../../primitives/calls/attributes.ts'
 
 /** These hold only at the caller's own institution. */

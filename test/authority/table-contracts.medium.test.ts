@@ -1,8 +1,8 @@
 // Tries each contract call as every kind of caller, each on its own fork of one state. Each caller
 // who succeeds tries again while suspended, without a role, and after its member's removal.
 import t from 'tap'
-import { callersOf } from '../../primitives/authority-callers.ts'
-import { AUTHORITY } from '../../primitives/authority.ts'
+import { callersOf } from '../../primitives/authority/authority-callers.ts'
+import { AUTHORITY } from '../../primitives/authority/authority.ts'
 import { ENDINGS, groundsOf, hasRole } from './table-callers.ts'
 import { contractCases } from './table-calls.ts'
 import { AuthorityWorld } from './table-world.ts'

@@ -5,9 +5,9 @@ import { generateKeyPair } from 'jose'
 import { signedMethod } from '../../client/gateway/call.ts'
 import * as stele from '../../client/index.ts'
 import { eventually } from '../helpers/dev.ts'
-import { message, obr, obx } from '../helpers/hl7v2.ts'
-import { exchange, framed } from '../helpers/mllp.ts'
-import { startReceiver } from '../helpers/receiver.ts'
+import { message, obr, obx } from '../helpers/inputs/hl7v2.ts'
+import { exchange, framed } from '../helpers/clients/mllp.ts'
+import { startReceiver } from '../helpers/clients/receiver.ts'
 
 const failure = (code, text) => Object.assign(new Error(text), { code })
 

@@ -2,7 +2,7 @@
 import { openSuccessions, successors } from '../../contracts/charts/tables.ts'
 import { writerOf } from '../../contracts/runtime/table.ts'
 import { riskAcceptanceBytes, successionKeyBytes } from '../../primitives/calls/planned-change.ts'
-import { DAY_MS } from '../helpers/chart-world.ts'
+import { DAY_MS } from '../helpers/worlds/chart-world.ts'
 import { bytes32, signerOf } from '../helpers/contract-world.ts'
 
 export function* plannedChange(world, keyOf) {

@@ -1,8 +1,8 @@
 // The table of authority has a row for every call, method and route, and for nothing else.
 import t from 'tap'
 import { builtInRegistry } from '../../contracts/index.ts'
-import { AUTHORITY } from '../../primitives/authority.ts'
-import { OPEN_ROUTES } from '../../primitives/open-routes.ts'
+import { AUTHORITY } from '../../primitives/authority/authority.ts'
+import { OPEN_ROUTES } from '../../primitives/authority/open-routes.ts'
 import { methodList } from '../../rpc/methods/index.ts'
 import { httpEntries } from '../compat/surface-http.ts'
 import { ROOT } from '../helpers/runner/jobs.ts'
@@ -12,7 +12,11 @@ const namesIn = (section) => Object.keys(AUTHORITY[section])
 const isRoute = (name) => name.includes(' /')
 
 function compare(t, real, rows) {
-  t.same([...new Set(real).difference(new Set(rows))], [], 'add a row to primitives/authority.ts')
+  t.same(
+    [...new Set(real).difference(new Set(rows))],
+    [],
+    'add a row to primitives/authority/authority.ts',
+  )
   t.same([...new Set(rows).difference(new Set(real))], [], 'no row is left over')
 }
 

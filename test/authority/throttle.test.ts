@@ -8,7 +8,7 @@ import { sendRefusal } from '../../gateway/fhir/http.ts'
 import { senderOf } from '../../node/transactions/senders.ts'
 import { Throttle } from '../../node/transactions/throttle.ts'
 import { toErrorObject } from '../../rpc/error-map.ts'
-import { ConsentWorld } from '../helpers/consent-world.ts'
+import { ConsentWorld } from '../helpers/worlds/consent-world.ts'
 
 const world = new ConsentWorld()
 const sender = (actor, contract, call, args) =>

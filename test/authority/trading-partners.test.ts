@@ -7,10 +7,25 @@ import { idOf } from '../../add-ons/drugs/gateway/codes.ts'
 import { eventsOf } from '../../add-ons/drugs/gateway/trace.ts'
 import { orderId, textHash } from '../../primitives/calls/drugs.ts'
 import { bytes32 } from '../helpers/contract-world.ts'
-import { box, CLINIC, commission, dispense, DrugWorld, gln, GTIN } from '../helpers/drug-world.ts'
-import { MAKER, observe, pack, PHARMACY, receive, sampleSettings } from '../helpers/drug-world.ts'
-import { ship, unit, unpack, WHOLESALER } from '../helpers/drug-world.ts'
-import { setFeature } from '../helpers/features.ts'
+import {
+  box,
+  CLINIC,
+  commission,
+  dispense,
+  DrugWorld,
+  gln,
+  GTIN,
+} from '../helpers/worlds/drug-world.ts'
+import {
+  MAKER,
+  observe,
+  pack,
+  PHARMACY,
+  receive,
+  sampleSettings,
+} from '../helpers/worlds/drug-world.ts'
+import { ship, unit, unpack, WHOLESALER } from '../helpers/worlds/drug-world.ts'
+import { setFeature } from '../helpers/worlds/features.ts'
 
 const [a, b, c, d] = ['a', 'b', 'c', 'd'].map((serial) => unit(serial))
 const PO = { transactions: [{ type: 'po', id: 'po' }] }

@@ -5,7 +5,7 @@ import { isPrivacyOfficerOf } from '../../contracts/identity/officers.ts'
 import { readAccount } from '../../contracts/index.ts'
 import { actingKind } from '../../node/api/acting-kind.ts'
 import { ROLES } from '../../primitives/calls/attributes.ts'
-import { ChartWorld, DAY_MS } from '../helpers/chart-world.ts'
+import { ChartWorld, DAY_MS } from '../helpers/worlds/chart-world.ts'
 
 function scene(genesis) {
   const world = new ChartWorld(genesis)

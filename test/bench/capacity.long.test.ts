@@ -10,13 +10,13 @@ import { openSite } from '../../bench/capacity/site.ts'
 import { Cleanup } from '../../bench/cleanup.ts'
 import { LAUNCHER } from '../../cli/devnet/children.ts'
 import { getChartLog } from '../../client/actions/get-chart-log.ts'
-import { isStoredAsInternal } from '../../primitives/calls/chart-log.ts'
-import { poll } from '../../primitives/retry.ts'
-import { preload } from '../helpers/preload.ts'
-import { bySize } from '../helpers/size.ts'
+import { isStoredAsInternal } from '../../primitives/calls/charts/chart-log.ts'
+import { poll } from '../../primitives/async/retry.ts'
+import { preload } from '../helpers/preloads/preload.ts'
+import { bySize } from '../helpers/runner/size.ts'
 
 t.setTimeout(0)
-preload(import.meta.resolve('../helpers/short-erasure.js'))
+preload(import.meta.resolve('../helpers/time/short-erasure.js'))
 const PATIENTS = bySize({ usual: 24, full: 1000 })
 const RARE = '2951-2'
 

@@ -1,6 +1,6 @@
 import t from 'tap'
-import { expectSame } from '../../bench/fhir-server.ts'
-import { inTurns } from '../../bench/fhir.ts'
+import { expectSame } from '../../bench/hospital/fhir-server.ts'
+import { inTurns } from '../../bench/hospital/fhir.ts'
 import { readOptions } from '../../bench/options.ts'
 
 t.test('an answer with a missing, an extra or a doubled resource is wrong', async (t) => {

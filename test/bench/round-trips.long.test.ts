@@ -1,7 +1,7 @@
 // Between distant hospitals, a job's time is its round trips in a row. ADR 0164 lists each wait.
 import t from 'tap'
 import { Cleanup } from '../../bench/cleanup.ts'
-import { openFeed } from '../../bench/gateway-network.ts'
+import { openFeed } from '../../bench/hospital/gateway-network.ts'
 import { countersOf } from '../../bench/wide-area/counts.ts'
 import { startWideNetwork } from '../../bench/wide-area/network.ts'
 import { countRoundTrips } from '../../bench/wide-area/round-trips.ts'

@@ -5,12 +5,12 @@ import t from 'tap'
 import { checkPolicy } from '../../cedar/check.ts'
 import { authorize, parses } from '../../cedar/engine.ts'
 import { PRODUCTION_PARAMETERS } from '../../primitives/genesis.ts'
-import { POLICY_LIMITS } from '../../primitives/policy.ts'
-import { defaultPolicy } from '../../primitives/policy-default.ts'
-import { formatPolicyFile, parsePolicyFile } from '../../primitives/policy-file.ts'
-import { splitRules } from '../../primitives/policy-rules.ts'
-import { schemaText } from '../../primitives/policy-schema.ts'
-import { bySize } from '../helpers/size.ts'
+import { POLICY_LIMITS } from '../../primitives/policy/policy.ts'
+import { defaultPolicy } from '../../primitives/policy/policy-default.ts'
+import { formatPolicyFile, parsePolicyFile } from '../../primitives/policy/policy-file.ts'
+import { splitRules } from '../../primitives/policy/policy-rules.ts'
+import { schemaText } from '../../primitives/policy/policy-schema.ts'
+import { bySize } from '../helpers/runner/size.ts'
 
 const read = (path) => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8')
 const example = read('examples/policy/psychiatry.cedar')

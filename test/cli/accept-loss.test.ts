@@ -2,7 +2,7 @@
 import { Command } from 'commander'
 import t from 'tap'
 import { registerLosses } from '../../cli/commands/custody/losses.ts'
-import { formatRestored } from '../../cli/support/custody-text.ts'
+import { formatRestored } from '../../cli/support/text/custody-text.ts'
 
 const CONSEQUENCE = /consents do not apply.*closes the whole chart/
 

@@ -1,6 +1,6 @@
 // Goal: `stele claim check` previews files without a node, and fails on a bad one.
 import t from 'tap'
-import { example, examplePath } from '../helpers/claim-files.ts'
+import { example, examplePath } from '../helpers/inputs/claim-files.ts'
 import { spawnStele } from '../helpers/stele.ts'
 
 const plan = ['--plan', examplePath('plan.yaml')]

@@ -57,7 +57,7 @@ import { takeLock } from '../../host/lock.ts'
 import { ContractNode } from '../client/contract-node.ts'
 import { FakeNode, refused, seed } from '../client/fake-node.ts'
 import { serveNode } from '../helpers/served-node.ts'
-import { commandFiles } from '../helpers/command-files.ts'
+import { commandFiles } from '../helpers/checks/command-files.ts'
 import '../helpers/home.ts'
 
 process.env['NO_COLOR'] = '1'

@@ -7,10 +7,14 @@ import t from 'tap'
 import { createNetwork } from '../../cli/devnet/create-network.ts'
 import { detailsOf, detailsOptions } from '../../cli/support/audit-details-file.ts'
 import { DEFAULT_RPC } from '../../cli/support/command-options.ts'
-import { institutionOptions, personOptions } from '../../cli/support/network-options.ts'
-import { changeContexts, contextsPath, readContexts } from '../../cli/support/context-file.ts'
-import { erasureOptions } from '../../cli/support/erasure-options.ts'
-import * as references from '../../cli/support/references.ts'
+import { institutionOptions, personOptions } from '../../cli/support/options/network-options.ts'
+import {
+  changeContexts,
+  contextsPath,
+  readContexts,
+} from '../../cli/support/contexts/context-file.ts'
+import { erasureOptions } from '../../cli/support/options/erasure-options.ts'
+import * as references from '../../cli/support/names/references.ts'
 import { withRpcOption } from '../../cli/support/rpc-connection.ts'
 import { createWallet } from '../../client/wallet.ts'
 import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'

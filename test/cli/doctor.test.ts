@@ -19,7 +19,7 @@ import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
 import { silentLogger } from '../../primitives/ports.ts'
 import { checkAuthority } from '../../cli/commands/doctor/authority.ts'
 import { NEWEST_PROTOCOL } from '../../primitives/protocol.ts'
-import { createAuthority } from '../helpers/certificates.ts'
+import { createAuthority } from '../helpers/networks/certificates.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
 
 async function institution(t) {

@@ -1,7 +1,7 @@
 // The question that comes before an erasure.
 import { PassThrough } from 'node:stream'
 import t from 'tap'
-import { confirmErasure } from '../../cli/support/erasure-options.ts'
+import { confirmErasure } from '../../cli/support/options/erasure-options.ts'
 
 function answer(typed) {
   const input = new PassThrough()

@@ -8,7 +8,7 @@ import { explain, suggest } from '../../cli/support/output.ts'
 import { clientError } from '../../client/errors.ts'
 import { readCodeTables } from '../../docs/generate/tables.ts'
 import { ADD_ONS } from '../../main/add-ons.ts'
-import { commandFiles } from '../helpers/command-files.ts'
+import { commandFiles } from '../helpers/checks/command-files.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 
 t.test('every command is listed once, under a heading that says who uses it', async (t) => {

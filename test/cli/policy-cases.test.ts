@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { runCases } from '../../cli/commands/policy/policy-cases.ts'
-import { parsePolicyFile } from '../../primitives/policy-file.ts'
+import { parsePolicyFile } from '../../primitives/policy/policy-file.ts'
 
 const example = (name) =>
   readFileSync(new URL(`../../examples/policy/psychiatry.${name}`, import.meta.url), 'utf8')

@@ -1,6 +1,6 @@
 // `stele record check` on HL7's example C-CDA documents, which reuse their ids.
 import t from 'tap'
-import { CCDA_CORPUS } from '../helpers/ccda.ts'
+import { CCDA_CORPUS } from '../helpers/inputs/ccda.ts'
 import { CORPUS_ABSENT } from '../helpers/corpus.ts'
 import { spawnStele } from '../helpers/stele.ts'
 

@@ -2,8 +2,8 @@
 import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { about, HIV, ndjson, nora, to } from '../helpers/fhir-files.ts'
-import { bySize } from '../helpers/size.ts'
+import { about, HIV, ndjson, nora, to } from '../helpers/inputs/fhir-files.ts'
+import { bySize } from '../helpers/runner/size.ts'
 import { spawnStele } from '../helpers/stele.ts'
 
 const { megabytes, linesEach } = bySize({

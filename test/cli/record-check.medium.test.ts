@@ -1,7 +1,7 @@
 // Goal: `stele record check` tells people and scripts what an import would do, without a node.
 import { join } from 'node:path'
 import t from 'tap'
-import { about, bundle, emil, HIV, ndjson, nora, to } from '../helpers/fhir-files.ts'
+import { about, bundle, emil, HIV, ndjson, nora, to } from '../helpers/inputs/fhir-files.ts'
 import { spawnStele } from '../helpers/stele.ts'
 
 const scan = { content: [{ attachment: { contentType: 'image/png', data: 'iVBORw0KGgo=' } }] }

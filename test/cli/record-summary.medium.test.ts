@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
-import { bySize } from '../helpers/size.ts'
+import { bySize } from '../helpers/runner/size.ts'
 import { currentEntries } from '../outside/current-entries.ts'
 
 const SLOW = { timeout: 1_200_000 }

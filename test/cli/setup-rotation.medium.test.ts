@@ -14,8 +14,8 @@ import { offlinePaths, openOffline, writeRecovery } from '../../cli/setup/offlin
 import { fetchPassphrases, savePassphrases } from '../../cli/setup/passphrases.ts'
 import { sitePaths } from '../../cli/setup/site.ts'
 import { renewCertificate } from '../../cli/setup/upkeep.ts'
-import { createAuthority } from '../helpers/certificates.ts'
-import { foundAlone, PASSPHRASE, setUp, siteParent, stele } from '../helpers/site.ts'
+import { createAuthority } from '../helpers/networks/certificates.ts'
+import { foundAlone, PASSPHRASE, setUp, siteParent, stele } from '../helpers/networks/site.ts'
 
 t.setTimeout(600_000)
 const parent = siteParent(t)

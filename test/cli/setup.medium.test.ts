@@ -18,8 +18,15 @@ import { requireReachable } from '../../cli/setup/systemd.ts'
 import { renewCertificate } from '../../cli/setup/upkeep.ts'
 import { readKeyPair } from '../../host/tls.ts'
 import { forbiddenModeOf } from '../../keystore/keystore.ts'
-import { createAuthority } from '../helpers/certificates.ts'
-import { freePortBase, loneSite, PASSPHRASE, setUp, siteParent, stele } from '../helpers/site.ts'
+import { createAuthority } from '../helpers/networks/certificates.ts'
+import {
+  freePortBase,
+  loneSite,
+  PASSPHRASE,
+  setUp,
+  siteParent,
+  stele,
+} from '../helpers/networks/site.ts'
 
 t.setTimeout(290_000)
 process.env.STELE_PASSPHRASE = PASSPHRASE

@@ -10,10 +10,10 @@ import { FREEZE_LIMITS, FreezeWatch } from '../../cli/setup/freeze-watch.ts'
 import { argumentsOf, loadConfigs, SERVICES } from '../../cli/setup/services.ts'
 import { Supervisor } from '../../cli/setup/supervisor.ts'
 import { openDesk } from '../../cli/support/command-options.ts'
-import { poll } from '../../primitives/retry.ts'
-import { preload } from '../helpers/preload.ts'
-import { override } from '../helpers/short-waits.ts'
-import { freePortBase, loneSite, siteParent } from '../helpers/site.ts'
+import { poll } from '../../primitives/async/retry.ts'
+import { preload } from '../helpers/preloads/preload.ts'
+import { override } from '../helpers/time/short-waits.ts'
+import { freePortBase, loneSite, siteParent } from '../helpers/networks/site.ts'
 
 t.setTimeout(290_000)
 

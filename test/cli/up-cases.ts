@@ -4,14 +4,14 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { UNSENT_FEED } from '../../cli/demo/sample-feed.ts'
 import { startDevNetwork } from '../../cli/devnet/dev-network.ts'
-import { readContexts } from '../../cli/support/context-file.ts'
+import { readContexts } from '../../cli/support/contexts/context-file.ts'
 import { chainFromGenesis, createClient, http } from '../../client/index.ts'
 import * as portal from '../../main/sdk/portal.ts'
 import { readGenesis } from '../../host/genesis-file.ts'
 import { openWallet } from '../../keystore/wallet-store.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { eventually } from '../helpers/dev.ts'
-import { processesOf, startUp } from '../helpers/up.ts'
+import { processesOf, startUp } from '../helpers/networks/up.ts'
 
 const until = (holds: () => boolean) => eventually(async () => holds(), Boolean, 300_000)
 

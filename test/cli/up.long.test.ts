@@ -8,7 +8,7 @@ import t from 'tap'
 import { startDevNetwork } from '../../cli/devnet/dev-network.ts'
 import { freePorts } from '../../cli/devnet/free-ports.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
-import { SLOW_HEARTBEAT, startUp } from '../helpers/up.ts'
+import { SLOW_HEARTBEAT, startUp } from '../helpers/networks/up.ts'
 
 t.setTimeout(290_000)
 const SLOW = { timeout: 280_000 }

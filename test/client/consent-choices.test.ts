@@ -5,7 +5,7 @@ import { consentTerms } from '../../primitives/calls/index.ts'
 import { decode, encode } from '../../primitives/codec.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import { seed } from './fake-node.ts'
-import { RESOURCE_TYPES } from '../../primitives/resource-types.ts'
+import { RESOURCE_TYPES } from '../../primitives/terminology/resource-types.ts'
 
 const tags = createTagDictionary(seed(4))
 const NOW = Date.parse('2026-11-21T15:30:00Z')

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { findWarnings } from '../../cli/commands/patient/patient-find.ts'
 import { emergencyChartText } from '../../cli/commands/emergency/emergency-text.ts'
-import { breakGlass } from '../../client/actions/break-glass.ts'
+import { breakGlass } from '../../client/actions/emergency/break-glass.ts'
 import { emergenciesOf } from '../../client/emergency/history.ts'
 import { identityConflictOf } from '../../client/emergency/identity-conflict.ts'
 import { bytes32 } from '../helpers/contract-world.ts'

@@ -12,16 +12,16 @@ import { compileSharing, includedAt } from '../../client/portal/sharing/choices.
 import { findLeftOut } from '../../client/portal/sharing/left-out.ts'
 import { readChart } from '../../contracts/charts/read.ts'
 import { heads } from '../../contracts/charts/tables.ts'
-import { listRows } from '../../node/api/chart-rows.ts'
+import { listRows } from '../../node/api/charts/chart-rows.ts'
 import { mergedWith } from '../../node/charts/merged-accounts.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
-import { chartHead } from '../../primitives/calls/chart-log.ts'
-import { LABEL_KINDS } from '../../primitives/calls/pack-labels.ts'
+import { chartHead } from '../../primitives/calls/charts/chart-log.ts'
+import { LABEL_KINDS } from '../../primitives/calls/charts/pack-labels.ts'
 import { encode } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
-import { ConsentWorld } from '../helpers/consent-world.ts'
-import { mergeScene } from '../helpers/merge-scene.ts'
+import { ConsentWorld } from '../helpers/worlds/consent-world.ts'
+import { mergeScene } from '../helpers/scenes/merge-scene.ts'
 
 const FACTS = ['a', 'b', 'c']
 const DOCUMENTS = ['letter', 'message', 'summary', 'file']

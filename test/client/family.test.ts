@@ -9,9 +9,9 @@ import { unrestrictedRepresentatives } from '../../contracts/guardians/oversight
 import { families, petitions } from '../../contracts/guardians/tables.ts'
 import { tagKeyGiver } from '../../contracts/guardians/tag-key.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { familyKey, petitionKey } from '../../primitives/family-rows.ts'
+import { familyKey, petitionKey } from '../../primitives/rows/family-rows.ts'
 import { isAnswerTo, openTagKey, sealTagKey } from '../../privacy/tag-key-delivery.ts'
-import { ChartWorld, DAY_MS } from '../helpers/chart-world.ts'
+import { ChartWorld, DAY_MS } from '../helpers/worlds/chart-world.ts'
 import { bytes32, signerOf } from '../helpers/contract-world.ts'
 
 const chain = bytes32('chain')

@@ -9,7 +9,7 @@ import { createClient } from '../../client/create-client.ts'
 import { atOwnNode } from '../../client/packs/own-node.ts'
 import { watchNetwork } from '../../client/portal/network-watch.ts'
 import { fallback } from '../../client/transports/fallback.ts'
-import { poll } from '../../primitives/retry.ts'
+import { poll } from '../../primitives/async/retry.ts'
 import { refused, seed, testGenesis } from './fake-node.ts'
 
 class Node {

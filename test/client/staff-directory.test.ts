@@ -18,7 +18,7 @@ import {
   openDirectory,
   signDirectory,
   signedDirectory,
-} from '../../primitives/staff-directory.ts'
+} from '../../primitives/staff-directory/staff-directory.ts'
 import { testDirectory } from '../helpers/directory.ts'
 
 const id = (n) => sha256(u32Bytes(n))

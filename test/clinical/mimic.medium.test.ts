@@ -6,7 +6,7 @@ import { gunzipSync } from 'node:zlib'
 import t from 'tap'
 import { summarize } from '../../client/summary/index.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
-import { bySize } from '../helpers/size.ts'
+import { bySize } from '../helpers/runner/size.ts'
 
 const MIMIC = corpusPath('mimic')
 const TERMINOLOGY = corpusPath('terminology')

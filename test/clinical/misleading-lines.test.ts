@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs'
 import fc from 'fast-check'
 import t from 'tap'
-import { summaryPage } from '../../cli/support/summary-page.ts'
+import { summaryPage } from '../../cli/support/text/summary-page.ts'
 import { bundleEntries, summarize } from '../../client/summary/index.ts'
-import { ccda, convert, section } from '../helpers/ccda.ts'
+import { ccda, convert, section } from '../helpers/inputs/ccda.ts'
 
 const options = { nowMs: Date.UTC(2026, 11, 15) }
 const caseText = (name) =>

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import fc from 'fast-check'
 import t from 'tap'
 import { bundleEntries, summarize } from '../../client/summary/index.ts'
-import { ccda, convert, LOINC, section, SNOMED, template } from '../helpers/ccda.ts'
+import { ccda, convert, LOINC, section, SNOMED, template } from '../helpers/inputs/ccda.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 
 const VENDORS = corpusPath('ccda-vendors')

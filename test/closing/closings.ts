@@ -8,10 +8,10 @@
 // - `destroys`: no store may hold the fact afterwards.
 // - `undo` opens the fact again, which shows that nothing but the closing had hidden it.
 import assert from 'node:assert/strict'
-import { setEmergencyChoices } from '../../client/actions/emergency-choices.ts'
-import { appointRepresentative } from '../../client/actions/guardians.ts'
-import { listWithdrawals, reopenRecords } from '../../client/actions/reopen-records.ts'
-import { skipErasureDelay } from '../../client/actions/waiting-erasures.ts'
+import { setEmergencyChoices } from '../../client/actions/emergency/emergency-choices.ts'
+import { appointRepresentative } from '../../client/actions/family/guardians.ts'
+import { listWithdrawals, reopenRecords } from '../../client/actions/erasure/reopen-records.ts'
+import { skipErasureDelay } from '../../client/actions/erasure/waiting-erasures.ts'
 import * as stele from '../../client/index.ts'
 import { withdrawDocument } from '../../main/sdk/portal.ts'
 import { collectionOf, FACT_IDS, KINDS, RESTRICTED } from './facts.ts'

@@ -1,9 +1,9 @@
 // The facts that carry a case's words, written as FHIR, HL7 v2 and C-CDA. `copy` numbers the
 // message: another copy has the same facts and times under a new message id.
 import { hash } from 'node:crypto'
-import * as cda from '../helpers/ccda.ts'
-import { obx, segment } from '../helpers/hl7v2.ts'
-import { lines, pdfOf } from '../helpers/pdf.ts'
+import * as cda from '../helpers/inputs/ccda.ts'
+import { obx, segment } from '../helpers/inputs/hl7v2.ts'
+import { lines, pdfOf } from '../helpers/inputs/pdf.ts'
 
 const LOINC = 'http://loinc.org'
 const SNOMED = 'http://snomed.info/sct'

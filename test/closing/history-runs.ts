@@ -1,8 +1,8 @@
 // Plays each history without and with its extra closing, and compares what each reader then gets.
 import assert from 'node:assert/strict'
 import { forEachBounded } from '../../primitives/bounded.ts'
-import { poll } from '../../primitives/retry.ts'
-import { enrolPhysician } from '../helpers/physician.ts'
+import { poll } from '../../primitives/async/retry.ts'
+import { enrolPhysician } from '../helpers/scenes/physician.ts'
 import { Run, wordOfStep } from './history-steps.ts'
 import { READERS } from './readers.ts'
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import t from 'tap'
 import { eventually } from '../helpers/dev.ts'
-import { bySize } from '../helpers/size.ts'
+import { bySize } from '../helpers/runner/size.ts'
 import { planCases } from './cases.ts'
 import { compareRuns } from './history-runs.ts'
 import { planHistories } from './histories.ts'

@@ -10,13 +10,13 @@ import { resourceEntry, taggerOf } from '../../institution/charts/resource-entry
 import { enrol } from '../../institution/enrolment/enrolment.ts'
 import { importFhir } from '../../institution/ingest/fhir-import.ts'
 import { appendEntries, changeChart } from '../../institution/writes/chart-writes.ts'
-import { planImport } from '../../interop/fhir/plan.ts'
-import { memorySpool } from '../../interop/fhir/resource-store.ts'
+import { planImport } from '../../interop/fhir/import/plan.ts'
+import { memorySpool } from '../../interop/fhir/import/resource-store.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
-import { LABEL_KINDS } from '../../primitives/calls/pack-labels.ts'
+import { LABEL_KINDS } from '../../primitives/calls/charts/pack-labels.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 import { eventually } from '../helpers/dev.ts'
-import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { startSampleNetwork } from '../helpers/networks/sample-network.ts'
 
 t.setTimeout(0)
 const net = await startSampleNetwork(t, { members: 2 })

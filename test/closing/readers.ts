@@ -1,7 +1,7 @@
 // The ways out. `read` returns where each word was seen. A reader belongs to a party, which a
 // closing binds or not, and must get every open fact unless `shows` says otherwise.
 import assert from 'node:assert/strict'
-import { breakGlass, extendBreakGlass } from '../../client/actions/break-glass.ts'
+import { breakGlass, extendBreakGlass } from '../../client/actions/emergency/break-glass.ts'
 import { fetchHits, search } from '../../client/actions/search.ts'
 import { openHealthLink, parseHealthLink } from '../../client/health-links/open.ts'
 import * as stele from '../../client/index.ts'

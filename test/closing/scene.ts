@@ -10,13 +10,13 @@ import { enrol } from '../../institution/enrolment/enrolment.ts'
 import { readKeys } from '../../keystore/keys.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
-import { registerApplication } from '../helpers/applications.ts'
+import { registerApplication } from '../helpers/clients/applications.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { eventually } from '../helpers/dev.ts'
-import { registerClient } from '../helpers/fhir-clients.ts'
-import { registerReader } from '../helpers/reading-system.ts'
-import { startReceiver } from '../helpers/receiver.ts'
-import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { registerClient } from '../helpers/clients/fhir-clients.ts'
+import { registerReader } from '../helpers/clients/reading-system.ts'
+import { startReceiver } from '../helpers/clients/receiver.ts'
+import { startSampleNetwork } from '../helpers/networks/sample-network.ts'
 
 export async function startScene(t, { members = 2 } = {}) {
   const net = await startSampleNetwork(t, { members })

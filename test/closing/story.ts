@@ -4,7 +4,7 @@
 // that was in the chart before. The last two are controls, which stay open unless the closing
 // reaches them. A step notes its faults and goes on, so that one fault hides no other.
 import assert from 'node:assert/strict'
-import { setEmergencyChoices } from '../../client/actions/emergency-choices.ts'
+import { setEmergencyChoices } from '../../client/actions/emergency/emergency-choices.ts'
 import * as stele from '../../client/index.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import { CLOSINGS, granteesOf, ORDINARY_CONSENT } from './closings.ts'

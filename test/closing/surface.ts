@@ -93,7 +93,7 @@ export const EXCUSED = {
   'It is for records of format 1, which a new network does not write by default.': `
     records.register, access.request, stele access request, stele record repack`,
 
-  'It changes only what an earlier release stored (test/gateway/reread.long.test.ts).': `
+  'It changes only what an earlier release stored (test/gateway/feed/reread.long.test.ts).': `
     stele record reread`,
 
   'An erasure does not reach backups (docs/staff/erasure.md).': `stele backup *, stele restore`,

@@ -33,7 +33,7 @@ const expected = JSON.parse(readFileSync(join(RELEASE_FOLDER, 'expected.json'), 
 t.setTimeout(TIMEOUT.timeout)
 shortenVotes(30)
 process.env['STELE_NODE_FLAGS'] +=
-  ` --import=${import.meta.resolve('../helpers/slow-heartbeat.js')}`
+  ` --import=${import.meta.resolve('../helpers/time/slow-heartbeat.js')}`
 
 t.test(`today's code reads a network of ${RELEASE}`, TIMEOUT, async (t) => {
   // Not tap's test directory: that path can be too long for the custodian's Unix socket.

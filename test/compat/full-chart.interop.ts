@@ -12,7 +12,7 @@ import { dealings } from '../../contracts/charts/tables.ts'
 import { progress } from '../../contracts/charts/volumes/tables.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import { readGenesis } from '../../host/genesis-file.ts'
-import { bySize } from '../helpers/size.ts'
+import { bySize } from '../helpers/runner/size.ts'
 import { hex, texts } from './fixture.ts'
 import { weightOf } from './full/requests.ts'
 import {

@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
-import { ccda, LOINC, result, section, template } from '../helpers/ccda.ts'
-import { CROSSING_CASES, patientOf } from '../helpers/crossing-cases.ts'
+import { ccda, LOINC, result, section, template } from '../helpers/inputs/ccda.ts'
+import { CROSSING_CASES, patientOf } from '../helpers/inputs/crossing-cases.ts'
 import { folderOf, importFrom, releasedCheckout } from './release.ts'
 
 const { MemoryChart } = await importFrom(

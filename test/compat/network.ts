@@ -12,7 +12,7 @@ import { parseDocument } from 'yaml'
 import { freePorts } from '../../cli/devnet/free-ports.ts'
 import '../helpers/home.ts'
 // The fixtures' wallets have the real cost, and the readings open them many times.
-import '../helpers/remember-keys.js'
+import '../helpers/preloads/remember-keys.js'
 
 export const MEMBERS = ['city-hospital', 'lake-clinic', 'north-lab', 'research-institute'] as const
 /** The first member stores the records and runs the only custodian. */

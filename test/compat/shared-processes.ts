@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { dirname, join, relative } from 'node:path'
 import { CommandLine } from '../helpers/command-lines.ts'
-import { ServiceHosts } from '../helpers/service-hosts.ts'
+import { ServiceHosts } from '../helpers/networks/service-hosts.ts'
 import { Stele } from './network.ts'
 import { THIS_CHECKOUT } from './release.ts'
 

@@ -1,7 +1,7 @@
 // Preloaded into `stele member upgrade` and the nodes. That command leaves as many blocks for the vote
 // as the last day had, and the ledger demands 100 more as notice. The command then fills them all.
 // The members of a test vote within seconds. rolling-upgrade.interop.ts runs without these limits.
-import { editOnLoad } from '../helpers/edit-on-load.js'
+import { editOnLoad } from '../helpers/preloads/edit-on-load.js'
 
 const blocks = new URL(import.meta.url).searchParams.get('blocks')
 const MODULE = /\/(?:protocol-upgrade|member)\d*\.[jt]s$/

@@ -15,7 +15,7 @@ import { createLogger } from '../../host/logger.ts'
 import { systemClock } from '../../host/system.ts'
 import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
 import { noMetrics } from '../../primitives/ports.ts'
-import { gatewayAddOns } from '../helpers/add-ons.ts'
+import { gatewayAddOns } from '../helpers/networks/add-ons.ts'
 import { importFrom, THIS_CHECKOUT } from './release.ts'
 import { input, path, present, schemaEntries, type Entry } from './surface-items.ts'
 

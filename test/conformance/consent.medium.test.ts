@@ -5,7 +5,15 @@ import { join } from 'node:path'
 import t from 'tap'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 import { testDirectory } from '../helpers/directory.ts'
-import { action, actor, consentWith, data, level, purpose, topic } from '../helpers/fhir-consent.ts'
+import {
+  action,
+  actor,
+  consentWith,
+  data,
+  level,
+  purpose,
+  topic,
+} from '../helpers/inputs/fhir-consent.ts'
 import { parseCase } from './consent/cases.ts'
 import { decideCase } from './consent/decide.ts'
 

@@ -13,10 +13,10 @@ import {
   isDisputable,
   isVoid,
 } from '../../primitives/calls/claims.ts'
-import { ChartWorld } from '../helpers/chart-world.ts'
+import { ChartWorld } from '../helpers/worlds/chart-world.ts'
 import { bytes32 } from '../helpers/contract-world.ts'
-import { setFeature } from '../helpers/features.ts'
-import { voteForProtocol3 } from '../helpers/protocol-vote.ts'
+import { setFeature } from '../helpers/worlds/features.ts'
+import { voteForProtocol3 } from '../helpers/worlds/protocol-vote.ts'
 
 const PROVIDER = 1
 const OTHER = 2

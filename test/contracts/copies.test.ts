@@ -4,8 +4,15 @@ import { compileCopyConsent } from '../../client/portal/copies.ts'
 import { decideUse, isAuthority } from '../../contracts/access/authority.ts'
 import { sourcesAt } from '../../contracts/access/sources.ts'
 import { copyPurposeId } from '../../primitives/calls/copies.ts'
-import { DAY_MS } from '../helpers/chart-world.ts'
-import { ConsentWorld, keysOf, levels, person, ruleOf, termsOf } from '../helpers/consent-world.ts'
+import { DAY_MS } from '../helpers/worlds/chart-world.ts'
+import {
+  ConsentWorld,
+  keysOf,
+  levels,
+  person,
+  ruleOf,
+  termsOf,
+} from '../helpers/worlds/consent-world.ts'
 
 const COPY = { purpose: 'PATRQT', localPurpose: copyPurposeId('records') }
 const RECORDS = ['plain', { name: 'closed', confidentiality: 'V' }]

@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path'
 import t from 'tap'
 
 const root = resolve(import.meta.dirname, '../..')
-const sources = [...globSync('contracts/**/*.ts', { cwd: root }), ...globSync('primitives/calls/*.ts', { cwd: root })].sort()
+const sources = [...globSync('contracts/**/*.ts', { cwd: root }), ...globSync('primitives/calls/**/*.ts', { cwd: root })].sort()
 
 const FORBIDDEN: readonly (readonly [RegExp, string])[] = [
   [/\bDate\b/, 'the wall clock'], [/\bperformance\b/, 'a clock'], [/\bMath\.(random|exp|log|pow|sqrt|sin|cos|tan|hypot|cbrt)/, 'randomness or inexact mathematics'],
@@ -33,7 +33,7 @@ t.test('the search finds what it looks for', async (t) => {
 })
 
 /** Bigint division by a constant is exact, and so is that of a whole multiple; these are the places that need it. The policy's cache library changes no result and no cost. */
-const ALLOWED = new Set(['contracts/policy/compiled.ts uses an import from outside', 'contracts/anonymization/kernel/whole.ts uses a division, which is exact for bigints only', 'contracts/runtime/replay-window.ts uses a division, which is exact for bigints only'])
+const ALLOWED = new Set(['contracts/policy/compiled.ts uses an import from outside', 'contracts/anonymization/kernel/arithmetic/whole.ts uses a division, which is exact for bigints only', 'contracts/runtime/replay-window.ts uses a division, which is exact for bigints only'])
 
 t.test('no contract uses a clock, chance, floating point, locale, asynchrony or anything from outside', async (t) => {
   t.ok(sources.length > 30, 'the sources are found')

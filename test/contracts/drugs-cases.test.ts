@@ -7,8 +7,25 @@ import { holdersFor, holdersOf } from '../../add-ons/drugs/gateway/recalls.ts'
 import { readEpcis } from '../../add-ons/drugs/interop/epcis/read.ts'
 import { utf8Bytes } from '../../primitives/bytes.ts'
 import { bytes32 } from '../helpers/contract-world.ts'
-import { box, CLINIC, commission, DAY_MS, destroy, DrugWorld, gln } from '../helpers/drug-world.ts'
-import { lotOf, MAKER, pack, PHARMACY, receive, ship, unit, unpack } from '../helpers/drug-world.ts'
+import {
+  box,
+  CLINIC,
+  commission,
+  DAY_MS,
+  destroy,
+  DrugWorld,
+  gln,
+} from '../helpers/worlds/drug-world.ts'
+import {
+  lotOf,
+  MAKER,
+  pack,
+  PHARMACY,
+  receive,
+  ship,
+  unit,
+  unpack,
+} from '../helpers/worlds/drug-world.ts'
 
 const CASE_GTIN = '19521004000011'
 const CASE_LOT = lotOf('C', CASE_GTIN)

@@ -12,8 +12,8 @@ import {
   gln,
   GTIN,
   lotOf,
-} from '../helpers/drug-world.ts'
-import { MAKER, observe, pack, receive, ship, unit, unpack } from '../helpers/drug-world.ts'
+} from '../helpers/worlds/drug-world.ts'
+import { MAKER, observe, pack, receive, ship, unit, unpack } from '../helpers/worlds/drug-world.ts'
 
 const LOTS = ['L', 'M']
 const MEMBERS = [1, 2, 3, 4]

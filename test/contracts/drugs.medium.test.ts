@@ -18,7 +18,7 @@ import {
   DrugWorld,
   gln,
   GTIN,
-} from '../helpers/drug-world.ts'
+} from '../helpers/worlds/drug-world.ts'
 import {
   lotOf,
   MAKER,
@@ -28,9 +28,9 @@ import {
   receive,
   sampleSettings,
   ship,
-} from '../helpers/drug-world.ts'
-import { unit, unpack, WHOLESALER } from '../helpers/drug-world.ts'
-import { setFeature } from '../helpers/features.ts'
+} from '../helpers/worlds/drug-world.ts'
+import { unit, unpack, WHOLESALER } from '../helpers/worlds/drug-world.ts'
+import { setFeature } from '../helpers/worlds/features.ts'
 
 const [a, b, c] = ['a', 'b', 'c'].map((serial) => unit(serial))
 const many = (count, prefix = '') => Array.from({ length: count }, (_, at) => unit(prefix + at))

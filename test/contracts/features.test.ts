@@ -13,9 +13,9 @@ import {
 import { decode, encode } from '../../primitives/codec.ts'
 import { periodRows } from '../../node/chain/trail-periods.ts'
 import { PERIOD_MS, periodEnd } from '../../state/db/trail-catalog.ts'
-import { ChartWorld } from '../helpers/chart-world.ts'
-import { ballotBy, setFeature, voteBy } from '../helpers/features.ts'
-import { SAMPLE_SETTINGS } from '../helpers/add-ons.ts'
+import { ChartWorld } from '../helpers/worlds/chart-world.ts'
+import { ballotBy, setFeature, voteBy } from '../helpers/worlds/features.ts'
+import { SAMPLE_SETTINGS } from '../helpers/networks/add-ons.ts'
 
 const sample = SAMPLE_SETTINGS.find(({ kind }) => kind === 'claims').value
 const paidBy = (payer) => ({ ...sample, payers: [payer] })

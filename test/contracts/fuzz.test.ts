@@ -13,7 +13,7 @@ import { listConsents, readerOf, RUNTIME_CODES } from '../../contracts/index.ts'
 import { sequences } from '../../contracts/identity/accounts.ts'
 import { liveConsents } from '../../contracts/consent/basis.ts'
 import { readActivations } from '../../contracts/membership/members.ts'
-import { ChartWorld } from '../helpers/chart-world.ts'
+import { ChartWorld } from '../helpers/worlds/chart-world.ts'
 import { bytes32, ContractWorld, sectionOf, signerOf, tagOf } from '../helpers/contract-world.ts'
 import type { Actor } from '../helpers/contract-world.ts'
 

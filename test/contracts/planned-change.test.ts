@@ -7,13 +7,13 @@ import { protocolAt } from '../../contracts/membership/protocol.ts'
 import { writerOf } from '../../contracts/runtime/table.ts'
 import { PROMOTION_TIMES, PromotionGate } from '../../node/membership/promotion-gate.ts'
 import { utf8Bytes } from '../../primitives/bytes.ts'
-import { idInChart } from '../../primitives/calls/pack-labels.ts'
-import { dealingTarget } from '../../primitives/dealing-target.ts'
+import { idInChart } from '../../primitives/calls/charts/pack-labels.ts'
+import { dealingTarget } from '../../primitives/custody/dealing-target.ts'
 import { certificateQuorum, faultyMax } from '../../primitives/member-set.ts'
 import { AFTER_DECIDING_VOTE, NEWEST_PROTOCOL } from '../../primitives/protocol.ts'
 import { Draw } from '../fuzz/draw.ts'
-import { DAY_MS } from '../helpers/chart-world.ts'
-import { PlanWorld, removal } from '../helpers/plan-world.ts'
+import { DAY_MS } from '../helpers/worlds/chart-world.ts'
+import { PlanWorld, removal } from '../helpers/worlds/plan-world.ts'
 
 const STAYING = [1, 2, 3, 4]
 

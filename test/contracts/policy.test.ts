@@ -14,12 +14,12 @@ import {
   genesisSchema,
   nodeCertificationBytes,
 } from '../../primitives/genesis.ts'
-import { parsePolicyFile } from '../../primitives/policy-file.ts'
-import { policyKeys } from '../../primitives/policy-keys.ts'
+import { parsePolicyFile } from '../../primitives/policy/policy-file.ts'
+import { policyKeys } from '../../primitives/policy/policy-keys.ts'
 import { bytes32, ContractWorld, signerOf, testGenesis } from '../helpers/contract-world.ts'
 import { Scene, TERMS } from '../helpers/dataset-scene.ts'
 import { MemoryState } from '../helpers/memory-state.ts'
-import { enactIn, proposeIn, voteIn } from '../helpers/policy.ts'
+import { enactIn, proposeIn, voteIn } from '../helpers/worlds/policy.ts'
 
 const ALL = 'permit (principal, action, resource);'
 const ICU = `// stele:attribute shift = day, night

@@ -1,10 +1,10 @@
 // An institution reads back the charts that it keeps, and enrols patients who have no wallet yet.
 import t from 'tap'
 import { accounts } from '../../contracts/identity/accounts.ts'
-import { groupId, READ_BACK_GROUP } from '../../primitives/calls/directives.ts'
-import { DAY_MS } from '../helpers/chart-world.ts'
-import { ConsentWorld, keysOf, person, ruleOf } from '../helpers/consent-world.ts'
-import { approveReadBack } from '../helpers/read-back.ts'
+import { groupId, READ_BACK_GROUP } from '../../primitives/calls/directives/directives.ts'
+import { DAY_MS } from '../helpers/worlds/chart-world.ts'
+import { ConsentWorld, keysOf, person, ruleOf } from '../helpers/worlds/consent-world.ts'
+import { approveReadBack } from '../helpers/worlds/read-back.ts'
 
 function setGroup(world, member, { account }, until = world.timeMs + DAY_MS) {
   const args = { account, group: groupId(READ_BACK_GROUP), until }

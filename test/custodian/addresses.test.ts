@@ -15,7 +15,7 @@ import { connectionOptions } from '../../host/node-access.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { addressRecord } from '../../primitives/calls/membership.ts'
 import { array, encode, fixedBytes, struct, u32, u64 } from '../../primitives/codec.ts'
-import { createAuthority } from '../helpers/certificates.ts'
+import { createAuthority } from '../helpers/networks/certificates.ts'
 import { testDirectory } from '../helpers/directory.ts'
 
 t.setTimeout(300_000)

@@ -9,7 +9,7 @@ import {
 } from '../../custodian/backup/backup-copy.ts'
 import { formatOneOnly } from '../../custodian/backup/restore-custodian.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { ChartWorld } from '../helpers/chart-world.ts'
+import { ChartWorld } from '../helpers/worlds/chart-world.ts'
 import { sectionOf } from '../helpers/contract-world.ts'
 
 t.test('a copy by a custodian that had lost its folder does not hide the fuller one', async (t) => {

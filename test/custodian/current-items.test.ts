@@ -4,8 +4,8 @@ import fc from 'fast-check'
 import t from 'tap'
 import { visitDaily } from '../../custodian/links/ageing.ts'
 import { DAY_MS } from '../../primitives/time.ts'
-import { labelled, MarkedChart } from '../helpers/marked-chart.ts'
-import { bySize } from '../helpers/size.ts'
+import { labelled, MarkedChart } from '../helpers/worlds/marked-chart.ts'
+import { bySize } from '../helpers/runner/size.ts'
 
 const NOW_MS = Number(new MarkedChart().timeMs)
 const ago = (days) => new Date(NOW_MS - days * DAY_MS).toISOString().slice(0, 10)

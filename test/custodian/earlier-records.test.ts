@@ -19,11 +19,11 @@ import { mainCodings } from '../../interop/fhir/fields.ts'
 import { convertMessage } from '../../interop/hl7v2/convert.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
-import { recordIdOf } from '../../primitives/calls/chart-log.ts'
+import { recordIdOf } from '../../primitives/calls/charts/chart-log.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
-import { ConsentWorld } from '../helpers/consent-world.ts'
-import { pressure, prose, report } from '../helpers/departments.ts'
-import { MemoryChart } from '../helpers/memory-chart.ts'
+import { ConsentWorld } from '../helpers/worlds/consent-world.ts'
+import { pressure, prose, report } from '../helpers/inputs/departments.ts'
+import { MemoryChart } from '../helpers/worlds/memory-chart.ts'
 
 const read = (path) => readFileSync(new URL(path, import.meta.url), 'utf8')
 const tags = createTagDictionary(new Uint8Array(32).fill(3))

@@ -16,10 +16,10 @@ import {
 import { SUMMARY_RULE } from '../../institution/charts/summary-rule.ts'
 import { readableCharts } from '../../node/charts/readable-charts.ts'
 import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
-import { flagsOf, tagsOf } from '../../primitives/calls/chart-log.ts'
-import { SUMMARY_BIT } from '../../primitives/calls/pack-labels.ts'
+import { flagsOf, tagsOf } from '../../primitives/calls/charts/chart-log.ts'
+import { SUMMARY_BIT } from '../../primitives/calls/charts/pack-labels.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
-import { ConsentWorld } from '../helpers/consent-world.ts'
+import { ConsentWorld } from '../helpers/worlds/consent-world.ts'
 
 const tagKey = new Uint8Array(32).fill(3)
 const tagOf = taggerOf(createTagDictionary(tagKey))

@@ -7,10 +7,10 @@ import { readChart } from '../../contracts/charts/read.ts'
 import { foreignDealingsTask } from '../../custodian/repair/foreign-dealings.ts'
 import { writeRecoveryMark } from '../../custodian/backup/recovery-mark.ts'
 import { PackRepair } from '../../custodian/repair/pack-repair.ts'
-import { RECORD_LOST } from '../../primitives/pack-fault.ts'
-import { ChartWorld } from '../helpers/chart-world.ts'
+import { RECORD_LOST } from '../../primitives/custody/pack-fault.ts'
+import { ChartWorld } from '../helpers/worlds/chart-world.ts'
 import { testDirectory } from '../helpers/directory.ts'
-import { provingNode } from '../helpers/proving-node.ts'
+import { provingNode } from '../helpers/worlds/proving-node.ts'
 
 /** In the recovery, the test's client says what the log holds and what a permit opens. */
 const READER = `data:text/javascript,

@@ -18,11 +18,11 @@ import {
 } from '../../custodian-api/patients/patient-file.ts'
 import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { PatientStore } from '../../custodian/patients/patient-store.ts'
-import { packLevel } from '../../interop/fhir/spread.ts'
+import { packLevel } from '../../interop/fhir/import/spread.ts'
 import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { EncryptedFiles } from '../../storage/encrypted-files.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
-import { bySize } from '../helpers/size.ts'
+import { bySize } from '../helpers/runner/size.ts'
 import { toRemnants, withoutRecords } from '../../custodian-api/labels/remnants.ts'
 import { levelBlocks, levelsInBlocks } from '../../custodian-api/labels/level-blocks.ts'
 

@@ -6,7 +6,7 @@ import t from 'tap'
 import { CustodianLink } from '../../custodian-api/link.ts'
 import { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
 import { waitingCustodian } from '../../institution/core/retry.ts'
-import { createAuthority } from '../helpers/certificates.ts'
+import { createAuthority } from '../helpers/networks/certificates.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
 import { freePorts } from '../../cli/devnet/free-ports.ts'
 
@@ -26,7 +26,7 @@ const tagKey = new Uint8Array(32).fill(2)
 async function start(place) {
   const listen = { host: '127.0.0.1', port: ports[place], tls, gateways: [NAME] }
   const options = { directory: join(folder, 'data'), socket: join(folder, `s${place}`), listen }
-  const child = fork('test/helpers/door-process.ts', [JSON.stringify(options)])
+  const child = fork('test/helpers/networks/door-process.ts', [JSON.stringify(options)])
   t.teardown(() => void child.kill('SIGKILL'))
   await once(child, 'message')
   return child

@@ -9,9 +9,9 @@ import { silentLogger as logger } from '../../primitives/ports.ts'
 import { lacksPatients } from '../../custodian/health/lost-patients.ts'
 import { writeRecoveryMark } from '../../custodian/backup/recovery-mark.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { ChartWorld, DAY_MS } from '../helpers/chart-world.ts'
+import { ChartWorld, DAY_MS } from '../helpers/worlds/chart-world.ts'
 import { testDirectory } from '../helpers/directory.ts'
-import { provingNode } from '../helpers/proving-node.ts'
+import { provingNode } from '../helpers/worlds/proving-node.ts'
 
 t.setTimeout(300_000)
 const directory = testDirectory(t)

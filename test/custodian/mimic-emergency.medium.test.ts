@@ -6,8 +6,8 @@ import { gunzipSync } from 'node:zlib'
 import t from 'tap'
 import { summarize } from '../../client/summary/index.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
-import { labelled, MarkedChart } from '../helpers/marked-chart.ts'
-import { bySize } from '../helpers/size.ts'
+import { labelled, MarkedChart } from '../helpers/worlds/marked-chart.ts'
+import { bySize } from '../helpers/runner/size.ts'
 
 t.setTimeout(600_000)
 

@@ -10,9 +10,9 @@ import { signedHeadBytes } from '../../primitives/signed-head.ts'
 import { stateBundles } from '../../primitives/state-bundle.ts'
 import { createSealKeyPair } from '../../privacy/seal.ts'
 import { attester, seed } from '../client/fake-node.ts'
-import { ChartWorld } from '../helpers/chart-world.ts'
+import { ChartWorld } from '../helpers/worlds/chart-world.ts'
 import { sectionOf } from '../helpers/contract-world.ts'
-import { provingNode } from '../helpers/proving-node.ts'
+import { provingNode } from '../helpers/worlds/proving-node.ts'
 
 const HEAD = 20
 /** The time of every block that the node certifies, and of the custodian's clock. */

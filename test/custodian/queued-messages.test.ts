@@ -2,7 +2,7 @@
 import t from 'tap'
 import { hasQueuedMessages } from '../../custodian/succession/queued-messages.ts'
 import { QueueCipher } from '../../gateway/feed/copies/cipher.ts'
-import { toRanges } from '../../primitives/queue-copies.ts'
+import { toRanges } from '../../primitives/custody/queue-copies.ts'
 
 const cipher = new QueueCipher(new Uint8Array(32))
 const blank = { record: null, numbers: [] }

@@ -8,7 +8,7 @@ import { SteleError } from '../../primitives/error.ts'
 import { silentLogger as logger } from '../../primitives/ports.ts'
 import { seed, testGenesis } from '../client/fake-node.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
-import { custodianAddOns } from '../helpers/add-ons.ts'
+import { custodianAddOns } from '../helpers/networks/add-ons.ts'
 
 const failure = (code) => new SteleError({ code, message: code })
 

@@ -17,7 +17,7 @@ import { DAY_MS } from '../../primitives/time.ts'
 import { EncryptedFiles } from '../../storage/encrypted-files.ts'
 import { bytes32 } from '../helpers/contract-world.ts'
 import { testDirectory } from '../helpers/directory.ts'
-import { bySize } from '../helpers/size.ts'
+import { bySize } from '../helpers/runner/size.ts'
 
 const SIZES = bySize({ usual: [15, 150], full: [10_000, 100_000] })
 t.setTimeout(bySize({ usual: 120_000, full: 3_600_000 }))

@@ -5,7 +5,7 @@ import { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
 import { CustodianDoor } from '../../custodian/server/socket-server.ts'
 import { doorAnswer, doorRequest } from '../../custodian-api/wire.ts'
 import { decode, encode } from '../../primitives/codec.ts'
-import { withoutLedger } from '../helpers/without-ledger.ts'
+import { withoutLedger } from '../helpers/networks/without-ledger.ts'
 
 const SOCKET = { socket: 'unused.sock' }
 const ASKED = { study: '{}', request: null, since: null, until: '2026-01-01', accounts: [] }

@@ -3,8 +3,8 @@ import t from 'tap'
 import { accounts } from '../../contracts/identity/accounts.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { ChartWorld } from '../helpers/chart-world.ts'
-import { provingNode } from '../helpers/proving-node.ts'
+import { ChartWorld } from '../helpers/worlds/chart-world.ts'
+import { provingNode } from '../helpers/worlds/proving-node.ts'
 
 const HEIGHT = 20
 

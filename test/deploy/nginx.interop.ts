@@ -19,13 +19,13 @@ import { parseConfig } from '../../node/config/config.ts'
 import { listenerOptions } from '../../node/node-process.ts'
 import { noMetrics, silentLogger as logger } from '../../primitives/ports.ts'
 import { RpcServer } from '../../rpc/server.ts'
-import { createAuthority } from '../helpers/certificates.ts'
+import { createAuthority } from '../helpers/networks/certificates.ts'
 import { eventually } from '../helpers/dev.ts'
 import { testDirectory } from '../helpers/directory.ts'
 import { deployTool } from '../outside/deploy-tools.ts'
 import { fakePorts } from '../rpc/support.ts'
 import { ROOT } from './image.ts'
-import { gatewayAddOns } from '../helpers/add-ons.ts'
+import { gatewayAddOns } from '../helpers/networks/add-ons.ts'
 
 t.setTimeout(0)
 const read = (...path) => readFileSync(join(...path), 'utf8')

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { readSite } from '../../cli/setup/site.ts'
 import { eventually } from '../helpers/dev.ts'
-import { newClientKeys, signInSystem } from '../helpers/fhir-clients.ts'
+import { newClientKeys, signInSystem } from '../helpers/clients/fhir-clients.ts'
 
 /** `stele` runs a line of arguments, and sees the folder `dir` and the offline folder as `seen` says. */
 export async function connectSystem(dir, stele, seen) {

@@ -8,7 +8,7 @@ import t from 'tap'
 import { startChild } from '../../cli/devnet/children.ts'
 import { argumentsOf, SERVICES } from '../../cli/setup/services.ts'
 import { testDirectory } from '../helpers/directory.ts'
-import { freePortBase, loneSite, siteParent, stele } from '../helpers/site.ts'
+import { freePortBase, loneSite, siteParent, stele } from '../helpers/networks/site.ts'
 import { ROOT } from './image.ts'
 
 t.setTimeout(600_000)

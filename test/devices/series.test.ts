@@ -13,7 +13,7 @@ import {
 import { noticeObservation, seriesObservation } from '../../add-ons/devices/gateway/observations.ts'
 import { judgeSensitivity } from '../../interop/fhir/sensitivity.ts'
 import { loadValidator } from '../../interop/validation/validate.ts'
-import { MEASURES } from '../../primitives/measures.ts'
+import { MEASURES } from '../../primitives/terminology/measures.ts'
 
 const RUNS = { seed: 26, numRuns: 60 }
 const NONE = new Map()

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { readMetrics } from '../../docs/generate/metrics.ts'
 import { PrometheusRegister } from '../../rpc/metrics-register.ts'
-import { OPS, queries, rules } from '../helpers/monitoring-files.ts'
+import { OPS, queries, rules } from '../helpers/checks/monitoring-files.ts'
 
 const ofProcess = await new PrometheusRegister({ processMetrics: true }).text()
 const labelsOf = new Map([

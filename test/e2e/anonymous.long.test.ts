@@ -16,11 +16,11 @@ import { credentialKeys, presentation } from '../../primitives/calls/credentials
 import { encode } from '../../primitives/codec.ts'
 import { commitToSecret } from '../../privacy/credentials/credential.ts'
 import { present } from '../../privacy/credentials/presentation.ts'
-import { keysOf } from '../helpers/consent-world.ts'
+import { keysOf } from '../helpers/worlds/consent-world.ts'
 import { bytes32 } from '../helpers/contract-world.ts'
-import { demoCommands } from '../helpers/demo-commands.ts'
+import { demoCommands } from '../helpers/networks/demo-commands.ts'
 import { eventually } from '../helpers/dev.ts'
-import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { startSampleNetwork } from '../helpers/networks/sample-network.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }

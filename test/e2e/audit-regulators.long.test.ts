@@ -28,12 +28,12 @@ import { systemRandom } from '../../host/system.ts'
 import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
 import { saveWallet } from '../../keystore/wallet-store.ts'
 import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
-import { idInChart } from '../../primitives/calls/pack-labels.ts'
-import { DETAILS, startChartNetwork } from '../helpers/chart-network.ts'
+import { idInChart } from '../../primitives/calls/charts/pack-labels.ts'
+import { DETAILS, startChartNetwork } from '../helpers/networks/chart-network.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { eventually } from '../helpers/dev.ts'
 import { testDirectory } from '../helpers/directory.ts'
-import { servingNodes } from '../helpers/serving-nodes.ts'
+import { servingNodes } from '../helpers/networks/serving-nodes.ts'
 
 t.setTimeout(290_000)
 

@@ -12,13 +12,13 @@ import { readBundle } from '../../interop/fhir/bundle.ts'
 import type { FhirResource } from '../../interop/fhir/bundle.ts'
 import { SeededRandom } from '../../interop/fhir/seeded-random.ts'
 import { needlesOf } from '../client/needles.ts'
-import '../helpers/bundled-actors.ts'
+import '../helpers/networks/bundled-actors.ts'
 import { sendOverLoopback, startCapture } from '../helpers/capture.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 import { haystacksOf, LeakSearch } from '../helpers/leak-search.ts'
 import { testDirectory } from '../helpers/directory.ts'
-import { bySize } from '../helpers/size.ts'
-import { useSlowHeartbeat } from '../helpers/up.ts'
+import { bySize } from '../helpers/runner/size.ts'
+import { useSlowHeartbeat } from '../helpers/networks/up.ts'
 
 // Goal: whoever takes the disks of all institutions, their logs and their network traffic learns no word and no number of a record (K1, T1, T2, T19).
 // Method: the nodes, their custodians, the desks and people of the demo as real processes, with tcpdump on the loopback interface; then a search for every

@@ -26,7 +26,7 @@ import { callOf, enrolmentOf, institution } from '../helpers/calls.ts'
 import type { Party } from '../helpers/calls.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import type { Outcome } from '../helpers/command-lines.ts'
-import { startServingNodes } from '../helpers/serving-nodes.ts'
+import { startServingNodes } from '../helpers/networks/serving-nodes.ts'
 
 t.setTimeout(290_000)
 

@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { SCRIPT_FLAGS } from '../helpers/home.ts'
-import { processesOf, SLOW_HEARTBEAT } from '../helpers/up.ts'
+import { processesOf, SLOW_HEARTBEAT } from '../helpers/networks/up.ts'
 
 /** Checks that it ticks so many steps, and leaves no process or folder behind. Returns its output. */
 export function runDemoProgram(t, name, steps) {

@@ -6,7 +6,7 @@ import { once } from 'node:events'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import t from 'tap'
-import { processesOf } from '../helpers/up.ts'
+import { processesOf } from '../helpers/networks/up.ts'
 
 t.setTimeout(290_000)
 

@@ -6,10 +6,10 @@ import { join } from 'node:path'
 import t from 'tap'
 import { setScene, STEPS } from '../../examples/drugs/steps.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
-import { demoCommands } from '../helpers/demo-commands.ts'
-import { startSampleNetwork } from '../helpers/sample-network.ts'
-import { bySize } from '../helpers/size.ts'
-import { processesOf } from '../helpers/up.ts'
+import { demoCommands } from '../helpers/networks/demo-commands.ts'
+import { startSampleNetwork } from '../helpers/networks/sample-network.ts'
+import { bySize } from '../helpers/runner/size.ts'
+import { processesOf } from '../helpers/networks/up.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }

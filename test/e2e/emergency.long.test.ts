@@ -7,7 +7,10 @@ import t from 'tap'
 import { saveContext } from '../../cli/demo/sample-context.ts'
 import { revokeConsent } from '../../client/actions/consent.ts'
 import { listDirectives, setDirective } from '../../client/actions/directives.ts'
-import { getEmergencyChoices, setEmergencyChoices } from '../../client/actions/emergency-choices.ts'
+import {
+  getEmergencyChoices,
+  setEmergencyChoices,
+} from '../../client/actions/emergency/emergency-choices.ts'
 import { compileDirective } from '../../client/directives/choices.ts'
 import {
   EMERGENCY_CAUTION,
@@ -19,7 +22,7 @@ import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
 import { eventually } from '../helpers/dev.ts'
-import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { startSampleNetwork } from '../helpers/networks/sample-network.ts'
 
 t.setTimeout(290_000)
 const SLOW = { timeout: 280_000 }

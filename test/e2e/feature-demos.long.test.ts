@@ -9,9 +9,9 @@ import { STEPS as EMERGENCY_STEPS } from '../../examples/emergency/steps.ts'
 import { startNodesWithLiar } from '../../examples/search/liar.ts'
 import { HOSPITALS, setScene as setSearchScene } from '../../examples/search/scene.ts'
 import { STEPS as SEARCH_STEPS } from '../../examples/search/steps.ts'
-import { ServiceHosts } from '../helpers/service-hosts.ts'
-import { bySize } from '../helpers/size.ts'
-import { useSlowHeartbeat } from '../helpers/up.ts'
+import { ServiceHosts } from '../helpers/networks/service-hosts.ts'
+import { bySize } from '../helpers/runner/size.ts'
+import { useSlowHeartbeat } from '../helpers/networks/up.ts'
 import { runDemoProgram } from './demo-program.ts'
 
 t.setTimeout(0)

@@ -21,11 +21,11 @@ import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
-import { startCustodianHere } from '../helpers/custodian-here.ts'
+import { startCustodianHere } from '../helpers/networks/custodian-here.ts'
 import { eventually } from '../helpers/dev.ts'
-import { storeFirstPack } from '../helpers/first-pack.ts'
-import { servingNodes } from '../helpers/serving-nodes.ts'
-import { shortenRecoveryDelay } from '../helpers/short-waits.ts'
+import { storeFirstPack } from '../helpers/scenes/first-pack.ts'
+import { servingNodes } from '../helpers/networks/serving-nodes.ts'
+import { shortenRecoveryDelay } from '../helpers/time/short-waits.ts'
 
 t.setTimeout(0)
 shortenRecoveryDelay(t)

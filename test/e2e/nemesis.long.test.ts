@@ -7,7 +7,7 @@ import t from 'tap'
 import type { Report } from '../nemesis/report.ts'
 import { testDirectory } from '../helpers/directory.ts'
 import { SCRIPT_FLAGS } from '../helpers/home.ts'
-import { bySize } from '../helpers/size.ts'
+import { bySize } from '../helpers/runner/size.ts'
 
 const MAIN = join(import.meta.dirname, '../nemesis/main.ts')
 const LOAD_FLAGS = bySize({ usual: [`--import=${import.meta.resolve('../nemesis/slow-clients.js')}`], full: [] })

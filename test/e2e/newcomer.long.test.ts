@@ -7,7 +7,7 @@ import { startChild } from '../../cli/devnet/children.ts'
 import type { Child } from '../../cli/devnet/children.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
-import { QuietTown } from '../helpers/quiet-town.ts'
+import { QuietTown } from '../helpers/networks/quiet-town.ts'
 
 t.setTimeout(290_000)
 // The runner preloads modules, which the processes started here must not get.

@@ -11,11 +11,11 @@ import {
   requestChart,
 } from '../../client/actions/index.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { DETAILS, startChartNetwork } from '../helpers/chart-network.ts'
-import { observation, storeResources } from '../helpers/chart-resources.ts'
+import { DETAILS, startChartNetwork } from '../helpers/networks/chart-network.ts'
+import { observation, storeResources } from '../helpers/inputs/chart-resources.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { callRpc, eventually } from '../helpers/dev.ts'
-import { servingNodes } from '../helpers/serving-nodes.ts'
+import { servingNodes } from '../helpers/networks/serving-nodes.ts'
 
 t.setTimeout(290_000)
 

@@ -12,7 +12,7 @@ import { callOf, enrolmentOf } from '../helpers/calls.ts'
 import { until } from '../helpers/cluster.ts'
 import { Clinic, decisionIn } from '../helpers/clinic.ts'
 import { testDirectory } from '../helpers/directory.ts'
-import { bySize } from '../helpers/size.ts'
+import { bySize } from '../helpers/runner/size.ts'
 
 const LANES = 25
 const ROUNDS = bySize({ usual: 4, full: 40 })

@@ -12,7 +12,7 @@ import { enrolmentOf } from '../helpers/calls.ts'
 import { callRpc, eventually } from '../helpers/dev.ts'
 import { flipBit, recordsIn } from '../helpers/flip.ts'
 import { testDirectory } from '../helpers/directory.ts'
-import { servingNodes } from '../helpers/serving-nodes.ts'
+import { servingNodes } from '../helpers/networks/serving-nodes.ts'
 
 t.setTimeout(290_000)
 const SICK = 2

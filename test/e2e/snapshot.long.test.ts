@@ -14,8 +14,8 @@ import { enrolmentOf } from '../helpers/calls.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { testDirectory } from '../helpers/directory.ts'
 import { readStoredState } from '../helpers/offline.ts'
-import { servingNodes } from '../helpers/serving-nodes.ts'
-import { bySize } from '../helpers/size.ts'
+import { servingNodes } from '../helpers/networks/serving-nodes.ts'
+import { bySize } from '../helpers/runner/size.ts'
 
 const NODES = bySize({ usual: 3, full: 4 })
 const LATE = NODES - 1

@@ -2,7 +2,7 @@
 // At the usual size it replays a fix's saved steps instead, if it has some and they still find the bug.
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { bySize } from '../helpers/size.ts'
+import { bySize } from '../helpers/runner/size.ts'
 import { fuzz } from './command.ts'
 import { FIXES } from './fixes.ts'
 import { edited, instrument } from './instrument.ts'

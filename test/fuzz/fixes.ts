@@ -26,7 +26,7 @@ export const FIXES = {
         put: 'this.work += meter.isExceeded ? 0 : meter.total',
       },
       {
-        file: 'primitives/calls/directive-matcher.ts',
+        file: 'primitives/calls/directives/directive-matcher.ts',
         find: 'meter!.protocol >= AUTHORITY_PROTOCOL',
         put: 'false',
       },

@@ -1,6 +1,6 @@
 // Prints a search's counts, and a finding with the steps that lead to it.
 import { toHex } from '../../primitives/bytes.ts'
-import { NO_END } from '../../primitives/calls/directives.ts'
+import { NO_END } from '../../primitives/calls/directives/directives.ts'
 import { CALLS } from '../../primitives/calls/index.ts'
 import { isCall } from './moves/index.ts'
 

@@ -5,7 +5,7 @@ import { PatientStore } from '../../custodian/patients/patient-store.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
 import { AccessRequestStore } from '../../gateway/portal/staff/access-requests-store.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { expireValues } from '../helpers/sweeps.ts'
+import { expireValues } from '../helpers/time/sweeps.ts'
 
 // Each request syncs the disk, which is slow on a busy machine.
 t.setTimeout(0)

@@ -19,12 +19,12 @@ import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
 import { saveWallet } from '../../keystore/wallet-store.ts'
 import { ballotBytes } from '../../primitives/calls/membership.ts'
 import { createSigner, ed25519KeyId } from '../../primitives/signature.ts'
-import { createAuthority } from '../helpers/certificates.ts'
+import { createAuthority } from '../helpers/networks/certificates.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { eventually } from '../helpers/dev.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
-import { preload } from '../helpers/preload.ts'
-import { startProduction } from '../helpers/production.ts'
+import { preload } from '../helpers/preloads/preload.ts'
+import { startProduction } from '../helpers/networks/production.ts'
 
 t.setTimeout(900_000)
 const folder = shortFolder(t)

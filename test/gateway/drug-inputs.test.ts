@@ -6,8 +6,8 @@ import { withRecordedHashes } from '../../add-ons/drugs/gateway/recorded-hashes.
 import { scan, scanItem } from '../../add-ons/drugs/gateway/scans.ts'
 import { readEpcis } from '../../add-ons/drugs/interop/epcis/read.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
-import { commission, DrugWorld, GTIN, MAKER, unit } from '../helpers/drug-world.ts'
-import { epcisDocument, objectEvent, xmlDocument, xmlEvent } from '../helpers/epcis.ts'
+import { commission, DrugWorld, GTIN, MAKER, unit } from '../helpers/worlds/drug-world.ts'
+import { epcisDocument, objectEvent, xmlDocument, xmlEvent } from '../helpers/inputs/epcis.ts'
 
 const ledgerOf = (world) => ({
   member: MAKER,

@@ -10,7 +10,7 @@ import { Store } from '../../gateway/core/store.ts'
 import { HealthLinks } from '../../gateway/health-links/links.ts'
 import { serveManifests } from '../../gateway/health-links/manifest.ts'
 import { withViewerAt } from '../../portal/health-links/own-viewer.ts'
-import { ConsentWorld } from '../helpers/consent-world.ts'
+import { ConsentWorld } from '../helpers/worlds/consent-world.ts'
 
 t.setTimeout(0)
 const SLOW = { timeout: 600_000 }

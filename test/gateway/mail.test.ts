@@ -15,8 +15,8 @@ import { composeMessage } from '../../gateway/mail/words.ts'
 import { NetworkMarks } from '../../gateway/rollback/network-marks.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { testDirectory } from '../helpers/directory.ts'
-import { familyScene } from '../helpers/family-scene.ts'
-import { override } from '../helpers/short-waits.ts'
+import { familyScene } from '../helpers/scenes/family-scene.ts'
+import { override } from '../helpers/time/short-waits.ts'
 import { mailboxAt, mailGateway } from './mail-scene.ts'
 
 t.setTimeout(0)

@@ -17,7 +17,7 @@ import { remoteKeySet } from '../../gateway/auth/key-set.ts'
 import { fetchPublic } from '../../gateway/clients/public-fetch.ts'
 import { send } from '../../gateway/fhir/subscriptions/send.ts'
 import { connectionOptions } from '../../host/node-access.ts'
-import { createAuthority } from '../helpers/certificates.ts'
+import { createAuthority } from '../helpers/networks/certificates.ts'
 import { testDirectory } from '../helpers/directory.ts'
 
 t.setTimeout(300_000)

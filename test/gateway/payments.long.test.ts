@@ -7,9 +7,9 @@ import { createWallet } from '../../client/wallet.ts'
 import { parseStudy } from '../../add-ons/studies/datasets/study-file.ts'
 import { setScene } from '../../examples/payments/scene.ts'
 import { STEPS } from '../../examples/payments/steps.ts'
-import { demoCommands } from '../helpers/demo-commands.ts'
+import { demoCommands } from '../helpers/networks/demo-commands.ts'
 import { eventually } from '../helpers/dev.ts'
-import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { startSampleNetwork } from '../helpers/networks/sample-network.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }

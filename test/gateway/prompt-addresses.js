@@ -1,6 +1,6 @@
 // Preloaded into the gateways that addresses.long.test.ts restarts. They then read the members'
 // records twice a second instead of every five seconds.
-import { editOnLoad } from '../helpers/edit-on-load.js'
+import { editOnLoad } from '../helpers/preloads/edit-on-load.js'
 
 editOnLoad(
   /\/addresses\d*\.[jt]s$/,

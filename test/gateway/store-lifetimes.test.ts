@@ -16,11 +16,11 @@ import { listEnd } from '../../node/charts/erasure-state.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { decode } from '../../primitives/codec.ts'
 import { silentLogger as logger } from '../../primitives/ports.ts'
-import { ChartWorld } from '../helpers/chart-world.ts'
+import { ChartWorld } from '../helpers/worlds/chart-world.ts'
 import { bytes32 } from '../helpers/contract-world.ts'
 import { testDirectory } from '../helpers/directory.ts'
 import { eventually } from '../helpers/dev.ts'
-import { gatewayAddOns } from '../helpers/add-ons.ts'
+import { gatewayAddOns } from '../helpers/networks/add-ons.ts'
 
 const SLOW = { timeout: 300_000 }
 const SEED = Number(process.env.STELE_TEST_SEED ?? 1)

@@ -27,7 +27,7 @@ import { ReportStore } from '../../gateway/portal/documents/reports-store.ts'
 import { judgeInThread } from '../../interop/labels/document-thread.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { DAY_MS } from '../../primitives/time.ts'
-import { lines, pdfOf } from '../helpers/pdf.ts'
+import { lines, pdfOf } from '../helpers/inputs/pdf.ts'
 
 // Each change syncs the disk, which is slow on a busy machine.
 t.setTimeout(0)

@@ -16,7 +16,7 @@ const load = (names) => names.split(' ').forEach((name) => process.getBuiltinMod
 
 // Other programs, such as a release or an installed package, start too seldom to repay their cache.
 const runsBundle =
-  ['../../main/launch.js', 'command-line-process.ts', 'service-host-process.js'].some(
+  ['../../main/launch.js', 'command-line-process.ts', 'networks/service-host-process.js'].some(
     (path) => join(import.meta.dirname, path) === process.argv[1],
   ) && process.env.STELE_FROM_SOURCES !== '1'
 

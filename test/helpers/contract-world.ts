@@ -14,7 +14,7 @@ import type { Transaction } from '../../primitives/transaction.ts'
 import { builtInRegistry, executeBlock, genesisState, ReplayWindow } from '../../contracts/index.ts'
 import type { BlockOutcome, Registry } from '../../contracts/index.ts'
 import { isPresentationItem, verifyPresentation } from '../../privacy/credentials/presentation.ts'
-import { assertDocumented } from './documented-outcomes.ts'
+import { assertDocumented } from './worlds/documented-outcomes.ts'
 import { MemoryState } from './memory-state.ts'
 
 /** 32 bytes that depend on the label alone. */

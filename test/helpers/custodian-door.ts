@@ -6,7 +6,7 @@ import { CustodianDoor } from '../../custodian/server/socket-server.ts'
 import { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
 import { CustodianKeys } from '../../custodian/stores/master-key.ts'
 import { seed } from '../client/fake-node.ts'
-import { withoutLedger } from './without-ledger.ts'
+import { withoutLedger } from './networks/without-ledger.ts'
 
 /** A folder of this test, removed after it. Not t.testdir(): the path of a Unix socket must be short. */
 export function shortFolder(t: Test): string {

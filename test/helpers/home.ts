@@ -32,8 +32,8 @@ const V8_FLAGS = [
 /** For each process that runs commands. */
 export const NODE_FLAGS = [
   preload('./compile-ahead.js'),
-  preload('./remember-keys.js'),
-  preload('./short-life.js'),
+  preload('./preloads/remember-keys.js'),
+  preload('./preloads/short-life.js'),
   ...V8_FLAGS,
 ]
 /** For a demo or a simulator that a test runs from its sources. It then loads as fast as a test file. */

@@ -7,8 +7,8 @@ import { resolve } from 'node:path'
 import './bundles/use-libraries.ts'
 import './home.ts'
 import { processorSeconds } from './runner/processor-time.ts'
-import { startSharing } from './shared.ts'
-import './short-life.js'
+import { startSharing } from './runner/shared.ts'
+import './preloads/short-life.js'
 
 /** For each file, the time after which it counts as hung. */
 const LIMITS_MS = process.env['STELE_TEST_LIMITS_MS']!.split(',').map(Number)
@@ -16,7 +16,7 @@ const LIMITS_MS = process.env['STELE_TEST_LIMITS_MS']!.split(',').map(Number)
 // tap names temporary folders after the arguments, so the files leave them before tap loads.
 const files = process.argv.splice(3)
 // The tests of key files are in the two shorter tiers, and derive every key.
-if (!/(?<!\.long)\.test\.ts$/.test(files[0]!)) await import('./remember-keys.js')
+if (!/(?<!\.long)\.test\.ts$/.test(files[0]!)) await import('./preloads/remember-keys.js')
 const { default: t, Base } = await import('tap')
 
 // The runner's limit follows the file's recorded time. It replaces the fixed limits that a file

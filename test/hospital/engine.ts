@@ -2,7 +2,7 @@
 import { on } from 'node:events'
 import { connect } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { framed } from '../helpers/mllp.ts'
+import { framed } from '../helpers/clients/mllp.ts'
 
 export const HOSPITAL = 1
 export const PATIENCE_MS = 240_000

@@ -5,7 +5,7 @@ import { startCustodian } from '../../cli/demo/start-custodian.ts'
 import { startNode } from '../../cli/devnet/dev-network.ts'
 import { allReady } from '../../cli/devnet/ready.ts'
 import { callPortalSigned } from '../../client/gateway/call.ts'
-import { queuedCount } from '../helpers/feed.ts'
+import { queuedCount } from '../helpers/clients/feed.ts'
 import { SeededRandom } from '../helpers/raft-random.ts'
 import { HOSPITAL, inLanes, PATIENCE_MS, persist, Switchboard } from './engine.ts'
 

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import t from 'tap'
 import { SCRIPT_FLAGS } from '../helpers/home.ts'
-import { bySize } from '../helpers/size.ts'
+import { bySize } from '../helpers/runner/size.ts'
 
 const SEED = process.env['STELE_TEST_SEED'] ?? 1
 const { messages, kills } = bySize({

@@ -1,5 +1,5 @@
 // Plays stories through the converter and the update rules alone, into charts in memory.
-import { MemoryChart } from '../helpers/memory-chart.ts'
+import { MemoryChart } from '../helpers/worlds/memory-chart.ts'
 import { differences, linesOf } from './chart-lines.ts'
 
 /** Only a custodian joins two charts, moves a visit between them, or holds a message. */

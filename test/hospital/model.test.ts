@@ -26,7 +26,7 @@ t.test('the model imports nothing from the product', async (t) => {
   t.same(sources.join().match(/(?<=from ')(?!\.\/)[^']+/g), [
     '../../helpers/raft-random.ts',
     'node:crypto',
-    '../../helpers/pdf.ts',
+    '../../helpers/inputs/pdf.ts',
   ])
 })
 

@@ -1,6 +1,6 @@
 // The simulated hospital without a network: its charts are true, and untrue without any one rule.
 import t from 'tap'
-import { bySize } from '../helpers/size.ts'
+import { bySize } from '../helpers/runner/size.ts'
 import { FIXES, plantSwitches } from './fixes.ts'
 import { EPISODE_NAMES, shortStories, simulate } from './model/hospital.ts'
 

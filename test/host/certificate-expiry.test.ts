@@ -7,7 +7,7 @@ import {
 } from '../../host/certificate-expiry.ts'
 import { readKeyPair } from '../../host/tls.ts'
 import { PrometheusRegister } from '../../rpc/metrics-register.ts'
-import { createAuthority } from '../helpers/certificates.ts'
+import { createAuthority } from '../helpers/networks/certificates.ts'
 import { keepingLogger } from '../helpers/log-lines.ts'
 
 t.test('a certificate is due until the process has loaded its successor', async (t) => {

@@ -16,7 +16,7 @@ import { reloadOnHangup } from '../../host/reload.ts'
 import { lastValidTo, readKeyPair } from '../../host/tls.ts'
 import { silentLogger } from '../../primitives/ports.ts'
 import { DAY_MS } from '../../primitives/time.ts'
-import { atDay } from '../helpers/at-day.ts'
+import { atDay } from '../helpers/time/at-day.ts'
 import { testDirectory } from '../helpers/directory.ts'
 
 const LAST_DAY = 4 * 365 + 397

@@ -9,7 +9,7 @@ import { Changes } from '../../host/changes.ts'
 import { pauseAfter, Tasks } from '../../host/tasks.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { silentLogger as logger } from '../../primitives/ports.ts'
-import { ObservedChanges } from '../helpers/observed-changes.ts'
+import { ObservedChanges } from '../helpers/time/observed-changes.ts'
 
 const schedule = { firstMs: 0, intervalMs: 1, retryMs: 1 }
 

@@ -13,7 +13,7 @@ import { createLabeller } from '../../interop/labels/labeller.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import { FakeNode, refused, seed } from '../client/fake-node.ts'
-import { ccda, problem, section } from '../helpers/ccda.ts'
+import { ccda, problem, section } from '../helpers/inputs/ccda.ts'
 import { openDoor } from '../helpers/custodian-door.ts'
 
 const A = seed(3)

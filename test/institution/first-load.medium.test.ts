@@ -10,13 +10,13 @@ import { Pace, throughOutage } from '../../institution/load/pace.ts'
 import { placesOf, planPart, readPart, sortFiles } from '../../institution/load/plan-part.ts'
 import { SortedExport } from '../../institution/load/sorted-export.ts'
 import { progressText, storeParts } from '../../institution/load/store-parts.ts'
-import { planImport } from '../../interop/fhir/plan.ts'
-import { memorySpool } from '../../interop/fhir/resource-store.ts'
+import { planImport } from '../../interop/fhir/import/plan.ts'
+import { memorySpool } from '../../interop/fhir/import/resource-store.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { loadValidator } from '../../interop/validation/validate.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
-import { bySize } from '../helpers/size.ts'
+import { bySize } from '../helpers/runner/size.ts'
 
 t.setTimeout(0)
 const options = { labeller: createLabeller(), validator: await loadValidator(), warn: () => {} }

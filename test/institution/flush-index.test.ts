@@ -4,7 +4,7 @@ import t from 'tap'
 import { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
 import { awaitIndex, flushIndex } from '../../institution/ingest/flush-index.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
-import { NO_INDEX } from '../helpers/without-ledger.ts'
+import { NO_INDEX } from '../helpers/networks/without-ledger.ts'
 
 const after = (status) => flushIndex({ index: async () => ({ ...NO_INDEX, ...status }) })
 

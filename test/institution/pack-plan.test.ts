@@ -18,9 +18,9 @@ import { facetsOf, resolverOf } from '../../interop/fhir/facets.ts'
 import { recognise } from '../../interop/fhir/record.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
-import { foldChart } from '../../primitives/calls/chart-log.ts'
-import { CHART_LIMITS } from '../../primitives/calls/charts.ts'
-import { LABEL_KINDS } from '../../primitives/calls/pack-labels.ts'
+import { foldChart } from '../../primitives/calls/charts/chart-log.ts'
+import { CHART_LIMITS } from '../../primitives/calls/charts/charts.ts'
+import { LABEL_KINDS } from '../../primitives/calls/charts/pack-labels.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 
 const filled = (byte) => new Uint8Array(32).fill(byte)

@@ -10,7 +10,7 @@ import { resolvePatient } from '../../institution/identity/resolve.ts'
 import { convertMessage } from '../../interop/hl7v2/convert.ts'
 import { FakeNode, seed } from '../client/fake-node.ts'
 import { openDoor } from '../helpers/custodian-door.ts'
-import { patientOf, patientMessage } from '../helpers/patient-messages.ts'
+import { patientOf, patientMessage } from '../helpers/inputs/patient-messages.ts'
 
 const IDA = 'Marlow^Ida||19800102'
 const EVE = 'Marlow^Eve||19800102'

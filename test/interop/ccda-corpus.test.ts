@@ -1,7 +1,7 @@
 // HL7's example documents and sections, against what their XML says.
 import t from 'tap'
 import { loadValidator } from '../../interop/validation/validate.ts'
-import { CCDA_CORPUS, convert, corpusDocuments } from '../helpers/ccda.ts'
+import { CCDA_CORPUS, convert, corpusDocuments } from '../helpers/inputs/ccda.ts'
 import { CORPUS_ABSENT } from '../helpers/corpus.ts'
 
 const skip = CCDA_CORPUS === undefined && CORPUS_ABSENT

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { PatientStore } from '../../custodian/patients/patient-store.ts'
-import { ccda, convert, problem, section, SNOMED, template } from '../helpers/ccda.ts'
+import { ccda, convert, problem, section, SNOMED, template } from '../helpers/inputs/ccda.ts'
 
 const one = (type, code, entry) => convert(ccda(section(code, [entry]))).of(type)[0]
 const nested = (content) =>

@@ -5,7 +5,7 @@ import { convertCcda, looksLikeCcda } from '../../interop/ccda/convert.ts'
 import { CCDA_ERRORS } from '../../interop/ccda/errors.ts'
 import { CCDA_LIMITS } from '../../interop/ccda/limits.ts'
 import { isUcum } from '../../clinical/units/ucum-syntax.ts'
-import { warningText } from '../../interop/fhir/warnings.ts'
+import { warningText } from '../../interop/fhir/import/warnings.ts'
 import { loadValidator } from '../../interop/validation/validate.ts'
 import {
   ccda,
@@ -16,8 +16,8 @@ import {
   section,
   SNOMED,
   template,
-} from '../helpers/ccda.ts'
-import { fileOf, planOf, readAll } from '../helpers/fhir-files.ts'
+} from '../helpers/inputs/ccda.ts'
+import { fileOf, planOf, readAll } from '../helpers/inputs/fhir-files.ts'
 
 const ASTHMA = '195967001'
 const HIV = '86406008'

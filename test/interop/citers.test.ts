@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { Citers } from '../../interop/fhir/citers.ts'
-import { CitationGraph } from '../../interop/fhir/spread.ts'
+import { CitationGraph } from '../../interop/fhir/import/spread.ts'
 
 const NAME = 'Condition/1'
 

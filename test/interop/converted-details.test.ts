@@ -5,18 +5,18 @@ import t from 'tap'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { identityForm } from '../../interop/updates/identity-form.ts'
 import { mergePatient } from '../../interop/updates/patient.ts'
-import { convert as convertDocument } from '../helpers/ccda.ts'
+import { convert as convertDocument } from '../helpers/inputs/ccda.ts'
 import {
   DETAILED_DOCUMENT,
   DETAILED_MESSAGES,
   insurance,
   person,
   weight,
-} from '../helpers/detailed-sources.ts'
-import { adt, at, mdm, order, oru, sent } from '../helpers/feed-messages.ts'
-import { convert, obx, segment } from '../helpers/hl7v2.ts'
-import { MemoryChart } from '../helpers/memory-chart.ts'
-import { rereadInMemory, resourcesIn } from '../helpers/reread.ts'
+} from '../helpers/inputs/detailed-sources.ts'
+import { adt, at, mdm, order, oru, sent } from '../helpers/inputs/feed-messages.ts'
+import { convert, obx, segment } from '../helpers/inputs/hl7v2.ts'
+import { MemoryChart } from '../helpers/worlds/memory-chart.ts'
+import { rereadInMemory, resourcesIn } from '../helpers/worlds/reread.ts'
 
 const SEED = Number(process.env['STELE_TEST_SEED'] ?? 1)
 /** Of what the converters of release 0.4.0 make of each source, without the Patient. */

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { withImportPlan } from '../../institution/ingest/fhir-import-plan.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 
 const options = { labeller: createLabeller() }

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { groupLines, WarningList } from '../../interop/fhir/warnings.ts'
+import { groupLines, WarningList } from '../../interop/fhir/import/warnings.ts'
 import { loadValidator } from '../../interop/validation/validate.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 import {
@@ -15,7 +15,7 @@ import {
   nora,
   planWith,
   to,
-} from '../helpers/fhir-files.ts'
+} from '../helpers/inputs/fhir-files.ts'
 
 const validator = await loadValidator()
 const planOf = (...contents) => planWith({ validator }, ...contents)

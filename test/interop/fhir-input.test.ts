@@ -6,8 +6,8 @@ import fc from 'fast-check'
 import t from 'tap'
 import { listInputFiles } from '../../host/input-files.ts'
 import { BUNDLE_LIMITS, readBundle } from '../../interop/fhir/bundle.ts'
-import { readValues } from '../../interop/fhir/json-values.ts'
-import { about, bundle, fileOf, ndjson, nora, readAll } from '../helpers/fhir-files.ts'
+import { readValues } from '../../interop/fhir/import/json-values.ts'
+import { about, bundle, fileOf, ndjson, nora, readAll } from '../helpers/inputs/fhir-files.ts'
 
 const PARTS = [
   '{"resourceType":"Patient","id":"nora","name":[{"family":"Åldous 𠮷 \\"}\\\\"}]}',

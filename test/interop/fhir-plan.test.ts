@@ -2,11 +2,11 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { readBundle } from '../../interop/fhir/bundle.ts'
-import { IMPORT_LIMITS } from '../../interop/fhir/planner.ts'
+import { IMPORT_LIMITS } from '../../interop/fhir/import/planner.ts'
 import { recognise, requireOnePatient } from '../../interop/fhir/record.ts'
 import { LEVEL_BY_SENSITIVITY } from '../../interop/fhir/sensitivity-table.ts'
 import type { Sensitivity } from '../../interop/fhir/sensitivity-table.ts'
-import { packLevel, unpackLevel } from '../../interop/fhir/spread.ts'
+import { packLevel, unpackLevel } from '../../interop/fhir/import/spread.ts'
 import {
   about,
   bundle,
@@ -20,7 +20,7 @@ import {
   planOf,
   planWith,
   to,
-} from '../helpers/fhir-files.ts'
+} from '../helpers/inputs/fhir-files.ts'
 
 const SEVERAL = { code: 'FHIR_SEVERAL_PATIENTS' }
 const uuid = (n: number) => `urn:uuid:00000000-0000-4000-8000-${String(n).padStart(12, '0')}`

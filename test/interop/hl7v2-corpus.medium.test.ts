@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
-import { convert, WITH_TRAINING } from '../helpers/hl7v2.ts'
+import { convert, WITH_TRAINING } from '../helpers/inputs/hl7v2.ts'
 
 const folder = corpusPath('hl7v2/messages')
 const skip = folder === undefined && CORPUS_ABSENT

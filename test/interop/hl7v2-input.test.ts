@@ -5,8 +5,8 @@ import t from 'tap'
 import { buildAck, readHeader } from '../../interop/hl7v2/ack.ts'
 import { convertFile, convertMessage } from '../../interop/hl7v2/convert.ts'
 import { HL7V2_ERRORS } from '../../interop/hl7v2/errors.ts'
-import { fileOf, readAll } from '../helpers/fhir-files.ts'
-import { convert, EDGE_CASES, message, msh, PID } from '../helpers/hl7v2.ts'
+import { fileOf, readAll } from '../helpers/inputs/fhir-files.ts'
+import { convert, EDGE_CASES, message, msh, PID } from '../helpers/inputs/hl7v2.ts'
 
 const ONE = message('ADT^A04').replace('Aldous', 'Åldous')
 const TWO = ONE.replace('Nora', 'Emil').replace('B-100', 'B-200')

@@ -1,8 +1,17 @@
 // Goal: HL7 v2 messages become the right FHIR resources, with lasting ids and the right labels.
 import t from 'tap'
 import { convertMessage } from '../../interop/hl7v2/convert.ts'
-import { planOf } from '../helpers/fhir-files.ts'
-import { convert, EDGE_CASES, message, msh, obr, obx, PID, segment } from '../helpers/hl7v2.ts'
+import { planOf } from '../helpers/inputs/fhir-files.ts'
+import {
+  convert,
+  EDGE_CASES,
+  message,
+  msh,
+  obr,
+  obx,
+  PID,
+  segment,
+} from '../helpers/inputs/hl7v2.ts'
 
 const decoded = ({ content }) => Buffer.from(content[0].attachment.data, 'base64').toString()
 const levels = async (text) =>

@@ -2,8 +2,8 @@
 import t from 'tap'
 import { convertMessage } from '../../interop/hl7v2/convert.ts'
 import { loadValidator } from '../../interop/validation/validate.ts'
-import { convert, EDGE_CASES, message, segment } from '../helpers/hl7v2.ts'
-import { MemoryChart } from '../helpers/memory-chart.ts'
+import { convert, EDGE_CASES, message, segment } from '../helpers/inputs/hl7v2.ts'
+import { MemoryChart } from '../helpers/worlds/memory-chart.ts'
 
 const coded = (code) => ({ coding: [{ code }] })
 const dosageOf = (...segments) =>

@@ -9,10 +9,10 @@ import { facetsOf } from '../../interop/fhir/facets.ts'
 import { convertFile } from '../../interop/hl7v2/convert.ts'
 import { loadValidator } from '../../interop/validation/validate.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
-import { oru, sent } from '../helpers/feed-messages.ts'
-import { planOf } from '../helpers/fhir-files.ts'
-import { convert, EDGE_CASES, obr, obx, segment, WITH_TRAINING } from '../helpers/hl7v2.ts'
-import { MemoryChart } from '../helpers/memory-chart.ts'
+import { oru, sent } from '../helpers/inputs/feed-messages.ts'
+import { planOf } from '../helpers/inputs/fhir-files.ts'
+import { convert, EDGE_CASES, obr, obx, segment, WITH_TRAINING } from '../helpers/inputs/hl7v2.ts'
+import { MemoryChart } from '../helpers/worlds/memory-chart.ts'
 
 const codeOf = (concept) => concept?.coding?.[0].code
 const pressures = (list) =>

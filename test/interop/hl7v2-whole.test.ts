@@ -2,8 +2,8 @@
 import { deepEqual } from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
-import { convert, EDGE_CASES, message, obr, obx, segment } from '../helpers/hl7v2.ts'
-import { planOf } from '../helpers/fhir-files.ts'
+import { convert, EDGE_CASES, message, obr, obx, segment } from '../helpers/inputs/hl7v2.ts'
+import { planOf } from '../helpers/inputs/fhir-files.ts'
 
 const check = (t, property, numRuns = 200) =>
   t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns }))

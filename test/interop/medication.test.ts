@@ -2,8 +2,8 @@
 import t from 'tap'
 import { readBundle } from '../../interop/fhir/bundle.ts'
 import { meaningsOf } from '../../interop/fhir/record.ts'
-import { planImport } from '../../interop/fhir/plan.ts'
-import { memorySpool } from '../../interop/fhir/resource-store.ts'
+import { planImport } from '../../interop/fhir/import/plan.ts'
+import { memorySpool } from '../../interop/fhir/import/resource-store.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 
 const concept = (code: string) => ({ coding: [{ system: 'http://www.whocc.no/atc', code }] })

@@ -15,8 +15,8 @@ import {
   registration,
   report,
   withPid,
-} from '../helpers/departments.ts'
-import { at, order, oru, result, sent } from '../helpers/feed-messages.ts'
+} from '../helpers/inputs/departments.ts'
+import { at, order, oru, result, sent } from '../helpers/inputs/feed-messages.ts'
 
 type Story = [name: string, inputs: string[], chart: Record<string, string[]>]
 

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { convertMessage } from '../../interop/hl7v2/convert.ts'
 import { mergePatient } from '../../interop/updates/patient.ts'
-import { patientMessage, patientOf } from '../helpers/patient-messages.ts'
+import { patientMessage, patientOf } from '../helpers/inputs/patient-messages.ts'
 
 function apply(stored, [event, minute, fields = {}, ...more]) {
   const all = { 3: '1^^^OAK^MR', 5: 'Marlow^Ida', 7: '19800102', ...fields }

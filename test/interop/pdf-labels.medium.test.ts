@@ -6,8 +6,8 @@ import t from 'tap'
 import { judgePdf } from '../../cli/commands/record/file-level.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { readPdf } from '../../interop/labels/pdf-text.ts'
-import { planOf } from '../helpers/fhir-files.ts'
-import { lines, pdfOf, picture, stream } from '../helpers/pdf.ts'
+import { planOf } from '../helpers/inputs/fhir-files.ts'
+import { lines, pdfOf, picture, stream } from '../helpers/inputs/pdf.ts'
 
 const labeller = createLabeller()
 const KNEE = lines('The left knee has healed well.')

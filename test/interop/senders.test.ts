@@ -5,9 +5,9 @@ import { parseCustodianConfig } from '../../custodian-api/config/config.ts'
 import { convertMessage } from '../../interop/hl7v2/convert.ts'
 import { senderOf } from '../../interop/senders.ts'
 import { offsetIn } from '../../interop/time-zone.ts'
-import { ccda, convert as convertDocument, result, section } from '../helpers/ccda.ts'
-import { planOf } from '../helpers/fhir-files.ts'
-import { convert, message, obr, obx } from '../helpers/hl7v2.ts'
+import { ccda, convert as convertDocument, result, section } from '../helpers/inputs/ccda.ts'
+import { planOf } from '../helpers/inputs/fhir-files.ts'
+import { convert, message, obr, obx } from '../helpers/inputs/hl7v2.ts'
 
 const BASE = 'version: 1\nmember: 1\ngenesis: g\nrpc: http://localhost\noperator: o\ndataDir: d'
 const parse = (list) =>

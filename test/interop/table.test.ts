@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { strToU8, zipSync } from 'fflate'
 import t from 'tap'
 import { readTable } from '../../interop/table/reader.ts'
-import { STYLE, workbook } from '../helpers/workbook.ts'
+import { STYLE, workbook } from '../helpers/inputs/workbook.ts'
 
 const SEEDED = { seed: 20_260_114, numRuns: 150 }
 

@@ -7,8 +7,8 @@ import { createLabeller } from '../../interop/labels/labeller.ts'
 import { restoreUpdateState } from '../../interop/updates/after-fhir-write.ts'
 import { settleWritten } from '../../interop/updates/written.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
-import { adt, at, lines, order, oru, result } from '../helpers/feed-messages.ts'
-import { MemoryChart } from '../helpers/memory-chart.ts'
+import { adt, at, lines, order, oru, result } from '../helpers/inputs/feed-messages.ts'
+import { MemoryChart } from '../helpers/worlds/memory-chart.ts'
 
 const cite = (...ids) => ids.map((id) => ({ reference: `Observation/${id}` }))
 const report = (status, more = {}) => ({

@@ -4,7 +4,7 @@ import t from 'tap'
 import { SeededRandom } from '../../interop/fhir/seeded-random.ts'
 import { keysOf } from '../../interop/updates/keys.ts'
 import { loadValidator } from '../../interop/validation/validate.ts'
-import { CROSSING_CASES, isMet, patientOf } from '../helpers/crossing-cases.ts'
+import { CROSSING_CASES, isMet, patientOf } from '../helpers/inputs/crossing-cases.ts'
 import {
   al1,
   chartLines,
@@ -22,11 +22,11 @@ import {
   registration,
   report,
   senderOf,
-} from '../helpers/departments.ts'
-import { at, sent } from '../helpers/feed-messages.ts'
-import { segment } from '../helpers/hl7v2.ts'
-import { MemoryChart } from '../helpers/memory-chart.ts'
-import { bySize } from '../helpers/size.ts'
+} from '../helpers/inputs/departments.ts'
+import { at, sent } from '../helpers/inputs/feed-messages.ts'
+import { segment } from '../helpers/inputs/hl7v2.ts'
+import { MemoryChart } from '../helpers/worlds/memory-chart.ts'
+import { bySize } from '../helpers/runner/size.ts'
 import {
   drug,
   allergy,
@@ -66,7 +66,7 @@ const linesOf = (chart, types) =>
   Object.fromEntries(types.map((type) => [type, chartLines(chart, type)]))
 
 t.test('the cases of messages that cross', async (t) => {
-  // A move between patients needs their accounts, so only gateway/feed-streams.ts has it.
+  // A move between patients needs their accounts, so only gateway/feed/feed-streams.ts has it.
   const ofOnePatient = CROSSING_CASES.filter(
     ({ messages }) => new Set(messages.map(patientOf)).size === 1,
   )

@@ -5,7 +5,7 @@ import t from 'tap'
 import { convertMessage } from '../../interop/hl7v2/convert.ts'
 import { isStale } from '../../interop/updates/versions.ts'
 import { loadValidator } from '../../interop/validation/validate.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { corpusPath } from '../helpers/corpus.ts'
 import {
   adt,
@@ -19,9 +19,9 @@ import {
   sent,
   summary,
   vxu,
-} from '../helpers/feed-messages.ts'
-import { PID, segment } from '../helpers/hl7v2.ts'
-import { MemoryChart } from '../helpers/memory-chart.ts'
+} from '../helpers/inputs/feed-messages.ts'
+import { PID, segment } from '../helpers/inputs/hl7v2.ts'
+import { MemoryChart } from '../helpers/worlds/memory-chart.ts'
 
 type Story = [name: string, inputs: string[], chart: Record<string, string[]>]
 

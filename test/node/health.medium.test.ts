@@ -4,7 +4,7 @@ import { formatClusterStatus } from '../../cli/commands/status/status-text.ts'
 import { until } from '../helpers/cluster.ts'
 import { callRpc, eventually } from '../helpers/dev.ts'
 import { testDirectory } from '../helpers/directory.ts'
-import { startServingNodes } from '../helpers/serving-nodes.ts'
+import { startServingNodes } from '../helpers/networks/serving-nodes.ts'
 
 const shifts = [0, 0, 0]
 const clockOf = (i) => ({

@@ -1,7 +1,7 @@
 // What must be true of the network during an outage, and after it.
 import assert from 'node:assert/strict'
 import { eventually } from '../helpers/dev.ts'
-import { MEMBERS, ROLES } from '../helpers/production.ts'
+import { MEMBERS, ROLES } from '../helpers/networks/production.ts'
 import { HOSPITAL, PATIENCE_MS } from '../hospital/engine.ts'
 
 export function checkProbes(net, { affected = [], probes } = {}) {

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { eventually } from '../helpers/dev.ts'
-import { MEMBERS } from '../helpers/production.ts'
+import { MEMBERS } from '../helpers/networks/production.ts'
 import { PATIENCE_MS } from '../hospital/engine.ts'
 
 export const OWN_KEYS = ['--config', 'custodian.yaml', '--governance', 'governance.json']

@@ -1,7 +1,7 @@
 // One patient at one hospital, whose results show whether that hospital can write and read.
 import assert from 'node:assert/strict'
 import { fromHex } from '../../primitives/bytes.ts'
-import { newNumber, pid, resultOf } from '../helpers/feed.ts'
+import { newNumber, pid, resultOf } from '../helpers/clients/feed.ts'
 import { claimAndConsent } from '../hospital/compare.ts'
 import { Connection, PATIENCE_MS, persist, request } from '../hospital/engine.ts'
 

@@ -1,6 +1,6 @@
 // HAPI's validator judges the bundles that the C-CDA converter makes.
 import t from 'tap'
-import { ccda, CCDA_CORPUS, convert, corpusDocuments, EDGE_CASES } from '../helpers/ccda.ts'
+import { ccda, CCDA_CORPUS, convert, corpusDocuments, EDGE_CASES } from '../helpers/inputs/ccda.ts'
 import { CORPUS_ABSENT } from '../helpers/corpus.ts'
 import { validateWithHapi } from './hapi.ts'
 

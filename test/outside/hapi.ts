@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { text } from 'node:stream/consumers'
 import { promisify } from 'node:util'
-import { shared } from '../helpers/shared.ts'
+import { shared } from '../helpers/runner/shared.ts'
 import { installed, run } from './cache.ts'
 
 const POM = join(import.meta.dirname, 'hapi/pom.xml')

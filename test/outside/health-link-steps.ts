@@ -7,7 +7,7 @@ import { createHealthLink, listHealthLinks } from '../../main/sdk/portal.ts'
 import { ipsOf } from '../../client/summary/index.ts'
 import { claimAccount } from '../../institution/enrolment/unclaimed.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
-import { CHART } from '../client/ips-chart.ts'
+import { CHART } from '../client/charts/ips-chart.ts'
 import { installed, run } from './cache.ts'
 
 const CLIENT = 'kill-the-clipboard@1.1.0'

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { corpusPath } from '../helpers/corpus.ts'
-import { convert, EDGE_CASES, WITH_TRAINING } from '../helpers/hl7v2.ts'
+import { convert, EDGE_CASES, WITH_TRAINING } from '../helpers/inputs/hl7v2.ts'
 import { validateWithHapi } from './hapi.ts'
 
 t.test('converted messages are valid FHIR R4', { timeout: 280_000 }, async (t) => {

@@ -7,7 +7,7 @@ import { MAIL_RETRY } from '../../gateway/mail/queue.ts'
 import { mailGateway } from '../gateway/mail-scene.ts'
 import { eventually } from '../helpers/dev.ts'
 import { testDirectory } from '../helpers/directory.ts'
-import { override } from '../helpers/short-waits.ts'
+import { override } from '../helpers/time/short-waits.ts'
 import { startSmtp } from './smtp.ts'
 
 t.setTimeout(0)

@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict'
 import { setTimeout as pause } from 'node:timers/promises'
 import { freePorts } from '../../cli/devnet/free-ports.ts'
-import { obx, segment } from '../helpers/hl7v2.ts'
-import { exchange, framed } from '../helpers/mllp.ts'
-import { bySize } from '../helpers/size.ts'
+import { obx, segment } from '../helpers/inputs/hl7v2.ts'
+import { exchange, framed } from '../helpers/clients/mllp.ts'
+import { bySize } from '../helpers/runner/size.ts'
 import { isRecord, POLLERS, versionOf } from './pollers.ts'
 
 const WAVES = bySize({ usual: 2, full: 30 })

@@ -20,8 +20,8 @@ import { openInstitution } from '../../institution/core/institution.ts'
 import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
 import { callRpc, eventually } from '../helpers/dev.ts'
-import { storeFirstPack } from '../helpers/first-pack.ts'
-import { OPS, queries, readOps, rules } from '../helpers/monitoring-files.ts'
+import { storeFirstPack } from '../helpers/scenes/first-pack.ts'
+import { OPS, queries, readOps, rules } from '../helpers/checks/monitoring-files.ts'
 import { installPrometheus } from './prometheus.ts'
 
 t.setTimeout(0)
@@ -50,7 +50,7 @@ async function startNetwork(directory, running) {
   const [own] = folders
   writeFileSync(join(directory, 'token'), randomBytes(24).toString('hex'))
   process.env['STELE_NODE_FLAGS'] +=
-    ` --import=${import.meta.resolve('../helpers/shifted-clock.ts')}`
+    ` --import=${import.meta.resolve('../helpers/time/shifted-clock.ts')}`
   const network = await startDevNetwork({
     nodes: 3,
     directory,

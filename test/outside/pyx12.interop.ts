@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { adjudicate } from '../../add-ons/claims/interop/adjudicate.ts'
 import { write835 } from '../../add-ons/claims/interop/write-835.ts'
-import { example, FACTS, PAYMENT, PLAN, WRITER_CASES } from '../helpers/claim-files.ts'
+import { example, FACTS, PAYMENT, PLAN, WRITER_CASES } from '../helpers/inputs/claim-files.ts'
 import { pythonWithPyx12 } from './python.ts'
 
 /** Maps each file's name to the errors that pyx12 finds in it. Its slow XML maps are parsed once. */

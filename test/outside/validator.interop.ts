@@ -2,7 +2,7 @@
 import t from 'tap'
 import { ipsOf } from '../../client/summary/index.ts'
 import { loadValidator } from '../../interop/validation/validate.ts'
-import { CHART, EMERGENCY_CHART } from '../client/ips-chart.ts'
+import { CHART, EMERGENCY_CHART } from '../client/charts/ips-chart.ts'
 import { INVALID, VALID } from '../interop/validation-cases.ts'
 import { validateWithHapi } from './hapi.ts'
 

@@ -7,7 +7,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { portableArgon2id } from '../../keystore/argon2.ts'
 import * as entry from '../../main/sdk/node.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 
 t.setTimeout(290_000)
 

@@ -4,8 +4,8 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { freePortBase } from '../helpers/site.ts'
-import { poll } from '../../primitives/retry.ts'
+import { freePortBase } from '../helpers/networks/site.ts'
+import { poll } from '../../primitives/async/retry.ts'
 
 const PAGE = readFileSync(new URL('../../docs/operators/installation.md', import.meta.url), 'utf8')
 const COPIED = {

@@ -15,8 +15,8 @@ import { basename, join, resolve } from 'node:path'
 import { build } from 'esbuild'
 import t from 'tap'
 import { SOURCES, versionOfSources } from '../../host/build-version.ts'
-import { bySize } from '../helpers/size.ts'
-import { SLOW_HEARTBEAT } from '../helpers/up.ts'
+import { bySize } from '../helpers/runner/size.ts'
+import { SLOW_HEARTBEAT } from '../helpers/networks/up.ts'
 import { checkNotices, checkVersions } from './contents.ts'
 import { followGuide } from './follow-guide.ts'
 import { openGuide } from './guide.ts'
@@ -200,7 +200,7 @@ t.test('installed from a tarball', async (t) => {
       logLevel: 'silent',
     })
     const inputs = Object.keys(metafile.inputs).join('\n')
-    t.match(inputs, 'stele/dist/primitives/signature-browser.js')
+    t.match(inputs, 'stele/dist/primitives/platform/signature-browser.js')
     t.notMatch(inputs, /-native/)
   })
 })

@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { issueCertificates } from '../../cli/setup/authority.ts'
 import { writeCertificate } from '../../cli/setup/certificates.ts'
 import { openOffline } from '../../cli/setup/offline.ts'
-import { poll } from '../../primitives/retry.ts'
-import { atDay } from '../helpers/at-day.ts'
+import { poll } from '../../primitives/async/retry.ts'
+import { atDay } from '../helpers/time/at-day.ts'
 
 const RUNBOOK = readFileSync(new URL('../../docs/operators/runbooks.md', import.meta.url), 'utf8')
   .split('### A lost governance passphrase')[1]

@@ -10,8 +10,8 @@ import { createLabeller, optionsOf } from '../../interop/labels/labeller.ts'
 import { packItems } from '../../node/signatures/packing.ts'
 import { presentationItem } from '../../privacy/credentials/presentation.ts'
 import { bytes32, signerOf } from '../helpers/contract-world.ts'
-import { CredentialWorld } from '../helpers/credential-world.ts'
-import { lines, pdfOf } from '../helpers/pdf.ts'
+import { CredentialWorld } from '../helpers/worlds/credential-world.ts'
+import { lines, pdfOf } from '../helpers/inputs/pdf.ts'
 
 const ROOT = resolve(import.meta.dirname, '../..')
 

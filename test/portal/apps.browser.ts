@@ -1,7 +1,7 @@
 // An application on SMART's own `fhirclient` is approved by a patient and by a clinician.
 import { randomUUID } from 'node:crypto'
 import t from 'tap'
-import { appointRepresentative } from '../../client/actions/guardians.ts'
+import { appointRepresentative } from '../../client/actions/family/guardians.ts'
 import { fromHex, grantConsentEverywhere, listAudit, sendAndWait } from '../../client/index.ts'
 import { createInvitation, listSharing, saveSharing } from '../../main/sdk/portal.ts'
 import {
@@ -12,10 +12,10 @@ import {
   see,
   signInAs,
   startBrowser,
-} from '../helpers/browser.ts'
-import { addPasskeyDevice, identify, joinWithPasskey } from '../helpers/portal-join.ts'
-import { press, unlockWithPasskey } from '../helpers/portal-join.ts'
-import { startSampleNetwork } from '../helpers/sample-network.ts'
+} from '../helpers/clients/browser.ts'
+import { addPasskeyDevice, identify, joinWithPasskey } from '../helpers/clients/portal-join.ts'
+import { press, unlockWithPasskey } from '../helpers/clients/portal-join.ts'
+import { startSampleNetwork } from '../helpers/networks/sample-network.ts'
 import { approvalRules } from './apps/rules.ts'
 import { addResults, BORN, HOME, newPerson, startApp, write } from './apps/scene.ts'
 import { plotted, saveWeight, sendVitals, startVitalsApp } from './apps/vitals.ts'

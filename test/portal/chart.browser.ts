@@ -1,7 +1,7 @@
 // The chart's heading, summary and tabs in Chromium, with no network.
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { checkScreen, PHONE, see } from '../helpers/browser.ts'
+import { checkScreen, PHONE, see } from '../helpers/clients/browser.ts'
 import { file, letter } from './chart/documents-page.ts'
 import { entriesOf, order, SAMPLE } from './chart/sample.ts'
 import { printedPages } from './chart/printed-pages.ts'

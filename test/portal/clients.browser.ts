@@ -2,9 +2,16 @@
 import { createHash } from 'node:crypto'
 import t from 'tap'
 import { listFhirClients } from '../../main/sdk/portal.ts'
-import { checkScreen, DESKTOP, handOn, see, signInAs, startBrowser } from '../helpers/browser.ts'
-import { newClientKeys, signInSystem } from '../helpers/fhir-clients.ts'
-import { startSampleNetwork } from '../helpers/sample-network.ts'
+import {
+  checkScreen,
+  DESKTOP,
+  handOn,
+  see,
+  signInAs,
+  startBrowser,
+} from '../helpers/clients/browser.ts'
+import { newClientKeys, signInSystem } from '../helpers/clients/fhir-clients.ts'
+import { startSampleNetwork } from '../helpers/networks/sample-network.ts'
 
 t.setTimeout(0)
 

@@ -1,7 +1,7 @@
 // Documents open in the page, can be searched, and run and request nothing.
 import t from 'tap'
-import { checkScreen, see } from '../helpers/browser.ts'
-import { lines, pdfOf, stream } from '../helpers/pdf.ts'
+import { checkScreen, see } from '../helpers/clients/browser.ts'
+import { lines, pdfOf, stream } from '../helpers/inputs/pdf.ts'
 import { file, letter, openDocuments } from './chart/documents-page.ts'
 import { PNG, SCANS } from './chart/scans.ts'
 

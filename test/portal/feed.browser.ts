@@ -10,9 +10,9 @@ import {
   see,
   signInAs,
   startBrowser,
-} from '../helpers/browser.ts'
-import { newNumber, pid, resultOf, sendAll } from '../helpers/feed.ts'
-import { startSampleNetwork } from '../helpers/sample-network.ts'
+} from '../helpers/clients/browser.ts'
+import { newNumber, pid, resultOf, sendAll } from '../helpers/clients/feed.ts'
+import { startSampleNetwork } from '../helpers/networks/sample-network.ts'
 
 t.setTimeout(0)
 

@@ -20,17 +20,24 @@ import { getKeyChange } from '../../client/family/index.ts'
 import * as sdk from '../../main/sdk/portal.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
-import { checkScreen, goTo, handOn, see, signInAs, startBrowser } from '../helpers/browser.ts'
-import { ruleOf, termsOf } from '../helpers/consent-world.ts'
+import {
+  checkScreen,
+  goTo,
+  handOn,
+  see,
+  signInAs,
+  startBrowser,
+} from '../helpers/clients/browser.ts'
+import { ruleOf, termsOf } from '../helpers/worlds/consent-world.ts'
 import { bytes32, signerOf } from '../helpers/contract-world.ts'
 import {
   addPasskeyDevice,
   identify,
   joinWithPasskey,
   keepRecoveryCode,
-} from '../helpers/portal-join.ts'
-import { press, unlockWithPasskey } from '../helpers/portal-join.ts'
-import { startSampleNetwork } from '../helpers/sample-network.ts'
+} from '../helpers/clients/portal-join.ts'
+import { press, unlockWithPasskey } from '../helpers/clients/portal-join.ts'
+import { startSampleNetwork } from '../helpers/networks/sample-network.ts'
 import { shutOutSteps } from './chart/shut-out-steps.ts'
 
 t.setTimeout(0)

@@ -10,9 +10,9 @@ import {
   see,
   signInAs,
   startBrowser,
-} from '../helpers/browser.ts'
-import { addPasskeyDevice, joinWithPasskey, press } from '../helpers/portal-join.ts'
-import { startSampleNetwork } from '../helpers/sample-network.ts'
+} from '../helpers/clients/browser.ts'
+import { addPasskeyDevice, joinWithPasskey, press } from '../helpers/clients/portal-join.ts'
+import { startSampleNetwork } from '../helpers/networks/sample-network.ts'
 
 t.setTimeout(0)
 const NAME = 'Eva Lind'

@@ -4,7 +4,7 @@ import { provePoint, signBatch } from '../../add-ons/devices/client/batch.ts'
 import { fromHex, getBlock, getProof, toHex, verifyProof } from '../../client/index.ts'
 import { newChallenge, parseStatement } from '../../main/sdk/portal.ts'
 import { createSigner } from '../../primitives/signature.ts'
-import { checkScreen, DESKTOP, goTo, see } from '../helpers/browser.ts'
+import { checkScreen, DESKTOP, goTo, see } from '../helpers/clients/browser.ts'
 
 const press = (page, name) => page.getByRole('button', { name, exact: true }).first().click()
 

@@ -1,7 +1,7 @@
 // What a sharing leaves out, in Chromium on two nodes.
 import t from 'tap'
-import { startBrowser } from '../helpers/browser.ts'
-import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { startBrowser } from '../helpers/clients/browser.ts'
+import { startSampleNetwork } from '../helpers/networks/sample-network.ts'
 import { safetySteps } from './chart/safety-steps.ts'
 import { questionSteps } from './chart/question-steps.ts'
 

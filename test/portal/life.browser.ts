@@ -1,8 +1,8 @@
 // The events of a life, in Chromium against a real network. STELE_LIFE_ONLY is a pattern that
 // chooses cases by their titles.
 import t from 'tap'
-import { startBrowser } from '../helpers/browser.ts'
-import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { startBrowser } from '../helpers/clients/browser.ts'
+import { startSampleNetwork } from '../helpers/networks/sample-network.ts'
 import { startSmtp } from '../outside/smtp.ts'
 import { playOneLife } from './life/one-life.ts'
 import { playMailEvents } from './life/mail-events.ts'

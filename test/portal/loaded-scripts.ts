@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { PORTAL_FOLDER } from '../../host/portal-build.ts'
-import { PHONE, signInAs } from '../helpers/browser.ts'
+import { PHONE, signInAs } from '../helpers/clients/browser.ts'
 
 /** Home asks for this script once it shows her notices and who has access. */
 const LATER_CARDS = /assets\/later-cards-[\w-]+\.js/

@@ -19,9 +19,9 @@ import {
   optionalMenuItems,
   signInAs,
   startBrowser,
-} from '../helpers/browser.ts'
+} from '../helpers/clients/browser.ts'
 import { eventually } from '../helpers/dev.ts'
-import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { startSampleNetwork } from '../helpers/networks/sample-network.ts'
 import { spawnStele } from '../helpers/stele.ts'
 import { ledgerSteps } from './ledger-steps.ts'
 import { homeScriptBytes } from './loaded-scripts.ts'

@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import t from 'tap'
-import { labellerOf } from '../../cli/support/import-options.ts'
+import { labellerOf } from '../../cli/support/options/import-options.ts'
 import {
   emergencyCardText,
   listEmergencyReviews,
@@ -18,9 +18,16 @@ import {
 } from '../../client/index.ts'
 import { withImportPlan } from '../../institution/ingest/fhir-import-plan.ts'
 import { importFhir } from '../../institution/ingest/fhir-import.ts'
-import { checkScreen, goTo, handOn, see, signInAs, startBrowser } from '../helpers/browser.ts'
+import {
+  checkScreen,
+  goTo,
+  handOn,
+  see,
+  signInAs,
+  startBrowser,
+} from '../helpers/clients/browser.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
-import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { startSampleNetwork } from '../helpers/networks/sample-network.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }

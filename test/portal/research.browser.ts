@@ -1,7 +1,7 @@
 // Studies, trials and genomes through the portal, in Chromium on four nodes.
 import t from 'tap'
-import { startBrowser } from '../helpers/browser.ts'
-import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { startBrowser } from '../helpers/clients/browser.ts'
+import { startSampleNetwork } from '../helpers/networks/sample-network.ts'
 import { genomeSteps } from './research/genome-steps.ts'
 import { studySteps } from './research/study-steps.ts'
 import { trialSteps } from './research/trials-steps.ts'

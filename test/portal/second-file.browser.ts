@@ -4,9 +4,21 @@ import t from 'tap'
 import { listErasures, mergeAccounts, mergedAccounts } from '../../client/index.ts'
 import { createInvitation } from '../../main/sdk/portal.ts'
 import { fromHex } from '../../primitives/bytes.ts'
-import { checkScreen, goTo, handOn, see, signInAs, startBrowser } from '../helpers/browser.ts'
-import { addPasskeyDevice, identify, joinWithPasskey, press } from '../helpers/portal-join.ts'
-import { startSampleNetwork } from '../helpers/sample-network.ts'
+import {
+  checkScreen,
+  goTo,
+  handOn,
+  see,
+  signInAs,
+  startBrowser,
+} from '../helpers/clients/browser.ts'
+import {
+  addPasskeyDevice,
+  identify,
+  joinWithPasskey,
+  press,
+} from '../helpers/clients/portal-join.ts'
+import { startSampleNetwork } from '../helpers/networks/sample-network.ts'
 import { eventually } from '../helpers/dev.ts'
 
 t.setTimeout(0)

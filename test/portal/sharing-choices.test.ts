@@ -8,8 +8,8 @@ import { topicMeaning } from '../../client/fhir-consent/conditions.ts'
 import { withCommonMeanings } from '../../client/fhir-consent/export-conditions.ts'
 import { compileSharing, SHARING_TOPICS } from '../../client/portal/sharing/choices.ts'
 import { choicesOf, plainRules } from '../../client/portal/sharing/plain-rules.ts'
-import { directiveMatcher } from '../../primitives/calls/directive-matcher.ts'
-import { encodeFlags } from '../../primitives/calls/pack-labels.ts'
+import { directiveMatcher } from '../../primitives/calls/directives/directive-matcher.ts'
+import { encodeFlags } from '../../primitives/calls/charts/pack-labels.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 
 const NOW = Date.UTC(2030, 0, 1, 12)

@@ -4,8 +4,8 @@ import { summarize } from '../../client/summary/index.ts'
 import { warningLabel } from '../../portal/chart/warning-label.ts'
 import { findDifferences } from '../../portal/feed/differences.ts'
 import { shortenSummary } from '../../portal/home/short-summary.ts'
-import { issuerName } from '../../portal/text/clinician.ts'
-import { messageName } from '../../portal/text/feed.ts'
+import { issuerName } from '../../portal/text/staff/clinician.ts'
+import { messageName } from '../../portal/text/staff/feed.ts'
 
 const EMPTY = summarize([], { nowMs: 0 })
 const facts = (...names) => names.map((name) => ({ name, flags: [] }))

@@ -14,8 +14,8 @@ registerHooks({
     next(name.startsWith('stele/') ? sourceOf(name) : name, context),
 })
 
-const STAFF_FILES =
-  /^(?:clinician|feed|import|invite|network|patient-merges|proposals|reviews|studies|(?:.+-)?staff)\.ts$/
+/** The folders that need no translation: the text for staff, and the translations themselves. */
+const UNTRANSLATED = ['staff', ...TRANSLATIONS]
 const STAFF_EXPORTS = ['staff', 'ask']
 /** Names, symbols, and words that both languages have. */
 const SAME =
@@ -43,8 +43,8 @@ function gaps(english, other, path) {
 
 t.test('every string for patients is translated', async (t) => {
   t.ok(TRANSLATIONS.includes('es'))
-  const files = readdirSync(CATALOGUE).filter(
-    (name) => name.endsWith('.ts') && !STAFF_FILES.test(name),
+  const files = readdirSync(CATALOGUE, { recursive: true }).filter(
+    (name) => name.endsWith('.ts') && !UNTRANSLATED.includes(name.split('/')[0]),
   )
   const found = []
   for (const name of files) {
@@ -91,7 +91,7 @@ t.test('so are roles, specialties and the decisions on a bill', async (t) => {
     'utf8',
   )
   const sentences = source.match(/(?<=['"])[A-Z][a-z' ]+\.(?=['"])/g)
-  const said = (await spanish('claims.ts')).text.decision(sentences.join(' '))
+  const said = (await spanish('add-ons/claims.ts')).text.decision(sentences.join(' '))
   t.ok(sentences.length > 10)
   t.strictSame(
     sentences.filter((each) => said.includes(each)),
@@ -140,7 +140,7 @@ t.test('dosages', async (t) => {
     summary: { ...chartWords.summary },
   }
   t.teardown(() => setChartWords(english))
-  setChartWords((await spanish('chart-words.ts')).text)
+  setChartWords((await spanish('chart/chart-words.ts')).text)
   const order = (dosage, at) => ({
     source: `Hospital ${at}`,
     account: `${at}`,

@@ -5,11 +5,11 @@ import { join } from 'node:path'
 import t from 'tap'
 import { keysFromSeeds } from '../../client/account.ts'
 import { enrolAccount, getLinkedAccounts, publishDirectory } from '../../client/actions/all.ts'
-import { breakGlass } from '../../client/actions/break-glass.ts'
-import { getEmergencyChoices } from '../../client/actions/emergency-choices.ts'
-import { listEmergencies } from '../../client/actions/emergency-reviews.ts'
-import { getFamily } from '../../client/actions/get-family.ts'
-import { nameGuardians } from '../../client/actions/guardians.ts'
+import { breakGlass } from '../../client/actions/emergency/break-glass.ts'
+import { getEmergencyChoices } from '../../client/actions/emergency/emergency-choices.ts'
+import { listEmergencies } from '../../client/actions/emergency/emergency-reviews.ts'
+import { getFamily } from '../../client/actions/family/get-family.ts'
+import { nameGuardians } from '../../client/actions/family/guardians.ts'
 import {
   getPolicy,
   listPolicyProposals,
@@ -26,9 +26,16 @@ import { readKeys } from '../../keystore/keys.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { SPECIALTIES } from '../../primitives/calls/attributes.ts'
 import { createSigner } from '../../primitives/signature.ts'
-import { checkScreen, DESKTOP, goTo, see, signInAs, startBrowser } from '../helpers/browser.ts'
+import {
+  checkScreen,
+  DESKTOP,
+  goTo,
+  see,
+  signInAs,
+  startBrowser,
+} from '../helpers/clients/browser.ts'
 import { eventually } from '../helpers/dev.ts'
-import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { startSampleNetwork } from '../helpers/networks/sample-network.ts'
 import { ballotBytes } from '../../primitives/calls/membership.ts'
 import { nameContact } from './life/switch-steps.ts'
 

@@ -1,6 +1,6 @@
 // The helpers of browser tests: a timeout says what the page shows, and `checkScreen` finds faults.
 import t from 'tap'
-import { checkScreen, see, startBrowser } from '../helpers/browser.ts'
+import { checkScreen, see, startBrowser } from '../helpers/clients/browser.ts'
 
 const HTML = `<main><p>${'filler '.repeat(200)}</p>
   <div role="alert">It failed.<details><summary>Details</summary>Code 7</details></div></main>

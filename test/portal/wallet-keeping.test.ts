@@ -10,7 +10,7 @@ import { openNote, sealNote } from '../../privacy/patient-note.ts'
 import { newLinkToken } from '../../client/portal/links.ts'
 import { Invitations } from '../../gateway/portal/invitations/invitations-store.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
-import { expireValues } from '../helpers/sweeps.ts'
+import { expireValues } from '../helpers/time/sweeps.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 
 t.setTimeout(600_000)

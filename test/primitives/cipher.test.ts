@@ -2,8 +2,8 @@
 import { deepStrictEqual, throws } from 'node:assert'
 import fc from 'fast-check'
 import t from 'tap'
-import * as browser from '../../primitives/cipher-browser.ts'
-import * as native from '../../primitives/cipher-native.ts'
+import * as browser from '../../primitives/platform/cipher-browser.ts'
+import * as native from '../../primitives/platform/cipher-native.ts'
 
 const key = fc.uint8Array({ minLength: 32, maxLength: 32 })
 const message = fc.uint8Array({ maxLength: 300, size: 'max' })

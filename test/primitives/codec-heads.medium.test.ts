@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { Packr, Unpackr } from 'msgpackr'
 import t from 'tap'
-import { isPlain } from '../../primitives/codec-heads.ts'
+import { isPlain } from '../../primitives/codec/codec-heads.ts'
 import { array, bytes as byteString, decode, encode, struct, text, u32 } from '../../primitives/codec.ts'
 import { concatBytes, equalBytes, fromHex, u32Bytes, utf8Bytes } from '../../primitives/bytes.ts'
 

@@ -4,7 +4,7 @@ import t from 'tap'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { array, boolean, bytes, decode, encode, encodeAll, fixedBytes, fromJson, i64, oneOf, optional, struct, text, toJson, u32, u64, variant } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
-import { bySize } from '../helpers/size.ts'
+import { bySize } from '../helpers/runner/size.ts'
 
 const schema = struct({
   zed: u32, account: fixedBytes(4), from: u64, delta: i64, list: array(oneOf('A', 'B'), { max: 3 }),

@@ -2,8 +2,8 @@ import fc from 'fast-check'
 import t from 'tap'
 import { compareBytes, concatBytes, maybeFromHex, toHex, u32Bytes, u64Bytes, utf8Bytes } from '../../primitives/bytes.ts'
 import { domainBytes, domainPrefix, DOMAINS, hash, sha256, sha256Stream } from '../../primitives/hash.ts'
-import * as portable from '../../primitives/hash-browser.ts'
-import * as native from '../../primitives/hash-native.ts'
+import * as portable from '../../primitives/platform/hash-browser.ts'
+import * as native from '../../primitives/platform/hash-native.ts'
 
 t.test('SHA-256 has its published digests, in both builds', async (t) => {
   // FIPS 180-4 examples, NIST CSRC.

@@ -6,7 +6,7 @@ import { errorCode } from '../../primitives/error.ts'
 import { chainIdOf } from '../../primitives/genesis.ts'
 import { finalitySchema, receiptBundle, receiptSchema, verifyFinality, verifyReceipt, type ReceiptBundle } from '../../primitives/receipt.ts'
 import { bytes32, sampleGenesis, SampleChain } from '../../docs/reference/spec/sample-chain.ts'
-import { bySize } from '../helpers/size.ts'
+import { bySize } from '../helpers/runner/size.ts'
 
 // Goal: a receipt bundle proves one thing and cannot be bent into proving another.
 // Method: a small real chain of four voters; every bit of two complete bundles is flipped once, and every part is exchanged for one of another block.

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { SteleError } from '../../primitives/error.ts'
-import { poll, retry } from '../../primitives/retry.ts'
+import { poll, retry } from '../../primitives/async/retry.ts'
 
 const busy = (n) => new SteleError({ code: 'NO_LEADER', message: `try ${n}`, retryable: true })
 

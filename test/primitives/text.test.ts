@@ -1,6 +1,6 @@
 import tap from 'tap'
-import * as portable from '../../primitives/text-browser.ts'
-import * as native from '../../primitives/text-native.ts'
+import * as portable from '../../primitives/platform/text-browser.ts'
+import * as native from '../../primitives/platform/text-native.ts'
 
 const samples = [0, 1, 31, 32, 33, 255, 256, 257, 5000].map((length) => Uint8Array.from({ length }, (_, i) => (i * 37 + length) & 255))
 

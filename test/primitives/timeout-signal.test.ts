@@ -4,7 +4,7 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import t from 'tap'
 import { bounded } from '../../client/transports/attempts.ts'
-import { timeoutSignal } from '../../primitives/timeout-signal.ts'
+import { timeoutSignal } from '../../primitives/async/timeout-signal.ts'
 
 setFlagsFromString('--expose-gc')
 const collect = runInNewContext('gc')

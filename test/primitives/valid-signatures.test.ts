@@ -1,7 +1,7 @@
 import t from 'tap'
 import { utf8Bytes } from '../../primitives/bytes.ts'
-import { createSigner, verify } from '../../primitives/signature-browser.ts'
-import { rememberingValid } from '../../primitives/valid-signatures.ts'
+import { createSigner, verify } from '../../primitives/platform/signature-browser.ts'
+import { rememberingValid } from '../../primitives/platform/valid-signatures.ts'
 
 t.test('a remembered signature holds for no other key, message or signature', async (t) => {
   const { publicKey, sign } = createSigner(new Uint8Array(32).fill(7))

@@ -1,5 +1,5 @@
 // The OpenRPC document describes every contract call, and a sender learns which argument is wrong.
-// test/helpers/documented-outcomes.ts compares its events and codes with real receipts.
+// test/helpers/worlds/documented-outcomes.ts compares its events and codes with real receipts.
 import fc from 'fast-check'
 import { Packr } from 'msgpackr'
 import t from 'tap'
@@ -14,7 +14,7 @@ import { SUMMARIES } from '../../rpc/calls/summaries.ts'
 import { methodList } from '../../rpc/methods/index.ts'
 import { openRpcDocument } from '../../rpc/open-rpc.ts'
 import { pascalCase } from '../../rpc/schema-titles.ts'
-import { undocumented } from '../helpers/documented-outcomes.ts'
+import { undocumented } from '../helpers/worlds/documented-outcomes.ts'
 
 const document = JSON.parse(JSON.stringify(openRpcDocument(methodList, '0')))
 const { contracts } = document['x-contracts']

@@ -63,7 +63,7 @@ t.test('whatever is thrown, the caller gets an error object', async (t) => {
 t.test('what the ports throw reaches callers by its own code, unless it is the node\'s own trouble', async (t) => {
   const HIDDEN = /^(?:LEDGER|STATE|KEYSTORE|KEY_STORE|CERTIFICATE|GENESIS|NODE_KEYS|NODE_UNKNOWN|NODE_REMOVED|PEERS_FILE|INVARIANT|BLOCK|ROOT|PROOF_(?:WRONG|NOT|LEAF|STATE|VERSION))/
   const root = new URL('../../', import.meta.url)
-  const files = ['node/transactions/admission.ts', 'node/records/release-check.ts', ...(await readdir(new URL('node/api/', root))).map((name) => `node/api/${name}`)]
+  const files = ['node/transactions/admission.ts', 'node/records/release-check.ts', ...(await readdir(new URL('node/api/', root), { recursive: true })).filter((name) => name.endsWith('.ts')).map((name) => `node/api/${name}`)]
   const texts = await Promise.all(files.map((name) => readFile(new URL(name, root), 'utf8')))
   const thrown = texts.flatMap((text) => [...text.matchAll(/(?:code: |refuse\()'([A-Z][A-Z0-9_]+)'/g)].map(([, code]) => code!)).filter((code) => code !== 'OK' && !HIDDEN.test(code))
   t.ok(thrown.length > 5, 'the ports were found')

@@ -6,7 +6,7 @@ import t from 'tap'
 import { silentLogger } from '../../primitives/ports.ts'
 import { DEFAULT_RPC_OPTIONS } from '../../rpc/options.ts'
 import { SocketConnection } from '../../rpc/socket-connection.ts'
-import { manualTimers } from '../helpers/manual-timers.ts'
+import { manualTimers } from '../helpers/time/manual-timers.ts'
 
 const LAG_MS = 400
 

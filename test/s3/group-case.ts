@@ -9,7 +9,7 @@ import { toHex } from '../../primitives/bytes.ts'
 import { putSmallBlob } from '../../vault/blobs/put-small-blob.ts'
 import { moveVault } from '../../vault/s3/move.ts'
 import { claimPlace } from '../../vault/s3/placement.ts'
-import { bySize } from '../helpers/size.ts'
+import { bySize } from '../helpers/runner/size.ts'
 import { listed, openVault, PARTS } from '../vault/driver-cases.ts'
 import { makeBlob } from '../vault/fixtures.ts'
 

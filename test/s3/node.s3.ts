@@ -8,14 +8,14 @@ import t from 'tap'
 import { parseDocument } from 'yaml'
 import { openSite } from '../../bench/capacity/site.ts'
 import { Cleanup } from '../../bench/cleanup.ts'
-import { eraseRecords, getErasureStatus } from '../../client/actions/erase.ts'
+import { eraseRecords, getErasureStatus } from '../../client/actions/erasure/erase.ts'
 import { S3Client } from '../../host/s3/client.ts'
 import { saveWallet } from '../../keystore/wallet-store.ts'
 import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { eventually } from '../helpers/dev.ts'
-import { bySize } from '../helpers/size.ts'
+import { bySize } from '../helpers/runner/size.ts'
 import { spawnStele } from '../helpers/stele.ts'
 import { filesBelow } from '../vault/fixtures.ts'
 import { objectsIn } from '../vault/object-files.ts'
@@ -30,7 +30,7 @@ const PEAK_MIB_MAX = 512
 /** No more than the file, so no command can have held it. */
 const COMMAND_MIB_MAX = Math.min(FILE_MIB, PEAK_MIB_MAX)
 const RESOURCES = 29
-const SHORT_ERASURE = `--import=${import.meta.resolve('../helpers/short-erasure.js')}`
+const SHORT_ERASURE = `--import=${import.meta.resolve('../helpers/time/short-erasure.js')}`
 
 t.setTimeout(0)
 t.test('a node with its vault on S3', { timeout: 880_000 }, async (t) => {

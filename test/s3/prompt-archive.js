@@ -1,6 +1,6 @@
 // Preloaded into the node of trail-case.ts, which waits for several passes of the archiver. They then
 // come twice a second instead of every five seconds, and also soon after an outage of the bucket.
-import { editOnLoad } from '../helpers/edit-on-load.js'
+import { editOnLoad } from '../helpers/preloads/edit-on-load.js'
 
 editOnLoad(
   /\/(?:trail|node-process)\d*\.[jt]s$/,

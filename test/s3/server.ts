@@ -1,5 +1,5 @@
 // A new SeaweedFS server takes no object for 15 s, so the files of a group share one.
-import { shared } from '../helpers/shared.ts'
+import { shared } from '../helpers/runner/shared.ts'
 import { startSeaweed } from '../outside/seaweed.ts'
 
 export const sharedSeaweed = shared(async (t) => {

@@ -1,7 +1,7 @@
 // A read is archived in the bucket and its block is pruned. Years later, a vote deletes it.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { ASKED, enrol } from '../../bench/chart-hospital.ts'
+import { ASKED, enrol } from '../../bench/charts/chart-hospital.ts'
 import * as stele from '../../client/index.ts'
 import { S3Client } from '../../host/s3/client.ts'
 import { DAY_MS } from '../../primitives/time.ts'
@@ -10,9 +10,11 @@ import { eventually } from '../helpers/dev.ts'
 import { NODE_FLAGS } from '../helpers/home.ts'
 import { restartWith } from './restart-with.ts'
 
-const PRELOADS = ['./later-clock.js', './prompt-archive.js', '../helpers/short-erasure.js'].map(
-  (path) => `--import=${import.meta.resolve(path)}`,
-)
+const PRELOADS = [
+  './later-clock.js',
+  './prompt-archive.js',
+  '../helpers/time/short-erasure.js',
+].map((path) => `--import=${import.meta.resolve(path)}`)
 
 export async function archivedTrail(t, { site, seaweed, commands, config }) {
   const { network, hospital } = site

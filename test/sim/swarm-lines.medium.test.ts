@@ -1,7 +1,7 @@
 // Goal: 2.5 million events (a tenth unless at full size) of bad lines, changing leaders, reads and a liar break no invariant. Method: whole runs in one thread, the same seeds on every machine.
 import t from 'tap'
 import { runSeeds } from './fixed-seeds.ts'
-import { bySize } from '../helpers/size.ts'
+import { bySize } from '../helpers/runner/size.ts'
 
 // Many whole runs; the bound only ends a hang.
 t.setTimeout(290_000)

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { PROFILES } from './faults.ts'
 import { runSeeds } from './fixed-seeds.ts'
-import { bySize } from '../helpers/size.ts'
+import { bySize } from '../helpers/runner/size.ts'
 
 // Many whole runs; the bound only ends a hang.
 t.setTimeout(290_000)

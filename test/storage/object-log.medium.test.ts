@@ -19,7 +19,7 @@ import t from 'tap'
 import { ObjectLog } from '../../storage/object-log.ts'
 import { HEADER_BYTES, SLOTS, TABLE_BYTES } from '../../storage/segment-format.ts'
 import { testDirectory } from '../helpers/directory.ts'
-import { bySize } from '../helpers/size.ts'
+import { bySize } from '../helpers/runner/size.ts'
 import { filesBelow, filesWith } from '../vault/fixtures.ts'
 import { flipByte } from '../vault/object-files.ts'
 

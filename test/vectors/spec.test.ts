@@ -24,7 +24,7 @@ t.test('the native build computes every published vector', async (t) => {
 t.test('the browser build computes the same, with portable hash and signature and no Node', async (t) => {
   const result = await build({ entryPoints: [join(root, 'docs/reference/spec/vectors-portable.ts')], bundle: true, write: false, metafile: true, format: 'iife', globalName: 'spec', platform: 'browser', conditions: ['browser'], logLevel: 'silent' })
   const inputs = Object.keys(result.metafile.inputs)
-  t.ok(inputs.includes('primitives/hash-browser.ts') && inputs.includes('primitives/signature-browser.ts'))
+  t.ok(inputs.includes('primitives/platform/hash-browser.ts') && inputs.includes('primitives/platform/signature-browser.ts'))
   t.notOk(inputs.some((name) => name.includes('-native') || name.includes('sodium')))
   const page = createContext({ TextEncoder, TextDecoder, crypto, Uint8Array })
   runInContext(result.outputFiles[0]!.text, page)

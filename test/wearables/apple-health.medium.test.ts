@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { BATCH_POINTS_MAX, reportWearableFile } from '../../add-ons/devices/interop/read.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
-import { appleExport, appleRecord, readWearable } from '../helpers/wearable-files.ts'
+import { appleExport, appleRecord, readWearable } from '../helpers/inputs/wearable-files.ts'
 
 const corpus = corpusPath('wearables/made-up')
 const SLEEP = 'HKCategoryTypeIdentifierSleepAnalysis'

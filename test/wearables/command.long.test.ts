@@ -1,7 +1,7 @@
 import t from 'tap'
 import { CommandLine } from '../helpers/command-lines.ts'
-import { nora } from '../helpers/fhir-files.ts'
-import { appleExport, appleRecord, dataPoint } from '../helpers/wearable-files.ts'
+import { nora } from '../helpers/inputs/fhir-files.ts'
+import { appleExport, appleRecord, dataPoint } from '../helpers/inputs/wearable-files.ts'
 
 const heart_rate = { value: 60, unit: 'beats/min' }
 const effective_time_frame = { date_time: '2025-03-03T08:00:00Z' }

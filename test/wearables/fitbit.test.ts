@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { TimeZone } from '../../add-ons/devices/interop/times.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
-import { readWearable } from '../helpers/wearable-files.ts'
+import { readWearable } from '../helpers/inputs/wearable-files.ts'
 
 const corpus = corpusPath('wearables/made-up')
 const steps = (...rows: string[]) => ['Activities', 'Date,Steps', ...rows].join('\n')

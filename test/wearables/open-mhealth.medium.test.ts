@@ -5,8 +5,8 @@ import { headerCheck, mappingOf } from '../../add-ons/devices/interop/omh-rules.
 import { loadSchemas } from '../../add-ons/devices/interop/omh-schemas.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
-import { ndjson } from '../helpers/fhir-files.ts'
-import { dataPoint, readWearable } from '../helpers/wearable-files.ts'
+import { ndjson } from '../helpers/inputs/fhir-files.ts'
+import { dataPoint, readWearable } from '../helpers/inputs/wearable-files.ts'
 
 const corpus = corpusPath('wearables')
 const withCorpus = { skip: !corpus && CORPUS_ABSENT }

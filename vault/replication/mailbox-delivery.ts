@@ -1,4 +1,4 @@
-import { timeoutSignal } from '../../primitives/timeout-signal.ts'
+import { timeoutSignal } from '../../primitives/async/timeout-signal.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import { noMetrics } from '../../primitives/ports.ts'

@@ -1,5 +1,5 @@
 /** What a node holds of one pack, and its two encodings on disk. */
-import { HOLDERS_MAX } from '../../primitives/calls/charts.ts'
+import { HOLDERS_MAX } from '../../primitives/calls/charts/charts.ts'
 import { array, decode, encode, fixedBytes, struct, u64 } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import { concatBytes } from '../../primitives/bytes.ts'

@@ -15,7 +15,7 @@ import type {
 import { comparable, type Plan } from '../interop/plan.ts'
 import { formatCents } from '../interop/values.ts'
 import { SteleError } from '../../../primitives/error.ts'
-import { counted } from '../../../cli/support/chart-text.ts'
+import { counted } from '../../../cli/support/text/chart-text.ts'
 import { print, printJson, say, table } from '../../../cli/support/output.ts'
 
 const HELP = `

@@ -11,7 +11,7 @@ import {
 } from '../../../cli/support/open-portal.ts'
 import { EXIT, print, printJson, say } from '../../../cli/support/output.ts'
 import { hospitalName } from '../../../cli/support/patient-accounts.ts'
-import { memberNumber } from '../../../cli/support/references.ts'
+import { memberNumber } from '../../../cli/support/names/references.ts'
 import { usage } from '../../../cli/support/usage.ts'
 import { add, claimId } from './staff.ts'
 import { billText } from './text.ts'

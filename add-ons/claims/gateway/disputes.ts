@@ -5,7 +5,7 @@ import { protocolAt } from '../../../contracts/membership/protocol.ts'
 import type { Reader } from '../../../contracts/runtime/table.ts'
 import { remoteState } from '../../../datasets/remote-state.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
-import { NO_END } from '../../../primitives/calls/directives.ts'
+import { NO_END } from '../../../primitives/calls/directives/directives.ts'
 import { AUTHORITY_PROTOCOL } from '../../../primitives/protocol.ts'
 import type { GatewayContext } from '../../../gateway/core/context.ts'
 

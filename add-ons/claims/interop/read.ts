@@ -1,6 +1,6 @@
 /** Recognizes a claim or remittance file, and reads it. See docs/add-ons/claims.md#claim-formats. */
 import { isUtf8 } from 'node:buffer'
-import { encodingOf } from '../../../interop/fhir/text.ts'
+import { encodingOf } from '../../../interop/fhir/import/text.ts'
 import { describe, invalid, refusal, type Warn } from './errors.ts'
 import { resourcesOf } from './fhir.ts'
 import type { Claim, ClaimFile, Remittance } from './model.ts'

@@ -9,7 +9,7 @@ import {
   type OwnAccount,
   type Session,
 } from '../../../portal/app/session.ts'
-import { text } from '../../../portal/text/claims.ts'
+import { text } from '../../../portal/text/add-ons/claims.ts'
 import { text as common } from '../../../portal/text/common.ts'
 import { Button } from '../../../portal/ui/button.tsx'
 import { ChangeStatus, useChange } from '../../../portal/ui/change.tsx'

@@ -1,7 +1,7 @@
 /** A bill's lines and sums, as patients and staff see them. */
 import type { JSX } from 'preact'
 import type { Bill } from 'stele/portal'
-import { text } from '../../../portal/text/claims.ts'
+import { text } from '../../../portal/text/add-ons/claims.ts'
 import { LOCALE } from '../../../portal/text/common.ts'
 import { formatDate } from '../../../portal/ui/format.ts'
 import { List, Row } from '../../../portal/ui/list.tsx'

@@ -1,6 +1,6 @@
 /** Insurance claims: a patient's bills, and the claims of a provider or payer. */
 import { isPatient, type Route } from '../../../portal/app/router.ts'
-import { text } from '../../../portal/text/claim-menu.ts'
+import { text } from '../../../portal/text/add-ons/claim-menu.ts'
 
 export const routes: readonly Route[] = [
   {

@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import { coinAddress, coinClient } from '../client/account.ts'
 import { openNodes, mustBeOf, unlockWallet } from '../../../cli/support/command-options.ts'
-import { personOptions } from '../../../cli/support/network-options.ts'
+import { personOptions } from '../../../cli/support/options/network-options.ts'
 import type { PersonOptions } from '../../../cli/support/command-options.ts'
 import { addHolderCommands, commandsOf, type Holder } from './holder.ts'
 import { registerInstitution } from './institution.ts'

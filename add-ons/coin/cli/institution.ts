@@ -2,7 +2,7 @@
 import { Option, type Command } from 'commander'
 import * as coins from '../client/index.ts'
 import { openDesk } from '../../../cli/support/command-options.ts'
-import { institutionOptions } from '../../../cli/support/network-options.ts'
+import { institutionOptions } from '../../../cli/support/options/network-options.ts'
 import { addHolderCommands, amountOf, commandsOf, done, memberOf } from './holder.ts'
 import { referenceOption, type Holder } from './holder.ts'
 

@@ -6,7 +6,7 @@ import { coinAddress, coinClient, errorCode, getFeature, getStatement } from 'st
 import { listVouchers, redeemVoucher, refundCoins, releaseCoins } from 'stele/portal'
 import type { HeldPayment } from 'stele/portal'
 import { useNetwork, useSession } from '../../../portal/app/session.ts'
-import { text } from '../../../portal/text/coins.ts'
+import { text } from '../../../portal/text/add-ons/coins.ts'
 import { text as common } from '../../../portal/text/common.ts'
 import { Button } from '../../../portal/ui/button.tsx'
 import { ChangeStatus, useChange } from '../../../portal/ui/change.tsx'

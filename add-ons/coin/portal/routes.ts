@@ -1,6 +1,6 @@
 /** Coins: a patient's own, and those of the institution. */
 import { isPatient, type Route } from '../../../portal/app/router.ts'
-import { text } from '../../../portal/text/coin-menu.ts'
+import { text } from '../../../portal/text/add-ons/coin-menu.ts'
 
 export const routes: readonly Route[] = [
   {

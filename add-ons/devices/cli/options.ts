@@ -3,7 +3,7 @@ import { Option } from 'commander'
 import { parseDeviceKey } from '../client/api.ts'
 import { readTextFile } from '../../../host/text.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
-import { MEASURES } from '../../../primitives/measures.ts'
+import { MEASURES } from '../../../primitives/terminology/measures.ts'
 import { createSigner, type Signer } from '../../../primitives/signature.ts'
 
 export const measureOption = (): Option =>

@@ -15,18 +15,18 @@ import { connectionOptions } from '../../../host/node-access.ts'
 import { readTextFile } from '../../../host/text.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { PURPOSES, type Purpose } from '../../../primitives/calls/purposes.ts'
-import { MEASURES, type Measure } from '../../../primitives/measures.ts'
+import { MEASURES, type Measure } from '../../../primitives/terminology/measures.ts'
 import {
   detailsOf,
   detailsOptions,
   type DetailsOptions,
 } from '../../../cli/support/audit-details-file.ts'
 import { hexBytes, integer, openPerson } from '../../../cli/support/command-options.ts'
-import { personOptions } from '../../../cli/support/network-options.ts'
+import { personOptions } from '../../../cli/support/options/network-options.ts'
 import { measureOption } from './options.ts'
 import { portalOptions, portalsOf, type PortalOptions } from '../../../cli/support/open-portal.ts'
 import { EXIT, explain, print, printJson, say, table } from '../../../cli/support/output.ts'
-import { patientId } from '../../../cli/support/references.ts'
+import { patientId } from '../../../cli/support/names/references.ts'
 import { instant, timeText } from '../../../cli/support/usage.ts'
 
 interface ReadOptions extends PortalOptions, DetailsOptions {

@@ -8,7 +8,7 @@ import { listInputFiles, type ListedFile } from '../../../host/input-files.ts'
 import type { WearableOptions } from '../interop/options.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
-import type { Point } from '../../../primitives/measures.ts'
+import type { Point } from '../../../primitives/terminology/measures.ts'
 import { createSigner, type Signer } from '../../../primitives/signature.ts'
 import { readDeviceKey } from './options.ts'
 import {

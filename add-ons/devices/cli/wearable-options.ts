@@ -3,7 +3,7 @@ import { Option, type Command } from 'commander'
 import { DATE_ORDERS, DECIMAL_MARKS } from '../../../interop/table/options.ts'
 import { DISTANCE_UNITS, WEIGHT_UNITS, type WearableOptions } from '../interop/options.ts'
 import type { MeasureTotals, WearableReport } from '../interop/report.ts'
-import { MEASURES } from '../../../primitives/measures.ts'
+import { MEASURES } from '../../../primitives/terminology/measures.ts'
 import { table } from '../../../cli/support/output.ts'
 
 export interface WearableFlags extends Omit<WearableOptions, 'schemas'> {

@@ -1,6 +1,6 @@
 /** What a patient and a device ask of the institution's gateway. */
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
-import { MEASURES, type Measure } from '../../../primitives/measures.ts'
+import { MEASURES, type Measure } from '../../../primitives/terminology/measures.ts'
 import { createTagDictionary } from '../../../privacy/tags.ts'
 import { grantConsent, revokeConsent } from '../../../client/actions/consent.ts'
 import type { Client } from '../../../client/create-client.ts'

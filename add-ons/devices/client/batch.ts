@@ -2,7 +2,12 @@
 import { concatBytes, fromHex, toHex, u32Bytes } from '../../../primitives/bytes.ts'
 import { u64Bytes, utf8Bytes } from '../../../primitives/bytes.ts'
 import { domainBytes, hash } from '../../../primitives/hash.ts'
-import { isMeasure, isPlausible, MEASURES, type Measure } from '../../../primitives/measures.ts'
+import {
+  isMeasure,
+  isPlausible,
+  MEASURES,
+  type Measure,
+} from '../../../primitives/terminology/measures.ts'
 import { inclusionPath, leafHash, merkleRoot, verifyInclusion } from '../../../primitives/merkle.ts'
 import { verify, type Signer } from '../../../primitives/signature.ts'
 import { deviceError } from './errors.ts'

@@ -1,6 +1,6 @@
 /** Finds the consents that let a device add data, and the people who may read it. */
 import { toHex } from '../../../primitives/bytes.ts'
-import type { Rule } from '../../../primitives/calls/directives.ts'
+import type { Rule } from '../../../primitives/calls/directives/directives.ts'
 import type { StoredConsent } from '../../../client/directives/stored.ts'
 
 function livePermit({ status, terms }: StoredConsent, nowMs: number): Rule | undefined {

@@ -1,6 +1,6 @@
 /** What the Observations of a device carry in their extensions, and the encoding of a series. */
 import { concatBytes, utf8Bytes } from '../../../primitives/bytes.ts'
-import { isMeasure, type Measure } from '../../../primitives/measures.ts'
+import { isMeasure, type Measure } from '../../../primitives/terminology/measures.ts'
 import { isReading, type Batch, type Reading } from './batch.ts'
 import { deviceError } from './errors.ts'
 

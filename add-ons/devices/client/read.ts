@@ -1,8 +1,8 @@
 /** Reads series, proofs and alerts from a chart. Each read is decided and audited like any other. */
 import { toHex } from '../../../primitives/bytes.ts'
-import { PAGE_LIMITS } from '../../../primitives/calls/chart-requests.ts'
+import { PAGE_LIMITS } from '../../../primitives/calls/charts/chart-requests.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
-import { MEASURES, type Measure } from '../../../primitives/measures.ts'
+import { MEASURES, type Measure } from '../../../primitives/terminology/measures.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import { openChartPage } from '../../../client/actions/request-chart.ts'
 import type { ChartRequestInput } from '../../../client/packs/request-types.ts'

@@ -1,6 +1,6 @@
 /** Turns batches into series in which each point counts once, and reduces them for charts. */
-import { groupBy } from '../../../primitives/group-by.ts'
-import { MEASURES, type Measure } from '../../../primitives/measures.ts'
+import { groupBy } from '../../../primitives/collections/group-by.ts'
+import { MEASURES, type Measure } from '../../../primitives/terminology/measures.ts'
 import type { Reading } from './batch.ts'
 import type { DeviceEntry, ReceivedBatch } from './entries.ts'
 

@@ -9,9 +9,13 @@ import {
 } from '../../../institution/charts/resource-entry.ts'
 import type { FhirResource } from '../../../interop/fhir/fhir-resource.ts'
 import { utf8Bytes } from '../../../primitives/bytes.ts'
-import { LABEL_KINDS, type LabelKind } from '../../../primitives/calls/pack-labels.ts'
+import { LABEL_KINDS, type LabelKind } from '../../../primitives/calls/charts/pack-labels.ts'
 import { sha256Hex } from '../../../primitives/hash.ts'
-import { MEASURES, type Measure, type MeasureInfo } from '../../../primitives/measures.ts'
+import {
+  MEASURES,
+  type Measure,
+  type MeasureInfo,
+} from '../../../primitives/terminology/measures.ts'
 import { batchId, type Notice } from './owners.ts'
 
 export const DEVICE_SOURCE = { system: 'urn:stele:importer', value: 'stele device' } as const

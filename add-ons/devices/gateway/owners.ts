@@ -1,7 +1,7 @@
 /** What the gateway keeps for each patient with devices: their settings, and the spool of batches. */
 import type { AlertRule } from '../client/api.ts'
 import type { AlertFacts, ReceivedBatch, StolenFacts } from '../client/entries.ts'
-import type { Measure } from '../../../primitives/measures.ts'
+import type { Measure } from '../../../primitives/terminology/measures.ts'
 import type { Store } from '../../../gateway/core/store.ts'
 
 export interface KeptDevice {

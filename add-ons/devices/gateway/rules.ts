@@ -1,7 +1,7 @@
 /** When a spool is stored or full, how it divides into entries, and when an alert is due. */
 import type { Reading } from '../client/batch.ts'
 import type { AlertFacts, ReceivedBatch } from '../client/entries.ts'
-import { groupBy } from '../../../primitives/group-by.ts'
+import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { HOUR_MS } from '../../../primitives/time.ts'
 import type { KeptRule, Spooled } from './owners.ts'
 

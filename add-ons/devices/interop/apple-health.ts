@@ -1,7 +1,7 @@
 /** Streams the records of an Apple Health export.xml in bounded memory. */
 import { SaxesParser } from 'saxes'
-import type { Measure, Point } from '../../../primitives/measures.ts'
-import { createDecoder, encodingOf } from '../../../interop/fhir/text.ts'
+import type { Measure, Point } from '../../../primitives/terminology/measures.ts'
+import { createDecoder, encodingOf } from '../../../interop/fhir/import/text.ts'
 import { wearableError } from './errors.ts'
 import { detached, type Tally } from './report.ts'
 import { parseInstant } from './times.ts'

@@ -1,5 +1,5 @@
 /** Cuts a Fitbit CSV export into its tables, and finds the rows and columns that hold measures. */
-import type { Measure } from '../../../primitives/measures.ts'
+import type { Measure } from '../../../primitives/terminology/measures.ts'
 import { guessDialect } from '../../../interop/csv/dialect.ts'
 import { CSV_LIMITS } from '../../../interop/csv/limits.ts'
 import { RecordParser } from '../../../interop/csv/record-parser.ts'

@@ -1,5 +1,5 @@
 /** Reads a Fitbit CSV export. The file states no units, date order, decimal mark or time zone. */
-import { MEASURES, type Measure, type Point } from '../../../primitives/measures.ts'
+import { MEASURES, type Measure, type Point } from '../../../primitives/terminology/measures.ts'
 import { readDates } from '../../../interop/table/dates.ts'
 import { TableDecoder } from '../../../interop/table/encoding.ts'
 import { parseNumber, provenMarks } from '../../../interop/table/numbers.ts'

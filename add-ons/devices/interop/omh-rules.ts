@@ -1,5 +1,5 @@
 /** The Open mHealth and IEEE 1752 schemas that Stele maps: their measures, and built-in checks. */
-import type { Measure } from '../../../primitives/measures.ts'
+import type { Measure } from '../../../primitives/terminology/measures.ts'
 import { checkOf, createAjv, type Check, type SchemaId } from './omh-schemas.ts'
 
 type Schema = Readonly<Record<string, unknown>>

@@ -1,8 +1,8 @@
 /** Reads a file of wearable data, in any supported format, as points. */
 import { SteleError } from '../../../primitives/error.ts'
-import type { Point } from '../../../primitives/measures.ts'
-import { gunzipped, type InputFile } from '../../../interop/fhir/input.ts'
-import { withHead } from '../../../interop/fhir/json-values.ts'
+import type { Point } from '../../../primitives/terminology/measures.ts'
+import { gunzipped, type InputFile } from '../../../interop/fhir/import/input.ts'
+import { withHead } from '../../../interop/fhir/import/json-values.ts'
 import { readAppleHealth } from './apple-health.ts'
 import { wearableError, type WEARABLE_ERRORS } from './errors.ts'
 import { readFitbit } from './fitbit.ts'

@@ -1,5 +1,10 @@
 /** Collects the points of a file for the next batch, and counts them in bounded memory. */
-import { isPlausible, MEASURES, type Measure, type Point } from '../../../primitives/measures.ts'
+import {
+  isPlausible,
+  MEASURES,
+  type Measure,
+  type Point,
+} from '../../../primitives/terminology/measures.ts'
 import { wearableError } from './errors.ts'
 import { tidy } from './units.ts'
 import type { WearableFormat } from '../../../interop/recognize-wearables.ts'

@@ -1,5 +1,5 @@
 /** Converts values to the unit of their measure. */
-import { MEASURES, type Measure } from '../../../primitives/measures.ts'
+import { MEASURES, type Measure } from '../../../primitives/terminology/measures.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import { wearableError } from './errors.ts'
 

@@ -1,7 +1,7 @@
 /** A patient's devices, and the alerts that reach a carer. */
 import type { ProofKind } from '../../../portal/app/add-on.ts'
 import { isPatient, type Route } from '../../../portal/app/router.ts'
-import { text } from '../../../portal/text/device-menu.ts'
+import { text } from '../../../portal/text/add-ons/device-menu.ts'
 
 export const routes: readonly Route[] = [
   {

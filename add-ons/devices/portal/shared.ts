@@ -1,7 +1,7 @@
 /** What the parts of the device screen share. */
 import type { Client } from 'stele'
 import type { Measure, PortalAddress, Threshold } from 'stele/portal'
-import { measures, text } from '../../../portal/text/devices.ts'
+import { measures, text } from '../../../portal/text/add-ons/devices.ts'
 import { formatNumber } from '../../../portal/ui/format.ts'
 
 /** One account of the patient, and its hospital. */

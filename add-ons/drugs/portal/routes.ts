@@ -1,7 +1,7 @@
 /** Drug tracing: a patient's medicines, and the staff's packs, stock and recalls. */
 import { hasDrugRole } from 'stele/portal'
 import { isPatient, type Route } from '../../../portal/app/router.ts'
-import { text } from '../../../portal/text/drug-menu.ts'
+import { text } from '../../../portal/text/add-ons/drug-menu.ts'
 import type { PortalAddOn } from '../../../portal/app/add-on.ts'
 
 export const routes: readonly Route[] = [

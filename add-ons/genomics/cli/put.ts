@@ -4,11 +4,11 @@ import type { SampleOutcome } from '../institution/genome-import.ts'
 import { ASSEMBLIES, type Assembly } from '../../../interop/genomes/alleles.ts'
 import { parseLimits } from '../../../interop/genomes/data-use.ts'
 import { openDesk } from '../../../cli/support/command-options.ts'
-import { institutionOptions } from '../../../cli/support/network-options.ts'
+import { institutionOptions } from '../../../cli/support/options/network-options.ts'
 import { flushOrWarn } from '../../../cli/support/flush-index.ts'
 import { openOneFile } from '../../../cli/support/input-file.ts'
 import { print, printJson, say, table } from '../../../cli/support/output.ts'
-import { accountId } from '../../../cli/support/references.ts'
+import { accountId } from '../../../cli/support/names/references.ts'
 import { VCF_ARGUMENT, warn } from './check.ts'
 
 interface PutOptions {

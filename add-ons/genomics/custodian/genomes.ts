@@ -9,7 +9,11 @@ import type { PackKeys } from '../../../client/packs/deal-keys.ts'
 import { allowsUse, type DataUse } from '../../../interop/genomes/data-use.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
-import { newestOf, type Chart, type ChartEntry } from '../../../primitives/calls/chart-log.ts'
+import {
+  newestOf,
+  type Chart,
+  type ChartEntry,
+} from '../../../primitives/calls/charts/chart-log.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
 import type { Logger } from '../../../primitives/ports.ts'
 import { KeyedLock } from '../../../storage/keyed-lock.ts'

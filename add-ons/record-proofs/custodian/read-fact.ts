@@ -1,8 +1,8 @@
 /** Reads one fact from the records that the institution itself stored for a patient. */
 import { followChartLog } from '../../../client/charts/log-cache.ts'
 import type { JsonObject } from '../../../interop/fhir/json.ts'
-import { flagsOf } from '../../../primitives/calls/chart-log.ts'
-import { decodeFlags } from '../../../primitives/calls/pack-labels.ts'
+import { flagsOf } from '../../../primitives/calls/charts/chart-log.ts'
+import { decodeFlags } from '../../../primitives/calls/charts/pack-labels.ts'
 import { readEntries, type ReadParts } from '../../../institution/charts/read-entries.ts'
 import { resourceIn } from '../../../custodian/search/item-terms.ts'
 import { currentEntries } from '../../../custodian/search/read-items.ts'

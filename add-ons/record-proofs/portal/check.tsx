@@ -14,7 +14,7 @@ import {
 import { useAddOns, type ProofVerdict } from '../../../portal/app/add-on.ts'
 import { useNetwork } from '../../../portal/app/session.ts'
 import { LedgerProofFacts } from '../../../portal/ledger/proof-facts.tsx'
-import { text } from '../../../portal/text/proofs.ts'
+import { text } from '../../../portal/text/add-ons/proofs.ts'
 import { Button } from '../../../portal/ui/button.tsx'
 import { ChangeStatus, useChange } from '../../../portal/ui/change.tsx'
 import { Field, FileField, Form } from '../../../portal/ui/form.tsx'

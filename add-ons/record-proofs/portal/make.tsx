@@ -11,7 +11,7 @@ import {
 } from 'stele/portal'
 import { useNetwork, useSession } from '../../../portal/app/session.ts'
 import { text as common } from '../../../portal/text/common.ts'
-import { text } from '../../../portal/text/proofs.ts'
+import { text } from '../../../portal/text/add-ons/proofs.ts'
 import { Button } from '../../../portal/ui/button.tsx'
 import { ChangeStatus, useChange } from '../../../portal/ui/change.tsx'
 import { download } from '../../../portal/ui/download.ts'

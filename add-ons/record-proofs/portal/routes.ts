@@ -1,6 +1,6 @@
 /** Proofs about records: the patient makes one, and anyone checks it. */
 import { isPatient, type Route } from '../../../portal/app/router.ts'
-import { text } from '../../../portal/text/proof-menu.ts'
+import { text } from '../../../portal/text/add-ons/proof-menu.ts'
 
 export const routes: readonly Route[] = [
   {

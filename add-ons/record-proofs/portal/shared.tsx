@@ -2,7 +2,7 @@
 import type { ComponentChildren, JSX } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { SteleError } from 'stele'
-import { text } from '../../../portal/text/proofs.ts'
+import { text } from '../../../portal/text/add-ons/proofs.ts'
 import { Button } from '../../../portal/ui/button.tsx'
 import { ChangeStatus, useChange } from '../../../portal/ui/change.tsx'
 import { UserError } from '../../../portal/ui/states.tsx'

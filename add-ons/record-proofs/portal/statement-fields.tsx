@@ -1,7 +1,7 @@
 /** The fields in which a patient or a verifier chooses a statement. */
 import type { JSX } from 'preact'
 import { KNOWN_TESTS, KNOWN_VACCINES, parseStatement, type Statement } from 'stele/portal'
-import { text } from '../../../portal/text/proofs.ts'
+import { text } from '../../../portal/text/add-ons/proofs.ts'
 import { Choice, Field, Select, type Option } from '../../../portal/ui/form.tsx'
 
 export const FIRST_DRAFT = {

@@ -16,7 +16,7 @@ import { sha256 } from '../../../primitives/hash.ts'
 import { ed25519KeyId } from '../../../primitives/signature.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import { createTagDictionary } from '../../../privacy/tags.ts'
-import { labellerOf } from '../../../cli/support/import-options.ts'
+import { labellerOf } from '../../../cli/support/options/import-options.ts'
 import { dayText } from '../../../cli/support/usage.ts'
 import { INSTITUTIONS } from '../../../cli/demo/people.ts'
 

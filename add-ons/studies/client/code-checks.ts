@@ -2,7 +2,7 @@
 import type { StudyEvent } from './study-types.ts'
 import { INGREDIENT_SYSTEM } from '../../../clinical/terminology/ingredient-codes.ts'
 import { ACT_CODE, STUDY_SPELLINGS, studySystemUri, unpaddedIcd } from './code-spelling.ts'
-import { codeSystemUri } from '../../../primitives/code-systems.ts'
+import { codeSystemUri } from '../../../primitives/terminology/code-systems.ts'
 import { editDistance } from '../../../primitives/nearest-word.ts'
 
 const WARNINGS_MAX = 20

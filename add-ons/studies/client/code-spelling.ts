@@ -1,10 +1,14 @@
 /**
  * How studies spell code systems and codes, and which codes lie above a code.
  *
- * Stored search terms and consents depend on the table in `primitives/code-systems.ts`, so a new
+ * Stored search terms and consents depend on the table in `primitives/terminology/code-systems.ts`, so a new
  * spelling there would change their meaning. Studies store no terms, and can know more spellings.
  */
-import { codeSystemUri, SYSTEM_SPELLINGS, systemKey } from '../../../primitives/code-systems.ts'
+import {
+  codeSystemUri,
+  SYSTEM_SPELLINGS,
+  systemKey,
+} from '../../../primitives/terminology/code-systems.ts'
 
 const HL7 = 'http://terminology.hl7.org/CodeSystem/'
 const MIMIC = 'http://mimic.mit.edu/fhir/mimic/CodeSystem/mimic-'

@@ -2,7 +2,7 @@
 import { codeFaults } from '../client/code-checks.ts'
 import { lineageOf, studySystemUri, termOf, unpaddedIcd } from '../client/code-spelling.ts'
 import type { Study, StudyCodeSet } from '../client/study-types.ts'
-import { codeSystemUri } from '../../../primitives/code-systems.ts'
+import { codeSystemUri } from '../../../primitives/terminology/code-systems.ts'
 import { CODES_MAX, demand, isPlain } from './check-criteria.ts'
 import { countsDiagnoses, listedCodes } from './criteria.ts'
 

@@ -9,8 +9,8 @@ import {
   INGREDIENT_SYSTEM,
   ingredientCode,
 } from '../../../clinical/terminology/ingredient-codes.ts'
-import { codeSystemUri } from '../../../primitives/code-systems.ts'
-import { memoize } from '../../../primitives/memoize.ts'
+import { codeSystemUri } from '../../../primitives/terminology/code-systems.ts'
+import { memoize } from '../../../primitives/collections/memoize.ts'
 import { leavesOf } from './criteria.ts'
 import { studyError } from './errors.ts'
 import { codeListsOf } from './unread.ts'

@@ -10,7 +10,7 @@
 import type { StudyCriterion, StudyEvents } from '../client/study-types.ts'
 import type { Convert } from '../../../clinical/units/quantities.ts'
 import type { JsonObject } from '../../../interop/fhir/json.ts'
-import { memoize } from '../../../primitives/memoize.ts'
+import { memoize } from '../../../primitives/collections/memoize.ts'
 import type { Answer } from './answers.ts'
 import { isBefore, isExact, type Span } from './days.ts'
 import type { Fact } from './facts.ts'

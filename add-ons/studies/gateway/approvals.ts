@@ -1,11 +1,11 @@
 /** A site receives a study, and its steward decides on it. */
 import { EventEmitter, once } from 'node:events'
-import { getDirectories } from '../../../client/actions/get-directories.ts'
+import { getDirectories } from '../../../client/actions/staff/get-directories.ts'
 import { provenStanding } from '../../../client/portal/standing.ts'
 import type { OfferedStudy } from '../client/study-types.ts'
 import { studyId, type Offer } from '../datasets/definition.ts'
 import { studyError } from '../datasets/errors.ts'
-import { timeoutSignal } from '../../../primitives/timeout-signal.ts'
+import { timeoutSignal } from '../../../primitives/async/timeout-signal.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
 import type { GatewayContext } from '../../../gateway/core/context.ts'
 import { forbidden, Refusal } from '../../../gateway/core/refusal.ts'

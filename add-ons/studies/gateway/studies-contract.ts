@@ -1,5 +1,5 @@
 /** The reads and writes on the ledger that the coordinator and the sites share. */
-import { getDirectories } from '../../../client/actions/get-directories.ts'
+import { getDirectories } from '../../../client/actions/staff/get-directories.ts'
 import { sendAndWait } from '../../../client/actions/wait-for-receipt.ts'
 import { causeOf } from '../../../client/failed-call.ts'
 import { datasets, datasetVersions } from '../../../contracts/anonymization/tables.ts'

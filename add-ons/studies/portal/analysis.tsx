@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { fetchStudy, readStudyTable, type ReleasedTable, type StudyStatus } from 'stele/portal'
-import { text } from '../../../portal/text/studies.ts'
+import { text } from '../../../portal/text/staff/studies.ts'
 import { Select } from '../../../portal/ui/form.tsx'
 import { formatDate } from '../../../portal/ui/format.ts'
 import { Table } from '../../../portal/ui/list.tsx'

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import { codeFaults, readCodeSet, type StudyCodeSet } from 'stele/portal'
-import { text } from '../../../portal/text/studies.ts'
+import { text } from '../../../portal/text/staff/studies.ts'
 import { ChangeStatus, useChange } from '../../../portal/ui/change.tsx'
 import { Check, Field, FileField, Group } from '../../../portal/ui/form.tsx'
 import { UserError } from '../../../portal/ui/states.tsx'

@@ -1,8 +1,8 @@
 /** What a researcher can ask for, and from whom. */
 import type { JSX } from 'preact'
 import { useNetwork } from '../../../portal/app/session.ts'
-import { text } from '../../../portal/text/studies.ts'
-import { text as terms } from '../../../portal/text/study-terms.ts'
+import { text } from '../../../portal/text/staff/studies.ts'
+import { text as terms } from '../../../portal/text/add-ons/study-terms.ts'
 import { Button } from '../../../portal/ui/button.tsx'
 import { List, Row } from '../../../portal/ui/list.tsx'
 import { Card, Page } from '../../../portal/ui/page.tsx'

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import type { CohortCount } from 'stele/portal'
-import { text } from '../../../portal/text/studies.ts'
+import { text } from '../../../portal/text/staff/studies.ts'
 import { Button } from '../../../portal/ui/button.tsx'
 import { ChangeStatus, useChange } from '../../../portal/ui/change.tsx'
 import { Group } from '../../../portal/ui/form.tsx'

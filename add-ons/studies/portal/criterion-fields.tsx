@@ -2,7 +2,7 @@
 import type { ComponentChildren, JSX } from 'preact'
 import { codeFaults } from 'stele/portal'
 import { TestPicker } from '../../../portal/chart/test-picker.tsx'
-import { text } from '../../../portal/text/studies.ts'
+import { text } from '../../../portal/text/staff/studies.ts'
 import { Button } from '../../../portal/ui/button.tsx'
 import { Field, Group, Select, type Option } from '../../../portal/ui/form.tsx'
 import { emptyCriterion, isGroup, typedCodes, type CriterionDraft } from './criterion-draft.ts'

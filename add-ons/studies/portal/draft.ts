@@ -1,7 +1,7 @@
 /** Turns the answers of the form into a study file. */
 import type { Study, StudyCodeSet } from 'stele/portal'
-import { text } from '../../../portal/text/studies.ts'
-import { text as terms } from '../../../portal/text/study-terms.ts'
+import { text } from '../../../portal/text/staff/studies.ts'
+import { text as terms } from '../../../portal/text/add-ons/study-terms.ts'
 import { columnOf, criterionOf, indexOf } from './criterion-draft.ts'
 import type { ColumnDraft, CriterionDraft } from './criterion-draft.ts'
 import { emptyModel, loadModel, writeModel } from './model-draft.ts'

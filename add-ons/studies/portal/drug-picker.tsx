@@ -1,7 +1,7 @@
 /** Lets a researcher choose an ingredient by name. */
 import type { JSX } from 'preact'
 import { drugIndex, drugNames, INGREDIENT_SYSTEM, ingredientCode } from 'stele/summary'
-import { text } from '../../../portal/text/studies.ts'
+import { text } from '../../../portal/text/staff/studies.ts'
 import { Select } from '../../../portal/ui/form.tsx'
 
 const NAMES_MAX = 3

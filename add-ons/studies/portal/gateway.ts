@@ -3,7 +3,7 @@ import type { Client } from 'stele'
 import { callPortal, errorCode, STUDY_FILE_CHARACTERS_MAX } from 'stele/portal'
 import type { PortalInstitution, Study } from 'stele/portal'
 import { useNetwork, useSession } from '../../../portal/app/session.ts'
-import { text } from '../../../portal/text/studies.ts'
+import { text } from '../../../portal/text/staff/studies.ts'
 import { UserError } from '../../../portal/ui/states.tsx'
 
 export function useGateway(): { readonly client: Client; readonly at: PortalInstitution } {

@@ -1,6 +1,6 @@
 /** Fills the form from a study file, such as one that `stele study import` wrote. */
 import type { JSX } from 'preact'
-import { text } from '../../../portal/text/studies.ts'
+import { text } from '../../../portal/text/staff/studies.ts'
 import { ChangeStatus, useChange } from '../../../portal/ui/change.tsx'
 import { FileField } from '../../../portal/ui/form.tsx'
 import { Note } from '../../../portal/ui/page.tsx'

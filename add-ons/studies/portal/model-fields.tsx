@@ -1,7 +1,7 @@
 /** The part of the form that defines the main model and its sensitivity analyses. */
 import type { JSX } from 'preact'
-import { text } from '../../../portal/text/studies.ts'
-import { text as terms } from '../../../portal/text/study-terms.ts'
+import { text } from '../../../portal/text/staff/studies.ts'
+import { text as terms } from '../../../portal/text/add-ons/study-terms.ts'
 import { Check, Group, Select, type Option } from '../../../portal/ui/form.tsx'
 import { Checks } from './checks.tsx'
 import { fieldsOf, Items, type Edited } from './criterion-fields.tsx'

@@ -2,7 +2,7 @@
 import { Fragment, type JSX } from 'preact'
 import { describeFit } from 'stele/portal'
 import type { FittedModel, ForestPlot, ModelFit, Study, TextTable } from 'stele/portal'
-import { text } from '../../../portal/text/studies.ts'
+import { text } from '../../../portal/text/staff/studies.ts'
 import { Table } from '../../../portal/ui/list.tsx'
 import { Note } from '../../../portal/ui/page.tsx'
 import { analysisLine } from './sentences.ts'

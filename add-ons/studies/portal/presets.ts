@@ -1,5 +1,5 @@
 /** The conditions and measurements that the form offers. A study file can name any other. */
-import { text } from '../../../portal/text/study-terms.ts'
+import { text } from '../../../portal/text/add-ons/study-terms.ts'
 
 const snomed = (code: string): string => `http://snomed.info/sct|${code}`
 const loinc = (code: string): string => `http://loinc.org|${code}`

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { countCohort, requestStudy, type Study } from 'stele/portal'
-import { text } from '../../../portal/text/studies.ts'
+import { text } from '../../../portal/text/staff/studies.ts'
 import { Button } from '../../../portal/ui/button.tsx'
 import { ChangeStatus, useChange } from '../../../portal/ui/change.tsx'
 import { Form } from '../../../portal/ui/form.tsx'

@@ -1,7 +1,7 @@
 /** Studies, for patients, researchers and stewards. */
 import { isPatient, type Route } from '../../../portal/app/router.ts'
 import type { Session } from '../../../portal/app/session.ts'
-import { menus } from '../../../portal/text/study-menus.ts'
+import { menus } from '../../../portal/text/add-ons/study-menus.ts'
 
 const isResearcher = ({ staff }: Session): boolean =>
   staff?.role === 'researcher' || staff?.role === 'public-health-officer'

@@ -1,6 +1,6 @@
 /** Puts every field of a study into words, defaults included, because stewards approve from them. */
 import type { Study, StudyColumn, StudyCriterion, StudyValue, StudyWindow } from 'stele/portal'
-import { text as words } from '../../../portal/text/study-terms.ts'
+import { text as words } from '../../../portal/text/add-ons/study-terms.ts'
 import { defaultCovariates, inheritedCovariates } from './covariates.ts'
 import { wordFor } from './presets.ts'
 

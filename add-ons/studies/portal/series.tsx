@@ -1,7 +1,7 @@
 /** The weekly counts of a series, each line with its error band. */
 import type { JSX } from 'preact'
 import type { Study, StudySeries } from 'stele/portal'
-import { text } from '../../../portal/text/studies.ts'
+import { text } from '../../../portal/text/staff/studies.ts'
 import { formatDate } from '../../../portal/ui/format.ts'
 import { LineChart } from '../../../portal/ui/line-chart.tsx'
 import { Table } from '../../../portal/ui/list.tsx'

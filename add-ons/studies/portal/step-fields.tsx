@@ -1,8 +1,8 @@
 /** The fields of each step of the study form. */
 import type { JSX } from 'preact'
 import { useNetwork } from '../../../portal/app/session.ts'
-import { text } from '../../../portal/text/studies.ts'
-import { text as terms } from '../../../portal/text/study-terms.ts'
+import { text } from '../../../portal/text/staff/studies.ts'
+import { text as terms } from '../../../portal/text/add-ons/study-terms.ts'
 import { Choice, Field, Group, type Option } from '../../../portal/ui/form.tsx'
 import { CohortBuilder, ColumnBuilder, type Editing } from './builder.tsx'
 import { Checks } from './checks.tsx'

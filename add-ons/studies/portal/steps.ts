@@ -1,5 +1,5 @@
 /** The steps of the study form, and the step at which each mistake can be corrected. */
-import { text } from '../../../portal/text/studies.ts'
+import { text } from '../../../portal/text/staff/studies.ts'
 import { columnsOf, type StudyDraft } from './draft.ts'
 import { regressionKind } from './model-draft.ts'
 

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { listOwnStudies } from 'stele/portal'
-import { text } from '../../../portal/text/studies.ts'
+import { text } from '../../../portal/text/staff/studies.ts'
 import { Button } from '../../../portal/ui/button.tsx'
 import { formatDate } from '../../../portal/ui/format.ts'
 import { List, Row } from '../../../portal/ui/list.tsx'

@@ -1,5 +1,5 @@
 /** Reads the text of a chosen study file, which the gateway then checks. */
-import { text } from '../../../portal/text/studies.ts'
+import { text } from '../../../portal/text/staff/studies.ts'
 
 /** Windows PowerShell saves redirected output as UTF-16 with a byte order mark. */
 function encodingOf([first, second]: Uint8Array): string {

@@ -1,6 +1,6 @@
 /** The commands that read trials: list, show and report. */
 import type { Command } from 'commander'
-import { getDirectories } from '../../../client/actions/get-directories.ts'
+import { getDirectories } from '../../../client/actions/staff/get-directories.ts'
 import type { TrialDetails, TrialReport, TrialSummary } from '../client/types.ts'
 import { portalOptions, withPortal, type PortalOptions } from '../../../cli/support/open-portal.ts'
 import { EXIT, print, printJson } from '../../../cli/support/output.ts'

@@ -1,7 +1,7 @@
 /** Trials and their reports as text. All that others wrote passes through `table`. */
 import type { EntryFinding, OutcomeChange, TrialDetails } from '../client/types.ts'
 import type { TrialProtocol, TrialReport, TrialSummary } from '../client/types.ts'
-import { timeText } from '../../../cli/support/audit-text.ts'
+import { timeText } from '../../../cli/support/text/audit-text.ts'
 import { table } from '../../../cli/support/output.ts'
 
 export type MemberName = (member: number) => string

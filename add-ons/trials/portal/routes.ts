@@ -1,6 +1,6 @@
 /** Clinical trials: a patient's own, and those of a researcher's institution. */
 import { isPatient, type Route } from '../../../portal/app/router.ts'
-import { text } from '../../../portal/text/trial-menu.ts'
+import { text } from '../../../portal/text/add-ons/trial-menu.ts'
 
 export const routes: readonly Route[] = [
   {

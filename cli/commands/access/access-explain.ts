@@ -1,18 +1,18 @@
 /** `stele access explain`: which consent and which policy decided a request. */
 import type { Command } from 'commander'
-import { explainAccess } from '../../../client/actions/explain-access.ts'
-import type { AccessExplanation } from '../../../client/actions/explain-access.ts'
+import { explainAccess } from '../../../client/actions/audit/explain-access.ts'
+import type { AccessExplanation } from '../../../client/actions/audit/explain-access.ts'
 import { reasonSentences } from '../../../client/audit/reasons.ts'
 import type { Client } from '../../../client/create-client.ts'
 import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
 import { errorCode } from '../../../primitives/error.ts'
-import { findRequest, requestPrefix } from '../../support/find-request.ts'
+import { findRequest, requestPrefix } from '../../support/names/find-request.ts'
 import { openPerson, signingAs } from '../../support/command-options.ts'
 import { portalOptions } from '../../support/open-portal.ts'
 import type { PersonOptions } from '../../support/command-options.ts'
 import { print, printJson } from '../../support/output.ts'
 import { isRelationGiven } from '../../support/patient-accounts.ts'
-import { ownAccountId } from '../../support/references.ts'
+import { ownAccountId } from '../../support/names/references.ts'
 
 interface ExplainOptions extends PersonOptions {
   readonly subject?: Uint8Array

@@ -11,10 +11,10 @@ import { toJson } from '../../../primitives/codec.ts'
 import { detailsOf, detailsOptions } from '../../support/audit-details-file.ts'
 import type { DetailsOptions } from '../../support/audit-details-file.ts'
 import { collect, hexBytes, integer, openPerson } from '../../support/command-options.ts'
-import { personOptions } from '../../support/network-options.ts'
+import { personOptions } from '../../support/options/network-options.ts'
 import type { PersonOptions } from '../../support/command-options.ts'
 import { EXIT, print, printJson } from '../../support/output.ts'
-import { patientId, recordId } from '../../support/references.ts'
+import { patientId, recordId } from '../../support/names/references.ts'
 import { registerExplain } from './access-explain.ts'
 
 export interface AskOptions extends PersonOptions, DetailsOptions {

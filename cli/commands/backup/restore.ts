@@ -6,13 +6,13 @@ import { exists } from '../../../host/files.ts'
 import { takeLock } from '../../../host/lock.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import type { GivenTls } from '../../setup/certificates.ts'
-import { keyPassphraseOptions } from '../../support/key-options.ts'
+import { keyPassphraseOptions } from '../../support/options/key-options.ts'
 import { print, printJson } from '../../support/output.ts'
 import { urlOf } from '../../support/rpc-connection.ts'
 import { backupOptions, describe, open, progress, summaryOf } from './options.ts'
 import type { BackupOptions } from './options.ts'
 import type { Replacement, ReplacementOptions } from './replacement.ts'
-import { stepsText } from '../../support/steps.ts'
+import { stepsText } from '../../support/text/steps.ts'
 
 type Options = BackupOptions &
   ReplacementOptions &

@@ -2,9 +2,9 @@
 import { join } from 'node:path'
 import { canEndDelay } from '../../../custodian/backup/recovery.ts'
 import type { Manifest } from '../../../node/backup/format.ts'
-import { commandText } from '../../support/command-text.ts'
+import { commandText } from '../../support/text/command-text.ts'
 import type { Replacement } from './replacement.ts'
-import { step, type Step } from '../../support/steps.ts'
+import { step, type Step } from '../../support/text/steps.ts'
 import { PLANS_PROTOCOL, runsProtocol } from '../../../primitives/protocol.ts'
 
 export function remainingSteps(

@@ -4,10 +4,10 @@ import type { Command } from 'commander'
 import { amendTerms } from '../../../client/directives/amend.ts'
 import { matchTarget } from '../../../client/directives/targets.ts'
 import { toHex } from '../../../primitives/bytes.ts'
-import { RULE_ACTIONS } from '../../../primitives/calls/directives.ts'
+import { RULE_ACTIONS } from '../../../primitives/calls/directives/directives.ts'
 import { CONFIDENTIALITIES } from '../../../primitives/calls/labels.ts'
 import { PURPOSES } from '../../../primitives/calls/purposes.ts'
-import { personOptions } from '../../support/network-options.ts'
+import { personOptions } from '../../support/options/network-options.ts'
 import {
   findConsent,
   forOption,
@@ -22,7 +22,7 @@ import { choicesOf, dataOptions, exceptionOptions, hasAny } from './consent-opti
 import { periodOptions } from './consent-options.ts'
 import type { RuleOptions } from './consent-options.ts'
 import { hospitalName } from '../../support/patient-accounts.ts'
-import { consentId } from '../../support/references.ts'
+import { consentId } from '../../support/names/references.ts'
 import { dryRunOption, saveChanges } from './directive.ts'
 import type { Change, SaveOptions } from './directive.ts'
 import { allHospitalsOption } from './everywhere.ts'

@@ -7,10 +7,10 @@ import type { ActorReference } from '../../../client/fhir-consent/index.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
 import type { PersonOptions } from '../../support/command-options.ts'
-import { findAccount } from '../../support/find-account.ts'
-import { Lookup } from '../../support/lookup.ts'
+import { findAccount } from '../../support/names/find-account.ts'
+import { Lookup } from '../../support/names/lookup.ts'
 import { plain } from '../../support/output.ts'
-import { prefixOf, Reference } from '../../support/references.ts'
+import { prefixOf, Reference } from '../../support/names/references.ts'
 import { usage } from '../../support/usage.ts'
 
 const ACCOUNT_ID = /^[0-9a-f]{64}$/

@@ -9,7 +9,7 @@ import type { ConsentDocument, KnownAccount } from '../../../client/directives/i
 import { compileFhirConsent } from '../../../client/fhir-consent/index.ts'
 import { readInput } from '../../../host/input-file.ts'
 import { equalBytes } from '../../../primitives/bytes.ts'
-import type { DirectiveTerms } from '../../../primitives/calls/directives.ts'
+import type { DirectiveTerms } from '../../../primitives/calls/directives/directives.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
 import { collect } from '../../support/command-options.ts'
 import type { PersonOptions } from '../../support/command-options.ts'

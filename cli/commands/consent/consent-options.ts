@@ -4,13 +4,13 @@ import type { Command } from 'commander'
 import type { RuleChoices } from '../../../client/directives/choices.ts'
 import { TOPICS } from '../../../client/directives/data-choices.ts'
 import type { Coding, Topic } from '../../../client/directives/data-choices.ts'
-import type { RuleAction } from '../../../primitives/calls/directives.ts'
+import type { RuleAction } from '../../../primitives/calls/directives/directives.ts'
 import { COARSE_CLASSES } from '../../../primitives/calls/labels.ts'
 import type { CoarseClass, Confidentiality } from '../../../primitives/calls/labels.ts'
 import type { Purpose } from '../../../primitives/calls/purposes.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { collect, integer } from '../../support/command-options.ts'
-import { accountId } from '../../support/references.ts'
+import { accountId } from '../../support/names/references.ts'
 
 export interface RuleOptions {
   readonly type?: readonly string[]

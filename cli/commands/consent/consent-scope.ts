@@ -1,6 +1,6 @@
 /** Says which records a consent covers, from its opaque tags and what the wallet knows of them. */
 import { fromHex } from '../../../primitives/bytes.ts'
-import { codeSystemUri } from '../../../primitives/code-systems.ts'
+import { codeSystemUri } from '../../../primitives/terminology/code-systems.ts'
 import type { RpcConsent } from '../../../primitives/rpc-types.ts'
 import type { TagDictionary } from '../../../privacy/tags.ts'
 

@@ -6,9 +6,9 @@ import { readingUnder, recordLabels, tagsIn } from '../../../client/directives/r
 import { requesterOf } from '../../../client/directives/requester.ts'
 import type { PatientAccount } from '../../../client/directives/stored.ts'
 import { toHex } from '../../../primitives/bytes.ts'
-import type { DirectiveTerms } from '../../../primitives/calls/directives.ts'
+import type { DirectiveTerms } from '../../../primitives/calls/directives/directives.ts'
 import { SteleError } from '../../../primitives/error.ts'
-import { counted } from '../../support/chart-text.ts'
+import { counted } from '../../support/text/chart-text.ts'
 import { say } from '../../support/output.ts'
 
 const TYPES = {

@@ -2,11 +2,11 @@
 import type { Command } from 'commander'
 import { liftLimits } from '../../../client/actions/directives.ts'
 import { invalid } from '../../../client/consent-choices.ts'
-import { personOptions } from '../../support/network-options.ts'
+import { personOptions } from '../../support/options/network-options.ts'
 import { findConsent, forOption, withPatient } from '../../support/consent-accounts.ts'
 import type { AccountsOptions } from '../../support/consent-accounts.ts'
 import { print, printJson } from '../../support/output.ts'
-import { consentId } from '../../support/references.ts'
+import { consentId } from '../../support/names/references.ts'
 
 const HELP = `
 When a consent with exceptions is revoked, the exceptions still narrow your earlier consents, the

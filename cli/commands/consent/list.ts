@@ -10,7 +10,7 @@ import {
 import { describeConsent } from '../../../client/directives/sentences.ts'
 import type { Client } from '../../../client/create-client.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
-import { counted } from '../../support/chart-text.ts'
+import { counted } from '../../support/text/chart-text.ts'
 import type { AccountsOptions, ConsentAccount } from '../../support/consent-accounts.ts'
 import { namesIn, policyWarnings, statusOf } from './consent-text.ts'
 import { print, printJson, say } from '../../support/output.ts'

@@ -2,7 +2,7 @@
 import { Option, type Command } from 'commander'
 import { OPENING_REASONS } from '../../../primitives/calls/credentials.ts'
 import { collect, hexBytes, integer } from '../../support/command-options.ts'
-import { institutionOptions } from '../../support/network-options.ts'
+import { institutionOptions } from '../../support/options/network-options.ts'
 import { portalOptions } from '../../support/open-portal.ts'
 import { voterOptions } from '../feature/voter.ts'
 

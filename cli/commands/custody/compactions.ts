@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import { toHex } from '../../../primitives/bytes.ts'
 import { hexBytes, openDesk } from '../../support/command-options.ts'
-import { institutionOptions } from '../../support/network-options.ts'
+import { institutionOptions } from '../../support/options/network-options.ts'
 import { print, printJson } from '../../support/output.ts'
 import type { CustodyOptions } from './custody-recover.ts'
 

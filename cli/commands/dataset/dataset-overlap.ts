@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import { toHex } from '../../../primitives/bytes.ts'
 import { collect, hexBytes, openDesk } from '../../support/command-options.ts'
-import { institutionOptions } from '../../support/network-options.ts'
+import { institutionOptions } from '../../support/options/network-options.ts'
 import { print, printJson } from '../../support/output.ts'
 import { readWhole } from '../../../host/files.ts'
 

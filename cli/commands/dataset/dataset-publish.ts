@@ -21,7 +21,7 @@ import { claimRelease, openToChallenger } from '../../../datasets/federated/clai
 import { demandFewAside, openCompanions, selectCompanions } from '../../../datasets/federated/companions.ts'
 import type { DeskOptions } from './dataset-define.ts'
 import { readForm, writeBytes, writeForm } from '../../../datasets/federated/files.ts'
-import { formatReading } from '../../support/table-options.ts'
+import { formatReading } from '../../support/options/table-options.ts'
 import type { ReadOptions as TableOptions } from '../../../interop/table/options.ts'
 import { readPeople } from '../../../datasets/federated/people.ts'
 import { remoteState } from '../../../datasets/remote-state.ts'
@@ -29,7 +29,7 @@ import { demandReleasable, findWilling, keptFile, sealPersons, selectionFile } f
 import type { PersonRow } from '../../../datasets/federated/selection.ts'
 import { cellsOfRows, demandWithinLevel } from '../../../datasets/federated/table-level.ts'
 import { createLabeller } from '../../../interop/labels/labeller.ts'
-import { labellerOf } from '../../support/import-options.ts'
+import { labellerOf } from '../../support/options/import-options.ts'
 import { openRequest, useNow } from '../../../datasets/federated/steps.ts'
 
 export interface SelectOptions extends DeskOptions, TableOptions { readonly request: Uint8Array; readonly dataset: string; readonly table: string; readonly account: string; readonly asideMax: number; readonly labelList?: readonly string[]; readonly out: string; readonly rowsOut: string; readonly keptOut: string }

@@ -14,9 +14,9 @@ import { maybeFromHex } from '../../../primitives/bytes.ts'
 import { CONFIDENTIALITIES } from '../../../primitives/calls/labels.ts'
 import type { Confidentiality } from '../../../primitives/calls/labels.ts'
 import { SteleError } from '../../../primitives/error.ts'
-import { labellerOf, labelListOption } from '../../support/import-options.ts'
+import { labellerOf, labelListOption } from '../../support/options/import-options.ts'
 import { print, printJson, say, table as textTable } from '../../support/output.ts'
-import { formatReading, tableOptions } from '../../support/table-options.ts'
+import { formatReading, tableOptions } from '../../support/options/table-options.ts'
 
 interface Options extends ReadOptions {
   readonly mapping: string

@@ -1,7 +1,7 @@
 /** Checks what endangers the packs of any member, since any member can cause their loss. */
 import type { RpcClusterStatus } from '../../../primitives/rpc-types.ts'
-import { commandText } from '../../support/command-text.ts'
-import { stopNoNodeText } from '../../support/custody-text.ts'
+import { commandText } from '../../support/text/command-text.ts'
+import { stopNoNodeText } from '../../support/text/custody-text.ts'
 import { successionStep } from '../../support/membership-progress.ts'
 import { findingsOf, type Finding } from './finding.ts'
 

@@ -10,7 +10,7 @@ import type { Answer } from './ask.ts'
 import { findingsOf, type Finding } from './finding.ts'
 import { dial } from './processes.ts'
 import type { Site } from './site.ts'
-import { stopNoNodeText } from '../../support/custody-text.ts'
+import { stopNoNodeText } from '../../support/text/custody-text.ts'
 
 const AGAIN = 'Run this again when the node is running, on its machine.'
 

@@ -10,13 +10,13 @@ import {
 import { emergencyCardText } from '../../../client/emergency/card.ts'
 import { mustBeWritable } from '../../../host/files.ts'
 import { openPerson } from '../../support/command-options.ts'
-import { personOptions } from '../../support/network-options.ts'
+import { personOptions } from '../../support/options/network-options.ts'
 import { usage } from '../../support/usage.ts'
 import { patientAccounts } from './emergency-accounts.ts'
 import type { WhoseOptions } from './emergency-accounts.ts'
 import { print, printJson, say } from '../../support/output.ts'
 import { isRelationGiven, openWholeWallet } from '../../support/patient-accounts.ts'
-import { forOption } from '../../support/wards.ts'
+import { forOption } from '../../support/names/wards.ts'
 
 interface CardOptions extends WhoseOptions {
   readonly out?: string

@@ -1,14 +1,14 @@
 /** The commands with which a patient limits or widens break-glass. */
 import type { Command } from 'commander'
-import { setEmergencyChoices } from '../../../client/actions/emergency-choices.ts'
-import type { EmergencyChoices } from '../../../client/actions/emergency-choices.ts'
+import { setEmergencyChoices } from '../../../client/actions/emergency/emergency-choices.ts'
+import type { EmergencyChoices } from '../../../client/actions/emergency/emergency-choices.ts'
 import { openPerson } from '../../support/command-options.ts'
-import { personOptions } from '../../support/network-options.ts'
+import { personOptions } from '../../support/options/network-options.ts'
 import { atEach, choicesText, patientAccounts } from './emergency-accounts.ts'
 import type { WhoseOptions } from './emergency-accounts.ts'
 import { EXIT, print, printJson, say } from '../../support/output.ts'
 import { isRelationGiven, openWholeWallet } from '../../support/patient-accounts.ts'
-import { forOption } from '../../support/wards.ts'
+import { forOption } from '../../support/names/wards.ts'
 
 interface ChoiceOptions extends WhoseOptions {
   readonly veryRestricted?: boolean

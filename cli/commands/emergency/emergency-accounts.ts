@@ -1,5 +1,5 @@
 /** Shows or changes a patient's choices for break-glass at each of their accounts. */
-import type { ShownEmergencyChoices } from '../../../client/actions/emergency-choices.ts'
+import type { ShownEmergencyChoices } from '../../../client/actions/emergency/emergency-choices.ts'
 import type { Account } from '../../../client/account.ts'
 import { attempt, ownAccounts } from '../../../client/charts/own-accounts.ts'
 import type { Client } from '../../../client/create-client.ts'
@@ -9,7 +9,7 @@ import { usage } from '../../support/usage.ts'
 import { short } from './emergency-text.ts'
 import { EXIT, explain, plain, say } from '../../support/output.ts'
 import { hospitalName } from '../../support/patient-accounts.ts'
-import { findWards } from '../../support/wards.ts'
+import { findWards } from '../../support/names/wards.ts'
 
 export interface AccountChoices extends ShownEmergencyChoices {
   readonly account: Uint8Array

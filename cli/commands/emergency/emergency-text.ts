@@ -4,10 +4,10 @@ import type { IdentityConflict } from '../../../client/emergency/identity-confli
 import { peopleIn, summarizeChart } from '../../../client/summary/index.ts'
 import { resourceOf, textsAt } from '../../../clinical/json.ts'
 import { toHex } from '../../../primitives/bytes.ts'
-import { groupBy } from '../../../primitives/group-by.ts'
-import { chartTable } from '../../support/chart-text.ts'
+import { groupBy } from '../../../primitives/collections/group-by.ts'
+import { chartTable } from '../../support/text/chart-text.ts'
 import { bad, plain } from '../../support/output.ts'
-import { summaryPage } from '../../support/summary-page.ts'
+import { summaryPage } from '../../support/text/summary-page.ts'
 
 const SUMMARIZED = /^(?:Patient$|AllergyIntolerance$|Condition$|Medication)/
 const RESULTS_LATER = 'Results open with the full chart (stele emergency extend).'

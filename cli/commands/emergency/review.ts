@@ -5,20 +5,20 @@ import {
   listEmergencies,
   listEmergencyReviews,
   reviewEmergency,
-} from '../../../client/actions/emergency-reviews.ts'
-import type { PendingReview } from '../../../client/actions/emergency-reviews.ts'
+} from '../../../client/actions/emergency/emergency-reviews.ts'
+import type { PendingReview } from '../../../client/actions/emergency/emergency-reviews.ts'
 import type { Client } from '../../../client/create-client.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { REVIEW_OUTCOMES } from '../../../primitives/calls/emergency.ts'
 import type { ReviewOutcome } from '../../../primitives/calls/emergency.ts'
-import { gapText, timeText } from '../../support/audit-text.ts'
+import { gapText, timeText } from '../../support/text/audit-text.ts'
 import { openPerson } from '../../support/command-options.ts'
-import { personOptions } from '../../support/network-options.ts'
+import { personOptions } from '../../support/options/network-options.ts'
 import type { PersonOptions } from '../../support/command-options.ts'
 import { short, spanText } from './emergency-text.ts'
-import { noticeWarnings } from '../../support/notice-text.ts'
+import { noticeWarnings } from '../../support/text/notice-text.ts'
 import { bad, plain, print, printJson, say, suggest } from '../../support/output.ts'
-import { onlyMatch, prefixOf } from '../../support/references.ts'
+import { onlyMatch, prefixOf } from '../../support/names/references.ts'
 
 const HELP = `
 A privacy officer has an auditor's account or the certified role privacy-officer. A use of

@@ -1,21 +1,21 @@
 /** `stele emergency status`: open emergencies with the time left, and a patient's choices. */
 import type { Command } from 'commander'
-import { getEmergencyChoices } from '../../../client/actions/emergency-choices.ts'
-import { listEmergencies } from '../../../client/actions/emergency-reviews.ts'
-import type { ListedEmergency } from '../../../client/actions/emergency-reviews.ts'
+import { getEmergencyChoices } from '../../../client/actions/emergency/emergency-choices.ts'
+import { listEmergencies } from '../../../client/actions/emergency/emergency-reviews.ts'
+import type { ListedEmergency } from '../../../client/actions/emergency/emergency-reviews.ts'
 import { provenAccount } from '../../../client/charts/sources.ts'
 import { equalBytes } from '../../../primitives/bytes.ts'
-import { timeText } from '../../support/audit-text.ts'
+import { timeText } from '../../support/text/audit-text.ts'
 import { openPerson } from '../../support/command-options.ts'
-import { personOptions } from '../../support/network-options.ts'
+import { personOptions } from '../../support/options/network-options.ts'
 import type { Person } from '../../support/command-options.ts'
 import { atEach, choicesText, patientAccounts } from './emergency-accounts.ts'
 import type { WhoseOptions } from './emergency-accounts.ts'
 import { short, spanText } from './emergency-text.ts'
-import { noticeWarnings } from '../../support/notice-text.ts'
+import { noticeWarnings } from '../../support/text/notice-text.ts'
 import { EXIT, print, printJson, say, table } from '../../support/output.ts'
 import { isRelationGiven, openWholeWallet } from '../../support/patient-accounts.ts'
-import { forOption } from '../../support/wards.ts'
+import { forOption } from '../../support/names/wards.ts'
 
 const HELP = `
 Lists the emergencies that concern you and are open or wait for a review.

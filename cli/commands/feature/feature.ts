@@ -8,7 +8,11 @@ import { featureRow, SWITCHES } from '../../../primitives/calls/features.ts'
 import { toJson } from '../../../primitives/codec.ts'
 import { readFeatureFile } from './feature-file.ts'
 import { print, printJson } from '../../support/output.ts'
-import { readerOptions, withReader, type ReaderOptions } from '../../support/reader-options.ts'
+import {
+  readerOptions,
+  withReader,
+  type ReaderOptions,
+} from '../../support/options/reader-options.ts'
 import { voterOptions, withVoter, type VoterOptions } from './voter.ts'
 
 const HELP = `

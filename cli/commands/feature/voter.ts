@@ -3,7 +3,7 @@ import type { Command } from 'commander'
 import type { Institution } from '../../../institution/core/institution.ts'
 import type { Signer } from '../../../primitives/signature.ts'
 import { openDesk } from '../../support/command-options.ts'
-import { institutionOptions } from '../../support/network-options.ts'
+import { institutionOptions } from '../../support/options/network-options.ts'
 import { mustBeGovernanceKey } from '../../support/membership-checks.ts'
 import { governanceSigner } from '../member/member.ts'
 

@@ -1,13 +1,13 @@
 /** The commands that start, approve and complete a petition, which they call a request. */
 import type { Command } from 'commander'
-import type { FamilyOutcome } from '../../../client/actions/family-everywhere.ts'
-import { getFamily } from '../../../client/actions/get-family.ts'
-import type { PetitionView } from '../../../client/actions/get-family.ts'
+import type { FamilyOutcome } from '../../../client/actions/family/family-everywhere.ts'
+import { getFamily } from '../../../client/actions/family/get-family.ts'
+import type { PetitionView } from '../../../client/actions/family/get-family.ts'
 import {
   approvePetition,
   completePetition,
   startPetition,
-} from '../../../client/actions/petitions.ts'
+} from '../../../client/actions/family/petitions.ts'
 import type { Client } from '../../../client/create-client.ts'
 import { clientError } from '../../../client/errors.ts'
 import {
@@ -22,15 +22,15 @@ import { decodeText } from '../../../host/text.ts'
 import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { collect, signingAs } from '../../support/command-options.ts'
-import { personOptions } from '../../support/network-options.ts'
+import { personOptions } from '../../support/options/network-options.ts'
 import type { Person, PersonOptions } from '../../support/command-options.ts'
-import { atWards, fingerprint, report, withWallet } from '../../support/family-options.ts'
-import { petitionText, shortId } from '../../support/family-text.ts'
+import { atWards, fingerprint, report, withWallet } from '../../support/options/family-options.ts'
+import { petitionText, shortId } from '../../support/text/family-text.ts'
 import { print, printJson, say } from '../../support/output.ts'
 import { hospitalName } from '../../support/patient-accounts.ts'
-import { onlyMatch, prefixOf, Reference } from '../../support/references.ts'
+import { onlyMatch, prefixOf, Reference } from '../../support/names/references.ts'
 import { usage } from '../../support/usage.ts'
-import { findWards, forOption } from '../../support/wards.ts'
+import { findWards, forOption } from '../../support/names/wards.ts'
 import { confirm } from '../../support/confirm.ts'
 
 interface RequestOptions extends PersonOptions {

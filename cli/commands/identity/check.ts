@@ -2,9 +2,9 @@
 import type { Command } from 'commander'
 import { checkDueAccounts } from '../../../institution/enrolment/due-checks.ts'
 import type { Institution } from '../../../institution/core/institution.ts'
-import { counted } from '../../support/chart-text.ts'
+import { counted } from '../../support/text/chart-text.ts'
 import { openDesk } from '../../support/command-options.ts'
-import { institutionOptions } from '../../support/network-options.ts'
+import { institutionOptions } from '../../support/options/network-options.ts'
 import { causeText, collectDisputesOrWarn } from './identity-checks.ts'
 import { EXIT, print, printJson, say } from '../../support/output.ts'
 

@@ -2,13 +2,13 @@
 import type { Command } from 'commander'
 import { answerClaim } from '../../../client/actions/find-patient.ts'
 import type { ClaimAnswer } from '../../../client/actions/find-patient.ts'
-import { listNotices } from '../../../client/actions/notices.ts'
+import { listNotices } from '../../../client/actions/family/notices.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
-import { personOptions } from '../../support/network-options.ts'
+import { personOptions } from '../../support/options/network-options.ts'
 import type { PersonOptions } from '../../support/command-options.ts'
 import { plain, print, printJson } from '../../support/output.ts'
 import { hospitalName, openWholeWallet } from '../../support/patient-accounts.ts'
-import { onlyMatch, prefixOf, Reference } from '../../support/references.ts'
+import { onlyMatch, prefixOf, Reference } from '../../support/names/references.ts'
 
 const HELP = `
 Examples:

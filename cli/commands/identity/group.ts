@@ -1,12 +1,12 @@
 /** `stele identity group`: the staff groups that a patient's consent can name. */
 import type { Command } from 'commander'
-import { addToGroup, removeFromGroup } from '../../../client/actions/staff-groups.ts'
+import { addToGroup, removeFromGroup } from '../../../client/actions/staff/staff-groups.ts'
 import { groupReference } from '../../../client/directives/choices.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import { integer, openDesk } from '../../support/command-options.ts'
-import { institutionOptions } from '../../support/network-options.ts'
+import { institutionOptions } from '../../support/options/network-options.ts'
 import { print, printJson } from '../../support/output.ts'
-import { staffId } from '../../support/references.ts'
+import { staffId } from '../../support/names/references.ts'
 
 interface GroupOptions {
   readonly config: string

@@ -8,10 +8,10 @@ import { REASON_TEXT } from '../../../institution/enrolment/identity-review.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { hexBytes, openDesk } from '../../support/command-options.ts'
-import { institutionOptions } from '../../support/network-options.ts'
+import { institutionOptions } from '../../support/options/network-options.ts'
 import { collectDisputesOrWarn } from './identity-checks.ts'
 import { EXIT, print, printJson } from '../../support/output.ts'
-import { identityText } from '../../support/patient-options.ts'
+import { identityText } from '../../support/options/patient-options.ts'
 
 interface Options {
   readonly config: string

@@ -12,7 +12,7 @@ import { openDesk } from '../../support/command-options.ts'
 import { mustBeGovernanceKey } from '../../support/membership-checks.ts'
 import { memberText } from '../../support/membership-progress.ts'
 import { print, printJson, say } from '../../support/output.ts'
-import { memberNumber } from '../../support/references.ts'
+import { memberNumber } from '../../support/names/references.ts'
 import { lossOption, refuseLosses, type LossOptions } from './check-change.ts'
 import { membershipUsage } from './terms.ts'
 

@@ -5,7 +5,7 @@ import { readNewPassphrase } from '../../../keystore/new-passphrase.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { offlinePaths } from '../../setup/offline.ts'
 import { passphraseOf } from '../../support/command-options.ts'
-import { keyPassphrases, type KeyPassphraseFiles } from '../../support/key-options.ts'
+import { keyPassphrases, type KeyPassphraseFiles } from '../../support/options/key-options.ts'
 import { say } from '../../support/output.ts'
 
 interface CardOptions extends KeyPassphraseFiles {

@@ -21,7 +21,7 @@ import type { RpcMembership } from '../../../primitives/rpc-types.ts'
 import { collect } from '../../support/command-options.ts'
 import { askYes, hasTerminal } from '../../support/confirm.ts'
 import { say } from '../../support/output.ts'
-import { memberNumber } from '../../support/references.ts'
+import { memberNumber } from '../../support/names/references.ts'
 import { MEMBERS_FOR_A_SPARE, SMALL_NETWORK_RISK } from '../../support/small-network.ts'
 import { reachability } from './reachability.ts'
 

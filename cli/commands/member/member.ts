@@ -13,8 +13,8 @@ import { AFTER_DECIDING_VOTE, PLANS_PROTOCOL, runsProtocol } from '../../../prim
 import type { RpcMembership, RpcProposal } from '../../../primitives/rpc-types.ts'
 import { createSigner } from '../../../primitives/signature.ts'
 import { hexBytes, integer, openDesk } from '../../support/command-options.ts'
-import { institutionOptions } from '../../support/network-options.ts'
-import { keyPassphraseOptions, type KeyPassphraseFiles } from '../../support/key-options.ts'
+import { institutionOptions } from '../../support/options/network-options.ts'
+import { keyPassphraseOptions, type KeyPassphraseFiles } from '../../support/options/key-options.ts'
 import { nextSteps, nextText, stepsAfterProposing } from '../../support/membership-progress.ts'
 import { leavingNode, NO_TERMS } from '../../../institution/core/preflight.ts'
 import { requireReady } from '../../../institution/core/upgrade-readiness.ts'
@@ -32,8 +32,8 @@ import { chooseTerms, describeTerms, successorBallotText, termsOptions, type Ter
 import { waitForChange, type WaitOptions } from './wait.ts'
 import { ballotText, type DelayOptions } from './recovery-vote.ts'
 import { registerUpgrade } from './member-upgrade.ts'
-import { memberNumber, proposalId } from '../../support/references.ts'
-import type { Step } from '../../support/steps.ts'
+import { memberNumber, proposalId } from '../../support/names/references.ts'
+import type { Step } from '../../support/text/steps.ts'
 import { membershipFrom } from './protocol-upgrade.ts'
 
 interface DeskOptions extends DelayOptions, LossOptions, TermsOptions { readonly config: string; readonly rpc: readonly string[]; readonly json?: boolean; readonly dir?: string; readonly offline?: string; readonly governance?: string; readonly governancePassphraseFile?: string }

@@ -23,7 +23,7 @@ import {
   PROTOCOL_CONTRACT,
   runsProtocol,
 } from '../../../primitives/protocol.ts'
-import { poll } from '../../../primitives/retry.ts'
+import { poll } from '../../../primitives/async/retry.ts'
 import type { RpcMembership, RpcProposal } from '../../../primitives/rpc-types.ts'
 import type { Signer } from '../../../primitives/signature.ts'
 import { DAY_MS } from '../../../primitives/time.ts'

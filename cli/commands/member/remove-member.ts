@@ -6,10 +6,10 @@ import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { membershipChange } from '../../../primitives/calls/membership.ts'
 import { fromJson } from '../../../primitives/codec.ts'
 import { SteleError } from '../../../primitives/error.ts'
-import { needsEveryHolder } from '../../../primitives/pack-health.ts'
+import { needsEveryHolder } from '../../../primitives/custody/pack-health.ts'
 import { CHARTS_PROTOCOL, runsProtocol } from '../../../primitives/protocol.ts'
 import type { RpcCustodyStatus, RpcMembership, RpcProposal } from '../../../primitives/rpc-types.ts'
-import { stopNoNodeText } from '../../support/custody-text.ts'
+import { stopNoNodeText } from '../../support/text/custody-text.ts'
 import {
   nextSteps,
   nextText,

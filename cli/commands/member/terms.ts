@@ -6,11 +6,11 @@ import type { MembershipChange } from '../../../primitives/calls/membership.ts'
 import type { ChangeTerms } from '../../../primitives/calls/planned-change.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { PLANS_PROTOCOL, runsProtocol } from '../../../primitives/protocol.ts'
-import { poll } from '../../../primitives/retry.ts'
+import { poll } from '../../../primitives/async/retry.ts'
 import type { RpcMembership } from '../../../primitives/rpc-types.ts'
 import { memberText } from '../../support/membership-progress.ts'
 import { say } from '../../support/output.ts'
-import { memberNumber } from '../../support/references.ts'
+import { memberNumber } from '../../support/names/references.ts'
 import { reachability } from './reachability.ts'
 
 /** A node that stays silent for this long is taken as lost, and not as restarting. */

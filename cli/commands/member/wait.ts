@@ -11,7 +11,7 @@ import {
 } from '../../support/membership-progress.ts'
 import { print, printJson, say } from '../../support/output.ts'
 import type { NodeConnection } from '../../support/rpc-connection.ts'
-import type { Step } from '../../support/steps.ts'
+import type { Step } from '../../support/text/steps.ts'
 import { reachability } from './reachability.ts'
 
 export const POLL_MS = 500

@@ -1,7 +1,7 @@
 import { InvalidArgumentError, type Command } from 'commander'
 import { readTextFile } from '../../../host/text.ts'
 import { integer } from '../../support/command-options.ts'
-import { institutionOptions } from '../../support/network-options.ts'
+import { institutionOptions } from '../../support/options/network-options.ts'
 import { typedFingerprint } from '../../support/fingerprint.ts'
 import { HOST, parseCode, type MeetingPoint } from './code.ts'
 import type { FoundOptions } from './found.ts'

@@ -1,6 +1,6 @@
 /** `stele patient`: finds a patient, erases everything of an account, and shows the state of erasures. */
 import type { Command } from 'commander'
-import { erasePatient, listErasures } from '../../../client/actions/erase.ts'
+import { erasePatient, listErasures } from '../../../client/actions/erasure/erase.ts'
 import { explainErasures } from '../../../client/links/follow-ups.ts'
 import { mergedAccounts } from '../../../client/actions/merges.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
@@ -10,9 +10,9 @@ import {
   erasureOptions,
   requireWayToConfirm,
   withActor,
-} from '../../support/erasure-options.ts'
-import type { Actor, ErasureOptions } from '../../support/erasure-options.ts'
-import { countOf, reportErasures } from '../../support/erasure-report.ts'
+} from '../../support/options/erasure-options.ts'
+import type { Actor, ErasureOptions } from '../../support/options/erasure-options.ts'
+import { countOf, reportErasures } from '../../support/text/erasure-report.ts'
 import { registerFind } from './patient-find.ts'
 import { registerMerges } from './patient-merge.ts'
 import { eraseMergedAccounts, type MergedErasure } from '../../../client/portal/erase-merged.ts'

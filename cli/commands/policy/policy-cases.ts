@@ -7,8 +7,8 @@ import type { PolicyFacts } from '../../../contracts/policy/compiled.ts'
 import { parseYaml } from '../../../host/yaml.ts'
 import { CLOSED } from '../../../primitives/closed-object.ts'
 import { SteleError } from '../../../primitives/error.ts'
-import type { ConsortiumPolicy } from '../../../primitives/policy.ts'
-import { NONE, vocabulary } from '../../../primitives/policy-schema.ts'
+import type { ConsortiumPolicy } from '../../../primitives/policy/policy.ts'
+import { NONE, vocabulary } from '../../../primitives/policy/policy-schema.ts'
 
 type Decision = 'allow' | 'deny'
 

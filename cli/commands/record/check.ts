@@ -4,10 +4,14 @@ import type { Command } from 'commander'
 import { previewRefusals } from '../../../institution/ingest/fhir-import.ts'
 import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
 import { parseWithDecimals } from '../../../interop/fhir/decimals.ts'
-import type { ImportPlan, ResourceSummary } from '../../../interop/fhir/plan.ts'
-import { isClosed } from '../../../interop/fhir/tally.ts'
+import type { ImportPlan, ResourceSummary } from '../../../interop/fhir/import/plan.ts'
+import { isClosed } from '../../../interop/fhir/import/tally.ts'
 import { hexBytes, openDesk } from '../../support/command-options.ts'
-import { importOptions, withPlan, type ImportOptions } from '../../support/import-options.ts'
+import {
+  importOptions,
+  withPlan,
+  type ImportOptions,
+} from '../../support/options/import-options.ts'
 import { usage } from '../../support/usage.ts'
 import { closedRow, ImportSummary, unjudgedRow } from './import-summary.ts'
 import { say, table } from '../../support/output.ts'

@@ -1,10 +1,10 @@
 /** `stele record erase`: destroys the keys of single records at every member. */
 import type { Command } from 'commander'
-import { eraseRecords } from '../../../client/actions/erase.ts'
+import { eraseRecords } from '../../../client/actions/erasure/erase.ts'
 import { previewErasure } from '../../../client/links/preview-erasure.ts'
 import { eraseConfirmed } from '../../../client/links/erase-confirmed.ts'
 import { toHex } from '../../../primitives/bytes.ts'
-import { CHART_LIMITS } from '../../../primitives/calls/charts.ts'
+import { CHART_LIMITS } from '../../../primitives/calls/charts/charts.ts'
 import { collect } from '../../support/command-options.ts'
 import {
   confirmErasure,
@@ -12,10 +12,10 @@ import {
   erasureOptions,
   requireWayToConfirm,
   withActor,
-} from '../../support/erasure-options.ts'
-import type { ErasureOptions } from '../../support/erasure-options.ts'
-import { countOf, reportErasures } from '../../support/erasure-report.ts'
-import { recordId } from '../../support/references.ts'
+} from '../../support/options/erasure-options.ts'
+import type { ErasureOptions } from '../../support/options/erasure-options.ts'
+import { countOf, reportErasures } from '../../support/text/erasure-report.ts'
+import { recordId } from '../../support/names/references.ts'
 import { usage } from '../../support/usage.ts'
 import { erasureLines, repeatingLines } from './linked-text.ts'
 import { NOT_THE_PATIENT, searchOwnCharts } from './repeating.ts'

@@ -3,7 +3,7 @@ import { buffer } from 'node:stream/consumers'
 import type { Input } from '../../../host/large-input.ts'
 import { isPdf, PDF_BYTES_MAX } from '../../../interop/labels/pdf-text.ts'
 import type { Verdict } from '../../../interop/labels/verdict.ts'
-import { labellerOf, type ImportOptions } from '../../support/import-options.ts'
+import { labellerOf, type ImportOptions } from '../../support/options/import-options.ts'
 
 /** Undefined for any other file. */
 export async function judgePdf(

@@ -11,10 +11,10 @@ import type { Institution } from '../../../institution/core/institution.ts'
 import { firstLoad } from '../../../institution/load/first-load.ts'
 import { progressText, remainingText } from '../../../institution/load/store-parts.ts'
 import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
-import { groupLines } from '../../../interop/fhir/warnings.ts'
+import { groupLines } from '../../../interop/fhir/import/warnings.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { institutionPassphrase } from '../../support/command-options.ts'
-import { labellingOf, type ImportOptions } from '../../support/import-options.ts'
+import { labellingOf, type ImportOptions } from '../../support/options/import-options.ts'
 import { EXIT, explain, plain, print, printJson, say, table } from '../../support/output.ts'
 
 const PROGRESS_MS = 10_000

@@ -1,7 +1,11 @@
 /** The summary of a FHIR import that `record check` prints and `record put` ends with. */
-import type { ImportPlan, PlannedPatient, ResourceSummary } from '../../../interop/fhir/plan.ts'
-import { nameOf } from '../../../interop/fhir/planner.ts'
-import { ImportTally, isClosed, reasonText, UNJUDGED } from '../../../interop/fhir/tally.ts'
+import type {
+  ImportPlan,
+  PlannedPatient,
+  ResourceSummary,
+} from '../../../interop/fhir/import/plan.ts'
+import { nameOf } from '../../../interop/fhir/import/planner.ts'
+import { ImportTally, isClosed, reasonText, UNJUDGED } from '../../../interop/fhir/import/tally.ts'
 import { CONFIDENTIALITY_LEVELS } from '../../../interop/labels/verdict.ts'
 import { table } from '../../support/output.ts'
 

@@ -7,7 +7,7 @@ import type {
 } from '../../../institution/ingest/fhir-import.ts'
 import type { UnroutedPatient } from '../../../institution/identity/import-routing.ts'
 import type { Institution } from '../../../institution/core/institution.ts'
-import type { ImportPlan } from '../../../interop/fhir/plan.ts'
+import type { ImportPlan } from '../../../interop/fhir/import/plan.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { ImportSummary } from './import-summary.ts'

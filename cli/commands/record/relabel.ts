@@ -7,16 +7,20 @@ import { openInstitution } from '../../../institution/core/institution.ts'
 import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
 import { relabelChart, type RelabelResult } from '../../../institution/ingest/relabel.ts'
 import { canPack } from '../../../institution/charts/stored-chart.ts'
-import type { PlannedResource } from '../../../interop/fhir/plan.ts'
+import type { PlannedResource } from '../../../interop/fhir/import/plan.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { createTagDictionary } from '../../../privacy/tags.ts'
 import { operatorPassphrase } from '../../support/command-options.ts'
-import { institutionOptions } from '../../support/network-options.ts'
-import { countOf } from '../../support/erasure-report.ts'
-import { importOptions, withPlan, type ImportOptions } from '../../support/import-options.ts'
+import { institutionOptions } from '../../support/options/network-options.ts'
+import { countOf } from '../../support/text/erasure-report.ts'
+import {
+  importOptions,
+  withPlan,
+  type ImportOptions,
+} from '../../support/options/import-options.ts'
 import { print, printJson, say, table } from '../../support/output.ts'
-import { accountId } from '../../support/references.ts'
+import { accountId } from '../../support/names/references.ts'
 import { usage } from '../../support/usage.ts'
 
 interface Options

@@ -10,12 +10,16 @@ import { toHex } from '../../../primitives/bytes.ts'
 import { retry } from '../../../institution/core/retry.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { operatorPassphrase } from '../../support/command-options.ts'
-import { institutionOptions } from '../../support/network-options.ts'
-import { countOf } from '../../support/erasure-report.ts'
-import { importOptions, labellerOf, type ImportOptions } from '../../support/import-options.ts'
+import { institutionOptions } from '../../support/options/network-options.ts'
+import { countOf } from '../../support/text/erasure-report.ts'
+import {
+  importOptions,
+  labellerOf,
+  type ImportOptions,
+} from '../../support/options/import-options.ts'
 import { flushOrWarn } from '../../support/flush-index.ts'
 import { print, printJson, say, table } from '../../support/output.ts'
-import { accountId } from '../../support/references.ts'
+import { accountId } from '../../support/names/references.ts'
 import { usage } from '../../support/usage.ts'
 
 const PROGRESS_STEP = 100

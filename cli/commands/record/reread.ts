@@ -1,8 +1,8 @@
 /** `stele record reread`: shows what today's rules make of the stored originals, and stores that. */
 import { InvalidArgumentError, type Command } from 'commander'
-import { importOptions } from '../../support/import-options.ts'
-import { institutionOptions } from '../../support/network-options.ts'
-import { accountId } from '../../support/references.ts'
+import { importOptions } from '../../support/options/import-options.ts'
+import { institutionOptions } from '../../support/options/network-options.ts'
+import { accountId } from '../../support/names/references.ts'
 import type { RereadOptions } from './reread-run.ts'
 
 export function registerReread(record: Command): void {

@@ -1,18 +1,21 @@
 /** `stele record withdraw`: closes misfiled records, with a reason that the patient sees. */
 import { Option, type Command } from 'commander'
 import { previewErasure } from '../../../client/links/preview-erasure.ts'
-import { withdrawRecords, type WithdrawalInput } from '../../../client/actions/withdraw-records.ts'
+import {
+  withdrawRecords,
+  type WithdrawalInput,
+} from '../../../client/actions/erasure/withdraw-records.ts'
 import { attempt } from '../../../client/charts/own-accounts.ts'
 import type { Client } from '../../../client/create-client.ts'
 import { resultOf } from '../../../client/failed-call.ts'
 import { toHex } from '../../../primitives/bytes.ts'
-import { CHART_LIMITS, WITHDRAWAL_REASONS } from '../../../primitives/calls/charts.ts'
+import { CHART_LIMITS, WITHDRAWAL_REASONS } from '../../../primitives/calls/charts/charts.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
 import { collect, openDesk } from '../../support/command-options.ts'
-import { institutionOptions } from '../../support/network-options.ts'
-import { countOf } from '../../support/erasure-report.ts'
+import { institutionOptions } from '../../support/options/network-options.ts'
+import { countOf } from '../../support/text/erasure-report.ts'
 import { print, printJson, say } from '../../support/output.ts'
-import { accountId, recordId } from '../../support/references.ts'
+import { accountId, recordId } from '../../support/names/references.ts'
 import { usage } from '../../support/usage.ts'
 import { withdrawalLines } from './linked-text.ts'
 

@@ -8,8 +8,8 @@ import type { Institution } from '../../../institution/core/institution.ts'
 import { canPack } from '../../../institution/charts/stored-chart.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { operatorPassphrase } from '../../support/command-options.ts'
-import { institutionOptions } from '../../support/network-options.ts'
-import { countOf } from '../../support/erasure-report.ts'
+import { institutionOptions } from '../../support/options/network-options.ts'
+import { countOf } from '../../support/text/erasure-report.ts'
 import { print, printJson, say } from '../../support/output.ts'
 
 const POLL_MS = 250

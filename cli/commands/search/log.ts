@@ -1,13 +1,13 @@
 /** `stele search log`: who searched, for an institution's auditors. */
 import type { Command } from 'commander'
-import { listSearches } from '../../../client/actions/list-searches.ts'
-import type { LoggedSearch } from '../../../client/actions/list-searches.ts'
+import { listSearches } from '../../../client/actions/audit/list-searches.ts'
+import type { LoggedSearch } from '../../../client/actions/audit/list-searches.ts'
 import { requesterWords } from '../../../client/audit/sentence.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
-import { gapText, timeText } from '../../support/audit-text.ts'
+import { gapText, timeText } from '../../support/text/audit-text.ts'
 import { integer, openPerson } from '../../support/command-options.ts'
-import { personOptions } from '../../support/network-options.ts'
+import { personOptions } from '../../support/options/network-options.ts'
 import type { PersonOptions } from '../../support/command-options.ts'
 import { print, printJson, say, table } from '../../support/output.ts'
 

@@ -4,8 +4,8 @@ import type { ChartContents, ChartResource } from '../../../client/charts/types.
 import { SHARE_FAULT_CODES } from '../../../client/packs/codes.ts'
 import { SEARCH_FAULT_CODES } from '../../../client/search/errors.ts'
 import { toHex } from '../../../primitives/bytes.ts'
-import { groupBy } from '../../../primitives/group-by.ts'
-import { cell, counted, linksOf, summaryOf } from '../../support/chart-text.ts'
+import { groupBy } from '../../../primitives/collections/group-by.ts'
+import { cell, counted, linksOf, summaryOf } from '../../support/text/chart-text.ts'
 import { plain, table } from '../../support/output.ts'
 
 const ID_DIGITS = 12

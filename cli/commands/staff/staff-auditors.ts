@@ -5,11 +5,11 @@ import { getAuditors, getDirectories, setAuditors } from '../../../client/action
 import type { Client } from '../../../client/create-client.ts'
 import { provenAccounts } from '../../../client/proven-rows.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
-import { CHART_LIMITS } from '../../../primitives/calls/charts.ts'
+import { CHART_LIMITS } from '../../../primitives/calls/charts/charts.ts'
 import { collect, openDesk } from '../../support/command-options.ts'
-import { institutionOptions } from '../../support/network-options.ts'
+import { institutionOptions } from '../../support/options/network-options.ts'
 import { print, printJson, table } from '../../support/output.ts'
-import { staffId } from '../../support/references.ts'
+import { staffId } from '../../support/names/references.ts'
 import { usage } from '../../support/usage.ts'
 
 interface AuditorsOptions {

@@ -6,7 +6,7 @@ import { bad, EXIT, explain, good, print, printJson } from '../../support/output
 import { VERIFY_PARTS } from '../../../node/verify/report.ts'
 import type { VerifyPart } from '../../../node/verify/report.ts'
 import { decodeText, markedEncoding } from '../../../host/text.ts'
-import { contextGenesis } from '../../support/context-options.ts'
+import { contextGenesis } from '../../support/contexts/context-options.ts'
 
 interface DataOptions { readonly data?: string; readonly genesis?: string; readonly only?: readonly VerifyPart[]; readonly allowTornTail?: boolean; readonly json?: boolean }
 

@@ -7,7 +7,7 @@ import {
   type OwnMerge,
 } from '../../../client/portal/sharing/merged.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
-import { personOptions } from '../../support/network-options.ts'
+import { personOptions } from '../../support/options/network-options.ts'
 import { withPatient, type AccountsOptions, type Patient } from '../../support/consent-accounts.ts'
 import { print, printJson } from '../../support/output.ts'
 import { hospitalName } from '../../support/patient-accounts.ts'

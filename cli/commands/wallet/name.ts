@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import { changeWallet } from '../../../keystore/wallet-store.ts'
 import { passphraseOf } from '../../support/command-options.ts'
-import { contextOptions } from '../../support/context-options.ts'
+import { contextOptions } from '../../support/contexts/context-options.ts'
 import { print, printJson } from '../../support/output.ts'
 import { holderOf } from '../../support/patient-accounts.ts'
 import { usage } from '../../support/usage.ts'

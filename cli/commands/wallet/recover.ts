@@ -3,8 +3,11 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { InvalidArgumentError } from 'commander'
 import type { Command } from 'commander'
 import { getAccountRow } from '../../../client/actions/check-account.ts'
-import { finishRecovery, resendPatientNotes } from '../../../client/actions/finish-recovery.ts'
-import type { FamilyOutcome } from '../../../client/actions/family-everywhere.ts'
+import {
+  finishRecovery,
+  resendPatientNotes,
+} from '../../../client/actions/family/finish-recovery.ts'
+import type { FamilyOutcome } from '../../../client/actions/family/family-everywhere.ts'
 import { attempt } from '../../../client/charts/own-accounts.ts'
 import { createKeyRequest, KEY_REQUEST_PREFIX } from '../../../client/family/key-request.ts'
 import { createWallet } from '../../../client/wallet.ts'
@@ -20,13 +23,13 @@ import {
   signingAs,
   unlockWallet,
 } from '../../support/command-options.ts'
-import { nodeOptions } from '../../support/network-options.ts'
+import { nodeOptions } from '../../support/options/network-options.ts'
 import type { NodeOptions } from '../../support/command-options.ts'
-import { report } from '../../support/family-options.ts'
+import { report } from '../../support/options/family-options.ts'
 import { print, printJson, say, table } from '../../support/output.ts'
 import { holderOf, hospitalName } from '../../support/patient-accounts.ts'
 import type { HolderOptions } from '../../support/patient-accounts.ts'
-import { memberNumber } from '../../support/references.ts'
+import { memberNumber } from '../../support/names/references.ts'
 import { obtainTags } from '../../support/tag-key.ts'
 
 interface RecoverOptions extends NodeOptions {

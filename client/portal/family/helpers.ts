@@ -1,16 +1,16 @@
 /** Lists and changes a patient's contacts and representatives as people, over all her hospitals. */
 import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
-import { NO_END } from '../../../primitives/calls/directives.ts'
+import { NO_END } from '../../../primitives/calls/directives/directives.ts'
 import { REPRESENTATIVES_MAX, type AppointmentLevel } from '../../../primitives/calls/guardians.ts'
 import { SteleError } from '../../../primitives/error.ts'
-import { groupBy } from '../../../primitives/group-by.ts'
-import { getFamily, type FamilyView } from '../../actions/get-family.ts'
+import { groupBy } from '../../../primitives/collections/group-by.ts'
+import { getFamily, type FamilyView } from '../../actions/family/get-family.ts'
 import {
   appointRepresentative,
   dismissRepresentative,
   nameGuardians,
   type GuardianChoices,
-} from '../../actions/guardians.ts'
+} from '../../actions/family/guardians.ts'
 import { ensureDirective } from '../../actions/patient-consents.ts'
 import { attempt } from '../../charts/own-accounts.ts'
 import type { Client } from '../../create-client.ts'

@@ -1,9 +1,9 @@
 /** The patient's side of inviting a contact or a representative (ADR 0158). */
 import { fromHex, utf8Bytes } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'
-import { groupBy } from '../../../primitives/group-by.ts'
+import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { hmacSha256 } from '../../../primitives/hmac.ts'
-import { displayText } from '../../../primitives/staff-directory.ts'
+import { displayText } from '../../../primitives/staff-directory/staff-directory.ts'
 import { attempt } from '../../charts/own-accounts.ts'
 import type { Client } from '../../create-client.ts'
 import { clientError } from '../../errors.ts'

@@ -1,10 +1,10 @@
 /** Finds the people whom a wallet helps, by name, and keeps `wallet.wards` in step with the ledger. */
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'
-import { groupBy } from '../../../primitives/group-by.ts'
+import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { NOTE_LIMITS } from '../../../privacy/patient-note.ts'
-import { listWards } from '../../actions/get-family.ts'
-import type { WalletWard } from '../../actions/list-wallet-wards.ts'
+import { listWards } from '../../actions/family/get-family.ts'
+import type { WalletWard } from '../../actions/family/list-wallet-wards.ts'
 import { isDate } from '../../charts/filter.ts'
 import { attempt } from '../../charts/own-accounts.ts'
 import type { PortalAddress } from '../../gateway/call.ts'

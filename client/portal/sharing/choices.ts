@@ -1,6 +1,9 @@
 /** The choices of the portal's sharing steps, and the terms that they stand for. */
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
-import { conditionsOf, type DirectiveTerms } from '../../../primitives/calls/directives.ts'
+import {
+  conditionsOf,
+  type DirectiveTerms,
+} from '../../../primitives/calls/directives/directives.ts'
 import type { TagDictionary } from '../../../privacy/tags.ts'
 import type { ConsentChoices } from '../../consent-choices.ts'
 import { compileDirective, type RuleChoices } from '../../directives/choices.ts'

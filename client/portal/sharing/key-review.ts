@@ -1,6 +1,6 @@
 /** The open reviews of a patient's earlier keys, in the form that the portal words. */
-import { getKeyChange, reviewKeyChange } from '../../actions/key-review.ts'
-import type { KeyChange, KeyReview, LiftedRefusal } from '../../actions/key-review.ts'
+import { getKeyChange, reviewKeyChange } from '../../actions/family/key-review.ts'
+import type { KeyChange, KeyReview, LiftedRefusal } from '../../actions/family/key-review.ts'
 import { withCommonMeanings } from '../../fhir-consent/export-conditions.ts'
 import { accountsOf } from './accounts.ts'
 import type { Sharer, SharerAccount } from './accounts.ts'

@@ -1,11 +1,11 @@
 /** Finds the records that must open too before an original, a file or a drug does. */
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
-import { historyOf, newestOf, recordIdOf } from '../../../primitives/calls/chart-log.ts'
-import type { Chart, ChartEntry } from '../../../primitives/calls/chart-log.ts'
-import type { Labelled } from '../../../primitives/calls/condition-bits.ts'
-import { marksOf } from '../../../primitives/calls/link-tags.ts'
-import { citersOf, linkedFold, madeFrom } from '../../../primitives/calls/record-links.ts'
-import type { Linked } from '../../../primitives/calls/record-links.ts'
+import { historyOf, newestOf, recordIdOf } from '../../../primitives/calls/charts/chart-log.ts'
+import type { Chart, ChartEntry } from '../../../primitives/calls/charts/chart-log.ts'
+import type { Labelled } from '../../../primitives/calls/directives/condition-bits.ts'
+import { marksOf } from '../../../primitives/calls/charts/link-tags.ts'
+import { citersOf, linkedFold, madeFrom } from '../../../primitives/calls/charts/record-links.ts'
+import type { Linked } from '../../../primitives/calls/charts/record-links.ts'
 import type { readingUnder } from '../../directives/record-labels.ts'
 import { isLive, mergedAmong, openingFor } from '../../links/opening.ts'
 

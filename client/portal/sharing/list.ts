@@ -1,7 +1,7 @@
 /** Lists a patient's current grants and directives by grantee, merged over their hospitals. */
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
-import { groupBy } from '../../../primitives/group-by.ts'
+import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { attemptInto } from '../../audit/attempt.ts'
 import { loadRequesters, type Requester } from '../../audit/requesters.ts'
 import { attempt } from '../../charts/own-accounts.ts'

@@ -1,7 +1,7 @@
 /** The patient's side of a merge: what waits for her, and one set of choices for all its accounts. */
 import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
 import type { RpcMergeStatus } from '../../../primitives/rpc-types.ts'
-import { getKeyChange } from '../../actions/key-review.ts'
+import { getKeyChange } from '../../actions/family/key-review.ts'
 import { agreeToMerge, getMergeStatus } from '../../actions/on-demand.ts'
 import { invalid } from '../../consent-choices.ts'
 import { restateRefusals } from '../../directives/restate.ts'

@@ -1,13 +1,13 @@
 /** Reads a consent's rules into a form without tags, which is the same at every account. */
 import { toHex } from '../../../primitives/bytes.ts'
 import { ROLES, SPECIALTIES } from '../../../primitives/calls/attributes.ts'
-import { conditionsOf } from '../../../primitives/calls/directives.ts'
+import { conditionsOf } from '../../../primitives/calls/directives/directives.ts'
 import type {
   Actor,
   Condition,
   DirectiveTerms,
   Rule,
-} from '../../../primitives/calls/directives.ts'
+} from '../../../primitives/calls/directives/directives.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import type { TagDictionary } from '../../../privacy/tags.ts'

@@ -1,6 +1,6 @@
 /** Compares a consent with what the consortium's policy can allow its grantees. */
 import { ROLES, type Role } from '../../../primitives/calls/attributes.ts'
-import type { Actor, Rule } from '../../../primitives/calls/directives.ts'
+import type { Actor, Rule } from '../../../primitives/calls/directives/directives.ts'
 import { purposeCovers, type Purpose } from '../../../primitives/calls/purposes.ts'
 import type { Client, SignedOptions } from '../../create-client.ts'
 import { listAllowedPurposes, type AllowedPurpose } from '../purposes.ts'

@@ -1,7 +1,10 @@
 /** Gives, changes and extends a consent at all of a patient's hospitals. Each call is safe to repeat. */
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
-import { soleGrantee } from '../../../primitives/calls/directive-grantee.ts'
-import { conditionsOf, type DirectiveTerms } from '../../../primitives/calls/directives.ts'
+import { soleGrantee } from '../../../primitives/calls/directives/directive-grantee.ts'
+import {
+  conditionsOf,
+  type DirectiveTerms,
+} from '../../../primitives/calls/directives/directives.ts'
 import { checkAccount } from '../../actions/check-account.ts'
 import { revokeConsent } from '../../actions/consent.ts'
 import { liftLimits } from '../../actions/directives.ts'

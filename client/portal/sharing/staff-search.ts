@@ -2,7 +2,7 @@
 import { wordsOf } from '../../../clinical/names.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import type { Role } from '../../../primitives/calls/attributes.ts'
-import { isStaffOf } from '../../../primitives/staff-directory.ts'
+import { isStaffOf } from '../../../primitives/staff-directory/staff-directory.ts'
 import type { Client } from '../../create-client.ts'
 import { provenMembers } from '../../proven-rows.ts'
 import { fetchDirectory } from '../../staff/fetch-directory.ts'

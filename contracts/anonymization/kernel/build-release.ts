@@ -9,7 +9,7 @@ import type { Release, ReleasedPayload, ReleasedQuasi, ReleasedValue } from './r
 import { roundRanges } from './rounded-ranges.ts'
 import { sortRows } from './row-order.ts'
 import { classStatistics } from './statistics.ts'
-import { quotient } from './whole.ts'
+import { quotient } from './arithmetic/whole.ts'
 import { rulerOf } from './width.ts'
 
 /** Levels fit below this, so that (low, high, level) is one exact number for columns of up to ten million values. */

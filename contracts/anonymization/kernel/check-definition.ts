@@ -1,8 +1,8 @@
 import { METRICS, ROLES, TYPES } from './definition.ts'
 import type { AttributeDefinition, DatasetDefinition, Policy } from './definition.ts'
 import { checkSettings } from './local/check-settings.ts'
-import { ONE, ZERO, compare, toRational } from './rational.ts'
-import type { Fraction, Rational } from './rational.ts'
+import { ONE, ZERO, compare, toRational } from './arithmetic/rational.ts'
+import type { Fraction, Rational } from './arithmetic/rational.ts'
 import { refuse } from './refuse.ts'
 import type { Table } from './table.ts'
 

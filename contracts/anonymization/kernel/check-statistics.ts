@@ -1,7 +1,7 @@
 import type { Finding } from './check-release.ts'
 import { followsHierarchy } from './definition.ts'
 import type { DatasetDefinition } from './definition.ts'
-import { readUnits } from './numbers.ts'
+import { readUnits } from './arithmetic/numbers.ts'
 import type { Release, ReleasedPayload, ReleasedQuasi } from './release.ts'
 import { classStatistics } from './statistics.ts'
 import type { ClassStatistics, NumericColumnView } from './statistics.ts'

@@ -1,7 +1,7 @@
 import type { AttributeDefinition } from './definition.ts'
 import type { Hierarchy } from './hierarchy.ts'
 import { byCodeUnits } from './hierarchy-builders.ts'
-import { maybePlaces, maybeUnits, unitsToText } from './numbers.ts'
+import { maybePlaces, maybeUnits, unitsToText } from './arithmetic/numbers.ts'
 import { refuse } from './refuse.ts'
 import type { Column } from './table.ts'
 

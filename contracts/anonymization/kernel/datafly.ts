@@ -1,4 +1,4 @@
-import type { ClassJudge } from './class-test.ts'
+import type { ClassJudge } from './privacy-models/class-test.ts'
 import { Grouper, baseTuples } from './lattice.ts'
 import { NodeJudge, nodeToRecoding } from './lattice-node.ts'
 import type { BaseTuples } from './lattice.ts'

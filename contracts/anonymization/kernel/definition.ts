@@ -1,5 +1,5 @@
 import type { Hierarchy } from './hierarchy.ts'
-import type { Fraction } from './rational.ts'
+import type { Fraction } from './arithmetic/rational.ts'
 
 /** Identifiers are left out, quasi-identifiers generalised, sensitive and insensitive attributes published as they are (ISO/IEC 20889). */
 export const ROLES = ['identifier', 'quasi-identifier', 'sensitive', 'insensitive'] as const

@@ -1,5 +1,5 @@
 import { modelColumn } from './check-release.ts'
-import { ClassJudge, sensitiveColumn } from './class-test.ts'
+import { ClassJudge, sensitiveColumn } from './privacy-models/class-test.ts'
 import type { DatasetDefinition } from './definition.ts'
 import type { SensitiveColumn } from './histogram.ts'
 import type { Release } from './release.ts'

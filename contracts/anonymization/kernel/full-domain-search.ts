@@ -1,9 +1,9 @@
 import type { NodeJudge } from './lattice-node.ts'
 import type { NodeLoss } from './node-loss.ts'
-import { ZERO, compare, maximum } from './rational.ts'
-import type { Rational } from './rational.ts'
+import { ZERO, compare, maximum } from './arithmetic/rational.ts'
+import type { Rational } from './arithmetic/rational.ts'
 import type { Report } from './recoding.ts'
-import { quotient } from './whole.ts'
+import { quotient } from './arithmetic/whole.ts'
 
 /** The lattice of all combinations of levels, as mixed-radix numbers: node = Σ level_q · weight_q. */
 export class Lattice {

@@ -1,4 +1,4 @@
-import type { ClassJudge } from './class-test.ts'
+import type { ClassJudge } from './privacy-models/class-test.ts'
 import type { MetricName } from './definition.ts'
 import { searchOptimum } from './full-domain-search.ts'
 import { Grouper, baseTuples } from './lattice.ts'

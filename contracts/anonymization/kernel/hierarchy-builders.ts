@@ -2,7 +2,7 @@ import { maybeDayNumber } from '../../../primitives/calendar.ts'
 import { ANY, hierarchyFromPaths } from './hierarchy.ts'
 import type { Hierarchy } from './hierarchy.ts'
 import { refuse } from './refuse.ts'
-import { quotient } from './whole.ts'
+import { quotient } from './arithmetic/whole.ts'
 
 /** Code-unit order: the same everywhere, no locale. */
 export const byCodeUnits = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)

@@ -1,11 +1,11 @@
-import type { ClassJudge } from './class-test.ts'
+import type { ClassJudge } from './privacy-models/class-test.ts'
 import { rowsByClass } from './lattice.ts'
 import type { BaseTuples, Grouper, Grouping } from './lattice.ts'
-import { toRational } from './rational.ts'
-import type { Fraction } from './rational.ts'
+import { toRational } from './arithmetic/rational.ts'
+import type { Fraction } from './arithmetic/rational.ts'
 import { withoutClasses } from './recoding.ts'
 import type { Recoding } from './recoding.ts'
-import { divideBig } from './whole.ts'
+import { divideBig } from './arithmetic/whole.ts'
 
 /** What one node of the lattice comes to. `broken[i]`: class `i` may not stand and is suppressed. */
 export interface NodeVerdict {

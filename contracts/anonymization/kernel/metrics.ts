@@ -1,5 +1,5 @@
-import { rational } from './rational.ts'
-import type { Rational } from './rational.ts'
+import { rational } from './arithmetic/rational.ts'
+import type { Rational } from './arithmetic/rational.ts'
 
 /** Loss and class sizes, exact. */
 export interface ReleaseMetrics {

@@ -1,5 +1,5 @@
 import type { CodedColumn, TreeColumn } from './coding.ts'
-import { MedianFinder } from './median.ts'
+import { MedianFinder } from './arithmetic/median.ts'
 import { cutNumeric, partitionRows } from './mondrian.ts'
 import { Records } from './partition.ts'
 import type { Partition } from './partition.ts'

@@ -1,6 +1,6 @@
 import type { CodedColumn } from './coding.ts'
-import { MedianFinder } from './median.ts'
-import type { Median } from './median.ts'
+import { MedianFinder } from './arithmetic/median.ts'
+import type { Median } from './arithmetic/median.ts'
 import { Records, partitionsToRecoding, wholePartition } from './partition.ts'
 import type { Partition } from './partition.ts'
 import type { ClassTest, Recoding, Report } from './recoding.ts'

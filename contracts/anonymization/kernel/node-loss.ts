@@ -1,10 +1,10 @@
 import type { MetricName } from './definition.ts'
-import { LOG_PLACES, log2Fixed } from './fixed-logarithm.ts'
+import { LOG_PLACES, log2Fixed } from './arithmetic/fixed-logarithm.ts'
 import type { BaseTuples } from './lattice.ts'
 import type { NodeVerdict } from './lattice-node.ts'
-import { ONE, ZERO, add, compare, multiply, rational, subtract } from './rational.ts'
-import type { Fraction, Rational } from './rational.ts'
-import { toRational } from './rational.ts'
+import { ONE, ZERO, add, compare, multiply, rational, subtract } from './arithmetic/rational.ts'
+import type { Fraction, Rational } from './arithmetic/rational.ts'
+import { toRational } from './arithmetic/rational.ts'
 
 /**
  * How a node of the lattice is scored. `scoreOf` needs the grouping; `bound` does not and is never above it: undefined where the metric has no such bound.

@@ -1,6 +1,6 @@
 import type { CodedColumn } from './coding.ts'
 import type { Recoding } from './recoding.ts'
-import { quotient } from './whole.ts'
+import { quotient } from './arithmetic/whole.ts'
 
 /** Rows `start` to `end` (exclusive) of the records and, per quasi-identifier, the ranks they may hold and the level of the hierarchy node. */
 export interface Partition { readonly start: number; readonly end: number; readonly low: Int32Array; readonly high: Int32Array; readonly level: Int32Array }

@@ -1,6 +1,6 @@
 import { utf8Bytes, toHex } from '../../../primitives/bytes.ts'
 import { domainPrefix, sha256Stream } from '../../../primitives/hash.ts'
-import type { Rational } from './rational.ts'
+import type { Rational } from './arithmetic/rational.ts'
 import { cellText } from './release.ts'
 import type { Release } from './release.ts'
 

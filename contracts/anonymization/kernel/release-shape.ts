@@ -2,7 +2,7 @@ import type { Finding } from './check-release.ts'
 import type { DatasetDefinition } from './definition.ts'
 import { byCodeUnits } from './hierarchy-builders.ts'
 import { compareSets } from './local/sets.ts'
-import { readUnits } from './numbers.ts'
+import { readUnits } from './arithmetic/numbers.ts'
 import type { Release } from './release.ts'
 import type { Measured } from './yardstick.ts'
 

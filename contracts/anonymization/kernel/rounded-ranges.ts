@@ -2,8 +2,8 @@
 import { maybeDayNumber } from '../../../primitives/calendar.ts'
 import type { NumericColumn } from './coding.ts'
 import { withoutGap } from './gaps.ts'
-import { unitsToText } from './numbers.ts'
-import { quotient } from './whole.ts'
+import { unitsToText } from './arithmetic/numbers.ts'
+import { quotient } from './arithmetic/whole.ts'
 
 /** A column's ranges: class `i` covers the ranks `low[i]` to `high[i]` of `column`. */
 export interface Ranges {

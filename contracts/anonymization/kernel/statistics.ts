@@ -1,5 +1,5 @@
-import type { Rational } from './rational.ts'
-import { rational } from './rational.ts'
+import type { Rational } from './arithmetic/rational.ts'
+import { rational } from './arithmetic/rational.ts'
 
 /**
  * Exact sums of one numeric column, or of the product of two, per class, so that mean, variance and covariance over whole classes are those of the

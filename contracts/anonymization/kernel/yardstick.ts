@@ -3,7 +3,7 @@ import type { AttributeDefinition, DatasetDefinition } from './definition.ts'
 import { ONLY_GAPS, OR_MISSING, SOME_GAPS } from './gaps.ts'
 import { byCodeUnits } from './hierarchy-builders.ts'
 import type { Hierarchy } from './hierarchy.ts'
-import { maybePlaces, maybeUnits } from './numbers.ts'
+import { maybePlaces, maybeUnits } from './arithmetic/numbers.ts'
 import { RANGE_MARK } from './release.ts'
 import type { ReleasedQuasi, ReleasedValue } from './release.ts'
 

@@ -1,9 +1,9 @@
 /** The rows of a chart's log that its index does not cover yet, sorted by what they name. */
 import { bytesToText, equalBytes } from '../../../primitives/bytes.ts'
-import { announcedBy, undoneBy } from '../../../primitives/calls/announcements.ts'
-import { COPY_KEY_PREFIX } from '../../../primitives/calls/chart-log.ts'
-import type { ChartRow } from '../../../primitives/calls/chart-row.ts'
-import { isInternal, type PackLabels } from '../../../primitives/calls/pack-labels.ts'
+import { announcedBy, undoneBy } from '../../../primitives/calls/charts/announcements.ts'
+import { COPY_KEY_PREFIX } from '../../../primitives/calls/charts/chart-log.ts'
+import type { ChartRow } from '../../../primitives/calls/charts/chart-row.ts'
+import { isInternal, type PackLabels } from '../../../primitives/calls/charts/pack-labels.ts'
 import type { Progress } from './tables.ts'
 
 /** Item `at` of the labels of a pack or a relabelling. */

@@ -1,7 +1,7 @@
 /** The calls that advance a chart's index. */
-import type { ChartRow } from '../../../primitives/calls/chart-row.ts'
-import { chartsCalls } from '../../../primitives/calls/charts.ts'
-import { VOLUME_LIMITS } from '../../../primitives/calls/volumes.ts'
+import type { ChartRow } from '../../../primitives/calls/charts/chart-row.ts'
+import { chartsCalls } from '../../../primitives/calls/charts/charts.ts'
+import { VOLUME_LIMITS } from '../../../primitives/calls/charts/volumes.ts'
 import { call, pass, type Call } from '../../runtime/contract.ts'
 import { refuse } from '../codes.ts'
 import { mayErase } from '../corrections.ts'

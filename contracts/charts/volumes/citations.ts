@@ -1,19 +1,19 @@
 /** Finds the entries that cite a file or a drug in a chart of any size. From protocol 4 on. */
 import { bytesToText } from '../../../primitives/bytes.ts'
-import type { ChartEntry } from '../../../primitives/calls/chart-log.ts'
-import type { ChartRow } from '../../../primitives/calls/chart-row.ts'
-import { CITATIONS_PER_ROW_MAX, isLinkTag } from '../../../primitives/calls/link-tags.ts'
-import type { PackLabels } from '../../../primitives/calls/pack-labels.ts'
+import type { ChartEntry } from '../../../primitives/calls/charts/chart-log.ts'
+import type { ChartRow } from '../../../primitives/calls/charts/chart-row.ts'
+import { CITATIONS_PER_ROW_MAX, isLinkTag } from '../../../primitives/calls/charts/link-tags.ts'
+import type { PackLabels } from '../../../primitives/calls/charts/pack-labels.ts'
 import {
   costOfLabels,
   hasTag,
   metered,
   STEP_COST,
   storedLabels,
-} from '../../../primitives/calls/record-links.ts'
-import type { Charge, LinkedChart } from '../../../primitives/calls/record-links.ts'
+} from '../../../primitives/calls/charts/record-links.ts'
+import type { Charge, LinkedChart } from '../../../primitives/calls/charts/record-links.ts'
 import { array, struct, u32 } from '../../../primitives/codec.ts'
-import { memoize } from '../../../primitives/memoize.ts'
+import { memoize } from '../../../primitives/collections/memoize.ts'
 import { COST } from '../../runtime/cost.ts'
 import { idPart, u32Part, type Writer } from '../../runtime/table.ts'
 import { halfIdPart, table } from '../tables.ts'

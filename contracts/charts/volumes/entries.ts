@@ -1,10 +1,14 @@
 /** The entries of a chart, found through its index. Each reads a row only when it is asked for it. */
 import { bytesToText, equalBytes } from '../../../primitives/bytes.ts'
-import type { ChartEntry, PackChange } from '../../../primitives/calls/chart-log.ts'
-import type { WithdrawalReason } from '../../../primitives/calls/charts.ts'
-import type { Labelled } from '../../../primitives/calls/condition-bits.ts'
-import { firstHalf, idInChart, type PackLabels } from '../../../primitives/calls/pack-labels.ts'
-import { memoize } from '../../../primitives/memoize.ts'
+import type { ChartEntry, PackChange } from '../../../primitives/calls/charts/chart-log.ts'
+import type { WithdrawalReason } from '../../../primitives/calls/charts/charts.ts'
+import type { Labelled } from '../../../primitives/calls/directives/condition-bits.ts'
+import {
+  firstHalf,
+  idInChart,
+  type PackLabels,
+} from '../../../primitives/calls/charts/pack-labels.ts'
+import { memoize } from '../../../primitives/collections/memoize.ts'
 import { NO_CLOSINGS, type ChartIndex, type Version } from './chart-index.ts'
 import { HAS_CLOSINGS, newLabels, olderVersions, RELABELLED } from './tables.ts'
 import type { Closing, Closings } from './tables.ts'

@@ -1,7 +1,7 @@
 /** The index of a large chart (docs/reference/spec/volumes.md). All of it follows from the log. */
-import { withdrawalReason } from '../../../primitives/calls/charts.ts'
+import { withdrawalReason } from '../../../primitives/calls/charts/charts.ts'
 import { tag } from '../../../primitives/calls/labels.ts'
-import { entryKey, LABEL_KINDS, PACK_LIMITS } from '../../../primitives/calls/pack-labels.ts'
+import { entryKey, LABEL_KINDS, PACK_LIMITS } from '../../../primitives/calls/charts/pack-labels.ts'
 import { array, boolean, fixedBytes, oneOf, optional } from '../../../primitives/codec.ts'
 import { struct, u32, u64, type Infer } from '../../../primitives/codec.ts'
 import { idPart, u32Part } from '../../runtime/table.ts'

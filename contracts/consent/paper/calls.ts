@@ -8,7 +8,7 @@ import {
   paperCalls,
   type PaperChoice,
 } from '../../../primitives/calls/paper.ts'
-import type { PaperStepRow } from '../../../primitives/paper-rows.ts'
+import type { PaperStepRow } from '../../../primitives/rows/paper-rows.ts'
 import { oversees } from '../../guardians/oversight.ts'
 import { maySeeSubject } from '../../identity/visibility.ts'
 import { call, pass, refuserOf, sourcesOf } from '../../runtime/contract.ts'

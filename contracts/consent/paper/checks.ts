@@ -1,7 +1,7 @@
 /** Checks a choice on paper. The gateway runs the same checks before the patient signs. */
 import { bytesToText, equalBytes } from '../../../primitives/bytes.ts'
-import { areRulesValid, directiveTerms } from '../../../primitives/calls/directives.ts'
-import type { DirectiveTerms } from '../../../primitives/calls/directives.ts'
+import { areRulesValid, directiveTerms } from '../../../primitives/calls/directives/directives.ts'
+import type { DirectiveTerms } from '../../../primitives/calls/directives/directives.ts'
 import { actingRepresentatives } from '../../../primitives/calls/guardians.ts'
 import { needsSecondOfficer } from '../../../primitives/calls/paper.ts'
 import type { PaperChoice, PaperKind, PaperPart } from '../../../primitives/calls/paper.ts'

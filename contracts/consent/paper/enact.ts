@@ -1,7 +1,7 @@
 /** Writes a checked choice as the patient's own directives and answers. */
 import { equalBytes } from '../../../primitives/bytes.ts'
 import { consentEvents } from '../../../primitives/calls/consent.ts'
-import type { DirectiveTerms } from '../../../primitives/calls/directives.ts'
+import type { DirectiveTerms } from '../../../primitives/calls/directives/directives.ts'
 import type { PaperChoice } from '../../../primitives/calls/paper.ts'
 import { hash } from '../../../primitives/hash.ts'
 import { notePermit, putAnswer } from '../../emergency/answers.ts'

@@ -1,6 +1,6 @@
 /** Decides which officers may act for a patient who has no device. */
-import { isOfPerson } from '../../../primitives/calls/directive-matcher.ts'
-import type { Actor } from '../../../primitives/calls/directives.ts'
+import { isOfPerson } from '../../../primitives/calls/directives/directive-matcher.ts'
+import type { Actor } from '../../../primitives/calls/directives/directives.ts'
 import { custodianMember } from '../../charts/read.ts'
 import { refusedActors } from '../../guardians/oversight.ts'
 import type { FamilySources } from '../../guardians/read.ts'

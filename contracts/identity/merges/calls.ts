@@ -1,6 +1,6 @@
 /** The calls that merge and unmerge patient accounts. None that the operator key sends opens a record. */
 import { bytesToText, equalBytes } from '../../../primitives/bytes.ts'
-import { isRefusal } from '../../../primitives/calls/directives.ts'
+import { isRefusal } from '../../../primitives/calls/directives/directives.ts'
 import { mergeCalls, mergeChanged, releaseApproval } from '../../../primitives/calls/merges.ts'
 import type { MergePair } from '../../../primitives/calls/merges.ts'
 import { decode, encode, type Infer } from '../../../primitives/codec.ts'

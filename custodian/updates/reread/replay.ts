@@ -9,7 +9,7 @@ import { timeOf, typeOf, valueOf } from '../../../interop/updates/elements.ts'
 import { keysOf, stillHasKey } from '../../../interop/updates/keys.ts'
 import { digestOf } from '../../../interop/updates/state.ts'
 import type { ChartView, Resource } from '../../../interop/updates/view.ts'
-import { groupBy } from '../../../primitives/group-by.ts'
+import { groupBy } from '../../../primitives/collections/group-by.ts'
 
 export interface Original {
   readonly resource: Resource

@@ -12,12 +12,12 @@ import { withoutForeignParentName } from '../../../institution/updates/plan-reso
 import { collectable } from '../../../institution/writes/collection.ts'
 import { isForInstitutionChart } from '../../../institution/writes/institution-chart.ts'
 import { resolverOf } from '../../../interop/fhir/facets.ts'
-import type { PlannedResource } from '../../../interop/fhir/plan.ts'
+import type { PlannedResource } from '../../../interop/fhir/import/plan.ts'
 import { recognise } from '../../../interop/fhir/record.ts'
 import { idOf, typeOf } from '../../../interop/updates/elements.ts'
 import type { Resource } from '../../../interop/updates/view.ts'
 import { toHex } from '../../../primitives/bytes.ts'
-import { groupBy } from '../../../primitives/group-by.ts'
+import { groupBy } from '../../../primitives/collections/group-by.ts'
 import {
   applyUpdates,
   openChart,

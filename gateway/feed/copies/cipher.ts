@@ -9,8 +9,12 @@ import { fromHex, toHex, utf8Bytes } from '../../../primitives/bytes.ts'
 import { bytes, decode, encode, struct, u64, type Infer } from '../../../primitives/codec.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { hmacSha256 } from '../../../primitives/hmac.ts'
-import { HOLDER_LIMITS, progressRecord, QUEUE_LIMITS } from '../../../primitives/queue-copies.ts'
-import { queueProgress, type QueueProgress } from '../../../primitives/queue-copies.ts'
+import {
+  HOLDER_LIMITS,
+  progressRecord,
+  QUEUE_LIMITS,
+} from '../../../primitives/custody/queue-copies.ts'
+import { queueProgress, type QueueProgress } from '../../../primitives/custody/queue-copies.ts'
 import type { RpcQueueCopy } from '../../../primitives/rpc-types.ts'
 import { fileCipher } from '../../../storage/file-cipher.ts'
 

@@ -2,7 +2,7 @@
 import { randomInt } from 'node:crypto'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { SteleError } from '../../../primitives/error.ts'
-import { epochAt } from '../../../primitives/queue-copies.ts'
+import { epochAt } from '../../../primitives/custody/queue-copies.ts'
 import { QueueCipher } from './cipher.ts'
 import { listHolders, surveyQueue, type QueueGap, type QueueNode, type Survey } from './survey.ts'
 import { QueueWriter } from './writer.ts'

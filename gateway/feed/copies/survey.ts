@@ -1,8 +1,8 @@
 /** Collects the queue from all members, and works out what is missing. It trusts no other member. */
 import type { Client } from '../../../client/create-client.ts'
-import { ascending, compareProgress, finishedBy } from '../../../primitives/queue-copies.ts'
-import { firstHolders, HOLDER_LIMITS, numbersIn } from '../../../primitives/queue-copies.ts'
-import { OTHER_HOLDERS, type QueueProgress } from '../../../primitives/queue-copies.ts'
+import { ascending, compareProgress, finishedBy } from '../../../primitives/custody/queue-copies.ts'
+import { firstHolders, HOLDER_LIMITS, numbersIn } from '../../../primitives/custody/queue-copies.ts'
+import { OTHER_HOLDERS, type QueueProgress } from '../../../primitives/custody/queue-copies.ts'
 import type { RpcQueueHolding } from '../../../primitives/rpc-types.ts'
 import type { CopyBody, QueueCipher } from './cipher.ts'
 

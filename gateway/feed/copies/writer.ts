@@ -8,7 +8,7 @@
  * - A number leaves the progress record only through `finish`.
  */
 import { SteleError } from '../../../primitives/error.ts'
-import { QUEUE_LIMITS, toRanges } from '../../../primitives/queue-copies.ts'
+import { QUEUE_LIMITS, toRanges } from '../../../primitives/custody/queue-copies.ts'
 import type { RpcQueueOutcome } from '../../../primitives/rpc-types.ts'
 import type { QueueCipher } from './cipher.ts'
 import type { QueueNode, Survey } from './survey.ts'

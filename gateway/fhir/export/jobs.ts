@@ -1,8 +1,8 @@
 /** Runs each export as a stored background job, which a standby gateway can restart. */
 import { randomUUID } from 'node:crypto'
-import { timeoutSignal } from '../../../primitives/timeout-signal.ts'
+import { timeoutSignal } from '../../../primitives/async/timeout-signal.ts'
 import type { Purpose } from '../../../primitives/calls/purposes.ts'
-import { retry } from '../../../primitives/retry.ts'
+import { retry } from '../../../primitives/async/retry.ts'
 import { HOUR_MS } from '../../../primitives/time.ts'
 import { callerOf, type Caller, type Grant } from '../../auth/caller.ts'
 import { Tokens } from '../../auth/tokens.ts'

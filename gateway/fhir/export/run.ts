@@ -1,7 +1,7 @@
 /** Runs one export: reads each permitted chart, and writes its resources to the spool. */
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
-import { retry } from '../../../primitives/retry.ts'
+import { retry } from '../../../primitives/async/retry.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { refusalOf } from '../../core/refusal.ts'

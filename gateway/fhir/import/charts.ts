@@ -5,8 +5,8 @@
  * pass on their level. Each Patient is written by herself, so that her refusal stops nobody else.
  */
 import type { IndexedPart } from '../../../institution/load/sort-thread.ts'
-import { OWNER } from '../../../interop/fhir/planner.ts'
-import { groupBy } from '../../../primitives/group-by.ts'
+import { OWNER } from '../../../interop/fhir/import/planner.ts'
+import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { hasSeveralPatients, type JudgedLine } from './judge-lines.ts'
 import { indexLines } from './lines.ts'
 

@@ -1,6 +1,6 @@
 /** Decides between the lines of one chart that have the same type and id. */
 import { asList, asObject, asText, type JsonObject } from '../../../interop/fhir/json.ts'
-import { groupBy } from '../../../primitives/group-by.ts'
+import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { badRequest, Refusal } from '../../core/refusal.ts'
 import type { Line } from './lines.ts'
 

@@ -1,7 +1,7 @@
 /** Collects what became of each line of a bulk import, and makes the report for its caller. */
 import type { Counts } from '../../../institution/load/store-parts.ts'
-import { faultWarning } from '../../../interop/fhir/imperfect.ts'
-import { WarningList } from '../../../interop/fhir/warnings.ts'
+import { faultWarning } from '../../../interop/fhir/import/imperfect.ts'
+import { WarningList } from '../../../interop/fhir/import/warnings.ts'
 import type { Refusal } from '../../core/refusal.ts'
 import { outcomeOf, type OutcomeIssue } from '../http.ts'
 import { groupedWarnings, warningOf, writeWarning } from '../write/responses.ts'

@@ -1,5 +1,5 @@
 /** Stores lines of a bulk import together, and tells what became of each. */
-import type { Fault } from '../../../interop/fhir/imperfect.ts'
+import type { Fault } from '../../../interop/fhir/import/imperfect.ts'
 import { asText } from '../../../interop/fhir/json.ts'
 import { loadValidator } from '../../../interop/validation/validate.ts'
 import type { Caller } from '../../auth/caller.ts'

@@ -1,6 +1,6 @@
 /** `Patient/ID/$everything`: a chart, with the provider resources that it cites. */
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
-import { PAGE_LIMITS } from '../../../primitives/calls/chart-requests.ts'
+import { PAGE_LIMITS } from '../../../primitives/calls/charts/chart-requests.ts'
 import { requireScope } from '../../auth/caller.ts'
 import { badRequest, notFound } from '../../core/refusal.ts'
 import type { FhirJson } from '../json.ts'
@@ -122,13 +122,11 @@ async function select(
   const citing = hasProviders ? kept.map(({ row }) => row) : []
   const citations = await chart.memo<readonly string[]>('citations', isFirstPage)
   return {
-    hits: kept
-      .filter(isWanted)
-      .map(({ row, type }) => ({
-        key: [type === 'Patient' ? PATIENT_FIRST : type, row.id],
-        chart,
-        row,
-      })),
+    hits: kept.filter(isWanted).map(({ row, type }) => ({
+      key: [type === 'Patient' ? PATIENT_FIRST : type, row.id],
+      chart,
+      row,
+    })),
     isSmall: citing.length <= PAGE_LIMITS.entriesMax,
     async finish(opened) {
       await reading.link(opened)

@@ -1,7 +1,7 @@
 /** Reads versions: a resource's newest, an earlier one, or the history of a resource or a type. */
 import { fromHex } from '../../../primitives/bytes.ts'
 import { errorCode } from '../../../primitives/error.ts'
-import { RECORD_LOST } from '../../../primitives/pack-fault.ts'
+import { RECORD_LOST } from '../../../primitives/custody/pack-fault.ts'
 import { requireScope } from '../../auth/caller.ts'
 import { badRequest, notFound, Refusal } from '../../core/refusal.ts'
 import { noticeUrl, type Notice } from '../copies/notices.ts'

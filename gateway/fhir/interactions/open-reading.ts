@@ -1,5 +1,5 @@
 /** The one way by which applications, patient scopes and granular scopes reach records. */
-import { memoize } from '../../../primitives/memoize.ts'
+import { memoize } from '../../../primitives/collections/memoize.ts'
 import type { Caller } from '../../auth/caller.ts'
 import { ReadScopes, type Condition } from '../../auth/scopes.ts'
 import type { GatewayContext } from '../../core/context.ts'

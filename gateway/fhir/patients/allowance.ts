@@ -1,6 +1,6 @@
 /** Limits each caller's lists of patients and searches by name, so that nobody pages through the register unnoticed. */
 import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../../../primitives/cache-limit.ts'
+import { entriesUpTo } from '../../../primitives/collections/cache-limit.ts'
 import { Refusal } from '../../core/refusal.ts'
 
 /**

@@ -1,7 +1,7 @@
 /** Serves the consents on the ledger as FHIR Consent. */
 import { storedConsents, type StoredConsent } from '../../../client/directives/stored.ts'
 import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
-import type { Actor } from '../../../primitives/calls/directives.ts'
+import type { Actor } from '../../../primitives/calls/directives/directives.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { createTagDictionary } from '../../../privacy/tags.ts'
 import { isLedgerId } from '../ids.ts'

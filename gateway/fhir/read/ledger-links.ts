@@ -1,9 +1,9 @@
 /** Gets the links of records from the ledger. That needs no key, so it works for any hospital's chart. */
 import { fromHex } from '../../../primitives/bytes.ts'
-import { historyOf } from '../../../primitives/calls/chart-log.ts'
-import { namedNeedsOf, type VersionName } from '../../../primitives/calls/link-needs.ts'
-import { linkedFold } from '../../../primitives/calls/record-links.ts'
-import { memoize } from '../../../primitives/memoize.ts'
+import { historyOf } from '../../../primitives/calls/charts/chart-log.ts'
+import { namedNeedsOf, type VersionName } from '../../../primitives/calls/charts/link-needs.ts'
+import { linkedFold } from '../../../primitives/calls/charts/record-links.ts'
+import { memoize } from '../../../primitives/collections/memoize.ts'
 import type { RpcVisitLinks } from '../../../primitives/rpc-types.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { OwnNode } from '../../core/own-node.ts'

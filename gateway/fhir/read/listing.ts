@@ -1,8 +1,8 @@
 /** The descriptors of a chart's permitted records. A listing never changes, so requests share it. */
 import type { Descriptor } from '../../../client/packs/descriptor.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
-import { PAGE_LIMITS } from '../../../primitives/calls/chart-requests.ts'
-import { groupBy } from '../../../primitives/group-by.ts'
+import { PAGE_LIMITS } from '../../../primitives/calls/charts/chart-requests.ts'
+import { groupBy } from '../../../primitives/collections/group-by.ts'
 import type { Names } from './references.ts'
 
 /** The newest version of a record. */

@@ -4,7 +4,7 @@
  */
 import { asList, asObject, asText, valuesAt, type JsonObject } from '../../../interop/fhir/json.ts'
 import { linksOf, type Link } from '../../../interop/fhir/links.ts'
-import { RESOURCE_TYPES } from '../../../primitives/resource-types.ts'
+import { RESOURCE_TYPES } from '../../../primitives/terminology/resource-types.ts'
 import type { FhirJson } from '../json.ts'
 import { typedIdentifiersOf, type TypedIdentifier } from './references.ts'
 

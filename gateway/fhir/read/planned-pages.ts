@@ -15,7 +15,7 @@ import type {
   ChartRequestInput,
 } from '../../../client/packs/request-types.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
-import { PAGE_LIMITS, type EntryPart } from '../../../primitives/calls/chart-requests.ts'
+import { PAGE_LIMITS, type EntryPart } from '../../../primitives/calls/charts/chart-requests.ts'
 import { askInSession, WITHOUT_QUORUM, type ChartParts, type Checked } from './session-check.ts'
 
 /**

@@ -9,8 +9,8 @@
  */
 import { CITED_TYPES, ORIGINAL_TYPES } from '../../../interop/fhir/originals.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
-import { LINK_DEPTH_MAX, type VersionName } from '../../../primitives/calls/link-needs.ts'
-import { RESOURCE_TYPES } from '../../../primitives/resource-types.ts'
+import { LINK_DEPTH_MAX, type VersionName } from '../../../primitives/calls/charts/link-needs.ts'
+import { RESOURCE_TYPES } from '../../../primitives/terminology/resource-types.ts'
 import { versionKey } from '../readable.ts'
 import type { LinkFinder } from './ledger-links.ts'
 import { Listing, type Row } from './listing.ts'

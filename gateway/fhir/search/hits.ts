@@ -1,7 +1,7 @@
 /** Opens one page of hits. A hit is a match with a sort key, whose body may not be open yet. */
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { toHex } from '../../../primitives/bytes.ts'
-import { groupBy } from '../../../primitives/group-by.ts'
+import { groupBy } from '../../../primitives/collections/group-by.ts'
 import type { Chart } from '../read/chart.ts'
 import type { Row } from '../read/listing.ts'
 import { CHARTS_AT_ONCE } from '../read/reading.ts'

@@ -1,7 +1,7 @@
 /** The resource types and search parameters that the gateway supports. `metadata` lists these. */
 import type { SearchParameter } from '../../../interop/fhir/search-parameters.ts'
-import { memoize } from '../../../primitives/memoize.ts'
-import { RESOURCE_TYPES } from '../../../primitives/resource-types.ts'
+import { memoize } from '../../../primitives/collections/memoize.ts'
+import { RESOURCE_TYPES } from '../../../primitives/terminology/resource-types.ts'
 
 export type { SearchParameter }
 

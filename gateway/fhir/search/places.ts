@@ -5,7 +5,7 @@
 import { RELATIVE_ROLES } from '../../../interop/fhir/subjects.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
-import { groupBy } from '../../../primitives/group-by.ts'
+import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { requireScope } from '../../auth/caller.ts'
 import { badRequest, type Refusal } from '../../core/refusal.ts'
 import { isFhirId } from '../ids.ts'

@@ -1,5 +1,5 @@
 /** Lets the candidates of a search share one decision with what it may join or include (ADR 0073). */
-import { PAGE_LIMITS } from '../../../primitives/calls/chart-requests.ts'
+import { PAGE_LIMITS } from '../../../primitives/calls/charts/chart-requests.ts'
 import type { Chart } from '../read/chart.ts'
 import type { Row } from '../read/listing.ts'
 import type { RequestReading } from '../read/reading.ts'

@@ -1,7 +1,7 @@
 /** Answers a search with one page of its matches, and what they include. */
 import { hash } from 'node:crypto'
 import { forEachBounded } from '../../../primitives/bounded.ts'
-import { groupBy } from '../../../primitives/group-by.ts'
+import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { requireScope } from '../../auth/caller.ts'
 import { badRequest } from '../../core/refusal.ts'
 import type { FhirJson } from '../json.ts'

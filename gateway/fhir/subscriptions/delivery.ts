@@ -1,5 +1,5 @@
 /** Delivers the notifications of one subscription: in order, at least once, with back-off. */
-import { retry } from '../../../primitives/retry.ts'
+import { retry } from '../../../primitives/async/retry.ts'
 import { callerOf, type Caller } from '../../auth/caller.ts'
 import { Tokens } from '../../auth/tokens.ts'
 import type { GatewayContext } from '../../core/context.ts'

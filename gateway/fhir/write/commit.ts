@@ -23,7 +23,7 @@ import { Overtaken, untilStored } from '../../../institution/writes/chart-writes
 import { recordIdIn } from '../../../institution/charts/record-names.ts'
 import { latestVersion, readStoredChart } from '../../../institution/charts/stored-chart.ts'
 import type { StoredRecord } from '../../../institution/writes/record-import.ts'
-import type { PlannedResource } from '../../../interop/fhir/plan.ts'
+import type { PlannedResource } from '../../../interop/fhir/import/plan.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'

@@ -9,10 +9,10 @@ import {
   type PatientIdentity,
 } from '../../../custodian-api/patients/patient-identity.ts'
 import { retry } from '../../../institution/core/retry.ts'
-import { UUID_URN } from '../../../interop/fhir/names.ts'
+import { UUID_URN } from '../../../interop/fhir/import/names.ts'
 import { identifiersOf } from '../../../interop/fhir/search.ts'
 import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
-import { isBackupCopy } from '../../../primitives/calls/chart-log.ts'
+import { isBackupCopy } from '../../../primitives/calls/charts/chart-log.ts'
 import { requireScope, type Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { openReading } from '../interactions/open-reading.ts'

@@ -1,5 +1,9 @@
 /** The parts of a response to a write, for HTTP headers and bundle entries alike. */
-import { groupLines, type ImportWarning, type WarningList } from '../../../interop/fhir/warnings.ts'
+import {
+  groupLines,
+  type ImportWarning,
+  type WarningList,
+} from '../../../interop/fhir/import/warnings.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { ServedCopies } from '../copies/served-copies.ts'

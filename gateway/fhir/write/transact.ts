@@ -20,7 +20,7 @@
  * request again.
  */
 import { untilStored } from '../../../institution/writes/chart-writes.ts'
-import { memoize } from '../../../primitives/memoize.ts'
+import { memoize } from '../../../primitives/collections/memoize.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { withLocks } from '../../core/locks.ts'

@@ -1,10 +1,10 @@
 /** One create, update or deletion, whether it came alone, in a bundle or in a bulk import. */
 import type { JsonObject } from '../../../interop/fhir/json.ts'
 import { linksOf, type Link } from '../../../interop/fhir/links.ts'
-import { UUID_URN } from '../../../interop/fhir/names.ts'
+import { UUID_URN } from '../../../interop/fhir/import/names.ts'
 import { PROVIDER_TYPES } from '../../../interop/labels/elements.ts'
 import type { Labeller } from '../../../interop/labels/labeller.ts'
-import { RESOURCE_TYPES } from '../../../primitives/resource-types.ts'
+import { RESOURCE_TYPES } from '../../../primitives/terminology/resource-types.ts'
 import type { Caller } from '../../auth/caller.ts'
 import { Refusal } from '../../core/refusal.ts'
 import type { Served } from '../read/served.ts'

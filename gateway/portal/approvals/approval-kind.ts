@@ -3,7 +3,7 @@
  * which each kind of request adapts the common steps in approvals.ts. A petition is the request's
  * counterpart on the ledger, which collects the approvals.
  */
-import type { PetitionView } from '../../../client/actions/get-family.ts'
+import type { PetitionView } from '../../../client/actions/family/get-family.ts'
 import type { ApprovalRequest } from '../../../client/portal/approvals.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import type { EventKind } from '../../mail/events.ts'

@@ -2,8 +2,8 @@
  * Keeps the requests that wait for approval, and completes their petitions after the delay.
  * The approvals themselves are on the ledger, under each approver's own key.
  */
-import { getFamily, type PetitionView } from '../../../client/actions/get-family.ts'
-import { stopPetition } from '../../../client/actions/petitions.ts'
+import { getFamily, type PetitionView } from '../../../client/actions/family/get-family.ts'
+import { stopPetition } from '../../../client/actions/family/petitions.ts'
 import { failureOf, resultOf } from '../../../client/failed-call.ts'
 import { fingerprintOf, parseFingerprint } from '../../../client/family/fingerprint.ts'
 import { sendFamilyCall } from '../../../client/family/send.ts'

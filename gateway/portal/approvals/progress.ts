@@ -1,5 +1,5 @@
 /** Tells where a request stands, from its petitions on the ledger. */
-import type { PetitionView } from '../../../client/actions/get-family.ts'
+import type { PetitionView } from '../../../client/actions/family/get-family.ts'
 import type { ApprovalProgress } from '../../../client/portal/approvals.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { DAY_MS } from '../../../primitives/time.ts'

@@ -2,8 +2,8 @@
  * Stores in a chart the documents that people add through the portal, and withdraws them. The
  * gateway keeps no list of them: tags in the chart say what is stored, and who added it.
  */
-import { getDirectories } from '../../../client/actions/get-directories.ts'
-import { withdrawRecords } from '../../../client/actions/withdraw-records.ts'
+import { getDirectories } from '../../../client/actions/staff/get-directories.ts'
+import { withdrawRecords } from '../../../client/actions/erasure/withdraw-records.ts'
 import type {
   AddedDocument,
   NewDocument,
@@ -14,11 +14,11 @@ import { everTagged } from '../../../institution/charts/log-index.ts'
 import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
 import { addedBy, instanceOf } from '../../../institution/charts/resource-entry.ts'
 import { NO_PACKS, readStoredChart } from '../../../institution/charts/stored-chart.ts'
-import type { PlannedResource } from '../../../interop/fhir/plan.ts'
+import type { PlannedResource } from '../../../interop/fhir/import/plan.ts'
 import { judgeInThread } from '../../../interop/labels/document-thread.ts'
 import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
-import { recordIdOf, tagsOf } from '../../../primitives/calls/chart-log.ts'
-import type { WithdrawalReason } from '../../../primitives/calls/charts.ts'
+import { recordIdOf, tagsOf } from '../../../primitives/calls/charts/chart-log.ts'
+import type { WithdrawalReason } from '../../../primitives/calls/charts/charts.ts'
 import { isWithinConfidentiality } from '../../../primitives/calls/labels.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { createTagDictionary } from '../../../privacy/tags.ts'

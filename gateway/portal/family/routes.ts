@@ -5,7 +5,10 @@ import { readShownIdentity } from '../../../institution/identity/name-in-use.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { decode, encode } from '../../../primitives/codec.ts'
 import { errorCode } from '../../../primitives/error.ts'
-import { DIRECTORY_LIMITS, displayText } from '../../../primitives/staff-directory.ts'
+import {
+  DIRECTORY_LIMITS,
+  displayText,
+} from '../../../primitives/staff-directory/staff-directory.ts'
 import { patientNote, signNote, type PatientNote } from '../../../privacy/patient-note.ts'
 import type { PortalApi } from '../../core/api.ts'
 import type { GatewayContext } from '../../core/context.ts'

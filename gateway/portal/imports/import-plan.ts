@@ -8,7 +8,11 @@ import { lookUpAccount, withoutAccountId } from '../../../institution/identity/a
 import { identityOf } from '../../../institution/identity/import-routing.ts'
 import type { Institution } from '../../../institution/core/institution.ts'
 import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
-import { planImport, type ImportPlan, type PlannedPatient } from '../../../interop/fhir/plan.ts'
+import {
+  planImport,
+  type ImportPlan,
+  type PlannedPatient,
+} from '../../../interop/fhir/import/plan.ts'
 import { loadValidator } from '../../../interop/validation/validate.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { labellerOf } from '../../core/labeller.ts'

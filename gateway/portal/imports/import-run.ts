@@ -1,5 +1,5 @@
 /** Imports an uploaded file as `stele record put` does, and can first enrol its patients. */
-import { getDirectories } from '../../../client/actions/get-directories.ts'
+import { getDirectories } from '../../../client/actions/staff/get-directories.ts'
 import type { Authorship } from '../../../client/packs/descriptor.ts'
 import type {
   ImportChoices,
@@ -15,7 +15,7 @@ import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
 import { waitingCustodian } from '../../../institution/core/retry.ts'
 import { ERASED_PERSON } from '../../../institution/tombstones/consult.ts'
 import type { ImportProgress } from '../../../institution/writes/import-run.ts'
-import type { ImportPlan } from '../../../interop/fhir/plan.ts'
+import type { ImportPlan } from '../../../interop/fhir/import/plan.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import type { GatewayContext } from '../../core/context.ts'

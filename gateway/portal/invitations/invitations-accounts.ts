@@ -1,8 +1,8 @@
 /** Finds, claims and enrols the ledger accounts of invited people. Every step is safe to repeat. */
 import { certifyAttribute } from '../../../client/actions/identity.ts'
 import { mergedAccounts } from '../../../client/actions/merges.ts'
-import { publishDirectory } from '../../../client/actions/publish-directory.ts'
-import { linkAccounts } from '../../../client/actions/staff-links.ts'
+import { publishDirectory } from '../../../client/actions/staff/publish-directory.ts'
+import { linkAccounts } from '../../../client/actions/staff/staff-links.ts'
 import { resultOf } from '../../../client/failed-call.ts'
 import type { InvitedPatient, Invitee } from '../../../client/portal/invitations.ts'
 import {

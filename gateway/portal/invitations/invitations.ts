@@ -1,13 +1,16 @@
 /** The methods with which staff invite people, and people join. */
 import { Type } from 'typebox'
-import { getDirectories } from '../../../client/actions/get-directories.ts'
+import { getDirectories } from '../../../client/actions/staff/get-directories.ts'
 import { isDate } from '../../../client/charts/filter.ts'
 import { redemptionBytes } from '../../../client/portal/invitations.ts'
 import type { Invitation, Invitee, NewInvitation } from '../../../client/portal/invitations.ts'
 import { portalLink } from '../../../client/portal/links.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { keyIdToPublicKey, verify } from '../../../primitives/signature.ts'
-import { DIRECTORY_LIMITS, displayText } from '../../../primitives/staff-directory.ts'
+import {
+  DIRECTORY_LIMITS,
+  displayText,
+} from '../../../primitives/staff-directory/staff-directory.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { badRequest, unauthenticated } from '../../core/refusal.ts'

@@ -1,6 +1,6 @@
 /** The invitation with which a member of staff gets an account. */
 import { Type } from 'typebox'
-import { getLinkedAccounts } from '../../../client/actions/staff-links.ts'
+import { getLinkedAccounts } from '../../../client/actions/staff/staff-links.ts'
 import { sendAndWait } from '../../../client/actions/wait-for-receipt.ts'
 import type { Invitee } from '../../../client/portal/invitations.ts'
 import { hasProtocol } from '../../../institution/charts/chart-room.ts'

@@ -1,7 +1,7 @@
 /** Keeps each account's recovery copy: an encrypted wallet that this institution cannot read. */
 import { randomUUID } from 'node:crypto'
 import { Type } from 'typebox'
-import { listErasures } from '../../../client/actions/erase.ts'
+import { listErasures } from '../../../client/actions/erasure/erase.ts'
 import { provenStanding } from '../../../client/portal/standing.ts'
 import { COPY_LIMITS } from '../../../client/portal/wallet-copies.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'

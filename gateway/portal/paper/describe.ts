@@ -15,7 +15,7 @@ import { isSharing } from '../../../contracts/consent/limits.ts'
 import { findEnded } from '../../../contracts/consent/paper/checks.ts'
 import type { FamilySources } from '../../../contracts/guardians/read.ts'
 import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
-import type { Directive } from '../../../primitives/calls/directives.ts'
+import type { Directive } from '../../../primitives/calls/directives/directives.ts'
 import type { PaperChoice } from '../../../primitives/calls/paper.ts'
 import type { TagDictionary } from '../../../privacy/tags.ts'
 

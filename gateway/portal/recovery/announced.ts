@@ -1,5 +1,5 @@
 /** Keeps a patient from getting two e-mails about one account recovery. */
-import { getFamily } from '../../../client/actions/get-family.ts'
+import { getFamily } from '../../../client/actions/family/get-family.ts'
 import type { Notice } from '../../../client/notices/notice.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import { errorCode } from '../../../primitives/error.ts'

@@ -1,6 +1,6 @@
 /** The methods of a recovery: for the new device, her contacts, staff and other members. */
 import { Type, type Static } from 'typebox'
-import { getFamily } from '../../../client/actions/get-family.ts'
+import { getFamily } from '../../../client/actions/family/get-family.ts'
 import { isDate } from '../../../client/charts/filter.ts'
 import { isOpenRequest } from '../../../client/portal/approvals.ts'
 import { recoveryBytes } from '../../../client/portal/recovery.ts'

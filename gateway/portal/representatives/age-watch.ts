@@ -3,7 +3,10 @@
  * birth date, so a missed day, a restart and a corrected date need no handling of their own.
  */
 import { mergedAccounts } from '../../../client/actions/merges.ts'
-import { endAppointment, lowerAppointment } from '../../../client/actions/staff-appointments.ts'
+import {
+  endAppointment,
+  lowerAppointment,
+} from '../../../client/actions/family/staff-appointments.ts'
 import type { CheckedGrounds, NamedPerson } from '../../../client/portal/representatives.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
 import type { GatewayContext } from '../../core/context.ts'

@@ -2,7 +2,7 @@
  * The request to appoint a representative. It reaches the ledger only when staff have typed the code
  * on that person's phone, so somebody who only holds the link cannot even alarm the patient.
  */
-import { nominateRepresentative } from '../../../client/actions/staff-appointments.ts'
+import { nominateRepresentative } from '../../../client/actions/family/staff-appointments.ts'
 import type { AppointmentTerms } from '../../../client/portal/representatives.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { badRequest } from '../../core/refusal.ts'

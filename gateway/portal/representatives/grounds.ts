@@ -3,8 +3,8 @@
  * that staff record. Each step of an appointment checks again, because the facts can change.
  */
 import { Type } from 'typebox'
-import { getDirectories } from '../../../client/actions/get-directories.ts'
-import { getFamily } from '../../../client/actions/get-family.ts'
+import { getDirectories } from '../../../client/actions/staff/get-directories.ts'
+import { getFamily } from '../../../client/actions/family/get-family.ts'
 import type {
   CheckedGrounds,
   Grounds,

@@ -1,5 +1,5 @@
 /** Finds the people behind the accounts that a patient has refused, since anyone can get a new one. */
-import { getDirectories } from '../../../client/actions/get-directories.ts'
+import { getDirectories } from '../../../client/actions/staff/get-directories.ts'
 import type { NamedPerson } from '../../../client/portal/representatives.ts'
 import { liveDirectives } from '../../../contracts/consent/directives.ts'
 import { inheritedRefusals } from '../../../contracts/consent/inherited.ts'

@@ -1,5 +1,5 @@
 /** Ends an appointment that a later one has replaced, so that a lost phone does not keep the chart. */
-import { endAppointment } from '../../../client/actions/staff-appointments.ts'
+import { endAppointment } from '../../../client/actions/family/staff-appointments.ts'
 import type { NamedPerson } from '../../../client/portal/representatives.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
 import type { GatewayContext } from '../../core/context.ts'

@@ -1,5 +1,5 @@
 /** Turns redeemed invitations into requests for approval. Each function is safe to repeat. */
-import { getFamily } from '../../../client/actions/get-family.ts'
+import { getFamily } from '../../../client/actions/family/get-family.ts'
 import { mergedAccounts } from '../../../client/actions/merges.ts'
 import type { PublicKeys } from '../../../client/family/fingerprint.ts'
 import { hexKeys, isOpenRequest } from '../../../client/portal/approvals.ts'

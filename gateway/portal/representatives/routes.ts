@@ -1,6 +1,6 @@
 /** The methods with which staff, patients and representatives see appointments, and staff end them. */
 import { Type } from 'typebox'
-import { endAppointment } from '../../../client/actions/staff-appointments.ts'
+import { endAppointment } from '../../../client/actions/family/staff-appointments.ts'
 import { mayBeOnePerson } from '../../../contracts/identity/inviters.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import type { PortalApi } from '../../core/api.ts'
@@ -27,7 +27,7 @@ import { explainCall, readLedger } from './ledger.ts'
 import { findRefusedPeople } from './refused-people.ts'
 import { resumeRequests } from './requests.ts'
 import { describeOwn, listForPatient } from './views.ts'
-import { attestIncapacity } from '../../../client/actions/guardians.ts'
+import { attestIncapacity } from '../../../client/actions/family/guardians.ts'
 import { familyOf, isGuardian } from '../../../contracts/guardians/read.ts'
 import { hasRole, type Signer } from '../../core/signatures.ts'
 

@@ -1,5 +1,5 @@
 /** Joins the ledger's appointments with the names and proofs that the gateway keeps. */
-import { getFamily } from '../../../client/actions/get-family.ts'
+import { getFamily } from '../../../client/actions/family/get-family.ts'
 import type {
   ListedRepresentative,
   OwnAppointment,

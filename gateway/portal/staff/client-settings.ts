@@ -2,7 +2,7 @@
 import { createPublicKey, type webcrypto } from 'node:crypto'
 import { Type } from 'typebox'
 import { isPrivateJwk, type FhirClientSettings } from '../../../client/portal/clients.ts'
-import { DIRECTORY_LIMITS, printable } from '../../../primitives/staff-directory.ts'
+import { DIRECTORY_LIMITS, printable } from '../../../primitives/staff-directory/staff-directory.ts'
 import { ApplicationScopes } from '../../auth/scopes.ts'
 import { isSecure, plainUrl, settingsFault } from '../../clients/addresses.ts'
 import { mayBePublic } from '../../clients/public-fetch.ts'

@@ -1,7 +1,7 @@
 /** Lets an administrator add, list, change and remove the clients of the FHIR API. */
 import { isDeepStrictEqual } from 'node:util'
 import { Type, type Static } from 'typebox'
-import { withdrawReadBack } from '../../../client/actions/read-back.ts'
+import { withdrawReadBack } from '../../../client/actions/staff/read-back.ts'
 import { fhirClientApproval } from '../../../client/portal/clients.ts'
 import type {
   FhirClient,

@@ -1,8 +1,8 @@
 /** Shuts the account of a member of staff who has lost its keys, so that a new one can replace it. */
 import { certifyAttribute } from '../../../client/actions/identity.ts'
 import { getDirectories } from '../../../client/actions/index.ts'
-import { leaveAuditors } from '../../../client/actions/staff-departure.ts'
-import { getLinkedAccounts, linkAccounts } from '../../../client/actions/staff-links.ts'
+import { leaveAuditors } from '../../../client/actions/staff/staff-departure.ts'
+import { getLinkedAccounts, linkAccounts } from '../../../client/actions/staff/staff-links.ts'
 import { sendAndWait } from '../../../client/actions/wait-for-receipt.ts'
 import { hasProtocol } from '../../../institution/charts/chart-room.ts'
 import type { Institution } from '../../../institution/core/institution.ts'

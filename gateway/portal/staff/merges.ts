@@ -1,6 +1,6 @@
 /** The methods with which the records office merges two patients, and undoes that. */
 import { Type } from 'typebox'
-import { getDirectories } from '../../../client/actions/get-directories.ts'
+import { getDirectories } from '../../../client/actions/staff/get-directories.ts'
 import type { PatientDetails } from '../../../client/portal/patient-merges.ts'
 import { signDecision } from '../../../custodian-api/messages/reviews.ts'
 import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'

@@ -4,7 +4,7 @@ import type { StaffAttribute, StaffMember } from '../../../client/portal/staff.t
 import { provenAccounts, provenMembers, provenValues } from '../../../client/proven-rows.ts'
 import { fetchDirectory } from '../../../client/staff/fetch-directory.ts'
 import type { Institution } from '../../../institution/core/institution.ts'
-import { attributeKey, roleRow } from '../../../primitives/audit-rows.ts'
+import { attributeKey, roleRow } from '../../../primitives/rows/audit-rows.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { attributeValues } from '../../../primitives/calls/attributes.ts'
 import { decode } from '../../../primitives/codec.ts'

@@ -1,6 +1,6 @@
 /** Generates records, indexes them both ways, and scores each attack for each observer. */
 import { loadGroup, randomScalar } from '../../../privacy/search/group.ts'
-import { seededBytes } from '../../helpers/search-world.ts'
+import { seededBytes } from '../../helpers/worlds/search-world.ts'
 import { countAttack, injectionAttack, recordsToInject } from './attacks.ts'
 import type { Guesses, Observation, PlainRecord } from './attacks.ts'
 import { naiveViews, OBSERVERS, ourViews } from './indexes.ts'

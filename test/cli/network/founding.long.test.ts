@@ -19,11 +19,11 @@ import { formatCode, parseCode } from '../../../cli/commands/network/code.ts'
 import { INSTITUTIONS } from '../../../cli/demo/people.ts'
 import { freePorts } from '../../../cli/devnet/free-ports.ts'
 import { portsOf } from '../../../cli/setup/site.ts'
-import { poll, retry, sleep } from '../../../primitives/retry.ts'
+import { poll, retry, sleep } from '../../../primitives/async/retry.ts'
 import { CommandLine } from '../../helpers/command-lines.ts'
-import { ServiceHosts } from '../../helpers/service-hosts.ts'
-import { preload } from '../../helpers/preload.ts'
-import { useSlowHeartbeat } from '../../helpers/up.ts'
+import { ServiceHosts } from '../../helpers/networks/service-hosts.ts'
+import { preload } from '../../helpers/preloads/preload.ts'
+import { useSlowHeartbeat } from '../../helpers/networks/up.ts'
 
 t.setTimeout(600_000)
 useSlowHeartbeat(t)

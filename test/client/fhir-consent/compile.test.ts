@@ -4,7 +4,7 @@ import { actorReferences, compileFhirConsent } from '../../../client/fhir-consen
 import { FOLDED_TOPICS, TOPIC_SYNONYMS, TOPICS } from '../../../client/fhir-consent/vocabulary.ts'
 import { topicFacets } from '../../../interop/fhir/facets.ts'
 import { SENSITIVITY_BY_LABEL } from '../../../interop/fhir/sensitivity-table.ts'
-import { NO_END } from '../../../primitives/calls/directives.ts'
+import { NO_END } from '../../../primitives/calls/directives/directives.ts'
 import {
   action,
   actor,
@@ -20,7 +20,7 @@ import {
   resolveActor,
   topic,
   type,
-} from '../../helpers/fhir-consent.ts'
+} from '../../helpers/inputs/fhir-consent.ts'
 import { rulingOn } from './ruling.ts'
 
 const permit = (more = {}) => consentWith({ type: 'permit', ...more })

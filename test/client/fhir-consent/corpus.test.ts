@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { CORPUS_ABSENT, corpusPath } from '../../helpers/corpus.ts'
-import { compile, dictionary, refusalOf, roundTrip } from '../../helpers/fhir-consent.ts'
+import { compile, dictionary, refusalOf, roundTrip } from '../../helpers/inputs/fhir-consent.ts'
 
 const folder = corpusPath('consent')
 const skip = folder === undefined && CORPUS_ABSENT

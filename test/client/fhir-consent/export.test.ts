@@ -6,7 +6,7 @@ import { meansTheSame } from '../../../client/directives/stored.ts'
 import { compileFhirConsent, exportFhirConsent } from '../../../client/fhir-consent/index.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { createTagDictionary } from '../../../privacy/tags.ts'
-import { ruleOf, termsOf } from '../../helpers/consent-world.ts'
+import { ruleOf, termsOf } from '../../helpers/worlds/consent-world.ts'
 import {
   accountOf,
   action,
@@ -21,7 +21,7 @@ import {
   roundTrip,
   topic,
   type,
-} from '../../helpers/fhir-consent.ts'
+} from '../../helpers/inputs/fhir-consent.ts'
 import { labelled, matcherOf } from './ruling.ts'
 
 const patient = accountOf('patient')

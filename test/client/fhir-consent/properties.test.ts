@@ -2,7 +2,7 @@
 import { deepStrictEqual, equal, ok } from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
-import { areRulesValid } from '../../../primitives/calls/directives.ts'
+import { areRulesValid } from '../../../primitives/calls/directives/directives.ts'
 import {
   action,
   actor,
@@ -17,7 +17,7 @@ import {
   roundTrip,
   topic,
   type,
-} from '../../helpers/fhir-consent.ts'
+} from '../../helpers/inputs/fhir-consent.ts'
 import { labelled, matcherOf } from './ruling.ts'
 
 const one = (...values) => fc.constantFrom(...values)

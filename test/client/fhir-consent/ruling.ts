@@ -1,10 +1,10 @@
 // Asks the contracts' matcher what a compiled Consent says about a resource that the importer labelled.
 import { packLabelsOf } from '../../../client/packs/plan-packs.ts'
-import { directiveMatcher } from '../../../primitives/calls/directive-matcher.ts'
-import { groupId } from '../../../primitives/calls/directives.ts'
-import { LABEL_KINDS } from '../../../primitives/calls/pack-labels.ts'
+import { directiveMatcher } from '../../../primitives/calls/directives/directive-matcher.ts'
+import { groupId } from '../../../primitives/calls/directives/directives.ts'
+import { LABEL_KINDS } from '../../../primitives/calls/charts/pack-labels.ts'
 import { importedEntry } from '../../conformance/consent/resource.ts'
-import { accountOf, compile, dictionary } from '../../helpers/fhir-consent.ts'
+import { accountOf, compile, dictionary } from '../../helpers/inputs/fhir-consent.ts'
 
 /** `fields` are those of an Observation. Returns the labels and the level that the importer gave. */
 export function labelled(fields) {

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { globSync, readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { startPostgres } from '../../helpers/postgres.ts'
+import { startPostgres } from '../../helpers/networks/postgres.ts'
 import type { Fixture } from './open.ts'
 
 /** In the member's folder. */

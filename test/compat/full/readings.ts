@@ -1,7 +1,7 @@
 /** Reads everything in the fixture of release 0.2.0, under the rules in `reading.ts`. */
 import { readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { startReceiver } from '../../helpers/receiver.ts'
+import { startReceiver } from '../../helpers/clients/receiver.ts'
 import { sha256 } from '../fixture.ts'
 import { waitUntil } from '../network.ts'
 import { MEMBERS, type Fixture } from './open.ts'

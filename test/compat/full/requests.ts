@@ -1,7 +1,7 @@
 /** The requests that both fill the fixture and read it again. All data is made up. */
 import assert from 'node:assert/strict'
 import { importJWK, SignJWT } from 'jose'
-import { exchange, framed } from '../../helpers/mllp.ts'
+import { exchange, framed } from '../../helpers/clients/mllp.ts'
 import type { Fixture } from './open.ts'
 
 export const GTIN = '09521004000014'

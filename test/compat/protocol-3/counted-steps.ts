@@ -1,6 +1,6 @@
 /** Counts a gateway's calls under protocol 3, where ADRs 0123 to 0125 apply without a vote. */
 import { join } from 'node:path'
-import { CallRelay } from '../../helpers/call-relay.ts'
+import { CallRelay } from '../../helpers/faults/call-relay.ts'
 import { eventually } from '../../helpers/dev.ts'
 import { MEMBERS, type Fixture } from '../full/open.ts'
 import { resourcesOf } from '../full/reading.ts'

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { hash } from 'node:crypto'
 import { join } from 'node:path'
-import { sendAll } from '../../helpers/feed.ts'
+import { sendAll } from '../../helpers/clients/feed.ts'
 import { attachDatabase, dumpDatabase } from '../full/database.ts'
 import type { Step } from '../full/fill.ts'
 import { MEMBERS, type Fixture } from '../full/open.ts'

@@ -1,5 +1,5 @@
 /** Uses everything in the fixture of release 0.4.0, under the rules in `../full/reading.ts`. */
-import { sendAll } from '../../helpers/feed.ts'
+import { sendAll } from '../../helpers/clients/feed.ts'
 import type { Fixture } from '../full/open.ts'
 import { call, pick, reading, resourcesOf, type Readings } from '../full/reading.ts'
 import { OFFLINE as OF_EARLIER_RELEASE } from '../full/readings.ts'

@@ -3,7 +3,7 @@ import { resourceEntry, taggerOf } from '../../../institution/charts/resource-en
 import { readBundle } from '../../../interop/fhir/bundle.ts'
 import { resolverOf } from '../../../interop/fhir/facets.ts'
 import { authorPaths, recordDate } from '../../../interop/fhir/fields.ts'
-import { level, topic } from '../../helpers/fhir-consent.ts'
+import { level, topic } from '../../helpers/inputs/fhir-consent.ts'
 import { CaseError } from './cases.ts'
 
 /** Every resource type that has a date keeps it in one of these. */

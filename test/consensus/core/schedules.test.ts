@@ -1,6 +1,6 @@
 import t from 'tap'
 import { runSchedule } from '../../helpers/raft-schedule.ts'
-import { bySize } from '../../helpers/size.ts'
+import { bySize } from '../../helpers/runner/size.ts'
 
 /** More seeds by hand: `RAFT_SEEDS=20000 RAFT_FIRST_SEED=5000 node test/consensus/core/schedules.test.ts`. */
 const SEEDS = Number(process.env['RAFT_SEEDS'] ?? bySize({ usual: 400, full: 1200 }))

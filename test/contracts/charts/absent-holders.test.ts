@@ -1,7 +1,7 @@
 // Every call that records a dealing, with mixes of signed, absent and missing holders.
 import t from 'tap'
 import { dealings } from '../../../contracts/charts/tables.ts'
-import { ChartWorld } from '../../helpers/chart-world.ts'
+import { ChartWorld } from '../../helpers/worlds/chart-world.ts'
 
 /** Each returns the pack, the dealing's number, and the call's arguments around a dealing. */
 const CALLS = {

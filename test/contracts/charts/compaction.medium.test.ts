@@ -14,12 +14,12 @@ import { packsErasedAt } from '../../../node/charts/erasure-state.ts'
 import { PackDatabase } from '../../../node/records/pack-database.ts'
 import { GATHERING, SmallPacks } from '../../../node/records/small-packs.ts'
 import { toHex } from '../../../primitives/bytes.ts'
-import { originsKey } from '../../../primitives/calls/compactions.ts'
+import { originsKey } from '../../../primitives/calls/charts/compactions.ts'
 import { storageReceiptBytes } from '../../../primitives/calls/records.ts'
-import { ChartWorld, DAY_MS } from '../../helpers/chart-world.ts'
-import { followedChain, packsIn } from '../../helpers/followed-chain.ts'
+import { ChartWorld, DAY_MS } from '../../helpers/worlds/chart-world.ts'
+import { followedChain, packsIn } from '../../helpers/worlds/followed-chain.ts'
 import { signerOf } from '../../helpers/contract-world.ts'
-import { keptPacks } from '../../helpers/kept-packs.ts'
+import { keptPacks } from '../../helpers/worlds/kept-packs.ts'
 
 const names = (prefix, length) => Array.from({ length }, (_, i) => prefix + i)
 

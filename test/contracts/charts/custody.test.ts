@@ -1,13 +1,17 @@
 // Dealing again, the recovery of a custodian, and succession.
 import t from 'tap'
-import { dealingHash, keyRecoveryBytes, successionBytes } from '../../../primitives/calls/charts.ts'
+import {
+  dealingHash,
+  keyRecoveryBytes,
+  successionBytes,
+} from '../../../primitives/calls/charts/charts.ts'
 import { recheckEntries } from '../../../contracts/access/chart-decision.ts'
 import { RECOVERY_TIMES } from '../../../contracts/charts/custody.ts'
 import { dealings } from '../../../contracts/charts/tables.ts'
 import { accounts } from '../../../contracts/identity/accounts.ts'
 import { rosterTable } from '../../../contracts/membership/tables.ts'
 import { writerOf } from '../../../contracts/runtime/table.ts'
-import { ChartWorld } from '../../helpers/chart-world.ts'
+import { ChartWorld } from '../../helpers/worlds/chart-world.ts'
 import { bytes32, signerOf } from '../../helpers/contract-world.ts'
 
 const KEY = bytes32('recovery key')

@@ -2,9 +2,9 @@
 import t from 'tap'
 import { ballotText } from '../../../cli/commands/member/recovery-vote.ts'
 import { recoveryApproval } from '../../../primitives/calls/recovery-approval.ts'
-import { ChartWorld } from '../../helpers/chart-world.ts'
+import { ChartWorld } from '../../helpers/worlds/chart-world.ts'
 import { bytes32 } from '../../helpers/contract-world.ts'
-import { announceRecovery, voteOnReplacement } from '../../helpers/replacement-vote.ts'
+import { announceRecovery, voteOnReplacement } from '../../helpers/worlds/replacement-vote.ts'
 
 const [KEY, OTHER] = ['recovery key', 'another key'].map((name) => bytes32(name))
 const by = (voters, text) => voters.map((voter) => [voter, text])

@@ -1,10 +1,10 @@
 // Withdrawal and erasure in both formats, and packs that continue a record of format 1.
 import t from 'tap'
-import { erasureReceiptBytes } from '../../../primitives/calls/charts.ts'
+import { erasureReceiptBytes } from '../../../primitives/calls/charts/charts.ts'
 import { erasureList, erasures } from '../../../contracts/charts/tables.ts'
 import { recheck } from '../../../contracts/index.ts'
-import { ChartWorld } from '../../helpers/chart-world.ts'
-import { keptPacks } from '../../helpers/kept-packs.ts'
+import { ChartWorld } from '../../helpers/worlds/chart-world.ts'
+import { keptPacks } from '../../helpers/worlds/kept-packs.ts'
 import { bytes32, sectionOf, signerOf, tagOf } from '../../helpers/contract-world.ts'
 
 const OLD = bytes32('a record of format 1')

@@ -2,14 +2,14 @@
 import t from 'tap'
 import { backlogBytes } from '../../../contracts/charts/volumes/advance.ts'
 import { CLOSINGS_MAX } from '../../../contracts/charts/volumes/tables.ts'
-import { erasureDecisionBytes, reopeningBytes } from '../../../primitives/calls/charts.ts'
-import { openedEvent, PAGE_LIMITS } from '../../../primitives/calls/chart-requests.ts'
+import { erasureDecisionBytes, reopeningBytes } from '../../../primitives/calls/charts/charts.ts'
+import { openedEvent, PAGE_LIMITS } from '../../../primitives/calls/charts/chart-requests.ts'
 import { foundEvent } from '../../../primitives/calls/search.ts'
 import { decode } from '../../../primitives/codec.ts'
 import { times } from '../../fuzz/draw.ts'
-import { ChartWorld } from '../../helpers/chart-world.ts'
+import { ChartWorld } from '../../helpers/worlds/chart-world.ts'
 import { bytes32, sectionOf, signerOf } from '../../helpers/contract-world.ts'
-import { SearchWorld } from '../../helpers/search-world.ts'
+import { SearchWorld } from '../../helpers/worlds/search-world.ts'
 
 const governance = signerOf('governance 1')
 

@@ -2,14 +2,14 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { bytesToText, toHex } from '../../../primitives/bytes.ts'
-import { PAGE_LIMITS } from '../../../primitives/calls/chart-requests.ts'
+import { PAGE_LIMITS } from '../../../primitives/calls/charts/chart-requests.ts'
 import { COARSE_CLASSES, CONFIDENTIALITIES } from '../../../primitives/calls/labels.ts'
 import { encode } from '../../../primitives/codec.ts'
 import { receiptSchema } from '../../../primitives/receipt.ts'
 import { recheckEntries } from '../../../contracts/access/chart-decision.ts'
 import { coversSection } from '../../../contracts/consent/coverage.ts'
-import { ChartWorld, DAY_MS } from '../../helpers/chart-world.ts'
-import { keptPacks } from '../../helpers/kept-packs.ts'
+import { ChartWorld, DAY_MS } from '../../helpers/worlds/chart-world.ts'
+import { keptPacks } from '../../helpers/worlds/kept-packs.ts'
 import { bytes32, ContractWorld, tagOf } from '../../helpers/contract-world.ts'
 
 const recheck = (world, { decision, opened }) =>

@@ -7,8 +7,8 @@ import { sourcesAt } from '../../../contracts/index.ts'
 import { planPages } from '../../../node/charts/plan-pages.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { Draw, times } from '../../fuzz/draw.ts'
-import { CHANGES, COMPACTIONS, ModelledChart, store } from '../../helpers/modelled-chart.ts'
-import { bySize } from '../../helpers/size.ts'
+import { CHANGES, COMPACTIONS, ModelledChart, store } from '../../helpers/scenes/modelled-chart.ts'
+import { bySize } from '../../helpers/runner/size.ts'
 
 const SEEDS = bySize({ usual: 4, full: 40 })
 const STEPS = 100

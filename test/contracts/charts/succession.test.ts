@@ -2,11 +2,11 @@
 import t from 'tap'
 import { recheckEntries } from '../../../contracts/access/chart-decision.ts'
 import { successors } from '../../../contracts/charts/tables.ts'
-import { keyRecoveryBytes, successionBytes } from '../../../primitives/calls/charts.ts'
+import { keyRecoveryBytes, successionBytes } from '../../../primitives/calls/charts/charts.ts'
 import { successionKeyBytes } from '../../../primitives/calls/planned-change.ts'
 import { ed25519KeyId } from '../../../primitives/signature.ts'
 import { bytes32, signerOf } from '../../helpers/contract-world.ts'
-import { PlanWorld, removal, SUCCESSION_KEY } from '../../helpers/plan-world.ts'
+import { PlanWorld, removal, SUCCESSION_KEY } from '../../helpers/worlds/plan-world.ts'
 import { isOfItsInstitution } from '../../../contracts/identity/visibility.ts'
 
 const OTHER_KEY = bytes32('another key')

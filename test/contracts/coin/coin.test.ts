@@ -10,9 +10,9 @@ import { mayProve } from '../../../node/api/proof-rights.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { COIN_LIMITS, coinKeys, paymentId, POOL } from '../../../primitives/calls/coin.ts'
 import { rewardEscrowId } from '../../../primitives/calls/coin.ts'
-import { ChartWorld, DAY_MS } from '../../helpers/chart-world.ts'
-import { accept, claimTable, CoinWorld } from '../../helpers/coin-world.ts'
-import { voteForProtocol3 } from '../../helpers/protocol-vote.ts'
+import { ChartWorld, DAY_MS } from '../../helpers/worlds/chart-world.ts'
+import { accept, claimTable, CoinWorld } from '../../helpers/worlds/coin-world.ts'
+import { voteForProtocol3 } from '../../helpers/worlds/protocol-vote.ts'
 
 t.setTimeout(0)
 const pool = { account: POOL }

@@ -8,7 +8,7 @@ import { equalBytes } from '../../../primitives/bytes.ts'
 import { changesOf, POOL } from '../../../primitives/calls/coin.ts'
 import { decode } from '../../../primitives/codec.ts'
 import { bytes32 } from '../../helpers/contract-world.ts'
-import { accept, claimTable, CoinWorld } from '../../helpers/coin-world.ts'
+import { accept, claimTable, CoinWorld } from '../../helpers/worlds/coin-world.ts'
 
 t.setTimeout(0)
 const sum = (values) => values.reduce((total, value) => total + value, 0n)

@@ -7,15 +7,21 @@ import { tagKeyGiver } from '../../../contracts/guardians/tag-key.ts'
 import { keyChanges } from '../../../contracts/guardians/tables.ts'
 import { readerOf } from '../../../contracts/index.ts'
 import { actingKind } from '../../../node/api/acting-kind.ts'
-import { maySeeChart } from '../../../node/api/chart.ts'
+import { maySeeChart } from '../../../node/api/charts/chart.ts'
 import { mayProve } from '../../../node/api/proof-rights.ts'
-import { isRequestWithin } from '../../../node/api/trail-level.ts'
+import { isRequestWithin } from '../../../node/api/family/trail-level.ts'
 import { toHex } from '../../../primitives/bytes.ts'
-import { NO_END } from '../../../primitives/calls/directives.ts'
-import { DAY_MS } from '../../helpers/chart-world.ts'
-import { ConsentWorld, keysOf, levels, person, ruleOf } from '../../helpers/consent-world.ts'
+import { NO_END } from '../../../primitives/calls/directives/directives.ts'
+import { DAY_MS } from '../../helpers/worlds/chart-world.ts'
+import { ConsentWorld, keysOf, levels, person, ruleOf } from '../../helpers/worlds/consent-world.ts'
 import { bytes32 } from '../../helpers/contract-world.ts'
-import { FAMILY, familyScene, HANDOVER, HOUR_MS, RECOVERY } from '../../helpers/family-scene.ts'
+import {
+  FAMILY,
+  familyScene,
+  HANDOVER,
+  HOUR_MS,
+  RECOVERY,
+} from '../../helpers/scenes/family-scene.ts'
 
 const WEEK_MS = 7n * DAY_MS
 const NORMAL = ['lab', 'topic']

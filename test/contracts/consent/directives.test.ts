@@ -2,13 +2,13 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { recheck } from '../../../contracts/index.ts'
-import { directiveMatcher } from '../../../primitives/calls/directive-matcher.ts'
-import { groupId, localPurposeId } from '../../../primitives/calls/directives.ts'
+import { directiveMatcher } from '../../../primitives/calls/directives/directive-matcher.ts'
+import { groupId, localPurposeId } from '../../../primitives/calls/directives/directives.ts'
 import { LICENCES, ROLES } from '../../../primitives/calls/index.ts'
-import { encodeFlags } from '../../../primitives/calls/pack-labels.ts'
+import { encodeFlags } from '../../../primitives/calls/charts/pack-labels.ts'
 import { encode } from '../../../primitives/codec.ts'
 import { receiptSchema } from '../../../primitives/receipt.ts'
-import { DAY_MS } from '../../helpers/chart-world.ts'
+import { DAY_MS } from '../../helpers/worlds/chart-world.ts'
 import {
   ConsentWorld,
   levels,
@@ -16,7 +16,7 @@ import {
   ruleOf,
   tagged,
   termsOf,
-} from '../../helpers/consent-world.ts'
+} from '../../helpers/worlds/consent-world.ts'
 import { bytes32, sectionOf, tagOf } from '../../helpers/contract-world.ts'
 
 const ALL = ['lab', 'note', 'psy']

@@ -2,12 +2,12 @@
 import t from 'tap'
 import { packLabelsOf } from '../../../client/packs/plan-packs.ts'
 import { inEmergency } from '../../../contracts/access/capacities.ts'
-import { ALLERGY_MARK } from '../../../primitives/calls/allergy-mark.ts'
+import { ALLERGY_MARK } from '../../../primitives/calls/charts/allergy-mark.ts'
 import { DEFAULT_PARAMETERS } from '../../../primitives/genesis.ts'
-import { levels, ruleOf, tagged } from '../../helpers/consent-world.ts'
+import { levels, ruleOf, tagged } from '../../helpers/worlds/consent-world.ts'
 import { tagOf } from '../../helpers/contract-world.ts'
-import { mergeScene } from '../../helpers/merge-scene.ts'
-import { enactIn } from '../../helpers/policy.ts'
+import { mergeScene } from '../../helpers/scenes/merge-scene.ts'
+import { enactIn } from '../../helpers/worlds/policy.ts'
 
 const GLASS = { purpose: 'BTG', capacity: 'emergency' }
 const REFUSAL = ruleOf('deny', {

@@ -9,13 +9,13 @@ import { allowsCurrent, answers } from '../../../contracts/emergency/answers.ts'
 import { sourcesAt } from '../../../contracts/index.ts'
 import { writerOf } from '../../../contracts/runtime/table.ts'
 import { hadWholeDefault } from '../../../custodian/links/former-default.ts'
-import { ALLERGY_MARK } from '../../../primitives/calls/allergy-mark.ts'
-import { answerKey, CURRENT_MARK } from '../../../primitives/calls/current-mark.ts'
+import { ALLERGY_MARK } from '../../../primitives/calls/charts/allergy-mark.ts'
+import { answerKey, CURRENT_MARK } from '../../../primitives/calls/charts/current-mark.ts'
 import { changeId, yesBallot } from '../../../primitives/calls/features.ts'
-import { ConsentWorld, levels, person, ruleOf, tagged } from '../../helpers/consent-world.ts'
+import { ConsentWorld, levels, person, ruleOf, tagged } from '../../helpers/worlds/consent-world.ts'
 import { signerOf } from '../../helpers/contract-world.ts'
-import { mergeScene } from '../../helpers/merge-scene.ts'
-import { bySize } from '../../helpers/size.ts'
+import { mergeScene } from '../../helpers/scenes/merge-scene.ts'
+import { bySize } from '../../helpers/runner/size.ts'
 
 const GLASS = { purpose: 'BTG', capacity: 'emergency' }
 const forGlass = (effect, ...some) =>

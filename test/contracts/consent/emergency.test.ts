@@ -3,7 +3,7 @@ import t from 'tap'
 import { emergency } from '../../../contracts/emergency/contract.ts'
 import { EMERGENCY_LIMITS } from '../../../primitives/calls/emergency.ts'
 import { LICENCES } from '../../../primitives/calls/index.ts'
-import { ConsentWorld, levels, person, ruleOf } from '../../helpers/consent-world.ts'
+import { ConsentWorld, levels, person, ruleOf } from '../../helpers/worlds/consent-world.ts'
 import { bytes32, sectionOf } from '../../helpers/contract-world.ts'
 
 const GLASS = { capacity: 'emergency', purpose: 'BTG' }

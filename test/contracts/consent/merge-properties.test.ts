@@ -5,9 +5,9 @@ import { decideUse } from '../../../contracts/access/authority.ts'
 import { readChart } from '../../../contracts/charts/read.ts'
 import { sourcesAt } from '../../../contracts/index.ts'
 import { toHex } from '../../../primitives/bytes.ts'
-import { levels, person, ruleOf, tagged } from '../../helpers/consent-world.ts'
-import { mergeScene } from '../../helpers/merge-scene.ts'
-import { bySize } from '../../helpers/size.ts'
+import { levels, person, ruleOf, tagged } from '../../helpers/worlds/consent-world.ts'
+import { mergeScene } from '../../helpers/scenes/merge-scene.ts'
+import { bySize } from '../../helpers/runner/size.ts'
 
 const USES = [{}, { purpose: 'BTG', capacity: 'emergency' }]
 const rule = fc.record({

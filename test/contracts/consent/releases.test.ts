@@ -2,7 +2,7 @@
 import t from 'tap'
 import { mayBeReleased } from '../../../contracts/anonymization/person-consent.ts'
 import { findWilling } from '../../../datasets/federated/selection.ts'
-import { groupId } from '../../../primitives/calls/directives.ts'
+import { groupId } from '../../../primitives/calls/directives/directives.ts'
 import { ROLES } from '../../../primitives/calls/index.ts'
 import {
   ConsentWorld,
@@ -12,7 +12,7 @@ import {
   ruleOf,
   tagged,
   termsOf,
-} from '../../helpers/consent-world.ts'
+} from '../../helpers/worlds/consent-world.ts'
 
 const HOUR_MS = 3_600_000n
 const RESEARCH = { actions: ['export'], purposes: ['HRESCH'] }

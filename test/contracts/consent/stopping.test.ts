@@ -8,10 +8,10 @@ import { readChart } from '../../../contracts/charts/read.ts'
 import { oversees } from '../../../contracts/guardians/oversight.ts'
 import { sourcesAt } from '../../../contracts/index.ts'
 import { equalBytes } from '../../../primitives/bytes.ts'
-import { NO_END } from '../../../primitives/calls/directives.ts'
-import { ConsentWorld, levels, person, ruleOf, tagged } from '../../helpers/consent-world.ts'
-import { mergeScene } from '../../helpers/merge-scene.ts'
-import { bySize } from '../../helpers/size.ts'
+import { NO_END } from '../../../primitives/calls/directives/directives.ts'
+import { ConsentWorld, levels, person, ruleOf, tagged } from '../../helpers/worlds/consent-world.ts'
+import { mergeScene } from '../../helpers/scenes/merge-scene.ts'
+import { bySize } from '../../helpers/runner/size.ts'
 
 function appoint(world, patient, name) {
   const kin = world.enroll(1, 'patient', name)

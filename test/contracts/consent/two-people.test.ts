@@ -1,9 +1,9 @@
 // An administrator who redeems his own invitations is still one person.
 import t from 'tap'
 import { personApproval } from '../../../primitives/calls/inviters.ts'
-import { keysOf, person, ruleOf, termsOf } from '../../helpers/consent-world.ts'
+import { keysOf, person, ruleOf, termsOf } from '../../helpers/worlds/consent-world.ts'
 import { signerOf } from '../../helpers/contract-world.ts'
-import { familyScene, RECOVERY } from '../../helpers/family-scene.ts'
+import { familyScene, RECOVERY } from '../../helpers/scenes/family-scene.ts'
 
 const ONE = Array(4).fill('PERSON_UNCONFIRMED')
 const TWO = Array(4).fill('OK')

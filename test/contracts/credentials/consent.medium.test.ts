@@ -3,10 +3,10 @@ import t from 'tap'
 import { mayBeReleased } from '../../../contracts/anonymization/person-consent.ts'
 import { ROLES, SPECIALTIES } from '../../../primitives/calls/attributes.ts'
 import { ANONYMOUS_LIMITS } from '../../../primitives/calls/credentials.ts'
-import { groupId } from '../../../primitives/calls/directives.ts'
-import { person, ruleOf } from '../../helpers/consent-world.ts'
-import { CredentialWorld } from '../../helpers/credential-world.ts'
-import { enactIn } from '../../helpers/policy.ts'
+import { groupId } from '../../../primitives/calls/directives/directives.ts'
+import { person, ruleOf } from '../../helpers/worlds/consent-world.ts'
+import { CredentialWorld } from '../../helpers/worlds/credential-world.ts'
+import { enactIn } from '../../helpers/worlds/policy.ts'
 
 const RESEARCH = { purpose: 'HRESCH' }
 const naming = (effect, kind, value) => [ruleOf(effect, { actors: [{ kind, value }] })]

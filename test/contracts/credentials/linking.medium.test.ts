@@ -7,9 +7,9 @@ import { ROLES } from '../../../primitives/calls/attributes.ts'
 import { commitToSecret, holderScalar } from '../../../privacy/credentials/credential.ts'
 import { holderPoint } from '../../../privacy/credentials/opening.ts'
 import { readActivations } from '../../../contracts/membership/members.ts'
-import { DAY_MS } from '../../helpers/chart-world.ts'
-import { ruleOf } from '../../helpers/consent-world.ts'
-import { CredentialWorld } from '../../helpers/credential-world.ts'
+import { DAY_MS } from '../../helpers/worlds/chart-world.ts'
+import { ruleOf } from '../../helpers/worlds/consent-world.ts'
+import { CredentialWorld } from '../../helpers/worlds/credential-world.ts'
 
 /** Bytes. Every field that is not a small number is longer. */
 const RUN = 12

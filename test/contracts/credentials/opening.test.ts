@@ -7,9 +7,9 @@ import { combineParts, dealOpeningKey, holderPoint } from '../../../privacy/cred
 import { isOpeningPart, openingPart } from '../../../privacy/credentials/opening.ts'
 import { openingBase } from '../../../privacy/credentials/presentation.ts'
 import { bytes32 } from '../../helpers/contract-world.ts'
-import { CredentialWorld, DEALT } from '../../helpers/credential-world.ts'
-import { ballotBy, setFeature } from '../../helpers/features.ts'
-import { seededBytes } from '../../helpers/search-world.ts'
+import { CredentialWorld, DEALT } from '../../helpers/worlds/credential-world.ts'
+import { ballotBy, setFeature } from '../../helpers/worlds/features.ts'
+import { seededBytes } from '../../helpers/worlds/search-world.ts'
 
 const world = new CredentialWorld()
 const held = world.issue('lee')

@@ -2,10 +2,10 @@
 import t from 'tap'
 import { foundEvent, SEARCH_BUDGETS, SEARCH_LIMITS } from '../../../primitives/calls/search.ts'
 import { decode } from '../../../primitives/codec.ts'
-import { DAY_MS } from '../../helpers/chart-world.ts'
-import { ruleOf } from '../../helpers/consent-world.ts'
+import { DAY_MS } from '../../helpers/worlds/chart-world.ts'
+import { ruleOf } from '../../helpers/worlds/consent-world.ts'
 import { decisionOf } from '../../helpers/contract-world.ts'
-import { SearchWorld } from '../../helpers/search-world.ts'
+import { SearchWorld } from '../../helpers/worlds/search-world.ts'
 
 const LOOKUP = { kind: 'patient', fields: ['identifier'] }
 const EMERGENCY = { kind: 'emergency', fields: ['identifier'], purpose: 'BTG' }

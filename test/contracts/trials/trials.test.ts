@@ -6,7 +6,7 @@ import * as tables from '../../../contracts/trials/tables.ts'
 import { TRIAL_LIMITS, trialId, trialKeys } from '../../../primitives/calls/trials.ts'
 import { encode } from '../../../primitives/codec.ts'
 import { bytes32, ContractWorld } from '../../helpers/contract-world.ts'
-import { voteForProtocol3 } from '../../helpers/protocol-vote.ts'
+import { voteForProtocol3 } from '../../helpers/worlds/protocol-vote.ts'
 
 const SPONSOR = 4
 const SITE = 1

@@ -18,7 +18,7 @@ import { coverOf } from '../../../privacy/search/dates.ts'
 import { PATIENT_KEY, termInput, tokenOf } from '../../../privacy/search/segment.ts'
 import { withFile } from '../../../storage/disk.ts'
 import { testDirectory } from '../../helpers/directory.ts'
-import { SearchWorld, seededBytes } from '../../helpers/search-world.ts'
+import { SearchWorld, seededBytes } from '../../helpers/worlds/search-world.ts'
 
 /** A hash stands in for the OPRF, which has its own tests. */
 const outputOf = (field, input) =>

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import t from 'tap'
 import { PART_SIZES } from '../../../custodian/search/merge-plan.ts'
 import { compareBytes, toHex } from '../../../primitives/bytes.ts'
-import { bySize } from '../../helpers/size.ts'
+import { bySize } from '../../helpers/runner/size.ts'
 import { IndexRig, subjectOf, yearOf } from './index-rig.ts'
 
 const SMALL = { sizes: { part: 400, segment: 20_000 }, codes: 10 }

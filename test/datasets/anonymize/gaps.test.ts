@@ -18,7 +18,7 @@ import { checkAgainstOriginal } from '../../../datasets/anonymize/check-original
 import { prepareRelease } from '../../../datasets/anonymize/make-release.ts'
 import { specFrom } from '../../../datasets/anonymize/options.ts'
 import { publish } from '../../../datasets/anonymize/publish.ts'
-import { bySize } from '../../helpers/size.ts'
+import { bySize } from '../../helpers/runner/size.ts'
 
 t.setTimeout(600_000)
 const LONG = { timeout: 300_000 }

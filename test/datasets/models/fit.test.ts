@@ -11,7 +11,7 @@ import { incompleteText, modelRisk } from '../../../add-ons/studies/datasets/mod
 import { modelWarnings } from '../../../add-ons/studies/datasets/models/warnings.ts'
 import { cohortOnly } from '../../../add-ons/studies/datasets/count.ts'
 import { parseStudy } from '../../../add-ons/studies/datasets/study-file.ts'
-import { bySize } from '../../helpers/size.ts'
+import { bySize } from '../../helpers/runner/size.ts'
 import {
   flag,
   isClose,

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { findIsolatedGroup } from '../../../add-ons/studies/datasets/models/guard/isolated-group.ts'
 import { modelValues } from '../../../add-ons/studies/gateway/stores.ts'
-import { bySize } from '../../helpers/size.ts'
+import { bySize } from '../../helpers/runner/size.ts'
 import { hospitals, idOf, withCells } from './hospitals.ts'
 import { flag, isRounded, measurement, patientsOf, studyOf } from './patients.ts'
 

@@ -13,7 +13,7 @@ import * as api from '../../../main/sdk/portal.ts'
 import { requestedStudies } from '../../../add-ons/studies/gateway/stores.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
 import { eventually } from '../../helpers/dev.ts'
-import { bySize } from '../../helpers/size.ts'
+import { bySize } from '../../helpers/runner/size.ts'
 import {
   bundleOf,
   isRounded,

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { loadEngine } from '../../../add-ons/studies/datasets/row.ts'
 import { CORPUS_ABSENT } from '../../helpers/corpus.ts'
-import { bySize } from '../../helpers/size.ts'
+import { bySize } from '../../helpers/runner/size.ts'
 import { generatedBundle } from './generated-charts.ts'
 import { EXAMPLES, factsOfBundle, syntheaBundles, TODAY } from './sources.ts'
 import { sqlRows } from './sql-rows.ts'

@@ -10,7 +10,7 @@ import {
 } from '../../../add-ons/studies/datasets/code-checks.ts'
 import { loadEngine } from '../../../add-ons/studies/datasets/row.ts'
 import { parseStudy } from '../../../add-ons/studies/datasets/study-file.ts'
-import { codeSystemUri } from '../../../primitives/code-systems.ts'
+import { codeSystemUri } from '../../../primitives/terminology/code-systems.ts'
 import { diagnosis, presence } from '../studies/one-patient.ts'
 import { EXAMPLES, factsOfBundle, TODAY } from '../studies/sources.ts'
 

@@ -1,5 +1,5 @@
 // A script. The named patient accepts her invitations to trials, with the calls that the portal makes.
-import { findContext, readContexts } from '../../../cli/support/context-file.ts'
+import { findContext, readContexts } from '../../../cli/support/contexts/context-file.ts'
 import { ownAccounts, withPortal } from '../../../cli/support/open-portal.ts'
 import { consentToTrial, listOwnTrials } from '../../../add-ons/trials/client/index.ts'
 

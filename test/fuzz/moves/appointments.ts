@@ -1,6 +1,6 @@
 // Protocol 5: officers beside guardians, appointments by staff, and their levels.
 import { familyOf } from '../../../contracts/guardians/read.ts'
-import { person, ruleOf, termsOf } from '../../helpers/consent-world.ts'
+import { person, ruleOf, termsOf } from '../../helpers/worlds/consent-world.ts'
 import { DAY, keysOf } from '../scene.ts'
 import { newEntries, packOf } from './charts.ts'
 import { anyOf, lead, often, patient, PEOPLE, recent } from './choices.ts'

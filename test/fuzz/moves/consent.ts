@@ -1,8 +1,8 @@
 // Grants and directives, written by patients and by those who have acted for them.
 import { directives } from '../../../contracts/consent/directives.ts'
 import { consents } from '../../../contracts/consent/tables.ts'
-import { localPurposeId } from '../../../primitives/calls/directives.ts'
-import { levels, ruleOf, termsOf } from '../../helpers/consent-world.ts'
+import { localPurposeId } from '../../../primitives/calls/directives/directives.ts'
+import { levels, ruleOf, termsOf } from '../../helpers/worlds/consent-world.ts'
 import { CLASSES, level, TAGS } from './charts.ts'
 import { anyOf, institution, lead, often, patient, PURPOSES, recent, until } from './choices.ts'
 import { GROUPS } from './identity.ts'

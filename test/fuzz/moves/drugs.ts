@@ -1,7 +1,7 @@
 // The supply chain of medicines: goods that are made, packed, shipped back and forth, and paid for.
 import { items, orders } from '../../../contracts/drugs/tables.ts'
 import { itemId, lotId, NO_SERIAL, orderId, textHash } from '../../../primitives/calls/drugs.ts'
-import * as world from '../../helpers/drug-world.ts'
+import * as world from '../../helpers/worlds/drug-world.ts'
 import { times } from '../draw.ts'
 import { DAY, same } from '../scene.ts'
 import { often, recent, U32_MAX } from './choices.ts'

@@ -11,11 +11,11 @@ import {
   nodeCertificationBytes,
   PRODUCTION_PARAMETERS,
 } from '../../../primitives/genesis.ts'
-import { IMPLICIT_POLICIES } from '../../../primitives/policy.ts'
+import { IMPLICIT_POLICIES } from '../../../primitives/policy/policy.ts'
 import { NEWEST_PROTOCOL, PROTOCOL_CONTRACT } from '../../../primitives/protocol.ts'
-import { SETTINGS } from '../../helpers/coin-world.ts'
-import { DEALT } from '../../helpers/credential-world.ts'
-import { sampleSettings } from '../../helpers/drug-world.ts'
+import { SETTINGS } from '../../helpers/worlds/coin-world.ts'
+import { DEALT } from '../../helpers/worlds/credential-world.ts'
+import { sampleSettings } from '../../helpers/worlds/drug-world.ts'
 import { POLICIES } from '../model/reading.ts'
 import { DAY, keyOf } from '../scene.ts'
 import { custody } from './charts.ts'

@@ -5,7 +5,7 @@ import {
   READ_BACK,
 } from '../../../contracts/identity/read-back.ts'
 import { persons } from '../../../contracts/identity/persons.ts'
-import { groupId } from '../../../primitives/calls/directives.ts'
+import { groupId } from '../../../primitives/calls/directives/directives.ts'
 import { ENROLLED_KINDS } from '../../../primitives/calls/index.ts'
 import { linkApproval, NO_LINKS, PERSON_KINDS } from '../../../primitives/calls/persons.ts'
 import { readBackApprovalBytes } from '../../../primitives/calls/read-back.ts'

@@ -1,8 +1,8 @@
 // The limits of size and count: huge charts, the largest consents, floods, and full counters.
 import { LIVE_CONSENTS_MAX } from '../../../contracts/consent/tables.ts'
-import { DIRECTIVE_LIMITS } from '../../../primitives/calls/directives.ts'
-import { PACK_LIMITS } from '../../../primitives/calls/pack-labels.ts'
-import { levels, ruleOf, termsOf } from '../../helpers/consent-world.ts'
+import { DIRECTIVE_LIMITS } from '../../../primitives/calls/directives/directives.ts'
+import { PACK_LIMITS } from '../../../primitives/calls/charts/pack-labels.ts'
+import { levels, ruleOf, termsOf } from '../../helpers/worlds/consent-world.ts'
 import { tagOf } from '../../helpers/contract-world.ts'
 import { times } from '../draw.ts'
 import { newEntries, packOf, recordsOf } from './charts.ts'

@@ -1,7 +1,7 @@
 // Merges of patient accounts, with the wallets' answers.
 import { directives } from '../../../contracts/consent/directives.ts'
 import { mergeRowOf } from '../../../contracts/identity/merges/tables.ts'
-import { levels, ruleOf, termsOf } from '../../helpers/consent-world.ts'
+import { levels, ruleOf, termsOf } from '../../helpers/worlds/consent-world.ts'
 import { anyOf, often, patient, recent } from './choices.ts'
 import { direction, grantWidely, rulesFor } from './consent.ts'
 import { chartRequest } from './reading.ts'

@@ -1,7 +1,7 @@
 // Choices that officers record for a patient who has no device.
 import { liveDirectives } from '../../../contracts/consent/directives.ts'
 import { listPaperAccounts } from '../../../contracts/consent/paper/officers.ts'
-import { termsOf } from '../../helpers/consent-world.ts'
+import { termsOf } from '../../helpers/worlds/consent-world.ts'
 import { anyOf, lead, often, recent } from './choices.ts'
 import { rulesFor } from './consent.ts'
 import { ROLES } from '../../../primitives/calls/attributes.ts'

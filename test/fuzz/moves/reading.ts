@@ -1,7 +1,7 @@
 // Requests for records, by those who have or had a reason to read, and by anyone else.
-import { CAPACITIES } from '../../../primitives/calls/chart-requests.ts'
+import { CAPACITIES } from '../../../primitives/calls/charts/chart-requests.ts'
 import { ACTIONS } from '../../../primitives/calls/index.ts'
-import { firstHalf } from '../../../primitives/calls/pack-labels.ts'
+import { firstHalf } from '../../../primitives/calls/charts/pack-labels.ts'
 import { CLASSES, recordsOf } from './charts.ts'
 import { anyOf, often, patient, PURPOSES } from './choices.ts'
 import { STUDY } from './consent.ts'

@@ -1,8 +1,8 @@
 // Rounds of packs, with repeated, stale, foreign and new charts among their items.
 import { accounts } from '../../../contracts/identity/accounts.ts'
-import { newcomerId } from '../../../primitives/calls/newcomers.ts'
-import { idInChart } from '../../../primitives/calls/pack-labels.ts'
-import { roundArgs } from '../../helpers/round-args.ts'
+import { newcomerId } from '../../../primitives/calls/charts/newcomers.ts'
+import { idInChart } from '../../../primitives/calls/charts/pack-labels.ts'
+import { roundArgs } from '../../helpers/worlds/round-args.ts'
 import { times } from '../draw.ts'
 import { entryOf, newEntries, packOf, recordsOf } from './charts.ts'
 import { often, patient } from './choices.ts'

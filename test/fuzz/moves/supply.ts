@@ -1,6 +1,6 @@
 // Ways in which trading partners could wrong each other: with cases, returns, hashes and reports.
 import { itemId, lotId, NO_SERIAL, orderId } from '../../../primitives/calls/drugs.ts'
-import { box, gln, GTIN, MAKER } from '../../helpers/drug-world.ts'
+import { box, gln, GTIN, MAKER } from '../../helpers/worlds/drug-world.ts'
 import { NOTHING, times } from '../draw.ts'
 import { DAY } from '../scene.ts'
 import { often } from './choices.ts'

@@ -8,7 +8,7 @@ import { adjudicate, claimFingerprint } from '../../../add-ons/claims/interop/ad
 import type { Claim } from '../../../add-ons/claims/interop/model.ts'
 import { pickVisits } from '../../../add-ons/claims/interop/visits.ts'
 import { toFhirClaim } from '../../../add-ons/claims/interop/write-fhir.ts'
-import { encounter, PAYMENT, PLAN, read, withLines } from '../../helpers/claim-files.ts'
+import { encounter, PAYMENT, PLAN, read, withLines } from '../../helpers/inputs/claim-files.ts'
 import { CORPUS_ABSENT, corpusPath } from '../../helpers/corpus.ts'
 
 const nowMs = Date.parse('2026-03-20T06:00:00Z')

@@ -1,6 +1,6 @@
 // Episodes of radiology. The truth is what the radiologist wrote, however it is cut into segments.
 import { hash } from 'node:crypto'
-import { lines as pageOf, pdfOf } from '../../helpers/pdf.ts'
+import { lines as pageOf, pdfOf } from '../../helpers/inputs/pdf.ts'
 import { iso, segment, stamp } from './hl7.ts'
 import { Order } from './orders.ts'
 

@@ -9,7 +9,15 @@ import {
 } from '../../../add-ons/claims/interop/adjudicate.ts'
 import type { Claim, Facts } from '../../../add-ons/claims/interop/model.ts'
 import { write835 } from '../../../add-ons/claims/interop/write-835.ts'
-import { example, FACTS, PAYMENT, PLAN, read, VISIT, withLines } from '../../helpers/claim-files.ts'
+import {
+  example,
+  FACTS,
+  PAYMENT,
+  PLAN,
+  read,
+  VISIT,
+  withLines,
+} from '../../helpers/inputs/claim-files.ts'
 
 /** For each line: the payment, then the adjustments. */
 const decide = (claim: Claim, facts: Partial<Facts> = {}): string[] =>

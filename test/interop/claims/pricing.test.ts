@@ -9,7 +9,7 @@ import {
 } from '../../../add-ons/claims/interop/adjudicate.ts'
 import type { Claim, LineKey } from '../../../add-ons/claims/interop/model.ts'
 import { toFhirClaim } from '../../../add-ons/claims/interop/write-fhir.ts'
-import { PAYMENT, PLAN, read, uncited837 } from '../../helpers/claim-files.ts'
+import { PAYMENT, PLAN, read, uncited837 } from '../../helpers/inputs/claim-files.ts'
 
 const fees = [
   { code: '00840', allowed: 20 },

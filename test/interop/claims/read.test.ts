@@ -6,7 +6,7 @@ import t from 'tap'
 import { CLAIM_FILE_ERRORS } from '../../../add-ons/claims/interop/errors.ts'
 import { CLAIM_FILE_BYTES_MAX, readClaimFile } from '../../../add-ons/claims/interop/read.ts'
 import { formatCents, parseCents } from '../../../add-ons/claims/interop/values.ts'
-import { example, interchange, read, uncited837, VISIT } from '../../helpers/claim-files.ts'
+import { example, interchange, read, uncited837, VISIT } from '../../helpers/inputs/claim-files.ts'
 import { CORPUS_ABSENT, corpusPath } from '../../helpers/corpus.ts'
 
 const X12 = example('visit.837')

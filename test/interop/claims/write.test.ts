@@ -4,7 +4,14 @@ import { adjudicate } from '../../../add-ons/claims/interop/adjudicate.ts'
 import { write835 } from '../../../add-ons/claims/interop/write-835.ts'
 import { toFhirClaim, writeClaimResponse } from '../../../add-ons/claims/interop/write-fhir.ts'
 import { loadValidator } from '../../../interop/validation/validate.ts'
-import { FACTS, PAYMENT, PLAN, read, VISIT, WRITER_CASES } from '../../helpers/claim-files.ts'
+import {
+  FACTS,
+  PAYMENT,
+  PLAN,
+  read,
+  VISIT,
+  WRITER_CASES,
+} from '../../helpers/inputs/claim-files.ts'
 
 const validator = await loadValidator()
 const errorsOf = (resource: unknown): unknown[] =>

@@ -6,7 +6,7 @@ import t from 'tap'
 import { readEpcis } from '../../../add-ons/drugs/interop/epcis/read.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { CORPUS_ABSENT, corpusPath } from '../../helpers/corpus.ts'
-import { CONTEXT, epcisDocument, jsonBytes, objectEvent } from '../../helpers/epcis.ts'
+import { CONTEXT, epcisDocument, jsonBytes, objectEvent } from '../../helpers/inputs/epcis.ts'
 
 const items = [{ gtin: '09506000134352', serial: 'S1' }]
 const UNIT = 'https://a.example/01/09506000134352/21/S1'

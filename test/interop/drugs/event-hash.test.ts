@@ -19,7 +19,7 @@ import {
   lotOrSerial,
   objectEvent,
   percentEncode,
-} from '../../helpers/epcis.ts'
+} from '../../helpers/inputs/epcis.ts'
 
 const PREFIXES = { a: 'https://a.example/', b: 'https://b.example/ns#' }
 const hashOf = (event: object) => eventHashes(epcisDocument([event], PREFIXES))[0]

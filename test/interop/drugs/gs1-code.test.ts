@@ -13,7 +13,7 @@ import {
 } from '../../../add-ons/drugs/interop/gs1/elements.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { CORPUS_ABSENT, corpusPath } from '../../helpers/corpus.ts'
-import { keyOf, lotOrSerial, percentEncode, SET_82 } from '../../helpers/epcis.ts'
+import { keyOf, lotOrSerial, percentEncode, SET_82 } from '../../helpers/inputs/epcis.ts'
 
 const GTIN = '09506000134352'
 const GS = '\u001d'

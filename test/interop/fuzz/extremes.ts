@@ -1,9 +1,9 @@
 // Inputs whose parts multiply, with the outcome of each. A reader that lets them do so runs out of
 // heap, stack or time.
 import { unzipSync, zipSync } from 'fflate'
-import { ccda, problem, result, section, template } from '../../helpers/ccda.ts'
-import { message, msh, obx, segment } from '../../helpers/hl7v2.ts'
-import { workbook } from '../../helpers/workbook.ts'
+import { ccda, problem, result, section, template } from '../../helpers/inputs/ccda.ts'
+import { message, msh, obx, segment } from '../../helpers/inputs/hl7v2.ts'
+import { workbook } from '../../helpers/inputs/workbook.ts'
 import { bundleOf } from './formats.ts'
 import { GENOME_AND_DRUG_EXTREMES } from './genomes-and-drugs.ts'
 

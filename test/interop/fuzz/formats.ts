@@ -2,10 +2,10 @@
 import { globSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { frameOf } from '../../../gateway/mllp/frames.ts'
-import { EDGE_CASES as DOCUMENT } from '../../helpers/ccda.ts'
+import { EDGE_CASES as DOCUMENT } from '../../helpers/inputs/ccda.ts'
 import { corpusPath } from '../../helpers/corpus.ts'
-import { EDGE_CASES, message, obr, obx } from '../../helpers/hl7v2.ts'
-import { STYLE, workbook } from '../../helpers/workbook.ts'
+import { EDGE_CASES, message, obr, obx } from '../../helpers/inputs/hl7v2.ts'
+import { STYLE, workbook } from '../../helpers/inputs/workbook.ts'
 import { X12 } from './x12.ts'
 import { GENOME_AND_DRUG_FORMATS } from './genomes-and-drugs.ts'
 

@@ -1,7 +1,7 @@
 // The fuzzer's samples, grammars and extreme inputs for VCF, EPCIS and GS1 codes.
 import { readFileSync } from 'node:fs'
 import { gzipSync } from 'node:zlib'
-import { epcisDocument, objectEvent, xmlDocument, xmlEvent } from '../../helpers/epcis.ts'
+import { epcisDocument, objectEvent, xmlDocument, xmlEvent } from '../../helpers/inputs/epcis.ts'
 
 const many = (length, make) => Array.from({ length }, (_, at) => make(at)).join('')
 const tabs = (text) => text.replaceAll(' ', '\t')

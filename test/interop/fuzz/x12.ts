@@ -12,7 +12,7 @@ import {
   read,
   uncited837,
   VISIT,
-} from '../../helpers/claim-files.ts'
+} from '../../helpers/inputs/claim-files.ts'
 
 export const X12 = {
   samples: [

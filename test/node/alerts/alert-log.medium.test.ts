@@ -3,12 +3,12 @@ import { deepStrictEqual } from 'node:assert'
 import fc from 'fast-check'
 import t from 'tap'
 import { AlertLog } from '../../../node/alerts/alert-log.ts'
-import { ALERT_RULES, encodeActivity } from '../../../primitives/access-alerts.ts'
+import { ALERT_RULES, encodeActivity } from '../../../primitives/rows/access-alerts.ts'
 import { toHex, u32Bytes } from '../../../primitives/bytes.ts'
 import { DAY_MS, HOUR_MS } from '../../../primitives/time.ts'
 import { indexOperation, orderedWrite } from '../../../state/db/indexes.ts'
 import { memoryDatabase } from '../../../state/db/memory.ts'
-import { liveTrail } from '../../helpers/live-trail.ts'
+import { liveTrail } from '../../helpers/worlds/live-trail.ts'
 
 const START = Date.UTC(2026, 2, 1)
 const id = (n) => Uint8Array.of(...u32Bytes(n), ...new Uint8Array(28))

@@ -8,7 +8,7 @@ import { indexOperation, orderedWrite } from '../../../state/db/indexes.ts'
 import { memoryDatabase } from '../../../state/db/memory.ts'
 import { Assembly } from '../../helpers/assembly.ts'
 import { bytes32 } from '../../helpers/contract-world.ts'
-import { liveTrail } from '../../helpers/live-trail.ts'
+import { liveTrail } from '../../helpers/worlds/live-trail.ts'
 
 const assembly = new Assembly(4)
 const enrol = (member, kind, count) =>

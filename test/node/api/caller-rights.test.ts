@@ -25,7 +25,7 @@ import { Assembly, DAY } from '../../helpers/assembly.ts'
 import { ed25519KeyId } from '../../../primitives/signature.ts'
 import { bytes32, decisionOf, sectionOf, signerOf } from '../../helpers/contract-world.ts'
 import type { Actor } from '../../helpers/contract-world.ts'
-import { liveTrail } from '../../helpers/live-trail.ts'
+import { liveTrail } from '../../helpers/worlds/live-trail.ts'
 
 const PAGE = { atHeight: null, after: null, limit: 5, order: 'newest' } as const
 const record = bytes32('record')

@@ -19,7 +19,7 @@ import { KEYSPACE, locationBytes } from '../../../state/db/keyspace.ts'
 import { memoryDatabase } from '../../../state/db/memory.ts'
 import { certifiedBundle, seed, testGenesis } from '../../client/fake-node.ts'
 import { Assembly } from '../../helpers/assembly.ts'
-import { liveTrail } from '../../helpers/live-trail.ts'
+import { liveTrail } from '../../helpers/worlds/live-trail.ts'
 
 t.test('readers of a long history who keep pace leave the node its turns', async (t) => {
   const node = { parts: { store: { height: 400 } } } as unknown as SteleNode

@@ -4,14 +4,14 @@ import { reasonSentences } from '../../../client/audit/reasons.ts'
 import { annotationsOf } from '../../../contracts/index.ts'
 import { capacityOf, explain, maySeeTrail } from '../../../node/api/explanations.ts'
 import { toHex } from '../../../primitives/bytes.ts'
-import { NO_END } from '../../../primitives/calls/directives.ts'
+import { NO_END } from '../../../primitives/calls/directives/directives.ts'
 import { encode } from '../../../primitives/codec.ts'
 import { receiptSchema } from '../../../primitives/receipt.ts'
 import { indexOperation, orderedWrite } from '../../../state/db/indexes.ts'
 import { memoryDatabase } from '../../../state/db/memory.ts'
-import { ChartWorld, DAY_MS } from '../../helpers/chart-world.ts'
+import { ChartWorld, DAY_MS } from '../../helpers/worlds/chart-world.ts'
 import { bytes32 } from '../../helpers/contract-world.ts'
-import { liveTrail } from '../../helpers/live-trail.ts'
+import { liveTrail } from '../../helpers/worlds/live-trail.ts'
 
 const PLACE = { height: 7, position: 0, ordinal: 0 }
 const as = ({ account }, kind, member) => ({ account: toHex(account), kind, member })

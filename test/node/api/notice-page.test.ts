@@ -1,13 +1,13 @@
 // Who gets which notices, and that pages neither skip nor repeat one.
 import t from 'tap'
-import { noticePage } from '../../../node/api/notice-page.ts'
+import { noticePage } from '../../../node/api/family/notice-page.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { notice } from '../../../primitives/calls/notices.ts'
 import { encode } from '../../../primitives/codec.ts'
 import { indexOperation, orderedWrite } from '../../../state/db/indexes.ts'
 import { memoryDatabase } from '../../../state/db/memory.ts'
 import { openWorldState } from '../../../state/world/world-state.ts'
-import { ConsentWorld } from '../../helpers/consent-world.ts'
+import { ConsentWorld } from '../../helpers/worlds/consent-world.ts'
 import { bytes32 } from '../../helpers/contract-world.ts'
 
 const chain = new ConsentWorld()

@@ -15,10 +15,10 @@ import { toHex } from '../../../primitives/bytes.ts'
 import { LICENCES, ROLES } from '../../../primitives/calls/attributes.ts'
 import { PURPOSES } from '../../../primitives/calls/purposes.ts'
 import { DEFAULT_PARAMETERS, PRODUCTION_PARAMETERS } from '../../../primitives/genesis.ts'
-import { defaultPolicy } from '../../../primitives/policy-default.ts'
-import { formatPolicyFile, parsePolicyFile } from '../../../primitives/policy-file.ts'
-import { ConsentWorld } from '../../helpers/consent-world.ts'
-import { enactIn } from '../../helpers/policy.ts'
+import { defaultPolicy } from '../../../primitives/policy/policy-default.ts'
+import { formatPolicyFile, parsePolicyFile } from '../../../primitives/policy/policy-file.ts'
+import { ConsentWorld } from '../../helpers/worlds/consent-world.ts'
+import { enactIn } from '../../helpers/worlds/policy.ts'
 
 const PSYCHIATRY = readFileSync(
   new URL('../../../examples/policy/psychiatry.cedar', import.meta.url),

@@ -16,7 +16,7 @@ import type { VaultService } from '../../../node/records/vault-service.ts'
 import { Clinic } from '../../helpers/clinic.ts'
 import { until } from '../../helpers/cluster.ts'
 import { testDirectory } from '../../helpers/directory.ts'
-import { liveTrail } from '../../helpers/live-trail.ts'
+import { liveTrail } from '../../helpers/worlds/live-trail.ts'
 import { archiveOnNodes } from '../trail/on-nodes.ts'
 
 t.setTimeout(290_000)

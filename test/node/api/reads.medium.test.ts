@@ -4,7 +4,7 @@ import { toHex } from '../../../primitives/bytes.ts'
 import { readAccount, readerOf } from '../../../contracts/index.ts'
 import { NodeReads } from '../../../node/api/reads.ts'
 import { p2pError } from '../../../p2p/errors.ts'
-import { poll } from '../../../primitives/retry.ts'
+import { poll } from '../../../primitives/async/retry.ts'
 import { createCluster, lead } from '../../helpers/cluster.ts'
 import { testDirectory } from '../../helpers/directory.ts'
 

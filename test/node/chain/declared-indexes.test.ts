@@ -7,7 +7,7 @@ import type { ExecutedBlock } from '../../../node/chain/executed-block.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { consentEvents } from '../../../primitives/calls/consent.ts'
 import { encode } from '../../../primitives/codec.ts'
-import { EVENT_INDEXES } from '../../../primitives/event-indexes.ts'
+import { EVENT_INDEXES } from '../../../primitives/rows/event-indexes.ts'
 import { KEYSPACE } from '../../../state/db/keyspace.ts'
 
 const id = (byte: number) => new Uint8Array(32).fill(byte)

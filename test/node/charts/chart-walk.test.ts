@@ -6,17 +6,21 @@ import { OpenedRecords } from '../../../client/audit/opened-records.ts'
 import { authorityFor } from '../../../contracts/access/authority.ts'
 import { readChart, readRows } from '../../../contracts/charts/read.ts'
 import { sourcesAt } from '../../../contracts/index.ts'
-import { ChartRecords } from '../../../node/api/chart-records.ts'
+import { ChartRecords } from '../../../node/api/charts/chart-records.ts'
 import { PermittedSet } from '../../../node/charts/permitted-set.ts'
 import { readableCharts } from '../../../node/charts/readable-charts.ts'
 import { RecordLists } from '../../../node/charts/record-lists.ts'
 import { bytesToText, toHex } from '../../../primitives/bytes.ts'
-import { flagsOf, newestOf, recordIdOf } from '../../../primitives/calls/chart-log.ts'
-import { reopeningBytes } from '../../../primitives/calls/charts.ts'
-import { originsBySlot, originsKey, originsRow } from '../../../primitives/calls/compactions.ts'
-import { decodeFlags } from '../../../primitives/calls/pack-labels.ts'
+import { flagsOf, newestOf, recordIdOf } from '../../../primitives/calls/charts/chart-log.ts'
+import { reopeningBytes } from '../../../primitives/calls/charts/charts.ts'
+import {
+  originsBySlot,
+  originsKey,
+  originsRow,
+} from '../../../primitives/calls/charts/compactions.ts'
+import { decodeFlags } from '../../../primitives/calls/charts/pack-labels.ts'
 import { decode } from '../../../primitives/codec.ts'
-import { ChartWorld } from '../../helpers/chart-world.ts'
+import { ChartWorld } from '../../helpers/worlds/chart-world.ts'
 import { sectionOf, signerOf } from '../../helpers/contract-world.ts'
 
 function scene() {

@@ -14,8 +14,8 @@ import {
 } from '../../../privacy/packs/share-box.ts'
 import { signerOf } from '../../helpers/contract-world.ts'
 import { SeededRandom } from '../../helpers/raft-random.ts'
-import { watchRemnants } from '../../helpers/remnants.ts'
-import { bySize } from '../../helpers/size.ts'
+import { watchRemnants } from '../../helpers/checks/remnants.ts'
+import { bySize } from '../../helpers/runner/size.ts'
 import { Holders, seedOf } from './holders.ts'
 
 t.setTimeout(600_000)

@@ -11,7 +11,7 @@ import { shareStoreKey } from '../../../privacy/packs/share-messages.ts'
 import { ShareStore } from '../../../vault/shares/share-store.ts'
 import { bytes32, signerOf, testGenesis } from '../../helpers/contract-world.ts'
 import { testDirectory } from '../../helpers/directory.ts'
-import { PlanWorld } from '../../helpers/plan-world.ts'
+import { PlanWorld } from '../../helpers/worlds/plan-world.ts'
 
 const { signal } = new AbortController()
 const ids = Array.from({ length: 40 }, (_, i) => bytes32(`pack ${i}`))

@@ -9,13 +9,13 @@ import { PackIndex, pageOf } from '../../../node/records/pack-index.ts'
 import { ShareCheck } from '../../../node/charts/share-check.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'
-import { isAtRisk, isRepairable } from '../../../primitives/pack-health.ts'
+import { isAtRisk, isRepairable } from '../../../primitives/custody/pack-health.ts'
 import { silentLogger } from '../../../primitives/ports.ts'
 import { ShareIndex } from '../../../vault/shares/share-index.ts'
-import { ChartWorld } from '../../helpers/chart-world.ts'
+import { ChartWorld } from '../../helpers/worlds/chart-world.ts'
 import { testDirectory } from '../../helpers/directory.ts'
-import { followedChain, packsIn } from '../../helpers/followed-chain.ts'
-import { bySize } from '../../helpers/size.ts'
+import { followedChain, packsIn } from '../../helpers/worlds/followed-chain.ts'
+import { bySize } from '../../helpers/runner/size.ts'
 
 const { signal } = new AbortController()
 

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { systemRandom } from '../../../host/system.ts'
 import { ShareHolder } from '../../../node/charts/share-holder.ts'
-import { idInChart } from '../../../primitives/calls/pack-labels.ts'
+import { idInChart } from '../../../primitives/calls/charts/pack-labels.ts'
 import { splitKeys } from '../../../privacy/packs/key-shares.ts'
 import { sealShareSet } from '../../../privacy/packs/share-messages.ts'
 import { ShareStore } from '../../../vault/shares/share-store.ts'

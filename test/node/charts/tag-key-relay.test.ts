@@ -4,7 +4,7 @@ import { readAccount } from '../../../contracts/index.ts'
 import { Changes } from '../../../host/changes.ts'
 import { TagKeyRelay } from '../../../node/charts/tag-key-relay.ts'
 import { silentLogger } from '../../../primitives/ports.ts'
-import { ChartWorld } from '../../helpers/chart-world.ts'
+import { ChartWorld } from '../../helpers/worlds/chart-world.ts'
 import { bytes32 } from '../../helpers/contract-world.ts'
 
 t.test('only a new request that is allowed counts as a change', async (t) => {

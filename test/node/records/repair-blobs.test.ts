@@ -12,7 +12,7 @@ import type { Vault } from '../../vault/cluster.ts'
 import { filesBelow, makeBlob, putAll, random } from '../../vault/fixtures.ts'
 import { until } from '../../helpers/cluster.ts'
 import { keepingLogger } from '../../helpers/log-lines.ts'
-import { manualTimers } from '../../helpers/manual-timers.ts'
+import { manualTimers } from '../../helpers/time/manual-timers.ts'
 import { testDirectory } from '../../helpers/directory.ts'
 
 const clock = { monotonicMs: () => performance.now() }

@@ -18,7 +18,7 @@ import {
   termInput,
   tokenOf,
 } from '../../../privacy/search/segment.ts'
-import { SearchWorld, seededBytes } from '../../helpers/search-world.ts'
+import { SearchWorld, seededBytes } from '../../helpers/worlds/search-world.ts'
 
 const random = seededBytes('segments')
 const outputOf = (_, input) => concatBytes(sha256(input), sha256(sha256(input)))

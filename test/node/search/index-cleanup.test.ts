@@ -13,7 +13,7 @@ import { silentLogger as logger } from '../../../primitives/ports.ts'
 import { memoryDatabase } from '../../../state/db/memory.ts'
 import { openWorldState } from '../../../state/world/world-state.ts'
 import { testDirectory } from '../../helpers/directory.ts'
-import { SearchWorld } from '../../helpers/search-world.ts'
+import { SearchWorld } from '../../helpers/worlds/search-world.ts'
 import { createCluster } from '../../vault/cluster.ts'
 import { createClock, makeBlob, putAll, random } from '../../vault/fixtures.ts'
 

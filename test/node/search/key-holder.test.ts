@@ -13,7 +13,7 @@ import { holderKeys } from '../../../privacy/packs/share-messages.ts'
 import { loadGroup, randomScalar } from '../../../privacy/search/group.ts'
 import { sealKeyShares } from '../../../privacy/search/key-messages.ts'
 import { splitKey } from '../../../privacy/search/oprf.ts'
-import { ChartWorld } from '../../helpers/chart-world.ts'
+import { ChartWorld } from '../../helpers/worlds/chart-world.ts'
 import { testDirectory } from '../../helpers/directory.ts'
 
 const group = await loadGroup()

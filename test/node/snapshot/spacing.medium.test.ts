@@ -9,7 +9,7 @@ import { checkStateChunk } from '../../../state/snapshot/install.ts'
 import { FrozenView } from '../../../state/world/frozen-view.ts'
 import { chooser } from '../../helpers/choose.ts'
 import { testDirectory } from '../../helpers/directory.ts'
-import { bySize } from '../../helpers/size.ts'
+import { bySize } from '../../helpers/runner/size.ts'
 import { largeState, ROWS_PER_PATIENT } from './large-state.ts'
 
 t.setTimeout(3_600_000)

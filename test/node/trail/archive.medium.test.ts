@@ -12,7 +12,7 @@ import { readPage } from '../../../state/db/indexes.ts'
 import { rowKey, spaceEnd } from '../../../state/db/keyspace.ts'
 import { memoryDatabase } from '../../../state/db/memory.ts'
 import { bytes32 } from '../../helpers/contract-world.ts'
-import { bySize } from '../../helpers/size.ts'
+import { bySize } from '../../helpers/runner/size.ts'
 import { filesBelow } from '../../vault/fixtures.ts'
 import { openScene, rowsIn, snapshotRows, subjectOf } from './scene.ts'
 

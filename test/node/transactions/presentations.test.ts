@@ -6,7 +6,7 @@ import { PRESENTATION_QUOTA } from '../../../node/transactions/presentation-quot
 import { PresentationQuota } from '../../../node/transactions/presentation-quota.ts'
 import { presentationItem } from '../../../privacy/credentials/presentation.ts'
 import { bytes32, signerOf } from '../../helpers/contract-world.ts'
-import { CredentialWorld } from '../../helpers/credential-world.ts'
+import { CredentialWorld } from '../../helpers/worlds/credential-world.ts'
 
 t.test('a flood of bad proofs holds up neither signatures nor the proofs in a block', async (t) => {
   const world = new CredentialWorld()

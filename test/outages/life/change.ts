@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { setYamlValue } from '../../../host/yaml-writer.ts'
 import { eventually } from '../../helpers/dev.ts'
-import { ROLES } from '../../helpers/production.ts'
+import { ROLES } from '../../helpers/networks/production.ts'
 import { PATIENCE_MS } from '../../hospital/engine.ts'
 import { OWN_KEYS } from '../operator.ts'
 

@@ -1,5 +1,5 @@
 // Plays a consortium's life on one production network, and reads every acknowledged write at its end.
-import { startProduction } from '../../helpers/production.ts'
+import { startProduction } from '../../helpers/networks/production.ts'
 import { Operator } from '../operator.ts'
 import { prepareQueues, Queue } from '../queue/queue.ts'
 import { timed } from '../run.ts'

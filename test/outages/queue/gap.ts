@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { eventually } from '../../helpers/dev.ts'
-import { newNumber, pid, resultOf } from '../../helpers/feed.ts'
+import { newNumber, pid, resultOf } from '../../helpers/clients/feed.ts'
 import { HOSPITAL, PATIENCE_MS } from '../../hospital/engine.ts'
 
 /** The fourth member is away while the messages come. */

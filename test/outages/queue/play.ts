@@ -1,5 +1,5 @@
 // Plays one fault of the queue, and checks its row of docs/operators/failures.md.
-import { MEMBERS, ROLES } from '../../helpers/production.ts'
+import { MEMBERS, ROLES } from '../../helpers/networks/production.ts'
 import { HOSPITAL, persist } from '../../hospital/engine.ts'
 import { FAULTS } from '../cases.ts'
 import { checkProbes, untilAllHold } from '../checks.ts'

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { getFeedQueue } from '../../../client/portal/feed.ts'
 import { setYamlValue } from '../../../host/yaml-writer.ts'
 import { eventually } from '../../helpers/dev.ts'
-import { newNumber, pid, resultOf } from '../../helpers/feed.ts'
+import { newNumber, pid, resultOf } from '../../helpers/clients/feed.ts'
 import { readAll } from '../../hospital/compare.ts'
 import { Connection, PATIENCE_MS, persist } from '../../hospital/engine.ts'
 

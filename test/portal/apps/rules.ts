@@ -1,6 +1,6 @@
 // What an approval opens and what ends it, through the SDK and without a browser.
 import { createHash, randomBytes } from 'node:crypto'
-import { eraseRecords } from '../../../client/actions/erase.ts'
+import { eraseRecords } from '../../../client/actions/erasure/erase.ts'
 import { getChartLog } from '../../../client/actions/get-chart-log.ts'
 import { CHART_PROOF } from '../../../client/apps/types.ts'
 import { compileDirective } from '../../../client/directives/choices.ts'
@@ -9,8 +9,8 @@ import { createHealthLink, listHealthLinks } from '../../../client/health-links/
 import * as stele from '../../../client/index.ts'
 import * as api from '../../../main/sdk/portal.ts'
 import { sendAndWait } from '../../../client/actions/wait-for-receipt.ts'
-import { isStoredAsInternal, recordIdOf } from '../../../primitives/calls/chart-log.ts'
-import { newClientKeys, registerClient, signInSystem } from '../../helpers/fhir-clients.ts'
+import { isStoredAsInternal, recordIdOf } from '../../../primitives/calls/charts/chart-log.ts'
+import { newClientKeys, registerClient, signInSystem } from '../../helpers/clients/fhir-clients.ts'
 import { HOME, newPerson, SCOPES } from './scene.ts'
 
 const LONG = { timeout: 600_000 }

@@ -6,7 +6,7 @@ import { createServer } from 'node:http'
 import * as stele from '../../../client/index.ts'
 import { enrol } from '../../../institution/enrolment/enrolment.ts'
 import { ed25519KeyId } from '../../../primitives/signature.ts'
-import { registerClient } from '../../helpers/fhir-clients.ts'
+import { registerClient } from '../../helpers/clients/fhir-clients.ts'
 import { installSmartClient } from '../../outside/smart-client.ts'
 
 /** Lakeside Clinic, where Dr Rao works. */

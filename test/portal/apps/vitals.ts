@@ -1,7 +1,7 @@
 // An application on `fhirclient` plots the vital signs of HL7 messages, and writes a weight back.
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
-import { press } from '../../helpers/portal-join.ts'
+import { press } from '../../helpers/clients/portal-join.ts'
 import { BORN, HOME, startApp, write } from './scene.ts'
 
 const pageOf = (clientId) => `<!doctype html><script src="/client.js"></script>

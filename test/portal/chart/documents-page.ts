@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { build } from 'esbuild'
 import { contentPolicy } from '../../../gateway/portal/pages.ts'
 import { buildPortalIfChanged, PORTAL_FOLDER } from '../../../host/portal-build.ts'
-import { DESKTOP, startBrowser } from '../../helpers/browser.ts'
+import { DESKTOP, startBrowser } from '../../helpers/clients/browser.ts'
 import { ENTRY } from './viewer-page.ts'
 
 const HTML = `<!doctype html><html lang="en"><meta charset="utf-8"><title>Chart</title>

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseHealthLink } from '../../../main/sdk/portal.ts'
 import { toHex } from '../../../primitives/bytes.ts'
-import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/browser.ts'
+import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/clients/browser.ts'
 import { CORPUS_ABSENT, corpusPath } from '../../helpers/corpus.ts'
 
 const press = (page, name) => page.getByRole('button', { name, exact: true }).click()

@@ -4,8 +4,13 @@ import { readAnswer } from '../../../contracts/emergency/answers.ts'
 import { remoteState } from '../../../datasets/remote-state.ts'
 import { createInvitation } from '../../../main/sdk/portal.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
-import { checkScreen, goTo, PHONE } from '../../helpers/browser.ts'
-import { addPasskeyDevice, identify, keepRecoveryCode, press } from '../../helpers/portal-join.ts'
+import { checkScreen, goTo, PHONE } from '../../helpers/clients/browser.ts'
+import {
+  addPasskeyDevice,
+  identify,
+  keepRecoveryCode,
+  press,
+} from '../../helpers/clients/portal-join.ts'
 
 export async function questionSteps(t, net, openDevice) {
   const { portal } = net.gateway()

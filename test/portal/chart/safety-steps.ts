@@ -9,10 +9,15 @@ import { importFhir } from '../../../institution/ingest/fhir-import.ts'
 import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
 import { createLabeller } from '../../../interop/labels/labeller.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
-import { checkScreen, goTo, handOn } from '../../helpers/browser.ts'
+import { checkScreen, goTo, handOn } from '../../helpers/clients/browser.ts'
 import { CommandLine } from '../../helpers/command-lines.ts'
-import { enrolPhysician } from '../../helpers/physician.ts'
-import { addPasskeyDevice, identify, keepRecoveryCode, press } from '../../helpers/portal-join.ts'
+import { enrolPhysician } from '../../helpers/scenes/physician.ts'
+import {
+  addPasskeyDevice,
+  identify,
+  keepRecoveryCode,
+  press,
+} from '../../helpers/clients/portal-join.ts'
 import { eventually } from '../../helpers/dev.ts'
 
 const note = (id, contentType, text) => ({

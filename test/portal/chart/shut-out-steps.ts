@@ -6,9 +6,9 @@ import * as stele from '../../../client/index.ts'
 import * as sdk from '../../../main/sdk/portal.ts'
 import { keepsKey } from '../../../gateway/portal/invitations/wallet-copies.ts'
 import { toHex } from '../../../primitives/bytes.ts'
-import { checkScreen, goTo, handOn, see } from '../../helpers/browser.ts'
+import { checkScreen, goTo, handOn, see } from '../../helpers/clients/browser.ts'
 import { eventually } from '../../helpers/dev.ts'
-import { addPasskeyDevice, press, unlockWithPasskey } from '../../helpers/portal-join.ts'
+import { addPasskeyDevice, press, unlockWithPasskey } from '../../helpers/clients/portal-join.ts'
 
 const HOLDER = { name: 'Ines Quiroga', birthDate: '1975-09-30' }
 const MEMBERS = [1, 2]

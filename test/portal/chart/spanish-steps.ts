@@ -2,16 +2,16 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInvitation } from '../../../main/sdk/portal.ts'
-import { CATALOGUE } from '../../../scripts/portal-language.js'
-import { checkScreen, goTo, PHONE, see, signInAs } from '../../helpers/browser.ts'
-import { addPasskeyDevice, press } from '../../helpers/portal-join.ts'
+import { CATALOGUE, TRANSLATIONS } from '../../../scripts/portal-language.js'
+import { checkScreen, goTo, PHONE, see, signInAs } from '../../helpers/clients/browser.ts'
+import { addPasskeyDevice, press } from '../../helpers/clients/portal-join.ts'
 import { scriptsOf } from '../loaded-scripts.ts'
 
 const BORN = '1971-03-09'
 /** The other screens differ from their English only in words, and axe has seen those. */
 const WITH_AXE = ['/records', '/activity', '/emergency', '/more']
-const ENGLISH = readdirSync(CATALOGUE)
-  .filter((name) => name.endsWith('.ts'))
+const ENGLISH = readdirSync(CATALOGUE, { recursive: true })
+  .filter((name) => name.endsWith('.ts') && !TRANSLATIONS.includes(name.split('/')[0]))
   .flatMap(
     (name) =>
       readFileSync(join(CATALOGUE, name), 'utf8').match(/(?<=')[A-Z]\w*(?: \w+){3,}/g) ?? [],

@@ -2,12 +2,12 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { labellerOf } from '../../../cli/support/import-options.ts'
+import { labellerOf } from '../../../cli/support/options/import-options.ts'
 import { grantConsentEverywhere } from '../../../client/index.ts'
 import { withImportPlan } from '../../../institution/ingest/fhir-import-plan.ts'
 import { importFhir } from '../../../institution/ingest/fhir-import.ts'
-import { DESKTOP, goTo, signInAs, startBrowser } from '../../helpers/browser.ts'
-import { startOwnNetwork } from '../../helpers/sample-network.ts'
+import { DESKTOP, goTo, signInAs, startBrowser } from '../../helpers/clients/browser.ts'
+import { startOwnNetwork } from '../../helpers/networks/sample-network.ts'
 
 const RUNS = 3
 

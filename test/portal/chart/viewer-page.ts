@@ -1,7 +1,7 @@
 // Shows a clinician's chart of given resources in Chromium, with no network.
 import { join } from 'node:path'
 import { build } from 'esbuild'
-import { DESKTOP, startBrowser } from '../../helpers/browser.ts'
+import { DESKTOP, startBrowser } from '../../helpers/clients/browser.ts'
 
 export const ENTRY = `
 import './ui/theme.css'

@@ -1,6 +1,6 @@
 // A note, a scan, a patient's own document, and a report with its answer, on the sample network.
 import { grantConsentEverywhere } from '../../../client/index.ts'
-import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/browser.ts'
+import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/clients/browser.ts'
 
 const NOTE = 'Rash on the <b>left</b> arm.\nCream, 25 µg.'
 const PNG = Buffer.from(

@@ -1,6 +1,6 @@
 // What the gateways refuse or deny, with patients of their own at two hospitals.
 import { readFileSync } from 'node:fs'
-import { erasePatient, eraseRecords } from '../../../client/actions/erase.ts'
+import { erasePatient, eraseRecords } from '../../../client/actions/erasure/erase.ts'
 import { parseResource } from '../../../client/charts/bundle.ts'
 import {
   createClient,

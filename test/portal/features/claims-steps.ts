@@ -1,7 +1,7 @@
 // A claim through the portal: the hospital submits, the patient consents and disputes, the payer pays.
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/browser.ts'
+import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/clients/browser.ts'
 import { readClaimFile } from '../../../add-ons/claims/interop/read.ts'
 
 const EXAMPLES = resolve(import.meta.dirname, '../../../examples/claims')

@@ -5,7 +5,7 @@ import { createClient, createWallet, publicKeysOf } from '../../../client/index.
 import { allowPayer, claimsOffice, runImport } from '../../../main/sdk/portal.ts'
 import { enrol } from '../../../institution/enrolment/enrolment.ts'
 import { toHex, utf8Bytes } from '../../../primitives/bytes.ts'
-import { example, encounter, uncited837 } from '../../helpers/claim-files.ts'
+import { example, encounter, uncited837 } from '../../helpers/inputs/claim-files.ts'
 import { CORPUS_ABSENT, corpusPath } from '../../helpers/corpus.ts'
 
 const portalOf = (network, member) => ({ member, portal: network.gateway(member).portal })

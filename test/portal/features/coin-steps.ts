@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { addVolunteers } from '../../../add-ons/studies/cli/volunteers.ts'
 import { grantConsent } from '../../../client/actions/consent.ts'
 import * as api from '../../../main/sdk/portal.ts'
-import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/browser.ts'
+import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/clients/browser.ts'
 import { eventually } from '../../helpers/dev.ts'
 
 const STUDY = {

@@ -9,7 +9,7 @@ import {
   handOn,
   optionalMenuItems,
   signInAs,
-} from '../../helpers/browser.ts'
+} from '../../helpers/clients/browser.ts'
 
 const gtin = '09521004000014'
 const REASON = 'Some vials have <b>glass</b> in them.'

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { loadavg } from 'node:os'
 import { readChart } from '../../../client/actions/read-chart.ts'
-import { withdrawRecords } from '../../../client/actions/withdraw-records.ts'
+import { withdrawRecords } from '../../../client/actions/erasure/withdraw-records.ts'
 import { callPortalSigned } from '../../../client/gateway/call.ts'
 import { readProof, writeProof } from '../../../add-ons/record-proofs/client/format.ts'
 import {
@@ -13,7 +13,7 @@ import {
 } from '../../../main/sdk/portal.ts'
 import { addRecentResult } from '../../../examples/anonymous/proof-steps.ts'
 import { toHex } from '../../../primitives/bytes.ts'
-import { checkScreen, DESKTOP, goTo, handOn, signInAs } from '../../helpers/browser.ts'
+import { checkScreen, DESKTOP, goTo, handOn, signInAs } from '../../helpers/clients/browser.ts'
 
 const see = (page, words) => page.getByText(words).first().waitFor()
 const press = (page, name) => page.getByRole('button', { name }).click()

@@ -1,7 +1,20 @@
 // A mother with her own chart acts for twins. One of them then takes over.
 import * as sdk from '../../../main/sdk/portal.ts'
-import { checkScreen, DESKTOP, goTo, handOn, PHONE, see, signInAs } from '../../helpers/browser.ts'
-import { addPasskeyDevice, identify, joinWithPasskey, press } from '../../helpers/portal-join.ts'
+import {
+  checkScreen,
+  DESKTOP,
+  goTo,
+  handOn,
+  PHONE,
+  see,
+  signInAs,
+} from '../../helpers/clients/browser.ts'
+import {
+  addPasskeyDevice,
+  identify,
+  joinWithPasskey,
+  press,
+} from '../../helpers/clients/portal-join.ts'
 import * as steps from './appoint-steps.ts'
 import { openAtDesk } from './desk-steps.ts'
 import { addressOf } from './recovery-scene.ts'

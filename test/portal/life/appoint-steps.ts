@@ -1,7 +1,7 @@
 // The steps by which staff appoint a representative, and a child takes over. They use only the
 // browser. A person is `{ name, birthDate }`.
-import { goTo, see } from '../../helpers/browser.ts'
-import { identify, keepRecoveryCode, press } from '../../helpers/portal-join.ts'
+import { goTo, see } from '../../helpers/clients/browser.ts'
+import { identify, keepRecoveryCode, press } from '../../helpers/clients/portal-join.ts'
 import { openAtDesk } from './desk-steps.ts'
 import { cardTitled, typeCode } from './recovery-steps.ts'
 

@@ -10,7 +10,15 @@ import { openWallet, saveWallet } from '../../../keystore/wallet-store.ts'
 import { parseRecoveryCode, recoverWallet } from '../../../main/sdk/portal.ts'
 import { ed25519KeyId } from '../../../primitives/signature.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
-import { checkScreen, DESKTOP, goTo, handOn, PHONE, see, signInAs } from '../../helpers/browser.ts'
+import {
+  checkScreen,
+  DESKTOP,
+  goTo,
+  handOn,
+  PHONE,
+  see,
+  signInAs,
+} from '../../helpers/clients/browser.ts'
 import {
   addPasskeyDevice,
   identify,
@@ -18,7 +26,7 @@ import {
   keepRecoveryCode,
   press,
   unlockWithPasskey,
-} from '../../helpers/portal-join.ts'
+} from '../../helpers/clients/portal-join.ts'
 import { giveAddress } from './mail-messages.ts'
 
 const PASSPHRASE = 'año tras año, otra frase'

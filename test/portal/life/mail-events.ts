@@ -5,8 +5,8 @@ import * as family from '../../../client/family/index.ts'
 import { createClient, createWallet, sendAndWait } from '../../../client/index.ts'
 import * as sdk from '../../../client/portal/index.ts'
 import { eventually } from '../../helpers/dev.ts'
-import { enrolPatient } from '../../helpers/gateway-patient.ts'
-import { storedText } from '../../helpers/sweeps.ts'
+import { enrolPatient } from '../../helpers/scenes/gateway-patient.ts'
+import { storedText } from '../../helpers/time/sweeps.ts'
 import { codeIn } from '../../outside/smtp.ts'
 
 const PREFERENCES = { language: 'en', portal: 1 }

@@ -2,8 +2,8 @@
 import { randomBytes, randomUUID } from 'node:crypto'
 import { keysFromSeeds } from '../../../client/index.ts'
 import * as sdk from '../../../client/portal/index.ts'
-import { checkScreen, goTo, handOn, see } from '../../helpers/browser.ts'
-import { addPasskeyDevice, joinWithPasskey, press } from '../../helpers/portal-join.ts'
+import { checkScreen, goTo, handOn, see } from '../../helpers/clients/browser.ts'
+import { addPasskeyDevice, joinWithPasskey, press } from '../../helpers/clients/portal-join.ts'
 import { codeIn } from '../../outside/smtp.ts'
 
 const BORN = '1988-04-09'

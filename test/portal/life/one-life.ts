@@ -1,8 +1,8 @@
 // One life, from a birth to a carer. Everybody uses only the portal and their mail.
 // The ledger's clock cannot skip years, so the birth is dated sixteen years back.
 import { readFileSync } from 'node:fs'
-import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/browser.ts'
-import { addPasskeyDevice, joinWithPasskey, press } from '../../helpers/portal-join.ts'
+import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/clients/browser.ts'
+import { addPasskeyDevice, joinWithPasskey, press } from '../../helpers/clients/portal-join.ts'
 import * as appointing from './appoint-steps.ts'
 import { openAtDesk, openTrail } from './desk-steps.ts'
 import { giveAddress } from './mail-messages.ts'

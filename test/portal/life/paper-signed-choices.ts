@@ -1,8 +1,13 @@
 // Two officers record the choices of a patient who has no device. Later she joins, and finds them.
 import { exportAudit, fromHex, listPatients, readChart } from '../../../client/index.ts'
 import { createInvitation } from '../../../main/sdk/portal.ts'
-import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/browser.ts'
-import { addPasskeyDevice, identify, keepRecoveryCode, press } from '../../helpers/portal-join.ts'
+import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/clients/browser.ts'
+import {
+  addPasskeyDevice,
+  identify,
+  keepRecoveryCode,
+  press,
+} from '../../helpers/clients/portal-join.ts'
 import { openAtDesk, openTrail } from './desk-steps.ts'
 import { approveOnPaper, chooseWhom, recordSigned } from './paper-steps.ts'
 import { cardTitled, typeCode } from './recovery-steps.ts'

@@ -1,6 +1,6 @@
 // The officers' steps for a choice on paper. All but the approval start on the patient's page.
-import { goTo, see } from '../../helpers/browser.ts'
-import { press } from '../../helpers/portal-join.ts'
+import { goTo, see } from '../../helpers/clients/browser.ts'
+import { press } from '../../helpers/clients/portal-join.ts'
 
 export async function chooseWhom(page, name: string): Promise<void> {
   await page.getByLabel('Name of a person or hospital').fill(name)

@@ -1,6 +1,6 @@
 // The steps of a recovery. They use only the browser.
-import { goTo, see } from '../../helpers/browser.ts'
-import { identify, keepRecoveryCode, press } from '../../helpers/portal-join.ts'
+import { goTo, see } from '../../helpers/clients/browser.ts'
+import { identify, keepRecoveryCode, press } from '../../helpers/clients/portal-join.ts'
 import { openAtDesk } from './desk-steps.ts'
 
 export const cardTitled = (page, name) =>

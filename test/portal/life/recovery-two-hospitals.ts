@@ -2,9 +2,17 @@
 import { nameGuardians } from '../../../client/family/index.ts'
 import * as stele from '../../../client/index.ts'
 import * as sdk from '../../../main/sdk/portal.ts'
-import { checkScreen, DESKTOP, goTo, handOn, PHONE, see, signInAs } from '../../helpers/browser.ts'
+import {
+  checkScreen,
+  DESKTOP,
+  goTo,
+  handOn,
+  PHONE,
+  see,
+  signInAs,
+} from '../../helpers/clients/browser.ts'
 import { eventually } from '../../helpers/dev.ts'
-import { addPasskeyDevice, press } from '../../helpers/portal-join.ts'
+import { addPasskeyDevice, press } from '../../helpers/clients/portal-join.ts'
 import { openAtDesk } from './desk-steps.ts'
 import { addressOf, clientOf, joinedPatient } from './recovery-scene.ts'
 import { approveAsOfficer, cardTitled, makeInvitation, typeCode } from './recovery-steps.ts'

@@ -1,6 +1,6 @@
 // The steps of sharing, for a patient or her representative, and for the clinician who reads.
-import { goTo, see } from '../../helpers/browser.ts'
-import { press } from '../../helpers/portal-join.ts'
+import { goTo, see } from '../../helpers/clients/browser.ts'
+import { press } from '../../helpers/clients/portal-join.ts'
 
 async function choose(page, name) {
   await page.getByRole('searchbox').fill(name)

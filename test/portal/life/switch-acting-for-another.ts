@@ -3,8 +3,13 @@
 import { listPatients, toHex } from '../../../client/index.ts'
 import { getFamily } from '../../../client/family/index.ts'
 import { createInvitation, sendAccessRequest } from '../../../main/sdk/portal.ts'
-import { checkScreen, goTo, handOn, PHONE, see } from '../../helpers/browser.ts'
-import { addPasskeyDevice, identify, joinWithPasskey, press } from '../../helpers/portal-join.ts'
+import { checkScreen, goTo, handOn, PHONE, see } from '../../helpers/clients/browser.ts'
+import {
+  addPasskeyDevice,
+  identify,
+  joinWithPasskey,
+  press,
+} from '../../helpers/clients/portal-join.ts'
 import {
   acceptHelperLink,
   finishAsHelper,

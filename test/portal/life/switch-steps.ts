@@ -1,7 +1,7 @@
 // The steps by which a patient chooses her helpers, and a helper switches between people.
 // They work in both languages.
-import { goTo } from '../../helpers/browser.ts'
-import { addPasskeyDevice, press } from '../../helpers/portal-join.ts'
+import { goTo } from '../../helpers/clients/browser.ts'
+import { addPasskeyDevice, press } from '../../helpers/clients/portal-join.ts'
 
 /** Opens the chart of the person with this name, who may be the user herself. */
 export async function switchTo(page, name) {

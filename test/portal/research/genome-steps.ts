@@ -1,6 +1,6 @@
 // A patient sees the limits from their form, changes them, and the Beacon follows.
 import { importGenomes } from '../../../add-ons/genomics/institution/genome-import.ts'
-import { checkScreen, goTo, handOn, signInAs } from '../../helpers/browser.ts'
+import { checkScreen, goTo, handOn, signInAs } from '../../helpers/clients/browser.ts'
 
 const VCF = [
   '##fileformat=VCFv4.3',

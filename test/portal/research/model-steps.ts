@@ -4,7 +4,7 @@ import { addVolunteers, volunteersOf } from '../../../add-ons/studies/cli/volunt
 import { STUDY_FILE_CHARACTERS_MAX } from '../../../add-ons/studies/client/studies.ts'
 import { importDefinition } from '../../../add-ons/studies/datasets/atlas/import.ts'
 import { expandConceptSets } from '../../../add-ons/studies/datasets/vocabulary/expand.ts'
-import { checkScreen, see } from '../../helpers/browser.ts'
+import { checkScreen, see } from '../../helpers/clients/browser.ts'
 import { downloaded } from './downloaded.ts'
 
 /** Nine of a site's ten have diabetes, which is k more than the earlier tables had. */

@@ -1,7 +1,7 @@
 // A study and a weekly count through the portal: researcher, three stewards and a patient.
 import { parse } from 'csv-parse/sync'
 import { addVolunteers, volunteersOf } from '../../../add-ons/studies/cli/volunteers.ts'
-import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/browser.ts'
+import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/clients/browser.ts'
 import { downloaded } from './downloaded.ts'
 import { fitModel, requestModel } from './model-steps.ts'
 

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { saveContext } from '../../../cli/demo/sample-context.ts'
-import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/browser.ts'
+import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/clients/browser.ts'
 import { CommandLine } from '../../helpers/command-lines.ts'
 
 const EXAMPLES = resolve(import.meta.dirname, '../../../examples/trial')

@@ -8,7 +8,7 @@ import { loadGroup, randomScalar } from '../../../privacy/search/group.ts'
 import * as oprf from '../../../privacy/search/oprf.ts'
 import { inversesOf } from '../../../privacy/search/scalar.ts'
 import { CORPUS_ABSENT, corpusPath } from '../../helpers/corpus.ts'
-import { seededBytes } from '../../helpers/search-world.ts'
+import { seededBytes } from '../../helpers/worlds/search-world.ts'
 
 const Scalar = ristretto255.Point.Fn
 const group = await loadGroup()

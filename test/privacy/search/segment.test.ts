@@ -9,7 +9,7 @@ import { buildHead, buildPart, Head, partKey } from '../../../privacy/search/par
 import { buildSegment, Segment, termInput, tokenOf } from '../../../privacy/search/segment.ts'
 import { codingTerms, identifierTerms, parseTerm } from '../../../privacy/search/terms.ts'
 import { bytes32 } from '../../helpers/contract-world.ts'
-import { seededBytes } from '../../helpers/search-world.ts'
+import { seededBytes } from '../../helpers/worlds/search-world.ts'
 
 const random = seededBytes('segment')
 /** Any pseudorandom function serves a segment. oprf.test.ts covers the real one. */

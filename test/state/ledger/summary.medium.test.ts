@@ -12,7 +12,7 @@ import { Crashed, CrashFileSystem, randomFrom } from '../../helpers/crash-file-s
 import { testDirectory } from '../../helpers/directory.ts'
 import { flipBit } from '../../helpers/flip.ts'
 import { scanLedger } from '../../helpers/scan-ledger.ts'
-import { bySize } from '../../helpers/size.ts'
+import { bySize } from '../../helpers/runner/size.ts'
 import {
   DIRECTORY,
   openNormal,

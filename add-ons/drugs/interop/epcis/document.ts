@@ -1,6 +1,6 @@
 /** Finds the events of an EPCIS document and their namespaces. No context is ever fetched. */
 import { asList, asObject, valuesAt, type JsonObject } from '../../../../interop/fhir/json.ts'
-import { declaredEncodingOf } from '../../../../interop/fhir/text.ts'
+import { declaredEncodingOf } from '../../../../interop/fhir/import/text.ts'
 import { checkLimit, refuseDocument, refuseField } from './errors.ts'
 import { REPOSITORY } from './vocabulary.ts'
 import { documentOfXml } from './xml.ts'

@@ -2,7 +2,7 @@
  * Turns an EPCIS 1.2 or 2.0 XML document into its JSON-LD form, so that one set of rules checks,
  * hashes and stores both. The header, with its SBDH and master data, is no part of any event.
  */
-import { groupBy } from '../../../../primitives/group-by.ts'
+import { groupBy } from '../../../../primitives/collections/group-by.ts'
 import type { JsonObject } from '../../../../interop/fhir/json.ts'
 import { checkLimit, refuseDocument, refuseField } from './errors.ts'
 import { REPOSITORY, STANDARD_CONTEXT } from './vocabulary.ts'

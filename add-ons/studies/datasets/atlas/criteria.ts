@@ -1,6 +1,6 @@
 /** Translates ATLAS's events, counted criteria and groups into the criteria of a study file. */
 import type { StudyEvent } from '../../client/study-types.ts'
-import { codeSystemUri } from '../../../../primitives/code-systems.ts'
+import { codeSystemUri } from '../../../../primitives/terminology/code-systems.ts'
 import type { ConceptSet } from '../vocabulary/expand.ts'
 import type { Fields } from './fields.ts'
 import { ageRange, dateRange, numberRange, windowsOf } from './ranges.ts'

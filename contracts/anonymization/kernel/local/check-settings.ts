@@ -1,7 +1,7 @@
 // Checks the weights and limits of a definition, and that a release keeps the limits.
 import type { Finding } from '../finding.ts'
 import type { AttributeDefinition, DatasetDefinition } from '../definition.ts'
-import { toRational } from '../rational.ts'
+import { toRational } from '../arithmetic/rational.ts'
 import { refuse } from '../refuse.ts'
 import type { Release } from '../release.ts'
 import type { Measured } from '../yardstick.ts'

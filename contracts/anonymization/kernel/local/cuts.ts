@@ -1,6 +1,6 @@
 // Proposes ways to cut a group of rows by the values of one column.
 import type { Hierarchy } from '../hierarchy.ts'
-import { quotient } from '../whole.ts'
+import { quotient } from '../arithmetic/whole.ts'
 import { commonLevel } from './scale.ts'
 import type { Scale } from './scale.ts'
 

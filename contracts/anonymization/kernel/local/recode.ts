@@ -1,5 +1,5 @@
 // Local recoding: each class gets the narrowest label, range or set that covers its own rows.
-import type { ClassJudge } from '../class-test.ts'
+import type { ClassJudge } from '../privacy-models/class-test.ts'
 import { suppressionRows } from '../lattice-node.ts'
 import type { Prepared } from '../prepared.ts'
 import type { Recoding, Report } from '../recoding.ts'

@@ -3,7 +3,7 @@ import type { CodedColumn, NumericColumn, TreeColumn } from '../coding.ts'
 import { withoutGap } from '../gaps.ts'
 import type { Hierarchy } from '../hierarchy.ts'
 import { allRows } from '../row-order.ts'
-import { divideBig, quotient } from '../whole.ts'
+import { divideBig, quotient } from '../arithmetic/whole.ts'
 
 /** The cost of a cell that has lost everything, at weight 1. Sums over all rows stay below 2^53. */
 const UNIT = 1 << 20

@@ -1,6 +1,6 @@
 // Splits groups of rows from the top down, each time by the cut that saves the most.
-import type { ClassJudge } from '../class-test.ts'
-import { quotient } from '../whole.ts'
+import type { ClassJudge } from '../privacy-models/class-test.ts'
+import { quotient } from '../arithmetic/whole.ts'
 import { proposeCuts } from './cuts.ts'
 import type { Cut } from './cuts.ts'
 import type { Scale } from './scale.ts'

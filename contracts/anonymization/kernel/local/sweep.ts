@@ -1,8 +1,8 @@
 // Forms classes from the bottom up: the cheapest combinations of labels take their rows first.
-import type { ClassJudge } from '../class-test.ts'
+import type { ClassJudge } from '../privacy-models/class-test.ts'
 import { countBelow } from '../query-error.ts'
 import { allRows, sortRows } from '../row-order.ts'
-import { quotient } from '../whole.ts'
+import { quotient } from '../arithmetic/whole.ts'
 import { Axis } from './axis.ts'
 import type { Scale } from './scale.ts'
 import { groupOfRows } from './splitter.ts'

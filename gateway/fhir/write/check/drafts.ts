@@ -2,7 +2,7 @@
 import { lateAmong } from '../../../../institution/ingest/store-fhir.ts'
 import { forEachBounded } from '../../../../primitives/bounded.ts'
 import { toHex } from '../../../../primitives/bytes.ts'
-import { groupBy } from '../../../../primitives/group-by.ts'
+import { groupBy } from '../../../../primitives/collections/group-by.ts'
 import type { AdmittedRequest } from '../rules/admit.ts'
 import type { OpenChart, OpenCharts } from '../chart.ts'
 import type { PlacedWrite } from '../placement/find-charts.ts'

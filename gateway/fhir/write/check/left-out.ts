@@ -6,7 +6,7 @@
 import { latestVersion } from '../../../../institution/charts/stored-chart.ts'
 import { withAnswers } from '../../../../institution/core/answers.ts'
 import { ImportRun } from '../../../../institution/writes/import-run.ts'
-import { groupBy } from '../../../../primitives/group-by.ts'
+import { groupBy } from '../../../../primitives/collections/group-by.ts'
 import { isOwn } from '../rules/app-marks.ts'
 import type { CheckParts } from './drafts.ts'
 import type { LabelledWrite } from './labelled-writes.ts'

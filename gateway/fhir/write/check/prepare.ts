@@ -9,7 +9,7 @@ import { isForInstitutionChart } from '../../../../institution/writes/institutio
 import type { FhirResource } from '../../../../interop/fhir/fhir-resource.ts'
 import { recognise } from '../../../../interop/fhir/record.ts'
 import { forEachBounded } from '../../../../primitives/bounded.ts'
-import { groupBy } from '../../../../primitives/group-by.ts'
+import { groupBy } from '../../../../primitives/collections/group-by.ts'
 import { forbidden, Refusal } from '../../../core/refusal.ts'
 import type { OpenChart } from '../chart.ts'
 import { ChosenIds } from '../store/chosen-ids.ts'

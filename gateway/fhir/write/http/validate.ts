@@ -2,7 +2,7 @@
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { asList, asObject, asText, type JsonObject } from '../../../../interop/fhir/json.ts'
 import { loadValidator } from '../../../../interop/validation/validate.ts'
-import { RESOURCE_TYPES } from '../../../../primitives/resource-types.ts'
+import { RESOURCE_TYPES } from '../../../../primitives/terminology/resource-types.ts'
 import type { GatewayContext } from '../../../core/context.ts'
 import { badRequest, forbidden, notFound } from '../../../core/refusal.ts'
 import { authenticate, informed, outcomeOf, sendFhir, type OutcomeIssue } from '../../http.ts'

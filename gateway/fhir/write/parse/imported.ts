@@ -6,13 +6,13 @@ import {
   restricted,
   typeOf,
   type Fault,
-} from '../../../../interop/fhir/imperfect.ts'
+} from '../../../../interop/fhir/import/imperfect.ts'
 import { asText, valuesAt, type JsonObject } from '../../../../interop/fhir/json.ts'
 import { SUBJECT_FIELDS } from '../../../../interop/fhir/subjects.ts'
 import { narrativeFault } from '../../../../interop/validation/narrative.ts'
 import type { Validator } from '../../../../interop/validation/validate.ts'
 import { sha256Hex } from '../../../../primitives/hash.ts'
-import { RESOURCE_TYPES } from '../../../../primitives/resource-types.ts'
+import { RESOURCE_TYPES } from '../../../../primitives/terminology/resource-types.ts'
 import { Refusal } from '../../../core/refusal.ts'
 import { parseBody } from '../body.ts'
 import { catchRefusal } from '../outcome.ts'

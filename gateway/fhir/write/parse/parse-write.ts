@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { asText, type JsonObject } from '../../../../interop/fhir/json.ts'
 import type { Issue } from '../../../../interop/validation/validate.ts'
-import { RESOURCE_TYPES } from '../../../../primitives/resource-types.ts'
+import { RESOURCE_TYPES } from '../../../../primitives/terminology/resource-types.ts'
 import { requireScope, type Caller } from '../../../auth/caller.ts'
 import { badRequest, notFound, Refusal } from '../../../core/refusal.ts'
 import type { OutcomeIssue } from '../../http.ts'

@@ -1,7 +1,7 @@
 /** Decides which chart each write goes to: a patient's, or the institution chart. */
 import { asText, type JsonObject } from '../../../../interop/fhir/json.ts'
 import type { Link } from '../../../../interop/fhir/links.ts'
-import { UUID_URN } from '../../../../interop/fhir/names.ts'
+import { UUID_URN } from '../../../../interop/fhir/import/names.ts'
 import { saysPatient } from '../../../../interop/fhir/references.ts'
 import { identifiersOf } from '../../../../interop/fhir/search.ts'
 import { RELATIVE_ROLES } from '../../../../interop/fhir/subjects.ts'

@@ -13,7 +13,7 @@ import type { ChartRecord } from '../../../../institution/charts/stored-chart.ts
 import { asObject, valuesAt, type JsonObject } from '../../../../interop/fhir/json.ts'
 import { identifiersOf } from '../../../../interop/fhir/search.ts'
 import type { Token } from '../../../../interop/fhir/tokens.ts'
-import { hasTag } from '../../../../primitives/calls/record-links.ts'
+import { hasTag } from '../../../../primitives/calls/charts/record-links.ts'
 import type { TagMeaning } from '../../../../privacy/tags.ts'
 import type { Author } from '../../../auth/caller.ts'
 import type { FhirJson } from '../../json.ts'

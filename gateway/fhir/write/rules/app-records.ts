@@ -5,7 +5,7 @@
 import { everTagged } from '../../../../institution/charts/log-index.ts'
 import { latestVersion, type ChartRecord } from '../../../../institution/charts/stored-chart.ts'
 import { toHex } from '../../../../primitives/bytes.ts'
-import { newestOf } from '../../../../primitives/calls/chart-log.ts'
+import { newestOf } from '../../../../primitives/calls/charts/chart-log.ts'
 import type { Author, Caller } from '../../../auth/caller.ts'
 import { Refusal } from '../../../core/refusal.ts'
 import { isLedgerId } from '../../ids.ts'

@@ -1,9 +1,9 @@
 /** Reads the version that a person's write replaces, with her own rights, for the check of orders. */
 import { writtenBy } from '../../../../institution/charts/resource-entry.ts'
 import { latestVersion } from '../../../../institution/charts/stored-chart.ts'
-import { flagsOf } from '../../../../primitives/calls/chart-log.ts'
-import { decodeFlags } from '../../../../primitives/calls/pack-labels.ts'
-import { hasTag } from '../../../../primitives/calls/record-links.ts'
+import { flagsOf } from '../../../../primitives/calls/charts/chart-log.ts'
+import { decodeFlags } from '../../../../primitives/calls/charts/pack-labels.ts'
+import { hasTag } from '../../../../primitives/calls/charts/record-links.ts'
 import type { Caller } from '../../../auth/caller.ts'
 import { Refusal } from '../../../core/refusal.ts'
 import { readAsStored } from '../../interactions/instance.ts'

@@ -1,7 +1,7 @@
 /** Remembers a transaction that changes several charts until all of them have changed. */
 import { randomUUID } from 'node:crypto'
 import type { Authorship } from '../../../../client/packs/descriptor.ts'
-import type { PlannedResource } from '../../../../interop/fhir/plan.ts'
+import type { PlannedResource } from '../../../../interop/fhir/import/plan.ts'
 import { DAY_MS } from '../../../../primitives/time.ts'
 import type { GatewayContext } from '../../../core/context.ts'
 import type { Store } from '../../../core/store.ts'

@@ -4,7 +4,7 @@ import { latestVersion } from '../../../../institution/charts/stored-chart.ts'
 import { findBarred } from '../../../../institution/tombstones/consult.ts'
 import { jsonOf } from '../../../../institution/charts/tagged-chart.ts'
 import { lateAmong } from '../../../../institution/ingest/store-fhir.ts'
-import type { PlannedResource } from '../../../../interop/fhir/plan.ts'
+import type { PlannedResource } from '../../../../interop/fhir/import/plan.ts'
 import { recognise } from '../../../../interop/fhir/record.ts'
 import type { OpenChart } from '../chart.ts'
 

@@ -1,5 +1,5 @@
 /** Carries out the DELETEs of a request. The caller holds the lock of each chart. */
-import { withdrawRecords } from '../../../../client/actions/withdraw-records.ts'
+import { withdrawRecords } from '../../../../client/actions/erasure/withdraw-records.ts'
 import { latestVersion } from '../../../../institution/charts/stored-chart.ts'
 import { toHex } from '../../../../primitives/bytes.ts'
 import type { Caller } from '../../../auth/caller.ts'

@@ -1,7 +1,7 @@
 /** Goal: full-domain search finds the optimum of its metric. Method: small random tables, every node tried by brute force. */
 import fc from 'fast-check'
 import t from 'tap'
-import { ClassJudge } from '../../../../contracts/anonymization/kernel/class-test.ts'
+import { ClassJudge } from '../../../../contracts/anonymization/kernel/privacy-models/class-test.ts'
 import { Lattice, classify, searchOptimum } from '../../../../contracts/anonymization/kernel/full-domain-search.ts'
 import { anonymize, checkRelease, parseHierarchy, tableFromColumns } from '../../../../contracts/anonymization/kernel/index.ts'
 import type { DatasetDefinition, Policy } from '../../../../contracts/anonymization/kernel/index.ts'
@@ -9,8 +9,8 @@ import { NodeJudge } from '../../../../contracts/anonymization/kernel/lattice-no
 import { Grouper, baseTuples } from '../../../../contracts/anonymization/kernel/lattice.ts'
 import { createLoss } from '../../../../contracts/anonymization/kernel/node-loss.ts'
 import { prepare } from '../../../../contracts/anonymization/kernel/prepare.ts'
-import { compare } from '../../../../contracts/anonymization/kernel/rational.ts'
-import type { Rational } from '../../../../contracts/anonymization/kernel/rational.ts'
+import { compare } from '../../../../contracts/anonymization/kernel/arithmetic/rational.ts'
+import type { Rational } from '../../../../contracts/anonymization/kernel/arithmetic/rational.ts'
 import { errorCode } from '../../../../primitives/error.ts'
 
 const AGE = parseHierarchy('age', '1;1-2;1-4;*\n2;1-2;1-4;*\n3;3-4;1-4;*\n4;3-4;1-4;*\n5;5-6;5-8;*\n6;5-6;5-8;*\n')

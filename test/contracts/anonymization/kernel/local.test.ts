@@ -2,7 +2,7 @@
 import { deepStrictEqual, ok } from 'node:assert'
 import fc from 'fast-check'
 import t from 'tap'
-import { adultLoss, adultDefinition, readArxAdult } from '../../../../bench/adult.ts'
+import { adultLoss, adultDefinition, readArxAdult } from '../../../../bench/recoding/adult.ts'
 import {
   definitionForm,
   definitionOfForm,

@@ -1,13 +1,13 @@
 /** Goal: diversity, closeness and likeness measure what their papers define. Method: the papers' examples, then brute force against the fast way. */
 import fc from 'fast-check'
 import t from 'tap'
-import { equalDistance, hierarchicalDistance, orderedDistance } from '../../../../contracts/anonymization/kernel/closeness.ts'
-import { hasEntropyDiversity, recursiveDiversity, wholeEntropyDiversity } from '../../../../contracts/anonymization/kernel/diversity.ts'
-import { LN2_FIXED, LOG_PLACES, log2Fixed, minusLnFixed } from '../../../../contracts/anonymization/kernel/fixed-logarithm.ts'
+import { equalDistance, hierarchicalDistance, orderedDistance } from '../../../../contracts/anonymization/kernel/privacy-models/closeness.ts'
+import { hasEntropyDiversity, recursiveDiversity, wholeEntropyDiversity } from '../../../../contracts/anonymization/kernel/privacy-models/diversity.ts'
+import { LN2_FIXED, LOG_PLACES, log2Fixed, minusLnFixed } from '../../../../contracts/anonymization/kernel/arithmetic/fixed-logarithm.ts'
 import { Histogram } from '../../../../contracts/anonymization/kernel/histogram.ts'
 import { anonymize, checkRelease, parseHierarchy, rational, rationalToText, tableFromColumns } from '../../../../contracts/anonymization/kernel/index.ts'
 import type { DatasetDefinition, Hierarchy } from '../../../../contracts/anonymization/kernel/index.ts'
-import { hasEnhancedLikeness, likenessGain } from '../../../../contracts/anonymization/kernel/likeness.ts'
+import { hasEnhancedLikeness, likenessGain } from '../../../../contracts/anonymization/kernel/privacy-models/likeness.ts'
 
 /** A class with these counts per value, in a whole with those. */
 function histogram(counts: readonly number[], totals: readonly number[], hierarchy?: Hierarchy): Histogram {

@@ -1,0 +1,105 @@
+/** A chart for people: its table, and what to say about the parts that are missing. */
+import type { ChartContents, ChartResource } from '../../../client/charts/types.ts'
+import { SHARE_FAULT_CODES } from '../../../client/packs/codes.ts'
+import { entryOf } from '../../../client/summary/items.ts'
+import { statusOf } from '../../../clinical/course.ts'
+import { read } from '../../../clinical/facts.ts'
+import { distinct, joined } from '../../../clinical/json.ts'
+import { isCited, Links, type Entry } from '../../../clinical/links.ts'
+import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
+import { groupBy } from '../../../primitives/collections/group-by.ts'
+import { documentText, isBinary } from './note-text.ts'
+import { plain, table } from '../output.ts'
+
+type Cell = 'title' | 'value'
+const CELL_MAX = 56
+
+export const counted = (count: number, noun: string): string =>
+  `${count} ${noun}${count === 1 ? '' : 's'}`
+
+/** Long text is cut between words where it has any, so that no number loses its last digits. */
+export function cell(text: string | undefined): string {
+  const letters = [...plain((text ?? '').slice(0, 4 * CELL_MAX))]
+  if (letters.length <= CELL_MAX) return letters.join('')
+  const space = letters.lastIndexOf(' ', CELL_MAX - 1)
+  return `${letters.slice(0, space > 0 ? space : CELL_MAX - 1).join('')}…`
+}
+
+/** A chart may be larger than memory, so its resources are parsed one at a time. */
+export function linksOf(resources: Iterable<ChartResource>): Links<Entry> {
+  function* entries(): Generator<Entry> {
+    for (const each of resources) {
+      const entry = entryOf(each)
+      // A Binary is large, so it is parsed again when a note cites it.
+      const get = (): unknown => entryOf(each).json
+      yield isBinary(entry) ? Object.defineProperty(entry, 'json', { get }) : entry
+    }
+  }
+  return new Links(entries(), (each) => isCited(each) || isBinary(each))
+}
+
+/** What a resource is about, and its state and result. Statuses stay in FHIR's codes. */
+export function summaryOf(one: ChartResource, links = linksOf([])): Record<Cell, string> {
+  const { descriptor, bytes } = one
+  const { json, flags, type, ...reading } = read(entryOf(one), links, { nowMs: Date.now() })
+  const [code] = descriptor.codes
+  const own = reading.title === type ? (code?.code ?? '') : reading.title
+  const title = descriptor.title ?? code?.display ?? own
+  if (json === undefined)
+    return { title, value: bytes ? `file of ${counted(bytes.length, 'byte')}` : '' }
+  const states = flags.map((flag) => (flag.isStatus ? flag.code : flag.words))
+  if (statusOf(json['clinicalStatus']) === 'resolved') states.unshift('resolved')
+  const note = documentText({ ...reading, json }, links)
+  return { title, value: joined([...distinct(states), reading.value, note], ', ') }
+}
+
+/** The `resources` of `--json`. */
+export function chartRows(resources: readonly ChartResource[], linked = resources): object[] {
+  const links = linksOf(linked)
+  return resources.map((one) => ({ ...one, bytes: one.bytes?.length, ...summaryOf(one, links) }))
+}
+
+export function chartTable(resources: readonly ChartResource[], linked = resources): string {
+  const links = linksOf(linked)
+  const rows = resources.map((resource) => {
+    const { date, resourceType, codes, writer } = resource.descriptor
+    const { title, value } = summaryOf(resource, links)
+    const cells = [date?.slice(0, 10), resourceType, codes[0]?.code, title, value]
+    // An import that names no source is stored under the name of the command.
+    return [...cells, resource.source.name, writer === IMPORTER.value ? '(imported)' : writer].map(
+      cell,
+    )
+  })
+  return table([['DATE', 'TYPE', 'CODE', 'DESCRIPTION', 'VALUE', 'SOURCE', 'WRITER'], ...rows])
+}
+
+const WHY_MISSING: Readonly<Record<string, string>> = {
+  CLIENT_KEY_NOT_RELEASED: 'its custodian did not answer; try again later, or with a longer --wait',
+  CLIENT_SHARES_TOO_FEW: 'too few nodes gave their key shares for now; try again later',
+  VAULT_NOT_FOUND: 'no node that answers has the ciphertext for now; try again later',
+  CLIENT_RECORD_LOST: 'lost for good, unless the source sends the data again',
+}
+
+/** One line for each node that sent a bad share, and for each reason why records are missing. */
+export function chartWarnings({
+  faults,
+  missing,
+}: Pick<ChartContents, 'faults' | 'missing'>): string[] {
+  const meanings: Readonly<Record<string, string>> = SHARE_FAULT_CODES
+  const lines = faults
+    .filter(({ code }) => Object.hasOwn(meanings, code))
+    .map(({ node, code }) => `warning: node ${node}: ${code}: ${meanings[code]}`)
+  const groups = groupBy(
+    missing,
+    ({ source, format, code }) => `${source.member} ${format} ${code}`,
+  )
+  for (const group of groups.values()) {
+    const { source, format, code } = group[0]!
+    const what = counted(group.length, format === 1 ? 'older record' : 'record')
+    const why = WHY_MISSING[code] ?? `${code} (see docs/errors.md)`
+    lines.push(
+      `incomplete: ${what} from ${source.name} ${group.length === 1 ? 'is' : 'are'} missing: ${why}`,
+    )
+  }
+  return lines.map(plain)
+}

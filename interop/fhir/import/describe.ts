@@ -1,0 +1,251 @@
+/**
+ * The first pass of an import. For each resource of one bundle, it works out what does not depend
+ * on other files: its codes and date, its name, its patients, its own confidentiality, and what it
+ * cites.
+ */
+import { applicationOf } from '../../../clinical/origin.ts'
+import type { Labeller } from '../../labels/labeller.ts'
+import { stayCopyOf, type StayCopy } from '../../labels/stay-copy.ts'
+import { compareConfidentiality, joinVerdicts, type Verdict } from '../../labels/verdict.ts'
+import type { FhirResource } from '../fhir-resource.ts'
+import { DOCUMENT_TYPES, findCitations, referenceNames, type Citations } from '../citations.ts'
+import { coarseClass } from '../classes.ts'
+import { authorReference, mainCodings, recordDate } from '../fields.ts'
+import { asObject, asText, valuesAt, type JsonObject } from '../json.ts'
+import { linksOf } from '../links.ts'
+import { drugOf, joinCodings } from '../medication.ts'
+import { isLasting, nameResources, requestedName, type Naming } from './names.ts'
+import type { Mention } from './patients.ts'
+import { areTwoServers, fullName, indexReferences } from '../references.ts'
+import type { RawResource } from './source.ts'
+import { isClosed, packLevel } from './spread.ts'
+import {
+  findMentions,
+  findSubject,
+  patientLinks,
+  patientMention,
+  type Item,
+  type Scope,
+} from '../subjects.ts'
+
+/** A `FhirResource` without its bytes and without what other resources decide. */
+export type Description = Omit<
+  FhirResource,
+  'bytes' | 'confidentiality' | 'sensitivities' | 'patient' | 'otherPatients'
+>
+
+export interface Described extends Citations {
+  readonly raw: RawResource
+  readonly description: Description
+  readonly naming: Naming
+  /** The first of the names by which it is cited. */
+  readonly key: string
+  /** The patients whose data it holds, as positions in the list of mentions. */
+  readonly mentions: readonly number[]
+  /** Its confidentiality by its own content and its bundle's labels, before anything is inherited. */
+  readonly verdict: Verdict
+  /** The confidentiality that it passes on under the names in `labelledAs`. */
+  readonly senderVerdict: Verdict | undefined
+  readonly stayCopy: StayCopy | undefined
+  /** Its attachments that are a Binary of another file, if that file is there. */
+  readonly awaited: readonly { readonly name: string; readonly path: string }[]
+}
+
+/** All mentions of patients in an import. Equal references are kept once. */
+export class MentionList {
+  readonly all: Mention[] = []
+  readonly #numbers = new Map<string, number>()
+
+  /** Adds a mention unless an equal reference is there, and returns its position. */
+  readonly add = (mention: Mention): number => {
+    const position = this.all.length
+    if (mention.kind !== 'resource') {
+      const isPlain = mention.addresses.length > 0 && mention.person.identifiers.length === 0
+      const key = isPlain ? mention.addresses[0]! : ` ${JSON.stringify(mention)}`
+      const known = this.#numbers.get(key)
+      if (known !== undefined) return known
+      this.#numbers.set(key, position)
+    }
+    this.all.push(mention)
+    return position
+  }
+}
+
+/**
+ * Describes the entries of one bundle, or one lone resource, and registers their patients in
+ * `mentions`.
+ */
+export function describeResources(
+  resources: readonly RawResource[],
+  labeller: Labeller,
+  mentions: MentionList,
+): Described[] {
+  const items = resources.map(toItem)
+  const find = indexReferences(items)
+  const scope = createScope(items, find, mentions)
+  const descriptions = items.map((item) => describe(item, scope))
+  const namings = nameResources(
+    descriptions.map((description, at) => ({ ...description, bytes: resources[at]!.bytes })),
+  )
+  const citables = items.map((item, at) => ({ ...item, key: keyOf(item, namings[at]!) }))
+  const ofEntries = judgeBundle(resources, labeller)
+
+  return citables.map((citable, at) => {
+    const { raw, resourceType, resource, reference, key } = citable
+    const resolve = (name: string): typeof citable | undefined =>
+      citables[find(fullName(name, reference)) ?? -1]
+    const awaited: { name: string; path: string }[] = []
+    const own = labeller.judge(resourceType, resource, (url, path) => {
+      if (resolve(url) !== undefined) return resolve(url)!.resourceType === 'Binary'
+      const name = referenceNames(url).find((each) => each.startsWith('Binary/'))
+      if (name === undefined) return false
+      awaited.push({ name, path })
+      return true
+    })
+    const bundleVerdict = at === 0 ? judgeBundle([raw], labeller) : ofEntries
+    const citations = findCitations({ ...citable, resource: withTrustedNames(resource) }, resolve)
+    const citationsOf = (part: JsonObject): Citations =>
+      findCitations({ ...citable, resource: part, links: linksOf(part) }, resolve)
+    const mayHaveCopy =
+      resourceType === 'Encounter' && !(bundleVerdict && isClosed(packLevel(bundleVerdict)))
+    return {
+      raw,
+      description: descriptions[at]!,
+      naming: namings[at]!,
+      key,
+      mentions: findMentions(items[at]!, scope),
+      verdict: bundleVerdict === undefined ? own : joinVerdicts(own, bundleVerdict),
+      senderVerdict: citations.labelledAs.length > 0 ? judgeHeading(citable, labeller) : undefined,
+      stayCopy: mayHaveCopy ? stayCopyOf(resource, labeller, citationsOf) : undefined,
+      awaited,
+      ...citations,
+    }
+  })
+}
+
+/**
+ * Returns the verdict that every entry inherits, if any. The labels of a bundle hold for its
+ * entries. So do those of a document, unless its sender has labelled the entries that account for
+ * them: they are then only the highest of its parts.
+ */
+function judgeBundle(
+  [first, ...entries]: readonly RawResource[],
+  labeller: Labeller,
+): Verdict | undefined {
+  const security = first?.bundle?.security ?? []
+  const own = security.length > 0 ? labeller.judgeLabels({ meta: { security } }) : undefined
+  if (first?.bundle?.type !== 'document' || first.resourceType !== 'Composition') return own
+  const document = labeller.judgeLabels(first.json)
+  const whole = own === undefined ? document : joinVerdicts(own, document)
+  if (compareConfidentiality(whole.confidentiality, 'N') <= 0) return own
+  const parts = entries.reduce((bits, { json }) => bits | packLevel(labeller.judgeLabels(json)), 0)
+  const isExplained = whole.unjudged.length === 0 && (packLevel(whole) | parts) === parts
+  return isExplained ? undefined : whole
+}
+
+/**
+ * Judges what a document or panel passes down to its parts: its labels, and its title or code.
+ * "Reactive" under an HIV panel is an HIV result, whatever its own code says.
+ */
+function judgeHeading({ resourceType, resource }: Item, labeller: Labeller): Verdict {
+  const labels = labeller.judgeLabels(resource)
+  if (DOCUMENT_TYPES.has(resourceType)) {
+    const { type, category, title, description } = resource
+    return joinVerdicts(
+      labels,
+      labeller.judge(resourceType, { type, category, title, description }),
+    )
+  }
+  if (resourceType !== 'DiagnosticReport' && resourceType !== 'Observation') return labels
+  return joinVerdicts(labels, labeller.judge(resourceType, { code: resource['code'] }))
+}
+
+export function toItem(raw: RawResource): Item {
+  const { resourceType, json: resource, fullUrl, entry } = raw
+  const id = asText(resource['id'])
+  const reference = fullUrl ?? (id === undefined ? `#entry-${entry}` : `${resourceType}/${id}`)
+  return { raw, resourceType, resource, reference, id, links: linksOf(resource) }
+}
+
+function keyOf(item: Item, { digest }: Naming): string {
+  const { raw, resourceType, reference, id } = item
+  if (id !== undefined) return `${resourceType}/${id}`
+  const lasting = isLasting(reference) ? referenceNames(reference)[0] : undefined
+  return requestedName({ ...item, request: raw.request }) ?? lasting ?? `${resourceType}#${digest}`
+}
+
+/** Registers a bundle's Patients in `mentions`, and returns the lookups that its entries need. */
+export function createScope(
+  items: readonly Item[],
+  find: (reference: string) => number | undefined,
+  mentions: MentionList,
+): Scope {
+  const patients = items.filter(({ resourceType }) => resourceType === 'Patient')
+  const numbers = new Map(patients.map((item) => [item, mentions.add(patientMention(item))]))
+  const scope: Scope = {
+    resolve(reference, from) {
+      const name = fullName(reference, from.reference)
+      const entry = items[find(name) ?? -1]
+      return entry === undefined || areTwoServers(name, entry.reference) ? undefined : entry
+    },
+    onlyPatient: patients.length === 1 ? patients[0] : undefined,
+    numberOf: (patient) => numbers.get(patient)!,
+    mention: mentions.add,
+  }
+  for (const [item, number] of numbers) {
+    const links = patientLinks(item, scope)
+    if (links.length > 0) mentions.all[number] = { ...mentions.all[number]!, links }
+  }
+  return scope
+}
+
+function describe(item: Item, scope: Scope): Description {
+  const { raw, resourceType, reference, resource, id } = item
+  const { entry, request } = raw
+  const drug = drugOf(resource, (name) => scope.resolve(name, item)?.resource)
+  const codes = joinCodings(drug.codes, mainCodings(resourceType, resource))
+  const [code] = codes
+  const date = recordDate(resourceType, resource)
+  const changedMs = Date.parse(asText(asObject(resource['meta'])?.['lastUpdated']) ?? '')
+  const author = findAuthor(item, scope)
+  const subject = findSubject(item, scope)
+  return {
+    entry,
+    resourceType,
+    reference,
+    codes,
+    class: coarseClass(resourceType, resource),
+    ...(id && { id }),
+    ...(code && { code }),
+    ...(drug.elsewhere && { medication: fullName(drug.elsewhere, reference) }),
+    ...(date && { date }),
+    ...(changedMs > 0 && { changedMs }),
+    ...(author && { author }),
+    ...(subject && { subject }),
+    ...(request && { request }),
+  }
+}
+
+function findAuthor(item: Item, { resolve }: Scope): string | undefined {
+  const { resourceType, resource } = item
+  const own = authorReference(resourceType, resource)
+  if (own !== undefined) return own
+  const providerOf = (visit: Item): string | undefined =>
+    asText(valuesAt(visit.resource, 'serviceProvider.reference')[0])
+  for (const path of ['encounter.reference', 'context.reference', 'item.encounter.reference']) {
+    const reference = asText(valuesAt(resource, path)[0])
+    const visit = reference === undefined ? undefined : resolve(reference, item)
+    if (visit !== undefined)
+      return authorReference('Encounter', visit.resource) ?? providerOf(visit)
+  }
+  return providerOf(item)
+}
+
+/**
+ * Drops the identifiers of a record that an application wrote. It may have given it those of
+ * another record, and no label must spread along them.
+ */
+function withTrustedNames(resource: JsonObject): JsonObject {
+  if (applicationOf(resource) === undefined) return resource
+  return { ...resource, identifier: undefined, masterIdentifier: undefined }
+}

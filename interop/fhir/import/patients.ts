@@ -1,0 +1,344 @@
+/** Works out which people an import is about, from its Patient resources and all that names one. */
+import { SteleError } from '../../../primitives/error.ts'
+import { isPlaceholder, type NumberRoles } from '../patient-numbers.ts'
+import {
+  comparePersons,
+  contradictions,
+  fitsDisplay,
+  identifierKey,
+  joinPersons,
+  nameWords,
+  NOBODY,
+  type Person,
+} from '../person.ts'
+import { areTwoServers, localName } from '../references.ts'
+import type { Identifier } from '../search.ts'
+import { placeOf, type SourcePosition } from './source.ts'
+import type { Warn } from './warnings.ts'
+
+/** One statement about a patient: a Patient resource, a contained one, or a reference. */
+export interface Mention {
+  readonly kind: 'resource' | 'contained' | 'reference'
+  /** What `FhirResource.subject` would call this patient. */
+  readonly label: string
+  /** `Patient/id`, behind its server where that is told. */
+  readonly addresses: readonly string[]
+  readonly person: Person
+  /** Of a reference that gives nothing but a name. */
+  readonly display?: string
+  /** The Patient resource of the same bundle, if there is just one. */
+  readonly beside?: number
+  /** `Patient.link`: other mentions of the same person. */
+  readonly links?: readonly { readonly other: number; readonly isMerge: boolean }[]
+  /** It says which version it is, so one field may have been corrected. */
+  readonly isVersion?: boolean
+  readonly place?: SourcePosition & { readonly entry: number }
+}
+
+/** One person, with everything that the files say about them. */
+export interface PlannedPatient {
+  /** Position in the plan's list of patients. */
+  readonly index: number
+  /** How the files refer to them. Distinct within a plan. */
+  readonly reference: string
+  readonly identifiers: readonly Identifier[]
+  /** Absent if all identifiers are record numbers. */
+  readonly roles?: NumberRoles
+  /** Full names, such as "Ana Lima". */
+  readonly names: readonly string[]
+  readonly birthDates: readonly string[]
+  /** From `Patient.deceased[x]`. */
+  readonly deceased: boolean
+  /** The ids of their Patient resources, and those by which others refer to them. */
+  readonly sourceIds: readonly string[]
+  /** Those of `sourceIds` that `Patient.link` declares to be one person. */
+  readonly linkedIds: readonly string[]
+  /** False if the files only refer to them. */
+  readonly hasResource: boolean
+}
+
+export interface ResolvedPatients {
+  readonly patients: PlannedPatient[]
+  /** For each mention its patient; -1 if it could be one of several. */
+  readonly patientOf: Int32Array
+  /** Set if two people share an id. */
+  readonly conflict: SteleError | undefined
+}
+
+/** Holders of one identifier that are compared; more than that and it is a placeholder. */
+const HOLDERS_MAX = 8
+
+/** The mentions that were found to be one person: a set in a union-find structure. */
+interface Group {
+  /** The group that this one was merged into. */
+  into?: Group
+  readonly first: Mention
+  person: Person
+  addresses: readonly string[]
+  linked: readonly string[]
+}
+
+/**
+ * Groups mentions into people: Patient resources first, then links, ids and identifiers, and bare
+ * names last. With `isPart`, the export has more patients than these mentions show.
+ */
+export function resolvePatients(
+  mentions: readonly Mention[],
+  warn: Warn,
+  isPart = false,
+): ResolvedPatients {
+  return new Resolver(mentions, warn).run(isPart)
+}
+
+class Resolver {
+  readonly #mentions: readonly Mention[]
+  readonly #warn: Warn
+  readonly #groupOf: (Group | undefined)[] = []
+  readonly #groups: Group[] = []
+  readonly #byAddress = new Map<string, Group[]>()
+  readonly #byIdentifier = new Map<string, Group[]>()
+  readonly #byDescription = new Map<string, Group>()
+  #conflict: SteleError | undefined
+
+  constructor(mentions: readonly Mention[], warn: Warn) {
+    this.#mentions = mentions
+    this.#warn = warn
+  }
+
+  run(isPart: boolean): ResolvedPatients {
+    const mentions = this.#mentions
+    const isVague = ({ addresses, person }: Mention): boolean =>
+      addresses.length === 0 && person.identifiers.length === 0
+    mentions.forEach((mention, at) => {
+      if (mention.kind === 'resource') this.#groupOf[at] = this.#addResource(mention)
+    })
+    const find = (at: number): void => {
+      const mention = mentions[at]!
+      if (!isVague(mention)) this.#groupOf[at] ??= this.#findOrCreate(mention)
+    }
+    // Links first: an identifier that two merged patients share names one person.
+    mentions.forEach((mention, at) => {
+      for (const { other } of mention.links ?? []) find(other)
+      this.#followLinks(mention, at)
+    })
+    // A reference with both an id and an identifier joins those that have only one of them.
+    mentions.forEach(({ addresses, person }, at) => {
+      if (addresses.length > 0 && person.identifiers.length > 0) find(at)
+    })
+    mentions.forEach((_, at) => find(at))
+    const known = this.#groups.filter(({ into }) => into === undefined)
+    mentions.forEach((mention, at) => {
+      if (!isPart && mention.kind !== 'resource' && isVague(mention)) {
+        this.#groupOf[at] = this.#findByName(mention, known)
+      }
+    })
+    return this.#result()
+  }
+
+  /** Adds a Patient resource, and merges it with those that have its id or identifier and agree with it. */
+  #addResource(mention: Mention): Group {
+    const group = this.#create(mention)
+    if (mention.person.birthDates.some((date) => !/^\d{4}(?:-\d\d){0,2}$/.test(date))) {
+      const message = `the birthDate of ${mention.label} is not YYYY-MM-DD, so it is compared as plain text`
+      this.#warn({ kind: 'birth-date', message, ...placeOf(mention.place ?? {}) })
+    }
+    for (const other of this.#withAddress(mention)) {
+      const differing = contradictions(comparePersons(other.person, mention.person))
+      const allowed = mention.isVersion && other.first.isVersion ? 1 : 0
+      if (differing.length <= allowed) merge(other, group)
+      else this.#conflict ??= sameIdError(mention, other.first, differing)
+    }
+    const { identifiers, roles } = mention.person
+    const shared = new Set(roles?.shared.map(identifierKey))
+    const own = identifiers.filter(
+      (each) => !isPlaceholder(each) && !shared.has(identifierKey(each)),
+    )
+    for (const other of this.#withIdentifier(own.length > 0 ? own : identifiers)) {
+      if (root(other) === root(group)) continue
+      const likeness = comparePersons(other.person, root(group).person)
+      const hasNoId = mention.addresses.length === 0 || other.addresses.length === 0
+      const isConfirmed = hasNoId || likeness.name === true || likeness.birthDate === true
+      if (isConfirmed && contradictions(likeness).length === 0) merge(other, group)
+    }
+    // Health cards have neither id nor identifier.
+    if (mention.addresses.length === 0 && mention.person.identifiers.length === 0) {
+      merge(
+        this.#findByDemographics(mention, () => group),
+        group,
+      )
+    }
+    this.#index(group, mention)
+    return group
+  }
+
+  /** The person whom an id or an identifier names; a new one if nobody has it. */
+  #findOrCreate(mention: Mention): Group | undefined {
+    const fits = (other: Group): boolean => {
+      if (mention.kind === 'reference') return true
+      return contradictions(comparePersons(other.person, mention.person)).length === 0
+    }
+    let found = this.#withAddress(mention)
+    if (found.length === 0) found = this.#withIdentifier(mention.person.identifiers).filter(fits)
+    if (found.length > 1) return undefined
+    const group = found[0] ?? this.#create(mention)
+    // What a Patient resource says is not extended by what others say about it.
+    if (group.first.kind !== 'resource') group.person = joinPersons(group.person, mention.person)
+    group.addresses = union(group.addresses, mention.addresses)
+    this.#index(group, {
+      ...mention,
+      person: group.first.kind === 'resource' ? NOBODY : mention.person,
+    })
+    return group
+  }
+
+  /**
+   * Finds the person of a mention that has only a name. A name is enough to confirm the only
+   * candidate, and never to choose among several.
+   */
+  #findByName(mention: Mention, known: readonly Group[]): Group | undefined {
+    const beside = mention.beside === undefined ? undefined : this.#groupOf[mention.beside]
+    if (beside === undefined && known.length > 1) return undefined
+    const candidate = beside ?? known[0]
+    if (candidate !== undefined) {
+      const { person } = root(candidate)
+      const fits =
+        mention.display === undefined
+          ? contradictions(comparePersons(person, mention.person)).length === 0
+          : fitsDisplay(mention.display, person)
+      if (fits) return candidate
+    }
+    return this.#findByDemographics(mention, () => this.#create(mention))
+  }
+
+  #followLinks({ links = [], label, place = { entry: 0 } }: Mention, at: number): void {
+    for (const { other, isMerge } of links) {
+      const one = this.#groupOf[at]
+      const linked = this.#groupOf[other]
+      if (one === undefined || linked === undefined) continue
+      const { name, birthDate } = comparePersons(root(one).person, root(linked).person)
+      if (name === false || birthDate === false) {
+        // Some systems use "seealso" for relatives.
+        if (!isMerge) continue
+        const message =
+          `${label} and ${this.#mentions[other]!.label} count as one person because ` +
+          `Patient.link merges them, although their ${name === false ? 'names' : 'birth dates'} differ`
+        this.#warn({ kind: 'merged', message, ...placeOf(place) })
+      }
+      const group = merge(one, linked)
+      const ends = [...this.#mentions[at]!.addresses, ...this.#mentions[other]!.addresses]
+      group.linked = union(group.linked, ends)
+    }
+  }
+
+  #create(mention: Mention): Group {
+    const group = {
+      first: mention,
+      person: mention.person,
+      addresses: mention.addresses,
+      linked: [],
+    }
+    this.#groups.push(group)
+    return group
+  }
+
+  /** Finds the group with the same names and birth date, or registers the one that `create` gives. */
+  #findByDemographics({ person }: Mention, create: () => Group): Group {
+    const names = person.names.map(({ text }) => nameWords(text).sort())
+    if (names.length === 0) return create()
+    const key = JSON.stringify([names, person.birthDates])
+    if (!this.#byDescription.has(key)) this.#byDescription.set(key, create())
+    return this.#byDescription.get(key)!
+  }
+
+  #index(group: Group, { addresses, person }: Mention): void {
+    const add = (map: Map<string, Group[]>, key: string): void => {
+      const holders = map.get(key)
+      if (holders === undefined) map.set(key, [group])
+      else if (holders.length < HOLDERS_MAX && !holders.map(root).includes(root(group))) {
+        holders.push(group)
+      }
+    }
+    for (const address of addresses) add(this.#byAddress, localName(address))
+    for (const identifier of person.identifiers) {
+      add(this.#byIdentifier, identifierKey(identifier))
+      // A search without a system matches the value in any system.
+      add(this.#byIdentifier, identifierKey({ system: '', value: identifier.value }))
+    }
+  }
+
+  #withAddress({ addresses }: Mention): Group[] {
+    const found = addresses.flatMap((address) => {
+      const isElsewhere = (other: string): boolean =>
+        localName(other) === localName(address) && areTwoServers(other, address)
+      const holders = (this.#byAddress.get(localName(address)) ?? []).map(root)
+      return holders.filter((holder) => !holder.addresses.some(isElsewhere))
+    })
+    return [...new Set(found)]
+  }
+
+  #withIdentifier(identifiers: readonly Identifier[]): Group[] {
+    const found = identifiers.flatMap((each) => this.#byIdentifier.get(identifierKey(each)) ?? [])
+    return [...new Set(found.map(root))]
+  }
+
+  #result(): ResolvedPatients {
+    const groups = this.#groups.filter(({ into }) => into === undefined)
+    const indexes = new Map(groups.map((group, index) => [group, index]))
+    const taken = new Set<string>()
+    const idsOf = (addresses: readonly string[]): string[] => [
+      ...new Set(addresses.map((address) => localName(address).replace(/^Patient\//, ''))),
+    ]
+    const patients = groups.map(({ first, person, addresses, linked }, index) => {
+      const isTaken = taken.has(localName(first.label))
+      taken.add(localName(first.label))
+      return {
+        index,
+        reference: isTaken ? `${first.label} (${index + 1})` : first.label,
+        identifiers: person.identifiers,
+        ...(person.roles && { roles: person.roles }),
+        names: person.names.map(({ text }) => text),
+        birthDates: person.birthDates,
+        deceased: person.deceased === true,
+        sourceIds: idsOf(addresses),
+        linkedIds: idsOf(linked),
+        hasResource: first.kind === 'resource',
+      }
+    })
+    const patientOf = Int32Array.from(this.#mentions, (_, at) => {
+      const group = this.#groupOf[at]
+      return group === undefined ? -1 : indexes.get(root(group))!
+    })
+    return { patients, patientOf, conflict: this.#conflict }
+  }
+}
+
+function root(group: Group): Group {
+  let top = group
+  while (top.into !== undefined) top = top.into
+  if (top !== group) group.into = top
+  return top
+}
+
+/** Merges two groups into the first one's root, and returns that. */
+function merge(a: Group, b: Group): Group {
+  const kept = root(a)
+  const added = root(b)
+  if (kept === added) return kept
+  added.into = kept
+  kept.person = joinPersons(kept.person, added.person)
+  kept.addresses = union(kept.addresses, added.addresses)
+  kept.linked = union(kept.linked, added.linked)
+  return kept
+}
+
+function union(a: readonly string[], b: readonly string[]): readonly string[] {
+  return b.every((each) => a.includes(each)) ? a : [...new Set([...a, ...b])]
+}
+
+function sameIdError(mention: Mention, other: Mention, differing: readonly string[]): SteleError {
+  return new SteleError({
+    code: 'FHIR_SEVERAL_PATIENTS',
+    message: 'two different people have the same Patient id; nothing was stored',
+    details: { ...mention.place, differing: differing.join(','), other: other.place },
+  })
+}

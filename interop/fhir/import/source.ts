@@ -1,0 +1,285 @@
+/** Turns one JSON value (a resource, or a bundle of any type and nesting) into raw resources. */
+import { SteleError } from '../../../primitives/error.ts'
+import { RESOURCE_TYPES } from '../../../primitives/terminology/resource-types.ts'
+import { arraySpans, objectSpans, wholeSpan, type Span } from '../json-spans.ts'
+import { asList, asObject, asText, valuesAt, type JsonObject } from '../json.ts'
+import { r5Element } from '../r5.ts'
+import type { ImportWarning, Warn } from './warnings.ts'
+
+/** Bounds on untrusted input; the defaults take the largest published Synthea bundles. */
+export interface BundleLimits {
+  /** Bytes of one bundle, NDJSON line or array item. One resource may take them all. */
+  readonly bundleBytesMax: number
+  /** Entries of one bundle. */
+  readonly entryCountMax: number
+  /** Levels of objects and arrays. */
+  readonly depthMax: number
+}
+
+export const BUNDLE_LIMITS: BundleLimits = {
+  bundleBytesMax: 256 * 1024 * 1024,
+  entryCountMax: 100_000,
+  depthMax: 64,
+}
+
+/** Where a JSON value starts. `file` and `line` are absent for bytes that came from no file. */
+export interface SourcePosition {
+  readonly file?: string
+  /** From 1. */
+  readonly line?: number
+}
+
+/** `Bundle.entry.request`. */
+export interface EntryRequest {
+  readonly method?: string
+  readonly url?: string
+  readonly ifNoneExist?: string
+}
+
+/** The bundle that directly holds a resource. Its entries share one such object. */
+export interface SourceBundle {
+  readonly type?: string
+  /** `meta.security` of this bundle and of those around it. */
+  readonly security: readonly unknown[]
+}
+
+/** One resource as its file has it. */
+export interface RawResource extends SourcePosition {
+  readonly resourceType: string
+  readonly json: JsonObject
+  /** Exactly as in the source; UTF-16 input is converted to UTF-8. */
+  readonly bytes: Uint8Array
+  /** Position in its bundle's entry list, or else among the values of its file, from 0. */
+  readonly entry: number
+  readonly fullUrl?: string
+  readonly request?: EntryRequest
+  readonly bundle?: SourceBundle
+  /** A converter made it and its id, so the same id in a later bundle is an update. */
+  readonly isConverted?: boolean
+  /** It is not stored, but its level still passes to what cites it. */
+  readonly isLeftOut?: boolean
+}
+
+/** One top-level JSON value: a whole file, an NDJSON line or an item of an array. */
+export interface SourceValue extends SourcePosition {
+  readonly text: string
+  readonly json: unknown
+  /** Position among the values of its file, from 0. */
+  readonly index: number
+}
+
+/** The most security labels of a bundle, since every entry and inner bundle inherits them. */
+const LABEL_COUNT_MAX = 256
+
+const TYPE_NAME = /^[A-Z][A-Za-z]{1,63}$/
+/** Unknown types pass, but a "BUNDLE" or "PATIENT" would escape the checks of its type. */
+const TYPE_BY_LOWER_CASE = new Map([...RESOURCE_TYPES].map((type) => [type.toLowerCase(), type]))
+
+/** Only the members of a place that are known, for the details of an error. */
+export function placeOf({ file, line }: SourcePosition): SourcePosition {
+  return { ...(file !== undefined && { file }), ...(line !== undefined && { line }) }
+}
+
+/** Parses JSON. Throws `FHIR_NOT_JSON` without the engine's message, which quotes the patient's record. */
+export function parseJson(text: string, place: SourcePosition): unknown {
+  try {
+    return JSON.parse(text)
+  } catch (cause) {
+    if (!(cause instanceof SyntaxError)) throw cause
+    const position = /position (\d+)/.exec(cause.message)?.[1]
+    const details: Record<string, unknown> = { ...placeOf(place) }
+    if (position !== undefined) {
+      details['position'] = Number(position)
+      const rule = syntaxRule(text.slice(0, +position).trimEnd().at(-1), text[+position])
+      if (rule !== undefined) details['rule'] = rule
+      if (place.line !== undefined) details['line'] = place.line + lineBreaks(text, +position)
+    }
+    throw new SteleError({
+      code: 'FHIR_NOT_JSON',
+      message: 'the file is not well-formed JSON',
+      details,
+    })
+  }
+}
+
+/** The rule behind the usual faults of JSON that was edited by hand or pasted. */
+export function syntaxRule(
+  before: string | undefined,
+  found: string | undefined,
+): string | undefined {
+  if (found === '/' || found === '#') return 'JSON must not have comments'
+  if (found === '`') return 'the file must not have a Markdown code fence'
+  if (found === "'") return 'JSON text must be in double quotes'
+  if (found === ',' && before === '}') return 'NDJSON lines must not end with a comma'
+  if (before === ',' && (found === '}' || found === ']'))
+    return 'JSON must not have a trailing comma'
+  return undefined
+}
+
+function lineBreaks(text: string, end: number): number {
+  let count = 0
+  for (let at = text.indexOf('\n'); at >= 0 && at < end; at = text.indexOf('\n', at + 1)) count++
+  return count
+}
+
+/**
+ * The resources of one value, in order. Entries that hold nothing to store become warnings.
+ * Throws `FHIR_NOT_A_BUNDLE`, `FHIR_BAD_ENTRY`, `FHIR_NOT_R4`, `FHIR_NOT_JSON` or `FHIR_TOO_LARGE`.
+ * With `keepsInvalid`, an entry without a type, or an R5 entry of a document, is the caller's to judge.
+ * Source: HL7 FHIR R4 (4.0.1) §2.36 Bundle.
+ */
+export function unpack(
+  value: SourceValue,
+  warn: Warn,
+  limits: BundleLimits,
+  { keepsInvalid = false } = {},
+): RawResource[] {
+  const { text } = value
+  const place = placeOf(value)
+  const found: RawResource[] = []
+  const refuse = (code: string, message: string, details: object): SteleError =>
+    new SteleError({ code, message, details: { ...place, ...details } })
+
+  const visitResource = (json: JsonObject, span: Span, envelope: Envelope): void => {
+    const resourceType = isResource(json) ? (json['resourceType'] as string) : ''
+    const element = r5Element(resourceType, json)
+    if (element !== undefined && !(keepsInvalid && envelope.bundle?.type === 'document')) {
+      const message = 'the file is FHIR R5; export it as FHIR R4'
+      throw refuse('FHIR_NOT_R4', message, { entry: envelope.entry, element })
+    }
+    if (resourceType === 'Bundle') return visitBundle(json, span, envelope.bundle)
+    if (resourceType === 'OperationOutcome') return warn(outcomeWarning(json, place))
+    const bytes = Buffer.from(text.slice(span.start, span.end))
+    found.push({ resourceType, json, bytes, ...place, ...envelope })
+  }
+
+  const visitBundle = (json: JsonObject, span: Span, outer: SourceBundle | undefined): void => {
+    const entries = json['entry'] === undefined ? [] : json['entry']
+    if (!Array.isArray(entries)) {
+      const rule = 'entry must be an array'
+      throw refuse('FHIR_NOT_A_BUNDLE', 'the entries of the bundle are not a list', { rule })
+    }
+    if (entries.length > limits.entryCountMax) {
+      const counts = { entryCount: entries.length, entryCountMax: limits.entryCountMax }
+      throw refuse('FHIR_TOO_LARGE', 'the bundle has more entries than the limit', counts)
+    }
+    if (valuesAt(json, 'link.relation').includes('next')) {
+      const message =
+        'the bundle is one page of a longer result (it has a "next" link); ' +
+        'make sure that you also import the other pages'
+      warn({ kind: 'more-pages', message, ...place })
+    }
+    const type = asText(json['type'])
+    const security = [...(outer?.security ?? []), ...valuesAt(json, 'meta.security')]
+    if (security.length > LABEL_COUNT_MAX) {
+      const message = 'the bundle has more security labels than the limit'
+      throw refuse('FHIR_TOO_LARGE', message, { labelCountMax: LABEL_COUNT_MAX })
+    }
+    const bundle = { ...(type !== undefined && { type }), security }
+    const list = objectSpans(text, span).get('entry')
+    const spans = list === undefined ? [] : arraySpans(text, list)
+    spans.forEach((each, entry) => visitEntry(entries[entry], each, { entry, bundle }))
+  }
+
+  const visitEntry = (item: unknown, span: Span, envelope: Envelope): void => {
+    const rejectEntry = (rule: string): void => {
+      const { entry } = envelope
+      if (!keepsInvalid)
+        throw refuse('FHIR_BAD_ENTRY', 'an entry of the bundle cannot be stored', { entry, rule })
+      warn({
+        kind: 'left-out',
+        message: `entry ${entry} was left out: ${rule}`,
+        rule,
+        entry,
+        ...place,
+      })
+    }
+    const entry = asObject(item)
+    if (entry === undefined) return rejectEntry('an entry must be an object')
+    if (keepsInvalid && isResource(entry) && !('resource' in entry))
+      return visitResource(entry, span, envelope)
+    const resourceSpan = objectSpans(text, span).get('resource')
+    const fullUrl = asText(entry['fullUrl'])
+    const request = readRequest(entry['request'])
+    const status = /^\d{3}/.exec(asText(valuesAt(entry, 'response.status')[0]) ?? '')?.[0]
+    if (request?.method === 'DELETE') {
+      const reference = request.url ?? fullUrl ?? `entry ${envelope.entry}`
+      const message =
+        `the source deleted ${reference} (DELETE entry); ` +
+        'an import deletes nothing, so its versions stay in the chart'
+      return warn({ kind: 'deleted', message, reference, entry: envelope.entry, ...place })
+    }
+    if (resourceSpan === undefined) {
+      if (request === undefined && status === undefined)
+        return rejectEntry('an entry must have a resource')
+      return warn({ ...emptyEntryWarning(envelope.entry, status), ...place })
+    }
+    const json = asObject(entry['resource'])
+    if (json === undefined) return rejectEntry('resource must be an object')
+    if (!isResource(json) && !keepsInvalid)
+      return rejectEntry('resourceType must be the name of a FHIR type')
+    if (request?.method === 'PATCH') {
+      const message = `entry ${envelope.entry} is a PATCH, which was not applied; export the whole resource`
+      return warn({ kind: 'no-resource', message, entry: envelope.entry, ...place })
+    }
+    visitResource(json, resourceSpan, {
+      ...envelope,
+      ...(fullUrl && { fullUrl }),
+      ...(request && { request }),
+    })
+  }
+
+  const json = asObject(value.json)
+  // The first value tells whether the file is FHIR at all.
+  if (json === undefined || !((keepsInvalid && value.index > 0) || isResource(json))) {
+    const rule = 'resourceType must be the name of a FHIR type'
+    throw refuse('FHIR_NOT_A_BUNDLE', 'the JSON is not a FHIR resource or bundle', { rule })
+  }
+  const isBundle = json['resourceType'] === 'Bundle'
+  const span = isBundle ? wholeSpan(text) : { start: 0, end: text.length }
+  visitResource(json, span, { entry: value.index })
+  return found
+}
+
+type Envelope = Pick<RawResource, 'entry' | 'fullUrl' | 'request' | 'bundle'>
+
+export function isResource(value: unknown): value is JsonObject {
+  const name = asText(asObject(value)?.['resourceType']) ?? ''
+  return TYPE_NAME.test(name) && (TYPE_BY_LOWER_CASE.get(name.toLowerCase()) ?? name) === name
+}
+
+function readRequest(value: unknown): EntryRequest | undefined {
+  const request = asObject(value)
+  if (request === undefined) return undefined
+  const method = asText(request['method'])?.toUpperCase()
+  const url = asText(request['url'])
+  const ifNoneExist = asText(request['ifNoneExist'])
+  return { ...(method && { method }), ...(url && { url }), ...(ifNoneExist && { ifNoneExist }) }
+}
+
+/** Reports an entry that has a request or a response, but no resource. */
+function emptyEntryWarning(entry: number, status: string | undefined): ImportWarning {
+  if (Number(status) >= 400) {
+    const message = `entry ${entry} is a request that failed with status ${status}; data may be missing`
+    return { kind: 'source-error', message, entry }
+  }
+  const message = `entry ${entry} is a request or response without a resource and was skipped`
+  return { kind: 'no-resource', message, entry }
+}
+
+/** Reports an OperationOutcome by its issues' codes. Their text is left out: it may be about a patient. */
+function outcomeWarning(outcome: JsonObject, place: SourcePosition): ImportWarning {
+  const issues = asList(outcome['issue']).map(asObject)
+  const failed = issues.some((issue) =>
+    ['error', 'fatal'].includes(asText(issue?.['severity']) ?? ''),
+  )
+  const codes = [...new Set(issues.flatMap((issue) => asText(issue?.['code']) ?? []))]
+  const what = `an OperationOutcome (${codes.slice(0, 3).join(', ') || 'no code'})`
+  return failed
+    ? {
+        kind: 'source-error',
+        message: `the source reported an error in ${what}; data may be missing`,
+        ...place,
+      }
+    : { kind: 'source-notice', message: `${what} was skipped`, ...place }
+}

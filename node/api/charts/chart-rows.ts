@@ -1,0 +1,58 @@
+/** What `chart_changes` and `visit_rows` tell of a chart. */
+import { readRows } from '../../../contracts/charts/read.ts'
+import { heads } from '../../../contracts/charts/tables.ts'
+import { recordCount, type Reader } from '../../../contracts/index.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import { chartHead } from '../../../primitives/calls/charts/chart-log.ts'
+import { chartRow } from '../../../primitives/calls/charts/chart-row.ts'
+import { encode } from '../../../primitives/codec.ts'
+import { SteleError } from '../../../primitives/error.ts'
+import type { ChartChanges } from '../../../rpc/shapes/chart.ts'
+import { lostPlaces } from '../../charts/accepted-losses.ts'
+import { homeOf, mergedField, mergedWith } from '../../charts/merged-accounts.ts'
+
+/** Any log of protocol 2 fits in `whole`. As hex, it stays below the 10 MiB of a response. */
+const ROW_BYTES = { page: 1024 * 1024, whole: 4 * 1024 * 1024 }
+
+export function chartState(reader: Reader, id: Uint8Array): Omit<ChartChanges, 'rows' | 'asOf'> {
+  const head = reader.get(heads, id)
+  const merged = mergedWith(reader, id)
+  const home = homeOf(reader, id, merged)
+  const lost = lostPlaces(reader, id)
+  return {
+    head: head === undefined ? null : toHex(encode(chartHead, head)),
+    originals: recordCount(reader, id),
+    ...mergedField(id, merged),
+    ...(home && { home: toHex(home) }),
+    ...(lost.length > 0 && { lost }),
+  }
+}
+
+/** Only a caller that asks for pages gets a part. Throws `RPC_RESPONSE_TOO_LARGE`. */
+export function listRows(
+  reader: Reader,
+  subject: Uint8Array,
+  from: number,
+  isPaged: boolean,
+  limits = ROW_BYTES,
+): string[] {
+  const { revision = 0, pending } = reader.get(heads, subject) ?? {}
+  const end = revision + (pending?.packs.length ?? 0)
+  const listed: string[] = []
+  let bytes = 0
+  for (let position = from; position < end; position++) {
+    // Pending rows can be replaced between two calls, so no page ends among them.
+    if (isPaged && bytes >= limits.page && position < revision) break
+    const row = encode(chartRow, readRows(reader, subject, position, position + 1)[0]!)
+    bytes += row.length
+    if (!isPaged && bytes > limits.whole) {
+      throw new SteleError({
+        code: 'RPC_RESPONSE_TOO_LARGE',
+        message:
+          'the log of this chart is too long for one answer; upgrade the client, or ask with `paged`',
+      })
+    }
+    listed.push(toHex(row))
+  }
+  return listed
+}

@@ -1,0 +1,3 @@
+import type * as en from '../../add-ons/drug-menu.ts'
+
+export const text: typeof en.text = { medicines: 'Medicamentos', drugs: 'Fármacos' }

@@ -1,0 +1,40 @@
+import type * as en from '../../add-ons/trials.ts'
+
+export const text: typeof en.text = {
+  title: 'Ensayos',
+  lead: 'Un ensayo clínico es un estudio que prueba un tratamiento. Usted decide si participa.',
+  none: 'No tiene ensayos ni invitaciones',
+  noneHint: 'Si su hospital le invita a un ensayo, lo verá aquí.',
+  unread: (places) => `No pudimos consultar los ensayos en ${places}.`,
+  runBy: (sponsor, site) => `A cargo de ${sponsor}, en ${site}.`,
+  states: {
+    invited: 'Tiene una invitación',
+    enrolled: 'Está participando',
+    'consent-due': 'El plan cambió',
+    withdrawn: 'Ya no participa',
+  },
+  ended: 'El ensayo terminó',
+  paused: 'El equipo no puede anotar nada nuevo sobre usted hasta que acepte.',
+  waiting: 'Ahora no podemos obtener el plan más reciente. Inténtelo más tarde.',
+  plan: 'Más sobre el plan',
+  tested: 'Qué se prueba',
+  who: 'Quién puede participar',
+  measured: 'Qué se mide',
+  data: (sponsor) =>
+    `${sponsor} recibe lo que el equipo anota para este ensayo, con un número en lugar del nombre de usted.`,
+  choice: 'Puede decir que no, o salir cuando quiera. Su atención médica no cambia.',
+  understood: 'Leí el plan y el equipo respondió mis preguntas',
+  tickFirst: 'Primero marque la casilla. Si tiene dudas, pregunte al equipo de su hospital.',
+  join: 'Aceptar y participar',
+  agreeAgain: 'Aceptar el nuevo plan',
+  decline: 'Decir que no',
+  leave: 'Salir del ensayo',
+  leaveTitle: '¿Salir de este ensayo?',
+  leaveHint:
+    'El equipo no anotará nada más, pero conserva lo que ya tiene. Usted no podrá volver a entrar. Hable con el equipo antes de dejar un medicamento.',
+  stay: 'Seguir en el ensayo',
+  agreed: 'Usted aceptó. Su respuesta se guardó.',
+  declined: 'Usted dijo que no. No participará.',
+  left: 'Usted salió del ensayo.',
+  outdated: 'El ensayo cambió desde que abrió esta página. Léalo de nuevo.',
+}

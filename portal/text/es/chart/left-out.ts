@@ -1,0 +1,40 @@
+import type * as en from '../../chart/left-out.ts'
+import { counted } from '../common.ts'
+
+export const text: typeof en.text = {
+  checking: 'Comprobando qué queda fuera…',
+  title: 'Qué queda fuera',
+  counts: {
+    allergies: (n) => counted(n, 'alergia'),
+    medicines: (n) => counted(n, 'medicamento actual', 'medicamentos actuales'),
+    documents: (n) => counted(n, 'documento'),
+  },
+  kinds: { allergies: 'Alergias', medicines: 'Medicamentos actuales', documents: 'Documentos' },
+  leavesOut: (counts) => `Esto deja fuera ${counts}.`,
+  nothing:
+    'No queda fuera ninguna alergia ni ningún medicamento actual de los que hoy constan en sus registros.',
+  risk: 'Un médico que no sabe de una alergia o un medicamento podría darle algo que le haga daño. Al médico no se le avisa de que falta algo.',
+  include: (counts) => `Incluir ${counts}`,
+  opens:
+    'Marque lo que quiere incluir. Podrán leer esos registros completos, con las notas y las correcciones futuras. Eso puede revelar por qué recibe tratamiento. No abre el resto del tema ni las recetas nuevas.',
+  dated: (name, date) => `${name} (${date})`,
+  alsoOpens: (names) => `Esto también abre: ${names}.`,
+  obstacles: {
+    refused: (name) =>
+      `${name}: usted lo prohibió antes, o prohibió un registro relacionado. Para incluirlo, quite esa prohibición en Compartir.`,
+    orphan: (name) =>
+      `${name}: no se puede compartir aquí, porque no encontramos los registros a los que pertenece. Puede descargarlo y entregarlo usted.`,
+    untagged: (name) =>
+      `${name}: no se puede incluir por separado. Vuelva atrás y marque el tipo o el tema, o los archivos privados.`,
+  },
+  showAll: (n) => `Ver los ${n} documentos`,
+  tooMany: 'Son demasiados registros sueltos. Desmarque algunos, o vuelva atrás y marque el tema.',
+  included: (names) => `Usted decidió incluir: ${names}.`,
+  failed:
+    'No pudimos comprobar qué queda fuera. Puede faltar una alergia o un medicamento, así que dígale a su médico cuáles tiene.',
+  unchecked: (hospitals) =>
+    `No pudimos comprobar todos sus registros en ${hospitals}. Puede faltar una alergia o un medicamento, así que dígale a su médico cuáles tiene.`,
+  limited:
+    'Su nivel de acceso no permite comprobar todo lo que queda fuera. Todas las personas con su nivel ven esta nota. Dígale al médico las alergias y los medicamentos que conozca.',
+  checkAgain: 'Comprobar de nuevo',
+}

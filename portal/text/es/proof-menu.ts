@@ -1,3 +1,0 @@
-import type * as en from '../proof-menu.ts'
-
-export const text: typeof en.text = { proofs: 'Comprobantes' }

@@ -1,8 +1,0 @@
-import type * as en from '../study-menus.ts'
-
-export const menus: typeof en.menus = {
-  research: 'Investigación',
-  catalogue: 'Catálogo',
-  studies: 'Mis estudios',
-  approvals: 'Estudios',
-}

@@ -1,0 +1,16 @@
+// Switches a contract world that began under protocol 2.
+import { ballotBytes } from '../../../primitives/calls/membership.ts'
+import { DAY_MS } from './chart-world.ts'
+import { signerOf } from '../contract-world.ts'
+
+export function voteForProtocol3(world) {
+  const value = { contract: 'membership', version: 3, height: world.height + 120n }
+  const args = { change: { kind: 'activate', value }, until: world.timeMs + DAY_MS }
+  const proposal = world.call(world.institution(2), 'membership', 'propose', args).tx
+  for (const member of [2, 3, 4]) {
+    const ballot = { proposal, vote: 'yes', reason: 'agreed', text: null }
+    const signature = signerOf(`governance ${member}`).sign(ballotBytes(world.chain, ballot))
+    world.call(world.institution(member), 'membership', 'vote', { ballot, signature })
+  }
+  while (world.height < value.height) world.block([])
+}
