@@ -1,256 +1,39 @@
 // Staff directories and the audit trail on four nodes, through the SDK and the commands.
-import { randomBytes } from 'node:crypto'
-import { copyFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { eraseRecords } from '../../client/actions/erasure/erase.ts'
 import {
-  certifyAttribute,
   describeAudit,
-  enrolAccount,
-  findStaff,
-  getChartLog,
   getDirectories,
-  grantConsent,
   listAudit,
   publishDirectory,
   registerRecord,
   requestAccess,
   requestChart,
-  sendAndWait,
-  storeEntries,
   verifyAuditEntry,
   watchAudit,
 } from '../../client/actions/index.ts'
 import { listWholeVisits } from '../../client/audit/visits.ts'
-import { RESOURCE_TYPE_SYSTEM } from '../../client/consent-choices.ts'
 import { withTransport } from '../../client/create-client.ts'
 import { packLabelsOf } from '../../client/packs/plan-packs.ts'
-import { http } from '../../client/transports/http.ts'
 import { webSocket } from '../../client/transports/web-socket.ts'
-import { createWallet } from '../../client/wallet.ts'
-import { cardOf } from '../../institution/enrolment/card-file.ts'
-import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
-import { saveWallet } from '../../keystore/wallet-store.ts'
-import { loadConfig } from '../../node/config/config.ts'
 import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { openedEvent } from '../../primitives/calls/charts/chart-requests.ts'
-import { idInChart } from '../../primitives/calls/charts/pack-labels.ts'
 import { decode, encode } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { partOf, signPart } from '../../primitives/staff-directory/staff-directory-parts.ts'
-import { signDirectory } from '../../primitives/staff-directory/staff-directory.ts'
-import { DETAILS, startChartNetwork } from '../helpers/networks/chart-network.ts'
-import { CommandLine } from '../helpers/command-lines.ts'
-import { skipDelay } from '../helpers/scenes/erasure.ts'
+import { DETAILS } from '../helpers/networks/chart-network.ts'
 import { eventually } from '../helpers/dev.ts'
-import { testDirectory } from '../helpers/directory.ts'
-import { fileLogger, servingNodes } from '../helpers/networks/serving-nodes.ts'
+import { random, SENTENCE, startAuditScene, typeOf } from './audit-scene.ts'
+import { directorySteps } from './directory-steps.ts'
 
 t.setTimeout(290_000)
 
-const PASSPHRASE = 'correct horse battery staple'
-const folder = testDirectory(t)
-const start = servingNodes({ loggerOf: fileLogger })
-const { cluster, chain, institutions, clientOf, enrol } = await startChartNetwork(t, 4, start)
-const [hospital, clinic] = institutions
-const commands = new CommandLine(folder, { STELE_PASSPHRASE: PASSPHRASE, NO_COLOR: '1' })
-t.teardown(() => commands.stop())
+const scene = await startAuditScene(t)
+const { folder, cluster, institutions, enrol, hospital, commands, stele, config } = scene
+const { atNode, through, tagKey, patient, rao, revision, store, charts, erase } = scene
+const { asAna, asAuditor, opening, entryOf, okafor, permitted, asked, typed, whole } = scene
 
-async function stele(...args) {
-  const { code, stdout, stderr } = await commands.run(...args)
-  if (code !== 0) throw new Error(`stele ${args.join(' ')}: ${stderr}${stdout}`)
-  return stdout
-}
-const config = (member) => ['--config', join(cluster.nodes[member - 1].folder, 'custodian.yaml')]
-const atNode = (client, i) => withTransport(client, http(cluster.nodes[i].rpc))
-const namesAt = async (client, member) =>
-  (await getDirectories(client, { members: [member] }))[0].staff.map(({ name }) => name).sort()
-
-/** A staff member with a wallet file, enrolled by the command. */
-async function hire(file, member, kind, ...options) {
-  const wallet = createWallet({ chain: chain.id })
-  wallet.addRelation(member)
-  writeFileSync(join(folder, `${file}.card`), cardOf(wallet, 0))
-  const card = ['--kind', kind, '--card', `${file}.card`]
-  const id = fromHex(
-    (await stele('identity', 'enrol', ...config(member), ...card, ...options)).trim(),
-  )
-  wallet.setAccount(0, id, { checked: true })
-  await saveWallet(join(folder, `${file}.json`), wallet, PASSPHRASE, { cost: KEYSTORE_TEST_COST })
-  return { id, client: clientOf(wallet.account(0), member) }
-}
-
-/** A node whose answers to one method pass through `change`. */
-function through(client, method, change) {
-  const honest = http(cluster.nodes[0].rpc)
-  const node = {
-    name: 'changed',
-    nodes: () => [node],
-    request: async (name, ...rest) => {
-      const answer = await honest.request(name, ...rest)
-      return name === method ? change(answer) : answer
-    },
-  }
-  return withTransport(client, node)
-}
-
-const anaWallet = createWallet({ chain: chain.id })
-const { tagKey } = anaWallet.addRelation(1)
-const ana = await enrolAccount(hospital, { kind: 'patient', keys: anaWallet.keys(0) })
-anaWallet.setAccount(0, ana.account, { checked: true })
-await saveWallet(join(folder, 'ana.json'), anaWallet, PASSPHRASE, { cost: KEYSTORE_TEST_COST })
-const patient = { id: ana.account, client: clientOf(anaWallet.account(0)), tags: anaWallet.tags(0) }
-const rao = await hire('rao', 2, 'clinician', '--name', 'Dr Rao', '--title', 'Head of cardiology')
-
-const random = (length) => new Uint8Array(randomBytes(length))
-const typeOf = (value) => ({ kind: 'type', system: RESOURCE_TYPE_SYSTEM, value })
-const entriesOf = (length, type, confidentiality = 'N') =>
-  Array.from({ length }, () => ({
-    record: idInChart(patient.id, random(16)),
-    version: 1,
-    descriptor: utf8Bytes(type),
-    content: random(20),
-    class: 'clinical',
-    confidentiality,
-    summary: false,
-    internal: false,
-    tags: [patient.tags.add(typeOf(type))],
-  }))
-const revision = async () => (await getChartLog(hospital, patient.id)).head.revision
-const store = async (entries) =>
-  storeEntries(
-    hospital,
-    { subject: patient.id, custodian: 1, revision: await revision(), kinds: ['type'], entries },
-    { keepPack: async () => {} },
-  )
-const charts = (call, args) =>
-  sendAndWait(hospital, { contract: 'charts', call, args: { subject: patient.id, ...args } })
-
-async function erase(record) {
-  const { erasures } = await eraseRecords(hospital, [record], { subject: patient.id })
-  await skipDelay(hospital, cluster.nodes[0].folder, erasures[0].id)
-}
-
-const network = [
-  '--genesis',
-  cluster.genesis,
-  '--rpc',
-  ...cluster.nodes.slice(0, 3).map(({ rpc }) => rpc),
-]
-const asAna = ['--wallet', 'ana.json', ...network]
-const asAuditor = ['--wallet', 'okafor.json', '--subject', toHex(patient.id), ...network]
-const opening = (access) => ['--request', toHex(access.request).slice(0, 10)]
-const entryOf = async (viewer, access) =>
-  JSON.parse(await stele('audit', ...viewer, ...opening(access), '--json'))[0]
-
-await stele('staff', 'publish', ...config(2), '--institution', 'Lakeside Clinic')
-const okafor = await hire('okafor', 1, 'auditor', '--name', 'Ms Okafor')
-const role = { account: rao.id, attribute: 'role', untilMs: Date.now() + 86_400_000 }
-await certifyAttribute(clinic, { ...role, value: 'physician' })
-// Another member's word about the role does not count.
-await certifyAttribute(hospital, { ...role, value: 'clerk' })
-const consent = { grantee: { account: rao.id }, purposes: ['TREAT'], days: 30 }
-await grantConsent(patient.client, consent, patient.tags)
-const permitted = [
-  ...entriesOf(52, 'Observation'),
-  ...entriesOf(12, 'MedicationRequest'),
-  ...entriesOf(7, 'Condition'),
-]
-await store([...permitted, ...entriesOf(2, 'Condition', 'V')])
-const asked = { subject: patient.id, purpose: 'TREAT', details: DETAILS }
-const typed = { who: 'Prof. Somebody Else', device: 'ward 3', reason: 'check\x1b[2J\x9b\nup' }
-const whole = await requestChart(rao.client, { ...asked, details: typed })
-const SENTENCE =
-  'Dr Rao, physician at Lakeside Clinic, read 71 records (52 test results, 12 medications, 7 conditions) for treatment.'
-
-await t.test('enrolling with a name publishes it, and any account finds it', async (t) => {
-  t.match(await stele('staff', 'list', ...config(2)), /Dr Rao +Head of cardiology +current/)
-  t.match(await findStaff(patient.client, 'RAO'), [
-    { account: rao.id, name: 'Dr Rao', member: 2, institution: 'Lakeside Clinic' },
-  ])
-  t.same(await findStaff(patient.client, 'Ra'), [])
-  t.same(
-    (await getDirectories(patient.client)).map(({ state }) => state),
-    ['verified', 'verified', 'none', 'none'],
-  )
-  const card = ['--kind', 'clinician', '--card', 'rao.card', '--name', 'Dr \x1b[2J']
-  t.match(await commands.run('identity', 'enrol', ...config(2), ...card), {
-    code: 2,
-    stderr: /--name takes one line/,
-  })
-})
-
-await t.test("patients and other members' staff cannot be listed", async (t) => {
-  for (const account of [patient.id, rao.id]) {
-    await t.rejects(publishDirectory(hospital, { add: [{ account, name: 'Ana Lima' }] }), {
-      code: 'DIRECTORY_NOT_STAFF',
-    })
-  }
-  await t.rejects(publishDirectory(rao.client, { name: 'Mine' }), { code: 'RPC_FORBIDDEN' })
-  await t.rejects(publishDirectory(atNode(clinic, 0), { name: 'Away' }), { code: 'RPC_FORBIDDEN' })
-
-  // A node that skips the check serves such a directory, and the reader drops the entries.
-  const own = await enrol(1, 'service')
-  const staff = [patient.id, rao.id, own.id].map((account, i) => ({
-    account,
-    name: `Person ${i}`,
-    title: null,
-    left: false,
-  }))
-  const content = { member: 1, sequence: 9, name: 'City Hospital', staff }
-  const directory = toHex(signDirectory(chain.id, content, hospital.account.signer))
-  const careless = through(patient.client, 'directory_get', () => ({ directory }))
-  t.same(await namesAt(careless, 1), ['Person 2'])
-})
-
-await t.test('changes at the same time all stay, also on nodes that lost them', async (t) => {
-  const people = await Promise.all([1, 2, 3, 4].map(() => enrol(2, 'researcher')))
-  // If the fourth node leads, a node that lacks the enrolments would not get them until an election.
-  await cluster.catchUp()
-  await cluster.stopNode(3)
-  await Promise.all(
-    people.map(({ id }, i) =>
-      publishDirectory(clinic, { add: [{ account: id, name: `Kim ${i}` }] }),
-    ),
-  )
-  const all = ['Dr Rao', 'Kim 0', 'Kim 1', 'Kim 2', 'Kim 3']
-  t.same(await namesAt(patient.client, 2), all)
-
-  const { dataDir } = loadConfig(join(cluster.nodes[3].folder, 'config.yaml'))
-  rmSync(join(dataDir, 'directories'), { recursive: true })
-  await cluster.restart(3)
-  const caughtUp = await eventually(
-    () => namesAt(atNode(patient.client, 3), 2),
-    (names) => names.length === all.length,
-  )
-  t.same(caughtUp, all)
-
-  await stele('staff', 'remove', ...config(2), '--account', toHex(people[0].id))
-  await stele('staff', 'remove', ...config(2), '--account', toHex(people[1].id), '--forget')
-  const found = async (options) =>
-    (await findStaff(patient.client, 'kim', options)).map(({ name }) => name).sort()
-  t.same(await found(), ['Kim 2', 'Kim 3'])
-  t.same(await found({ includeLeft: true }), ['Kim 0', 'Kim 2', 'Kim 3'])
-})
-
-await t.test('a part of a directory reaches every node, and the commands change it', async (t) => {
-  const { id: account } = await enrol(1, 'researcher')
-  const staff = [{ account, name: 'Pat Lindqvist', title: null, left: false }]
-  const content = { member: 1, part: partOf(account), sequence: 1, staff, former: [] }
-  const part = toHex(signPart(chain.id, content, hospital.account.signer))
-  for (const client of [atNode(hospital, 1), atNode(clinic, 1), atNode(patient.client, 0)])
-    await t.rejects(client.callSigned('directory_publishPart', { part }), { code: 'RPC_FORBIDDEN' })
-  await atNode(hospital, 0).callSigned('directory_publishPart', { part })
-  for (const i of [0, 1, 2, 3]) {
-    await eventually(
-      () => findStaff(atNode(patient.client, i), 'lindqvist'),
-      (found) => found.length === 1,
-    )
-  }
-  await stele('staff', 'remove', ...config(1), '--account', toHex(account))
-  t.match(await stele('staff', 'list', ...config(1)), /Pat Lindqvist +left/)
-})
+await directorySteps(t, scene)
 
 await t.test('the trail names the reader and counts what was read', async (t) => {
   await requestChart(rao.client, { ...asked, action: 'query' })
