@@ -4,7 +4,6 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { MEMBER_NAMES } from '../../cli/devnet/dev-network.ts'
-import { sendUntilAccepted } from '../../client/consent-sequence.ts'
 import * as family from '../../client/family/index.ts'
 import * as sdk from '../../client/index.ts'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
@@ -13,16 +12,15 @@ import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
 import { openWallet, saveWallet } from '../../keystore/wallet-store.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { PETITION_TIMES } from '../../primitives/calls/guardians.ts'
-import { ed25519KeyId } from '../../primitives/signature.ts'
 import { observation, storeResources } from '../helpers/inputs/chart-resources.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
-import { keysOf, ruleOf, termsOf } from '../helpers/worlds/consent-world.ts'
-import { signerOf } from '../helpers/contract-world.ts'
+import { keysOf } from '../helpers/worlds/consent-world.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
 import { startCustodianHere } from '../helpers/networks/custodian-here.ts'
 import { eventually } from '../helpers/dev.ts'
 import { startServingNodes } from '../helpers/networks/serving-nodes.ts'
 import { hurryTasks, override } from '../helpers/time/short-waits.ts'
+import { stolenWalletSteps } from './stolen-wallet-steps.ts'
 
 t.setTimeout(290_000)
 
@@ -417,122 +415,18 @@ t.test('guardians take over only while the hospital attests', async (t) => {
   t.match(await run(cara, ...chartFor('ana@1')), refusal(/CLIENT_ACCESS_DENIED/))
 })
 
-/** The blocks of commands in the runbook for a stolen wallet. */
-const RUNBOOK = [
-  ...readFileSync(new URL('../../docs/operators/runbooks.md', import.meta.url), 'utf8')
-    .split('### A stolen wallet')[1]
-    .split('\n#')[0]
-    .matchAll(/```sh\n(.*?)```/gs),
-].map(([, block]) => block.trim().split(/\n\s*/))
-
-/** Runs one line of it. `--as` and `--wallet` become the options that a context would hold. */
-function follow(line, values) {
-  const words = line.split(' ').slice(1)
-  const at = words.findIndex((word) => word === '--as' || word === '--wallet')
-  const [, actor] = words.splice(at, 2)
-  const who = { 'city-hospital': city, ines, omar }[actor] ?? holderOf(values[actor] ?? actor)
-  return ok(who, ...words.map((word) => values[word] ?? word))
-}
-
-/** A patient with a care team and a refusal, and a thief who has used her account. */
-async function robbed(t, label, stolenClient = (patient) => patient.client) {
-  const [patient, thief, fence] = await Promise.all([
-    person(label, [1]),
-    person(`${label}-thief`, [1]),
-    staff(`${label}-fence`, 'physician'),
-  ])
-  await store(
-    patient,
-    observation('5-9', '2026-01-06'),
-    observation('6-7', '2026-01-07', { resourceType: 'Condition' }),
-  )
-  const grant = ['consent', 'grant', '--purpose', 'TREAT', '--days', '30', '--account']
-  await ok(patient, ...grant, rao.hex)
-  await ok(patient, 'consent', 'deny', '--account', rao.hex, '--type', 'Condition')
-  const [denial] = await sdk.listDirectives(patient.client, { consistency: 'linearizable' })
-
-  const stolen = await stolenClient(patient)
-  await sdk.revokeConsent(stolen, denial.id)
-  await family.appointRepresentative(stolen, { representative: thief.id })
-  const toFence = termsOf([ruleOf('permit', { actors: [{ kind: 'account', value: fence.id }] })])
-  const write = (client) => sdk.setDirective(client, toFence, { patient: patient.id })
-  const { consent } = await write(thief.client)
-  const details = { who: 'a thief', device: '', reason: 'none' }
-  const read = (client, use) => sdk.readChart(client, { subject: patient.id, details, ...use })
-  const attempts = {
-    'reads with the key': () => read(stolen, { purpose: 'PATRQT' }),
-    'writes with the key': () => write(stolen),
-    'reads as family': () => read(thief.client, { purpose: 'PWATRNY', capacity: 'guardian' }),
-    'writes as family': () => write(thief.client),
-    'lists consents': () =>
-      sdk.listDirectives(thief.client, { patient: patient.id, consistency: 'linearizable' }),
-    'gets the tag key': () => family.fetchTagKey(thief.client, { subject: patient.id }),
-    'reads through a grantee': () => read(fence.client, { purpose: 'TREAT' }),
-  }
-  const code =
-    /^(CLIENT_ACCESS_DENIED|CLIENT_TX_FAILED|RPC_NOT_FOUND|RPC_UNAUTHENTICATED|ACCOUNT_SUSPENDED|SIGNER_NOT_ACTIVE)$/
-  const isShutOut = async (t) => {
-    for (const [what, tried] of Object.entries(attempts)) await t.rejects(tried(), { code }, what)
-  }
-  t.same(codesOf(await attempts['reads through a grantee']()), ['5-9', '6-7'])
-  const values = {
-    ACCOUNT: patient.hex,
-    CONSENT: toHex(consent).slice(0, 12),
-    REFUSAL: `${toHex(denial.id).slice(0, 12)}@1`,
-  }
-  return { patient, thief, stolen, values, isShutOut }
-}
-
-async function reviews(t, { patient, thief, values, isShutOut }) {
-  const [list, settle] = RUNBOOK[3]
-  await isShutOut(t)
-  await t.rejects(raoReads(patient), { code: 'CLIENT_ACCESS_DENIED' })
-  const { stdout } = await follow(list, values)
-  for (const shown of [
-    'PAUSED',
-    `ended representatives: ${thief.hex.slice(0, 12)}`,
-    `consent ${values.CONSENT}`,
-    `refusal ${values.REFUSAL}`,
-  ])
-    t.match(stdout, shown)
-  const mistyped = follow(settle, { ...values, CONSENT: 'abcdef012345' })
-  await t.rejects(mistyped, /must name one consent or key/)
-  const settled = (await follow(settle, values)).stdout
-  t.match(settled, /you have confirmed it/)
-  t.match(settled, /refusal [0-9a-f]{12}$/m, 'the restored refusal is not called a consent')
-  t.same(await raoReads(patient), ['5-9'], 'her consent and her refusal hold again')
-  await isShutOut(t)
-}
-
-t.test('the runbook for a stolen wallet shuts the thief out by a recovery', async (t) => {
-  t.equal(RUNBOOK.length, 4)
-  const theft = await robbed(t, 'pia')
-  const { values } = theft
-  for (const line of RUNBOOK[0]) await follow(line, values)
-  await theft.isShutOut(t)
-  for (const line of RUNBOOK[2]) {
-    const { stdout } = await follow(line, values)
-    values.FINGERPRINT ??= /\d{4}(-\d{4}){5}/.exec(stdout)[0]
-  }
-  await reviews(t, theft)
-})
-
-t.test('the runbook shuts out a stolen device when another key is safe', async (t) => {
-  const signer = signerOf('a second device')
-  const key = { kind: 'sign', value: ed25519KeyId(signer.publicKey) }
-  const theft = await robbed(t, 'quinn', async ({ id, client }) => {
-    await sendUntilAccepted(client, {}, (seq) =>
-      sdk.sendAndWait(
-        client,
-        { contract: 'identity', call: 'addKey', args: { seq, key } },
-        { until: 'final' },
-      ),
-    )
-    return sdk.createClient({ chain, transport, account: { id, signer } })
-  })
-  await family.nameGuardians(theft.stolen, { guardians: [theft.thief.id] })
-  Object.assign(theft.values, { STOLEN_KEY: toHex(key.value), 'new.json': 'quinn' })
-  for (const line of [...RUNBOOK[0], ...RUNBOOK[1]]) await follow(line, theft.values)
-  t.equal((await family.getFamily(theft.patient.client)).circle, null)
-  await reviews(t, theft)
+stolenWalletSteps(t, {
+  city,
+  chain,
+  transport,
+  holderOf,
+  ok,
+  person,
+  staff,
+  rao,
+  ines,
+  omar,
+  store,
+  codesOf,
+  raoReads,
 })
