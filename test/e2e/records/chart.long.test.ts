@@ -1,180 +1,37 @@
 // Reading charts on four nodes and one custodian, through the SDK and the command line.
 import { randomBytes } from 'node:crypto'
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import t from 'tap'
 import {
-  certifyAttribute,
-  enrolAccount,
-  grantConsentEverywhere,
-  listAudit,
-  listPatients,
   readChart,
   readChartPages,
   requestChart,
-  registerRecord,
   revokeConsent,
-  revokeConsentEverywhere,
-  sendAndWait,
-  sendPatientNote,
   watchChart,
 } from '../../../client/actions/index.ts'
-import { compileConsent, RESOURCE_TYPE_SYSTEM } from '../../../client/consent-choices.ts'
 import { createClient } from '../../../client/create-client.ts'
-import { clientError } from '../../../client/errors.ts'
-import { encodeDescriptor } from '../../../client/packs/descriptor.ts'
 import { readPages } from '../../../client/packs/read-pages.ts'
 import { webRandom } from '../../../client/platform.ts'
 import { webSocket } from '../../../client/transports/web-socket.ts'
-import { createWallet } from '../../../client/wallet.ts'
-import { loadCustodianConfig } from '../../../custodian-api/config/config.ts'
-import { CustodianDoorClient } from '../../../custodian-api/socket-client.ts'
 import { readBundle } from '../../../interop/fhir/bundle.ts'
-import { KEYSTORE_TEST_COST } from '../../../keystore/keystore.ts'
-import { saveWallet } from '../../../keystore/wallet-store.ts'
-import { loadConfig } from '../../../node/config/config.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { decode, encode } from '../../../primitives/codec.ts'
 import { sha256 } from '../../../primitives/hash.ts'
 import { receiptSchema } from '../../../primitives/receipt.ts'
-import { decodeTransaction } from '../../../primitives/transaction.ts'
 import { shareAnswer } from '../../../privacy/packs/share-messages.ts'
-import { createTagDictionary } from '../../../privacy/tags.ts'
-import { DETAILS, startChartNetwork } from '../../helpers/networks/chart-network.ts'
 import { observation, storeResources } from '../../helpers/inputs/chart-resources.ts'
-import { CommandLine } from '../../helpers/command-lines.ts'
 import { CORPUS_ABSENT, corpusPath } from '../../helpers/corpus.ts'
-import { startCustodianHere } from '../../helpers/networks/custodian-here.ts'
 import { eventually } from '../../helpers/dev.ts'
-import { servingNodes } from '../../helpers/networks/serving-nodes.ts'
+import { asking, condition, contents, decisionsOn, many, startChartScene } from './chart-scene.ts'
+import { patientNoteSteps } from './patient-note-steps.ts'
 
 t.setTimeout(290_000)
 
-const network = await startChartNetwork(t, 4, servingNodes({ apart: [0] }))
-const { cluster, chain, institutions, clientOf, enrol, grant } = network
-const [hospital] = institutions
-const [first] = cluster.nodes
-const folder = dirname(cluster.genesis)
-
-const configPath = join(first.folder, 'custodian.yaml')
-const config = loadCustodianConfig(configPath)
-const custodian = await startCustodianHere(first.folder)
-const door = new CustodianDoorClient({ socket: config.socket })
-const stopCustodian = () => (door.close(), custodian.stop())
-t.teardown(stopCustodian)
-
-const line = new CommandLine(folder, { STELE_PASSPHRASE: 'secret' })
-t.teardown(() => line.stop())
-const nodes = ['--genesis', cluster.genesis, '--rpc', ...cluster.nodes.map(({ rpc }) => rpc)]
-const as = (name, ...args) => line.run(...args, '--wallet', `${name}.json`, ...nodes)
-writeFileSync(join(folder, 'asking.json'), JSON.stringify(DETAILS))
-const asRao = (...args) => as('rao', ...args, '--details', 'asking.json')
-
-/** A person with a wallet file and one account at each of `members`. */
-async function person(file, kind, members) {
-  const wallet = createWallet({ chain: chain.id })
-  const accounts = []
-  // A card that was never enrolled.
-  if (file === 'synthea') wallet.addRelation(4)
-  for (const member of members) {
-    const { index } = wallet.addRelation(member)
-    const keys = wallet.keys(index)
-    const { account: id } = await enrolAccount(institutions[member - 1], { kind, keys })
-    wallet.setAccount(index, id, { checked: true })
-    const tags = createTagDictionary(wallet.relations[index].tagKey)
-    accounts.push({ id, member, tags, client: clientOf({ id, ...keys }, member) })
-  }
-  await saveWallet(join(folder, `${file}.json`), wallet, 'secret', { cost: KEYSTORE_TEST_COST })
-  return { wallet, accounts, ...accounts[0] }
-}
-
-const rao = await person('rao', 'clinician', [2])
-const role = { attribute: 'role', value: 'physician', untilMs: Date.now() + 86_400_000 }
-await certifyAttribute(institutions[1], { account: rao.id, ...role })
-
-const asking = ({ id }, more) => ({ subject: id, purpose: 'TREAT', details: DETAILS, ...more })
-const store = (patient, resources, member = 1) =>
-  storeResources(institutions[member - 1], member, patient, resources)
-const contents = (list) =>
-  list
-    .map(({ bytes }) => toHex(bytes))
-    .sort()
-    .join('\n')
-const many = (count) => Array.from({ length: count }, (_, i) => observation(`c${i}`, '2020'))
-const condition = () => observation('38341003', '2019-05-05', { resourceType: 'Condition' })
-const toRao = { grantee: { account: rao.id }, purposes: ['TREAT'], days: 30 }
-const patient = async (resources, choices) => {
-  const enrolled = await enrol(1, 'patient')
-  const records = await store(enrolled, resources)
-  return { ...enrolled, records, ...(await grant(enrolled, rao, choices)) }
-}
-
-async function storeFormatOne({ id, tags }, { descriptor, bytes, confidentiality }) {
-  const source = { system: 'urn:test', value: 'ward' }
-  const meanings = [{ kind: 'type', system: RESOURCE_TYPE_SYSTEM, value: descriptor.resourceType }]
-  const input = {
-    subject: id,
-    tags,
-    descriptor: encodeDescriptor(descriptor),
-    sections: [{ plaintext: bytes, class: 'clinical', confidentiality, meanings }],
-    custodians: [1],
-    provenance: { activity: 'import', author: source, source, recordedAtMs: Date.now() },
-  }
-  return (await registerRecord(hospital, input, { keep: (entry) => door.keep(entry) })).record
-}
-
-async function withdraw({ id: subject }, records) {
-  const args = { subject, records, reason: 'duplicate' }
-  await sendAndWait(hospital, { contract: 'charts', call: 'withdraw', args })
-}
-
-/** The same client, with every request passing through `around(method, params, send)`. */
-function through(client, around) {
-  const wrap = (inner) => ({
-    name: inner.name,
-    nodes: () => inner.nodes().map(wrap),
-    bytes: (...args) => around('bytes', {}, () => inner.bytes(...args)),
-    close: () => inner.close(),
-    request: (method, params, options) =>
-      around(method, typeof params === 'function' ? params() : params, () =>
-        inner.request(method, params, options),
-      ),
-  })
-  return createClient({ transport: wrap(client.transport), chain, account: client.account })
-}
-
-/** Reads a chart, and keeps the answers. How often a receipt is polled for depends on timing alone. */
-async function observed(input) {
-  const answers = []
-  const client = through(rao.client, async (method, _, send) => {
-    const answer = await send()
-    answers.push({ method, answer })
-    return answer
-  })
-  const chart = await readChart(client, input)
-  const methods = answers.map(({ method }) => method).filter((m) => !/^tx_(?!send)/.test(m))
-  const answerTo = (wanted) => answers.findLast(({ method }) => method === wanted).answer
-  return { chart, methods: methods.sort(), answerTo }
-}
-
-/** A busy node makes the client repeat a request, so this looks for a reading without repeats. */
-async function observedCalmly(input) {
-  for (let tries = 1; ; tries++) {
-    const seen = await observed(input)
-    const others = seen.methods.filter((method) => method !== 'chain_proof')
-    const isCalm =
-      new Set(others).size === others.length && seen.methods.length - others.length <= 2
-    if (isCalm || tries === 4) return seen
-  }
-}
-
-const decisionsOn = async ({ client }, count) =>
-  (
-    await eventually(
-      async () => (await listAudit(client)).entries,
-      (all) => all.length >= count,
-    )
-  ).map(({ decision }) => decision.decision)
+const scene = await startChartScene(t)
+const { chain, enrol, grant, hospital, first, folder, configPath, door } = scene
+const { stopCustodian, line, as, asRao, person, rao, store, patient } = scene
+const { storeFormatOne, withdraw, through, observed, observedCalmly } = scene
 
 t.test('a chart of any size takes one decision and the same requests; then pages', async (t) => {
   const few = many(3)
@@ -440,179 +297,4 @@ t.test("an institution's directory opens without a consent", async (t) => {
   t.match(await as('rao', 'chart', '--directory', '1'), { code: 0, stdout: /Practitioner/ })
 })
 
-const noteFiles = (consent) =>
-  cluster.nodes.map((node) =>
-    join(loadConfig(join(node.folder, 'config.yaml')).dataDir, 'notes', toHex(consent)),
-  )
-const heldBy = (consent, count) => {
-  const files = noteFiles(consent)
-  return eventually(
-    async () => files.filter(existsSync).length,
-    (held) => held === count,
-  )
-}
-const inForce = async ({ client }) => {
-  const params = { patient: toHex(client.account.id), consistency: 'linearizable' }
-  const { items } = await client.callSigned('consent_list', params)
-  return items.filter(({ status }) => status === 'active').length
-}
-const named = async (match) => (await listPatients(rao.client, { match })).patients
-
-t.test('one patient, two hospitals', async (t) => {
-  const ana = await person('ana', 'patient', [1, 3])
-  const stored = [observation('718-7', '2020-01-01'), observation('718-7', '2024-01-01')]
-  for (const [i, each] of ana.accounts.entries()) await store(each, [stored[i]], each.member)
-  const counts = () => Promise.all(ana.accounts.map(inForce))
-  const granting = ['consent', 'grant', '--account', toHex(rao.id), '--purpose', 'TREAT']
-
-  const single = await as('ana', ...granting, '--days', '2')
-  t.match(single, { code: 0, stdout: /^[0-9a-f]{64}\n$/, stderr: /covers only your account/ })
-  t.same([await counts(), await named()], [[1, 0], []], 'without the option, as in 0.1.0')
-  await revokeConsent(ana.client, fromHex(single.stdout.trim()))
-
-  // The second account's transactions do not get through.
-  let attempts = 0
-  const failing = through(ana.client, (method, params, send) => {
-    const isLost =
-      method === 'tx_send' &&
-      toHex(decodeTransaction(fromHex(params.transaction), chain.id).body.account) ===
-        toHex(ana.accounts[1].id)
-    if (!isLost) return send()
-    attempts++
-    throw clientError('CLIENT_UNREACHABLE', { retryable: true })
-  })
-  const choices = { ...toRao, types: ['Observation'] }
-  const partial = await grantConsentEverywhere(failing, ana.wallet, choices)
-  t.match(partial, {
-    complete: false,
-    accounts: [{ error: undefined }, { error: { code: 'CLIENT_UNREACHABLE' } }],
-  })
-  t.ok(attempts > 1, 'it was retried')
-  t.match(await named(), [{ name: '', accounts: { length: 1 }, unconfirmed: 1 }])
-
-  await line.run(
-    'wallet',
-    'name',
-    'Ana Lúcia Silva',
-    '--born',
-    '1980-04-12',
-    '--wallet',
-    'ana.json',
-  )
-  const everywhere = ['--type', 'Observation', '--days', '30', '--all-hospitals', '--json']
-  const finished = JSON.parse((await as('ana', ...granting, ...everywhere)).stdout)
-  const consents = finished.accounts.map((each) => fromHex(each.consents[0]))
-  t.same([finished.complete, await counts()], [true, [1, 1]])
-  t.same(consents[0], partial.accounts[0].consents[0])
-  t.match((await as('rao', 'patients')).stdout, /Ana Lúcia Silva +1980-04-12 +\S+, \S+ /)
-
-  await heldBy(consents[1], 4)
-  const [a, b] = consents.map((consent) => readFileSync(noteFiles(consent)[0]))
-  t.equal(a.length, b.length)
-  t.notOk(a.includes(ana.accounts[1].id) || b.includes(ana.id) || a.includes('Silva'))
-  t.same((await ana.client.callSigned('note_list', {})).items, [], 'only for the grantee')
-
-  const merged = await asRao('chart', 'ana', 'lucia', '--out', 'ana-chart.json', '--json')
-  t.match(JSON.parse(merged.stdout), { complete: true, count: 2, requests: { length: 2 } })
-  const { entry } = JSON.parse(readFileSync(join(folder, 'ana-chart.json'), 'utf8'))
-  t.same(
-    entry.map((e) => e.extension[0].valueReference.identifier.value),
-    ['3', '1'],
-  )
-  const newest = await asRao('chart', '--patient', 'Silva', '--latest', '--json')
-  t.match(JSON.parse(newest.stdout), { count: 1, resources: [{ source: { member: 3 } }] })
-  t.match(JSON.parse((await as('ana', 'chart', '--json')).stdout), { count: 2 }, 'her own chart')
-
-  // A second Ana Silva names the first one's account as her own.
-  const namesake = await patient([condition()])
-  const claim = { grantee: rao.id, holder: { name: 'Ana Silva' }, accounts: [namesake.id, ana.id] }
-  await sendPatientNote(namesake.client, { ...claim, consent: namesake.consent })
-  t.same(
-    (await named('ana silva')).map(({ accounts }) => accounts.length),
-    [2, 1],
-  )
-  t.match(await asRao('chart', 'Ana Silva'), { code: 2, stderr: /2 of your patients match/ })
-  const byId = await asRao('chart', toHex(namesake.id).slice(0, 16), '--json')
-  t.match(JSON.parse(byId.stdout), { count: 1 })
-  const foreign = sendPatientNote(namesake.client, { ...claim, consent: consents[0] })
-  await t.rejects(foreign, { code: 'NOTE_REFUSED' })
-
-  // Only the first hospital has a consent for this action.
-  await grant(ana, rao, { actions: ['reshare'] })
-  const half = await asRao('chart', '--subject', 'Lúcia', '--action', 'reshare')
-  const failure = new RegExp(`nothing from ${cluster.nodes[2].name} .*CLIENT_ACCESS_DENIED`)
-  t.match(half, { code: 5, stdout: /2020-01-01/, stderr: failure })
-
-  const stuck = await revokeConsentEverywhere(
-    failing,
-    ana.wallet,
-    { consent: consents[0] },
-    { attempts: 1, waitMs: 5_000 },
-  )
-  t.match(stuck, {
-    complete: false,
-    accounts: [{ consents: { length: 1 } }, { consents: { length: 0 } }],
-  })
-  const revoking = ['consent', 'revoke', toHex(consents[0])]
-  t.match(await as('ana', ...revoking), { code: 0, stderr: /still in force at 1 other hospital/ })
-  const revoked = await as('ana', ...revoking, '--all-hospitals')
-  t.match(revoked, {
-    code: 0,
-    stdout: /nothing left to revoke[^]*revoked/,
-    stderr: /1 other consent/,
-  })
-  t.same([await counts(), await named('Lúcia')], [[1, 0], []])
-  t.match(await as('ana', 'consent', 'revoke', '--account', toHex(rao.id)), { code: 0 })
-  t.same(await counts(), [0, 0])
-  const listed = await as('ana', 'consent', 'list', '--all-hospitals', '--json')
-  t.same(
-    JSON.parse(listed.stdout).map(({ relation }) => relation),
-    [0, 0, 0, 1],
-  )
-})
-
-t.test('notes outlive a node, and end everywhere with their consent', async (t) => {
-  const noted = async (name) => {
-    const subject = await enrol(1, 'patient')
-    const { consent } = await grant(subject, rao)
-    await sendPatientNote(subject.client, { consent, grantee: rao.id, holder: { name } })
-    await heldBy(consent, 4)
-    return { ...subject, consent }
-  }
-  const [kept, revoked, erased, expiring] = await Promise.all(
-    ['Bo Kept', 'Bo Revoked', 'Bo Erased', 'Bo Expired'].map(noted),
-  )
-  // The SDK grants whole days. An end that has passed before its block is refused, so try again.
-  const endSoon = () => {
-    const terms = compileConsent(toRao, expiring.tags, Date.now())
-    const until = BigInt(Date.now() + 3_000)
-    const args = { seq: 2n, consent: expiring.consent, replaces: 1, ...terms, until }
-    return sendAndWait(expiring.client, { contract: 'consent', call: 'amend', args })
-  }
-  await eventually(endSoon, Boolean)
-
-  await cluster.kill(0)
-  await revokeConsent(revoked.client, revoked.consent)
-  await sendAndWait(erased.client, {
-    contract: 'charts',
-    call: 'eraseAll',
-    args: { subject: erased.id },
-  })
-  const late = await person('late', 'patient', [2])
-  const sent = await grantConsentEverywhere(late.client, late.wallet, toRao, {
-    holder: { name: 'Bo Late' },
-  })
-  await heldBy(revoked.consent, 1)
-  await cluster.restart(0, { isApart: false })
-  await heldBy(sent.accounts[0].consents[0], 4)
-  for (const { consent } of [revoked, erased, expiring]) await heldBy(consent, 0)
-  t.same(
-    (await named('bo')).map(({ name }) => name),
-    ['Bo Kept', 'Bo Late'],
-  )
-  t.equal(await heldBy(kept.consent, 4), 4)
-
-  const toClinic = { ...toRao, grantee: { member: 4 } }
-  const { complete, accounts } = await grantConsentEverywhere(late.client, late.wallet, toClinic)
-  t.same([complete, noteFiles(accounts[0].consents[0]).filter(existsSync)], [true, []])
-})
+patientNoteSteps(t, scene)
