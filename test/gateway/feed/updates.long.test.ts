@@ -4,225 +4,41 @@ import t from 'tap'
 import { withdrawRecords } from '../../../client/actions/all.ts'
 import { eraseRecords } from '../../../client/actions/erasure/erase.ts'
 import { getChartLog } from '../../../client/actions/get-chart-log.ts'
-import { importChart, importFhir } from '../../../institution/ingest/fhir-import.ts'
 import { resolvePatient } from '../../../institution/identity/resolve.ts'
-import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
 import { levelOf } from '../../../institution/charts/stored-chart.ts'
 import { claimAccount } from '../../../institution/enrolment/unclaimed.ts'
 import { readBodies } from '../../../institution/updates/bodies.ts'
-import { serveUpdate } from '../../../institution/updates/serve.ts'
 import { storeUpdate, storeUpdates } from '../../../institution/ingest/store-update.ts'
-import { planImport } from '../../../interop/fhir/import/plan.ts'
-import { memorySpool } from '../../../interop/fhir/import/resource-store.ts'
-import { convertMessage } from '../../../interop/hl7v2/convert.ts'
 import { createLabeller } from '../../../interop/labels/labeller.ts'
-import { parseLabelLists } from '../../../interop/labels/lists.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { historyOf } from '../../../primitives/calls/charts/chart-log.ts'
-import { SteleError } from '../../../primitives/error.ts'
 import { createSigner, ed25519KeyId } from '../../../primitives/signature.ts'
 import { sealPublicKey } from '../../../privacy/seal.ts'
-import { msh, obr, obx, segment } from '../../helpers/inputs/hl7v2.ts'
-import { startSampleNetwork } from '../../helpers/networks/sample-network.ts'
+import { obr, obx, segment } from '../../helpers/inputs/hl7v2.ts'
 import { bySize } from '../../helpers/runner/size.ts'
 import { needsNetwork } from '../../hospital/in-process.ts'
 import { EPISODE_NAMES, shortStories, simulate } from '../../hospital/model/hospital.ts'
 import { openReadableChart } from './message-batches.ts'
+import { custodianUpdateSteps } from './custodian-update-steps.ts'
+import {
+  convert,
+  labeller,
+  message,
+  newNumber,
+  result,
+  SODIUM,
+  startUpdatesScene,
+} from './updates-scene.ts'
 
 t.setTimeout(0)
 t.jobs = 8
 /** tap writes into the options of a case, so cases that run at once cannot share them. */
 const long = () => ({ timeout: 300_000 })
-const { fhir, institution } = await startSampleNetwork(t, { members: 1 })
-const hospital = institution(1)
-const labeller = createLabeller()
-const SODIUM = { 3: '2951-2^Sodium^LN' }
+const scene = await startUpdatesScene(t)
+const { fhir, hospital, send, put, search, values, chartOf, withDoor, withOldCustodian } = scene
 
-let clock = 10
-const nextTime = () =>
-  `${new Date(Date.UTC(2024, 2, 1, 12, 0, clock++)).toISOString().replaceAll(/\D/g, '').slice(0, 14)}+0000`
-const newNumber = () => `${randomUUID()}^^^&2.999.40&ISO^MR`
-const message = (type, pid, ...segments) =>
-  [
-    msh(type, nextTime(), `${type.slice(0, 3)}|Birchfield`),
-    `PID|1||${pid.includes('|') ? pid : `${pid}||Okafor^Ife||19790402|F`}`,
-    ...segments,
-  ].join('\r')
-const result = (pid, status, value, more = {}) =>
-  message('ORU^R01', pid, obr(status), obx('NM', value, { 11: status, ...more }))
-const convert = (text) => convertMessage(Buffer.from(text)).conversions[0]
-
-async function send(text, parts = hospital) {
-  const { account, conversion } = await resolvePatient(hospital, convert(text))
-  return { account, ...(await storeUpdate(parts, account, conversion, { labeller, by: {} })) }
-}
-
-async function put(content, options = {}, parts = hospital) {
-  const open = async function* () {
-    yield Buffer.from(content)
-  }
-  const plan = await planImport([{ name: 'file', open }], {
-    labeller,
-    spool: memorySpool(),
-    ...options,
-  })
-  const stored = []
-  const onStored = (_subject, resource, version) => stored.push({ ...resource, ...version })
-  await importFhir(parts, plan, { source: IMPORTER, flush: false, onStored, ...options })
-  return stored
-}
-
-const search = async (account, type) =>
-  ((await fhir(1, 'GET', `${type}?patient=${toHex(account)}`)).json.entry ?? [])
-    .map(({ resource }) => resource)
-    .filter(({ resourceType }) => resourceType === type)
-const values = async (account) =>
-  (await search(account, 'Observation')).map((each) => each.valueQuantity?.value).sort()
-const chartOf = async (account) => (await getChartLog(hospital.client, account)).chart
-
-/** The institution, with some requests to its custodian replaced. */
-function withDoor(methods) {
-  const get = (door, name) => methods[name] ?? door[name].bind(door)
-  return { ...hospital, door: new Proxy(hospital.door, { get }) }
-}
-
-/** The rules run in this process, which knows only what it wrote. `before` runs ahead of each pack. */
-const withOldCustodian = (before = () => {}) =>
-  withDoor({
-    update: async () => undefined,
-    keepPack: async (keys) => (await before(keys), hospital.door.keepPack(keys)),
-  })
-
-t.test('no stored content comes back over the socket', long(), async (t) => {
-  const number = newNumber()
-  const pid = `${number}||Okafor^Ife||19790402|F|||7 Quince Yard`
-  const { account } = await send(`${result(pid, 'P', '6.8125')}\rNTE|1||Quince jam`)
-  const patient = { resourceType: 'Patient', id: 'p', name: [{ family: 'Okafor', given: ['Ife'] }] }
-  const note = { resourceType: 'Observation', id: 'o', code: { text: 'Diet' } }
-  const options = { subject: account }
-  await put(JSON.stringify({ ...note, status: 'final', valueString: 'Quince' }), options)
-
-  const operations = new Set()
-  const responses = []
-  const watched = withDoor({
-    async update(subject, request) {
-      operations.add(JSON.parse(Buffer.from(request)).operation)
-      responses.push(await hospital.door.update(subject, request))
-      return responses.at(-1)
-    },
-  })
-  await send(result(number, 'F', '', { 11: 'U' }), watched)
-  await put(result(number, 'C', ''), {}, watched)
-  await put(JSON.stringify({ ...note, status: 'preliminary' }), options, watched)
-  const [sent] = await put(JSON.stringify({ ...patient, active: true }), options, watched)
-  const write = { ...sent, name: `Patient/${toHex(account)}`, joins: 'update', isChange: true }
-  await importChart(watched, options, [write], { source: IMPORTER })
-  const report = {
-    ...note,
-    resourceType: 'DiagnosticReport',
-    result: [{ reference: 'Observation/o' }],
-  }
-  await put(JSON.stringify({ ...report, status: 'cancelled' }), options, watched)
-  t.match(
-    (await search(account, 'Observation')).find((each) => each.valueString),
-    { status: 'cancelled' },
-  )
-  t.equal(operations.size, 6, [...operations].join())
-  const opened = (_key, value) =>
-    value?.$bytes === undefined ? value : Buffer.from(value.$bytes, 'base64').toString()
-  const told = responses.map((each) => JSON.parse(Buffer.from(each), opened))
-  t.notMatch(JSON.stringify(told), /Quince|6\.8125/)
-  t.match(JSON.stringify(await search(account, 'Observation')), /Quince jam/, 'it was merged')
-  t.match((await fhir(1, 'GET', `Patient/${toHex(account)}`)).text, /Quince Yard/)
-})
-
-t.test('an update needs the operator key', long(), async (t) => {
-  const number = newNumber()
-  const { account } = await send(result(number, 'P', '4.1'))
-  const stranger = { ...hospital.client.signer(), signer: createSigner(randomBytes(32)) }
-  const client = { ...hospital.client, signer: () => stranger }
-  await t.rejects(send(result(number, 'F', '9.9'), { ...hospital, client }), {
-    details: { code: 'CUSTODIAN_NOT_OPERATOR' },
-  })
-  t.same(await values(account), [4.1])
-})
-
-t.test("a writer's word list judges what it sends, and not what is stored", long(), async (t) => {
-  const number = newNumber()
-  const noted = (status, value) => `${result(number, status, value)}\rNTE|1||Quince jam`
-  const { account } = await send(noted('P', '4.1'))
-  const words = [{ words: ['quince'], level: 'V' }]
-  const options = { labeller: createLabeller({ lists: [{ codes: [], labels: [], words }] }) }
-  const levels = async (text) =>
-    (await put(text, options))
-      .filter(({ resourceType }) => resourceType === 'Observation')
-      .map(({ confidentiality }) => confidentiality)
-  t.same(await levels(result(number, 'F', '', { 11: 'U' })), ['N'])
-  t.match(JSON.stringify(await search(account, 'Observation')), /Quince jam/)
-  t.same(await levels(noted('C', '4.2')), ['V'])
-})
-
-t.test('a FHIR write reaches the records that depend on it, once', long(), async (t) => {
-  const { account } = await send(message('ADT^A04', newNumber()))
-  const patient = { reference: `Patient/${toHex(account)}` }
-  const write = (body) => fhir(1, 'PUT', `${body.resourceType}/${body.id}`, body)
-  const made = (resourceType, more) => ({ resourceType, id: randomUUID(), ...more })
-  const test = { subject: patient, status: 'final', code: { text: 'Lactate' } }
-  const value = made('Observation', test)
-  const report = made('DiagnosticReport', {
-    ...test,
-    result: [{ reference: `Observation/${value.id}` }],
-  })
-  const cancelled = { ...report, status: 'cancelled' }
-  for (const each of [value, report, cancelled, cancelled]) await write(each)
-  t.match(await search(account, 'Observation'), [{ status: 'cancelled', meta: { versionId: '2' } }])
-
-  const system = 'http://terminology.hl7.org/CodeSystem/allergyintolerance-clinical'
-  const [allergy, none] = ['91936005', '716186003'].map((code) =>
-    made('AllergyIntolerance', {
-      patient,
-      clinicalStatus: { coding: [{ system, code: 'active' }] },
-      code: { coding: [{ system: 'http://snomed.info/sct', code }] },
-    }),
-  )
-  for (const each of [allergy, none, none]) await write(each)
-  t.match((await fhir(1, 'GET', `AllergyIntolerance/${none.id}`)).json, {
-    clinicalStatus: { coding: [{ code: 'inactive' }] },
-    meta: { versionId: '2' },
-  })
-})
-
-t.test('a message is one request, which is repeated if its response is lost', long(), async (t) => {
-  const number = newNumber()
-  const { account } = await send(result(number, 'P', '1'))
-  let requests = 0
-  async function update(...asked) {
-    const response = await hospital.door.update(...asked)
-    if (++requests > 1) return response
-    throw new SteleError({ code: 'CUSTODIAN_UNREACHABLE', message: 'killed', retryable: true })
-  }
-  await send(result(number, 'F', '2'), { ...hospital, door: { update } })
-  t.equal(requests, 2)
-  t.match(await search(account, 'Observation'), [{ status: 'final', meta: { versionId: '2' } }])
-})
-
-t.test("the writer's labeller counts, and a lost key lowers no level", long(), async (t) => {
-  const list = { words: [{ words: ['medlar'], level: 'R' }] }
-  const listed = createLabeller({ lists: [parseLabelLists(JSON.stringify(list))] })
-  const packs = { getIntact: async () => undefined }
-  const keyless = withDoor({ update: (...asked) => serveUpdate({ ...hospital, packs }, ...asked) })
-  // The copy stands for a labeller that a program wrote itself.
-  for (const own of [listed, { ...listed }]) {
-    const number = newNumber()
-    const { account } = await send(message('ADT^A04', number))
-    const stored = await put(`${result(number, 'P', '1')}\rNTE|1||medlar`, { labeller: own })
-    const { record } = stored.find((each) => each.resourceType === 'Observation')
-    await hospital.door.forgetLabels(account)
-    await send(result(number, 'F', '2'), keyless)
-    t.same(historyOf(await chartOf(account), record).map(levelOf), ['R', 'R'])
-  }
-})
+custodianUpdateSteps(t, scene)
 
 t.test('the part that is split off a long report stays in its account', long(), async (t) => {
   const old = newNumber()
