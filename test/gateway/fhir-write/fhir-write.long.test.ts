@@ -5,113 +5,40 @@ import { request as httpRequest } from 'node:http'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import t from 'tap'
-import { revokeConsent, setDirective, withdrawRecords } from '../../../client/actions/all.ts'
-import { getChartLog } from '../../../client/actions/get-chart-log.ts'
-import { compileDirective } from '../../../client/directives/choices.ts'
-import { loadGatewayConfig } from '../../../gateway/config/config.ts'
-import { GatewayContext } from '../../../gateway/core/context.ts'
-import { gatewayKeyOf } from '../../../gateway/gateway.ts'
 import { withImportPlan } from '../../../institution/ingest/fhir-import-plan.ts'
-import { importFhir } from '../../../institution/ingest/fhir-import.ts'
-import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
-import { instanceOf } from '../../../institution/charts/resource-entry.ts'
 import { levelOf } from '../../../institution/charts/stored-chart.ts'
-import { createLabeller } from '../../../interop/labels/labeller.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
-import { flagsOf, historyOf, tagsOf } from '../../../primitives/calls/charts/chart-log.ts'
+import { flagsOf, historyOf } from '../../../primitives/calls/charts/chart-log.ts'
 import { decodeFlags } from '../../../primitives/calls/charts/pack-labels.ts'
-import { createTagDictionary } from '../../../privacy/tags.ts'
 import { CORPUS_ABSENT, corpusPath } from '../../helpers/corpus.ts'
 import { eventually } from '../../helpers/dev.ts'
-import { startSampleNetwork } from '../../helpers/networks/sample-network.ts'
 import { bySize } from '../../helpers/runner/size.ts'
 import { chartsOfCommand, tangledExport } from '../../helpers/inputs/tangled-export.ts'
+import { createAndUpdateSteps } from './create-and-update-steps.ts'
+import {
+  bundle,
+  condition,
+  diagnosis,
+  HIV,
+  idsOf,
+  labeller,
+  mrn,
+  observation,
+  patient,
+  post,
+  procedure,
+  startWriteScene,
+  statuses,
+} from './fhir-write-scene.ts'
+import { severalSystemsSteps } from './several-systems-steps.ts'
 
 t.setTimeout(0)
 /** tap writes into the options of a case, so cases that run at once cannot share them. */
 const long = () => ({ timeout: 600_000 })
-const net = await startSampleNetwork(t, { members: 1 })
-const { client, door } = net.institution(1)
-const directory = toHex(client.signer().id)
-const labeller = createLabeller()
+const scene = await startWriteScene(t)
+const { net, directory, send, create, newPatient } = scene
+const { chartOf, versionsIn, newest, accountsWith } = scene
 const synthea = corpusPath('fhir/synthea')
-
-const send = (method, path, body, headers) => net.fhir(1, method, path, body, headers)
-const MRN = 'https://hospital.example/mrn'
-const HIV = { coding: [{ system: 'http://snomed.info/sct', code: '86406008' }] }
-const mrn = () => [{ system: MRN, value: randomUUID() }]
-const urn = () => `urn:uuid:${randomUUID()}`
-const patient = (more = {}) => ({
-  resourceType: 'Patient',
-  identifier: mrn(),
-  name: [{ family: 'Okafor', given: ['Ada'] }],
-  birthDate: '1980-02-03',
-  ...more,
-})
-const observation = (reference, more = {}) => ({
-  resourceType: 'Observation',
-  status: 'final',
-  code: { coding: [{ system: 'http://loinc.org', code: '8867-4' }] },
-  subject: { reference },
-  ...more,
-})
-const condition = (reference, more = {}) => ({
-  resourceType: 'Condition',
-  code: HIV,
-  subject: { reference },
-  ...more,
-})
-const procedure = (reference, reason) => ({
-  resourceType: 'Procedure',
-  status: 'completed',
-  subject: { reference },
-  reasonReference: [{ reference: reason }],
-})
-const post = (resource, fullUrl = urn(), more = {}) => ({
-  fullUrl,
-  resource,
-  request: { method: 'POST', url: resource.resourceType, ...more },
-})
-const bundle = (entry, type = 'transaction') => ({ resourceType: 'Bundle', type, entry })
-const statuses = ({ json, text }) =>
-  json.entry?.map(({ response }) => Number.parseInt(response.status)) ?? text
-const idsOf = ({ json }) => json.entry.map(({ response }) => response.location.split('/')[1])
-const diagnosis = ({ json }) => json.issue.map(({ diagnostics }) => diagnostics).join('\n')
-
-async function create(resource) {
-  const { status, json, text } = await send('POST', resource.resourceType, resource)
-  if (status !== 201) throw new Error(`${status} ${text}`)
-  return json
-}
-async function newPatient() {
-  const made = await create(patient())
-  return { made, account: made.id, me: `Patient/${made.id}` }
-}
-const chartOf = async (account) => (await getChartLog(client, fromHex(account))).chart
-const versionsIn = async (account) =>
-  (await chartOf(account)).entries.filter((entry) => !decodeFlags(flagsOf(entry)).internal)
-const newest = async (account, id) => historyOf(await chartOf(account), fromHex(id)).at(-1)
-const accountsWith = (identifiers) =>
-  door.findAccounts({
-    identifiers,
-    names: [],
-    birthDates: [],
-    sourceIds: [],
-    linkedIds: [],
-    deceased: false,
-  })
-
-/** As `stele record put`. Returns the record of each stored resource, by the resource's id. */
-async function recordPut(t, account, resources) {
-  const file = join(t.testdir(), 'export.ndjson')
-  writeFileSync(file, resources.map((each) => JSON.stringify(each)).join('\n'))
-  const records = {}
-  const onStored = (_subject, { id }, { record }) => (records[id] = toHex(record))
-  await withImportPlan([file], { labeller }, (plan) =>
-    importFhir(net.institution(1), plan, { subject: fromHex(account), source: IMPORTER, onStored }),
-  )
-  return records
-}
 
 await t.test('Synthea bundles', { ...long(), skip: !synthea && CORPUS_ABSENT }, async (t) => {
   const names = readdirSync(synthea).sort()
@@ -148,222 +75,7 @@ await t.test('Synthea bundles', { ...long(), skip: !synthea && CORPUS_ABSENT }, 
 
 // The next six cases run together.
 t.jobs = 6
-t.test('create and update', long(), async (t) => {
-  const { made, account, me } = await newPatient()
-  const same = await send('POST', 'Patient', { ...made, id: undefined })
-  t.match(same, { status: 200, json: { id: account, meta: made.meta } }, 'the same patient again')
-  const twin = await send('POST', 'Patient', { ...made, birthDate: '1999-09-09' })
-  t.equal(twin.status, 409)
-  t.match(diagnosis(twin), /birthDate/)
-  t.notMatch(twin.text, new RegExp(`${account}|1980|1999`))
-
-  const code = { system: 'https://hospital.example/lab', code: randomUUID() }
-  const text = JSON.stringify(
-    observation(me, { code: { coding: [code] }, valueQuantity: { value: 7 } }),
-  )
-  const first = await send('POST', 'Observation', text.replace(':7}', ':1.50}'))
-  const path = `Observation/${first.json.id}`
-  t.equal(first.status, 201)
-  t.equal(first.headers.get('location'), `${net.gateway(1).fhir}/${path}/_history/1`)
-  const read = await send('GET', path)
-  t.match(read.text, '"value":1.50')
-  // On a slow machine the index may be late, but then the answer must say so.
-  const found = await eventually(
-    () => send('GET', `Observation?code=${code.system}|${code.code}`),
-    ({ text: answer }) => !answer.includes('may not be indexed yet'),
-  )
-  t.match(found.json.entry, [{ resource: { id: first.json.id } }], 'searchable at once')
-
-  const put = (body, headers) => send('PUT', path, body, headers)
-  t.equal((await put(read.text)).headers.get('etag'), 'W/"1"', 'unchanged content')
-  const amended = { ...read.json, status: 'amended' }
-  t.equal((await put(amended, { 'if-match': 'W/"2"' })).status, 412)
-  const rivals = await Promise.all(
-    ['amended', 'corrected'].map((status) => put({ ...amended, status }, { 'if-match': 'W/"1"' })),
-  )
-  t.same(rivals.map(({ status }) => status).sort(), [200, 412], 'no update is lost')
-  const closed = await put({ ...amended, code: HIV }, { prefer: 'return=minimal' })
-  t.same([closed.text, closed.headers.get('etag')], ['', 'W/"3"'])
-  const back = await put(read.text, { prefer: 'return=OperationOutcome' })
-  t.match(diagnosis(back), /^updated: .*_history\/4$/, 'earlier content becomes current again')
-
-  const many = await Promise.all([1, 2, 3].map(() => create(observation(me))))
-  t.equal(new Set(many.map(({ id }) => id)).size, 3, 'concurrent creates')
-  const other = await newPatient()
-  t.equal((await put({ ...amended, subject: { reference: other.me } })).status, 422, 'no move')
-  const wrongType = condition(me, { id: first.json.id })
-  t.equal((await send('PUT', `Condition/${first.json.id}`, wrongType)).status, 422)
-
-  const records = [fromHex(many[0].id)]
-  await withdrawRecords(client, { subject: fromHex(account), records, reason: 'entered-in-error' })
-  t.equal((await send('PUT', `Observation/${many[0].id}`, many[0])).status, 410)
-})
-
-t.test('a bundle that is sent again does not undo a later update', long(), async (t) => {
-  const url = urn()
-  const sent = bundle([post(patient(), url), post(observation(url, { valueInteger: 60 }))])
-  const [account, id] = idsOf(await send('POST', '', sent))
-  for (const [path, change] of [
-    [`Observation/${id}`, { status: 'amended', valueInteger: 70 }],
-    [`Patient/${account}`, { gender: 'female' }],
-  ]) {
-    const { json } = await send('GET', path)
-    await send('PUT', path, { ...json, ...change })
-    t.same(statuses(await send('POST', '', sent)), [200, 200])
-    t.has((await send('GET', path)).json, { ...change, meta: { versionId: '2' } })
-  }
-})
-
-t.test('ids that the client chooses, and conditions', long(), async (t) => {
-  const id = `p-${randomBytes(6).toString('hex')}`
-  const visit = mrn()
-  const person = patient({ id })
-  t.match(await send('PUT', `Patient/${id}`, person), { status: 201, json: { id } })
-  const me = `Patient/${id}`
-  const own = observation(me, { id, identifier: visit })
-  t.match(await send('PUT', `Observation/${id}`, own), { status: 201, json: own })
-  t.match((await send('GET', `Observation/${id}`)).json, own)
-
-  const query = `identifier=${MRN}|${visit[0].value}`
-  const body = observation(me, { identifier: visit, status: 'amended' })
-  const kept = await send('POST', 'Observation', body, { 'if-none-exist': query })
-  t.match(kept, { status: 200, json: { id, status: 'final' } })
-  const updated = await send('PUT', `Observation?${query}`, body)
-  t.match(updated, { status: 200, json: { id, meta: { versionId: '2' } } })
-  t.equal((await send('PUT', 'Observation?identifier=', body)).status, 400)
-
-  const fresh = mrn()
-  const header = { 'if-none-exist': `identifier=${MRN}|${fresh[0].value}` }
-  const once = () => send('POST', 'Observation', observation(me, { identifier: fresh }), header)
-  t.same((await Promise.all([once(), once()])).map(({ status }) => status).sort(), [200, 201])
-  const several = await send('PUT', 'Observation?code=8867-4', body)
-  t.equal(several.status, 412)
-
-  const npi = mrn()
-  const unknown = mrn()
-  const doctor = await create({ resourceType: 'Practitioner', identifier: npi })
-  const again = { resourceType: 'Practitioner', identifier: [...mrn(), ...npi] }
-  t.match(await send('POST', 'Practitioner', again), { status: 200, json: { id: doctor.id } })
-  const by = (type, [{ value }]) => `${type}?identifier=${MRN}|${value}`
-  const entries = [
-    post(
-      observation(by('Patient', person.identifier), {
-        performer: [npi, unknown].map((each) => ({ reference: by('Practitioner', each) })),
-        derivedFrom: [{ reference: by('Observation', visit) }],
-      }),
-    ),
-    { request: { method: 'GET', url: me } },
-  ]
-  const { json } = await send('POST', '', bundle(entries), { prefer: 'return=representation' })
-  t.has(json.entry[0].resource, {
-    subject: { reference: me },
-    derivedFrom: [{ reference: `Observation/${id}` }],
-  })
-  t.same(json.entry[0].resource.performer, [
-    { reference: `Practitioner/${doctor.id}` },
-    { type: 'Practitioner', identifier: unknown[0] },
-  ])
-  t.match(json.entry[0].response.outcome.issue[1], { severity: 'warning' })
-  t.equal(json.entry[1].resource.id, id)
-})
-
-t.test('labels follow references, however the target was stored', long(), async (t) => {
-  const { made, account, me } = await newPatient()
-  const records = await recordPut(t, account, [
-    { ...made, id: 'p', meta: undefined },
-    condition('Patient/p', { id: 'hiv' }),
-    observation('Patient/p', { id: 'pulse' }),
-  ])
-  const levelAfter = async (resource) => levelOf(await newest(account, (await create(resource)).id))
-  t.equal(await levelAfter(procedure(me, `Condition/${records.hiv}`)), 'V', 'from record put')
-  t.equal(await levelAfter(procedure(me, `Observation/${records.pulse}`)), 'N')
-  const alias = randomBytes(6).toString('hex')
-  const early = await create(procedure(me, `Condition/${alias}`))
-  await send('PUT', `Condition/${alias}`, condition(me, { id: alias }))
-  t.equal(levelOf(await newest(account, early.id)), 'V', 'a closed resource that comes last')
-  t.equal(await levelAfter(procedure(me, `Condition/${alias}`)), 'V', 'by alias')
-
-  const pulse = observation(me, { id: records.pulse, status: 'amended' })
-  const updated = await send('PUT', `Observation/${records.pulse}`, pulse)
-  t.equal(updated.headers.get('etag'), 'W/"2"')
-  const tags = createTagDictionary(await door.tagKey(fromHex(account)))
-  const wanted = toHex(tags.tagOf(instanceOf('Observation/pulse')))
-  t.ok(
-    tagsOf(await newest(account, records.pulse))
-      .map(toHex)
-      .includes(wanted),
-    'instance tag',
-  )
-  const exported = await recordPut(t, account, [{ ...pulse, status: 'corrected' }])
-  t.same(exported, { [records.pulse]: records.pulse }, 'record put knows a record id')
-})
-
-t.test('a transaction is stored whole or not at all', long(), async (t) => {
-  const { account, me } = await newPatient()
-  const newcomer = patient()
-  const url = urn()
-  const drug = urn()
-  const request = (reference) => ({
-    resourceType: 'MedicationRequest',
-    status: 'active',
-    intent: 'order',
-    subject: { reference },
-    medicationReference: { reference: drug },
-  })
-  const good = [
-    post(newcomer, url),
-    post(request(url)),
-    post(request(me)),
-    post({ resourceType: 'Medication', code: { text: 'Paracetamol' } }, drug),
-  ]
-  const bad = [
-    [422, post(observation(me, { status: 'done' }))],
-    [422, post(observation(`Patient/${'0'.repeat(64)}`))],
-    [422, post(observation(url, { encounter: { reference: 'Encounter?identifier=a|b' } }))],
-    [405, { request: { method: 'DELETE', url: me } }],
-  ]
-  for (const [status, last] of bad) {
-    const answer = await send('POST', '', bundle([...good, last]))
-    t.equal(answer.status, status, diagnosis(answer))
-    t.match(answer.json.issue[0].expression[0], /^Bundle\.entry\[4\]/)
-  }
-  t.same([(await versionsIn(account)).length, await accountsWith(newcomer.identifier)], [1, []])
-
-  const answer = await send('POST', '', bundle(good))
-  t.same(statuses(answer), [201, 201, 201, 201])
-  const counts = await Promise.all([account, idsOf(answer)[0]].map(versionsIn))
-  t.same(
-    counts.map(({ length }) => length),
-    [3, 3],
-    'each patient has the Medication',
-  )
-
-  const broken = urn()
-  const batch = [
-    post(observation(me)),
-    post(condition(me, { onsetDateTime: 'soon' }), broken),
-    post(procedure(me, broken)),
-    { request: { method: 'GET', url: `Patient/${'0'.repeat(64)}` } },
-  ]
-  t.same(statuses(await send('POST', '', bundle(batch, 'batch'))), [201, 422, 422, 404])
-})
-
-t.test('what a patient forbids to collect refuses the transaction', long(), async (t) => {
-  const ben = await net.person('ben')
-  const tags = createTagDictionary(await door.tagKey(ben.id))
-  const code = { system: 'https://hospital.example/lab', code: randomUUID() }
-  const rule = { effect: 'deny', actions: ['collect'], codes: [code] }
-  const { consent } = await setDirective(ben.client, compileDirective(rule, tags, Date.now()))
-  t.teardown(() => revokeConsent(ben.client, consent))
-  const newcomer = patient()
-  const me = `Patient/${toHex(ben.id)}`
-  const before = (await versionsIn(toHex(ben.id))).length
-  const entries = [newcomer, observation(me), observation(me, { code: { coding: [code] } })]
-  const answer = await send('POST', '', bundle(entries.map((each) => post(each))))
-  t.match(answer, { status: 403, json: { issue: [{ expression: ['Bundle.entry[2]'] }] } })
-  t.equal((await versionsIn(toHex(ben.id))).length, before)
-  t.same(await accountsWith(newcomer.identifier), [])
-})
+createAndUpdateSteps(t, scene)
 
 t.jobs = 1
 await t.test('bad input', long(), async (t) => {
@@ -659,154 +371,7 @@ await t.test("the institution's own label list closes what it names", long(), as
   t.strictSame(levels, ['V', 'N'])
 })
 
-await t.test('several systems write to one gateway', long(), async (t) => {
-  const config = loadGatewayConfig(net.gateway(1).config)
-  const passphrase = readFileSync(join(net.folderOf(1), 'passphrase'), 'utf8').trim()
-  const parts = { masterKey: await gatewayKeyOf(config, passphrase) }
-  const stores = new GatewayContext(config, parts)
-  const as = {}
-  const systems = [{ id: 'a' }, { id: 'b' }, { id: 'b2', idSpace: 'b' }, { id: 'old' }]
-  const clients = systems.map((system) => {
-    const token = randomUUID()
-    const tokenFile = join(net.folderOf(1), `${system.id}-token`)
-    writeFileSync(tokenFile, token)
-    as[system.id] = (...args) =>
-      send(args[0], args[1], args[2], { authorization: `Bearer ${token}`, ...args[3] })
-    return { ...system, name: `System ${system.id}`, scopes: 'system/*.cu', tokenFile }
-  })
-  // As release 0.2.0 left them: an alias without a space, for the clients of that time.
-  const earlier = await newPatient()
-  const aliases = await stores.store('aliases')
-  await aliases.put('Patient/7', earlier.account)
-  await aliases.put(earlier.account.slice(0, 32), { [`Patient/${earlier.account}`]: '7' })
-  await (await stores.store('id-spaces')).put('older', ['staff', 'development', 'old'])
-  await net.restartGateway(1, { clients: [...config.clients, ...clients] })
-  const accountOf = async ({ identifier }) => toHex((await accountsWith(identifier))[0])
-  const count = async (account) => (await versionsIn(account)).length
-  const put = (system, resource) =>
-    as[system]('PUT', `${resource.resourceType}/${resource.id}`, resource)
-  const other = (id) => patient({ id, name: [{ family: 'Berg' }], birthDate: '1955-05-05' })
-
-  await t.test('each has its own ids, unless they are set to share them', async (t) => {
-    const ada = patient({ id: '1' })
-    const berg = other('1')
-    t.equal((await put('a', ada)).status, 201)
-    const result = observation('Patient/1', { id: '1' })
-    t.equal((await put('b', result)).status, 422, "not into the chart of A's patient")
-    t.equal((await put('b', berg)).status, 201)
-    t.equal((await put('b', result)).status, 201)
-    t.equal((await put('b2', { ...result, status: 'amended' })).status, 200)
-    const first = await accountOf(ada)
-    const second = await accountOf(berg)
-    t.same([await count(first), await count(second)], [1, 3])
-    const alike = await put('a', observation(`Patient/${second}`, { id: '1' }))
-    t.match(alike, { status: 201, json: { id: '1' } }, "the same id does not replace B's result")
-    t.equal((await send('GET', 'Patient/1')).status, 404)
-
-    const nameless = { resourceType: 'Patient', id: 'no-identifier' }
-    t.same([(await put('a', nameless)).status, (await put('b', nameless)).status], [201, 201])
-    const dots = { resource: patient({ id: '..' }), request: { method: 'PUT', url: 'Patient/..' } }
-    t.match(diagnosis(await as.a('POST', '', bundle([dots]))), /is not \. or \.\./)
-  })
-
-  await t.test(
-    'a reference that came before its target leads there for every reader',
-    async (t) => {
-      const { me } = await newPatient()
-      await put(
-        'a',
-        observation(me, { id: 'panel', hasMember: [{ reference: 'Observation/part' }] }),
-      )
-      await put('a', observation(me, { id: 'part' }))
-      const found = (await send('GET', `Observation?patient=${me}`)).json.entry.map(
-        (e) => e.resource,
-      )
-      const [panel, part] = [true, false].map((is) => found.find((e) => 'hasMember' in e === is))
-      t.same(panel.hasMember, [{ reference: `Observation/${part.id}` }])
-
-      const hasMember = [{ reference: 'Observation/part' }]
-      const { json } = await as.b('POST', 'Observation', observation(me, { hasMember }))
-      const served = (await send('GET', `Observation/${json.id}`)).json
-      t.same(served.hasMember, hasMember, "but not to another client's resource")
-    },
-  )
-
-  await t.test('a refusal shows a withheld file to nobody who may have guessed it', async (t) => {
-    const [first, second] = await Promise.all([newPatient(), newPatient()])
-    const letter = ({ me }, id) => ({
-      resourceType: 'DocumentReference',
-      status: 'current',
-      subject: { reference: me },
-      content: [{ attachment: { url: `Binary/${id}` } }],
-    })
-    const resource = {
-      resourceType: 'Binary',
-      id: 'scan',
-      contentType: 'text/plain',
-      data: btoa('Well.'),
-    }
-    const file = { resource, request: { method: 'PUT', url: 'Binary/scan' } }
-    for (const system of ['a', 'b'])
-      t.same(
-        statuses(await as[system]('POST', '', bundle([file, post(letter(first, 'scan'))]))),
-        [201, 201],
-      )
-    const cite = async (system, id) =>
-      (await as[system]('POST', 'DocumentReference', letter(second, id))).status
-    t.same([await cite('b2', 'scan'), await cite('b2', 'unknown')], [201, 201])
-    t.equal(await cite('a', 'scan'), 422, 'only its uploader can have chosen this id')
-  })
-
-  await t.test('older aliases keep resolving for older clients', async (t) => {
-    t.match((await send('GET', 'Patient/7')).json, { id: '7', identifier: earlier.made.identifier })
-    t.equal((await as.old('POST', 'Observation', observation('Patient/7'))).status, 201)
-    t.equal((await as.a('POST', 'Observation', observation('Patient/7'))).status, 422)
-    const corrected = { ...earlier.made, id: '7', birthDate: '1980-03-02' }
-    t.equal((await put('old', corrected)).status, 409, 'the same person is not enrolled again')
-    const berg = other('7')
-    t.equal((await put('old', berg)).status, 201, 'but another one is')
-    await as.old('POST', 'Observation', observation('Patient/7'))
-    t.same([await count(earlier.account), await count(await accountOf(berg))], [2, 2])
-    t.equal((await send('GET', `Patient/${earlier.account}`)).json.id, '7')
-  })
-
-  await t.test('every version names its writer', async (t) => {
-    const { me } = await newPatient()
-    const made = await create(condition(me))
-    t.equal((await put('b', { ...made, note: [{ text: 'changed' }] })).status, 200)
-    const { entry } = (await send('GET', `Condition/${made.id}/_history`)).json
-    t.same(
-      entry.map(({ response }) => response.outcome.issue[0].diagnostics),
-      ['written by System b', 'written by Development system'],
-    )
-  })
-
-  await t.test('a caller cannot find a birth date by trying', async (t) => {
-    const { made, me } = await newPatient()
-    const guess = (birthDate) => ({
-      resourceType: 'Patient',
-      identifier: made.identifier,
-      birthDate,
-    })
-    const years = Array.from({ length: 12 }, (_, at) => post(guess(`${1950 + at}`)))
-    const answers = statuses(await as.a('POST', '', bundle(years, 'batch')))
-    t.same(answers.toSorted(), [...Array(7).fill(403), ...Array(5).fill(409)])
-    const right = await as.a('POST', 'Patient', guess('1980'))
-    t.match(
-      [right.status, diagnosis(right)],
-      [403, /5 different sets/],
-      'a right guess looks the same',
-    )
-    const { value } = made.identifier[0]
-    const hl7 = `MSH|^~\\&|A|B|C|D|20240101||ADT^A08|1|P|2.5\rPID|1||${value}^^^&${MRN}&URI||Okafor^Ada||19800203\r`
-    const type = { 'content-type': 'x-application/hl7-v2+er7' }
-    t.equal((await as.a('POST', '$ingest', hl7, type)).status, 403)
-    t.equal((await as.a('POST', 'Observation', observation(me))).status, 201)
-    for (let repeat = 0; repeat < 6; repeat++)
-      t.equal((await as.b('POST', 'Patient', guess('1981'))).status, 409, 'a repeat counts once')
-    t.equal((await as.b('POST', 'Patient', guess('1980'))).status, 200)
-  })
-})
+await severalSystemsSteps(t, scene)
 
 await t.test(
   'a killed gateway loses nothing, and scopes apply to each entry',
