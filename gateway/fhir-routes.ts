@@ -11,7 +11,7 @@ import { requireJson, sendRefusal } from './fhir/http.ts'
 import { serveImportJobs } from './fhir/import/routes.ts'
 import { serveMetadata } from './fhir/interactions/metadata.ts'
 import { serveReads } from './fhir/interactions/routes.ts'
-import { serveWrites } from './fhir/write/routes.ts'
+import { serveWrites } from './fhir/write/http/routes.ts'
 import { serveSubscriptions } from './fhir/subscriptions/routes.ts'
 import { serveOAuth } from './oauth/routes.ts'
 

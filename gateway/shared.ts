@@ -41,7 +41,11 @@ async function prepare(
     await serve(createRelayedApp(listener, errors), context)
   if (config.mllp) await import('./feed/pipeline.ts')
   if (config.fhir === undefined) return
-  await Promise.all([loadValidator(), parametersOf('Patient'), import('./fhir/write/single.ts')])
+  await Promise.all([
+    loadValidator(),
+    parametersOf('Patient'),
+    import('./fhir/write/http/single.ts'),
+  ])
 }
 
 /** Returns the function that starts the background work and the services for one term. */

@@ -26,7 +26,7 @@ import type { GatewayContext } from '../core/context.ts'
 import { labellerOf } from '../core/labeller.ts'
 import { chartLock, enrolmentLocks, withLocks } from '../core/locks.ts'
 import { recordMerge } from '../core/merges.ts'
-import { resolveFor } from '../fhir/write/mismatches.ts'
+import { resolveFor } from '../fhir/write/shared/mismatches.ts'
 import { barredType } from './rights.ts'
 
 export interface Incoming {

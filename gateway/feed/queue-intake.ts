@@ -7,7 +7,7 @@ import { sha256Hex } from '../../primitives/hash.ts'
 import { callerOf, type Caller, type Grant } from '../auth/caller.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { OwnNode } from '../core/own-node.ts'
-import { authorshipOf } from '../fhir/write/commit.ts'
+import { authorshipOf } from '../fhir/write/shared/authorship.ts'
 import type { Numbers, QueuedMessage } from './queued-message.ts'
 import type { Incoming } from './convert-and-chart.ts'
 

@@ -5,7 +5,7 @@ import { awaitsSuccession } from '../../custodian-api/succession.ts'
 import type { Conversion } from '../../interop/conversion.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { refusalOf, type Refusal } from '../core/refusal.ts'
-import { asRefusal } from '../fhir/write/refusals.ts'
+import { asRefusal } from '../fhir/write/shared/refusals.ts'
 import type { HeldDescriptor } from './review-queue.ts'
 
 export type Numbers = Pick<PatientIdentity, 'identifiers' | 'sourceIds'>

@@ -27,7 +27,7 @@ import type { Incoming, Outcome } from '../feed/pipeline.ts'
 import { FeedQueue } from '../feed/queue.ts'
 import { barredType, requireScopes } from '../feed/rights.ts'
 import { identifyMessage, SenderStatistics } from '../feed/statistics.ts'
-import { asRefusal } from '../fhir/write/refusals.ts'
+import { asRefusal } from '../fhir/write/shared/refusals.ts'
 import { acknowledgementsOf, type Failure } from './acknowledge.ts'
 import type { Frame } from './frames.ts'
 

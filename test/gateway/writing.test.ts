@@ -14,7 +14,7 @@ import {
   ApplicationLimits,
   checkPatientsResource,
 } from '../../gateway/fhir/write/rules/app-limits.ts'
-import { withMarks } from '../../gateway/fhir/write/rules/app-marks.ts'
+import { withMarks } from '../../gateway/fhir/write/shared/app-marks.ts'
 import { planDocument } from '../../gateway/portal/documents/document-chart.ts'
 import {
   detectContentType,

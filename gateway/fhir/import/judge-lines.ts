@@ -15,7 +15,7 @@ import { isClosed } from '../../../interop/fhir/import/spread.ts'
 import type { Labeller } from '../../../interop/labels/labeller.ts'
 import { loadValidator, type Validator } from '../../../interop/validation/validate.ts'
 import { errorCode } from '../../../primitives/error.ts'
-import type { ExportVerdict } from '../write/write.ts'
+import type { ExportVerdict } from '../write/shared/write.ts'
 import { indexLines, rawResourceOf, type Line, type LineNote } from './lines.ts'
 
 export interface JudgedLine extends Line, ExportVerdict {

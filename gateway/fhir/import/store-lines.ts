@@ -11,7 +11,7 @@ import { importedWrite, uuidFrom, type Imported } from '../write/parse/imported.
 import { parseWrite } from '../write/parse/parse-write.ts'
 import { describeEffect } from '../write/responses.ts'
 import { requireWritten, transact, type WriteOutcome } from '../write/transact.ts'
-import type { ParsedWrite } from '../write/write.ts'
+import type { ParsedWrite } from '../write/shared/write.ts'
 import type { JudgedLine } from './judge-lines.ts'
 
 export type LineResult =

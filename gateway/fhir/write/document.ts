@@ -1,10 +1,10 @@
 /** Stores a FHIR document, such as an International Patient Summary, in its patient's chart. */
 import { textAt } from '../../../clinical/json.ts'
 import { faultWarning } from '../../../interop/fhir/import/imperfect.ts'
-import { asList, valuesAt, type JsonObject } from '../../../interop/fhir/json.ts'
 import { UUID_URN } from '../../../interop/fhir/import/names.ts'
 import { BUNDLE_LIMITS, unpack } from '../../../interop/fhir/import/source.ts'
 import { WarningList, type Warn } from '../../../interop/fhir/import/warnings.ts'
+import { asList, valuesAt, type JsonObject } from '../../../interop/fhir/json.ts'
 import { businessNames } from '../../../interop/updates/document-entries.ts'
 import { msOf } from '../../../interop/updates/elements.ts'
 import { withState } from '../../../interop/updates/state.ts'
@@ -16,11 +16,11 @@ import { tooLarge } from '../../core/refusal.ts'
 import { outcomeOf, refuseApplications, type OutcomeIssue } from '../http.ts'
 import { importedWrite, uuidFrom, type Imported } from './parse/imported.ts'
 import { parseWrite } from './parse/parse-write.ts'
-import { asRefusal, noPatient } from './refusals.ts'
 import { groupedWarnings, writeWarning } from './responses.ts'
-import type { Written } from './store/results.ts'
+import { asRefusal, noPatient } from './shared/refusals.ts'
+import { ENTRIES_MAX, isWritable, type ParsedWrite } from './shared/write.ts'
+import type { Written } from './shared/written.ts'
 import { requireWritten, transact } from './transact.ts'
-import { ENTRIES_MAX, isWritable, type ParsedWrite } from './write.ts'
 
 /**
  * Whether a resource is a document Bundle. Some servers answer `$summary` with a searchset that

@@ -7,12 +7,12 @@ import {
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { ServedCopies } from '../copies/served-copies.ts'
-import { copiesAmong } from '../read/copy.ts'
 import { informed, outcomeOf, type OutcomeIssue } from '../http.ts'
 import { readVersion } from '../interactions/instance.ts'
-import { Lookups } from './lookups.ts'
-import type { Written } from './store/results.ts'
-import type { Write } from './write.ts'
+import { copiesAmong } from '../read/copy.ts'
+import { Lookups } from './shared/lookups.ts'
+import type { Write } from './shared/write.ts'
+import type { Written } from './shared/written.ts'
 
 export type Preference = 'minimal' | 'representation' | 'operationoutcome'
 

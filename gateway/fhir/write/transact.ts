@@ -8,6 +8,11 @@
  * 5. `check/` drafts the new versions under the charts' locks, and checks that the charts take them.
  * 6. `store/` commits the versions, then stores what belongs to no chart, and then deletes.
  *
+ * `shared/` holds the types and lookups that several steps use. `chart-write-queue.ts` runs steps 5
+ * and 6 under the locks, and `results.ts` describes what they stored. A folder imports only those
+ * after it in this list: `http/`, this one, `check/`, `store/`, `placement/`, `patients/`, `parse/`,
+ * `rules/`, `shared/`. `check/` comes before `store/` there, because it prepares that step's input.
+ *
  * Steps 1 to 5 can refuse a write, and no resource is stored until every remaining write has passed
  * them. A refusal stops an atomic request. Any other request starts again at step 3 without the
  * refused write. A refusal in step 6, such as the ledger's, is thrown.
@@ -25,18 +30,28 @@ import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { withLocks } from '../../core/locks.ts'
 import { Refusal } from '../../core/refusal.ts'
+import { ChartWriteQueue, planLocks } from './chart-write-queue.ts'
+import { checkBeforeEnrolment, checkWrites, type CheckedRequest } from './check/check-writes.ts'
+import { placeStandalone } from './check/standalone.ts'
+import {
+  findPatient,
+  isAliasOfAnother,
+  type Enrolment,
+  type Patients,
+  type PatientTarget,
+} from './patients/find-patient.ts'
+import { awaitQueuedMessages } from './patients/named-patients.ts'
+import { enrol, refuseErasedPatients } from './placement/enrolment.ts'
+import { placeWrites, withEnrolledAccounts, type Placement } from './placement/placement.ts'
+import { describeResults } from './results.ts'
 import {
   admitRequest,
   type Admission,
   type AdmittedRequest,
   type TransactOptions,
 } from './rules/admit.ts'
-import type { OpenCharts } from './chart.ts'
-import { checkBeforeEnrolment, checkWrites, type CheckedRequest } from './check/check-writes.ts'
-import { authorshipOf } from './commit.ts'
-import { enrol, refuseErasedPatients, type Enrolment } from './patients/enrolment.ts'
-import type { PlacedWrite } from './placement/find-charts.ts'
-import { awaitQueuedMessages } from './patients/named-patients.ts'
+import { authorshipOf } from './shared/authorship.ts'
+import type { OpenCharts } from './shared/chart.ts'
 import {
   catchRefusal,
   checkEach,
@@ -44,18 +59,10 @@ import {
   Refused,
   type CheckResults,
   type Refusals,
-} from './outcome.ts'
-import {
-  findPatient,
-  isAliasOfAnother,
-  type Patients,
-  type PatientTarget,
-} from './patients/find-patient.ts'
-import { placeWrites, withEnrolledAccounts, type Placement } from './placement/placement.ts'
-import { describeResults, type Written } from './store/results.ts'
-import { placeStandalone, type UnfiledPlaces } from './standalone.ts'
-import { ChartWriteQueue, planLocks } from './store/chart-write-queue.ts'
-import type { ParsedWrite, Write } from './write.ts'
+} from './shared/outcome.ts'
+import type { PlacedWrite, UnfiledPlaces } from './shared/targets.ts'
+import type { ParsedWrite, Write } from './shared/write.ts'
+import type { Written } from './shared/written.ts'
 
 /** What became of a write. It is `skipped` if another's refusal stopped it, or if it is an unused copy. */
 export type WriteOutcome = {

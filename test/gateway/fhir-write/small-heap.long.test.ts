@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { request } from 'node:http'
 import t from 'tap'
-import { BODY_BYTES_MAX } from '../../../gateway/fhir/write/routes.ts'
+import { BODY_BYTES_MAX } from '../../../gateway/fhir/write/http/routes.ts'
 import { startSampleNetwork } from '../../helpers/networks/sample-network.ts'
 
 t.setTimeout(0)

@@ -1,19 +1,19 @@
 /** Runs the checks that need a request's charts, in order, and returns what is to be committed. */
 import { Unfiled } from '../../unfiled.ts'
-import type { AdmittedRequest } from '../rules/admit.ts'
-import { OpenCharts } from '../chart.ts'
-import type { Versions } from '../commit.ts'
-import { draftWrites, findTargets } from './drafts.ts'
-import { recordIdentities } from '../patients/enrolment.ts'
-import { Refused } from '../outcome.ts'
 import { provisionalAccounts } from '../patients/find-patient.ts'
+import { recordIdentities } from '../placement/enrolment.ts'
 import { allChartAccounts, type Placement } from '../placement/placement.ts'
-import { prepareChanges, type PreparedWrites } from './prepare.ts'
-import { requireStored, type Written } from '../store/results.ts'
-import { draftStandalone, type PlacedStandalone, type UnfiledPlaces } from '../standalone.ts'
-import { entryMovedBy } from './targets.ts'
+import type { AdmittedRequest } from '../rules/admit.ts'
+import { OpenCharts } from '../shared/chart.ts'
+import { Refused } from '../shared/outcome.ts'
+import { entryMovedBy, type UnfiledPlaces } from '../shared/targets.ts'
+import type { Write } from '../shared/write.ts'
+import type { Written } from '../shared/written.ts'
+import type { Versions } from '../store/commit.ts'
 import { checkDeletions, deletedBy, withdraw } from '../store/withdrawals.ts'
-import type { Write } from '../write.ts'
+import { draftWrites, findTargets } from './drafts.ts'
+import { prepareChanges, requireStored, type PreparedWrites } from './prepare.ts'
+import { draftStandalone, type PlacedStandalone } from './standalone.ts'
 
 /** A request whose remaining writes have all passed. */
 export interface CheckedRequest extends PreparedWrites {
@@ -57,7 +57,7 @@ export async function checkWrites(
   // These two come last, because each records something when it passes.
   const contradicted = await recordIdentities(request, placement, prepared.targets)
   if (contradicted) return contradicted
-  const overQuota = await rules.chargeQuota?.(prepared)
+  const overQuota = await rules.chargeQuota?.(prepared.changed)
   if (overQuota) return overQuota
 
   const { entries, results } = unfiledDrafts

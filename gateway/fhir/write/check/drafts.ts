@@ -3,28 +3,28 @@ import { lateAmong } from '../../../../institution/ingest/store-fhir.ts'
 import { forEachBounded } from '../../../../primitives/bounded.ts'
 import { toHex } from '../../../../primitives/bytes.ts'
 import { groupBy } from '../../../../primitives/collections/group-by.ts'
+import type { Patients } from '../patients/find-patient.ts'
 import type { AdmittedRequest } from '../rules/admit.ts'
-import type { OpenChart, OpenCharts } from '../chart.ts'
-import type { PlacedWrite } from '../placement/find-charts.ts'
+import type { OpenChart, OpenCharts } from '../shared/chart.ts'
+import { lastingNames } from '../shared/lasting-names.ts'
+import { checkEach, mergeRefusals, refuseAll, Refused, type Refusals } from '../shared/outcome.ts'
+import { recordErased } from '../shared/refusals.ts'
+import { rewrite } from '../shared/rewrite.ts'
+import {
+  allTargets,
+  resourceToStore,
+  type PlacedWrite,
+  type UnfiledPlaces,
+  type WriteTarget,
+  type WriteTargets,
+} from '../shared/targets.ts'
+import type { Warning, Write } from '../shared/write.ts'
 import { labelWrites } from './labelled-writes.ts'
 import type { WriteDraft } from './labels.ts'
 import { keepLevels } from './left-out.ts'
-import { checkEach, mergeRefusals, refuseAll, Refused, type Refusals } from '../outcome.ts'
-import type { Patients } from '../patients/find-patient.ts'
 import { resolveReferences } from './references.ts'
-import { recordErased } from '../refusals.ts'
 import { resolveRepeats } from './repeats.ts'
-import { rewrite } from './rewrite.ts'
-import type { UnfiledPlaces } from '../standalone.ts'
-import {
-  allTargets,
-  findTarget,
-  lastingNames,
-  resourceToStore,
-  type WriteTarget,
-  type WriteTargets,
-} from './targets.ts'
-import type { Warning, Write } from '../write.ts'
+import { findTarget } from './targets.ts'
 
 /** How many writes or charts of one request are checked at a time. */
 export const CHECKS_AT_ONCE = 8

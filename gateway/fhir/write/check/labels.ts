@@ -1,18 +1,18 @@
 /** Has the importer's planner describe and label the rewritten resources of one request. */
 import { applicationOf } from '../../../../clinical/origin.ts'
 import { referenceNames } from '../../../../interop/fhir/citations.ts'
-import { asText, type JsonObject } from '../../../../interop/fhir/json.ts'
 import { ImportPlan, type PlannedResource } from '../../../../interop/fhir/import/plan.ts'
 import { Planner } from '../../../../interop/fhir/import/planner.ts'
 import { memorySpool } from '../../../../interop/fhir/import/resource-store.ts'
 import { WarningList } from '../../../../interop/fhir/import/warnings.ts'
+import { asText, type JsonObject } from '../../../../interop/fhir/json.ts'
 import type { Labeller } from '../../../../interop/labels/labeller.ts'
 import { groupBy } from '../../../../primitives/collections/group-by.ts'
 import { isLedgerId } from '../../ids.ts'
-import { refuseAll, Refused } from '../outcome.ts'
-import { asRefusal } from '../refusals.ts'
-import type { Rewritten } from './rewrite.ts'
-import type { Write } from '../write.ts'
+import { refuseAll, Refused } from '../shared/outcome.ts'
+import { asRefusal } from '../shared/refusals.ts'
+import type { Rewritten } from '../shared/rewrite.ts'
+import type { Write } from '../shared/write.ts'
 
 export interface WriteDraft extends Rewritten {
   readonly write: Write

@@ -7,11 +7,11 @@ import { latestVersion } from '../../../../institution/charts/stored-chart.ts'
 import { withAnswers } from '../../../../institution/core/answers.ts'
 import { ImportRun } from '../../../../institution/writes/import-run.ts'
 import { groupBy } from '../../../../primitives/collections/group-by.ts'
-import { isOwn } from '../rules/app-marks.ts'
+import { provisionalAccounts } from '../patients/find-patient.ts'
+import { isOwn } from '../shared/app-marks.ts'
+import type { Refusals } from '../shared/outcome.ts'
 import type { CheckParts } from './drafts.ts'
 import type { LabelledWrite } from './labelled-writes.ts'
-import type { Refusals } from '../outcome.ts'
-import { provisionalAccounts } from '../patients/find-patient.ts'
 
 const REFUSAL_CODES: readonly unknown[] = ['COLLECTION_REFUSED', 'GATEWAY_RECORD_CLOSED']
 

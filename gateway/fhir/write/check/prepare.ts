@@ -2,6 +2,7 @@
  * Asks of each chart whether it takes its drafts, and prepares the changes to commit. This is where
  * the patient's limits on collection, her erasures and withdrawn records refuse a write.
  */
+import { recordIdIn } from '../../../../institution/charts/record-names.ts'
 import { latestVersion } from '../../../../institution/charts/stored-chart.ts'
 import type { StoredVersion } from '../../../../institution/charts/version-rules.ts'
 import { previewChart } from '../../../../institution/ingest/import-preview.ts'
@@ -11,17 +12,23 @@ import { recognise } from '../../../../interop/fhir/record.ts'
 import { forEachBounded } from '../../../../primitives/bounded.ts'
 import { groupBy } from '../../../../primitives/collections/group-by.ts'
 import { forbidden, Refusal } from '../../../core/refusal.ts'
-import type { OpenChart } from '../chart.ts'
+import type { OpenChart } from '../shared/chart.ts'
+import type { Lookups } from '../shared/lookups.ts'
+import {
+  catchRefusal,
+  mergeRefusals,
+  refuseAll,
+  Refused,
+  type Refusals,
+} from '../shared/outcome.ts'
+import { noPatient, notCollected, recordClosed } from '../shared/refusals.ts'
+import { allTargets, type WriteTarget } from '../shared/targets.ts'
+import type { Write } from '../shared/write.ts'
 import { ChosenIds } from '../store/chosen-ids.ts'
-import type { Change } from '../commit.ts'
+import type { Change } from '../store/commit.ts'
 import { CHECKS_AT_ONCE, keepStored, type CheckParts, type DraftedWrites } from './drafts.ts'
 import { labelWrites, type LabelledWrite } from './labelled-writes.ts'
 import { keepLevels } from './left-out.ts'
-import type { Lookups } from '../lookups.ts'
-import { catchRefusal, mergeRefusals, refuseAll, Refused, type Refusals } from '../outcome.ts'
-import { noPatient, notCollected, recordClosed } from '../refusals.ts'
-import { allTargets, type WriteTarget } from './targets.ts'
-import type { Write } from '../write.ts'
 
 const SENSITIVE_PROVIDER = 'it refers to sensitive data, so it cannot go into the directory'
 
@@ -161,4 +168,16 @@ async function isSuperseded(versions: readonly StoredVersion[]): Promise<boolean
   if ((await versions.at(-1)?.isSame()) !== false) return false
   for (const each of versions) if (await each.isSame()) return true
   return false
+}
+
+/** Throws a 503 if the importer has left out a version that was checked. */
+export function requireStored(
+  { changes }: PreparedWrites,
+  versions: ReadonlyMap<string, number>,
+): void {
+  const expected = changes.flatMap(({ changed }) => changed)
+  if (expected.some(({ name }) => !versions.has(recordIdIn(name)!))) {
+    const message = 'another program changed the chart or its consent meanwhile; try again'
+    throw new Refusal(503, 'GATEWAY_UNAVAILABLE', message)
+  }
 }

@@ -5,12 +5,12 @@ import { PROVIDER_TYPES } from '../../../../interop/labels/elements.ts'
 import { fromHex, toHex } from '../../../../primitives/bytes.ts'
 import { Refusal } from '../../../core/refusal.ts'
 import { isLedgerId } from '../../ids.ts'
-import type { OpenChart } from '../chart.ts'
-import type { Lookups } from '../lookups.ts'
-import type { Replacements } from './rewrite.ts'
-import { identifierNameOf, type BundleReferences } from '../bundle-references.ts'
-import type { UnfiledPlaces } from '../standalone.ts'
-import { findNamed, type WriteTarget, type WriteTargets } from './targets.ts'
+import { identifierNameOf, LITERAL, type BundleReferences } from '../shared/bundle-references.ts'
+import type { OpenChart } from '../shared/chart.ts'
+import { findNamed } from '../shared/lasting-names.ts'
+import type { Lookups } from '../shared/lookups.ts'
+import type { Replacements } from '../shared/rewrite.ts'
+import type { UnfiledPlaces, WriteTarget, WriteTargets } from '../shared/targets.ts'
 
 export interface ReferenceParts {
   readonly bundle: BundleReferences
@@ -25,8 +25,6 @@ interface ResolvedReferences extends Replacements {
   readonly judgedFiles: ReadonlySet<unknown>
   readonly warnings: readonly string[]
 }
-
-export const LITERAL = /^([A-Z][A-Za-z]+)\/([A-Za-z0-9.-]{1,255})(\/_history\/[^/]+)?$/
 
 /** Resolves a reference to another entry of the request. Of several copies, the one in `chart` wins. */
 export function resolveInRequest(

@@ -2,17 +2,17 @@
 import { latestVersion } from '../../../../institution/charts/stored-chart.ts'
 import { toHex } from '../../../../primitives/bytes.ts'
 import type { Refusal } from '../../../core/refusal.ts'
-import type { Refusals } from '../outcome.ts'
-import { writtenTwice } from '../refusals.ts'
-import { identifierNames, normalizeCondition } from '../bundle-references.ts'
+import { identifierNames, normalizeCondition } from '../shared/bundle-references.ts'
+import { lastingNames } from '../shared/lasting-names.ts'
+import type { Refusals } from '../shared/outcome.ts'
+import { writtenTwice } from '../shared/refusals.ts'
 import {
   allTargets,
-  lastingNames,
   resourceToStore,
   type WriteTarget,
   type WriteTargets,
-} from './targets.ts'
-import type { Warning, Write } from '../write.ts'
+} from '../shared/targets.ts'
+import type { Warning, Write } from '../shared/write.ts'
 
 interface ResolvedRepeats {
   /** The targets, where each tolerated repeat points at the first entry's record and stores nothing. */

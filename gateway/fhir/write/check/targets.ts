@@ -3,52 +3,23 @@ import { everTagged } from '../../../../institution/charts/log-index.ts'
 import { taggerOf } from '../../../../institution/charts/resource-entry.ts'
 import { latestVersion, type ChartRecord } from '../../../../institution/charts/stored-chart.ts'
 import { isCopyable } from '../../../../interop/fhir/copyable.ts'
-import { asText, type JsonObject } from '../../../../interop/fhir/json.ts'
-import { UUID_URN } from '../../../../interop/fhir/import/names.ts'
+import { asText } from '../../../../interop/fhir/json.ts'
 import { bytesToText, fromHex, toHex } from '../../../../primitives/bytes.ts'
 import { newestOf } from '../../../../primitives/calls/charts/chart-log.ts'
 import { isIdInChart } from '../../../../primitives/calls/charts/pack-labels.ts'
 import type { TagMeaning } from '../../../../privacy/tags.ts'
 import { badRequest, type Refusal } from '../../../core/refusal.ts'
 import { isLedgerId } from '../../ids.ts'
-import type { UnfiledPlace } from '../../unfiled.ts'
-import type { OpenChart } from '../chart.ts'
-import type { PlacedWrite } from '../placement/find-charts.ts'
-import { isShared } from '../placement/linked-charts.ts'
-import type { Lookups } from '../lookups.ts'
 import type { Patients } from '../patients/find-patient.ts'
-import { requireNoneMatch } from '../parse/preconditions.ts'
-import { noPatient, staleVersion } from '../refusals.ts'
-import { identifierNames, isOwnIdentifier } from '../bundle-references.ts'
-import { uuidOf, type Write } from '../write.ts'
-
-/** A write in one chart. */
-export interface WriteTarget {
-  readonly placed: PlacedWrite
-  readonly chart: OpenChart
-  /** The record with its stored versions. A new record has none. */
-  readonly place: ChartRecord
-  /** The resource's id: the account for a Patient, and otherwise the record id. */
-  readonly id: string
-  /** The stored resource stays as it is, as after a conditional create with a match. */
-  readonly keepsStored: boolean
-  /** The record is erased or about to be. The write will be refused, once its level is known. */
-  readonly isErased?: boolean
-  /** The resource with its writer's marks, if `checkReplaced` has checked it as an order. */
-  readonly attributed?: JsonObject | undefined
-}
-
-/** The targets of each write, in the order of the request. */
-export type WriteTargets = ReadonlyMap<Write, readonly WriteTarget[]>
-
-export const allTargets = (targets: WriteTargets): WriteTarget[] => [...targets.values()].flat()
-
-export const resourceToStore = ({ attributed, placed }: WriteTarget): JsonObject =>
-  attributed ?? placed.write.resource
-
-/** The upload or catalogue entry that is dropped once a chart has this write. */
-export const entryMovedBy = ({ write, unfiled }: PlacedWrite): UnfiledPlace | undefined =>
-  write.type === 'Binary' || write.isPersonal ? unfiled : undefined
+import { isShared } from '../placement/linked-charts.ts'
+import { isOwnIdentifier } from '../shared/bundle-references.ts'
+import type { OpenChart } from '../shared/chart.ts'
+import { lastingNames, findNamed } from '../shared/lasting-names.ts'
+import type { Lookups } from '../shared/lookups.ts'
+import { requireNoneMatch } from '../shared/preconditions.ts'
+import { noPatient, staleVersion } from '../shared/refusals.ts'
+import { entryMovedBy, type PlacedWrite, type WriteTarget } from '../shared/targets.ts'
+import type { Write } from '../shared/write.ts'
 
 export interface TargetParts {
   readonly lookups: Lookups
@@ -132,23 +103,6 @@ async function findRequested(
         (await lookups.isOrphaned(type, id))
   if (!mayBeNew) throw notThisPatients(type)
   return undefined
-}
-
-/** The names under which a write is recognized when it is sent again. */
-export function lastingNames(write: Write, { isInstitutionChart }: OpenChart): string[] {
-  const ids = [write.id, uuidOf(write)].flatMap((id) => (id ? `${write.type}/${id}` : []))
-  return isInstitutionChart
-    ? [...identifierNames(write), ...ids]
-    : [...ids, ...(write.businessNames ?? [])]
-}
-
-/** Finds a record by one of its lasting names. */
-export function findNamed(chart: OpenChart, name: string): ChartRecord | undefined {
-  const found = chart.named(name)
-  if (found !== undefined) return found
-  // Other ids than UUIDs may mean something else in the files that `record put` stored.
-  const isUnambiguous = name.includes('?') || UUID_URN.test(name.replace(/^\w+\//, 'urn:uuid:'))
-  return isUnambiguous ? chart.tagged(name) : undefined
 }
 
 /** The record of an earlier write with one of these names, or else the place for a new one. */

@@ -19,13 +19,11 @@ import { badRequest, forbidden, Refusal, tooLarge } from '../../../core/refusal.
 import { authenticate, baseUrlOf, outcomeOfRefusal, sendFhir } from '../../http.ts'
 import { answerGet } from '../../interactions/interactions.ts'
 import { ConditionScans } from '../../search/list-condition.ts'
-import { APPLICATION_LIMITS } from '../rules/app-limits.ts'
-import { parseBody, type ParsedBody } from '../body.ts'
 import { isDocument, storeDocument } from '../document.ts'
-import { parsePatchOrDelete } from '../parse/patch-or-delete.ts'
+import { parseBody, type ParsedBody } from '../parse/body.ts'
 import { PATCH_LIMITS } from '../parse/json-patch.ts'
-import { Lookups } from '../lookups.ts'
 import { parseWrite, validationRefusal } from '../parse/parse-write.ts'
+import { parsePatchOrDelete } from '../parse/patch-or-delete.ts'
 import {
   etagOf,
   locationOf,
@@ -35,9 +33,11 @@ import {
   readRepresentation,
   type Preference,
 } from '../responses.ts'
-import { prepareSubmission } from './submission.ts'
+import { APPLICATION_LIMITS } from '../rules/app-limits.ts'
+import { Lookups } from '../shared/lookups.ts'
+import { ENTRIES_MAX, type ParsedWrite } from '../shared/write.ts'
 import { requireWritten, transact, type WriteOutcome } from '../transact.ts'
-import { ENTRIES_MAX, type ParsedWrite } from '../write.ts'
+import { prepareSubmission } from './submission.ts'
 
 /** The most entries that read a record, since each costs an access decision. */
 const READS_MAX = 100

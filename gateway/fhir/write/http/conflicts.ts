@@ -9,12 +9,12 @@ import { requireScope, type Caller } from '../../../auth/caller.ts'
 import type { GatewayContext } from '../../../core/context.ts'
 import { badRequest, notFound } from '../../../core/refusal.ts'
 import { authenticate, outcomeOf, sendFhir, type OutcomeIssue } from '../../http.ts'
+import { readEverything, type Served } from '../../interactions/interactions.ts'
 import { locate } from '../../locate.ts'
 import { unavailable } from '../../read/permits.ts'
 import { RequestReading } from '../../read/reading.ts'
-import { readEverything, type Served } from '../../interactions/interactions.ts'
 import { patientsWith } from '../../search/indexes.ts'
-import { sourceOf } from '../store/results.ts'
+import { sourceOf } from '../results.ts'
 
 const ACCOUNTS_MAX = 16
 const IDENTIFIERS_MAX = 8

@@ -11,13 +11,13 @@ import type { GatewayContext } from '../../../core/context.ts'
 import { changeMerge } from '../../../core/merges.ts'
 import { Refusal } from '../../../core/refusal.ts'
 import { allAccountsOf } from '../../readable.ts'
-import { Lookups } from '../lookups.ts'
-import { awaitQueuedMessages } from '../patients/named-patients.ts'
 import { extractIdentity } from '../patients/find-patient.ts'
-import type { Written } from '../store/results.ts'
-import { isOwnIdentifier } from '../bundle-references.ts'
+import { awaitQueuedMessages } from '../patients/named-patients.ts'
+import { isOwnIdentifier } from '../shared/bundle-references.ts'
+import { Lookups } from '../shared/lookups.ts'
+import type { ParsedWrite, Write } from '../shared/write.ts'
+import type { Written } from '../shared/written.ts'
 import { requireWritten, transact } from '../transact.ts'
-import type { ParsedWrite, Write } from '../write.ts'
 
 export const isIdentityFeed = ({ write, refusal }: ParsedWrite): boolean =>
   write.type === 'Patient' && write.isUpdate && !refusal && isOwnIdentifier(write)

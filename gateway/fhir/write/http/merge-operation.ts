@@ -10,14 +10,14 @@ import type { GatewayContext } from '../../../core/context.ts'
 import { FeedOrder } from '../../../core/feed-order.ts'
 import { changeMerge } from '../../../core/merges.ts'
 import { badRequest, forbidden, Refusal } from '../../../core/refusal.ts'
+import { ServedCopies } from '../../copies/served-copies.ts'
 import { authenticate, baseUrlOf, outcomeOf, sendFhir } from '../../http.ts'
 import { readResource } from '../../interactions/interactions.ts'
 import { parseFhirJson } from '../../json.ts'
+import { copiesAmong } from '../../read/copy.ts'
 import { allAccountsOf } from '../../readable.ts'
 import { allowOnly } from '../../search/query.ts'
-import { Lookups } from '../lookups.ts'
-import { ServedCopies } from '../../copies/served-copies.ts'
-import { copiesAmong } from '../../read/copy.ts'
+import { Lookups } from '../shared/lookups.ts'
 
 const PARAMETERS_MAX = 32
 const NAMES = /^(?:(?:source|target)-patient(?:-identifier)?|preview)$/

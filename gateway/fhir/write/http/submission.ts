@@ -12,9 +12,9 @@ import { Refusal, tooLarge } from '../../../core/refusal.ts'
 import { baseUrlOf, refuseApplications } from '../../http.ts'
 import { findResources, readResource } from '../../interactions/interactions.ts'
 import type { FhirJson } from '../../json.ts'
-import type { ParsedBody } from '../body.ts'
-import { Lookups } from '../lookups.ts'
-import { asRefusal } from '../refusals.ts'
+import type { ParsedBody } from '../parse/body.ts'
+import { Lookups } from '../shared/lookups.ts'
+import { asRefusal } from '../shared/refusals.ts'
 
 /** The most documents that one submission replaces. Each costs access decisions. */
 const REPLACED_MAX = 100

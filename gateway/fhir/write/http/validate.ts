@@ -8,9 +8,9 @@ import { badRequest, forbidden, notFound } from '../../../core/refusal.ts'
 import { authenticate, informed, outcomeOf, sendFhir, type OutcomeIssue } from '../../http.ts'
 import { isFhirId } from '../../ids.ts'
 import { answer } from '../../interactions/interactions.ts'
-import { parseBody } from '../body.ts'
-import { parsePatchOrDelete } from '../parse/patch-or-delete.ts'
+import { parseBody } from '../parse/body.ts'
 import { parseWrite, toOutcomeIssue } from '../parse/parse-write.ts'
+import { parsePatchOrDelete } from '../parse/patch-or-delete.ts'
 
 const METHODS = new Map(Object.entries({ create: 'POST', update: 'PUT', delete: 'DELETE' }))
 

@@ -14,10 +14,10 @@ import type { Validator } from '../../../../interop/validation/validate.ts'
 import { sha256Hex } from '../../../../primitives/hash.ts'
 import { RESOURCE_TYPES } from '../../../../primitives/terminology/resource-types.ts'
 import { Refusal } from '../../../core/refusal.ts'
-import { parseBody } from '../body.ts'
-import { catchRefusal } from '../outcome.ts'
-import { noPatient } from '../refusals.ts'
-import type { ParsedWrite } from '../write.ts'
+import { catchRefusal } from '../shared/outcome.ts'
+import { noPatient } from '../shared/refusals.ts'
+import type { ParsedWrite } from '../shared/write.ts'
+import { parseBody } from './body.ts'
 
 export interface Imported extends ParsedWrite {
   /** What is wrong with the resource, and so in which form it is kept. */

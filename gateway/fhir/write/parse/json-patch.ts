@@ -4,7 +4,7 @@ import { applyPatch, Pointer } from 'rfc6902'
 import { asObject } from '../../../../interop/fhir/json.ts'
 import { badRequest, Refusal, tooLarge } from '../../../core/refusal.ts'
 import { DEPTH_MAX, parseFhirJson, type FhirJson } from '../../json.ts'
-import { isLeaf } from '../check/rewrite.ts'
+import { isLeaf } from '../shared/rewrite.ts'
 
 /** Bounds one patch. A few copies of a resource into itself would otherwise fill the memory. */
 export const PATCH_LIMITS = { operations: 1000, readBytes: 64 * 2 ** 20 } as const

@@ -9,9 +9,15 @@ import type { OutcomeIssue } from '../../http.ts'
 import { isFhirId, isLedgerId } from '../../ids.ts'
 import { dropResolved } from '../../read/logical-references.ts'
 import { dropJoined } from '../../read/merged.ts'
-import { parseNoneMatch } from './preconditions.ts'
-import { notWritable } from '../refusals.ts'
-import { isParty, isWritable, WHY_NOT_WRITABLE, type ParsedWrite, type Write } from '../write.ts'
+import { parseNoneMatch } from '../shared/preconditions.ts'
+import { notWritable } from '../shared/refusals.ts'
+import {
+  isParty,
+  isWritable,
+  WHY_NOT_WRITABLE,
+  type ParsedWrite,
+  type Write,
+} from '../shared/write.ts'
 
 /** The request line and headers, or `Bundle.entry.request`. `url` is relative to the base. */
 export interface WriteRequest {

@@ -17,11 +17,14 @@ import type { Served } from '../../read/served.ts'
 import type { ConditionScans } from '../../search/list-condition.ts'
 import { parseProvenanceId } from '../../us-core/provenance.ts'
 import { APPLICATION_LIMITS } from '../rules/app-limits.ts'
-import { findOwnRecord } from '../rules/app-records.ts'
-import { parseBody } from '../body.ts'
+import { findOwnRecord } from '../shared/app-records.ts'
+import { Lookups } from '../shared/lookups.ts'
+import { catchRefusal } from '../shared/outcome.ts'
+import { parseNoneMatch, requireNoneMatch } from '../shared/preconditions.ts'
+import { notWritable, staleVersion } from '../shared/refusals.ts'
+import type { Deleted, ParsedWrite } from '../shared/write.ts'
+import { parseBody } from './body.ts'
 import { patched } from './json-patch.ts'
-import { Lookups } from '../lookups.ts'
-import { catchRefusal } from '../outcome.ts'
 import {
   parseCondition,
   parseIfMatch,
@@ -29,10 +32,6 @@ import {
   readUrl,
   type WriteRequest,
 } from './parse-write.ts'
-import { parseNoneMatch, requireNoneMatch } from './preconditions.ts'
-import { notWritable, staleVersion } from '../refusals.ts'
-import type { Deleted } from '../store/withdrawals.ts'
-import type { ParsedWrite } from '../write.ts'
 
 /**
  * Reads the record that a PATCH or a DELETE names, and makes the write. `patch` is a JSON Patch.

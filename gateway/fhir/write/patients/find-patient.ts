@@ -13,12 +13,11 @@ import { SteleError } from '../../../../primitives/error.ts'
 import { badRequest } from '../../../core/refusal.ts'
 import { isLedgerId } from '../../ids.ts'
 import type { AdmittedRequest } from '../rules/admit.ts'
-import type { Enrolment } from './enrolment.ts'
-import type { Lookups } from '../lookups.ts'
-import { countMismatch } from '../mismatches.ts'
-import { preconditionFailed, unknownPatient } from '../refusals.ts'
-import { identifierNames, isOwnIdentifier } from '../bundle-references.ts'
-import { uuidOf, type Write } from '../write.ts'
+import { identifierNames, isOwnIdentifier } from '../shared/bundle-references.ts'
+import type { Lookups } from '../shared/lookups.ts'
+import { countMismatch } from '../shared/mismatches.ts'
+import { preconditionFailed, unknownPatient } from '../shared/refusals.ts'
+import { uuidOf, type Write } from '../shared/write.ts'
 
 export interface PatientTarget {
   /** Her account, in hex. If she has none yet, this is a random one, and `isProvisional` is set. */
@@ -139,4 +138,10 @@ export async function isAliasOfAnother(
     const { fields = [] } = error.details as { readonly fields?: readonly string[] }
     return fields.includes('name') || fields.includes('birthDate')
   }
+}
+
+/** The account, in hex, that was found or made for a Patient who had none when the request began. */
+export interface Enrolment {
+  readonly account: string
+  readonly isNew: boolean
 }

@@ -8,7 +8,7 @@ import type { GatewayContext } from '../../../core/context.ts'
 import { FeedOrder, type NamedPatients } from '../../../core/feed-order.ts'
 import { Aliases } from '../../aliases.ts'
 import { isLedgerId } from '../../ids.ts'
-import type { Write } from '../write.ts'
+import type { Write } from '../shared/write.ts'
 
 const PATIENT_PATHS = [
   'subject',

@@ -1,32 +1,18 @@
 /** Decides which chart each write goes to: a patient's, or the institution chart. */
-import { asText, type JsonObject } from '../../../../interop/fhir/json.ts'
-import type { Link } from '../../../../interop/fhir/links.ts'
 import { UUID_URN } from '../../../../interop/fhir/import/names.ts'
+import { asText, type JsonObject } from '../../../../interop/fhir/json.ts'
 import { saysPatient } from '../../../../interop/fhir/references.ts'
 import { identifiersOf } from '../../../../interop/fhir/search.ts'
 import { RELATIVE_ROLES } from '../../../../interop/fhir/subjects.ts'
 import { PROVIDER_TYPES } from '../../../../interop/labels/elements.ts'
 import { Refusal } from '../../../core/refusal.ts'
-import type { UnfiledPlace } from '../../unfiled.ts'
+import type { BundleReferences } from '../shared/bundle-references.ts'
+import type { Lookups } from '../shared/lookups.ts'
+import { catchRefusal, type Refusals } from '../shared/outcome.ts'
+import { noPatient, unknownPatient } from '../shared/refusals.ts'
+import type { UnfiledPlaces, PlacedWrite } from '../shared/targets.ts'
+import { linksIn, type Write } from '../shared/write.ts'
 import { placeByLinks, subjectsOf } from './linked-charts.ts'
-import type { Lookups } from '../lookups.ts'
-import { catchRefusal, type Refusals } from '../outcome.ts'
-import { noPatient, unknownPatient } from '../refusals.ts'
-import type { BundleReferences } from '../bundle-references.ts'
-import type { UnfiledPlaces } from '../standalone.ts'
-import { linksIn, type Write } from '../write.ts'
-
-/** A write with the charts that it goes to. */
-export interface PlacedWrite {
-  readonly write: Write
-  readonly links: readonly Link[]
-  /** The account that each reference to a patient means. */
-  readonly patients: ReadonlyMap<JsonObject, string>
-  /** The accounts of its charts, in hex. A Medication that two patients cite is copied to both. */
-  readonly chartAccounts: ReadonlySet<string>
-  /** Its place in the catalogue or among the uploads, if it has one. */
-  readonly unfiled: UnfiledPlace | undefined
-}
 
 export interface ChartFinderParts {
   readonly bundle: BundleReferences

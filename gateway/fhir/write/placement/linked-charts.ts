@@ -8,10 +8,11 @@ import { fitsDisplay, personOf } from '../../../../interop/fhir/person.ts'
 import { SUBJECT_FIELDS } from '../../../../interop/fhir/subjects.ts'
 import { PROVIDER_TYPES, SHARED_TYPES } from '../../../../interop/labels/elements.ts'
 import type { Refusal } from '../../../core/refusal.ts'
-import type { ChartFinderParts, FoundCharts, PlacedWrite } from './find-charts.ts'
-import type { Refusals } from '../outcome.ts'
-import { noPatient } from '../refusals.ts'
-import type { Write } from '../write.ts'
+import type { Refusals } from '../shared/outcome.ts'
+import { noPatient } from '../shared/refusals.ts'
+import type { PlacedWrite } from '../shared/targets.ts'
+import type { Write } from '../shared/write.ts'
+import type { ChartFinderParts, FoundCharts } from './find-charts.ts'
 
 /** Whether several patients' records can cite one resource of this type. */
 export const isShared = (type: string): boolean =>

@@ -3,10 +3,10 @@
  * already. A new record goes to the account that the patient has claimed, or else to the survivor.
  */
 import type { JsonObject } from '../../../../interop/fhir/json.ts'
-import type { PlacedWrite } from './find-charts.ts'
-import type { Lookups } from '../lookups.ts'
-import { findNamed, lastingNames } from '../check/targets.ts'
-import type { Write } from '../write.ts'
+import { findNamed, lastingNames } from '../shared/lasting-names.ts'
+import type { Lookups } from '../shared/lookups.ts'
+import type { PlacedWrite } from '../shared/targets.ts'
+import type { Write } from '../shared/write.ts'
 
 /** Finds the account that holds an earlier version of the write. */
 async function findHolder(

@@ -11,10 +11,9 @@ import { PROVIDER_TYPES, SHARED_TYPES } from '../../../../interop/labels/element
 import { forbidden } from '../../../core/refusal.ts'
 import { isLedgerId } from '../../ids.ts'
 import type { FhirJson } from '../../json.ts'
-import { LITERAL } from '../check/references.ts'
-import { noPatient } from '../refusals.ts'
-import type { BundleReferences } from '../bundle-references.ts'
-import { isParty, type Write } from '../write.ts'
+import { LITERAL, type BundleReferences } from '../shared/bundle-references.ts'
+import { noPatient } from '../shared/refusals.ts'
+import { isParty, type Write } from '../shared/write.ts'
 
 /** The elements that make their target a part of the resource, or replace it. */
 const CLAIMING = /^(?:result|hasMember|replaces|priorPrescription)$/

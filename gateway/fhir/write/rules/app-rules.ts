@@ -26,10 +26,7 @@ import { isLedgerId } from '../../ids.ts'
 import { readAsStored } from '../../interactions/instance.ts'
 import { filterOf } from '../../interactions/open-reading.ts'
 import type { Served } from '../../read/served.ts'
-import { checkContent, requirePatient, sanitizeReferences, type Cited } from './app-content.ts'
-import { APPLICATION_LIMITS, ApplicationLimits, checkPatientsResource } from './app-limits.ts'
-import { isOwn, withMarks, withoutMarks } from './app-marks.ts'
-import { attributeToWriter, withoutAttribution, type Writer } from './orders.ts'
+import { isOwn, withMarks, withoutMarks } from '../shared/app-marks.ts'
 import {
   catchRefusal,
   checkEach,
@@ -37,13 +34,14 @@ import {
   refuseAll,
   Refused,
   type Refusals,
-} from '../outcome.ts'
-import type { PreparedWrites } from '../check/prepare.ts'
-import { noPatient, recordClosed } from '../refusals.ts'
-import type { WriteTarget, WriteTargets } from '../check/targets.ts'
-import type { Deleted } from '../store/withdrawals.ts'
-import type { RuleParts, WriteRules } from './write-rules.ts'
-import { uuidOf, type ParsedWrite, type Write } from '../write.ts'
+} from '../shared/outcome.ts'
+import { noPatient, recordClosed } from '../shared/refusals.ts'
+import type { WriteTarget, WriteTargets } from '../shared/targets.ts'
+import { uuidOf, type Deleted, type ParsedWrite, type Write } from '../shared/write.ts'
+import { checkContent, requirePatient, sanitizeReferences, type Cited } from './app-content.ts'
+import { APPLICATION_LIMITS, ApplicationLimits, checkPatientsResource } from './app-limits.ts'
+import { attributeToWriter, withoutAttribution, type Writer } from './orders.ts'
+import type { NewVersion, RuleParts, WriteRules } from './write-rules.ts'
 
 const TRAIL_REASON = 'To add, change or withdraw records with this application.'
 
@@ -103,7 +101,7 @@ export class ApplicationRules implements WriteRules {
     return Refused.ifAny(refusals)
   }
 
-  async chargeQuota({ changed }: PreparedWrites): Promise<Refused | undefined> {
+  async chargeQuota(changed: readonly NewVersion[]): Promise<Refused | undefined> {
     if (!this.#author.isPatient) return undefined
     const limits = this.#parts.context.service(ApplicationLimits)
     const uncounted = changed.filter(({ target }) => !this.#counted.has(target.placed.write))

@@ -12,8 +12,10 @@ import {
   ORDER_SYSTEM,
   ORDERER_ELEMENTS,
   unconfirmedWriter,
+  withClaimedNames,
+  withTag,
+  WRITER_SYSTEM,
 } from '../../../../clinical/order-marks.ts'
-import { withClaimedNames, withTag, WRITER_SYSTEM } from '../../../../clinical/order-marks.ts'
 import { foldedWords, nameWords } from '../../../../clinical/values.ts'
 import type { Role } from '../../../../primitives/calls/attributes.ts'
 import { DEFAULT_ORDER_ROLES, type OrderKind, type OrdersConfig } from '../../../config/orders.ts'

@@ -9,10 +9,10 @@ import { Refusal } from '../../../core/refusal.ts'
 import { readAsStored } from '../../interactions/instance.ts'
 import { dropResolved } from '../../read/logical-references.ts'
 import { referencesIn } from '../../read/references.ts'
-import { authorshipOf } from '../commit.ts'
-import type { Lookups } from '../lookups.ts'
+import { authorshipOf } from '../shared/authorship.ts'
+import type { Lookups } from '../shared/lookups.ts'
+import type { WriteTarget } from '../shared/targets.ts'
 import type { Replaced } from './orders.ts'
-import type { WriteTarget } from '../check/targets.ts'
 
 /** Ignores the refusal of a read, since a person may write what she may not read. */
 function ignoreUnreadable(error: unknown): undefined {

@@ -11,10 +11,14 @@ import type { Caller } from '../../../auth/caller.ts'
 import type { GatewayContext } from '../../../core/context.ts'
 import { forbidden, Refusal } from '../../../core/refusal.ts'
 import { readVersion } from '../../interactions/instance.ts'
+import { dropsOrderMark, isAddedByPatient, markAsRelayed } from '../shared/app-marks.ts'
+import type { BundleReferences } from '../shared/bundle-references.ts'
+import type { Lookups } from '../shared/lookups.ts'
+import { catchRefusal, checkEach, Refused } from '../shared/outcome.ts'
+import type { WriteTarget, WriteTargets } from '../shared/targets.ts'
+import type { ParsedWrite, Write } from '../shared/write.ts'
 import { refusePlaceholders } from './app-content.ts'
-import { dropsOrderMark, isAddedByPatient, markAsRelayed } from './app-marks.ts'
 import { ApplicationRules } from './app-rules.ts'
-import type { Lookups } from '../lookups.ts'
 import {
   attributeToWriter,
   holdsOrder,
@@ -22,12 +26,13 @@ import {
   withoutAttribution,
   type Writer,
 } from './orders.ts'
-import { catchRefusal, checkEach, Refused } from '../outcome.ts'
-import type { PreparedWrites } from '../check/prepare.ts'
 import { readReplaced } from './replaced.ts'
-import type { BundleReferences } from '../bundle-references.ts'
-import type { WriteTarget, WriteTargets } from '../check/targets.ts'
-import type { ParsedWrite, Write } from '../write.ts'
+
+/** A version that is about to be stored in a chart. */
+export interface NewVersion {
+  readonly target: WriteTarget
+  readonly resource: { readonly bytes: Uint8Array }
+}
 
 /** The checks of one kind of writer, in the order in which they run. */
 export interface WriteRules {
@@ -41,7 +46,7 @@ export interface WriteRules {
   /** Checks under the charts' locks that the writer may change the records that were found. */
   checkTargets(targets: WriteTargets): Promise<Refused | undefined>
   /** Counts the versions that are about to be stored against the writer's quota. */
-  chargeQuota?(prepared: PreparedWrites): Promise<Refused | undefined>
+  chargeQuota?(changed: readonly NewVersion[]): Promise<Refused | undefined>
 }
 
 export interface RuleParts {

@@ -11,10 +11,10 @@ import type { GatewayContext } from '../../../core/context.ts'
 import { markEntry, markRecord } from '../../../rollback/mark-entries.ts'
 import { seal } from '../../../rollback/sealed.ts'
 import { Aliases, type Alias, type AliasMemo } from '../../aliases.ts'
-import type { AdmittedRequest } from '../rules/admit.ts'
-import type { Lookups } from '../lookups.ts'
 import type { Patients } from '../patients/find-patient.ts'
-import { entryMovedBy, type WriteTarget } from '../check/targets.ts'
+import type { AdmittedRequest } from '../rules/admit.ts'
+import type { Lookups } from '../shared/lookups.ts'
+import { entryMovedBy, type WriteTarget } from '../shared/targets.ts'
 
 interface Chosen extends Required<Alias> {
   readonly target: WriteTarget

@@ -1,12 +1,12 @@
 /** Brings checked resources up to date with a chart that another program has changed since. */
-import { isStored, type WrittenResource } from '../../../../institution/writes/pack-import.ts'
 import { latestVersion } from '../../../../institution/charts/stored-chart.ts'
-import { findBarred } from '../../../../institution/tombstones/consult.ts'
 import { jsonOf } from '../../../../institution/charts/tagged-chart.ts'
 import { lateAmong } from '../../../../institution/ingest/store-fhir.ts'
+import { findBarred } from '../../../../institution/tombstones/consult.ts'
+import { isStored, type WrittenResource } from '../../../../institution/writes/pack-import.ts'
 import type { PlannedResource } from '../../../../interop/fhir/import/plan.ts'
 import { recognise } from '../../../../interop/fhir/record.ts'
-import type { OpenChart } from '../chart.ts'
+import type { OpenChart } from '../shared/chart.ts'
 
 export type CheckedResource = PlannedResource & WrittenResource
 

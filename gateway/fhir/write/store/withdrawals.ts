@@ -6,20 +6,12 @@ import type { Caller } from '../../../auth/caller.ts'
 import type { GatewayContext } from '../../../core/context.ts'
 import { badRequest } from '../../../core/refusal.ts'
 import { noteDeletion } from '../../deletions.ts'
-import type { Served } from '../../read/served.ts'
 import { Unfiled } from '../../unfiled.ts'
-import { OpenCharts } from '../chart.ts'
-import { checkEach, Refused } from '../outcome.ts'
-import { staleVersion } from '../refusals.ts'
-import { allTargets, type WriteTargets } from '../check/targets.ts'
-import type { Write } from '../write.ts'
-
-/**
- * The record that a DELETE names. It has no `size` if it is in no chart. If its writer cannot read
- * it, `size` is 0 and it has no `json`.
- */
-export type Deleted = Pick<Served, 'type' | 'id' | 'subject' | 'record' | 'version' | 'size'> &
-  Partial<Pick<Served, 'json'>>
+import { OpenCharts } from '../shared/chart.ts'
+import { checkEach, Refused } from '../shared/outcome.ts'
+import { staleVersion } from '../shared/refusals.ts'
+import { allTargets, type WriteTargets } from '../shared/targets.ts'
+import type { Write, Deleted } from '../shared/write.ts'
 
 export const deletedBy = (writes: readonly Write[]): Deleted[] =>
   writes.flatMap(({ deletes }) => deletes?.served ?? [])

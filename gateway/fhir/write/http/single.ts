@@ -1,16 +1,14 @@
 /** Create, update, patch and deletion of one resource. */
 import type { FastifyReply, FastifyRequest } from 'fastify'
-import { Overtaken, untilStored } from '../../../institution/writes/chart-writes.ts'
-import { loadValidator } from '../../../interop/validation/validate.ts'
-import type { Caller } from '../../auth/caller.ts'
-import type { GatewayContext } from '../../core/context.ts'
-import { authenticate, baseUrlOf, sendFhir } from '../http.ts'
-import { parseBody, parseUpload } from './body.ts'
-import { fileDocument, isDocument } from './document.ts'
-import { parsePatchOrDelete } from './parse/patch-or-delete.ts'
-import { feedIdentity, isIdentityFeed } from './http/identity-feed.ts'
-import { parseWrite, type WriteRequest } from './parse/parse-write.ts'
-import { isStale } from './refusals.ts'
+import { Overtaken, untilStored } from '../../../../institution/writes/chart-writes.ts'
+import { loadValidator } from '../../../../interop/validation/validate.ts'
+import type { Caller } from '../../../auth/caller.ts'
+import type { GatewayContext } from '../../../core/context.ts'
+import { authenticate, baseUrlOf, sendFhir } from '../../http.ts'
+import { fileDocument, isDocument } from '../document.ts'
+import { parseBody, parseUpload } from '../parse/body.ts'
+import { parseWrite, type WriteRequest } from '../parse/parse-write.ts'
+import { parsePatchOrDelete } from '../parse/patch-or-delete.ts'
 import {
   etagOf,
   locationOf,
@@ -18,9 +16,11 @@ import {
   outcomeOfWritten,
   parsePreference,
   readRepresentation,
-} from './responses.ts'
-import type { Written } from './store/results.ts'
-import { requireWritten, transact, type WriteOutcome } from './transact.ts'
+} from '../responses.ts'
+import { isStale } from '../shared/refusals.ts'
+import type { Written } from '../shared/written.ts'
+import { requireWritten, transact, type WriteOutcome } from '../transact.ts'
+import { feedIdentity, isIdentityFeed } from './identity-feed.ts'
 
 const toWriteRequest = ({ method, url, headers }: FastifyRequest): WriteRequest => ({
   method,

@@ -5,9 +5,9 @@ import { isCopyable } from '../../../../interop/fhir/copyable.ts'
 import { valuesAt, type JsonObject } from '../../../../interop/fhir/json.ts'
 import { localName } from '../../../../interop/fhir/references.ts'
 import { identifiersOf, searchName } from '../../../../interop/fhir/search.ts'
-import type { BundleReferences } from '../bundle-references.ts'
-import type { UnfiledPlaces } from '../standalone.ts'
-import type { Write } from '../write.ts'
+import type { BundleReferences } from '../shared/bundle-references.ts'
+import type { UnfiledPlaces } from '../shared/targets.ts'
+import type { Write } from '../shared/write.ts'
 
 /** Where a record says that its patient carries or uses a Device. */
 const CLAIMING_PATHS: ReadonlyMap<string, string> = new Map([

@@ -1,6 +1,6 @@
 /** The refusals that several steps of a write give, and those made from the importer's errors. */
-import { SteleError } from '../../../primitives/error.ts'
-import { badRequest, Refusal } from '../../core/refusal.ts'
+import { SteleError } from '../../../../primitives/error.ts'
+import { badRequest, Refusal } from '../../../core/refusal.ts'
 
 export const noPatient = (message: string): Refusal =>
   new Refusal(422, 'GATEWAY_NO_PATIENT', message)

@@ -17,7 +17,7 @@ import { hasTag } from '../../../../primitives/calls/charts/record-links.ts'
 import type { TagMeaning } from '../../../../privacy/tags.ts'
 import type { Author } from '../../../auth/caller.ts'
 import type { FhirJson } from '../../json.ts'
-import type { OpenChart } from '../chart.ts'
+import type { OpenChart } from './chart.ts'
 
 /**
  * Makes a ledger tag that no resource can give itself. A client id has no space, so it cannot

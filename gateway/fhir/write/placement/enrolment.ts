@@ -11,18 +11,12 @@ import { valuesAt, type JsonObject } from '../../../../interop/fhir/json.ts'
 import { toHex } from '../../../../primitives/bytes.ts'
 import { enrolmentLocks, withLocks } from '../../../core/locks.ts'
 import { Refusal } from '../../../core/refusal.ts'
+import { extractIdentity, type PatientTarget, type Enrolment } from '../patients/find-patient.ts'
 import type { AdmittedRequest } from '../rules/admit.ts'
-import { catchRefusal, Refused } from '../outcome.ts'
-import { extractIdentity, type PatientTarget } from './find-patient.ts'
-import type { Placement } from '../placement/placement.ts'
-import type { WriteTargets } from '../check/targets.ts'
-import type { Write } from '../write.ts'
-
-/** The account, in hex, that was found or made for a Patient who had none when the request began. */
-export interface Enrolment {
-  readonly account: string
-  readonly isNew: boolean
-}
+import { catchRefusal, Refused } from '../shared/outcome.ts'
+import type { WriteTargets } from '../shared/targets.ts'
+import type { Write } from '../shared/write.ts'
+import type { Placement } from './placement.ts'
 
 /** Whether a write is how staff register a person: a plain create without a time of its own. */
 const isRegistration = ({ isUpdate, condition, resource }: Write): boolean =>

@@ -5,22 +5,22 @@
  * caller, against the chart as it was before the group. That equals writing them one by one, because
  * no two write one record and only the first may have a condition.
  */
-import { resultOf } from '../../../../client/failed-call.ts'
-import type { Authorship } from '../../../../client/packs/descriptor.ts'
-import { toHex } from '../../../../primitives/bytes.ts'
-import type { GatewayContext } from '../../../core/context.ts'
-import type { EarlyLogs } from '../../../core/early-logs.ts'
-import { chartLock, withLocks } from '../../../core/locks.ts'
-import { Refusal } from '../../../core/refusal.ts'
-import type { AdmittedRequest } from '../rules/admit.ts'
-import { OpenCharts } from '../chart.ts'
-import type { CheckedRequest } from '../check/check-writes.ts'
-import { Committer, type CommitResult } from '../commit.ts'
-import { Refused } from '../outcome.ts'
-import { allChartAccounts, type Placement } from '../placement/placement.ts'
-import { asRefusal, notCollected } from '../refusals.ts'
-import { allTargets } from '../check/targets.ts'
-import { deletedBy } from './withdrawals.ts'
+import { resultOf } from '../../../client/failed-call.ts'
+import type { Authorship } from '../../../client/packs/descriptor.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import type { EarlyLogs } from '../../core/early-logs.ts'
+import { chartLock, withLocks } from '../../core/locks.ts'
+import { Refusal } from '../../core/refusal.ts'
+import type { CheckedRequest } from './check/check-writes.ts'
+import { allChartAccounts, type Placement } from './placement/placement.ts'
+import type { AdmittedRequest } from './rules/admit.ts'
+import { OpenCharts } from './shared/chart.ts'
+import { Refused } from './shared/outcome.ts'
+import { asRefusal, notCollected } from './shared/refusals.ts'
+import { allTargets } from './shared/targets.ts'
+import { Committer, type CommitResult } from './store/commit.ts'
+import { deletedBy } from './store/withdrawals.ts'
 
 /** How many single writes to one chart may share a pack, and how many may wait. */
 export const QUEUE_LIMITS = { sharing: 64, waiting: 256 } as const

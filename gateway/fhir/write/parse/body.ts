@@ -1,7 +1,7 @@
 /** Parses the JSON of a write. */
 import type { FastifyRequest } from 'fastify'
-import { Refusal } from '../../core/refusal.ts'
-import { limitValues, parseFhirJson, type FhirJson } from '../json.ts'
+import { Refusal } from '../../../core/refusal.ts'
+import { limitValues, parseFhirJson, type FhirJson } from '../../json.ts'
 
 /** The two forms of a body. */
 export interface ParsedBody {

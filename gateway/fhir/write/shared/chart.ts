@@ -1,31 +1,34 @@
 /** A chart that a request writes to, as it was when the request read it. */
 import { randomBytes } from 'node:crypto'
-import { withAnswers } from '../../../institution/core/answers.ts'
-import { collectionRule } from '../../../institution/writes/collection.ts'
-import { provenCustodian } from '../../../client/charts/sources.ts'
-import { custodyPassed } from '../../../custodian-api/succession.ts'
-import { keptInstitutionTagKey } from '../../../institution/writes/institution-chart.ts'
-import { decodeNote } from '../../../institution/charts/entry-note.ts'
-import type { Institution } from '../../../institution/core/institution.ts'
-import { entryKeyOf, versionsOf } from '../../../institution/charts/record-lookup.ts'
-import type { RecordScope } from '../../../institution/charts/record-lookup.ts'
-import { instanceOf, typeAndCodes } from '../../../institution/charts/resource-entry.ts'
-import { retry } from '../../../institution/core/retry.ts'
+import { provenCustodian } from '../../../../client/charts/sources.ts'
+import { custodyPassed } from '../../../../custodian-api/succession.ts'
+import { decodeNote } from '../../../../institution/charts/entry-note.ts'
+import {
+  entryKeyOf,
+  versionsOf,
+  type RecordScope,
+} from '../../../../institution/charts/record-lookup.ts'
+import { instanceOf, typeAndCodes } from '../../../../institution/charts/resource-entry.ts'
 import {
   latestVersion,
   readStoredChart,
   StoredChart,
-} from '../../../institution/charts/stored-chart.ts'
-import type { ChartRecord } from '../../../institution/charts/stored-chart.ts'
-import { noteNoErasedCharts } from '../../../institution/tombstones/consult.ts'
-import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
-import { foldChart, tagsOf } from '../../../primitives/calls/charts/chart-log.ts'
-import { idInChart } from '../../../primitives/calls/charts/pack-labels.ts'
-import { errorCode } from '../../../primitives/error.ts'
-import { createTagDictionary } from '../../../privacy/tags.ts'
-import type { EarlyLogs } from '../../core/early-logs.ts'
-import { Refusal } from '../../core/refusal.ts'
-import { SOURCE } from '../ids.ts'
+  type ChartRecord,
+} from '../../../../institution/charts/stored-chart.ts'
+import { withAnswers } from '../../../../institution/core/answers.ts'
+import type { Institution } from '../../../../institution/core/institution.ts'
+import { retry } from '../../../../institution/core/retry.ts'
+import { noteNoErasedCharts } from '../../../../institution/tombstones/consult.ts'
+import { collectionRule } from '../../../../institution/writes/collection.ts'
+import { keptInstitutionTagKey } from '../../../../institution/writes/institution-chart.ts'
+import { equalBytes, fromHex, toHex } from '../../../../primitives/bytes.ts'
+import { foldChart, tagsOf } from '../../../../primitives/calls/charts/chart-log.ts'
+import { idInChart } from '../../../../primitives/calls/charts/pack-labels.ts'
+import { errorCode } from '../../../../primitives/error.ts'
+import { createTagDictionary } from '../../../../privacy/tags.ts'
+import type { EarlyLogs } from '../../../core/early-logs.ts'
+import { Refusal } from '../../../core/refusal.ts'
+import { SOURCE } from '../../ids.ts'
 import { patientBeingErased, unknownPatient } from './refusals.ts'
 
 export class OpenChart {

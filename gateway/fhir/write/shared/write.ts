@@ -1,15 +1,14 @@
 /** One create, update or deletion, whether it came alone, in a bundle or in a bulk import. */
-import type { JsonObject } from '../../../interop/fhir/json.ts'
-import { linksOf, type Link } from '../../../interop/fhir/links.ts'
-import { UUID_URN } from '../../../interop/fhir/import/names.ts'
-import { PROVIDER_TYPES } from '../../../interop/labels/elements.ts'
-import type { Labeller } from '../../../interop/labels/labeller.ts'
-import { RESOURCE_TYPES } from '../../../primitives/terminology/resource-types.ts'
-import type { Caller } from '../../auth/caller.ts'
-import { Refusal } from '../../core/refusal.ts'
-import type { Served } from '../read/served.ts'
-import type { NoneMatch } from './parse/preconditions.ts'
-import type { Deleted } from './store/withdrawals.ts'
+import { UUID_URN } from '../../../../interop/fhir/import/names.ts'
+import type { JsonObject } from '../../../../interop/fhir/json.ts'
+import { linksOf, type Link } from '../../../../interop/fhir/links.ts'
+import { PROVIDER_TYPES } from '../../../../interop/labels/elements.ts'
+import type { Labeller } from '../../../../interop/labels/labeller.ts'
+import { RESOURCE_TYPES } from '../../../../primitives/terminology/resource-types.ts'
+import type { Caller } from '../../../auth/caller.ts'
+import { Refusal } from '../../../core/refusal.ts'
+import type { Served } from '../../read/served.ts'
+import type { NoneMatch } from './preconditions.ts'
 
 export const ENTRIES_MAX = 20_000
 
@@ -106,3 +105,10 @@ export const uuidOf = ({ uuid, fullUrl = '' }: Write): string | undefined =>
 /** The references and URLs that are the caller's to resolve. */
 export const linksIn = ({ resource, patches }: Write): Link[] =>
   linksOf(resource).filter(({ target }) => !patches?.kept.has(target['reference']))
+
+/**
+ * The record that a DELETE names. It has no `size` if it is in no chart. If its writer cannot read
+ * it, `size` is 0 and it has no `json`.
+ */
+export type Deleted = Pick<Served, 'type' | 'id' | 'subject' | 'record' | 'version' | 'size'> &
+  Partial<Pick<Served, 'json'>>

@@ -4,8 +4,8 @@
  * A function that checks one write throws a `Refusal`. A step that checks all writes of a request
  * collects those, and returns `Refused` in place of its result.
  */
-import { forEachBounded } from '../../../primitives/bounded.ts'
-import { Refusal } from '../../core/refusal.ts'
+import { forEachBounded } from '../../../../primitives/bounded.ts'
+import { Refusal } from '../../../core/refusal.ts'
 import { asRefusal } from './refusals.ts'
 import type { Write } from './write.ts'
 

@@ -1,9 +1,9 @@
 /** Finds the write of the same request that a reference names. */
-import { asText } from '../../../interop/fhir/json.ts'
-import { localName } from '../../../interop/fhir/references.ts'
-import { identifiersOf, parseSearch, searchName } from '../../../interop/fhir/search.ts'
-import { isLedgerId } from '../ids.ts'
-import { type Write } from './write.ts'
+import { asText } from '../../../../interop/fhir/json.ts'
+import { localName } from '../../../../interop/fhir/references.ts'
+import { identifiersOf, parseSearch, searchName } from '../../../../interop/fhir/search.ts'
+import { isLedgerId } from '../../ids.ts'
+import type { Write } from './write.ts'
 
 /** `Type?identifier=system|value` for each identifier that means something outside its sender. */
 export const identifierNames = ({ type, resource }: Write): string[] =>
@@ -94,3 +94,5 @@ export class BundleReferences {
     return at === undefined ? undefined : this.#writes[at]
   }
 }
+
+export const LITERAL = /^([A-Z][A-Za-z]+)\/([A-Za-z0-9.-]{1,255})(\/_history\/[^/]+)?$/

@@ -1,6 +1,6 @@
 /** Reads and checks `If-None-Match` on a write. */
 import { badRequest } from '../../../core/refusal.ts'
-import { preconditionFailed } from '../refusals.ts'
+import { preconditionFailed } from './refusals.ts'
 
 /** The versions that a write must not replace. */
 export type NoneMatch = 'any' | readonly number[]

@@ -14,26 +14,25 @@
  * failure or a restart, the journal calls `replay` for up to a week. So a request that got an error
  * may still be stored. `replay` takes the locks itself, and never overwrites a later version.
  */
-import type { Authorship } from '../../../client/packs/descriptor.ts'
-import { withAnswers } from '../../../institution/core/answers.ts'
-import { importProviders } from '../../../institution/writes/institution-chart.ts'
-import { importChart } from '../../../institution/ingest/store-fhir.ts'
-import { flushIndex } from '../../../institution/ingest/flush-index.ts'
-import { Overtaken, untilStored } from '../../../institution/writes/chart-writes.ts'
-import { recordIdIn } from '../../../institution/charts/record-names.ts'
-import { latestVersion, readStoredChart } from '../../../institution/charts/stored-chart.ts'
-import type { StoredRecord } from '../../../institution/writes/record-import.ts'
-import type { PlannedResource } from '../../../interop/fhir/import/plan.ts'
-import { forEachBounded } from '../../../primitives/bounded.ts'
-import { toHex } from '../../../primitives/bytes.ts'
-import { errorCode, SteleError } from '../../../primitives/error.ts'
-import type { Caller } from '../../auth/caller.ts'
-import type { GatewayContext } from '../../core/context.ts'
-import { SOURCE } from '../ids.ts'
-import { OpenChart } from './chart.ts'
-import { Journal, type ChartChange } from './store/journal.ts'
-import { rebase, type CheckedResource } from './store/overtaken.ts'
-import { chartLock } from '../../core/locks.ts'
+import type { Authorship } from '../../../../client/packs/descriptor.ts'
+import { recordIdIn } from '../../../../institution/charts/record-names.ts'
+import { latestVersion, readStoredChart } from '../../../../institution/charts/stored-chart.ts'
+import { withAnswers } from '../../../../institution/core/answers.ts'
+import { flushIndex } from '../../../../institution/ingest/flush-index.ts'
+import { importChart } from '../../../../institution/ingest/store-fhir.ts'
+import { Overtaken, untilStored } from '../../../../institution/writes/chart-writes.ts'
+import { importProviders } from '../../../../institution/writes/institution-chart.ts'
+import type { StoredRecord } from '../../../../institution/writes/record-import.ts'
+import type { PlannedResource } from '../../../../interop/fhir/import/plan.ts'
+import { forEachBounded } from '../../../../primitives/bounded.ts'
+import { toHex } from '../../../../primitives/bytes.ts'
+import { errorCode, SteleError } from '../../../../primitives/error.ts'
+import type { GatewayContext } from '../../../core/context.ts'
+import { chartLock } from '../../../core/locks.ts'
+import { SOURCE } from '../../ids.ts'
+import { OpenChart } from '../shared/chart.ts'
+import { Journal, type ChartChange } from './journal.ts'
+import { rebase, type CheckedResource } from './overtaken.ts'
 
 const CHARTS_AT_ONCE = 4
 
@@ -56,13 +55,6 @@ export interface CommitResult {
   readonly versions: Versions
   /** The resources that were left out, because another program's write has replaced them. */
   readonly replaced: ReadonlySet<CheckedResource>
-}
-
-/** Names the writer, as each stored version records it. */
-export function authorshipOf({ details, client, grant: { author } }: Caller): Authorship {
-  if (author === undefined) return { writer: details.who, writerAccount: toHex(client.signer().id) }
-  const person = author.isPatient ? 'The patient' : details.who
-  return { writer: `${person} (${details.device})`, writerAccount: author.account }
 }
 
 /** Stores changes, and keeps track of what is stored. After a failure, `commit` may be called again. */

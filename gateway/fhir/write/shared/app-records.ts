@@ -12,8 +12,8 @@ import { isLedgerId } from '../../ids.ts'
 import type { Query } from '../../search/query.ts'
 import { tokensIn } from '../../search/values.ts'
 import { identifierTag, isOwn } from './app-marks.ts'
-import type { OpenChart } from '../chart.ts'
-import type { Deleted } from '../store/withdrawals.ts'
+import type { OpenChart } from './chart.ts'
+import type { Deleted } from './write.ts'
 
 interface ChartLookups {
   patient(name: string): Promise<string | undefined>

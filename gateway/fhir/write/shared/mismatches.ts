@@ -9,23 +9,23 @@ import { LRUCache } from 'lru-cache'
 import {
   splitNotes,
   type PatientIdentity,
-} from '../../../custodian-api/patients/patient-identity.ts'
-import { claimIdentity } from '../../../institution/enrolment/identity-check.ts'
-import { doubted, errorOf, type Doubted } from '../../../institution/identity/doubt.ts'
+} from '../../../../custodian-api/patients/patient-identity.ts'
+import { retry } from '../../../../institution/core/retry.ts'
+import { claimIdentity } from '../../../../institution/enrolment/identity-check.ts'
+import { doubted, errorOf, type Doubted } from '../../../../institution/identity/doubt.ts'
 import {
   resolvePatient,
   type Resolved,
   type ResolveOptions,
-} from '../../../institution/identity/resolve.ts'
-import type { Conversion } from '../../../interop/conversion.ts'
-import { retry } from '../../../institution/core/retry.ts'
-import { toHex } from '../../../primitives/bytes.ts'
-import { errorCode } from '../../../primitives/error.ts'
-import { DAY_MS } from '../../../primitives/time.ts'
-import type { Caller } from '../../auth/caller.ts'
-import type { GatewayContext } from '../../core/context.ts'
-import { Refusal } from '../../core/refusal.ts'
-import type { Store } from '../../core/store.ts'
+} from '../../../../institution/identity/resolve.ts'
+import type { Conversion } from '../../../../interop/conversion.ts'
+import { toHex } from '../../../../primitives/bytes.ts'
+import { errorCode } from '../../../../primitives/error.ts'
+import { DAY_MS } from '../../../../primitives/time.ts'
+import type { Caller } from '../../../auth/caller.ts'
+import type { GatewayContext } from '../../../core/context.ts'
+import { Refusal } from '../../../core/refusal.ts'
+import type { Store } from '../../../core/store.ts'
 import { asRefusal } from './refusals.ts'
 
 export const MISMATCHES_MAX = 5

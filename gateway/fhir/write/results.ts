@@ -1,48 +1,22 @@
-/** What the caller is told of each stored write. It holds nothing that was read from a chart. */
-import { recordIdIn } from '../../../../institution/charts/record-names.ts'
-import { latestVersion } from '../../../../institution/charts/stored-chart.ts'
-import { asObject, asText, type JsonObject } from '../../../../interop/fhir/json.ts'
-import { findConflicts } from '../../../../interop/validation/conflicts.ts'
-import { toHex } from '../../../../primitives/bytes.ts'
-import { groupBy } from '../../../../primitives/collections/group-by.ts'
-import { Refusal } from '../../../core/refusal.ts'
-import { Aliases } from '../../aliases.ts'
-import { referencesIn } from '../../read/references.ts'
-import type { AdmittedRequest } from '../rules/admit.ts'
-import { keepStored, type DraftedWrites } from '../check/drafts.ts'
-import type { Enrolment } from '../patients/enrolment.ts'
-import type { PreparedWrites } from '../check/prepare.ts'
-import type { WriteTarget } from '../check/targets.ts'
+/** Describes each stored write for the caller, without anything that was read from a chart. */
+import { latestVersion } from '../../../institution/charts/stored-chart.ts'
+import { asObject, asText, type JsonObject } from '../../../interop/fhir/json.ts'
+import { findConflicts } from '../../../interop/validation/conflicts.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import { groupBy } from '../../../primitives/collections/group-by.ts'
+import { Aliases } from '../aliases.ts'
+import { referencesIn } from '../read/references.ts'
 import type { Committed } from './chart-write-queue.ts'
-import type { Warning, Write } from '../write.ts'
-
-export interface Written {
-  readonly status: 200 | 201
-  readonly isChanged: boolean
-  readonly type: string
-  /** As reads show it: the alias, if there is one. */
-  readonly id: string
-  readonly version: number
-  readonly lastUpdated: string | undefined
-  /** What the caller sent, as stored. Undefined for a patch, and if a stored resource was kept. */
-  readonly resource: JsonObject | undefined
-  readonly warnings: readonly string[]
-}
+import { keepStored, type DraftedWrites } from './check/drafts.ts'
+import { requireStored } from './check/prepare.ts'
+import type { Enrolment } from './patients/find-patient.ts'
+import type { AdmittedRequest } from './rules/admit.ts'
+import type { WriteTarget } from './shared/targets.ts'
+import type { Warning, Write } from './shared/write.ts'
+import type { Written } from './shared/written.ts'
 
 export const sourceOf = (resource: JsonObject): string =>
   asText(asObject(resource['meta'])?.['source']) ?? ''
-
-/** Throws a 503 if the importer has left out a version that was checked. */
-export function requireStored(
-  { changes }: PreparedWrites,
-  versions: ReadonlyMap<string, number>,
-): void {
-  const expected = changes.flatMap(({ changed }) => changed)
-  if (expected.some(({ name }) => !versions.has(recordIdIn(name)!))) {
-    const message = 'another program changed the chart or its consent meanwhile; try again'
-    throw new Refusal(503, 'GATEWAY_UNAVAILABLE', message)
-  }
-}
 
 /** Gives the id under which the caller knows a record. */
 type ShownId = (type: string, id: string) => Promise<string>

@@ -1,16 +1,16 @@
 /** The HTTP routes of the writing interactions. Their modules load on first use. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import { Availability } from '../../core/availability.ts'
-import type { GatewayContext } from '../../core/context.ts'
-import { forbidden, Refusal, tooLarge } from '../../core/refusal.ts'
-import { authenticate, grantOf, refuseApplications } from '../http.ts'
-import { limitValues } from '../json.ts'
-import { Unfiled } from '../unfiled.ts'
-import { WriteAdmission } from './http/admission.ts'
-import { ApplicationLimits, limitChunkedBody } from './rules/app-limits.ts'
-import { Journal } from './store/journal.ts'
-import { keepOpen, WriteLoad } from './http/load.ts'
-import { mismatchStore } from './mismatches.ts'
+import { Availability } from '../../../core/availability.ts'
+import type { GatewayContext } from '../../../core/context.ts'
+import { forbidden, Refusal, tooLarge } from '../../../core/refusal.ts'
+import { authenticate, grantOf, refuseApplications } from '../../http.ts'
+import { limitValues } from '../../json.ts'
+import { Unfiled } from '../../unfiled.ts'
+import { ApplicationLimits, limitChunkedBody } from '../rules/app-limits.ts'
+import { mismatchStore } from '../shared/mismatches.ts'
+import { Journal } from '../store/journal.ts'
+import { WriteAdmission } from './admission.ts'
+import { keepOpen, WriteLoad } from './load.ts'
 
 export const BODY_BYTES_MAX = 64 * 2 ** 20
 const JOURNAL_PAUSE_MS = 2000
@@ -74,7 +74,7 @@ export async function serveWrites(
   context.every('transactions', JOURNAL_PAUSE_MS, () =>
     context
       .service(Journal)
-      .finish(async (change) => (await import('./commit.ts')).replay(context, change)),
+      .finish(async (change) => (await import('../store/commit.ts')).replay(context, change)),
   )
   const limits = context.service(ApplicationLimits)
   context.keepSwept(mismatchStore(context), context.service(Unfiled).store(), limits.store())
@@ -118,7 +118,7 @@ export async function serveWrites(
   }
 
   route(app, 'POST', '', RESOURCE, async (request, reply) =>
-    (await import('./http/bundle.ts')).writeBundle(context, request, reply),
+    (await import('./bundle.ts')).writeBundle(context, request, reply),
   )
   const createOrUpdate: Handler = async (request, reply) =>
     (await import('./single.ts')).writeOne(context, request, reply)
@@ -131,17 +131,17 @@ export async function serveWrites(
     route(app, 'PATCH', url, PATCH, change)
     route(app, 'DELETE', url, RESOURCE, change)
     route(app, 'POST', `${url}/$validate`, RESOURCE, async (request, reply) =>
-      (await import('./http/validate.ts')).validate(context, request, reply),
+      (await import('./validate.ts')).validate(context, request, reply),
     )
   }
   route(app, 'POST', '/$ingest', CONVERTED, ingest)
   route(app, 'POST', '/Patient/$merge', RESOURCE, async (request, reply) => {
     limitValues(request.body as Uint8Array | undefined)
-    return (await import('./http/merge-operation.ts')).mergeOperation(context, request, reply)
+    return (await import('./merge-operation.ts')).mergeOperation(context, request, reply)
   })
   app.get('/fhir/Patient/:id/$conflicts', async (request, reply) => {
     await authenticate(context, request)
-    return (await import('./http/conflicts.ts')).reportConflicts(context, request, reply)
+    return (await import('./conflicts.ts')).reportConflicts(context, request, reply)
   })
   // In a scope of its own, where the body stays a stream.
   await app.register(async (scope) => {

@@ -3,26 +3,22 @@
  * that no record cites yet. `Unfiled` keeps both. A chart takes its own copy of each that it cites.
  */
 import { randomUUID } from 'node:crypto'
-import { asObject, asText, type JsonObject } from '../../../interop/fhir/json.ts'
-import type { Caller } from '../../auth/caller.ts'
-import type { GatewayContext } from '../../core/context.ts'
-import { Refusal } from '../../core/refusal.ts'
-import { baseUrlOf } from '../http.ts'
-import { isLedgerId } from '../ids.ts'
-import { mayBeInCatalogue, Unfiled, type UnfiledEntry, type UnfiledPlace } from '../unfiled.ts'
-import type { AdmittedRequest } from './rules/admit.ts'
-import { catchRefusal, checkEach, refuseAll, Refused, type Refusals } from './outcome.ts'
-import { requireNoneMatch } from './parse/preconditions.ts'
-import { LITERAL, resolveInRequest, type ReferenceParts } from './check/references.ts'
-import { staleVersion, writtenTwice } from './refusals.ts'
-import type { Written } from './store/results.ts'
-import { rewrite } from './check/rewrite.ts'
-import { BundleReferences, normalizeCondition } from './bundle-references.ts'
-import type { WriteTargets } from './check/targets.ts'
-import { linksIn, uuidOf, type ParsedWrite, type Write } from './write.ts'
-
-/** The place of each write that has one in the catalogue or among the uploads. */
-export type UnfiledPlaces = ReadonlyMap<Write, UnfiledPlace | undefined>
+import { asObject, asText, type JsonObject } from '../../../../interop/fhir/json.ts'
+import type { Caller } from '../../../auth/caller.ts'
+import type { GatewayContext } from '../../../core/context.ts'
+import { Refusal } from '../../../core/refusal.ts'
+import { isLedgerId } from '../../ids.ts'
+import { mayBeInCatalogue, Unfiled, type UnfiledEntry, type UnfiledPlace } from '../../unfiled.ts'
+import type { AdmittedRequest } from '../rules/admit.ts'
+import { LITERAL, normalizeCondition } from '../shared/bundle-references.ts'
+import { catchRefusal, checkEach, refuseAll, Refused, type Refusals } from '../shared/outcome.ts'
+import { requireNoneMatch } from '../shared/preconditions.ts'
+import { staleVersion, writtenTwice } from '../shared/refusals.ts'
+import { rewrite } from '../shared/rewrite.ts'
+import type { WriteTargets, UnfiledPlaces } from '../shared/targets.ts'
+import { linksIn, uuidOf, type Write } from '../shared/write.ts'
+import type { Written } from '../shared/written.ts'
+import { resolveInRequest, type ReferenceParts } from './references.ts'
 
 export interface PlacedStandalone {
   readonly writes: readonly Write[]
@@ -37,45 +33,6 @@ interface DraftedStandalone {
   /** The new versions to store. */
   readonly entries: readonly UnfiledEntry[]
   readonly results: ReadonlyMap<Write, Written>
-}
-
-/**
- * Finds the uploads and catalogue entries that the writes update or cite. Each cited one becomes a
- * further write, as if the request had held a copy of it.
- */
-export async function findUnfiled(
-  context: GatewayContext,
-  caller: Caller,
-  sent: readonly ParsedWrite[],
-  onlyType?: string,
-): Promise<{ readonly copies: ParsedWrite[]; readonly places: UnfiledPlaces }> {
-  const unfiled = context.service(Unfiled)
-  const bundle = BundleReferences.index(
-    sent.map(({ write }) => write),
-    baseUrlOf(context),
-  )
-  const places = new Map<Write, UnfiledPlace | undefined>()
-  const seen = new Set<string>()
-  // The queue grows, because a copy may cite further entries.
-  const queue = [...sent]
-  for (const { write, refusal } of queue) {
-    if (refusal !== undefined) continue
-    if (write.id !== undefined) places.set(write, await unfiled.find(caller, write.type, write.id))
-    for (const { target } of linksIn(write)) {
-      const [, type = '', id] =
-        LITERAL.exec(bundle.relative(asText(target['reference']) ?? '')) ?? []
-      const name = `${type}/${id}`
-      if (id === undefined || seen.has(name) || bundle.find(name)) continue
-      if (onlyType !== undefined && type !== onlyType) continue
-      seen.add(name)
-      const entry = await unfiled.find(caller, type, id)
-      const served = entry && (await unfiled.serve(caller, entry))
-      if (!served) continue
-      const copy = { resource: served.json, type, id, isUpdate: true, isCopy: true }
-      queue.push({ write: { ...copy, randomName: randomUUID() } })
-    }
-  }
-  return { copies: queue.slice(sent.length), places }
 }
 
 /** Finds the entry that each write creates or updates, and checks its preconditions. */
