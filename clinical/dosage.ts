@@ -7,10 +7,15 @@ import { numberWords, quantityWords, rangeWords, valueWords } from './values.ts'
 import { text } from './words/words.ts'
 
 const words = text.dosage
+/** The elements of `Timing.repeat` that give a dosage step an end. */
 const ENDS = ['boundsDuration', 'boundsPeriod.end', 'count']
+/** A first word's capital, or a word in capitals. Short ones, such as IV, are abbreviations. */
+const NEEDLESS_CAPITALS = /^\p{Lu}(?=\p{Ll})|\bORAL\b|\p{Lu}{6,}/gu
+const SECONDS = /(?<=:\d\d):\d\d/g
 
+/** Lowers the capitals of a name, so that it can stand inside a phrase. */
 const lowered = (name: string): string =>
-  name.replaceAll(/^\p{Lu}(?=\p{Ll})|\bORAL\b|\p{Lu}{6,}/gu, (a) => a.toLowerCase())
+  name.replaceAll(NEEDLESS_CAPITALS, (capitals) => capitals.toLowerCase())
 const timeUnit = (code: string): string => lookUp(words.units, code) ?? code.replace(/s$/, '')
 /** Puts a part into its phrase, or returns '' if the part is empty. */
 const ifPresent = (part: string, say: (part: string) => string): string => part && say(part)
@@ -50,7 +55,9 @@ function timingWords(timing: Json): string {
     distinct(textsAt(repeat, key).map((each) => lookUp(words.events, each) ?? each)).join(', ')
   const bounds = objectOf(repeat['boundsDuration'])
   const unit = textOf(repeat['periodUnit'])
-  const length = (n: string, of: string): string => n && words.some(n, timeUnit(of))
+  const length = (count: string, unitCode: string): string =>
+    count === '' ? '' : words.some(count, timeUnit(unitCode))
+  const clockTimes = list('timeOfDay').replaceAll(SECONDS, '')
   const schedule =
     span('period') && unit
       ? words.every(span('frequency'), span('period'), timeUnit(unit))
@@ -59,7 +66,7 @@ function timingWords(timing: Json): string {
     schedule ?? ifPresent(span('frequency'), words.times),
     ifPresent(list('dayOfWeek'), words.on),
     joined([length(span('offset'), 'min'), list('when')]),
-    ifPresent(list('timeOfDay').replaceAll(/(?<=:\d\d):\d\d/g, ''), words.at),
+    ifPresent(clockTimes, words.at),
     ifPresent(length(span('duration'), textOf(repeat['durationUnit'])), words.over),
     ifPresent(length(numberWords(bounds['value']), textAt(bounds, 'code', 'unit')), words.lasting),
     ifPresent(rangeWords(repeat['boundsRange']), words.lasting),
@@ -68,12 +75,16 @@ function timingWords(timing: Json): string {
 }
 
 /** Normalizes a dosage's text, so that two spellings of one dosage compare equal. */
-export const dosageKey = (dosage: string): string =>
-  folded(dosage.replaceAll(/(?<=\d)(?=\p{L})/gu, ' ').replaceAll(/(?<=\d)\.(?=\d)/g, 'p'))
+export function dosageKey(dosage: string): string {
+  const withSpacedUnits = dosage.replaceAll(/(?<=\d)(?=\p{L})/gu, ' ')
+  // Folding drops punctuation, so a letter stands in for the decimal point.
+  const withKeptDecimals = withSpacedUnits.replaceAll(/(?<=\d)\.(?=\d)/g, 'p')
+  return folded(withKeptDecimals)
     .replaceAll(/\b(?:once )?(?:(?:a|per|every) day|daily)\b/g, 'daily')
     .replaceAll(/\b(?:once )?(?:(?:a|per|every) week|weekly)\b/g, 'weekly')
     .replaceAll(/\b(?:take|dose|oral(?:ly)?|by mouth|po|route)\b ?/g, '')
     .trim()
+}
 
 /** Puts one FHIR Dosage into words: its structured parts, and its text if that says more. */
 function stepWords(dosage: Json): string {
@@ -89,21 +100,30 @@ function stepWords(dosage: Json): string {
   const routeWords = lookUp(words.routes, codesOf(route)[0] ?? '') ?? lowered(conceptOrCode(route))
   const limits = ['Period', 'Administration'].map((per) => valueWords(dosage[`maxDosePer${per}`]))
   const size = /^[\d.,]+$/.test(dose) ? words.bare(dose) : dose
+  const doseAndTiming = joined([size, ifPresent(rate, words.at), timing]).replace(/,$/, '')
+  const isAsNeeded = Boolean(reason) || asNeededBoolean === true
   const parts = [
-    joined([size, ifPresent(rate, words.at), timing]).replace(/,$/, ''),
+    doseAndTiming,
     routeWords.replace(/ route(?: of administration)?$/i, ''),
     lowered(conceptWords(site)),
-    reason || asNeededBoolean === true ? words.asNeeded(lowered(conceptWords(reason))) : '',
+    isAsNeeded ? words.asNeeded(lowered(conceptWords(reason))) : '',
     ...limits.map((limit) => ifPresent(limit, words.limit)),
     ...valuesAt(dosage, 'additionalInstruction').map(conceptWords).map(words.written),
   ]
   // The text may be the whole dosage or only a remark, so neither replaces the other.
   const texts = [textAt(dosage, 'text'), textAt(dosage, 'patientInstruction')]
   const written = words.written(withoutRepeats(texts).join('; '))
-  const all = withoutRepeats(parts).join(', ')
-  if (written === '') return all && !parts[0] ? `${all}, ${words.noDose}` : all
-  if (all === '' || containsPhrase(written, all)) return written
-  return containsPhrase(all, written) ? all : `${all} (“${written}”)`
+  const structured = withoutRepeats(parts).join(', ')
+  if (written !== '') return combineWithText(structured, written)
+  const lacksDose = structured !== '' && doseAndTiming === ''
+  return lacksDose ? `${structured}, ${words.noDose}` : structured
+}
+
+/** Gives the structured dosage and its text, or only one of them if it contains the other. */
+function combineWithText(structured: string, written: string): string {
+  if (structured === '' || containsPhrase(written, structured)) return written
+  if (containsPhrase(structured, written)) return structured
+  return `${structured} (“${written}”)`
 }
 
 /**
@@ -116,19 +136,29 @@ function withoutDrugName(dosage: Json, { medicationCodeableConcept: drug }: Json
   return names.some((name) => name.toLowerCase() === written) ? { ...dosage, text: '' } : dosage
 }
 
+/**
+ * Whether a step begins when the one before it ends, as in a taper. Senders also number the doses
+ * of one day, so a higher `sequence` is not enough: the earlier step must have an end.
+ */
+function followsOn(step: Json, previous: Json | undefined): boolean {
+  if (previous === undefined) return false
+  const hasEnd = ENDS.some((key) => valuesAt(previous, `timing.repeat.${key}`).length > 0)
+  return hasEnd && step['sequence'] !== previous['sequence']
+}
+
 /** Puts all dosages of a medicine into words, in the order of their `sequence`. */
 export function dosageWords(json: Json): string {
   const order = ({ sequence }: Json): number => (typeof sequence === 'number' ? sequence : 0)
   const steps = dosagesOf(json).sort((a, b) => order(a) - order(b))
-  const days = steps.map((step) => valueWords(valuesAt(step, 'timing.repeat.boundsPeriod')[0]))
-  return steps.reduce((all, step, at) => {
-    // Senders also number the doses of one day, so only a step that ends is followed by the next.
-    const ends = ENDS.flatMap((key) => valuesAt(steps[at - 1], `timing.repeat.${key}`))
-    const isNext = ends.length > 0 && step['sequence'] !== steps[at - 1]!['sequence']
-    const own = joined(
-      [stepWords(withoutDrugName(step, json)), new Set(days).size > 1 ? days[at]! : ''],
-      ', ',
-    )
-    return joined([all, own], isNext ? words.next : '; ')
-  }, '')
+  const periods = steps.map((step) => valueWords(valuesAt(step, 'timing.repeat.boundsPeriod')[0]))
+  // Dates are shown only if they tell the steps apart.
+  const showsPeriods = new Set(periods).size > 1
+  let phrase = ''
+  for (const [at, step] of steps.entries()) {
+    const period = showsPeriods ? periods[at]! : ''
+    const stepPhrase = joined([stepWords(withoutDrugName(step, json)), period], ', ')
+    const separator = followsOn(step, steps[at - 1]) ? words.next : '; '
+    phrase = joined([phrase, stepPhrase], separator)
+  }
+  return phrase
 }

@@ -127,39 +127,46 @@ function kindOf(type: string, json: Json | undefined): Kind {
 /** Flags a result that is not about the patient, such as the heart rate of her unborn child. */
 function focusFlags(entry: Entry, links: Links<Entry>): Flag[] {
   const { subject, focus } = objectOf(entry.json)
-  const own = textAt(subject, 'reference')
-  const others = /^(?:Device|Location|RelatedPerson)\//.test(own) ? [subject] : listOf(focus)
-  return others.flatMap((each) => {
-    const url = textAt(each, 'reference')
-    const target = links.target(entry, each)
-    const isOwn = (url && url === own) || (target && target === links.target(entry, subject))
-    if (isOwn && each !== subject) return []
-    const words = text.about(textAt(each, 'display') || ownTitle(target ?? {}) || url)
-    return [{ code: 'other-subject', words, tone: 'warning' }]
-  })
+  const subjectUrl = textAt(subject, 'reference')
+  const flag = (reference: unknown): Flag => {
+    const target = links.target(entry, reference)
+    const name = textAt(reference, 'display') || ownTitle(target ?? {})
+    const words = text.about(name || textAt(reference, 'reference'))
+    return { code: 'other-subject', words, tone: 'warning' }
+  }
+  if (/^(?:Device|Location|RelatedPerson)\//.test(subjectUrl)) return [flag(subject)]
+
+  const isThePatient = (reference: unknown): boolean => {
+    if (subjectUrl !== '' && textAt(reference, 'reference') === subjectUrl) return true
+    const target = links.target(entry, reference)
+    return target !== undefined && target === links.target(entry, subject)
+  }
+  return listOf(focus)
+    .filter((each) => !isThePatient(each))
+    .map(flag)
 }
 
 /** Extracts the facts of one record. `links` resolves its Medication, Encounter and report. */
 export function read(entry: Entry, links: Links<Entry>, options: ReadOptions): RecordFacts {
   const { json } = entry
-  const own = json ?? {}
-  const name = textOf(own['resourceType'])
-  const type = json ? typeWords(name) : text.file
+  const resource = json ?? {}
+  const resourceType = textOf(resource['resourceType'])
+  const type = json ? typeWords(resourceType) : text.file
   const cited = citedDrug(entry, links)
   const { drug, strength } = cited
-  const concept = cited.concept ?? CONCEPTS.flatMap((path) => valuesAt(own, path))[0]
-  const title = ownTitle(own) || cited.name || codeWords(concept) || type
-  const date = textAt(own, ...DATES)
-  const isResult = name === 'Observation'
-  const flags = collectFlags(own, isResult && links.isWithdrawn(entry), options)
+  const concept = cited.concept ?? CONCEPTS.flatMap((path) => valuesAt(resource, path))[0]
+  const title = ownTitle(resource) || cited.name || codeWords(concept) || type
+  const date = textAt(resource, ...DATES)
+  const isResult = resourceType === 'Observation'
+  const flags = collectFlags(resource, isResult && links.isWithdrawn(entry), options)
   if (isResult) flags.push(...focusFlags(entry, links))
-  const kind = kindOf(name, json)
-  const value = describeValue(own)
+  const kind = kindOf(resourceType, json)
+  const value = describeValue(resource)
   const ms = instantOf(date)
-  const encounter = own['encounter'] ?? own['context']
+  const encounter = resource['encounter'] ?? resource['context']
   const visit = encounter === undefined ? undefined : links.target(entry, encounter)
   const ending =
-    kind === 'medicines' ? inferEnding(own, title, visit, flags, options.nowMs) : { flags }
+    kind === 'medicines' ? inferEnding(resource, title, visit, flags, options.nowMs) : { flags }
   return { kind, type, title, value, date, ms, concept, strength, drug, visit, ...ending, ...entry }
 }
 

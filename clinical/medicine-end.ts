@@ -22,7 +22,9 @@ interface Dose {
 }
 
 const words = text.dosage
+/** The statuses of a medicine that may still be taken. */
 const OPEN = /^(?:active|unknown|on-hold|in-progress)$/
+/** The classes of a visit that mean a stay in hospital. */
 const STAY =
   /\b(?:imp|acute|nonac|ss|obsenc|emer|inpatient|emergency|admission|observation)\b|^[ie](?: |$)/i
 const FOR_HOME = /discharge|community|outpatient|patient ?specified|home/i
@@ -37,6 +39,7 @@ const COURSE_DAYS_MAX = 3660
 const UNIT_DAYS = { h: 1 / 24, d: 1, wk: 7, mo: 30 }
 const NUMBERS =
   'zero one two three four five six seven eight nine ten eleven twelve thirteen fourteen'.split(' ')
+/** The length of a course, such as "for 5 days" or "x2 weeks", as a count and a unit. */
 const LENGTH =
   /(?:\bfor |\bdurante |\bpor |(?:\bx|×) ?)(\d+|[a-z]+) ?(d(?:ays?|[ií]as?)?|weeks?|wks?|semanas?)\b/g
 const ONE_DOSE =
@@ -96,22 +99,33 @@ function visitEnd(visit: Json | undefined, nowMs: number): string | undefined {
   return /^(?:unknown)?$/.test(status) && hasPassed(end, nowMs) ? end : undefined
 }
 
-/** Whether it was for use in hospital. An order without a category may be a discharge prescription. */
-export function wardUse(json: Json, name: string, visit: Json | undefined): 'yes' | 'maybe' | 'no' {
+type WardUse = 'yes' | 'maybe' | 'no'
+
+/** Whether a medicine was for use in hospital. */
+export function wardUse(json: Json, name: string, visit: Json | undefined): WardUse {
   const category = allWords(valuesAt(json, 'category'))
   const type = json['resourceType']
-  if (FOR_HOME.test(category) || json['reportedBoolean'] || json['reportedReference']) return 'no'
+  const isReported = json['reportedBoolean'] || json['reportedReference']
+  if (FOR_HOME.test(category) || isReported) return 'no'
   if (/inpatient/i.test(category)) return 'yes'
   const supply = objectOf(json['dispenseRequest'])
   const isSupplied =
     supply['numberOfRepeatsAllowed'] || supply['expectedSupplyDuration'] || json['daysSupply']
-  if (type === 'MedicationStatement' || isSupplied || (visit && !isStay(visit))) return 'no'
-  if (type !== 'MedicationRequest') return visit && !json['quantity'] ? 'yes' : 'no'
+  if (type === 'MedicationStatement' || isSupplied) return 'no'
+  if (visit && !isStay(visit)) return 'no'
+  if (type === 'MedicationRequest') return wardUseOfOrder(json, name, visit)
+  // This is a dose or a dispense. One that states a quantity is a supply to take home.
+  return visit && !json['quantity'] ? 'yes' : 'no'
+}
+
+/** Judges an order whose category says nothing, and which may be a discharge prescription. */
+function wardUseOfOrder(json: Json, name: string, stay: Json | undefined): WardUse {
   const dosages = dosagesOf(json)
   const isByVein = BY_VEIN.test(`${name} ${allWords([...dosages, ...valuesAt(dosages, 'route')])}`)
-  if (!visit) return isByVein && 'encounter' in json ? 'maybe' : 'no'
-  const lastDay = textAt(visit, 'period.end').slice(0, 10)
-  if (expiryOf(json) && expiryOf(json).slice(0, 10) <= lastDay) return 'yes'
+  if (!stay) return isByVein && 'encounter' in json ? 'maybe' : 'no'
+  const lastDay = textAt(stay, 'period.end').slice(0, 10)
+  const expiry = expiryOf(json).slice(0, 10)
+  if (expiry !== '' && expiry <= lastDay) return 'yes'
   // An infusion for use at home is ordered on the last day or the day before.
   const isEarly = instantOf(textAt(json, 'authoredOn')) < instantOf(lastDay) - DAY_MS
   return isByVein && isEarly ? 'yes' : 'maybe'
@@ -123,67 +137,109 @@ export function isSpentDose({ json = {}, title, visit, ms }: Dose, nowMs: number
   return FLUIDS.test(title) || (nowMs - ms > DAY_MS && !LONG_ACTING.test(title))
 }
 
+/** Reads the days of one step of an instruction, such as "twice daily for 5 days", or returns NaN. */
+function writtenStepDays(step: string): number {
+  const lengths = [...step.matchAll(LENGTH)]
+  if (UNCERTAIN.test(step) || lengths.length > 1) return NaN
+  const [length] = lengths
+  if (!length) {
+    const isSingleDose = ONE_DOSE.test(step) && !RECURS.test(step)
+    return isSingleDose ? 1 : NaN
+  }
+  const [whole, count = '', unit = ''] = length
+  // A further dose after the length is a step without an end.
+  if (/\d|daily|week/.test(step.slice(length.index + whole.length))) return NaN
+  const number = NUMBERS.includes(count) ? NUMBERS.indexOf(count) : Number(count)
+  return number * (unit.startsWith('d') ? 1 : 7)
+}
+
 /** The days that an instruction gives, if each of its steps states one length. Otherwise NaN. */
 function writtenDays(instruction: string): number {
   const plain = REWRITES.reduce((all, rule) => all.replace(...rule), instruction)
   const steps = plain.split(/\b(?:then|luego|despu[eé]s)\b/)
-  return steps.reduce((sum, step) => {
-    const [length, second] = step.matchAll(LENGTH)
-    if (UNCERTAIN.test(step) || second) return NaN
-    if (!length) return ONE_DOSE.test(step) && !RECURS.test(step) ? sum + 1 : NaN
-    const [whole, count = '', unit = ''] = length
-    // A further dose after the length is a step without an end.
-    if (/\d|daily|week/.test(step.slice(length.index + whole.length))) return NaN
-    const number = NUMBERS.includes(count) ? NUMBERS.indexOf(count) : Number(count)
-    return sum + number * (unit.startsWith('d') ? 1 : 7)
-  }, 0)
+  return steps.reduce((sum, step) => sum + writtenStepDays(step), 0)
 }
 
 /** The days that one Dosage lasts, by its bounds, its count or its text. NaN if it is open-ended. */
 function stepDays(dosage: Json): number {
   if (dosage['asNeededBoolean'] || dosage['asNeededCodeableConcept']) return NaN
-  const repeat = objectOf(valuesAt(dosage, 'timing.repeat')[0])
   const instructions = ['text', 'patientInstruction'].flatMap((key) => textsAt(dosage, key))
   const lengths = instructions.map((each) => writtenDays(each.toLowerCase()))
-  const isOpen = (each: string, at: number): boolean =>
-    !lengths[at] && (UNCERTAIN.test(each.toLowerCase()) || /\bthen\b/i.test(each))
-  if (instructions.some(isOpen)) return NaN
+  // A text that casts doubt on the end overrules the structured timing.
+  const withoutLength = instructions.filter((_, at) => !lengths[at])
+  const doubtsEnd = (each: string): boolean =>
+    UNCERTAIN.test(each.toLowerCase()) || /\bthen\b/i.test(each)
+  if (withoutLength.some(doubtsEnd)) return NaN
+
+  const repeat = objectOf(valuesAt(dosage, 'timing.repeat')[0])
+  const boundDays = daysIn(repeat['boundsDuration'])
+  if (boundDays) return boundDays
+
   const count = Number(repeat['countMax'] ?? repeat['count'])
-  const period = Number(repeat['period']) * (lookUp(UNIT_DAYS, textAt(repeat, 'periodUnit')) ?? NaN)
-  const isOnce =
-    count === 1 || /^(?:(?:once|1x) ?)+$/i.test(allWords(valuesAt(dosage, 'timing.code')))
-  const counted = (count * period) / Number(repeat['frequency'] ?? 1) || (isOnce ? 1 : NaN)
-  const written = Math.max(0, ...lengths.filter(Boolean))
-  // "As a single dose" beside a schedule says how each dose is taken.
-  const fromText = period && written === 1 ? NaN : written
-  return daysIn(repeat['boundsDuration']) || counted || fromText || NaN
+  const unitDays = lookUp(UNIT_DAYS, textAt(repeat, 'periodUnit')) ?? NaN
+  const periodDays = Number(repeat['period']) * unitDays
+  const countedDays = (count * periodDays) / Number(repeat['frequency'] ?? 1)
+  if (countedDays) return countedDays
+  const isCodedOnce = /^(?:(?:once|1x) ?)+$/i.test(allWords(valuesAt(dosage, 'timing.code')))
+  if (count === 1 || isCodedOnce) return 1
+
+  const longestWritten = Math.max(0, ...lengths.filter(Boolean))
+  // "As a single dose" beside a schedule says how each dose is taken, and not for how long.
+  if (periodDays && longestWritten === 1) return NaN
+  return longestWritten || NaN
 }
 
-/** The day by which a course should be over, with all its repeats, and whether it surely is. */
-function courseEnd(
-  json: Json,
-  name: string,
-  nowMs: number,
-): { day: string; isOver: boolean; isStale: boolean } | undefined {
+/** The end of a course whose last day has passed. */
+interface CourseEnd {
+  /** The day by which it should be over, with all its repeats. */
+  readonly day: string
+  /** Whether it surely is over, so that the summary lists it as past. */
+  readonly isOver: boolean
+  /** Whether it ended so long ago that it no longer opens to break-glass. */
+  readonly isStale: boolean
+}
+
+/** Works out when a course ended. Returns undefined if that is unknown, or under two days ago. */
+function courseEnd(json: Json, name: string, nowMs: number): CourseEnd | undefined {
   const fills = countFills(json)
   const days = fills * dosagesOf(json).reduce((sum, each) => sum + stepDays(each), 0)
-  if (!(days > 0 && days < COURSE_DAYS_MAX)) return undefined
-  if (days === fills && (RESCUE.test(name) || LONG_ACTING.test(name))) return undefined
+  const hasLength = days > 0 && days < COURSE_DAYS_MAX
+  if (!hasLength) return undefined
+  const isOneDayEachFill = days === fills
+  if (isOneDayEachFill && (RESCUE.test(name) || LONG_ACTING.test(name))) return undefined
   const start =
     startOf(json) ||
     textsAt(dosagesOf(json), 'timing.event').sort().at(-1) ||
     textAt(json, 'dispenseRequest.validityPeriod.start', 'authoredOn', 'dateAsserted')
+  const statesDay = start.length >= 10
   const endMs = instantOf(start.slice(0, 10)) + (Math.ceil(days) - 1) * DAY_MS
-  if (start.length < 10 || !Number.isFinite(endMs) || endMs + 2 * DAY_MS > nowMs) return undefined
+  if (!statesDay || !Number.isFinite(endMs)) return undefined
+  if (endMs + 2 * DAY_MS > nowMs) return undefined
   // What a document's own table calls active is only marked.
   const isCalledActive = textsAt(dosagesOf(json), 'text').some((each) => /\bActive\b/.test(each))
   const isScheduled = days > 1 || RECURS.test(allWords(dosagesOf(json)).toLowerCase())
-  const mayGoOn = isCalledActive || fills > 1 || (isScheduled && LONG_TERM.test(name))
+  const mayBeFirstSupply = isScheduled && LONG_TERM.test(name)
+  const mayGoOn = isCalledActive || fills > 1 || mayBeFirstSupply
   const isOver = !mayGoOn && days < SUPPLY_DAYS && endMs + LATE_START_MS < nowMs
   const isStale = !mayGoOn && endMs + STALE_MS[isScheduled ? 'supply' : 'dose'] < nowMs
   return { day: new Date(endMs).toISOString().slice(0, 10), isOver, isStale }
 }
 
+/** Whether a ward medicine may go on although its stay ended on `stayEnd`, which may be ''. */
+function mayOutlastStay(
+  json: Json,
+  stay: Json | undefined,
+  stayEnd: string,
+  nowMs: number,
+): boolean {
+  if (lastDayOf(json) !== '') return true
+  const firstDay = (startOf(json) || textAt(json, 'authoredOn')).slice(0, 10)
+  if (stayEnd !== '' && firstDay > stayEnd) return true
+  // An emergency or intensive care visit may be one part of a stay that goes on.
+  return Boolean(stay?.['partOf']) && nowMs - instantOf(stayEnd) < LATE_START_MS
+}
+
+/** Whether a course that states no last day ended so long ago that break-glass leaves it closed. */
 export const isStaleCourse = (json: Json, name: string, nowMs: number): boolean =>
   !lastDayOf(json) && courseEnd(json, name, nowMs)?.isStale === true
 
@@ -208,11 +264,7 @@ export function inferEnding(
   }
   const use = wardUse(json, name, visit)
   const stayEnd = use === 'no' ? undefined : visitEnd(visit, nowMs)
-  const begins = (startOf(json) || textAt(json, 'authoredOn')).slice(0, 10)
-  const outlasts = lastDayOf(json) !== '' || (stayEnd && begins > stayEnd)
-  // An emergency or intensive care visit may be one part of a stay that goes on.
-  const mayGoOn = visit?.['partOf'] && nowMs - instantOf(stayEnd ?? '') < LATE_START_MS
-  if (stayEnd !== undefined && use === 'yes' && !outlasts && !mayGoOn)
+  if (use === 'yes' && stayEnd !== undefined && !mayOutlastStay(json, visit, stayEnd, nowMs))
     return endedOn(stayEnd, words.endedWithStay(dateWords(stayEnd)))
   const course = lastDayOf(json) ? undefined : courseEnd(json, name, nowMs)
   if (course) {

@@ -13,7 +13,7 @@ import {
 } from '../values.ts'
 import { text } from '../words/words.ts'
 import type { ResultTree } from './family.ts'
-import { findIsolates, type Isolate } from './isolates.ts'
+import { findIsolates, isComponent, type Isolate } from './isolates.ts'
 import { buildFact, firstOfEach, flagWords, recordLine, whenWords } from './lines.ts'
 import type { SummaryPart } from './parts.ts'
 import type { Culture, Fact, Result, Susceptibility } from './types.ts'
@@ -23,6 +23,11 @@ const words = text.results
 export const isVoid = (each: RecordFacts): boolean =>
   hasFlag(each, 'entered-in-error', 'cancelled', 'withdrawn')
 
+/** Lists the records of an isolate, void ones included, with its organism first. */
+const recordsOf = ({ organism, susceptibilities, details }: Isolate): RecordFacts[] =>
+  [organism ?? [], susceptibilities, details].flat()
+
+/** Puts one drug's result into words: its verdict, its value, its MIC and its status. */
 function readSusceptibility({ title, value, flags, json = {} }: RecordFacts): Susceptibility {
   const verdict =
     readVerdict(json) ?? valuesAt(json, 'component').map(objectOf).map(readVerdict).find(Boolean)
@@ -30,11 +35,12 @@ function readSusceptibility({ title, value, flags, json = {} }: RecordFacts): Su
     textAt(each, 'url').endsWith('/dilution-details'),
   )
   const mic = quantityWords(objectOf(dilution)['valueQuantity'])
-  const isRepeat = verdict && verdictIn(value) === verdict && /^(?:[a-z-]+|\d+)$/i.test(value)
-  const isEmpty = verdict && value.startsWith(text.noResult(''))
+  const isOneWord = /^(?:[a-z-]+|\d+)$/i.test(value)
+  const repeatsVerdict = isOneWord && verdictIn(value) === verdict
+  const addsNothing = verdict && (repeatsVerdict || value.startsWith(text.noResult('')))
   const parts = [
     verdict ? words.verdicts[verdict] : '',
-    isRepeat || isEmpty ? '' : value,
+    addsNothing ? '' : value,
     mic && words.mic(mic),
     flagWords(
       flags.filter(({ isStatus, negates, code }) => (isStatus && code !== 'unknown') || negates),
@@ -64,9 +70,45 @@ const findingWords = ({
 }: Pick<Culture, 'name' | 'susceptibilities'>): string =>
   joined([name, ...susceptibilities.map(({ drug, value }) => `${drug}: ${value}`)], '; ')
 
+/** Quotes an isolate's notes and conclusions, unless they have no words or only repeat its name. */
+function quoteComments(
+  isolate: Isolate,
+  organismName: string,
+  validRecords: RecordFacts[],
+  lineage: readonly RecordFacts[],
+): string[] {
+  const lead = validRecords[0]!
+  // If the organism's name is the record's title, its value is still to be shown.
+  const isNamedByTitle = lead === isolate.organism && organismName === lead.title
+  const validLineage = lineage.filter((each) => !isVoid(each))
+  const comments = [
+    isNamedByTitle ? resultWords(lead.json!) : '',
+    ...textsAt(validRecords, 'json.note.text'),
+    ...textsAt(validLineage, 'json.conclusion'),
+  ]
+  return comments
+    .filter((each) => each !== organismName && /[\p{L}\d]/u.test(each))
+    .map((each) => `“${each.replaceAll(/\s+/g, ' ')}”`)
+}
+
+/** For an isolate without a name: what its first record cites, and the organisms found beside it. */
+function hintsAtOrganism(isolate: Isolate, lead: RecordFacts, otherOrganisms: string[]): string[] {
+  const cited = isolate.organism ? '' : textAt(lead.json, 'derivedFrom.display')
+  return otherOrganisms.length > 0 ? [cited, words.beside(otherOrganisms)] : [cited]
+}
+
+/** Lists the valid susceptibilities without repeats, with the resistances first. */
+function listSusceptibilities(isolate: Isolate): Susceptibility[] {
+  const tested = isolate.susceptibilities.filter((each) => !isVoid(each)).map(readSusceptibility)
+  return firstOfEach(tested, ({ drug, value }) => drug + value).sort(
+    (a, b) => Number(b.isResistant) - Number(a.isResistant) || compare(a.drug, b.drug),
+  )
+}
+
 /**
- * Builds the line of one isolate. `validRecords` are its valid records, and `otherOrganisms` names the organisms
- * that the same source found at the same time.
+ * Builds the line of one isolate from its records that are not void. The first of them, the lead,
+ * gives the date and the specimen. `otherOrganisms` names the organisms that the same source found
+ * at the same time.
  */
 function buildCultureLine(
   isolate: Isolate,
@@ -75,36 +117,27 @@ function buildCultureLine(
   family: ResultTree,
 ): Culture {
   const lead = validRecords[0]!
-  const isOrganism = lead === isolate.organism
-  const known = isOrganism || !isolate.organism ? isolate.name : ''
-  const name = known.replaceAll(/\s+/g, ' ').replace(/ \(organism\)$/, '') || words.noOrganism
-  const specimen = describeSpecimen(lead, known, family)
-  const tested = isolate.susceptibilities.filter((each) => !isVoid(each)).map(readSusceptibility)
-  const susceptibilities = firstOfEach(tested, ({ drug, value }) => drug + value).sort(
-    (a, b) => Number(b.isResistant) - Number(a.isResistant) || compare(a.drug, b.drug),
-  )
+  const isLedByOrganism = lead === isolate.organism
+  // An organism whose record is void must not be named, although its susceptibilities stay.
+  const isOrganismVoid = isolate.organism !== undefined && !isLedByOrganism
+  const organismName = isOrganismVoid ? '' : isolate.name
+  const name =
+    organismName.replaceAll(/\s+/g, ' ').replace(/ \(organism\)$/, '') || words.noOrganism
+  const specimen = describeSpecimen(lead, organismName, family)
+  const susceptibilities = listSusceptibilities(isolate)
   const lineage = [...new Set(validRecords.flatMap((each) => family.lineage(each)))]
-  const comments = [
-    isOrganism && known === lead.title ? resultWords(lead.json!) : '',
-    ...textsAt(validRecords, 'json.note.text'),
-    ...textsAt(
-      lineage.filter((each) => !isVoid(each)),
-      'json.conclusion',
-    ),
-  ].filter((each) => each !== known && /[\p{L}\d]/u.test(each))
-  const details = isolate.details.filter(
-    (each) => !isVoid(each) && !(each.json!['component'] && isCulture(each.json!)),
-  )
+  const isShownByComponents = ({ json }: RecordFacts): boolean =>
+    Boolean(json!['component']) && isCulture(json!)
+  const details = isolate.details.filter((each) => !isVoid(each) && !isShownByComponents(each))
   const remarks = distinct([
-    known || isolate.organism ? '' : textAt(lead.json, 'derivedFrom.display'),
-    known || otherOrganisms.length === 0 ? '' : words.beside(otherOrganisms),
+    ...(organismName === '' ? hintsAtOrganism(isolate, lead, otherOrganisms) : []),
     ...details.map(({ title, value }) => `${title}: ${value}`),
-    ...comments.map((each) => `“${each.replaceAll(/\s+/g, ' ')}”`),
+    ...quoteComments(isolate, organismName, validRecords, lineage),
   ])
-  const flags = isOrganism ? lead.flags.filter(({ code }) => !code.endsWith('normal')) : []
+  const flags = isLedByOrganism ? lead.flags.filter(({ code }) => !code.endsWith('normal')) : []
   const heading = `${name} (${joined([specimen, whenWords(lead), flagWords(flags)], ', ')})`
   const line = joined([findingWords({ name: heading, susceptibilities }), ...remarks], '; ')
-  const records = lineage.filter(({ json }) => json!['resourceType'])
+  const records = lineage.filter((each) => !isComponent(each))
   return { ...buildFact(lead, records, line), name, flags, remarks, specimen, susceptibilities }
 }
 
@@ -120,14 +153,12 @@ function asResult(culture: Culture): Result {
 
 /** Lists the records that a culture's line covers, with the reports and panels that add nothing to it. */
 export function coveredRecords(isolate: Isolate, family: ResultTree): RecordFacts[] {
-  const validRecords = [isolate.organism ?? [], isolate.susceptibilities, isolate.details].flat()
-  const isBare = ({ json, value }: RecordFacts): boolean =>
+  const records = recordsOf(isolate)
+  const addsNothing = ({ json, value }: RecordFacts): boolean =>
     !value || value.startsWith(text.noResult('')) || 'result' in json!
-  const above = validRecords.flatMap((each) => (isVoid(each) ? [] : family.lineage(each)))
-  const componentOwners = validRecords
-    .filter(({ json }) => !json!['resourceType'])
-    .flatMap((part) => family.parents(part))
-  return [...validRecords, ...componentOwners, ...above.filter(isBare)]
+  const above = records.filter((each) => !isVoid(each)).flatMap((each) => family.lineage(each))
+  const componentOwners = records.filter(isComponent).flatMap((part) => family.parents(part))
+  return [...records, ...componentOwners, ...above.filter(addsNothing)]
 }
 
 /** Builds the cultures' lines. `grown` has the organisms of each record that these lines cover. */
@@ -136,6 +167,7 @@ export function summarizeCultures(
   family: ResultTree,
 ): { part: SummaryPart; grown: Map<RecordFacts, string[]> } {
   const isolates = findIsolates(results, family)
+  /** Equal for the records that one source made at one time, and '' for a missing or void one. */
   const momentOf = (each?: RecordFacts): string =>
     each && !isVoid(each) ? each.source + each.date : ''
   const byMoment = groupBy(isolates, ({ organism }) => momentOf(organism))
@@ -143,7 +175,7 @@ export function summarizeCultures(
   const lines: Culture[] = []
   const past: Fact[] = []
   for (const isolate of isolates) {
-    const all = [isolate.organism ?? [], isolate.susceptibilities, isolate.details].flat()
+    const all = recordsOf(isolate)
     const validRecords = all.filter((each) => !isVoid(each))
     for (const each of all.filter(isVoid)) past.push(recordLine(each))
     const otherOrganisms = textsAt(byMoment.get(momentOf(validRecords[0])), 'name')
@@ -158,6 +190,7 @@ export function summarizeCultures(
     }
   }
   lines.sort((a, b) => compare(instantOf(b.date), instantOf(a.date)) || compare(a.text, b.text))
+  // Lines with the same words are copies of one culture, and become one line with all their records.
   const cultures = [...groupBy(lines, (each) => each.text).values()].map((copies) => ({
     ...copies[0]!,
     records: copies.flatMap(({ records }) => records),

@@ -1,8 +1,8 @@
 /**
  * Groups microbiology results into isolates: an organism with its susceptibilities and other tests.
  * A result that could belong to either of two organisms is kept apart, never guessed.
+ * A record is "above" another if it is that record's report, panel or organism (see family.ts).
  */
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { RecordFacts } from '../facts.ts'
 import { listOf, objectOf, textAt, textsAt, valuesAt } from '../json.ts'
 import { ANTIMICROBIAL, hasOrganismCode, isCulture, isSusceptibility } from '../microbiology.ts'
@@ -21,10 +21,13 @@ export interface Isolate {
   readonly details: RecordFacts[]
 }
 
+/** Words that deny a finding. The "negative" of "Gram-negative" and the like denies nothing. */
 const ABSENT =
   /\b(?:no|not|any|none|sin|absent|sterile|screen\w*|cancell?ed|(?<!(?:gram|coag\w*|ase|esbl)\W+)neg(?:ativ[eo])?)\b/i
+/** A denial that follows a microbe's name in the same clause. */
 const NOT_FOUND =
   /^[^,(]*\b(?:not (?:isolated|detected|found|seen|recovered)|no growth|absent|(?<!(?:gram|coag|ase|esbl)\W+)negative)/i
+/** Answers that give an amount, a status or a remark instead of an organism. */
 const FILLER =
   /^\P{L}|^(?:ng\w*|tnp|qns|yes|few|rare|moderate|many|positive|detected|present|abnormal|(?:\w+ )?growth)\W*$|\b(?:see|final|prelim\w*|pending|progress|follow|flora|normal|complete\w*|received|performed)\b/iu
 const NAME_MAX = 80
@@ -38,11 +41,17 @@ const namesMicrobe = (words: string): boolean =>
     const at = sentence.search(MICROBE)
     return at >= 0 && !ABSENT.test(sentence.slice(0, at)) && !NOT_FOUND.test(sentence.slice(at))
   })
+
+/** Whether a text could be the name of an organism that the list of microbes lacks. */
 const mayBeName = (words: string): boolean =>
   words !== '' && words.length < NAME_MAX && !ABSENT.test(words) && !FILLER.test(words)
 
 const hasAnswer = ({ value, json }: RecordFacts): boolean =>
   value !== '' || 'interpretation' in json!
+
+/** Whether a record is an Observation's component, which `expandComponents` made into a record. */
+export const isComponent = ({ json }: RecordFacts): boolean => !json!['resourceType']
+const listsResults = ({ json }: RecordFacts): boolean => Boolean(json!['result'])
 
 /** The organism that a record names, or ''. `isTested` says that susceptibilities are right below it. */
 function organismIn(record: RecordFacts, isTested: boolean): string {
@@ -53,11 +62,13 @@ function organismIn(record: RecordFacts, isTested: boolean): string {
     return [record.value, isTested ? title : ''].find(namesMicrobe) ?? ''
   const written = resultWords(json)
   const value = written.startsWith(text.noResult('')) ? '' : written
-  if (/^\d{6,}$/.test(value) && json['valueCodeableConcept'])
-    return codeWords(json['valueCodeableConcept'])
+  const isBareCode = /^\d{6,}$/.test(value)
+  if (isBareCode && json['valueCodeableConcept']) return codeWords(json['valueCodeableConcept'])
   if (namesMicrobe(value)) return value
   if (isTested && MICROBE.test(title)) return title
-  return mayBeName(value) && !TESTED.test(title) && !readVerdict(json) ? value : ''
+  if (!mayBeName(value)) return ''
+  const isDrugTest = TESTED.test(title) || readVerdict(json) !== undefined
+  return isDrugTest ? '' : value
 }
 
 /** Turns a culture's components into records, and enters them in the tree as its members. */
@@ -76,12 +87,12 @@ function expandComponents(whole: RecordFacts, family: ResultTree): RecordFacts[]
 /** Lists what can tie a record to its organism, closest first: ancestors, specimens and order numbers. */
 function sharedContexts(record: RecordFacts, family: ResultTree): unknown[] {
   const lineage = family.lineage(record)
-  const reports = lineage.filter(({ json }) => json!['result'])
+  const reports = lineage.filter(listsResults)
   const numbers = [
     ...valuesAt(reports, 'json.identifier').map((each) => textAt(each, 'value')),
     ...textsAt(lineage, 'json.basedOn.reference'),
   ]
-  // A standing order has one number for many specimens.
+  // A standing order has one number for many specimens, so the date belongs to the key.
   const orders = numbers.filter(Boolean).map((each) => `${record.date} ${each}`)
   const specimens = textsAt(lineage, 'json.specimen.reference').filter((url) => url[0] !== '#')
   const scope = `${record.account} ${record.source}`
@@ -93,20 +104,21 @@ function namedIsolates(
   records: readonly RecordFacts[],
   tested: ReadonlySet<RecordFacts>,
   family: ResultTree,
-): Map<unknown, Isolate> {
-  const above = new Set([...tested].flatMap((each) => family.parents(each)))
-  const isolates = new Map<unknown, Isolate>()
-  for (const organism of records) {
-    const name = tested.has(organism) ? '' : organismIn(organism, above.has(organism))
+): Map<RecordFacts, Isolate> {
+  const aboveTested = new Set([...tested].flatMap((each) => family.parents(each)))
+  const isolates = new Map<RecordFacts, Isolate>()
+  for (const organism of records.filter((each) => !tested.has(each))) {
+    const name = organismIn(organism, aboveTested.has(organism))
     if (name) isolates.set(organism, { organism, name, susceptibilities: [], details: [] })
   }
   // A report's or a culture's own words give way to the organisms that its results name.
-  for (const each of records.filter((one) => isolates.has(one)))
-    for (const parent of family.lineage(each).slice(1))
-      if (parent.json!['result'] || !above.has(parent)) isolates.delete(parent)
-  for (const each of tested)
-    for (const parent of each.json!['derivedFrom'] ? family.parents(each) : [])
-      if (parent.json!['result']) isolates.delete(parent)
+  const ancestors = [...isolates.keys()].flatMap((each) => family.lineage(each).slice(1))
+  for (const ancestor of ancestors)
+    if (listsResults(ancestor) || !aboveTested.has(ancestor)) isolates.delete(ancestor)
+  // A susceptibility that cites its organism does not belong to the one that its report names.
+  const citing = [...tested].filter(({ json }) => json!['derivedFrom'])
+  const reports = citing.flatMap((each) => family.parents(each)).filter(listsResults)
+  for (const report of reports) isolates.delete(report)
   return isolates
 }
 
@@ -114,70 +126,111 @@ const mayBeSusceptibility = ({ json, title }: RecordFacts): boolean =>
   readVerdict(json!) !== undefined ||
   (ANTIMICROBIAL.test(title) && !/level|trough|peak|serum/i.test(title))
 
+/** Lists, for each of the `sharedContexts`, the isolates whose organism has it. */
+function indexByContext(isolates: Iterable<Isolate>, family: ResultTree): Map<unknown, Isolate[]> {
+  const byContext = new Map<unknown, Isolate[]>()
+  for (const isolate of isolates)
+    for (const context of new Set(sharedContexts(isolate.organism!, family))) {
+      const sharing = byContext.get(context) ?? []
+      sharing.push(isolate)
+      byContext.set(context, sharing)
+    }
+  return byContext
+}
+
+const citedOrigin = ({ json }: RecordFacts): string =>
+  textAt(json, 'derivedFrom.reference', 'derivedFrom.display')
+
+/** Finds the one isolate that shares a record's closest context, if nothing speaks against it. */
+function findOnlyIsolate(
+  record: RecordFacts,
+  byContext: ReadonlyMap<unknown, Isolate[]>,
+  family: ResultTree,
+): Isolate | undefined {
+  // What it cites may be a second organism, which the reader does not have.
+  if (citedOrigin(record) !== '') return undefined
+  const closest = sharedContexts(record, family).find((context) => byContext.has(context))
+  const candidates = byContext.get(closest) ?? []
+  if (candidates.length !== 1) return undefined
+  const isolate = candidates[0]!
+  const specimen = family.specimen(record)
+  const organismSpecimen = family.specimen(isolate.organism!)
+  if (!specimen || !organismSpecimen) return isolate
+  const isSame =
+    specimen.json === organismSpecimen.json && specimen.words === organismSpecimen.words
+  return isSame ? isolate : undefined
+}
+
+/** Takes an organism's name from the display of a record's origin or specimen, or returns ''. */
+function nameFromReferences(record: RecordFacts, family: ResultTree): string {
+  const label = textAt(record.json, 'derivedFrom.display')
+  const endsInNumber = /\d$/.test(label)
+  if (mayBeName(label) && !endsInNumber && !isCulture({ code: label })) return label
+  return [label, family.specimen(record)?.words ?? ''].find(namesMicrobe) ?? ''
+}
+
+/** Finds the isolates of the nearest organisms above a record. The list is empty if there is none. */
+function isolatesAbove(
+  record: RecordFacts,
+  named: ReadonlyMap<RecordFacts, Isolate>,
+  family: ResultTree,
+): Isolate[] {
+  for (const each of family.lineage(record)) {
+    const found = family.parents(each).flatMap((parent) => named.get(parent) ?? [])
+    if (found.length > 0) return found
+  }
+  return []
+}
+
 /** Finds the organisms, and then assigns each susceptibility and other test to its isolate. */
 export function findIsolates(results: readonly RecordFacts[], family: ResultTree): Isolate[] {
   const records = results.flatMap((each) => [each, ...expandComponents(each, family)])
   const tested = new Set(records.filter((each) => hasAnswer(each) && isSusceptibility(each.json!)))
   const named = namedIsolates(records, tested, family)
   if (named.size === 0 && tested.size === 0) return []
-  const byContext = groupBy(
-    [...named.values()].flatMap((isolate) =>
-      [...new Set(sharedContexts(isolate.organism!, family))].map((context) => ({
-        context,
-        isolate,
-      })),
-    ),
-    ({ context }) => context,
-  )
+  const byContext = indexByContext(named.values(), family)
   const testedParents = new Set([...tested].map((each) => family.parents(each)[0]))
   const unnamed = new Map<string, Isolate>()
 
-  /** For a record with no organism above it: the only isolate that it is tied to, or else one apart. */
-  function findOrCreateIsolate(record: RecordFacts): Isolate {
-    const contexts = sharedContexts(record, family)
-    const [only, second] = contexts.map((context) => byContext.get(context)).find(Boolean) ?? []
-    const specimen = family.specimen(record)
-    const organismSpecimen = only && family.specimen(only.isolate.organism!)
-    const isElsewhere =
-      specimen &&
-      organismSpecimen &&
-      (specimen.json !== organismSpecimen.json || specimen.words !== organismSpecimen.words)
-    // What it cites may be a second organism, which the reader does not have.
-    const cited = textAt(record.json, 'derivedFrom.reference', 'derivedFrom.display')
-    if (only && !second && !cited && !isElsewhere) return only.isolate
-    const label = textAt(record.json, 'derivedFrom.display')
-    const isName = mayBeName(label) && !/\d$/.test(label) && !isCulture({ code: label })
-    const name = isName ? label : ([label, specimen?.words ?? ''].find(namesMicrobe) ?? '')
-    const key = [
-      record.source,
-      record.date,
-      family.parents(record)[0]?.record,
-      cited,
-      specimen?.words,
-    ].join('\n')
-    if (!unnamed.has(key))
+  /** Finds or starts the isolate of a record that no organism can be shown to own. */
+  function isolateApart(record: RecordFacts): Isolate {
+    const parent = family.parents(record)[0]?.record
+    const specimen = family.specimen(record)?.words
+    const key = [record.source, record.date, parent, citedOrigin(record), specimen].join('\n')
+    if (!unnamed.has(key)) {
+      const name = nameFromReferences(record, family)
       unnamed.set(key, { organism: undefined, name, susceptibilities: [], details: [] })
+    }
     return unnamed.get(key)!
   }
 
-  for (const record of records.filter((each) => hasAnswer(each) && !named.has(each))) {
-    const lineage = family.lineage(record)
-    const owners = lineage
-      .map((each) => family.parents(each).flatMap((parent) => named.get(parent) ?? []))
-      .find((found) => found.length > 0)
-    // In a culture, a letter or a concentration is enough.
+  /** Says in which list of an isolate a record belongs, or returns undefined if it is in none. */
+  function chooseList(
+    record: RecordFacts,
+    owners: readonly Isolate[],
+  ): 'susceptibilities' | 'details' | undefined {
+    if (tested.has(record)) return 'susceptibilities'
+    const ancestors = family.lineage(record).slice(1)
     const isInCulture =
-      owners !== undefined ||
-      lineage.slice(1).some((each) => byContext.has(each) || TESTED.test(each.title))
-    const isTested = tested.has(record) || (isInCulture && mayBeSusceptibility(record))
+      owners.length > 0 || ancestors.some((each) => byContext.has(each) || TESTED.test(each.title))
+    // In a culture, a letter or a concentration is enough to make a susceptibility.
+    if (isInCulture && mayBeSusceptibility(record)) return 'susceptibilities'
+    // A report that names an organism may hold other tests too, and these keep their own lines.
+    if (owners.length > 0) return listsResults(owners[0]!.organism!) ? undefined : 'details'
     // A component has no line of its own, so it must stand with its culture.
-    const isPart =
-      !record.json!['resourceType'] && (byContext.has(lineage[1]) || testedParents.has(lineage[1]))
-    // A report that names an organism may hold other tests too.
-    if (!isTested && owners?.[0]!.organism!.json!['result']) continue
-    if (!owners && !isTested && !isPart) continue
-    for (const isolate of new Set(owners ?? [findOrCreateIsolate(record)]))
-      isolate[isTested ? 'susceptibilities' : 'details'].push(record)
+    const hasCulture = byContext.has(ancestors[0]) || testedParents.has(ancestors[0])
+    return isComponent(record) && hasCulture ? 'details' : undefined
+  }
+
+  for (const record of records.filter((each) => hasAnswer(each) && !named.has(each))) {
+    const owners = isolatesAbove(record, named, family)
+    const list = chooseList(record, owners)
+    if (list === undefined) continue
+    const isolates =
+      owners.length > 0
+        ? owners
+        : [findOnlyIsolate(record, byContext, family) ?? isolateApart(record)]
+    for (const isolate of new Set(isolates)) isolate[list].push(record)
   }
   return [...named.values(), ...unnamed.values()]
 }

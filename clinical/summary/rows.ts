@@ -27,13 +27,13 @@ interface TestVariant {
   readonly all: readonly RecordFacts[]
   /** The specimen and site, where the name does not give them. */
   readonly qualifiers: readonly string[]
-  /** What must be equal beside the test. */
+  /** What must be equal beside the test, such as the record's type and whom it is about. */
   readonly scope: string
   readonly test: Test | undefined
-  /** Its codes that name one test, or ''. */
-  readonly exact: string
+  /** Its standard codes that name one test, or ''. */
+  readonly standardKey: string
   /** Its name, with its other codes. */
-  readonly local: string
+  readonly localKey: string
 }
 
 const SATURATION = '2708-6'
@@ -43,9 +43,13 @@ const CATCH_ALL = new Set(
   `19146-0 49549-9 26436-6 30954-2 11502-2 18719-5 18723-7 18725-2 18748-4 8251-1 48767-8 34109-9
   56850-1 75321-0 29308-4 8716-3 15220000 108252007 404684003 261665006 74964007`.split(/\s+/),
 )
+/** Whether a term is a LOINC or SNOMED CT code that names one test. */
 const isExact = (term: string): boolean =>
   /^http:\/\/(?:loinc\.org\|[1-9]\d*-\d|snomed\.info\/sct\|\d{6,})$/.test(term) &&
   !CATCH_ALL.has(term.split('|')[1]!)
+
+const hasExactLoinc = (concept: unknown): boolean =>
+  codeTokens(concept).some((term) => term.startsWith(LOINC_PREFIX) && isExact(term))
 
 /** A specimen's name may hold its number too, so only these words tell two tests apart. */
 const FLUIDS = Object.entries({
@@ -70,10 +74,12 @@ const fluidIn = (words: string): string => FLUIDS.find(([, each]) => each.test(w
  */
 function findFluid(result: RecordFacts, family: ResultTree): string {
   const { words = '', type = '' } = family.specimen(result) ?? {}
-  const stated = words && fluidIn(words)
-  if (stated || BLOOD.test(words) || (!type && family.parents(result).length === 0)) return stated
-  if (codeTokens(result.concept).some((term) => term.startsWith(LOINC_PREFIX) && isExact(term)))
-    return ''
+  const stated = fluidIn(words)
+  if (stated !== '') return stated
+  if (BLOOD.test(words)) return ''
+  if (!type && family.parents(result).length === 0) return ''
+  // A LOINC code implies its specimen.
+  if (hasExactLoinc(result.concept)) return ''
   return type || fluidIn(textsAt(family.parents(result), 'title').join(' '))
 }
 
@@ -103,15 +109,14 @@ export function isResultLine(record: RecordFacts): boolean {
   if (hasFlag(record, 'abnormal') || 'component' in json) return true
   if ('valueDateTime' in json || 'valuePeriod' in json || 'valueTime' in json) {
     const isOfPregnancy = emergencyKindOf(json) === 'pregnancy' || /menstr|\blmp\b/i.test(title)
-    return (
-      isOfPregnancy ||
-      codeTokens(concept).some((term) => term.startsWith(LOINC_PREFIX) && isExact(term))
-    )
+    return isOfPregnancy || hasExactLoinc(concept)
   }
   const answer = json['valueCodeableConcept']
-  if (!answer || conceptWords(answer) || !/\d{3}/.test(value)) return true
-  const isBareCode = title === codeWords(concept) && !codeTokens(concept).some(isExact)
-  return !(isHeading(title) || title === type || isBareCode)
+  const isAnswerBareCode = answer && !conceptWords(answer) && /\d{3}/.test(value)
+  if (!isAnswerBareCode) return true
+  const isTitleBareCode = title === codeWords(concept) && !codeTokens(concept).some(isExact)
+  const isUnnamed = isHeading(title) || title === type || isTitleBareCode
+  return !isUnnamed
 }
 
 function chooseGroup({ kind, json }: RecordFacts, test?: Test): Group {
@@ -130,7 +135,7 @@ function standardCodes(terms: readonly string[], title: string): string[] {
   const [loinc = [], snomed = []] = [LOINC_PREFIX, SNOMED_PREFIX].map((prefix) =>
     terms.filter((term) => term.startsWith(prefix) && isExact(term)),
   )
-  // "Sodium" under the code of potassium proves nothing.
+  // A name and a code of different substances, as "Sodium" under the code of potassium, prove nothing.
   const masses = [title, ...loinc].flatMap((each) => testOfTerm(each)?.gramsPerMole || [])
   if (new Set(masses).size > 1) return []
   return loinc.length > 0 ? loinc : snomed
@@ -145,30 +150,49 @@ function findKnownTest(one: RecordFacts, standard: readonly string[]): Test | un
   return !isBloodGas && rest.every((each) => each === known) ? known : undefined
 }
 
+const lacks = (name: string, part: string): boolean => !folded(name).includes(folded(part))
+
+/** Lists the fluid and the circumstance, such as fasting, that a result has but its known test does not. */
+function qualifiersBeyond(test: Test, title: string, fluid: string, isVital: boolean): string[] {
+  const statedFluid = fluid || (isVital ? '' : fluidIn(title))
+  const circumstance = CIRCUMSTANCE.exec(title)?.[0] ?? ''
+  // Blood comes from a vein unless the test says otherwise.
+  const isVenous = !isVital && fluidIn(test.name.en) === ''
+  const implied = `${test.name.en} ${isVenous ? 'venous' : ''}`
+  return [statedFluid, circumstance].filter((each) => lacks(implied, each))
+}
+
+/** Builds the key of a result's name and other codes. A code without a system holds only at its source. */
+function buildLocalKey(
+  { title, type, source, record }: RecordFacts,
+  terms: readonly string[],
+): string {
+  const codes = terms.map((term) => (term.startsWith('|') ? source + term : term))
+  // A result without a name has its type as its title, and matches no other record.
+  const name = title === type ? source + record : nameKey(title)
+  return `${name}\n${codes}`
+}
+
 /** Works out which test some results are, given that one source names and codes them alike. */
 function identifyVariant(all: readonly RecordFacts[], family: ResultTree): TestVariant {
   const one = all[0]!
-  const { title, type, source } = one
+  const { title, type } = one
   const terms = distinct(codeTokens(one.concept)).sort()
   const standard = standardCodes(terms, title)
   const test = findKnownTest(one, standard)
   const isVital = chooseGroup(one, test) === 'vitals'
   const fluid = findFluid(one, family)
   const site = isVital ? '' : conceptOrCode(one.json!['bodySite'])
-  const lacks = (name: string, part: string): boolean => !folded(name).includes(folded(part))
   const qualifiers = [fluid, site].filter((each) => lacks(title, each))
-  const said = [fluid || (isVital ? '' : fluidIn(title)), CIRCUMSTANCE.exec(title)?.[0] ?? '']
-  // Blood comes from a vein unless the test says otherwise.
-  const implied = `${test?.name.en} ${isVital || fluidIn(test?.name.en ?? '') ? '' : 'venous'}`
-  const extraQualifiers = test ? said.filter((each) => lacks(implied, each)) : qualifiers
+  const extraQualifiers = test ? qualifiersBeyond(test, title, fluid, isVital) : qualifiers
   const reporter = reporterOf(one)
+  const isPlainTest = extraQualifiers.length === 0 && reporter.length === 0
   const section = terms.filter((term) => term.startsWith('urn:stele:hl7v2:section'))
-  const others = terms.filter((term) => !standard.includes(term))
-  const codes = others.map((term) => (term[0] === '|' ? source + term : term))
+  const otherTerms = terms.filter((term) => !standard.includes(term))
   return {
     all,
     qualifiers: [...qualifiers, ...reporter],
-    // A report may have the code of its only result.
+    // A report may have the code of its only result, so the type keeps the two apart.
     scope: [
       type,
       otherSubjectWords(one),
@@ -177,15 +201,15 @@ function identifyVariant(all: readonly RecordFacts[], family: ResultTree): TestV
       section,
       ...reporter,
     ].join('\n'),
-    test: extraQualifiers.length + reporter.length > 0 ? undefined : test,
-    exact: test?.codes[0] ?? standard.join(),
-    local: `${title === type ? source + one.record : nameKey(title)}\n${codes}`,
+    test: isPlainTest ? test : undefined,
+    standardKey: test?.codes[0] ?? standard.join(),
+    localKey: buildLocalKey(one, otherTerms),
   }
 }
 
 /** Whether a source gives one code to several names and values at once, as with a panel's code. */
 function isOverused(variants: readonly TestVariant[]): boolean {
-  if (new Set(variants.map(({ local }) => local)).size < 2) return false
+  if (new Set(variants.map(({ localKey }) => localKey)).size < 2) return false
   const results = variants.flatMap(({ all }) => all)
   const moments = groupBy(
     results,
@@ -215,49 +239,69 @@ function buildLabels(
   const group = chooseGroup(newest, test)
   if (test === undefined) return { name, group }
   const plain = { plainName: test.name[language], about: test.about[language] }
-  const own = conceptWords(newest.concept) ? name : plain.plainName
-  return { name: own, group, ...plain, panel: test.panel[language] }
+  const shownName = conceptWords(newest.concept) ? name : plain.plainName
+  return { name: shownName, group, ...plain, panel: test.panel[language] }
 }
+
+/** Builds a key that is equal for the results that one source names and codes alike. */
+function variantKey(result: RecordFacts, family: ResultTree): string {
+  const { source, type, kind, title, record, concept, json } = result
+  const site = json!['bodySite'] && conceptOrCode(json!['bodySite'])
+  const context = [
+    source,
+    type,
+    kind,
+    otherSubjectWords(result),
+    findingOf(result),
+    findFluid(result, family),
+    site,
+    ...reporterOf(result),
+  ]
+  const name = title === type ? record : title
+  return [...context, name, codeTokens(concept)].join('\n')
+}
+
+/**
+ * Finds the variant whose standard code applies to `variant`. A sender may add the LOINC code to
+ * its own code in only some records. The others borrow it, if those records agree on it.
+ */
+function findCodedVariant(
+  variant: TestVariant,
+  codedByLocalKey: ReadonlyMap<string, TestVariant[]>,
+): TestVariant {
+  const hasLocalCode = !variant.localKey.endsWith('\n')
+  if (variant.standardKey !== '' || !hasLocalCode) return variant
+  const matches = codedByLocalKey.get(variant.scope + variant.localKey) ?? []
+  const doAgree = distinct(matches.map(({ standardKey }) => standardKey)).length === 1
+  return doAgree ? matches[0]! : variant
+}
+
+type RowIdentity = Pick<TestVariant, 'qualifiers' | 'test'> & { readonly key: string }
 
 /** Groups results into one row for each test. `results` are newest first. */
 export function groupByTest<T extends RecordFacts>(
   results: readonly T[],
   family: ResultTree,
 ): Row<T>[] {
-  const alike = groupBy(results, (each) => {
-    const { source, type, title, record, concept, json } = each
-    const site = json!['bodySite'] && conceptOrCode(json!['bodySite'])
-    const context = [
-      source,
-      type,
-      each.kind,
-      otherSubjectWords(each),
-      findingOf(each),
-      findFluid(each, family),
-      site,
-      ...reporterOf(each),
-    ]
-    return [...context, title === type ? record : title, codeTokens(concept)].join('\n')
-  })
+  const alike = groupBy(results, (each) => variantKey(each, family))
   const variants = [...alike.values()].map((all) => identifyVariant(all, family))
-  const coded = variants.filter(({ exact }) => exact)
-  const byCode = groupBy(coded, ({ scope, exact }) => scope + exact)
-  const doubted = new Set([...byCode.values()].filter(isOverused).flat())
-  const byLocal = groupBy(coded, ({ scope, local }) => scope + local)
-  const placed = new Map<RecordFacts, Pick<TestVariant, 'qualifiers' | 'test'> & { key: string }>()
-  for (const own of variants) {
-    // A sender may add the LOINC code to its own code in only some records.
-    const codedMatches =
-      own.exact || own.local.endsWith('\n') ? [] : (byLocal.get(own.scope + own.local) ?? [])
-    const best =
-      distinct(codedMatches.map(({ exact }) => exact)).length === 1 ? codedMatches[0]! : own
-    const isProven = best.exact !== '' && !doubted.has(best)
-    const key = `${best.scope}\n${best.exact}\n${isProven ? '' : best.local}`
-    const place = { key, qualifiers: own.qualifiers, test: isProven ? best.test : undefined }
-    for (const each of own.all) placed.set(each, place)
+  const coded = variants.filter(({ standardKey }) => standardKey !== '')
+  const byCode = groupBy(coded, ({ scope, standardKey }) => scope + standardKey)
+  const overused = new Set([...byCode.values()].filter(isOverused).flat())
+  const byLocalKey = groupBy(coded, ({ scope, localKey }) => scope + localKey)
+
+  const rows = new Map<RecordFacts, RowIdentity>()
+  for (const variant of variants) {
+    const best = findCodedVariant(variant, byLocalKey)
+    // A standard code alone joins results of different names. Without one, the names must match.
+    const isProven = best.standardKey !== '' && !overused.has(best)
+    const key = `${best.scope}\n${best.standardKey}\n${isProven ? '' : best.localKey}`
+    const row = { key, qualifiers: variant.qualifiers, test: isProven ? best.test : undefined }
+    for (const result of variant.all) rows.set(result, row)
   }
-  return [...groupBy(results, (each) => placed.get(each)!.key)].map(([key, all]) => {
-    const { qualifiers, test } = placed.get(all[0]!)!
-    return { key, test, labels: buildLabels(all[0]!, qualifiers, test), all }
+  return [...groupBy(results, (each) => rows.get(each)!.key)].map(([key, all]) => {
+    const newest = all[0]!
+    const { qualifiers, test } = rows.get(newest)!
+    return { key, test, labels: buildLabels(newest, qualifiers, test), all }
   })
 }

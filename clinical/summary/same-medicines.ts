@@ -27,14 +27,18 @@ interface Identity {
   readonly drugKey: string
   /** Equal for the records of one product. */
   readonly key: string
+  /** Where it is applied, such as the eye or the skin. */
   readonly site: string
+  /** Whether its title is a medicine's name, and not a code or a placeholder. */
   readonly isNamed: boolean
   /** The known ingredients that its name mentions. */
   readonly mentions: string
+  /** Its codes of standard systems. */
   readonly codes: readonly string[]
 }
 
 const STANDARD = /rxnorm\||snomed|\/ndc\||dmd\.nhs|\/atc\|/
+/** Codes that identify nothing: all zeros or nines, or an RxNorm code that is no number. */
 const FILLER = /\|[09-]+$|rxnorm\|.*[^\d,]/
 const PLACEHOLDER =
   /^(?:(?:unknown|other|unspecified|misc\w*|non ?formulary|medications?|medicines?|drugs?|or|medicament) ?)+$/
@@ -45,6 +49,7 @@ const MIXTURE = /\b(?:and|with|plus|mix|co|comp|duo|hct|pm|dm?|cold|flu|sinus|fa
 const WRITTEN_ROUTE =
   /\b(?:(?:each|both|left|right|affected|the) (?:eye|ear|nostril)s?|topically|by mouth|orally|tablets?|mg)\b/gi
 
+/** Collects the words that say how a medicine is given: its route and form, or else its instruction. */
 function routeWords({ json = {}, drug }: RecordFacts): string {
   const dosages = dosagesOf(json)
   const stated = [...valuesAt(dosages, 'route'), ...valuesAt(drug, 'form')]
@@ -52,40 +57,49 @@ function routeWords({ json = {}, drug }: RecordFacts): string {
   return words || (textsAt(dosages, 'text').join().match(WRITTEN_ROUTE) ?? []).join(' ')
 }
 
+/** Whether a title could name a whole class of drugs, so that it cannot tell two medicines apart. */
+function mayNameClass({ title, concept }: RecordFacts): boolean {
+  if (CLASS_NAME.test(folded(title))) return true
+  const isOwnName =
+    textAt(concept, 'text') !== '' || rxNormCodings(concept).map(conceptWords).includes(title)
+  // Among several codings, the one with a display may be that of the class.
+  return !isOwnName && valuesAt(concept, 'coding').length > 1
+}
+
 /** Identifies a record's product and drug. Returns undefined if nothing says what the medicine is. */
 function identify(one: RecordFacts, route: string): Identity | undefined {
   const { title, concept } = one
   const isNamed =
     title !== one.type && title !== codeWords(concept) && !PLACEHOLDER.test(folded(title))
-  const all = codeKeys(one).filter((key) => !FILLER.test(key))
-  const codes = all.filter((key) => STANDARD.test(key))
+  const allCodes = codeKeys(one).filter((key) => !FILLER.test(key))
+  const codes = allCodes.filter((key) => STANDARD.test(key))
   const drug = drugOf(concept, title, route)
   const mentions = (drug?.ingredients ?? ingredientsIn(title)).join()
   const site = drug?.site ?? siteIn(`${title} ${route}`)
   const shared = { drug, site, isNamed, mentions, codes }
   if (drug) return { ...shared, key: `${drug.key} ${drug.variant}`, drugKey: drug.key }
-  if (!isNamed && codes.length === 0 && (all.length === 0 || conceptWords(concept)))
-    return undefined
-  // The only words of a concept may be those of its class.
-  const isOwnName =
-    textAt(concept, 'text') || rxNormCodings(concept).map(conceptWords).includes(title)
-  const isDisplay = !isOwnName && valuesAt(concept, 'coding').length > 1
-  const isVague = !isNamed || isDisplay || CLASS_NAME.test(folded(title))
-  const proof = isVague ? [...all, ...textsAt(one.drug, 'identifier.value')].sort() : ''
-  const key = `${nameKey(title)}|${site} ${proof}`
-  return { ...shared, key, drugKey: isVague ? key : `${withoutStrength(title)}|${site}` }
+
+  if (!isNamed && codes.length === 0) {
+    // A local code identifies a medicine, unless its words show it to be a placeholder.
+    const hasLocalCodeOnly = allCodes.length > 0 && conceptWords(concept) === ''
+    if (!hasLocalCodeOnly) return undefined
+  }
+  const nameAndSite = `${nameKey(title)}|${site} `
+  if (isNamed && !mayNameClass(one))
+    return { ...shared, key: nameAndSite, drugKey: `${withoutStrength(title)}|${site}` }
+  // A vague name joins only the records whose codes and identifiers are equal too.
+  const key = nameAndSite + [...allCodes, ...textsAt(one.drug, 'identifier.value')].sort().join()
+  return { ...shared, key, drugKey: key }
 }
 
 /** Whether identities that share a code are one drug, so far as their names and sites tell. */
 function agreeOnCode(code: string, all: readonly Identity[]): boolean {
   const differ = (by: (each: Identity) => string): boolean => distinct(all.map(by)).length > 1
-  if (
-    differ(({ mentions }) => mentions) ||
-    differ(({ drug }) => drug?.key ?? '') ||
-    differ(({ site }) => site)
-  )
-    return false
-  // Any other code may stand for a class or an ingredient, and only names a record without words.
+  if (differ(({ mentions }) => mentions)) return false
+  if (differ(({ drug }) => drug?.key ?? '')) return false
+  if (differ(({ site }) => site)) return false
+  // An RxNorm code of a product joins records of different names. Any other code may stand for a
+  // class or an ingredient, so the records that have a name must agree on it.
   const isProduct = code.includes('rxnorm') && !drugIndex().byCode.has(code.split('|')[1]!)
   return isProduct || !differ(({ isNamed, key }) => (isNamed ? key : ''))
 }
@@ -101,13 +115,17 @@ function joinsByCode(identities: readonly Identity[]): Map<string, Identity> {
     const all = sharing.map(({ one }) => one)
     if (!agreeOnCode(code, all)) return []
     const lead = all[0]!
-    // A product's code may be a filler too, so a name that does not mention the drug keeps its line.
-    const joined = (one: Identity): Identity =>
-      !one.isNamed || (one.mentions && lead.mentions) ? lead : { ...one, drugKey: lead.drugKey }
+    const joined = (one: Identity): Identity => {
+      const doBothMentionDrug = one.mentions !== '' && lead.mentions !== ''
+      if (!one.isNamed || doBothMentionDrug) return lead
+      // A product's code may be a filler too, so a name that does not mention the drug keeps its line.
+      return { ...one, drugKey: lead.drugKey }
+    }
     return all
       .filter(({ key }) => key !== lead.key)
       .map((one) => ({ key: one.key, to: joined(one) }))
   })
+  // An identity whose codes lead to different drugs is joined to none of them.
   const agreed = [...groupBy(joins, ({ key }) => key).values()].filter((all) =>
     all.every(({ to }) => to.drugKey === all[0]!.to.drugKey),
   )
@@ -121,7 +139,8 @@ function identifyAll<T extends RecordFacts>(records: readonly T[]): Map<T, Ident
     const byRoute = groupBy(named, routeWords)
     const routes = distinct([...byRoute.keys()]).sort()
     // A record without a route has that of its namesakes, if they agree.
-    const usual = new Set(routes.map(siteIn)).size === 1 ? routes[0]! : ''
+    const sites = new Set(routes.map(siteIn))
+    const usual = sites.size === 1 ? routes[0]! : ''
     for (const [route, all] of byRoute)
       for (const same of groupBy(all, (one) => one.drug ?? JSON.stringify(one.concept)).values()) {
         const identity = identify(same[0]!, route || usual)
@@ -129,25 +148,27 @@ function identifyAll<T extends RecordFacts>(records: readonly T[]): Map<T, Ident
       }
   }
   const joins = joinsByCode([...new Set(identities.values())].flatMap((each) => each ?? []))
-  for (const [one, own] of identities) identities.set(one, own && (joins.get(own.key) ?? own))
+  for (const [record, identity] of identities)
+    if (identity) identities.set(record, joins.get(identity.key) ?? identity)
   return identities
 }
 
 /** Groups records by product. A record that cannot be identified is a product of its own. */
 export function groupByProduct<T extends RecordFacts>(readings: readonly T[]): Product<T>[] {
   const identities = identifyAll(readings)
+  // In each grouping, a record without a key is its own key, and so stays alone.
   const drugKey = (one: T): string | T => identities.get(one)?.drugKey ?? one
   const byDrug = groupBy(readings, drugKey)
   function mentionKey(one: T): string | T {
     const { drug, mentions, site } = identities.get(one) ?? {}
-    return mentions && (drug || !MIXTURE.test(one.title)) ? `${mentions}|${site}` : one
+    const mayBeMixture = !drug && MIXTURE.test(one.title)
+    return mentions && !mayBeMixture ? `${mentions}|${site}` : one
   }
   const byMention = groupBy(readings, mentionKey)
-  return [...groupBy(readings, (one) => identities.get(one)?.key ?? one).values()].map(
-    (records) => {
-      const related = byDrug.get(drugKey(records[0]!))!
-      const alike = [...new Set([...related, ...byMention.get(mentionKey(records[0]!))!])]
-      return { records, related, alike }
-    },
-  )
+  const byProduct = groupBy(readings, (one) => identities.get(one)?.key ?? one)
+  return [...byProduct.values()].map((records) => {
+    const related = byDrug.get(drugKey(records[0]!))!
+    const mentioning = byMention.get(mentionKey(records[0]!))!
+    return { records, related, alike: [...new Set([...related, ...mentioning])] }
+  })
 }

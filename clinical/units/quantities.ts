@@ -29,12 +29,17 @@ const withPoints = (written: unknown): string =>
 const unitKeys = new Map<string, string>()
 const UNIT_KEYS_MAX = 1000
 
+function normalizeUnit(written: string): string {
+  // UCUM's unity, "1", is the same as no unit.
+  if (written === '1') return ''
+  return ucumCode(written) ?? written.replaceAll(' ', '')
+}
+
 /** The UCUM code of a unit, in whichever way a laboratory spelled it, or else its own spelling. */
 export function unitKey(quantity: unknown): string {
   const written = textAt(quantity, 'code', 'unit')
   if (unitKeys.size > UNIT_KEYS_MAX) unitKeys.clear()
-  if (!unitKeys.has(written))
-    unitKeys.set(written, written === '1' ? '' : (ucumCode(written) ?? written.replaceAll(' ', '')))
+  if (!unitKeys.has(written)) unitKeys.set(written, normalizeUnit(written))
   return unitKeys.get(written)!
 }
 
@@ -68,26 +73,31 @@ export function numberAs(
 /** A result as a Quantity, also if it came as an integer or as a text such as "<20" or "7.0 %". */
 export function quantityOf({ valueQuantity, valueInteger, valueString }: Json): Json {
   if (valueQuantity) return objectOf(valueQuantity)
-  const [, comparator, value = valueInteger, unit] =
-    WRITTEN_VALUE.exec(withPoints(valueString)) ?? []
-  // "2 colonies seen" is a sentence.
-  return /\s/.test(unit ?? '') && !ucumCode(unit!) ? {} : { value, comparator, unit }
+  const match = WRITTEN_VALUE.exec(withPoints(valueString))
+  if (match === null) return { value: valueInteger, comparator: undefined, unit: undefined }
+  const [, comparator, value, unit] = match
+  // "2 colonies seen" is a sentence, and no quantity.
+  const isSentence = unit !== undefined && /\s/.test(unit) && !ucumCode(unit)
+  return isSentence ? {} : { value, comparator, unit }
 }
 
-/** The normal ranges, or else the therapeutic ones. One that is only text, such as "3.5-5.1", gets its ends. */
+/** Gives a range that is only a text, such as "3.5-5.1" or "< 20", its `low` and `high`. */
+function withEnds(range: Json): Json {
+  if (range['low'] || range['high']) return range
+  const [, from, to, atLeast, atMost, unit] = WRITTEN_RANGE.exec(withPoints(range['text'])) ?? []
+  const end = (value?: string): Json | undefined =>
+    value === undefined ? undefined : { value: Number(value), unit }
+  return { ...range, low: end(atLeast ?? from), high: end(atMost ?? to) }
+}
+
+/** Lists a result's normal ranges, or else its therapeutic ones. A range without a type is normal. */
 export function usualRanges(part: Json): Json[] {
   const all = listOf(part['referenceRange']).map(objectOf)
   const ofType = (pattern: RegExp): Json[] =>
     all.filter(({ type }) => pattern.test(type === undefined ? 'normal' : conceptOrCode(type)))
   const normal = ofType(/\bnormal|reference/i)
   const ranges = normal.length > 0 ? normal : ofType(/^(?:therap|treatment|recommend)/i)
-  return ranges.map((range) => {
-    if (range['low'] || range['high']) return range
-    const [, from, to, low = from, high = to, unit] =
-      WRITTEN_RANGE.exec(withPoints(range['text'])) ?? []
-    const end = (value?: string): unknown => value && { value: Number(value), unit }
-    return { ...range, low: end(low), high: end(high) }
-  })
+  return ranges.map(withEnds)
 }
 
 /**
@@ -99,14 +109,23 @@ export function compareWithRange(part: Json, convert?: Convert): 'above' | 'belo
   const quantity = quantityOf(part)
   const value = numberIn(quantity)
   const unit = unitKey(quantity)
-  const sign = textAt(quantity, 'comparator')
-  const limit = (end: unknown): number =>
-    unit && textAt(end, 'code', 'unit') ? numberAs(end, unit, part['code'], convert) : numberIn(end)
+  const comparator = textAt(quantity, 'comparator')
+  /** Reads one end of a range in the result's unit. A missing end is NaN, which nothing passes. */
+  const readLimit = (end: unknown): number => {
+    const haveBothUnits = unit !== '' && textAt(end, 'code', 'unit') !== ''
+    return haveBothUnits ? numberAs(end, unit, part['code'], convert) : numberIn(end)
+  }
+  const isAbove = (limit: number): boolean => {
+    if (comparator.startsWith('<')) return false
+    return comparator === '>' ? value >= limit : value > limit
+  }
+  const isBelow = (limit: number): boolean => {
+    if (comparator.startsWith('>')) return false
+    return comparator === '<' ? value <= limit : value < limit
+  }
   const sides = usualRanges(part).map((range) => {
-    const low = limit(range['low'])
-    const high = limit(range['high'])
-    if (sign[0] !== '<' && (value > high || (value === high && sign === '>'))) return 'above'
-    return sign[0] !== '>' && (value < low || (value === low && sign === '<')) ? 'below' : undefined
+    if (isAbove(readLimit(range['high']))) return 'above'
+    return isBelow(readLimit(range['low'])) ? 'below' : undefined
   })
   return sides.every((side) => side === sides[0]) ? sides[0] : undefined
 }
