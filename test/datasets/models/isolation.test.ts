@@ -244,6 +244,37 @@ t.test("a site's only man is left out only together with men of other sites", as
   t.match(await run(bySex([1, 2]), patients.slice(12, -12)), [{ fit: { patients: 96 } }])
 })
 
+t.test('the only patient of unknown sex is not left over among the women', async (t) => {
+  const patients = withCells(patientsOf(1, 16))
+  const [unknown] = patients
+  unknown.sex = 'other'
+  const { run } = hospitals(t)
+  const women = patients.filter(({ sex }) => sex === 'female')
+  await run(bySex([1, 2, 3], { columns: [{ name: 'age', kind: 'age' }, columns[1]] }), women)
+  const [{ fit, used }] = await run(bySex([1, 2, 3]), patients)
+  t.notOk(used.includes(unknown))
+  t.hasStrict(fit.table.columns[0].levels[0], { level: 'female', patients: women.length })
+})
+
+t.test("a small site's intercept does not show the one outcome that has changed", async (t) => {
+  const patients = WARD.map((each, at) => ({ ...each, site: at < 8 ? 1 : 2 }))
+  const model = { kind: 'linear', outcome: 'hba1c', siteIntercepts: true }
+  const study = bySex([1, 2], { model })
+  const { run } = hospitals(t)
+  await run(study, patients)
+  // One patient of the small site changes, and twelve of the other.
+  const clamped = patients.map((each, at) => (at >= 7 && at < 20 ? { ...each, hba1c: 5 } : each))
+  t.match(await run(study, clamped), [{ refusal: { code: 'STUDY_MODEL_OVERLAP' } }])
+  t.match(await run(bySex([1, 2]), clamped), [{ fit: { patients: 120 } }], 'totals hide her')
+  t.match(
+    await run(
+      study,
+      patients.map((each) => ({ ...each, hba1c: 4 + each.age / 10 })),
+    ),
+    [{ fit: { patients: 120 } }],
+  )
+})
+
 t.test('the search for an isolated group agrees with trying every group', async (t) => {
   const everyone = [...'abcdefgh']
   const groups = Array.from({ length: 256 }, (_, bits) =>

@@ -11,13 +11,15 @@ import type { Study } from '../../../client/study-types.ts'
 import type { Analysis } from '../analyses.ts'
 import { findCloseColumn } from '../differences.ts'
 import { modelFloor } from '../risk.ts'
-import { foldRareSex, patientsAtRisk, variablesOf } from '../variables.ts'
+import { countOtherSex, foldRareSex, isFew, patientsAtRisk, variablesOf } from '../variables.ts'
 import type { RowsByPatient } from '../variables.ts'
 import { findModelConflict, findTableConflict, isolating } from './close-results.ts'
 import type { Conflict, NewResult } from './close-results.ts'
-import { buildEarlierSpans, findExposedPatient, type Exposure } from './exposed-patients.ts'
+import { buildEarlierSpans, findExposedPatient } from './exposed-patients.ts'
+import type { EarlierSpan, Exposure } from './exposed-patients.ts'
 import { difference, type Released, type ReleasedValues } from './released.ts'
-import { allVariables, outcomeByCategory, summedColumns, toReleasedValues } from './summands.ts'
+import { allVariables, linearOutcome, outcomeByCategory, summedColumns } from './summands.ts'
+import { toReleasedValues } from './summands.ts'
 
 /** A site counts as small if it has fewer patients than this for each variable. */
 const SMALL_SITE_PATIENTS = 5
@@ -35,8 +37,9 @@ export async function guardAnalysis(
   if (analysis.name === undefined) await refuseCloseModel(analysis.study, rows, released)
   const safe = await withholdUntilSafe(analysis, rows, released)
   if (safe !== undefined) return safe
-  if (isRepeatAtSmallSite(analysis.study, rows, released)) return rows
-  throw isolating()
+  if (!isRepeatAtSmallSite(analysis.study, rows, released)) throw isolating()
+  if (await isExposedByIntercept(analysis, rows, released)) throw isolating()
+  return rows
 }
 
 /** A model with the same eligible patients as an earlier one begins with the patients that it used. */
@@ -87,7 +90,7 @@ async function withholdUntilSafe(
       continue
     }
     const exposure =
-      (await findExposedPatient(spans, valuesToRelease(analysis, rows))) ??
+      (await findExposedByColumns(analysis, rows, spans)) ??
       (await findExposedByEvents(analysis, rows, released))
     if (exposure === undefined) return rows
     rows.delete(resolveExposure(exposure, candidates))
@@ -122,12 +125,29 @@ const asNewResult = (study: Study, rows: RowsByPatient): NewResult => ({
   atRisk: patientsAtRisk(study, rows),
 })
 
-function valuesToRelease(analysis: Analysis, rows: RowsByPatient): ReleasedValues {
+/**
+ * Lists the values that the fit may use, the finer ones first. One of several sites cannot know
+ * whether its few patients of another sex will count as female, and must be safe in both cases.
+ */
+function listPossibleValues(analysis: Analysis, rows: RowsByPatient): ReleasedValues[] {
   const { study } = analysis
   const cells = [...rows.values()]
-  // One of several sites cannot know whether a rare sex will be folded, and assumes the finer columns.
-  const variables = variablesOf(study, study.sites.length === 1 ? foldRareSex(study, cells) : cells)
-  return toReleasedValues(analysis, rows, variables)
+  const folded = foldRareSex(study, cells)
+  const isOpen = study.sites.length > 1 && isFew(countOtherSex(study, cells), study.privacy.k)
+  const possible = isOpen ? [cells, folded] : [folded]
+  return possible.map((each) => toReleasedValues(analysis, rows, variablesOf(study, each)))
+}
+
+async function findExposedByColumns(
+  analysis: Analysis,
+  rows: RowsByPatient,
+  spans: readonly EarlierSpan[],
+): Promise<Exposure | undefined> {
+  for (const values of listPossibleValues(analysis, rows)) {
+    const exposure = await findExposedPatient(spans, values)
+    if (exposure !== undefined) return exposure
+  }
+  return undefined
 }
 
 /**
@@ -144,11 +164,11 @@ async function findExposedByEvents(
     (model) => difference(patients, model.patients).length === 0,
   )
   if (analysis.study.model!.kind === 'linear' || models.length < 2) return undefined
-  const values = valuesToRelease(analysis, rows)
   const findWith = async (some: Released['models']): Promise<Exposure | undefined> =>
-    findExposedPatient(
+    findExposedByColumns(
+      analysis,
+      rows,
       await buildEarlierSpans({ models: some, tables: [] }, patients, allVariables),
-      values,
     )
   const exposure = await findWith(models)
   if (exposure === undefined) return undefined
@@ -168,4 +188,15 @@ function isRepeatAtSmallSite(study: Study, rows: RowsByPatient, { models }: Rele
   const patients = new Set(rows.keys())
   const isRepeat = models.some((model) => difference(patients, model.patients).length === 0)
   return study.sites.length > 1 && isSmall && isRepeat
+}
+
+/** Whether the site's own intercept, which shows its sum of a linear outcome, exposes a patient. */
+async function isExposedByIntercept(
+  analysis: Analysis,
+  rows: RowsByPatient,
+  released: Released,
+): Promise<boolean> {
+  if (analysis.study.model!.siteIntercepts !== true) return false
+  const spans = await buildEarlierSpans(released, new Set(rows.keys()), linearOutcome)
+  return (await findExposedByColumns(analysis, rows, spans)) !== undefined
 }

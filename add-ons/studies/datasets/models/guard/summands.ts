@@ -14,6 +14,9 @@ export const allVariables: Summands = (row) => row
 /** The variables without the events, which differ by one between many harmless models. */
 export const summedColumns: Summands = (row, roles) => row.filter((_, at) => roles[at] !== 'event')
 
+export const linearOutcome: Summands = (row, roles) =>
+  row.filter((_, at) => roles[at] === 'linear outcome')
+
 /** The outcome of a linear model within each category, whose sums its coefficients give. */
 export const outcomeByCategory: Summands = (row, roles) => {
   const outcome = row[roles.indexOf('linear outcome')]
