@@ -1,3 +1,4 @@
+import { memoize } from '../../primitives/collections/memoize.ts'
 import type { IdentifierKind } from './identifier-kinds.ts'
 
 /** What a member or column of exactly that name holds; within a longer name such a word says little: a `drug_given` is no given name. */
@@ -28,20 +29,21 @@ const THING_NAME = /(?:^|_)(?:drug|medication|medicine|generic|brand|trade|produ
 /** Numbers of persons, visits and studies where no letter or sign parts the words: `subjectid`, `StudyInstanceUID`. */
 const NUMBERED = /identifier$|(?:instance|series|study)uid$|^(?:patient|person|subject|encounter|visit)id$/
 
-const keyOf = (name: string): string => name.toLowerCase().replace(/[^a-z0-9]/g, '')
+// Each row of a table asks about the same headings again, so the answers are remembered.
+const keyOf = memoize((name: string): string => name.toLowerCase().replace(/[^a-z0-9]/g, ''))
 
 /** The words of a name in lower case, joined by `_`, without digits. */
-const wordsOf = (name: string): string => name.replace(/(?<=[a-z\d])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z]{2})/g, '_').toLowerCase().replace(/[^a-z]+/g, '_').replace(/^_|_$/g, '')
+const wordsOf = memoize((name: string): string => name.replace(/(?<=[a-z\d])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z]{2})/g, '_').toLowerCase().replace(/[^a-z]+/g, '_').replace(/^_|_$/g, ''))
 
 /** The kind that a member or column of that name holds; case, `_`, `-` and blanks do not count. */
-export function kindOfMember(name: string): IdentifierKind | undefined {
+export const kindOfMember = memoize((name: string): IdentifierKind | undefined => {
   const key = keyOf(name)
   if (Object.hasOwn(BY_NAME, key)) return BY_NAME[key]
   const words = wordsOf(name).replace(THING_NAME, '')
   const kind = BY_WORD.find(([, pattern]) => pattern.test(words))?.[0] ?? (NUMBERED.test(key) ? 'other' : undefined)
   // The number of a concept is a code.
   return kind === 'other' && isCodeMember(name) && !isPersonReference(name) ? undefined : kind
-}
+})
 
 /** Words that say whose name it is, or which of their names. Those of relatives are identifiers as well. */
 const WHOSE_NAME = `(?:${PERSON}|client|member|insured|subscriber|beneficiary|participant|resident|child|mother|father|parent|spouse|husband|wife|partner|relative|guardian|contact|kin|first|middle|last|given|family|maiden|full|sur|fore|nick|birth|former|previous|legal|preferred|alias)s?`
