@@ -113,7 +113,7 @@ export class ColumnFilter {
       column: this.#column,
       proposed,
       values: this.#tally.values().filter(({ text }) => !this.#omitted.has(foldText(text))),
-      isGrouped: this.#tally.isGrouped,
+      runsPerValue: this.#tally.runs / this.#tally.values().length,
       isOneRowEach: this.#report.rows === this.#report.persons,
       thisYear,
     })

@@ -9,6 +9,7 @@ import { HUMAN_AGE_MAX } from './age-columns.ts'
 import { areCalendarParts, areDates, isClearDate } from './date-columns.ts'
 import { ANY_UNIT, type Declaration, type Range } from './declaration.ts'
 import type { ColumnMapping } from './mapping.ts'
+import { isStudyNumberHeading } from './row-owner.ts'
 import { OLDEST_AGE } from './safe-harbor.ts'
 import { countOccurrences, isShared, type TalliedValue } from './value-tally.ts'
 
@@ -29,15 +30,20 @@ interface Evidence {
   readonly column: ColumnMapping
   readonly proposed: Declaration
   readonly values: readonly TalliedValue[]
-  /** Whether all rows of each value came one after the other. */
-  readonly isGrouped: boolean
+  /** In how many stretches of rows a value stands, on average. It is 1 in a sorted column. */
+  readonly runsPerValue: number
   /** Whether every row counted as another person. */
   readonly isOneRowEach: boolean
   readonly thisYear: number
 }
 
-/** A column of long numbers is not left out if this many rows share one, which may be a code. */
+/** A doubtful column is not left out if this many rows share a value, which may be a category. */
 const CATEGORY_ROWS_MIN = 20
+/**
+ * Clusters outnumber a trial's arms or stages. On average, each has more than one person, and
+ * little more than one stretch of rows.
+ */
+const CLUSTER = { countMin: 10, peopleMin: 1.5, runsMax: 1.25 } as const
 const DAYS_IN_CENTURY = 36_525
 /** Identifiers that many people share, so that no count can tell them from a category. */
 const SHARED_IDENTIFIER =
@@ -52,12 +58,23 @@ const headingWords = ({ path }: ColumnMapping): string => wordsOfName(path.at(-1
 const numbersIn = (values: readonly TalliedValue[]): number[] =>
   values.flatMap(({ number }) => number ?? [])
 const isWhole = (number: number): boolean => Number.isInteger(number) && number >= 0
+const isYear = (number: number, thisYear: number): boolean =>
+  isWhole(number) && number >= 1850 && number <= thisYear
+const isCategory = (value: TalliedValue): boolean =>
+  isShared(value) && value.occurrences >= CATEGORY_ROWS_MIN
+
+/** Keeps a column out of Safe Harbor. One that may hold categories stays in the table. */
+function withhold({ values }: Evidence, reason: string): Concern {
+  return { action: values.some(isCategory) ? 'leave-undeclared' : 'leave-out', reason }
+}
 
 export function findConcern(evidence: Evidence): Concern | undefined {
   const { column, proposed, values } = evidence
   if (values.every(({ text }) => FLAG.test(text))) return undefined
   if (SHARED_IDENTIFIER.test(headingWords(column)))
     return { action: 'leave-out', reason: 'its heading suggests initials, a place or an employer' }
+  if (column.from === 'Row' && isStudyNumberHeading(column.path[0]!.name))
+    return withhold(evidence, 'its heading suggests that it names the person')
   if (proposed.system !== undefined) return findDates(evidence) ?? findPersonCodes(evidence)
   return (
     findDates(evidence) ??
@@ -65,6 +82,8 @@ export function findConcern(evidence: Evidence): Concern | undefined {
     findPersonNumbers(evidence) ??
     findLongNumbers(evidence) ??
     findNames(evidence) ??
+    findClusters(evidence) ??
+    findCountedDates(evidence) ??
     findPossibleAges(evidence) ??
     findAmbiguousNumbers(evidence)
   )
@@ -81,7 +100,7 @@ function findDates({ column, proposed, values }: Evidence): Concern | undefined 
 
 function findHighAges({ column, values, thisYear }: Evidence): Concern | undefined {
   const numbers = numbersIn(values)
-  const areYears = numbers.every((year) => isWhole(year) && year >= 1850 && year <= thisYear)
+  const areYears = numbers.every((year) => isYear(year, thisYear))
   // A conversion would stop at a cell that is no number.
   const isConvertible = numbers.length === values.length
   if (areYears && numbers.some((year) => year <= thisYear - OLDEST_AGE)) {
@@ -101,8 +120,13 @@ function mayBeHighAges(numbers: readonly number[]): boolean {
   return ages.length >= numbers.length - 1 && ages.some((age) => age >= OLDEST_AGE)
 }
 
+function mayBeHighAgesInMonths(numbers: readonly number[]): boolean {
+  const { min, max } = extremes(numbers)
+  return min >= 18 * 12 && max >= OLDEST_AGE * 12 && max <= HUMAN_AGE_MAX * 12
+}
+
 function findPersonNumbers(evidence: Evidence): Concern | undefined {
-  const { column, proposed, values, isGrouped, isOneRowEach } = evidence
+  const { column, proposed, values, runsPerValue, isOneRowEach } = evidence
   if (
     proposed.range !== undefined &&
     !hasKnownUnit(evidence) &&
@@ -110,6 +134,7 @@ function findPersonNumbers(evidence: Evidence): Concern | undefined {
     !mayBeDurations(numbersIn(values))
   )
     return { action: 'leave-out', reason: 'nearly every person has a different whole number' }
+  const isGrouped = runsPerValue === 1
   const areRepeatedLabels = (isGrouped && areSerialLabels(values)) || isEvenSequence(values)
   if (column.from === 'Row' && isOneRowEach && areRepeatedLabels) {
     const reason = 'it seems to number people who have several rows; if so, call it patient_id'
@@ -183,11 +208,10 @@ function findLongNumbers(evidence: Evidence): Concern | undefined {
   const fiveDigits = long.filter(({ length }) => length === 5)
   const longer = long.filter(({ length }) => length > 5)
   const alike = fiveDigits.length > longer.length ? fiveDigits : longer
-  const round = alike.filter((digits) => digits.endsWith('00'))
+  // An amount may be round. So is a timestamp in seconds, but it has ten digits or more.
+  const round = alike.filter((digits) => digits.endsWith('00') && digits.length < 10)
   if (alike.length < values.length * 0.8 || round.length * 2 > alike.length) return undefined
-  const hasCategories =
-    proposed.range === undefined ||
-    values.some((value) => isShared(value) && value.occurrences >= CATEGORY_ROWS_MIN)
+  const hasCategories = proposed.range === undefined || values.some(isCategory)
   return {
     action: hasCategories ? 'leave-undeclared' : 'leave-out',
     reason: 'its long numbers may be record numbers, postal codes or dates',
@@ -211,6 +235,37 @@ function findNames({ column, proposed, values, isOneRowEach }: Evidence): Concer
   return undefined
 }
 
+/** An export lists the rows of one person, family or site together. Measurements come mixed. */
+function findClusters(evidence: Evidence): Concern | undefined {
+  const { column, values, runsPerValue, thisYear } = evidence
+  if (column.from !== 'Row' || runsPerValue > CLUSTER.runsMax || hasKnownUnit(evidence))
+    return undefined
+  const members = values.reduce((sum, { people }) => sum + people.length, 0)
+  if (values.length < CLUSTER.countMin || members < values.length * CLUSTER.peopleMin)
+    return undefined
+  const numbers = numbersIn(values)
+  const areYears = numbers.length > 0 && numbers.every((year) => isYear(year, thisYear))
+  if (areYears || !numbers.every(isWhole)) return undefined
+  return withhold(evidence, 'the rows are grouped by it, as by people, families or places')
+}
+
+/** Finds the dates and high ages that statistics programs store as counts of days or months. */
+function findCountedDates(evidence: Evidence): Concern | undefined {
+  const { column, values } = evidence
+  const numbers = numbersIn(values)
+  if (column.from !== 'Row' || numbers.length < 5) return undefined
+  if (mayBeHighAgesInMonths(numbers) && AGE_HEADING.test(headingWords(column)))
+    return withhold(evidence, 'its values look like ages in months, some over 89 years')
+  if (hasKnownUnit(evidence) || !numbers.every(Number.isInteger)) return undefined
+  // Durations start near zero, and dates lie years away from it. Cell counts are rounded.
+  const areFarFromZero = numbers.every(
+    (days) => Math.abs(days) > 3_000 && Math.abs(days) < DAYS_IN_CENTURY,
+  )
+  const round = numbers.filter((days) => days % 10 === 0)
+  if (!areFarFromZero || round.length * 2 > numbers.length) return undefined
+  return { action: 'leave-out', reason: 'its values look like dates, in days since 1960 or 1970' }
+}
+
 /** Nothing tells an age from a pulse or a weight, so this concern only asks. */
 function findPossibleAges({ column, values }: Evidence): Concern | undefined {
   if (column.from !== 'Row' || !mayBeHighAges(numbersIn(values))) return undefined
@@ -227,13 +282,9 @@ function findAmbiguousNumbers(evidence: Evidence): Concern | undefined {
     reason: `if these numbers are ${kind}, delete the column`,
   })
   const { min, max } = extremes(numbers)
-  if (min >= 18 * 12 && max >= OLDEST_AGE * 12 && max <= HUMAN_AGE_MAX * 12)
-    return ask('ages in months, some over 89 years')
+  if (mayBeHighAgesInMonths(numbers)) return ask('ages in months, some over 89 years')
   if (hasKnownUnit(evidence) || !numbers.every(Number.isInteger)) return undefined
   if (min === 1 && max === 31 && numbers.length >= 25) return ask('days of the month')
-  // Durations start near zero, and dates lie years away from it.
-  if (numbers.every((days) => Math.abs(days) > 3_000 && Math.abs(days) < DAYS_IN_CENTURY))
-    return ask('dates, counted in days since 1960 or 1970')
   if (areOnePerPerson(values) || (numbers.length >= 30 && areAscending(numbers)))
     return ask('identifiers of people, families or places')
   return undefined

@@ -22,6 +22,9 @@ const OWNER_COLUMNS: readonly ((heading: string, cell: string) => boolean)[] = [
   (heading, cell) => REFERENCE.test(heading) && /Patient\/|^urn:|^[a-z]*\d{4,}$/i.test(cell),
 ]
 
+/** Whether the heading names a person's number in a study, as `subject` and `USUBJID` do. */
+export const isStudyNumberHeading = (heading: string): boolean => STUDY_NUMBER.test(heading)
+
 /** Identifies the person of a flat row. A row without a number is a person of its own. */
 export function findRowOwner(
   record: Readonly<Record<string, string>>,

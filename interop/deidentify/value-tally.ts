@@ -33,14 +33,14 @@ export class ValueTally {
   #min = Infinity
   #max = -Infinity
   #previous: TalliedValue | undefined
-  #isGrouped = true
+  #runs = 0
 
   add(text: string, person: string): void {
     const key = foldText(text)
     const known = this.#values.get(key)
     const value = known ?? { text, number: parseNumber(text), people: [person], occurrences: 0 }
     if (known === undefined) this.#insert(key, value)
-    else if (known !== this.#previous) this.#isGrouped = false
+    if (value !== this.#previous) this.#runs++
     this.#previous = value
     value.occurrences++
     if (!isShared(value) && !value.people.includes(person)) value.people.push(person)
@@ -55,9 +55,9 @@ export class ValueTally {
     return [...this.#values.values()]
   }
 
-  /** Whether all rows of each value came one after the other. */
-  get isGrouped(): boolean {
-    return this.#isGrouped
+  /** How many stretches of rows with the same value there were. */
+  get runs(): number {
+    return this.#runs
   }
 
   #insert(key: string, value: TalliedValue): void {

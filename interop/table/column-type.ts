@@ -28,7 +28,7 @@ const BIRTH_NAME = /birth|\b(?:dob|born)\b|geburt|naissance/
 const DATE_NAME =
   /date\b|datum\b|\b(?:dob|dod|born|died|admitted|discharged|admission|discharge|onset)$/
 const WITH_YEAR = /^\d{4}|[-/ ]\d{4}$/
-const AGE_GROUP = /^(\d{1,3}) ?(?:-|–|to) ?(\d{1,3})$/
+const AGE_GROUP = /^(\d{1,3}) ?(?:-|–|to) ?(\d{1,3})(?: ?(?:years?|yrs?|y))?$/i
 /** Digits that are a code: with a leading zero, too many for a number, or like 12E3. */
 const CODE = /^-?0\d|^\d{16,}$|^\d+E\d+$/
 

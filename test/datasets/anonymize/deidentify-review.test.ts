@@ -185,6 +185,11 @@ t.test('the proposal declares no numbers of persons and no dates', async (t) => 
     'numbers of months': [times(240, (at) => 1 + (at % 12)), { ...number, path: 'adm_month' }],
     'compact dates': [times(60, (at) => 20_190_401 + (at % 3)), number],
     'days of a spreadsheet': [times(60, (at) => 44_901 + (at % 25)), number],
+    'days since 1970': [times(60, (at) => 7685 + (at % 25)), number],
+    'seconds since 1970': [times(60, (at) => 1_554_076_800 + (at % 25) * 3600), number],
+    'ages in months': [times(60, (at) => 800 + (at % 25) * 13), { path: 'ageentry' }],
+    'numbers of families': [times(60, (at) => 207 + 7 * Math.floor(at / 2)), number],
+    'a few lettered people': [times(36, (at) => 'ABC'[at % 3]), { path: 'person' }],
   }
   for (const [name, [cells, column]] of Object.entries(columns)) {
     const { first, second } = await runColumn(cells, column)
@@ -197,11 +202,27 @@ t.test('the proposal declares no numbers of persons and no dates', async (t) => 
   t.equal(surnames.second.method, 'needs-review')
 })
 
+t.test('places that group the rows stay, but the proposal does not declare them', async (t) => {
+  const { second } = await runColumn(times(200, (at) => `St ${'ABCDEFGHIJ'[Math.floor(at / 20)]}`))
+  t.strictSame([second.method, second.kept.length], ['needs-review', 200])
+  const personAt = (at) => Math.floor(at / 3)
+  const survivalDays = times(60, (at) => 5 + ((personAt(at) * 7) % 20) ** 2 * 9)
+  const visits = await runColumn(survivalDays, {}, { idHeading: 'patient_id', idAt: personAt })
+  t.equal(visits.second.kept.length, 60, "a person's own value may fill all her rows")
+})
+
 t.test('the proposal pools high ages, and the years that show them', async (t) => {
   const ages = await runColumn([40, 40, 97], { path: 'Âge', take: 'number' })
   t.strictSame(ages.second.kept, ['40', '40', '90+'])
   t.strictSame((await runColumn([1980, 1921], { take: 'number' })).second.kept, ['1980', '<=1936'])
   t.match((await runColumn([40, 40, 97])).first.printed, /DECIDE: if these numbers are ages/)
+})
+
+t.test('a group of ages may name its unit, if that is years', async (t) => {
+  const age = { path: 'age', take: 'age' }
+  const { first } = await runColumn(['<60 years', '60-69 years', '>69 years', '85 to 94 Yrs'], age)
+  t.strictSame(first.kept, ['0-59', '60-69', '70+', '85+'])
+  await t.rejects(runColumn([40, 41, '6-11 months'], age), { code: 'TABLE_CELL_INVALID' })
 })
 
 t.test('ordinary columns lose nothing on the way to Safe Harbor', async (t) => {
@@ -218,6 +239,8 @@ t.test('ordinary columns lose nothing on the way to Safe Harbor', async (t) => {
     [repeated(840539006, 38341003, 195967001), {}, 60],
     [[...repeated(0), ...times(30, (at) => 7 + at * 31)], { take: 'number' }, 50],
     [['E11.9', 'I10', 'J45.20|I10'], {}, 3],
+    [times(60, (at) => 2001 + Math.floor(at / 5)), { take: 'number' }, 60],
+    [times(60, (at) => 4100 + (at % 25) * 200), { take: 'number' }, 60],
   ]
   for (const [cells, column, count] of columns) {
     const { first, second } = await runColumn(cells, column)
