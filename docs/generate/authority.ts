@@ -26,7 +26,7 @@ export function renderAuthority(): string {
 <!-- Generated from primitives/authority/authority.ts by \`npm run docs\`. Do not edit. -->
 
 This page lists who may make each contract call, RPC method and gateway request under the newest
-protocol. The [security model](security.md) says what follows for each key and process.
+protocol. [Keys and processes](spec/keys-and-processes.md) says what follows for each key and process.
 
 ## Callers
 
