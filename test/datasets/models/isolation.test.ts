@@ -244,6 +244,31 @@ t.test("a site's only man is left out only together with men of other sites", as
   t.match(await run(bySex([1, 2]), patients.slice(12, -12)), [{ fit: { patients: 96 } }])
 })
 
+t.test("being his site's only smoker does not expose a man through other columns", async (t) => {
+  const patients = withCells(patientsOf(2, 20)).map((each, at) => ({
+    ...each,
+    smoker: yes(at === 0 || (at >= 20 && at % 4 === 0)),
+    ...(at === 0 && { sex: 'male', age: 99 }),
+  }))
+  const where = [
+    { column: 'sex', values: ['male'] },
+    { column: 'age', max: 98 },
+  ]
+  const study = bySex([1, 2, 3], {
+    columns: [{ name: 'age', kind: 'age' }, flag('smoker'), ...columns],
+    model: {
+      kind: 'linear',
+      outcome: 'hba1c',
+      covariates: ['sex', 'smoker'],
+      sensitivity: [{ name: 'other-men', covariates: ['age'], where }],
+    },
+  })
+  const [main, otherMen] = await hospitals(t).run(study, patients)
+  t.ok(main.used.includes(patients[0]) && otherMen.fit)
+  const leftOver = main.used.filter((each) => each.sex === 'male' && !otherMen.used.includes(each))
+  t.ok(leftOver.length > 1, 'the sums over men do not differ by his value alone')
+})
+
 t.test('the only patient of unknown sex is not left over among the women', async (t) => {
   const patients = withCells(patientsOf(1, 16))
   const [unknown] = patients

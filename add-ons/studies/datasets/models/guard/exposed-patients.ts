@@ -5,6 +5,10 @@
  * two models differ by five patients of whom one is a man, their sums over men differ by his value.
  * In general, each variable of each model is a vector over the site's patients, and a patient is
  * exposed if a combination of these vectors is zero for everyone else. Her leverage is then 1.
+ *
+ * A lone column singles out a patient in its own model, as smoking does for the site's only smoker.
+ * The other sites' smokers hide her there, but in no other column. So each check runs twice: with all
+ * columns, passing over such patients, and without the lone columns, which protects them too.
  */
 import { total, type Vector } from '../matrix.ts'
 import { countShared, findConnected, type PatientSet, type Released } from './released.ts'
@@ -26,6 +30,7 @@ type Result = Pick<ReleasedModel, 'patients' | 'variableCount' | 'readValues'>
 /** The span of the earlier results' variables. */
 export interface EarlierSpan {
   readonly summands: Summands
+  readonly keepsLoneColumns: boolean
   /** Each patient's entry in the vectors. */
   readonly positions: ReadonlyMap<string, number>
   readonly basis: readonly Float64Array[]
@@ -41,7 +46,7 @@ export interface Exposure {
 /**
  * Builds the span of the earlier results that could be combined with a model of these patients.
  *
- * Erased values are unknown, so they take two spans. The first has all models, without the patients
+ * Erased values are unknown, so they take two sets of spans. The first has all models, without the patients
  * who erased theirs. The second protects these patients, and has only the values of intact models.
  */
 export async function buildEarlierSpans(
@@ -65,23 +70,51 @@ export async function buildEarlierSpans(
     known.push(rows)
     intact.push(rows.size === result.patients.size ? rows : withoutValues)
   }
-  const span = await buildSpan(withKnownValues, known, summands)
-  if (withKnownValues.size === everyone.size) return [span]
-  return [span, await buildSpan(everyone, intact, summands)]
+  const spans = await buildSpans(withKnownValues, known, summands)
+  if (withKnownValues.size === everyone.size) return spans
+  return [...spans, ...(await buildSpans(everyone, intact, summands))]
 }
 
-async function buildSpan(
+/** Builds the span of the results with their lone columns, and the span without them. */
+async function buildSpans(
   patients: PatientSet,
   results: readonly ValuesByPatient[],
   summands: Summands,
-): Promise<EarlierSpan> {
+): Promise<EarlierSpan[]> {
   const positions = new Map([...patients].map((patient, position) => [patient, position]))
-  const basis: Float64Array[] = []
-  for (const rows of results) {
-    const added = await extendBasis(basis, toVectors(rows, positions))
-    basis.push(...units(added))
+  const vectors = results.map((rows) => toVectors(rows, positions))
+  const withoutLone: Float64Array[][] = []
+  for (const ofResult of vectors) withoutLone.push(await dropLoneColumns(ofResult))
+  const basis = await buildBasis(vectors)
+  const isSame = withoutLone.flat().length === vectors.flat().length
+  const narrowBasis = isSame ? basis : await buildBasis(withoutLone)
+  const toSpan = (keepsLoneColumns: boolean, spanBasis: readonly Float64Array[]): EarlierSpan => {
+    const spanLeverages = leverages(spanBasis, positions.size)
+    return { summands, keepsLoneColumns, positions, basis: spanBasis, leverages: spanLeverages }
   }
-  return { summands, positions, basis, leverages: leverages(basis, positions.size) }
+  return [toSpan(true, basis), toSpan(false, narrowBasis)]
+}
+
+async function buildBasis(results: readonly Float64Array[][]): Promise<Float64Array[]> {
+  const basis: Float64Array[] = []
+  for (const vectors of results) basis.push(...units(await extendBasis(basis, vectors)))
+  return basis
+}
+
+/** Leaves out each of one model's vectors that would single out a patient with those before it. */
+async function dropLoneColumns(vectors: readonly Float64Array[]): Promise<Float64Array[]> {
+  const kept: Float64Array[] = []
+  const basis: Float64Array[] = []
+  for (const vector of vectors) {
+    const added = units(await extendBasis(basis, [vector]))
+    const isLone = leverages([...basis, ...added], vector.length).some(
+      (each) => each > LEVERAGE_MAX,
+    )
+    if (isLone) continue
+    kept.push(vector)
+    basis.push(...added)
+  }
+  return kept
 }
 
 const listSummands = ({ rows, roles }: ReleasedValues, summands: Summands): ValuesByPatient =>
@@ -108,9 +141,9 @@ function chooseMostSimilar(results: readonly Result[], present: PatientSet): Res
 }
 
 /**
- * Finds a patient whom a new model exposes together with the earlier results. It passes over a
- * patient whom either exposes alone, such as the site's only smoker: the fit checks on the totals of
- * all sites that others hide her.
+ * Finds a patient whom a new model exposes together with the earlier results. A span passes over
+ * a patient whom either side exposes alone: the fit checks on the totals of all sites that others hide
+ * her.
  */
 export async function findExposedPatient(
   spans: readonly EarlierSpan[],
@@ -129,7 +162,9 @@ async function findExposedInSpan(
 ): Promise<Exposure | undefined> {
   const { positions, basis } = earlier
   if (basis.length === 0) return undefined
-  const own = units(await extendBasis([], toVectors(present, positions)))
+  const vectors = toVectors(present, positions)
+  const checked = earlier.keepsLoneColumns ? vectors : await dropLoneColumns(vectors)
+  const own = units(await extendBasis([], checked))
   const added = await extendBasis(basis, own)
   const ownLeverages = leverages(own, positions.size)
   const addedLeverages = leverages(units(added), positions.size)
