@@ -122,6 +122,11 @@ t.test('the page and the terminal show every analysis, with the released digits'
     t.strictSame(missing, [])
   }
   t.match(describeFit(STUDY, LINEAR).forest.bars, { length: 1, 0: { label: 'age, per year' } })
+  t.match(
+    page,
+    /Main model\. \w.*Sensitivity analysis: [\w-]+\. \w/s,
+    'each plot names its analysis',
+  )
 })
 
 t.test('the request and the method name each analysis, and only what applies', async (t) => {

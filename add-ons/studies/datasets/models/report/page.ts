@@ -62,9 +62,9 @@ function analysisSection(study: Study, analysis: Analysis, model: FittedModel): 
   const title = name === undefined ? 'Main model' : `Sensitivity analysis: ${name}`
   const heading = html`<h2>${title}</h2>
     <p>A ${analysisWords(study, analysis)}.</p>`
-  if (name === undefined) return fitSection(heading, study, model)
+  if (name === undefined) return fitSection(title, heading, study, model)
   const result = model.sensitivity!.find((each) => each.name === name)!
-  if ('fit' in result) return fitSection(heading, study, result.fit)
+  if ('fit' in result) return fitSection(title, heading, study, result.fit)
   const { message, code } = result.refusal
   return html`<section class="opening">
     ${heading}
@@ -75,8 +75,10 @@ function analysisSection(study: Study, analysis: Analysis, model: FittedModel): 
 const table = ({ label, columns, rows }: TextTable): Html =>
   rows.length > 0 ? dataTable(label, columns, rows) : html``
 
-function fitSection(heading: Html, study: Study, fit: ModelFit): Html {
+function fitSection(title: string, heading: Html, study: Study, fit: ModelFit): Html {
   const { patients, flow, missing, coefficients, forest } = describeFit(study, fit)
+  // In print, a plot can fall on the next page, so its caption names its analysis.
+  const plot = forestPlot({ ...forest, caption: `${title}. ${forest.caption}` })
   return html`<section>
     <div class="opening">
       ${heading}
@@ -85,6 +87,6 @@ function fitSection(heading: Html, study: Study, fit: ModelFit): Html {
         <div>${table(patients)}${table(missing)}</div>
       </div>
     </div>
-    ${table(coefficients)}${forestPlot(forest)}
+    ${table(coefficients)}${plot}
   </section>`
 }
