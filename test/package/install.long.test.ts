@@ -127,6 +127,8 @@ t.test('installed from a tarball', async (t) => {
     'examples/python/ledger.py',
     'examples/python/requirements.txt',
     'examples/python/verify.py',
+    'examples/study/atlas/confirmed-diabetes.json',
+    'examples/study/atlas/stroke.json',
     'examples/study/blood-sugar.yaml',
     'examples/study/code-sets/metformin.csv',
     'examples/study/code-sets/type-2-diabetes.json',
