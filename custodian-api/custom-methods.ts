@@ -19,7 +19,7 @@ import { NO_LABELS, type RememberedLabels } from './patients/patient-file.ts'
 import { identifying, NO_IDENTITY, splitNotes } from './patients/patient-identity.ts'
 import type { PatientIdentity } from './patients/patient-identity.ts'
 import { holds, mainNumber, narrow, type Candidate } from './patients/patient-matching.ts'
-import { TIMEOUT_MS } from './requests.ts'
+import { TIMEOUT_MS } from './requests/limits.ts'
 import { isUnknownRequest, type RequestResult } from './wire.ts'
 
 function joinNotes({ account, identity, notes }: RequestResult<'patient'>[number]): Candidate {

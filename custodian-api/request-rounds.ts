@@ -1,8 +1,8 @@
 /** Lets concurrent requests to the custodian share one call. Each keeps its own checks and answer. */
 import { Rounds, type RoundLimits } from '../client/packs/rounds.ts'
 import { invariant } from '../primitives/assert.ts'
-import type { WriteStep } from './define-request.ts'
-import { ROUND_REQUESTS_MAX } from './requests.ts'
+import type { WriteStep } from './requests/define-request.ts'
+import { ROUND_REQUESTS_MAX } from './requests/limits.ts'
 
 /** The link bounds the connections, and ends the calls to a custodian that is silent. */
 const LIMITS: RoundLimits = {

@@ -4,9 +4,10 @@ import { invariant } from '../primitives/assert.ts'
 import { decode, encode, struct, text, variant } from '../primitives/codec.ts'
 import type { Infer, Schema } from '../primitives/codec.ts'
 import { SteleError } from '../primitives/error.ts'
-import type { Definition } from './define-request.ts'
+import type { Definition } from './requests/define-request.ts'
 import { PATIENTS_LOST, TOMBSTONES_DAMAGED } from './errors.ts'
-import { BODY_BYTES_MAX, REQUESTS, TIMEOUT_MS } from './requests.ts'
+import { REQUESTS } from './requests.ts'
+import { BODY_BYTES_MAX, TIMEOUT_MS } from './requests/limits.ts'
 
 const refused = struct({ code: text({ max: 64 }), message: text({ max: 256 }) })
 export type Refusal = Infer<typeof refused>

@@ -7,7 +7,7 @@
  */
 import type { Authorship } from '../../client/packs/descriptor.ts'
 import { identifierKey } from '../../custodian-api/patients/patient-identity.ts'
-import { TITLES_PER_REQUEST } from '../../custodian-api/requests.ts'
+import { TITLES_PER_REQUEST } from '../../custodian-api/requests/limits.ts'
 import {
   findNamedReferences,
   hasPrivateName,

@@ -1,5 +1,5 @@
-/** What a row in the table of the custodian's requests can say. The table is in `requests.ts`. */
-import { optional, struct, type Infer, type Schema } from '../primitives/codec.ts'
+/** What a row in the table of the custodian's requests can say. The table is in `../requests.ts`. */
+import { optional, struct, type Infer, type Schema } from '../../primitives/codec.ts'
 
 type Tags = Readonly<Record<string, Schema<unknown>>>
 
