@@ -7,41 +7,22 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { LRUCache } from 'lru-cache'
-import { storeEntries } from '../../client/actions/store-entries.ts'
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
-import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import type { Client } from '../../client/create-client.ts'
 import { causeOf, resultOf } from '../../client/failed-call.ts'
-import { withRoom } from '../../client/packs/chart-index.ts'
 import type { Task } from '../../host/tasks.ts'
-import { bytesToText, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
-import {
-  historyOf,
-  isBackupCopy,
-  recordIdOf,
-  tagsOf,
-} from '../../primitives/calls/charts/chart-log.ts'
-import type { Chart, ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
-import { CHART_LIMITS } from '../../primitives/calls/charts/charts.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { historyOf } from '../../primitives/calls/charts/chart-log.ts'
+import type { Chart } from '../../primitives/calls/charts/chart-log.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { ROUNDS_PROTOCOL } from '../../primitives/protocol.ts'
 import { retry } from '../../primitives/async/retry.ts'
 import type { Transaction } from '../../primitives/transaction.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
-import {
-  listCopies,
-  copyEntry,
-  hashCopy,
-  divideFile,
-  identityDigest,
-  OLD_COPIES_MAX,
-  withoutErased,
-} from './backup-copy.ts'
-import type { BackupCopy } from './backup-copy.ts'
+import { divideFile, identityDigest, OLD_COPIES_MAX, withoutErased } from './backup-copy.ts'
 import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
-import { readInstitutionTagKey } from '../../institution/charts/institution-tag-key.ts'
 import type { AccountLabels, BackupMark } from '../labels/account-labels.ts'
 import { labelsOf } from '../../custodian-api/labels/items.ts'
 import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
@@ -49,7 +30,8 @@ import { enrolNewcomer, sendKeptEnrolment, stageNewcomer } from './enrol-newcome
 import type { FirstBackup, StagedBackup } from './first-backup.ts'
 import { backupUnreadError, mayHaveLostFile, restoreLostFile } from './lost-file.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
-import { blocksOf, sealBlocks, type Block } from '../../custodian-api/patients/tombstone-blocks.ts'
+import { blocksOf } from '../../custodian-api/patients/tombstone-blocks.ts'
+import { sealTombstoneTags, replaceCopies, storeCopy } from './store-copy.ts'
 
 export const BACKUP_TIMES = {
   /** The background task waits until importers have been silent this long, in ms. */
@@ -69,7 +51,6 @@ const ATTEMPTS = 5
 const SMALL_COPY_ITEMS = 256
 /** Bounds the staged backups. A caller stages one at a time, and then searches for at most 30 s. */
 const STAGED = { max: 16, ttl: 40_000, ttlAutopurge: true } as const
-const NO_NOTE = new Uint8Array(0)
 
 /** Causes that concern one account, and that trying again does not cure. */
 const PERMANENT_CAUSES: ReadonlySet<unknown> = new Set([
@@ -98,8 +79,6 @@ export interface BackupParts {
   readonly logger: Logger
   readonly signal: AbortSignal
 }
-
-type Content = Omit<BackupCopy, 'replaces'>
 
 const isAllSaved = ({ unsaved }: AccountLabels): boolean => unsaved.size === 0
 
@@ -391,11 +370,12 @@ export class Backups {
     // The copy is stored at the log's revision, so it reflects every erasure below it.
     const files = divideFile({ identity, labels: withoutErased(labels, log) })
     const parts = files.map((file) => ({ tagKey, file, memosFrom: snapshot.memosFrom }))
-    const tags = await this.#tombstoneTags(log, blocksOf(identity))
+    const writer = { client, keys, signal, member: this.#member }
+    const tags = await sealTombstoneTags(writer, log, blocksOf(identity))
     const stored =
       base === undefined
-        ? await this.#replaceAll(log, parts, tags)
-        : await this.#store(log, parts, tags)
+        ? await replaceCopies(writer, log, parts, tags)
+        : await storeCopy(writer, log, parts, tags)
     const copies = [...(base ?? []), ...stored.map(toHex)]
     await keys.patients.labels.backedUp(subject, snapshot, {
       digest,
@@ -405,99 +385,8 @@ export class Backups {
     return true
   }
 
-  /**
-   * Seals her tombstone's blocks as tags, leaving out those that an earlier copy has. Tags stay on
-   * the ledger when their copy is erased.
-   */
-  async #tombstoneTags({ chart }: ChartLog, blocks: readonly Block[]): Promise<Uint8Array[]> {
-    const { client, keys } = this.#parts
-    if (equalBytes(chart.subject, client.signer().id)) return []
-    const known = new Set(chart.entries.filter(isBackupCopy).flatMap(tagsOf).map(toHex))
-    const key = await readInstitutionTagKey(keys, client.signer())
-    return sealBlocks(key, chart.subject, blocks).filter((tag) => !known.has(toHex(tag)))
-  }
-
   #isImporting({ head, rows }: ChartLog): boolean {
     if (head.pending === null) return false
     return this.#parts.client.nowMs() - Number(rows.at(-1)!.timeMs) < this.#times.overdueMs
-  }
-
-  /**
-   * Stores a full copy, erases outdated ones, and returns the ids of the current ones. The erasures
-   * follow the new copy in the chain, so none is final before it.
-   */
-  async #replaceAll(
-    log: ChartLog,
-    parts: readonly Content[],
-    tags: readonly Uint8Array[],
-  ): Promise<Uint8Array[]> {
-    const known = await this.#knownCopies(log)
-    const newest = known.at(-1)
-    const note = parts.length === 1 ? hashCopy(parts[0]!) : undefined
-    const isCurrent =
-      note !== undefined && newest?.entry.state === 'live' && equalBytes(newest.note, note)
-    const old = (isCurrent ? known.slice(0, -1) : known).map(({ entry }) => entry)
-    const replaces = old.map((entry) => recordIdOf(log.chart, entry))
-    const stored = isCurrent
-      ? [recordIdOf(log.chart, newest.entry)]
-      : await this.#store(log, parts, tags, replaces, note)
-    // Copies from before an erasure go at once. A call that also named others would have to wait.
-    const { lastErasure, waiting } = log.chart
-    await this.#erase(
-      log,
-      old.filter(({ position }) => position < lastErasure),
-    )
-    const others = old.filter(
-      (entry) =>
-        entry.position > lastErasure && !waiting.has(bytesToText(recordIdOf(log.chart, entry))),
-    )
-    if (others.length >= OLD_COPIES_MAX) await this.#erase(log, others)
-    return stored
-  }
-
-  async #erase({ chart }: ChartLog, copies: readonly ChartEntry[]): Promise<void> {
-    const ids = copies.map((entry) => recordIdOf(chart, entry))
-    for (let at = 0; at < ids.length; at += CHART_LIMITS.recordsPerCallMax) {
-      const records = ids.slice(at, at + CHART_LIMITS.recordsPerCallMax)
-      const args = { subject: chart.subject, records }
-      const call = { contract: 'charts', call: 'erase', args } as const
-      const { client, signal } = this.#parts
-      await withRoom(client, chart.subject, { signal }, () => sendAndWait(client, call, { signal }))
-    }
-  }
-
-  /** The copies that this custodian wrote or recovered. It never erases one that it has not read. */
-  async #knownCopies({ chart }: ChartLog): Promise<{ entry: ChartEntry; note: Uint8Array }[]> {
-    const found = await Promise.all(
-      listCopies(chart).map(async (entry) => {
-        const held = await this.#parts.keys.packs.getIntact(entry.pack.pack)
-        const note = held?.entries.find(({ slot }) => slot === entry.slot)?.note
-        return note === undefined ? [] : [{ entry, note }]
-      }),
-    )
-    return found.flat()
-  }
-
-  /** Stores the parts of a copy so that they become visible together. Returns their record ids. */
-  async #store(
-    { chart: { subject }, head }: ChartLog,
-    parts: readonly Content[],
-    tags: readonly Uint8Array[],
-    replaces: Uint8Array[] = [],
-    note: Uint8Array = NO_NOTE,
-  ): Promise<Uint8Array[]> {
-    const { client, keys, signal } = this.#parts
-    const entries = parts.map((part) =>
-      copyEntry(subject, { ...part, replaces }, { tags, note }, client.random),
-    )
-    await withRoom(client, subject, { signal }, () =>
-      storeEntries(
-        client,
-        { subject, custodian: this.#member, revision: head.revision, kinds: [], entries },
-        { keepPack: (pack) => keys.packs.put(pack, client.nowMs()) },
-        { signal },
-      ),
-    )
-    return entries.map(({ record }) => record)
   }
 }
