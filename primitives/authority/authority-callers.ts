@@ -39,5 +39,8 @@ export type Caller = keyof typeof CALLERS | Role
 /** The callers, and perhaps a note in parentheses. */
 export type Row = readonly (Caller | `(${string})`)[]
 
+/** The rows of one part of the table, by the name of the call. */
+export type Rows = Readonly<Record<string, Row>>
+
 export const callersOf = (row: Row): Caller[] =>
   row.filter((each): each is Caller => !each.startsWith('('))

@@ -83,10 +83,6 @@ t.test(
       tried.push(next.value[0])
       next = cases.next(id)
     }
-    t.same(
-      tried.sort(),
-      Object.keys(AUTHORITY.contracts).sort(),
-      'each row has a case in table-calls.ts',
-    )
+    t.same(tried.sort(), Object.keys(AUTHORITY.contracts).sort(), 'each row has a case in calls/')
   },
 )

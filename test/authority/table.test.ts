@@ -15,7 +15,7 @@ function compare(t, real, rows) {
   t.same(
     [...new Set(real).difference(new Set(rows))],
     [],
-    'add a row to primitives/authority/authority.ts',
+    'add a row to one of primitives/authority/*-rows.ts',
   )
   t.same([...new Set(rows).difference(new Set(real))], [], 'no row is left over')
 }
