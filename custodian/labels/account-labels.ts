@@ -4,6 +4,9 @@
  * The labels say how confidential each resource is, and which others it cites. Each item must
  * survive the loss of the custodian's folder, either in a memo, which is an encrypted note in the
  * record's own entry, or in a backup copy. This class tracks which items are in neither yet.
+ *
+ * An item is a resource with its references, or a verdict, which is the level found for one name. A
+ * backup is a full copy, or an increment with only the unsaved items.
  */
 import { LabelGraph } from '../../custodian-api/labels/graph.ts'
 import {
@@ -21,14 +24,17 @@ import type { RememberedLabels } from '../../custodian-api/patients/patient-file
 
 const ITEMS_PER_FRAME = 1_000
 
-/** Where a recovery finds an item: nowhere yet, in the memo of an entry, or in a backup copy. */
+/**
+ * Where a recovery finds an item: nowhere yet (`unsaved`), in the memo of an entry (`packed`), or
+ * in a full backup copy (`copied`).
+ */
 export type BackupState = 'unsaved' | 'packed' | 'copied'
 
 /** The last complete backup. */
 export interface BackupMark {
   /** The hash of the tag key and the identity, in hex. */
   readonly digest: string
-  /** The chart's revision before it. It reflects every erasure below that. */
+  /** The chart's revision before the backup. The backup reflects every erasure below that. */
   readonly revision: number
   /** The record ids of a full copy and its increments, in hex. */
   readonly copies: readonly string[]
@@ -53,7 +59,7 @@ export type Frame =
       readonly mark: BackupMark
       readonly memosFrom: number
     }
-  /** Something was taken back, which an increment cannot say. */
+  /** Something was taken back. An increment can only add, so the next backup is a full copy. */
   | { readonly kind: 'epoch'; readonly epoch: string; readonly memosFrom: number | null }
 
 /** Groups items into `add` frames by their backup state. */
@@ -120,8 +126,9 @@ export class AccountLabels {
     }
   }
 
-  /** The ids of the unsaved items that a recovery would find in memos with these labels. */
+  /** Lists the ids of the unsaved items that a recovery would find in memos with these labels. */
   savedBy(packed: RememberedLabels): string[] {
+    // Until the next backup, a recovery would ignore new memos too, so they save nothing.
     if (this.memosFrom === null) return []
     const memos = new Map<string, Item>()
     for (const item of itemsOf(packed)) {
@@ -131,7 +138,10 @@ export class AccountLabels {
     return [...memos.keys()].filter((id) => covers(memos.get(id)!, this.unsaved.get(id)!))
   }
 
-  /** Whether such memos would leave nothing unsaved, and no record may need a higher level. */
+  /**
+   * Whether memos with these labels would leave nothing unsaved, and no record needs a higher
+   * level.
+   */
   isSettledBy(packed: RememberedLabels): boolean {
     return (
       this.savedBy(packed).length === this.unsaved.size &&

@@ -1,6 +1,19 @@
 /**
  * Keeps each account's labels (`account-labels.ts`) as a log on disk, and caches those in use.
  *
+ * The labels decide each record's level: its confidentiality, and its sensitive topics. A record
+ * above normal confidentiality is closed, and passes its level on to the records that cite it. The
+ * log holds two kinds of item:
+ *
+ * - A resource has the names under which it is cited, and the names that it cites. Once it is
+ *   erased, only a remnant stays: the same item with hashed names, which still passes levels on.
+ * - A verdict is the level that was found for one name.
+ *
+ * Every item must survive the loss of this folder, so each has a backup state. It is 'packed' if a
+ * recovery finds it in a memo, which is an encrypted note in the record's own entry on the ledger.
+ * It is 'copied' if every full backup copy must hold it, and 'unsaved' while neither is so. When
+ * the log starts a new epoch, the next backup is a full copy.
+ *
  * A write of records calls `begin` to add their labels and learn their levels, `finish` once they
  * are stored, and `settle` once it has raised the levels of the records that cite them.
  */
@@ -33,8 +46,8 @@ import type {
 import { isRemnant, remnantId, withoutRecords } from '../../custodian-api/labels/remnants.ts'
 
 /**
- * The cache's bounds, in items of about 800 bytes each. A larger log counts as `countedMax`, so
- * that it stays.
+ * The cache's bounds, in items of about 800 bytes each. No log counts as more than `countedMax`, so
+ * that even the largest can be cached.
  */
 const CACHE = { items: 400_000, countedMax: 100_000, perAccount: 120 } as const
 
@@ -53,18 +66,23 @@ interface LabelParts extends EarlierFiles {
 interface OpenLog {
   readonly account: Uint8Array
   readonly state: AccountLabels
+  /** The store's `#generation` when this was loaded. */
   readonly generation: number
   /** Labels of a version 1 patient file that have yet to move to the log. */
-  readonly earlier: Item[]
+  unmigrated: readonly Item[]
   /** The offset of the next frame. */
   end: number
-  /** The file's stamp when it was last read or written. */
-  stamp: string | undefined
+  /** The file's change token when it was last read or written. Undefined without a file. */
+  changeToken: string | undefined
 }
 
-/** What a backup began from. */
+/** The state of an account's labels at the moment when a backup began. */
 export type Snapshot = Pick<AccountLabels, 'epoch' | 'unsaved'> & { readonly memosFrom: number }
 
+/**
+ * Builds the frame that starts a new epoch. A recovery ignores the memos below the chart position
+ * `memosFrom`. With null, the next backup sets that position, so all memos until then are ignored.
+ */
 const newEpoch = (memosFrom: number | null): Frame => ({
   kind: 'epoch',
   epoch: randomUUID(),
@@ -84,6 +102,7 @@ export class LabelStore {
     maxSize: CACHE.items,
     sizeCalculation: ({ state }) => Math.min(CACHE.perAccount + state.graph.size, CACHE.countedMax),
   })
+  /** Raising this makes every cached log load again from its file. */
   #generation = 0
 
   constructor(directory: string, masterKey: Uint8Array, parts: LabelParts) {
@@ -101,21 +120,22 @@ export class LabelStore {
   }
 
   /**
-   * Marks a missing log as partial, and returns whether the recovery must read every memo. `asOfMs`
-   * is the time of the chart's last erasure.
+   * Marks a missing log as partial, which means that the chart may hold labels that the log lacks.
+   * Returns whether the log is partial, since the recovery must then read every memo. `asOfMs` is
+   * the time of the chart's last erasure.
    */
   beginRecovery(account: Uint8Array, asOfMs: number): Promise<boolean> {
-    return this.#withLog(account, async (loaded) => {
-      const { graph, recovery } = loaded.state
-      if (graph.size === 0 && (loaded.end === 0 || recovery.isPartial))
-        await this.#applyAndAppend(loaded, { kind: 'recovery', isPartial: true, asOfMs })
-      return loaded.state.recovery.isPartial
+    return this.#withLog(account, async (log) => {
+      const { graph, recovery } = log.state
+      const isMissing = graph.size === 0 && (log.end === 0 || recovery.isPartial)
+      if (isMissing) await this.#applyAndAppend(log, { kind: 'recovery', isPartial: true, asOfMs })
+      return log.state.recovery.isPartial
     })
   }
 
   setPartial(account: Uint8Array, isPartial: boolean): Promise<void> {
-    return this.#withLog(account, (loaded) =>
-      this.#applyAndAppend(loaded, { ...loaded.state.recovery, isPartial }),
+    return this.#withLog(account, (log) =>
+      this.#applyAndAppend(log, { ...log.state.recovery, isPartial }),
     )
   }
 
@@ -124,34 +144,38 @@ export class LabelStore {
   }
 
   /** Adds labels, which are on disk when this returns. */
-  add(account: Uint8Array, labels: RememberedLabels, place: BackupState): Promise<void> {
-    return this.#withLog(account, (loaded) => this.#add(loaded, labels, place))
+  add(account: Uint8Array, labels: RememberedLabels, backupState: BackupState): Promise<void> {
+    return this.#withLog(account, (log) => this.#add(log, labels, backupState))
   }
 
-  async #add(loaded: OpenLog, labels: RememberedLabels, place: BackupState): Promise<void> {
+  async #add(log: OpenLog, labels: RememberedLabels, backupState: BackupState): Promise<void> {
     const added: Item[] = []
     const pause = gently(undefined, FULL_SPEED)
     for (const item of itemsOf(labels)) {
-      if (loaded.state.add(item, place)) added.push(item)
+      if (log.state.add(item, backupState)) added.push(item)
       await pause()
     }
-    const frames = addFrames(added, () => place)
-    if (added.length > 0) await this.#append(loaded, frames, true)
+    const frames = addFrames(added, () => backupState)
+    if (added.length > 0) await this.#append(log, frames, { sync: true })
   }
 
   /** Adds a write's labels, and returns what is known about its resources. A preview stores nothing. */
   begin({ subject, labels, isPreview }: AddLabels): Promise<LabelsAdded> {
-    return this.#withLog(subject, async (loaded) => {
-      const { graph } = loaded.state
+    return this.#withLog(subject, async (log) => {
+      const { graph } = log.state
       if (isPreview) return LabelGraph.of(labels, graph).about(labels.resources)
-      await this.#add(loaded, labels, 'unsaved')
+      await this.#add(log, labels, 'unsaved')
       return graph.about(labels.resources)
     })
   }
 
-  /** Passes levels along the references between merged accounts, until none rises. */
+  /**
+   * Passes levels between the merged accounts of one patient. Where an account cites a name that is
+   * closed in another, it gets a verdict with that level. This repeats until no level rises.
+   */
   async share(accounts: readonly Uint8Array[]): Promise<void> {
     const due = new Set(accounts)
+    // The loop also visits the accounts that it puts back into `due`.
     for (const from of due) {
       due.delete(from)
       const closed = await this.read(from, ({ graph }) => graph.closedNames())
@@ -169,8 +193,8 @@ export class LabelStore {
    * only they had.
    */
   replace({ subject, labels, isPreview }: AddLabels): Promise<LabelsAdded> {
-    return this.#withLog(subject, async (loaded) => {
-      const { graph, recovery } = loaded.state
+    return this.#withLog(subject, async (log) => {
+      const { graph, recovery } = log.state
       const known = labelsOf([...graph.items()])
       const ids = new Set([...labels.resources, ...labels.resources.map(remnantId)].map(idOf))
       const resources = known.resources.filter((each) => !ids.has(idOf(each)))
@@ -179,8 +203,9 @@ export class LabelStore {
       const verdicts = known.verdicts.filter(({ name }) => !outdated.has(name))
       const next = LabelGraph.of(labels, LabelGraph.of({ verdicts, resources }))
       if (!isPreview) {
-        await this.#migrate(loaded)
-        // The memos of stored entries would bring the old labels back in a recovery.
+        await this.#migrate(log)
+        // The memos of stored entries would bring the old labels back in a recovery. So the new
+        // epoch disregards all memos, and every item must go into the next full copy.
         const frames = addFrames(next.items(), () => 'copied')
         await this.#rewrite(subject, encodeFrames([newEpoch(null), recovery], frames))
       }
@@ -189,14 +214,16 @@ export class LabelStore {
   }
 
   /**
-   * Notes which labels the stored entries carry in their memos. Returns the records that may need a
-   * higher level.
+   * Notes that the items in `packed` are now safe in the memos of the stored entries. Returns the
+   * records that may need a higher level: among the write's resources, or among all if `others` is
+   * null.
    */
   finish({ subject, packed, others }: FinishLabels): Promise<Inherited[]> {
-    return this.#withLog(subject, async (loaded) => {
-      const ids = loaded.state.savedBy(packed)
-      if (ids.length > 0) await this.#applyAndAppend(loaded, { kind: 'packed', ids })
-      return loaded.state.graph.needs(others && [...packed.resources, ...others])
+    return this.#withLog(subject, async (log) => {
+      const ids = log.state.savedBy(packed)
+      if (ids.length > 0) await this.#applyAndAppend(log, { kind: 'packed', ids })
+      const written = others && [...packed.resources, ...others]
+      return log.state.graph.needs(written)
     })
   }
 
@@ -211,25 +238,29 @@ export class LabelStore {
   }
 
   /**
-   * Forgets what `settle` has noted. An undo may bring back records that were closed when their
-   * level rose.
+   * Forgets what `settle` has noted, for all accounts. An undo may bring back records that missed a
+   * rise of their level, so every record must be checked again.
    */
   unsettle(): void {
     this.#generation++
   }
 
-  /** Notes a finished backup. What changed during the backup stays unsaved. */
+  /**
+   * Notes a finished backup, and marks the items that it holds as 'copied'. An item that changed
+   * during the backup stays unsaved.
+   */
   backedUp(
     account: Uint8Array,
     { epoch, unsaved, memosFrom }: Snapshot,
     mark: BackupMark,
   ): Promise<void> {
-    return this.#withLog(account, async (loaded) => {
-      const { state } = loaded
+    return this.#withLog(account, async (log) => {
+      const { state } = log
+      // A new epoch has outdated this backup, so it does not count.
       if (state.epoch !== epoch) return
       const isSaved = (id: string): boolean =>
         state.unsaved.has(id) && covers(unsaved.get(id)!, state.unsaved.get(id)!)
-      await this.#applyAndAppend(loaded, {
+      await this.#applyAndAppend(log, {
         kind: 'copied',
         ids: [...unsaved.keys()].filter(isSaved),
         mark,
@@ -240,34 +271,41 @@ export class LabelStore {
 
   /** Makes the next backup a full copy. A recovery passes the `memosFrom` of the copies. */
   outdateCopies(account: Uint8Array, memosFrom = 0): Promise<void> {
-    return this.#withLog(account, (loaded) => {
-      const own = loaded.state.memosFrom
-      return this.#applyAndAppend(loaded, newEpoch(own === null ? null : Math.max(own, memosFrom)))
+    return this.#withLog(account, (log) => {
+      const own = log.state.memosFrom
+      return this.#applyAndAppend(log, newEpoch(own === null ? null : Math.max(own, memosFrom)))
     })
   }
 
-  /** Leaves only remnants in the log of these records, which were erased at `timeMs`. */
+  /**
+   * Replaces these records, which were erased at `timeMs`, by their remnants, and rewrites the log.
+   */
   forgetRecords(
     account: Uint8Array,
     records: readonly Uint8Array[],
     timeMs: number,
   ): Promise<void> {
-    return this.#withLog(account, async (loaded) => {
-      const { graph, unsaved, copied, memosFrom, recovery } = loaded.state
-      // What a later recovery brought back belongs to versions that were stored after the erasure.
+    return this.#withLog(account, async (log) => {
+      const { graph, unsaved, copied, memosFrom, recovery } = log.state
+      // A log that was recovered after this erasure holds only later versions, so it stays as it
+      // is.
       if (timeMs <= recovery.asOfMs) return
-      if (records.every((record) => graph.withKey(toHex(firstHalf(record))).every(isRemnant)))
-        return
-      await this.#migrate(loaded)
+      const isForgotten = (record: Uint8Array): boolean =>
+        graph.withKey(toHex(firstHalf(record))).every(isRemnant)
+      if (records.every(isForgotten)) return
+      await this.#migrate(log)
       const rest = itemsOf(withoutRecords(labelsOf([...graph.items()]), records))
-      // A remnant, or a verdict that stays, may have been in the memo of an erased entry alone.
-      const placeOf = (item: Item): BackupState =>
-        !isResource(item) || isRemnant(item) || copied.has(idOf(item)) || unsaved.has(idOf(item))
-          ? 'copied'
-          : 'packed'
+      // The new epoch makes the next backup a full copy, which will hold every 'copied' item. So
+      // each item that may be in no memo becomes 'copied', even if no copy has it yet.
+      const newBackupState = (item: Item): BackupState => {
+        // A verdict or a remnant may have been only in the memo of an entry that is now erased.
+        if (!isResource(item) || isRemnant(item)) return 'copied'
+        const isInMemo = !copied.has(idOf(item)) && !unsaved.has(idOf(item))
+        return isInMemo ? 'packed' : 'copied'
+      }
       await this.#rewrite(
         account,
-        encodeFrames([newEpoch(memosFrom), recovery], addFrames(rest, placeOf)),
+        encodeFrames([newEpoch(memosFrom), recovery], addFrames(rest, newBackupState)),
       )
     })
   }
@@ -288,18 +326,26 @@ export class LabelStore {
    * Applies a frame and appends it. One that only says where items are backed up is not synced,
    * because its loss costs no more than another backup.
    */
-  #applyAndAppend(loaded: OpenLog, frame: Frame): Promise<void> {
-    loaded.state.apply(frame)
-    return this.#append(loaded, [frame], frame.kind === 'epoch' || frame.kind === 'recovery')
+  #applyAndAppend(log: OpenLog, frame: Frame): Promise<void> {
+    log.state.apply(frame)
+    const sync = frame.kind === 'epoch' || frame.kind === 'recovery'
+    return this.#append(log, [frame], { sync })
   }
 
-  async #append(loaded: OpenLog, frames: Iterable<Frame>, sync: boolean): Promise<void> {
-    await this.#migrate(loaded)
-    if (sync) await this.#beforeChange(loaded.account)
-    loaded.end = await this.#files.append(loaded.account, loaded.end, encodeFrames(frames), {
-      sync,
-    })
-    loaded.stamp = this.#files.stamp(loaded.account)
+  /** Appends frames, after the labels of a version 1 patient file if those have yet to move. */
+  async #append(log: OpenLog, frames: Iterable<Frame>, options: { sync: boolean }): Promise<void> {
+    await this.#migrate(log)
+    await this.#writeFrames(log, frames, options)
+  }
+
+  async #writeFrames(
+    log: OpenLog,
+    frames: Iterable<Frame>,
+    { sync }: { sync: boolean },
+  ): Promise<void> {
+    if (sync) await this.#beforeChange(log.account)
+    log.end = await this.#files.append(log.account, log.end, encodeFrames(frames), { sync })
+    log.changeToken = this.#files.changeToken(log.account)
   }
 
   async #rewrite(account: Uint8Array, frames: Iterable<string>): Promise<void> {
@@ -308,34 +354,31 @@ export class LabelStore {
   }
 
   /** Moves the labels of a version 1 patient file to the log. */
-  async #migrate(loaded: OpenLog): Promise<void> {
-    const items = loaded.earlier.splice(0)
-    if (items.length === 0) return
-    await this.#append(
-      loaded,
-      addFrames(items, () => 'copied'),
-      true,
-    )
-    await this.#earlier.dropLabels(loaded.account)
+  async #migrate(log: OpenLog): Promise<void> {
+    if (log.unmigrated.length === 0) return
+    const frames = addFrames(log.unmigrated, () => 'copied')
+    log.unmigrated = []
+    await this.#writeFrames(log, frames, { sync: true })
+    await this.#earlier.dropLabels(log.account)
   }
 
   /**
    * Runs `work` on the account's log, under its lock. After a failure or a rewrite, memory may
-   * differ from the disk, and is not kept.
+   * differ from the disk, so the log goes back into the cache only if neither has happened.
    */
-  #withLog<T>(account: Uint8Array, work: (loaded: OpenLog) => Promise<T>): Promise<T> {
+  #withLog<T>(account: Uint8Array, work: (log: OpenLog) => Promise<T>): Promise<T> {
     return this.#exclusive(account, async (cached) => {
-      const stamp = this.#files.stamp(account)
-      const loaded =
-        cached?.generation === this.#generation && cached.stamp === stamp
-          ? cached
-          : await this.#load(account, stamp)
-      const result = await work(loaded)
-      if (loaded.stamp === this.#files.stamp(account)) this.#cache.set(toHex(account), loaded)
+      const changeToken = this.#files.changeToken(account)
+      const isCurrent =
+        cached?.generation === this.#generation && cached.changeToken === changeToken
+      const log = isCurrent ? cached : await this.#load(account, changeToken)
+      const result = await work(log)
+      if (log.changeToken === this.#files.changeToken(account)) this.#cache.set(toHex(account), log)
       return result
     })
   }
 
+  /** Takes the account's lock, and takes its log out of the cache for `work`. */
   #exclusive<T>(
     account: Uint8Array,
     work: (cached: OpenLog | undefined) => Promise<T>,
@@ -350,19 +393,19 @@ export class LabelStore {
     })
   }
 
-  async #load(account: Uint8Array, stamp: string | undefined): Promise<OpenLog> {
+  async #load(account: Uint8Array, changeToken: string | undefined): Promise<OpenLog> {
     const state = new AccountLabels()
     const apply = (text: string): void => state.apply(JSON.parse(text) as Frame)
-    const end = stamp === undefined ? 0 : await this.#files.read(account, apply)
-    const earlier = itemsOf(await this.#earlier.labels(account))
-    for (const item of earlier) state.add(item, 'copied')
+    const end = changeToken === undefined ? 0 : await this.#files.read(account, apply)
+    const unmigrated = itemsOf(await this.#earlier.labels(account))
+    for (const item of unmigrated) state.add(item, 'copied')
     return {
       account: Uint8Array.from(account),
       state,
       generation: this.#generation,
-      earlier,
+      unmigrated,
       end,
-      stamp,
+      changeToken,
     }
   }
 }

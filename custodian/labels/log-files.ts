@@ -1,6 +1,9 @@
 /**
  * One encrypted, append-only file for each account (docs/reference/spec/packs.md#label-logs).
  * The caller runs one operation at a time for each account.
+ *
+ * A frame is one encrypted text in such a file. A crash may leave the last frame torn, so a read
+ * stops before it, and the next append overwrites it.
  */
 import { createHmac, createSecretKey, randomBytes, type KeyObject } from 'node:crypto'
 import {
@@ -51,8 +54,8 @@ export class LogFiles {
     for (const name of await namesIn(this.#temporary)) await destroy(join(this.#temporary, name))
   }
 
-  /** Returns a text that changes whenever the account's file does, or undefined if there is no file. */
-  stamp(account: Uint8Array): string | undefined {
+  /** Returns a text that changes whenever the account's file does. Undefined if it has no file. */
+  changeToken(account: Uint8Array): string | undefined {
     const found = statSync(this.#pathOf(account), { throwIfNoEntry: false })
     return found && `${found.ino} ${found.size} ${found.mtimeMs}`
   }
@@ -78,7 +81,8 @@ export class LogFiles {
             ? this.#decryptFrame(account, end, rest.subarray(0, length))
             : undefined
           if (text === undefined) {
-            // A power failure can leave zeros where the end of an append should be.
+            // A power failure can leave zeros where the end of an append should be, so such a frame
+            // counts as torn, and not as damage.
             if (rest.subarray(length - 1).every((byte) => byte === 0)) break
             throw new SteleError({
               code: 'KEY_STORE_DAMAGED',
@@ -114,7 +118,7 @@ export class LogFiles {
     const old = this.#newTemporaryPath()
     try {
       await this.#write(fresh, account, 0, frames, true)
-      if (this.stamp(account) !== undefined) await link(path, old)
+      if (this.changeToken(account) !== undefined) await link(path, old)
       await rename(fresh, path)
       await syncDirectory(this.#files)
     } finally {
@@ -124,7 +128,7 @@ export class LogFiles {
   }
 
   async delete(account: Uint8Array): Promise<void> {
-    if (this.stamp(account) === undefined) return
+    if (this.changeToken(account) === undefined) return
     const old = this.#newTemporaryPath()
     await rename(this.#pathOf(account), old)
     await syncDirectory(this.#files)

@@ -147,7 +147,7 @@ async function openMember(net, member) {
       lookups: (path) => searchLookups(seen, path, masterKey, net.network.directory),
       async labels(path, place) {
         const logs = new LogFiles(path, masterKey)
-        for (const subject of subjects.filter((each) => logs.stamp(each) !== undefined))
+        for (const subject of subjects.filter((each) => logs.changeToken(each) !== undefined))
           await logs.read(subject, (frame) => seen.add(place, frame))
       },
     })
