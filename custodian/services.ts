@@ -79,6 +79,9 @@ export function createServices(
   const changes = new Changes()
   /** Await this before any key leaves. */
   const erasuresApplied = (): Promise<void> => erasures.applied(ERASURE_WAIT_MS)
+  /**
+   * Resolves once erasures are applied, no patient is missing, and custody is read. Else throws.
+   */
   async function mayAnswer(): Promise<void> {
     await Promise.all([
       erasuresApplied(),
@@ -86,6 +89,7 @@ export function createServices(
       custody.known(ERASURE_WAIT_MS),
     ])
   }
+  /** Whether this is an inherited chart that is still being restored. */
   async function isPending(subject: Uint8Array): Promise<boolean> {
     await custody.known(ERASURE_WAIT_MS)
     return inheritance.isPending(subject)
@@ -129,6 +133,7 @@ export function createServices(
   const custody = new CustodyWatch(options, { ...parts, inheritance, manual })
   const keyCheck = new KeyCheck({ ...options, ...parts })
   const patients = new PatientGuard({ ...options, client, packs }, parts)
+
   // Backups of patient files.
   const isLeaving = (): boolean => custody.current.role === 'leaving'
   const backups = new Backups({ member }, { ...parts, isLeaving })
@@ -139,6 +144,7 @@ export function createServices(
   }
   keys.patients.settleEnrolment = (account) => backups.settleEnrolment(account)
   const addOnServices = createAddOnServices(addOns, { member, client, keys, logger, signal })
+
   // Erasures, which reach every store and index.
   const erasures = new ErasureFollower(
     { ...options, pollMs: ERASURE_POLL_MS },
@@ -166,6 +172,7 @@ export function createServices(
     },
   )
   const tombstones = new Tombstones({ client, keys, member, backups, mayAnswer, logger, signal })
+
   // The three indexes: within a large chart, across charts by time, and for the network's search.
   const candidates = new CandidateIndex({
     ...parts,
@@ -195,6 +202,7 @@ export function createServices(
     { ...options, masterKey },
     { ...parts, onChart, isInheriting },
   )
+
   // Services that write to charts. They send their requests as any other client of the custodian.
   const custodian = new CustodianDoorClient({ socket: config.socket }, async (request) => {
     updates.requireRunning()
@@ -229,6 +237,7 @@ export function createServices(
       },
     },
   )
+
   // Planned changes of members.
   const departure = new Departure(options, { ...parts, backups, tombstones, custody })
   const confirmation = new PlanConfirmation(options, {

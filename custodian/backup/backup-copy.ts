@@ -1,6 +1,10 @@
 /**
  * A backup copy: what the custodian knows about one subject, as an internal entry of its chart.
  * docs/reference/spec/packs.md has the format. A released version never changes; add the next one.
+ *
+ * A copy holds the tag key and the patient file, which has her identity and labels. A full copy
+ * replaces earlier ones, and an increment adds to them. A memo is a note with labels in a record's
+ * own entry. A remnant is the label of an erased record, with its names hashed.
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'

@@ -8,6 +8,10 @@
  * After a crash before step 3, a lookup meets a listed account without a file, and restores that
  * from the chart. If the ledger has no such account, there is nothing to restore. The round may
  * still be pending then, so `Backups.settleEnrolment` runs before another account gets her numbers.
+ *
+ * A round is one transaction that several concurrent writes share. To stage a backup is to send its
+ * ciphertext and key shares to the nodes ahead of that. Her claim is the identity that the sender
+ * states.
  */
 import { storeEntries } from '../../client/actions/store-entries.ts'
 import {

@@ -5,6 +5,9 @@
  * Staging leaves ciphertext and key shares at the nodes, and nothing on the ledger or in the
  * custodian's folder. If the search stops her enrolment, the nodes delete them like those of any
  * pack that was never registered.
+ *
+ * A round is the transaction that enrols her and registers the backup. A holder is a node that gets
+ * a share of the backup's keys.
  */
 import { memorySpool } from '../../client/cipher-spool.ts'
 import type { Client } from '../../client/create-client.ts'

@@ -50,7 +50,7 @@ export const backupUnreadError = (): SteleError =>
 
 /**
  * Whether the patient's file is missing, and a backup may have it. `ifUnknown` is the answer when
- * the folder has no sign either way.
+ * the folder has no evidence either way.
  */
 export async function mayHaveLostFile(
   keys: LostFileParts['keys'],
@@ -63,6 +63,7 @@ export async function mayHaveLostFile(
   return keys.patients.labels.read(subject, ({ mark, epoch, recovery }) => {
     // The last backup shows whether she had an identity.
     if (mark) return mark.digest !== identityDigest(tagKey, NO_IDENTITY)
+    // A log that has started an epoch, or awaits a recovery, may have forgotten such a backup.
     return ifUnknown || epoch !== '' || recovery.isPartial
   })
 }
@@ -94,7 +95,7 @@ export async function restoreLostFile(parts: LostFileParts, subject: Uint8Array)
       throw clientError('CLIENT_CHUNK_UNAVAILABLE', { retryable: true })
     if (await keys.packs.has(pack.pack)) throw backupUnreadError()
   }
-  // An unread copy may have corrected the ones before it.
+  // An unread copy may have corrected the ones before it, so those are not used.
   const lastUnreadPosition = unread.at(-1)?.position ?? 0
   for (const each of copies) if (each.position < lastUnreadPosition) opened.delete(recordHex(each))
   const identity = copiesToApply(chart, opened).reduce(
@@ -128,22 +129,23 @@ async function openCopies(
   return opened
 }
 
-/** Leaves out the copies whose loss the operator has accepted. */
+/** Leaves out the copies whose loss the operator has accepted, which goes up to a block height. */
 async function withoutAccepted(
   { client, keys, member, signal }: LostFileParts,
   { chart: { subject }, lost }: ChartLog,
   unread: ChartEntry[],
 ): Promise<ChartEntry[]> {
   if (unread.length === 0) return unread
-  const mark = await readRecoveryMark(keys.directory)
-  if (mark === 'unfinished') return unread
-  // The mark may be older than an unfinished succession, so the ledger must then show the loss too.
+  const acceptedHeight = await readRecoveryMark(keys.directory)
+  if (acceptedHeight === 'unfinished') return unread
+  // That acceptance may predate an unfinished succession, and then did not cover the inherited
+  // charts. For those, the ledger must show the loss too.
   const { member: enroller } = await provenAccount(client, subject, { signal })
   const state = remoteState(client, 'final', { signal })
-  const isSettled =
+  const wasCovered =
     enroller === member ||
     (await state.read((reader) => settledEnrollers(reader, member))).includes(enroller)
   const isAccepted = (copy: ChartEntry): boolean =>
-    copy.changedAt <= mark && (isSettled || lost?.has(placeNumberOf(copy)) === true)
+    copy.changedAt <= acceptedHeight && (wasCovered || lost?.has(placeNumberOf(copy)) === true)
   return unread.filter((copy) => !isAccepted(copy))
 }

@@ -1,4 +1,11 @@
-/** Restores one chart's keys, tag key and patient file under an open recovery or succession. */
+/**
+ * Restores one chart's keys, tag key and patient file under an open recovery or succession.
+ *
+ * The keys come from the nodes' shares. The tag key and the identity come from the backup copies,
+ * which are internal entries of the chart. The labels come from those copies and from memos, which
+ * are encrypted notes in the records' own entries. The labels are partial until every memo has been
+ * read.
+ */
 import { openChartPage } from '../../client/actions/request-chart.ts'
 import { readPages } from '../../client/packs/read-pages.ts'
 import type { ChartDecision } from '../../client/packs/request-types.ts'
@@ -96,7 +103,7 @@ export async function restoreChart(
   const lacksLabels = await beginLabelRecovery(parts, log)
   for (const batch of divideIntoBatches(await packsToOpen(keys, chart, lacksLabels))) {
     const { opened, faults } = await openPacks(parts, chart, batch)
-    // The patient file comes first, because the keys of a pack mark it as read.
+    // A later run skips a pack whose keys are stored, so its copies and memos are applied first.
     await applyCopies(keys, log, opened)
     await applyMemos(keys, subject, opened)
     for (const pack of batch) {
@@ -155,7 +162,8 @@ export async function inspectChart(
     const isLost = pack.entries.some((entry) => lost?.has(placeNumberOf(entry)))
     if (!isLost || !(await isLossAccepted(keys, pack))) awaited.push(pack)
   }
-  // A recovery that ended with a loss leaves the labels partial for good.
+  // A recovery that ended with a loss leaves the labels partial for good, so that counts only if
+  // no pack lacks keys.
   const lacksLabels =
     lacking.length === 0 &&
     (await keys.patients.labels.read(subject, ({ recovery }) => recovery.isPartial))
@@ -166,12 +174,14 @@ export async function inspectChart(
 }
 
 /**
- * Whether this folder's operator has given up what was missing at the pack's time. A node's word that
- * a loss was accepted must not end a recovery, because a stolen operator key can declare one.
+ * Whether this folder's operator has given up lost keys up to the height of an entry of this pack.
+ * The node's report of an accepted loss is not enough, because a stolen operator key can declare
+ * one.
  */
 async function isLossAccepted({ directory }: CustodianKeys, { entries }: Pack): Promise<boolean> {
-  const mark = await readRecoveryMark(directory)
-  return mark !== 'unfinished' && entries.some(({ changedAt }) => changedAt <= mark)
+  const acceptedHeight = await readRecoveryMark(directory)
+  if (acceptedHeight === 'unfinished') return false
+  return entries.some(({ changedAt }) => changedAt <= acceptedHeight)
 }
 
 /**
@@ -184,7 +194,8 @@ async function beginLabelRecovery(
 ): Promise<boolean> {
   if (listCopies(chart).length === 0) return false
   await keys.patients.dropDamaged(chart.subject)
-  // The log is the node's word, and a time in the future would void later erasures.
+  // The log comes from the node without proof, and a time in the future would void later erasures.
+  // So the time is capped at the present.
   const asOfMs = Math.min(Number(rows[chart.lastErasure]?.timeMs ?? 0), client.nowMs())
   return keys.patients.labels.beginRecovery(chart.subject, asOfMs)
 }
@@ -305,7 +316,8 @@ async function openPacks(
 
 /** Yields each of these logged entries with what the node served for it. */
 async function* openEntries(parts: RestoreParts, chart: Chart, entries: readonly ChartEntry[]) {
-  // A decision may name a compacted pack, whose slots are not those in the log.
+  // A decision may name a compacted pack, whose slots are not those in the log, so entries are
+  // matched by record and version.
   const nameOf = (record: Uint8Array, version: number): string => `${toHex(record)} ${version}`
   const wanted = new Map(
     entries.map((each) => [nameOf(recordIdOf(chart, each), each.version), each]),

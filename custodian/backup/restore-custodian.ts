@@ -109,10 +109,11 @@ export function formatOneOnly(
   return Array.from({ length: count }, (_, i) => reader.get(recordLists, subject, i)).flatMap(
     (record) => {
       if (record === undefined) return []
-      const mark = reader.get(marks, record)
+      const status = reader.get(marks, record)
       const version = reader.get(records, record)?.current
-      if (version === undefined || mark?.continued === true || (mark?.state ?? 'live') !== 'live')
-        return []
+      const isRepacked = status?.continued === true
+      const isLive = (status?.state ?? 'live') === 'live'
+      if (version === undefined || isRepacked || !isLive) return []
       const commitment = reader.get(sections, record, version, 0)?.commitment
       const keepers = reader.get(versions, record, version)?.custodians ?? []
       const isOurs = keepers.some((keeper) => custodianMember(reader, keeper) === member)

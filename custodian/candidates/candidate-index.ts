@@ -4,6 +4,10 @@
  * The index holds only facts about versions, which never change. Each question reads the chart's log
  * at a linearizable state, and first opens the entries that the index lacks. An entry that does not
  * open is always proposed. So an old, damaged or missing index costs time, and never a candidate.
+ *
+ * A version's facts are its type, date, codes and identifiers (`facts.ts`), and a candidate is a
+ * record whose facts may fit the question. Facts are saved in blocks of consecutive entries. A
+ * checkpoint says that the saved blocks cover the whole chart at one revision.
  */
 import { LRUCache } from 'lru-cache'
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
@@ -142,7 +146,7 @@ export class CandidateIndex {
     const found = await this.#matchesInLog(subject, question)
     if (found === undefined) return unrankedAnswer(0, undefined)
     const { head, rows } = found.log
-    // Labels that are newer than the revision must not form groups.
+    // Labels that are newer than the revision must not form groups, so the answer is then unranked.
     if (rows.length !== head.revision)
       return unrankedAnswer(head.revision, candidatesFrom(subject, found.matches))
     const { listed, ...ranked } = rank({ subject }, found.matches, ranking)
@@ -234,6 +238,8 @@ export class CandidateIndex {
   #extend({ chart, facts, times, unsaved }: ChartIndex): Promise<void> {
     const { store, read } = this.#parts
     return this.#lock.run(toHex(chart.subject), async () => {
+      // The last block may be partly indexed. Only a block that is begun anew is read from the
+      // disk.
       const done = facts.length % BLOCK_ENTRIES
       const block = blockAt(chart, facts.length - done)
       const stored = done === 0 ? store.get(block) : []
@@ -244,8 +250,8 @@ export class CandidateIndex {
       for await (const { entry, descriptor, bytes } of read(lacking))
         opened.set(entry, extractFacts(descriptor, bytes))
       entries.forEach((entry, at) => {
-        const entryFacts =
-          entry.state === 'erased' ? null : (known[at] ?? opened.get(entry) ?? null)
+        const found = known[at] ?? opened.get(entry) ?? null
+        const entryFacts = entry.state === 'erased' ? null : found
         if (entryFacts !== stored[at]) unsaved.add(block.start)
         this.#learned.delete(entry)
         facts.push(entryFacts)

@@ -1,6 +1,9 @@
 /**
  * Proposes from the disk alone while a chart's log ends where it did when its index was saved. The
  * first question after a start then reads one row of the log, and not all of it.
+ *
+ * A checkpoint records that end. The index has the facts of each entry (`facts.ts`), and a
+ * candidate is a live, newest version. `closed` numbers the entries that are no candidates.
  */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import type { FetchedRows } from '../../client/charts/log-pages.ts'

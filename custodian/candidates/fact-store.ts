@@ -29,8 +29,10 @@ export interface Block {
 }
 
 interface StoredBlock {
+  /** The `hashEntries` of the entries that these facts are about. */
   readonly stamp: string
   readonly facts: (Facts | null)[]
+  /** Parallel to `facts`: each entry's record id, version and position in the chart's log. */
   readonly places: (readonly [record: string, version: number, position: number])[]
 }
 
@@ -60,7 +62,7 @@ const selectBlockSql = (column: 'summary' | 'facts'): string =>
  * Hashes the packs and slots of a block's entries, to tell whether a stored block is theirs. After
  * a recovery of the chain, the same places in a chart may hold other entries.
  */
-function computeStamp(entries: readonly ChartEntry[]): string {
+function hashEntries(entries: readonly ChartEntry[]): string {
   const hash = createHash('sha256')
   for (const { pack } of new Set(entries.map((entry) => entry.pack))) hash.update(pack)
   return hash.update(String(entries.map(({ slot }) => slot))).digest('hex')
@@ -83,7 +85,7 @@ export class FactStore {
   get({ subject, start, entries }: Block): (Facts | null)[] {
     const { stamp, facts = [] } =
       this.#read<StoredBlock>(selectBlockSql('facts'), subject, start) ?? {}
-    return stamp === computeStamp(entries.slice(0, facts.length)) ? facts : []
+    return stamp === hashEntries(entries.slice(0, facts.length)) ? facts : []
   }
 
   /**
@@ -104,7 +106,7 @@ export class FactStore {
   /** Stores a block, and deletes the chart's checkpoint, which no longer holds. */
   put({ subject, start, entries }: Block, facts: (Facts | null)[]): void {
     const known = entries.slice(0, facts.length)
-    const stamp = computeStamp(known)
+    const stamp = hashEntries(known)
     const places = known.map(
       (entry) => [toHex(recordIdOf({ subject }, entry)), entry.version, entry.position] as const,
     )

@@ -1,4 +1,9 @@
-/** Picks the first candidates by date, and counts the others by their labels (ADR 0171). */
+/**
+ * Picks the first candidates by date, and counts the others by their labels (ADR 0171).
+ *
+ * A candidate is a record that may fit a search. Those beyond the first page are grouped by their
+ * labels, so that the access decision on one sample holds for its whole group.
+ */
 import type { Candidate } from '../../custodian-api/messages/candidates.ts'
 import type { RankedRecords, Ranking } from '../../custodian-api/messages/ranking.ts'
 import { bytesToText, compareBytes } from '../../primitives/bytes.ts'

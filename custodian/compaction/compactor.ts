@@ -1,6 +1,11 @@
 /**
  * Compacts the packs that the node offers, completes its own compactions after their delay, and
  * undoes all others. One loop does all three, so a plan that it finds is never work in progress.
+ *
+ * A compaction copies a chart's small packs into one (`compact.ts`). It is planned, then activated,
+ * and in the end settled: completed or undone. It is this custodian's own if its activation has the
+ * MAC of the master key, and foreign otherwise. The ledger has one queue of compactions for each
+ * enroller, which is the member that enrolled the patients.
  */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -38,6 +43,7 @@ export class Compactor {
   /** Enroller → how many of its compactions were looked at. A recovery of the chain outdates it. */
   #checked = { untilMs: 0, counts: new Map<number, number>() }
   #reviewAtMs = 0
+  /** The node's count of changes to compactions, as of the last pass. */
   #changes = 0
 
   constructor(options: Options, parts: CompactorParts) {

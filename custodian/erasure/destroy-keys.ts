@@ -1,4 +1,10 @@
-/** Destroys what a custodian holds of erased records, and of packs that were never registered. */
+/**
+ * Destroys what a custodian holds of erased records, and of packs that were never registered.
+ *
+ * A pack is a batch of records, each in a numbered slot with its own key. An erasure with `all`
+ * covers the whole account, which then keeps only a tombstone: short hashes, called blocks, by
+ * which the patient is recognized again.
+ */
 import { toHex } from '../../primitives/bytes.ts'
 import {
   erasesUnregistered,
@@ -46,7 +52,7 @@ export async function destroyErased(
   const { keys, logger, signal } = parts
   for (const { subject, all, packs, records, timeMs } of scopes) {
     signal.throwIfAborted()
-    // First, so that an import that is still running cannot store anything behind this work.
+    // This comes first, so that an import that is still running cannot store anything afterwards.
     if (all) await keys.markErased(subject)
     for (const { pack, slots } of packs) await keepOnly(parts, pack, new Set(slots))
     if (all) continue

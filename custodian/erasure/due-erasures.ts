@@ -54,24 +54,28 @@ export function dueErasuresTask(own: { readonly member: number }, parts: DueEras
   let seenCount = 0
   let seenUndone = 0
 
+  /**
+   * Completes the due erasures in the queue's order, and stops at the first batch in which one
+   * waits.
+   */
   async function pass(): Promise<void> {
     const { first, count, undone } = await proveQueue(client, options)
     if (undone !== seenUndone) onUndone()
     seenUndone = undone
     if (count !== seenCount) notBeforeMs = 0
     seenCount = count
-    // A recovery of the chain may have shortened the queue.
+    // A recovery of the chain may have shortened the queue, and the position then starts over.
     next = next > count ? first : Math.max(next, first)
     while (next < count && client.nowMs() >= notBeforeMs) {
       const end = Math.min(count, next + BATCH)
       const batch = await proveQueued(client, next, end, options)
       const waiting = batch.filter(({ state }) => state === 'waiting')
-      const left = new Set(waiting)
+      const stillWaiting = new Set(waiting)
       const startMs = batchStartMs(batch)
       await forEachBounded(waiting, AT_ONCE, async (erasure) => {
-        if (await complete(erasure, startMs)) left.delete(erasure)
+        if (await complete(erasure, startMs)) stillWaiting.delete(erasure)
       })
-      const [oldest] = left
+      const [oldest] = stillWaiting
       if (oldest === undefined) {
         next = end
         continue

@@ -83,7 +83,10 @@ export class ErasureFollower {
   readonly #call: RequestOptions
   /** Notified when erasures have been applied, and so await their confirmation. */
   readonly #batches = new Changes()
-  /** For each erasure that leaves nothing more to erase: the count to apply before confirming it. */
+  /**
+   * By erasure, once its linked records are erased too: how many erasures of the ledger's list must
+   * be applied before it is confirmed, so that the keys of those records are gone as well.
+   */
   readonly #confirmFrom = new Map<string, number>()
   #isApplied = false
   #confirmBackoff = { atMs: 0, waitMs: 0 }
@@ -144,7 +147,8 @@ export class ErasureFollower {
   /** Works through the list up to the end that the node reports. */
   async applyNew(): Promise<void> {
     if (this.#isApplied && this.#cursor.endsWith((await this.#listEnd('local')).last)) return
-    // A node that is behind would hide erasures from an old copy of the folder.
+    // A node that is behind would hide erasures from an old copy of the folder, so this read is
+    // linearizable.
     const end = await this.#listEnd('linearizable')
     if (!this.#cursor.endsWith(end.last)) {
       await this.#rewindIfReplaced()

@@ -137,7 +137,10 @@ export function findMoves({ names }: LeftVisit, notes: readonly MoveNote[]): rea
   return notes.filter(({ visit }) => names.some((name) => isSameVisit(name, visit)))
 }
 
-/** The heights of this patient's erasures that cover the record's second copy. */
+/**
+ * Lists the heights of this patient's erasures that cover the record's second copy. An erasure of
+ * her whole account counts only if the visit's latest move went to her.
+ */
 function listErasureHeights(
   copy: FirstCopy,
   moves: readonly MoveNote[],
@@ -157,6 +160,7 @@ function listErasureHeights(
   return hasVisit && allHeight < Infinity ? [allHeight, ...recordHeights] : recordHeights
 }
 
+/** Finds the second copies by the id that a move derives from the first copy. */
 function findSecondCopies(
   { record, resource }: FirstCopy,
   { log, tagOf }: PartlyErased,
@@ -166,8 +170,9 @@ function findSecondCopies(
 }
 
 /**
- * Finds the entries with the first copy's type, code and day. A move joins a record to one that
- * came ahead of it. Once that is erased, only its tags tell.
+ * Finds the entries with the first copy's type, code and day. A move may merge a record into one
+ * that the right patient already had, under another id. Once that is erased, only its tags identify
+ * it.
  */
 function findByTypeCodeAndDay({ resource }: FirstCopy, { log, tagOf }: PartlyErased): ChartEntry[] {
   if (resource === undefined || isOriginal(resource) || isReusable(typeOf(resource))) return []

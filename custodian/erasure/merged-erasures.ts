@@ -65,7 +65,8 @@ export class MergedErasures {
 
   /** Opens a review for each undecided account of this chart's group. */
   async ask({ head, rows, chart }: ChartLog): Promise<void> {
-    // An announcement that was undone counts, because the account may be undecided again.
+    // Only an erasure of the whole account raises the question. Its announcement names no records.
+    // One that was undone counts too, because the account may be undecided again.
     if (!head.erased && !rows.some((row) => announcedBy(row)?.length === 0)) return
     return this.#lock.run('reviews', async () => {
       const undecided = (await readGroupErasure(this.#parts, chart.subject))?.undecided ?? []
@@ -100,7 +101,8 @@ export class MergedErasures {
       const review = await reviews.find(id)
       if (review?.reason !== 'erased-merge') return undefined
       const erasure = await findUndecided(this.#parts, review.about)
-      // A signed decision works once, even if its effect was undone since.
+      // A signed decision works once, even if its effect was undone since, so a repeat changes
+      // nothing.
       if (erasure === undefined || review.status !== 'pending')
         return review.status === status ? review : undefined
       if (status === 'approved') await this.#erase(review.about, erasure)

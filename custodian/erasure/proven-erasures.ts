@@ -1,4 +1,7 @@
-/** Reads erasures from the ledger for a custodian. Nothing here rests on the node's word. */
+/**
+ * Reads erasures from the ledger for a custodian. Every value comes with a proof, so the node need
+ * not be trusted.
+ */
 import { getStateProof } from '../../client/actions/get-state-proof.ts'
 import { getStateProofs } from '../../client/actions/get-state-proofs.ts'
 import type { Client, SignedOptions } from '../../client/create-client.ts'

@@ -65,6 +65,10 @@ export class KeyCheck {
     return { name, ok: false, text }
   }
 
+  /**
+   * Keys count as missing after an unfinished recovery, or if a sampled pack lacks them and is
+   * newer than the height up to which the operator has accepted a loss.
+   */
   async #compare(): Promise<void> {
     const { client, directory, member, logger } = this.#parts
     const listed = await client
@@ -72,11 +76,15 @@ export class KeyCheck {
       .catch(unlessBeforeUpgrade)
     const state = remoteState(client, 'rising', this.#call)
     const hasCharts = listed !== undefined && listed.total > 0
-    const settled = hasCharts ? await state.read((reader) => settledEnrollers(reader, member)) : []
-    const mark = await readRecoveryMark(directory)
-    this.isMissing =
-      mark === 'unfinished' ||
-      (await lacksSampledKeys(this.#parts, settled, this.#call, ({ height }) => height > mark))
+    const enrollers = hasCharts
+      ? await state.read((reader) => settledEnrollers(reader, member))
+      : []
+    const acceptedHeight = await readRecoveryMark(directory)
+    if (acceptedHeight === 'unfinished') this.isMissing = true
+    else {
+      const isRequired = ({ height }: SampledPack): boolean => height > acceptedHeight
+      this.isMissing = await lacksSampledKeys(this.#parts, enrollers, this.#call, isRequired)
+    }
     this.#compared.resolve()
     if (!this.isMissing) return
     const error = new SteleError({
@@ -132,7 +140,8 @@ export async function samplePacks(
 
 /** The packs at both ends of a chart's log whose keys must still be kept. */
 export function packsAtEnds(state: RemoteState, subject: Uint8Array): Promise<SampledPack[]> {
-  // Without its progress, a chart's whole log would be fetched.
+  // Without the chart's `progress` row, its whole log would be fetched, so that is asked for at
+  // once.
   const expected = [progress.keyOf(subject)]
   return state.read((reader) => {
     const head = reader.get(heads, subject)

@@ -36,8 +36,8 @@ export interface Folder {
  */
 export async function lacksPatients(folder: Folder, call: RequestOptions = {}): Promise<boolean> {
   const { directory, member, client, packs } = folder
-  const mark = await readRecoveryMark(directory)
-  if (mark === 'unfinished') return true
+  const acceptedHeight = await readRecoveryMark(directory)
+  if (acceptedHeight === 'unfinished') return true
   const listed = await client
     .callSigned('custody_subjects', { consistency: 'linearizable' }, call)
     .catch(unlessBeforeUpgrade)
@@ -50,7 +50,7 @@ export async function lacksPatients(folder: Folder, call: RequestOptions = {}): 
     packsAtEnds(remoteState(client, 'rising', call), client.signer().id),
   ])
   for (const { pack, height } of samples.flat().filter(hasInternal))
-    if (height > mark && !(await packs.has(pack))) return true
+    if (height > acceptedHeight && !(await packs.has(pack))) return true
   return false
 }
 

@@ -63,8 +63,9 @@ export class ManualSuccessions {
   async #areKeysMissing(enrollers: readonly number[]): Promise<boolean> {
     const { client, directory, signal } = this.#parts
     const call = { timeoutMs: CALL_MS, signal }
-    const mark = await readRecoveryMark(directory)
-    // The mark may be older than the succession, so the ledger must show a loss in that chart too.
+    const acceptedHeight = await readRecoveryMark(directory)
+    // The operator has accepted losses up to that height, but perhaps before the succession. So a
+    // pack is excused only if the ledger shows a loss in its chart too.
     const hasLoss = (pack: Uint8Array): Promise<boolean> =>
       remoteState(client, 'final', call).read(
         (reader) => reader.get(lossCounts, reader.get(packs, pack)!.subject) !== undefined,
@@ -73,7 +74,8 @@ export class ManualSuccessions {
       this.#parts,
       enrollers,
       call,
-      async ({ pack, height }) => mark === 'unfinished' || height > mark || !(await hasLoss(pack)),
+      async ({ pack, height }) =>
+        acceptedHeight === 'unfinished' || height > acceptedHeight || !(await hasLoss(pack)),
     )
   }
 }

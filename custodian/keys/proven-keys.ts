@@ -1,4 +1,9 @@
-/** Gathers a pack's entry keys for a dealing, which splits them into shares for the nodes. */
+/**
+ * Gathers a pack's entry keys for a dealing, which splits them into shares for the nodes.
+ *
+ * Each entry of a pack has a numbered slot. A logged pack is one that the chart's log lists. A
+ * compacted pack has copies of entries from several logged ones, in other slots.
+ */
 import type { PackKeys } from '../../client/packs/deal-keys.ts'
 import { origins } from '../../contracts/charts/compaction-tables.ts'
 import { keptFinder, packAt } from '../../contracts/charts/kept-packs.ts'
@@ -32,9 +37,9 @@ function locateKeys(reader: Reader, pack: Uint8Array, slots: readonly number[]) 
 /**
  * Loads the keys of each pack's entries that are not erased, in the order of `ids`.
  *
- * Keys are stored once, under the logged packs, so erasure and recovery
- * need not know of compaction. Only a proven erasure leaves a slot out, so a lying node cannot make
- * a record unreadable.
+ * Keys are stored once, under the logged packs, so erasure and recovery need not know of
+ * compaction. Only a proven erasure leaves a slot out, so a Byzantine node cannot make a record
+ * unreadable.
  */
 export async function keysToDeal(
   state: RemoteState,

@@ -13,7 +13,10 @@ const AT_ONCE = 4
 
 type Ageing = NonNullable<LinkProgress['ageing']>
 
-/** Finishes the round `last`, or begins today's. Yields the progress after each page. */
+/**
+ * Continues the visit that `last` describes if it is unfinished, or else begins today's unless that
+ * is done. Yields the progress after each page.
+ */
 export async function* visitDaily(
   { client, signal }: LeftoverParts,
   last: Ageing | undefined,

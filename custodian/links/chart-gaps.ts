@@ -76,12 +76,13 @@ export function findGaps(
   return {
     hasGap: memoize((type) => {
       const types = [type]
-      // A report has at least the level of the test that it lists.
+      // A report has at least the level of the test that it lists, so only a restricted one counts.
       return gaps.some(
         ({ account, entry }) =>
           account.isOf(types, entry) && (type !== 'DiagnosticReport' || isRestricted(entry)),
       )
     }),
+    /** Whether a missing record may have ended a pregnancy since this time. */
     mayHaveEndedSince(ms) {
       // A day on either side allows for dates without a time.
       const sinceMs = ms - DAY_MS
@@ -91,7 +92,8 @@ export function findGaps(
       if (erased.some((log) => log.chart.entries.some((entry) => isLater(log, entry)))) return true
       return possibleEnds.some(({ account: { log, tagOf }, entry }) => {
         const endsIn = (month: string): boolean => hasTag(entry, tagOf(endsPregnancyIn(month)))
-        // Without today's rule, its importer may not have looked for an end.
+        // The month is unknown if the tag has none, or if the importer predates today's summary
+        // rule and so may not have looked for an end. The time of storing then decides.
         const isUnknown = endsIn('') || !hasTag(entry, tagOf(SUMMARY_RULE))
         return months.some(endsIn) || (isUnknown && isLater(log, entry))
       })

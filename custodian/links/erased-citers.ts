@@ -29,11 +29,12 @@ export function inferErasedCiter(
   const possibleCiters = account.storedWith(entry).filter((each) => account.isOf(types, each))
   const erased = possibleCiters.filter((each) => newestOf(each).state === 'erased')
   if (resourceType === 'Medication' && codes.length > 0) {
-    // A prescription is tagged with the codes of its drug.
+    // A prescription is tagged with the codes of its drug, so the citer must have all of them.
     const tags = codes.map((code) => account.tagOf(typeAndCodes(resourceType, [code])[1]!))
     return erased.find((each) => tags.every((tag) => hasTag(each, tag)))
   }
-  // This sender gives each such record a file, and enough of them are erased to explain all.
+  // If every other such record cites a file, this sender gives each one a file. An erased record is
+  // then taken for the citer, provided that enough are erased to explain all uncited files.
   const allOthersCite = possibleCiters.every((each) => each.state === 'erased' || citesAny(each))
   return allOthersCite && uncited <= erased.length ? erased[0] : undefined
 }

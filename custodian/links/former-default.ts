@@ -1,4 +1,11 @@
-/** Keeps a patient who returns in a new account from getting a wider default for emergencies than she had. */
+/**
+ * Keeps a patient who returns in a new account from getting a wider default for emergencies than
+ * she had.
+ *
+ * By the full default, break-glass also opens her current restricted items. The ledger has her
+ * answer to that: `joined` if she has the default without having been asked, and `yes` once she has
+ * agreed.
+ */
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import type { Client } from '../../client/create-client.ts'
 import { liveDirectives, revokedTerms } from '../../contracts/consent/directives.ts'
@@ -49,9 +56,9 @@ export async function keepFormerDefault(
   const due = await remoteState(client, 'linearizable', { signal }).read((reader) => {
     const hasState = (state: string) => (account: Uint8Array) =>
       readAnswer(reader, account).state === state
-    const isSettled =
+    const mayKeepDefault =
       group.some(hasState('yes')) || formers.every((former) => hadWholeDefault(reader, former))
-    return isSettled ? [] : group.filter(hasState('joined'))
+    return mayKeepDefault ? [] : group.filter(hasState('joined'))
   })
   for (const patient of due)
     await sendAndWait(

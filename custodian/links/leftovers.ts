@@ -1,6 +1,10 @@
 /**
  * Erases the originals, files and drugs that go with erased records (docs/reference/spec/links.md).
  * It works from the logs alone and remembers nothing, so it can be repeated at any time.
+ *
+ * Such a record is a leftover. Its link to the erased record is `stored` if every version came with
+ * it, and it is then erased at once. A link that was `added` later proves nothing, so that erasure
+ * waits for the usual delay, and can be undone.
  */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import { mergedLogs } from '../../institution/charts/merged-charts.ts'
@@ -61,13 +65,13 @@ export function findLeftovers(logs: readonly ChartLog[]): Leftovers[] {
   return logs.flatMap((log, at) => {
     const { chart } = log
     const others = folds.toSpliced(at, 1)
-    const decided = findWaitingOrSpared(log)
+    const waitingOrSpared = findWaitingOrSpared(log)
     const calls: Leftovers[] = []
     for (const history of chart.histories.values()) {
       const link = leftoverOf(folds[at]!, history, () => others)
       if (link === undefined) continue
       const record = recordIdOf(chart, history[0]!)
-      if (link === 'added' && (chart.isClosed || decided.has(bytesToText(record)))) continue
+      if (link === 'added' && (chart.isClosed || waitingOrSpared.has(bytesToText(record)))) continue
       const call = calls.findLast((each) => each.link === link)
       if (call !== undefined && call.records.length < RECORDS_PER_CALL) call.records.push(record)
       else calls.push({ subject: chart.subject, link, records: [record] })

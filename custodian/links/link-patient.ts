@@ -108,7 +108,8 @@ async function* openRecords(
   subject: Uint8Array,
   entries: readonly ChartEntry[],
 ): AsyncGenerator<OpenedRecord> {
-  // The log is the node's word, and could pass another patient's pack off as this one's.
+  // The log comes from the node without proof, and could list another patient's pack in this chart.
+  // So a pack opens only if the custodian's own keys say that it is hers.
   const getIntact: CustodianKeys['packs']['getIntact'] = async (pack) => {
     const held = await keys.packs.getIntact(pack)
     return held && equalBytes(held.subject, subject) ? held : undefined

@@ -41,6 +41,7 @@ type Tags = readonly Uint8Array[]
 type Planned = LinkCall['records'][number] & { readonly account: StoredAccount }
 
 const isCitation = (tag: Uint8Array): boolean => isLinkTag(tag, 'citation')
+/** How many records an original's tags say were made from it. 0 for any other record. */
 const madeCountIn = (tags: Tags): number => marksIn(tags)?.madeCount ?? 0
 const isFile = (tags: Tags): boolean => (marksIn(tags)?.citedBy.length ?? 0) > 0
 const isErased = ({ state }: ChartEntry): boolean => state === 'erased'
@@ -62,6 +63,7 @@ class LinkPlanner {
   readonly #accounts: readonly StoredAccount[]
   /** The planned labels, by the newest version of each record, which alone can be relabelled. */
   readonly #planned = new Map<ChartEntry, Planned>()
+  /** The entries that were already opened for this plan. */
   readonly #read = new Set<ChartEntry>()
   /** The files and drugs that this plan marks, by their newest versions. */
   readonly #marked = new Map<ChartEntry, StoredFile & { readonly account: StoredAccount }>()
@@ -70,12 +72,16 @@ class LinkPlanner {
     this.#accounts = accounts.map((each) => new StoredAccount(each))
   }
 
+  /**
+   * Plans the links of the changed records, and opens older ones only as far as needed: the usual
+   * citers for a new file, and then all records for a file that still has no citer.
+   */
   async run(since: bigint): Promise<LinkPlan> {
     const newFiles = this.#accounts.flatMap((account) => account.ofTypes(CITED_TYPES, since))
     const mayCite = this.#accounts.some((each) => each.unlinked(since, USUAL_CITERS).length > 0)
     const hasFiles = mayCite && this.#accounts.some((each) => each.hasAny(CITED_TYPES))
     await this.#link((account) => account.unlinked(since, hasFiles ? USUAL_CITERS : ORIGINAL_TYPES))
-    // A record may have cited a file before it came.
+    // A record may have cited a file before that came, so older records are opened too.
     if (this.#marked.size > 0 || this.#uncited(newFiles).length > 0)
       await this.#link((account) => account.unlinked(0n, USUAL_CITERS))
     if (this.#uncited([...this.#marked.keys()]).length > 0) {
@@ -128,6 +134,7 @@ class LinkPlanner {
     }
   }
 
+  /** Plans the links of one opened record. */
   #linkOne(
     account: StoredAccount,
     resource: StoredResource,
@@ -162,7 +169,7 @@ class LinkPlanner {
     const { version, changedAt } = newest
     const record = recordIdOf(account.log.chart, newest)
     const labels = { ...decodeFlags(flagsOf(newest)), account, record, version, changedAt }
-    // What was read first stays, so that the sender notices a change in between.
+    // The version that was read first stays, so that the sending step notices a change in between.
     this.#planned.set(newest, { ...(this.#planned.get(newest) ?? labels), tags })
   }
 
@@ -199,6 +206,7 @@ class LinkPlanner {
     }
   }
 
+  /** Groups the planned labels into calls. Files are left out while any record did not open. */
   #buildCalls(): LinkCall[] {
     const due = [...this.#planned]
       .filter(([{ history }, { account }]) => !history.some((each) => account.unread.has(each)))

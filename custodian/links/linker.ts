@@ -8,6 +8,10 @@
  * In between it follows the ledger's changes,
  * because released programs and repacks still store incomplete labels. Progress is saved after the
  * work, so a crash repeats at most one page. A chart that fails holds up no other.
+ *
+ * Throughout, `since` is the height up to which a chart is done, and 0 means the whole chart. A
+ * current item is a restricted record that break-glass may open, such as a medicine that the
+ * patient still takes.
  */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import { isRetryable } from '../../client/errors.ts'
@@ -52,7 +56,7 @@ export interface LinkerOptions {
 export interface LinkerParts extends MarkParts, NameParts {
   /** Resolves once the folder, which may be an old copy, has caught up with erasures. */
   readonly erasuresApplied: () => Promise<void>
-  /** Whether an inherited chart is not whole yet. */
+  /** Whether an inherited chart is still being restored. */
   readonly isPending?: (subject: Uint8Array) => Promise<boolean>
   readonly followUps?: {
     /** Asks staff about the accounts that are merged with an erased one. */
@@ -117,7 +121,8 @@ export class Linker {
    */
   async eraseLinked(subject: Uint8Array): Promise<void> {
     if ((await this.#readProtocol()) >= LINKS_PROTOCOL) await this.#linkNow(subject)
-    // The ledger's changes leave out a chart that is erased altogether.
+    // The ledger's changes leave out a chart that is erased altogether, so that is followed up
+    // here.
     await this.#withLogs(toHex(subject), async ([log]) => {
       if (log?.head.erased) await this.#followErasures(log)
       return true
@@ -134,8 +139,8 @@ export class Linker {
   }
 
   /**
-   * Completes a chart now, for a write that must not be acknowledged while an earlier record still
-   * names it.
+   * Completes a chart now. A write waits for this while an earlier record still shows the name of
+   * the new one.
    */
   async settleNow(subject: Uint8Array): Promise<void> {
     await this.#attempt(toHex(subject), this.#progress.feed?.height ?? 0)
@@ -200,6 +205,7 @@ export class Linker {
     const params = { ...(feed && { after: feed.height }), consistency: 'linearizable' } as const
     const found = await client.callSigned('index_changes', params, this.#call)
     const { subjects, height, inherited } = found
+    // If the node cannot list the changes, or the inherited charts have changed, a scan starts.
     if (subjects === null || inherited !== feed?.inherited)
       this.#progress.scan = { from: null, done: 0, total: 0 }
     else await forEachBounded(subjects, AT_ONCE, (account) => this.#attempt(account, feed.height))
@@ -227,6 +233,7 @@ export class Linker {
     logger.info(counts, page.next === null ? 'stored records linked' : 'linking stored records')
   }
 
+  /** Tries the longest waiting failed charts again, and pauses if none of them succeeds. */
   async #retryFailed(): Promise<void> {
     const { failed } = this.#progress
     if (failed.length === 0 || performance.now() < this.#retryAtMs) return
@@ -254,6 +261,7 @@ export class Linker {
       return false
     })
     if (isDone && since > 0) return
+    // A chart that fails again moves to the end of the list, and is logged only the first time.
     const at = failed.indexOf(account)
     if (at >= 0) failed.splice(at, 1)
     if (isDone) return
@@ -261,7 +269,9 @@ export class Linker {
     if (at < 0) logger.warn({ account, code }, 'a chart is not linked yet, and will be tried again')
   }
 
-  /** Completes the entries that changed above a height. Returns whether none is left. */
+  /**
+   * Runs every step on the entries that changed above a height. Returns whether all have finished.
+   */
   #completeChart(account: string, since: number): Promise<boolean> {
     return this.#withLogs(account, async (logs) => {
       const isFollowed = logs[0] === undefined || (await this.#followErasures(logs[0]))
@@ -269,11 +279,12 @@ export class Linker {
       if (since === 0) await this.#parts.restoreLevels?.(logs)
       const isSummarized = await completeSummary(this.#parts, logs, BigInt(since))
       const names = { since: BigInt(since), canLimit: this.#progress.limitsVersions === true }
-      const isUnnamed = !this.#progress.hasLinks || (await removeNames(this.#parts, logs, names))
-      // Last, so that a current medicine no longer names its diagnosis when it opens.
+      const areNamesRemoved =
+        !this.#progress.hasLinks || (await removeNames(this.#parts, logs, names))
+      // This comes last, so that a current medicine no longer names its diagnosis when it opens.
       const isMarked =
         this.#protocol < CURRENT_PROTOCOL || (await markCurrent(this.#parts, logs, BigInt(since)))
-      return isFollowed && isLinked && isSummarized && isUnnamed && isMarked
+      return isFollowed && isLinked && isSummarized && areNamesRemoved && isMarked
     })
   }
 

@@ -4,6 +4,10 @@
  *
  * Release 0.4.0 and earlier kept no level for a record that was never collected, nor for an erased
  * one under a name that no tag shows. The guess errs on the closed side.
+ *
+ * A gap is a time in which records may have gone missing. A name is the form in which a resource
+ * cites another, such as `Condition/1`, and it dangles if no record has it. A level is packed into
+ * bits, so that `|` gives the higher of two. It is closed if it is above normal.
  */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import { qualifierOf } from '../../custodian-api/labels/names.ts'
@@ -119,14 +123,18 @@ export interface GuessParts {
   readonly isDangling: (name: string) => boolean
 }
 
-/** The packed level that each dangling name which the resource cites may have had. */
+/**
+ * Guesses a packed level for each dangling name that the resource cites: the highest among the gaps
+ * of that type during which a version of the resource was stored.
+ */
 export async function guessLevels(
   { chart, gaps, isDangling }: GuessParts,
   { keys, cites }: RememberedResource,
 ): Promise<NamedLevel[]> {
   const entry = keys.flatMap((key) => chart.stored.byKey(key)?.packed ?? []).at(-1)
   if (entry?.state !== 'live' || cites.includes(KEEPS_REMNANTS)) return []
-  // A later version may only repeat a reference that was stored under the limit.
+  // A later version may only repeat a reference that was stored during a gap, so all versions
+  // count.
   const times = entry.history.map(({ position }) => Number(chart.stored.log.rows[position]!.timeMs))
   const earlier = gaps.filter(({ sinceMs, untilMs = Infinity }) =>
     times.some((storedMs) => sinceMs <= storedMs && storedMs <= untilMs),
@@ -144,15 +152,19 @@ export async function guessLevels(
   })
 }
 
+/** Reads the type from a name such as `Condition/1` or `Condition?identifier=…`. */
 const typeIn = (name: string): string | undefined => /^(\w+)[/?]/.exec(name)?.[1]
 
-/** A UUID or an identifier shows by its element whether it means a visit or, say, an author. */
+/**
+ * Maps the resource's references to the types that their elements imply. A UUID or an identifier
+ * has no type itself, so only its element shows whether it means a visit or, say, an author.
+ */
 function impliedTypes(resource: JsonObject): Map<string, string> {
   const types = new Map<string, string>()
   for (const link of linksOf(resource)) {
     const type = TYPE_BY_ELEMENT.get(link.member)
     if (type === undefined) continue
-    // A note cites each name without a qualifier.
+    // A Communication cites each name without a qualifier, so the link is read as part of one.
     const note = { resourceType: 'Communication', resource: {}, reference: '', key: '' }
     const { cites } = findCitations({ ...note, id: undefined, links: [link] }, () => undefined)
     for (const name of cites.keys()) types.set(name, type)

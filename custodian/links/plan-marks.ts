@@ -1,6 +1,10 @@
 /**
  * Plans the relabellings that put `CURRENT_MARK` on a patient's current restricted records, so that
  * break-glass opens them, and take it from all others.
+ *
+ * The mark is a tag on the ledger. A record is current while it still describes her, such as a
+ * medicine that she takes or a pregnancy that has not ended. A candidate is a record that would
+ * need the mark to open. Its context is the other records that can end it.
  */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import {
@@ -186,7 +190,8 @@ export async function planMarks(
   // A merge changes no log, so merged accounts are always judged.
   if (accounts.length + erased.length === 1 && !hasRelevantChange(accounts[0]!, since))
     return { calls: [], isComplete: true, hasCurrent: false }
-  // The logs advance in place, and a version that arrives meanwhile must not get an older one's mark.
+  // The logs advance in place, and a version that arrives meanwhile must not get an older one's
+  // mark. So the entries are listed once, here.
   const entries = accounts.map(liveEntries)
 
   async function read(isWanted: Selector): Promise<StoredRecord[]> {

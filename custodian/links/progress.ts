@@ -10,8 +10,9 @@ import { fileCipher } from '../../storage/file-cipher.ts'
 
 export interface LinkProgress {
   /**
-   * This field and the next two say which work the progress is of. When one changes, the work
-   * starts again.
+   * This field and the next two record the rules under which the progress was made: whether links
+   * exist, the summary's rule, and whether old versions can be limited. If one changes, all starts
+   * again.
    */
   readonly hasLinks?: boolean
   readonly summaryRule?: string
@@ -56,7 +57,7 @@ export class ProgressFile {
       const { value } = this.#cipher.decrypt(name, await readFile(this.#path))
       this.#saved = new TextDecoder().decode(value)
       const saved = JSON.parse(this.#saved) as LinkProgress
-      // Earlier releases followed no erasure to another chart.
+      // Earlier releases followed no erasure to another chart, so their progress is discarded.
       return 'movedFrom' in saved ? saved : noProgress()
     } catch (error) {
       if (isMissing(error) || errorCode(error) === 'KEY_STORE_DAMAGED') return noProgress()

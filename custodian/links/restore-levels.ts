@@ -1,6 +1,10 @@
 /**
  * Raises the confidentiality of stored records that cite an erased or uncollected record whose
  * level the custodian did not keep. It never lowers a level, and is safe to repeat.
+ *
+ * It remembers a level for each such name as a verdict in the account's labels, and then raises the
+ * records that cite it. The level is known if the erased record's labels show it, and is otherwise
+ * guessed (`lost-levels.ts`). A name dangles if none of her records has it.
  */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import { collectPages } from '../../client/pages.ts'

@@ -5,6 +5,9 @@
  * It first sends a limit, which ties the versions that have a name to the named records. Then it
  * stores a version with placeholders. A limit never binds the newest version, so the record is
  * readable throughout, and the next pass completes one that was interrupted.
+ *
+ * A mention is a reference with such a name, together with the records that it may mean. A mention
+ * without any means a record that she refused to have collected.
  */
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import { resultOf } from '../../client/failed-call.ts'
@@ -41,6 +44,7 @@ const LIMITS_PER_CALL = 32
 const VERSIONS_PER_IMPORT = 256
 /** How often a version is sent while other writers get ahead of it. */
 const ATTEMPTS = 5
+/** Finds the encrypted notes in a descriptor's JSON, which `nextVersion` makes anew. */
 const MEMOS = /,"(?:stay|label)Memo":"[\w-]*"/g
 
 /** A new version, with the height at which it took over the labels of the one before. */
@@ -115,13 +119,18 @@ function keepsItsLinks({ log }: AccountToLink, entry: ChartEntry): boolean {
   })
 }
 
+/**
+ * Builds a record's limit: its versions up to the last one with a name open only together with the
+ * records that they name. If those are too many, the closed ones are listed first.
+ */
 function planLimit({ log }: AccountToLink, versions: readonly NamingVersion[]): VersionLimit {
   const last = versions.at(-1)!.entry
   const closedFirst = mentionedIn(versions).sort(
     (a, b) => Number(a.state === 'live') - Number(b.state === 'live'),
   )
   const keys = distinct(closedFirst.map(({ key }) => key))
-  // A key that no record has leaves the versions to the patient alone.
+  // If the list is incomplete, it gets a key that no record has, so only the patient opens the
+  // versions.
   const isWhole = keys.length <= NAMED_MAX && !namesRefused(versions)
   const named = isWhole ? keys : [...keys.slice(0, NAMED_MAX - 1), firstHalf(UNKNOWN_RECORD)]
   return { record: recordIdOf(log.chart, last), upTo: last.version, named }

@@ -1,6 +1,8 @@
 /**
  * Finds a record by the id that a FHIR client gave it. The gateway stores such a record under its
  * ledger id, so only its label memo has the client's, and an erasure destroys that memo.
+ *
+ * A label memo is an encrypted note in the record's entry, with the names under which it is cited.
  */
 import { isResource } from '../../custodian-api/labels/items.ts'
 import { readMemo } from '../../custodian-api/labels/memo.ts'
@@ -35,6 +37,7 @@ export async function readSenderNames(
 ): Promise<SenderNames> {
   const ofType = everTagged(log, account.tagOf(typeAndCodes(type, [])[0]!))
   const first = ofType.filter((entry) => entry === entry.history[0])
+  // Only a record that is tagged with its ledger id can have had another name.
   for (const entry of first.filter((each) => !namesRead.has(each))) {
     const ledgerName = `${type}/${toHex(recordIdOf(log.chart, entry))}`
     if (!hasTag(entry, account.tagOf(instanceOf(ledgerName)))) namesRead.set(entry, null)

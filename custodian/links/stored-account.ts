@@ -1,4 +1,10 @@
-/** Finds the stored resources of one account that may lack links, and reads them as inputs again. */
+/**
+ * Finds the stored resources of one account that may lack links, and reads them as inputs again.
+ *
+ * A link is a tag that ties a record to the original that it was made from, or to a file or drug
+ * that it cites. Links are found among the resources that came together, so this reads one import
+ * at a time.
+ */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import type { AccountToLink, OpenedRecord } from './link-plan.ts'
 import { findCitations } from '../../interop/fhir/citations.ts'
@@ -79,6 +85,7 @@ export class StoredAccount {
     const mayLackLinks = (entry: ChartEntry): boolean =>
       this.isKept(entry) && !this.#wasStoredLinked(entry.pack) && !hasLinkTag(tagsOf(entry))
     const records = new Set(this.ofTypes(types, since).filter(mayLackLinks).map(newestOf))
+    // A record that was relabelled, and has a link now, is done.
     return [...records]
       .filter((newest) => newest.labels === newest.pack.labels || !hasLinkTag(tagsOf(newest)))
       .flatMap(({ history }) => history.filter(mayLackLinks))
@@ -103,7 +110,7 @@ export class StoredAccount {
 
   /** The entries of the same import, in any state. */
   storedWith(entry: ChartEntry): readonly ChartEntry[] {
-    // The followed log grows in place.
+    // The followed log grows in place, so the entries are grouped again for an unknown import.
     if (this.#imports?.has(importOf(entry)) !== true)
       this.#imports = groupBy(this.log.chart.entries, importOf)
     return this.#imports.get(importOf(entry))!
@@ -135,7 +142,9 @@ export class StoredAccount {
     const writer = this.tagOf(
       writerAccount ? writtenBy(writerAccount) : { kind: 'source', ...source },
     )
-    // In doubt a name means no erased record, because that link would destroy the original.
+    // Of the records with one name, this prefers the same import, then the same writer, then one
+    // that is not erased. In doubt a name means no erased record, because that link would destroy
+    // the original.
     const choose = (named: readonly ChartEntry[]): ChartEntry | undefined =>
       named.find((each) => importOf(each) === importOf(entry)) ??
       named.findLast((each) => hasTag(each, writer)) ??
@@ -163,6 +172,7 @@ export class StoredAccount {
     return !isGone && !isInternal(flagsOf(entry)) && entry.labels.kinds.includes('instance')
   }
 
+  /** Yields the resources of each import, unless one of its records did not open. */
   async *#readImports(entries: readonly ChartEntry[]): AsyncGenerator<StoredResource[]> {
     const read = await this.#read(entries, false)
     for (const some of groupBy(read, ({ entry }) => importOf(entry)).values()) {
@@ -172,6 +182,7 @@ export class StoredAccount {
     }
   }
 
+  /** Opens entries as resources. If one does not open, its whole import is added to `unread`. */
   async #read(entries: readonly ChartEntry[], withFiles: boolean): Promise<StoredResource[]> {
     const missing = new Set(entries.filter((each) => this.isKept(each)))
     const resources: StoredResource[] = []

@@ -1,6 +1,10 @@
 /**
  * Finds the stored versions that name another record of the patient
  * (docs/reference/spec/links.md#names-in-stored-records). `rewrite-names.ts` acts on them.
+ *
+ * A version names a record if a reference to it has a `display`. The records that the reference may
+ * mean are its targets. A target is certain if the reference can mean no other. One that only has
+ * the same id counts if its title or codes fit the display.
  */
 import type { Descriptor } from '../../client/packs/descriptor.ts'
 import { resourceOf } from '../../clinical/json.ts'
@@ -114,8 +118,9 @@ export class StoredNames {
   }
 
   /**
-   * Lists the versions to look at. Today's importer marks the versions that keep a display. Repacks
-   * and earlier releases do not.
+   * Lists the versions to look at. Today's importer tags the versions that keep a display, and
+   * repacks and earlier releases do not. So the first look, an undo or an erasure takes all
+   * versions. Otherwise the tagged ones and the newly repacked ones are enough.
    */
   #candidates(since: bigint): ChartEntry[] {
     const { account } = this
@@ -159,7 +164,8 @@ export class StoredNames {
         isWaiting = true
         continue
       }
-      // An original opens only with the records that its tags list.
+      // A record may name itself. An original may name the records that its tags list, because it
+      // opens only with them. So neither counts as a mention.
       const entries = targets
         .map((target) => target.entry)
         .filter(({ key, history }) => history !== entry.history && !hasTag(entry, key))
@@ -182,6 +188,7 @@ export class StoredNames {
     for (const target of findInAccounts(this.#targets, named, citer))
       if (target.isCertain || (await this.#mayHaveName(target, named.display))) targets.push(target)
     if (targets.length > 0) return targets
+    // A reference without a type or a query, such as a `urn:uuid:`, is a `fullUrl` of its Bundle.
     const isBundleName = named.reference !== '' && !/[/?]/.test(named.reference)
     const inImport = isBundleName ? await this.#findInImport(named.reference, from) : undefined
     return inImport ?? this.#findBySenderName(named, from, citer)
@@ -212,7 +219,9 @@ export class StoredNames {
       }
     }
     if (targets.length > 0) return targets
-    // The gateway resolves a client's reference to a record that the same client has written.
+    // The gateway resolves a client's relative reference to an earlier record of the same client
+    // when it is written. So an unresolved one does not mean such a record, but may mean any other
+    // erased one.
     const doubtful = erased.filter(
       (entry) => !isRelative || entry.position >= from.position || !hasTag(entry, writer),
     )
@@ -230,7 +239,10 @@ export class StoredNames {
     return { subject: chart.subject, record, entry: newestOf(entry), isCertain }
   }
 
-  /** Tells a record from another system's that has the same id. In doubt, it is the one meant. */
+  /**
+   * Whether the display fits the target's title or codes. This tells a record from another system's
+   * that has the same id. A target without a title counts as the one meant.
+   */
   async #mayHaveName({ subject, entry }: StoredTarget, display: string): Promise<boolean> {
     const source = this.#sources.find(({ log }) => equalBytes(log.chart.subject, subject))!
     const descriptor = (await this.#readDescriptors(source, [entry])).get(entry)

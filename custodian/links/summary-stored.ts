@@ -2,6 +2,10 @@
  * Plans the relabellings that put stored records into the emergency summary (ADR 0117). They set
  * that flag on the newest versions of open records, take it from administrative alerts, and change
  * nothing else.
+ *
+ * The summary is the set of records whose labels have the `summary` flag. A record belongs there
+ * for its own content, or because it explains one that does. It is judged once it has the tag
+ * `SUMMARY_RULE`, which says that an importer has applied today's rule.
  */
 import { isAdministrativeAlert } from '../../clinical/administrative-alerts.ts'
 import { isInSummary, summaryRecords, summaryReferences } from '../../clinical/emergency-summary.ts'
@@ -65,6 +69,7 @@ export async function planSummary(source: AccountToLink, since: bigint): Promise
   }
 
   let found = await read(listUnjudged(account, since), false)
+  // This follows the references until they lead to nothing new.
   while (found.length > 0) found = await read(citedBy(account, found), true)
   const all = [...kept.values()]
   const needed = summaryRecords(
@@ -87,9 +92,10 @@ function listUnjudged(account: StoredAccount, since: bigint): ChartEntry[] {
   const isReading = (entry: ChartEntry): boolean =>
     decodeFlags(flagsOf(entry)).class === 'device' && account.isOf(OBSERVATION, entry)
   const changed = account.ofTypes(JUDGED_TYPES, since).filter(isCurrent)
-  const settled = account.tagOf(SUMMARY_RULE)
-  const unjudged = changed.filter((each) => !hasTag(each, settled) && !isReading(each))
-  // A new version that came alone does not show that another record needs it.
+  const judgedTag = account.tagOf(SUMMARY_RULE)
+  const unjudged = changed.filter((each) => !hasTag(each, judgedTag) && !isReading(each))
+  // A new version that came alone may have lost its flag although another record needs it. So such
+  // a record is judged again, together with the flagged ones.
   const dropped = changed.filter(
     (each) => !hasFlag(each) && each.history.some(hasFlag) && account.isOf(RELATED_TYPES, each),
   )

@@ -1,7 +1,11 @@
 /**
- * Encrypted files with a lookup that follows them. A change is announced in the lookup before it is
- * made, so after a crash only the announced files are read again. Every question waits until the
- * lookup covers all files. Writes and reads by id never wait for that.
+ * A store of encrypted files with a lookup, which is an index from terms to the files' values
+ * (`lookup.ts`). A change is announced in the lookup before it is made, so after a crash only the
+ * announced files are read again.
+ *
+ * A new lookup is filled by a build, which reads the files in 256 buckets. Every search waits until
+ * the lookup covers all files. Writes and reads by id never wait for that. A flag is a to-do note
+ * on a value, which the store's user clears once it has dealt with that value.
  */
 import { renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -94,8 +98,9 @@ export class IndexedFiles<Note = null> {
 
   /**
    * Opens the files and their lookup. A lookup is trusted only beside the very marker file that it
-   * was made with. A copied folder has another, and a release without lookups deletes it, because
-   * every start empties `temporary`.
+   * was made with, and is otherwise built again. A copied folder has another marker. A release
+   * without lookups deletes the marker, because every start empties `temporary`, so this one moves
+   * it aside meanwhile.
    */
   async start(): Promise<void> {
     if (this.#opened !== undefined) return
@@ -115,22 +120,23 @@ export class IndexedFiles<Note = null> {
     }
   }
 
-  async #open(stamp: string): Promise<void> {
+  /** Opens the lookup, and replaces it by an empty one if it was made with another marker file. */
+  async #open(markerId: string): Promise<void> {
     const { name } = this.#layout
     const path = join(this.#folder.directory, 'lookups', `${name}.db`)
     this.#opened = new Lookup(path, this.#masterKey, name)
     const found = this.#lookup.db.get<{ stamp: string }>('SELECT stamp FROM state')
-    if (found !== undefined && found.stamp !== stamp) {
+    if (found !== undefined && found.stamp !== markerId) {
       this.stop()
       IndexDb.remove(path)
       rmSync(`${path}-salts`)
-      return this.#open(stamp)
+      return this.#open(markerId)
     }
     if (found === undefined) {
       const isEmpty = await this.#hasNoFiles()
       const { db } = this.#lookup
       db.transaction(() => {
-        db.run('INSERT INTO state VALUES (?, 0)', stamp)
+        db.run('INSERT INTO state VALUES (?, 0)', markerId)
         if (isEmpty) return
         for (let bucket = 0; bucket < BUCKETS; bucket++)
           db.run('INSERT INTO unread VALUES (?, 0)', bucket)
@@ -213,6 +219,7 @@ export class IndexedFiles<Note = null> {
    */
   async complete(onDamaged?: OnDamaged): Promise<void> {
     await this.#locks.run('build', async () => {
+      // A bucket with a damaged file is read again only for a caller that cannot do without it.
       const sql = 'SELECT bucket FROM unread WHERE damaged <= ?'
       for (const { bucket } of this.#lookup.db.all<{ bucket: number }>(sql, onDamaged ? 0 : 1))
         await this.#readBucket(bucket, onDamaged).finally(() => {
@@ -233,6 +240,7 @@ export class IndexedFiles<Note = null> {
     }
   }
 
+  /** Indexes one bucket's files, except those that change meanwhile, which their change indexes. */
   async #readBucket(bucket: number, onDamaged: OnDamaged | undefined): Promise<void> {
     const { db } = this.#lookup
     const touched = new Set(this.#lookup.changing().map(toHex))
@@ -324,7 +332,9 @@ export class IndexedFiles<Note = null> {
     })
   }
 
-  /** Flags the next `count` values of a round through all, which a restart does not interrupt. */
+  /**
+   * Flags the next `count` values, and starts over after the last. The position survives a restart.
+   */
   flagNext(count: number): void {
     const { db } = this.#lookup
     const sql = 'SELECT row FROM rows WHERE row > (SELECT swept FROM state) ORDER BY row LIMIT ?'

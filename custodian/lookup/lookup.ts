@@ -1,6 +1,12 @@
 /**
  * An encrypted index on disk, from terms to the values of one store. Without the master key it shows
  * how long its lists are, but neither their terms nor their rows (docs/reference/spec/lookups.md).
+ *
+ * Each value has a numbered row with its id, its terms and a note, sealed under a key of its own.
+ * Each term has a list of rows: `token` is the term's keyed hash, and `entry` an encrypted row
+ * number. `changing` has the values that are being written, `flags` those that wait for the store's
+ * user, and `deleted` the rows whose keys `purge` must destroy. `indexed-files.ts` uses `state` and
+ * `unread`.
  */
 import { createCipheriv, createDecipheriv, createSecretKey } from 'node:crypto'
 import type { Cipheriv, Decipheriv } from 'node:crypto'
@@ -161,6 +167,7 @@ export class Lookup<Note> {
         if (!block.subarray(0, BYTES.token).equals(token)) throw this.db.damaged()
         yield block.readUIntBE(BYTES.token, BYTES.row)
       }
+      // A page that is not full is the last, so this ends the loop.
       after = page[PAGE - 1]?.entry
     }
   }

@@ -10,7 +10,10 @@ import type { PatientStore } from './patient-store.ts'
 
 type Pair = [Uint8Array, Uint8Array]
 
-/** The pairs in which one holds the other's main number. A family's policy number makes none. */
+/**
+ * Lists the pairs in which one account has the other's main number, by which its sender knows the
+ * patient. So a family's shared policy number makes no pair.
+ */
 async function pairsAmong(
   patients: PatientStore,
   accounts: readonly Uint8Array[],

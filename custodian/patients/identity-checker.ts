@@ -1,6 +1,9 @@
 /**
  * Does the work of `stele identity check` on a schedule, and counts the reviews that wait for a
  * person. Due identifiers are looked up once in each UTC day, because the search budget renews then.
+ *
+ * The check looks patients' identifiers up at other institutions. On a match it sends a claim,
+ * which asks the patient there whether the account here is hers. If she says no, that is a dispute.
  */
 import type { Task } from '../../host/tasks.ts'
 import { checkDueAccounts } from '../../institution/enrolment/due-checks.ts'

@@ -18,6 +18,7 @@ import { HOLDERS_MAX, identifierKeys } from '../../custodian-api/patients/patien
 function splitNumbers({ identifiers }: PatientIdentity): Identifier[] {
   return identifiers.flatMap((each) => {
     if (each.system !== '') return []
+    // A joined value looks like `2.25.123:456`: an OID of three parts, a colon, and the extension.
     const [, root, value] = /^(2\.\d\d+\.\d+):(.+)$/.exec(each.value) ?? []
     if (value === undefined) return []
     const split = { system: `urn:oid:${root}`, value }
@@ -40,6 +41,7 @@ export async function joinedHolders(
   files: IndexedFiles<unknown>,
   key: string,
 ): Promise<Uint8Array[]> {
+  // Only an index key whose system is such an OID can have a joined form.
   if (!/^identifier "2\.\d\d+\.\d+"/.test(key)) return []
   // A damaged file fails the requests for its own account, and must not stop those for others.
   return files.first(key, HOLDERS_MAX, () => undefined)

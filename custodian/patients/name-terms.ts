@@ -1,4 +1,9 @@
-/** The terms under which a patient is listed, and those that a search by name can use. */
+/**
+ * The terms under which a patient is listed, and those that a search by name can use.
+ *
+ * A term that starts with `^` is the start of a word, and one with `~` is a piece from anywhere in
+ * it. `born` terms hold a birth date as it was given, and `year` terms its year.
+ */
 import type {
   DaySpan,
   NameQuery,
@@ -36,6 +41,10 @@ export const nameTerms = ({ words, birthDates }: Searchable): string[] => [
   ...birthDates.flatMap((date) => [`born ${date}`, `year ${clampedYear(date)}`]),
 ]
 
+/**
+ * Lists the terms for a span of birth dates. A single day also finds the patients of whom only that
+ * year or month is known. A longer span is looked up by its years.
+ */
 function spanTerms({ from, to }: DaySpan): string[] {
   if (from === to) return [4, 7, 10].map((length) => `born ${from.slice(0, length)}`)
   const length = clampedYear(to) - clampedYear(from) + 1

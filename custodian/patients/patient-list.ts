@@ -28,6 +28,7 @@ interface Match {
   readonly birthDate: string
 }
 
+/** What the lookup keeps of each patient, so that a search need not open her file. */
 export interface PatientNote extends Searchable {
   readonly names: readonly string[]
   /** In lower case. */

@@ -1,16 +1,16 @@
 /**
  * Stores each account's identity and label log, and an index from identifiers to accounts. A claim
- * is the identity that a sender states for a patient.
+ * is the identity that a sender states for a patient. An index key is made from one of her numbers,
+ * from a sender's resource id, or from a decision by staff. Its holders are the accounts that have
+ * it. A shared number is one that several patients carry, and so identifies none of them.
  *
  * The index holds nothing that the files do not. It is written first and checked against the file
  * on every lookup, so a crash between the two writes leaves no wrong answer.
  */
 import { join } from 'node:path'
-import { forEachBounded } from '../../primitives/bounded.ts'
-import { equalBytes, toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { decode, encode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
-import { sha256 } from '../../primitives/hash.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import { LabelStore } from '../labels/label-store.ts'
 import { foundBy, IndexedFiles, type Flags, type Folder } from '../lookup/indexed-files.ts'
@@ -33,9 +33,10 @@ import {
   storedForm,
   withNotes,
 } from '../../custodian-api/patients/patient-identity.ts'
+import { listUnder, readIndex, writeIndex } from './identifier-index.ts'
 import { joinedHolders, withSplitNumbers } from './joined-numbers.ts'
 import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
-import { distinctAccounts, HOLDERS_MAX } from '../../custodian-api/patients/patient-keys.ts'
+import { distinctAccounts } from '../../custodian-api/patients/patient-keys.ts'
 import {
   decisionKeys,
   identifierKeys,
@@ -60,8 +61,6 @@ import {
   isContradiction,
 } from '../../custodian-api/patients/identity-claims.ts'
 
-const KEYS_AT_ONCE = 32
-
 export class PatientStore {
   /** The label store takes this store's lock on an account, so never call it while holding one. */
   readonly labels: LabelStore
@@ -74,7 +73,7 @@ export class PatientStore {
    * `isListed`: the index still has it. Throws if the file is lost and cannot be restored.
    */
   restoreFile: ((account: Uint8Array, isListed: boolean) => Promise<void>) | undefined
-  /** Awaited before that, for a listed account whose keys another account claims. */
+  /** Awaited before `restoreFile`, to end a pending enrolment whose keys another account claims. */
   settleEnrolment: ((account: Uint8Array) => Promise<void>) | undefined
   readonly #files: IndexedFiles<PatientNote>
   readonly #index: IndexedFiles
@@ -127,7 +126,7 @@ export class PatientStore {
     return (await this.#files.get(account)) !== undefined
   }
 
-  /** As `identity`, after a change that is under way. */
+  /** Reads an account's identity, once any change that is under way has ended. */
   settledIdentity(account: Uint8Array): Promise<PatientIdentity> {
     return this.#locks.run(toHex(account), () => this.identity(account))
   }
@@ -167,13 +166,17 @@ export class PatientStore {
   async #restoreListed(claim: PatientIdentity, claimant?: Uint8Array): Promise<void> {
     await Promise.all(this.#reservations(claim))
     if (this.restoreFile === undefined) return
-    const listed = await Promise.all(indexKeys(claim).map((key) => this.#readIndex(key)))
+    const listed = await Promise.all(indexKeys(claim).map((key) => readIndex(this.#index, key)))
     for (const account of distinctAccounts(listed.flat())) {
       if (claimant && !equalBytes(account, claimant)) await this.settleEnrolment?.(account)
       await this.restoreFile(account, true)
     }
   }
 
+  /**
+   * Looks a claim up by staff's decisions and its numbers. Resource ids count only if it has no
+   * main number, which is the one by which the sender knows the patient.
+   */
   #match(claim: PatientIdentity): Promise<Candidate[]> {
     const main = mainNumber(claim)
     const keys = main
@@ -189,7 +192,10 @@ export class PatientStore {
     )
   }
 
-  /** Marks a claim's shared numbers in the accounts that were known by them, and returns those. */
+  /**
+   * Notes this account's shared numbers as shared in the other accounts that have them too, except
+   * where one is the account's main number. Returns the accounts that changed.
+   */
   async spreadShared(account: Uint8Array): Promise<Uint8Array[]> {
     const { shared: numbers } = notesOf(await this.identity(account))
     const changed: Uint8Array[] = []
@@ -222,17 +228,22 @@ export class PatientStore {
   async claim(account: Uint8Array, claim: PatientIdentity, mode: ClaimMode): Promise<ClaimResult> {
     await this.#restoreListed(claim, account)
     await this.restoreFile?.(account, false).catch((error: unknown) => {
-      // The operator may say who she is in place of a backup that does not open.
+      // With `replace`, the operator says who she is, so a backup that does not open is no
+      // obstacle.
       if (mode !== 'replace' || errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
     })
     const takesBack = mode === 'replace' || mode === 'alive' || mode === 'correct'
-    // Before, in case of a crash, and after, in case a backup ran in between.
+    // An incremental backup cannot take anything back, so the next must be a full one. That is
+    // noted before the change, in case of a crash, and after it, in case a backup ran in between.
     if (takesBack) await this.labels.outdateCopies(account)
     const result = await this.#claim(account, claim, mode)
     if (takesBack) await this.labels.outdateCopies(account)
     return result
   }
 
+  /**
+   * Stores a claim that contradicts nothing. `confirm` and `correct` store any, and `check` none.
+   */
   #claim(account: Uint8Array, sent: PatientIdentity, mode: ClaimMode): Promise<ClaimResult> {
     return this.#withClaimLock(account, sent, async () => {
       const file = await this.#readFile(account)
@@ -269,7 +280,7 @@ export class PatientStore {
         const stored = storedForm(mergeIdentities(NO_IDENTITY, claim))
         keys = [...new Set(indexKeys(stored))]
         for (const key of keys) this.#reserved.set(key, ended)
-        await this.#listUnder(keys, account)
+        await listUnder(this.#index, keys, account)
         return stored
       })
       return identity && (await enrol(identity))
@@ -283,7 +294,11 @@ export class PatientStore {
     return indexKeys(claim).flatMap((key) => this.#reserved.get(key) ?? [])
   }
 
-  /** Runs one claim at a time across all accounts, because two may claim one identifier. */
+  /**
+   * Runs one claim at a time across all accounts, because two may claim one identifier. If an
+   * enrolment has reserved one of the claim's keys, this waits for it outside the lock, and
+   * retries.
+   */
   async #withClaimLock<T>(
     account: Uint8Array,
     sent: PatientIdentity,
@@ -299,7 +314,10 @@ export class PatientStore {
     }
   }
 
-  /** Narrows a claim by other patients' numbers, and compares it with what is known. */
+  /**
+   * Notes which of a claim's numbers other patients share, and compares it with the stored
+   * identity.
+   */
   async #assessClaim(
     account: Uint8Array,
     known: PatientIdentity,
@@ -393,6 +411,10 @@ export class PatientStore {
     }
   }
 
+  /**
+   * Compares a claim with the account's stored identity, and finds the other accounts that it
+   * points to. `owners` contradict the claim. `namesakes` have its resource id, perhaps by chance.
+   */
   async #compare(
     account: Uint8Array,
     known: PatientIdentity,
@@ -418,9 +440,9 @@ export class PatientStore {
     const isBareReference = isEmptyIdentity({ ...claim, sourceIds: [], linkedIds: [] })
     if (!isBareReference) return { ...comparison, owners, namesakes: [] }
     const namesakes = await othersWith(idKeys(claim))
-    return isEmptyIdentity(known)
-      ? { ...comparison, owners, namesakes }
-      : { ...comparison, owners: namesakes, namesakes: [] }
+    if (isEmptyIdentity(known)) return { ...comparison, owners, namesakes }
+    // This account is known already, and the id leads to others, so they contradict the claim.
+    return { ...comparison, owners: namesakes, namesakes: [] }
   }
 
   async #writeIdentity(
@@ -431,11 +453,12 @@ export class PatientStore {
     const before = new Set(indexKeys(file.identity))
     const after = new Set(indexKeys(identity))
     const others = async (key: string): Promise<Uint8Array[]> =>
-      (await this.#readIndex(key)).filter((holder) => !equalBytes(holder, account))
+      (await readIndex(this.#index, key)).filter((holder) => !equalBytes(holder, account))
     const added = [...after].filter((key) => !before.has(key))
-    await this.#listUnder(added, account)
+    await listUnder(this.#index, added, account)
     await this.#write(account, file, { ...file, identity })
-    for (const key of before) if (!after.has(key)) await this.#writeIndex(key, await others(key))
+    for (const key of before)
+      if (!after.has(key)) await writeIndex(this.#index, key, await others(key))
   }
 
   async #write(account: Uint8Array, before: PatientFile, after: PatientFile): Promise<void> {
@@ -451,7 +474,7 @@ export class PatientStore {
     const holders: Uint8Array[][] = []
     for (const key of keys) {
       const listed = distinctAccounts([
-        ...(await this.#readIndex(key)),
+        ...(await readIndex(this.#index, key)),
         ...(await joinedHolders(this.#files, key)),
       ])
       for (const account of listed) {
@@ -461,25 +484,5 @@ export class PatientStore {
       holders.push(listed.filter((account) => keysByAccount.get(toHex(account))!.includes(key)))
     }
     return holders
-  }
-
-  async #readIndex(key: string): Promise<Uint8Array[]> {
-    const bytes = await this.#index.get(sha256(utf8Bytes(key)))
-    return bytes === undefined ? [] : decode(accountList, bytes)
-  }
-
-  /** Adds the account under these index keys, concurrently so that they share one sync. */
-  #listUnder(keys: readonly string[], account: Uint8Array): Promise<void> {
-    return forEachBounded(keys, KEYS_AT_ONCE, async (key) => {
-      const listed = await this.#readIndex(key)
-      if (!listed.some((each) => equalBytes(each, account)))
-        await this.#writeIndex(key, [...listed, account])
-    })
-  }
-
-  async #writeIndex(key: string, accounts: readonly Uint8Array[]): Promise<void> {
-    const id = sha256(utf8Bytes(key))
-    if (accounts.length === 0) await this.#index.delete(id)
-    else await this.#index.put(id, encode(accountList, accounts.slice(0, HOLDERS_MAX)))
   }
 }

@@ -1,6 +1,10 @@
 /**
  * The custodian's queue of doubtful identities, and what it has checked at other institutions.
  * Both are encrypted, and neither is in the backup on the network.
+ *
+ * A doubt is a reason to ask staff who a patient is, and a review is a queued doubt with their
+ * decision. A claim here is a notice that asks a patient at another institution whether an account
+ * is hers.
  */
 import { randomBytes } from 'node:crypto'
 import { toHex } from '../../primitives/bytes.ts'

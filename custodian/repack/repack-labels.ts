@@ -1,4 +1,9 @@
-/** Labels and describes the decrypted format 1 records of one patient as entries of packs. */
+/**
+ * Labels and describes the decrypted format 1 records of one patient as entries of packs.
+ *
+ * An entry's `kinds` say which kinds of label were looked for, so that a missing tag of another
+ * kind is not taken to mean that it does not apply.
+ */
 import { parseDescriptor } from '../../client/packs/descriptor.ts'
 import type { EntryInput } from '../../client/packs/plan-packs.ts'
 import { BUNDLE_LIMITS, readBundle } from '../../interop/fhir/bundle.ts'

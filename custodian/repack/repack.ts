@@ -1,4 +1,10 @@
-/** Stores the current version of a patient's format 1 records as packed versions under their ids. */
+/**
+ * Stores the current version of a patient's format 1 records as packed versions under their ids.
+ *
+ * In format 1, which release 0.1.0 wrote, each record is stored by itself, in sections: a
+ * descriptor, and its content. The code calls such a record an original. A pack stores many records
+ * together.
+ */
 import { fetchChunkHashes, fetchChunks } from '../../client/blob-fetch.ts'
 import type { EntryInput } from '../../client/packs/plan-packs.ts'
 import { collectPages } from '../../client/pages.ts'
@@ -107,7 +113,8 @@ export async function repackChart(
       if (isDue(after, record)) left.push({ record: toHex(record), reason: 'changed' })
   }
 
-  // In format 1, a record that cites what a later import closed could only be listed.
+  // In format 1, a record could not be raised when a later import closed what it cites, so that is
+  // done now.
   const scope = { subject, tags, source: IMPORTER }
   const inherited = await new EarlierLabels(scope, parts).needs()
   await closeEntries(parts, scope, inherited, (count) => {

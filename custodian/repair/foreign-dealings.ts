@@ -2,6 +2,9 @@
  * Replaces the key shares that were dealt in this member's name, but not by its custodian. Such a
  * dealing was signed with the operator key, and its shares may open nothing
  * (contracts/charts/redealing.ts).
+ *
+ * A dealing is one split of a pack's keys into shares for the nodes. It is foreign if its hash is
+ * not in `repair.made`, which has those that this custodian sent.
  */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -57,7 +60,8 @@ export function foreignDealingsTask(
   async function check(position: number): Promise<boolean> {
     const state = finalState()
     const listed = await state.read((reader) => reader.get(redeals, member, position))
-    // Another node, which is behind, may have answered this time.
+    // Another node, which is behind, may have answered this time, so the call is checked again
+    // later.
     if (listed === undefined) return false
     const others = listed.filter(({ dealing }) => !repair.made.has(toHex(dealing)))
     const foreign = await state.read((reader) =>

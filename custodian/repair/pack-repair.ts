@@ -5,6 +5,11 @@
  * A pack's keys are split into shares, one for each holding node, and such a split is a dealing.
  * When holders leave or lose their shares, the custodian makes a new one from its own copy of the
  * keys.
+ *
+ * The node lists the packs with a `state`, which changes when the list must be read from its start.
+ * A repaired pack leaves the list, and one that cannot be repaired is `left` on it, and skipped. A
+ * pass is stuck if it ends with packs left. It is then repeated after a delay, or when the state
+ * changes.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { LRUCache } from 'lru-cache'
@@ -45,7 +50,7 @@ const DEALINGS_PER_HOUR_MAX = 10
 /** Packs whose dealings are counted. Beyond so many, the rate is the tighter limit. */
 const COUNTED_MAX = 65_536
 const AT_ONCE = 4
-/** To pass over a pack counts as this part of a dealing. */
+/** For the rate limit, a skipped pack counts as this fraction of a dealing. */
 const PASSING_COST = 0.05
 /** After so many seconds' worth of dealings, a pass starts over with all holders and failed packs. */
 const PASS_SECONDS = 300
@@ -115,6 +120,7 @@ export class PackRepair {
   readonly #options: RepairOptions
   readonly #parts: RepairParts
   readonly #time: typeof TIME
+  /** How often each pack was dealt since the time `since`, under these voters. */
   readonly #dealt = {
     since: 0,
     voters: '',
@@ -127,6 +133,7 @@ export class PackRepair {
   readonly #withoutKeys = new Map<string, number>()
   /** The first pack of a batch → how often that has failed. */
   readonly #failures = new LRUCache<string, number>({ max: 1_024 })
+  /** How many packs still need a repair, and when the node last counted them. */
   #left = { count: 0, atMs: -Infinity }
   #restUntilMs = 0
   /** Whether the node listed packs at the start of the last pass. */
@@ -145,6 +152,7 @@ export class PackRepair {
     this.background = [{ schedule: SCHEDULE, failure, pass, changes: parts.changes, hasWorkLeft }]
   }
 
+  /** The hashes, in hex, of the dealings that this custodian has sent. */
   get made(): Set<string> {
     return this.journal.made
   }
@@ -177,6 +185,7 @@ export class PackRepair {
     const { client, erasuresApplied, logger, signal } = this.#parts
     if (this.#hasNewKeys) this.#forgetMissingKeys()
     const isWaiting = this.#stuck !== undefined && this.#time.nowMs() < this.#stuck.until
+    // While the pass is stuck, the node is asked to list nothing unless its state has changed.
     const unless = isWaiting ? { unless: this.#stuck!.state } : {}
     let page = await client.callSigned('custody_repairs', unless, { signal, retries: 0 })
     const { state } = page
@@ -195,17 +204,19 @@ export class PackRepair {
     while (page.items.length > 0 && page.state === state && counts.dealt < dealtMax) {
       await this.#countLeft()
       const passedOver = this.#countWithoutKeys
-      const end = page.items.findIndex((item) => toSkip.has(groupKey(item)))
-      if (end === 0) {
+      const firstSkipped = page.items.findIndex((item) => toSkip.has(groupKey(item)))
+      if (firstSkipped === 0) {
+        // An earlier pass found packs of this group without keys, so that many are skipped.
         counts.left += toSkip.get(groupKey(page.items[0]!))!
         toSkip.delete(groupKey(page.items[0]!))
       } else {
-        const items = end < 0 ? page.items : page.items.slice(0, end)
+        const items = firstSkipped < 0 ? page.items : page.items.slice(0, firstSkipped)
         const { dealt, left } = await this.#repairInBatches(items, holders)
         counts.dealt += dealt
         counts.left += left
       }
-      // Inherited packs lead the list. Once past them, go back for those whose keys came meanwhile.
+      // Inherited packs come first in the list, and are skipped until their keys arrive. If keys
+      // have arrived, and this page added no pack without keys, the pass starts again from the top.
       if (this.#hasNewKeys && passedOver > 0 && this.#countWithoutKeys === passedOver) {
         this.#forgetMissingKeys()
         toSkip.clear()
@@ -355,7 +366,10 @@ export class PackRepair {
     return isDone
   }
 
-  /** Deals what it can of the batch in one transaction. */
+  /**
+   * Deals fresh shares for those packs of the batch that would gain by it, and whose keys are here,
+   * and registers them in one transaction.
+   */
   async #repair(batch: readonly Repair[], holders: PassHolders) {
     const { client, signal } = this.#parts
     const voters = holders.now.voters.map(({ node }) => node)
@@ -395,6 +409,7 @@ export class PackRepair {
     return { dealt: dealings.length, withoutKeys }
   }
 
+  /** Loads each pack's keys. A string in their place says why the pack cannot be dealt. */
   #loadKeys(items: readonly Pick<Repair, 'pack'>[]): Promise<KeysToDeal[]> {
     const { client, packs } = this.#parts
     const state = remoteState(client, 'rising', { signal: this.#parts.signal })

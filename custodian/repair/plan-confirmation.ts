@@ -1,4 +1,10 @@
-/** Tells the ledger when this member's charts are ready for a planned change of members (ADR 0137). */
+/**
+ * Tells the ledger when this member's charts are ready for a planned change of members (ADR 0137).
+ *
+ * The change, or plan, takes effect only once each member has confirmed that the nodes that stay
+ * have shares of its keys, and copies of its data. An obstacle is a phrase that says what is
+ * missing.
+ */
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import type { Client } from '../../client/create-client.ts'
 import { resultOf } from '../../client/failed-call.ts'
@@ -94,11 +100,13 @@ export class PlanConfirmation {
     }
     // The packs come last, so that the confirmation rests on the newest answers of the nodes.
     const { plan: packs } = await client.callSigned('custody_status', {}, { signal })
+    // This answer is about another plan, so the last obstacle stands until the next pass.
     if (packs?.proposal !== plan.proposal || packs.since !== plan.since) return this.obstacle
     const obstacle = findPackObstacle(packs)
     if (obstacle !== undefined) return obstacle
 
-    // The checks may have missed what was written after they began.
+    // The checks may have missed what was written after they began, so the earlier height is
+    // confirmed.
     const height = BigInt(Math.min(membership.asOf.height, packs.height!))
     const args = { proposal: bytesOf('proposal', plan.proposal, 32), height }
     try {

@@ -1,6 +1,10 @@
 /**
  * Finds the charts that the search index is behind on, and queues them: from the ledger's list of
  * changes, or by a scan of all charts.
+ *
+ * To mark a chart is to queue it (`index-progress.ts`). A scan is `needed` if changes may have been
+ * missed, and `asked` if it was only requested. Between scans, a slow `sweep` goes over all charts.
+ * The `feed` note says up to which height the ledger's list of changes has been read.
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { Client } from '../../client/create-client.ts'
@@ -41,7 +45,8 @@ export class ChangeFinder {
       const isFirst = this.#scannedAtMs === -Infinity
       const isIdle = progress.noted('scan')!.kind === 'sweep'
       this.behindSinceMs = undefined
-      if (!isFirst && (!isIdle || performance.now() < this.#scannedAtMs + HOUR_MS)) return
+      const isDue = isFirst || (isIdle && performance.now() >= this.#scannedAtMs + HOUR_MS)
+      if (!isDue) return
       progress.startScan(isFirst ? 'needed' : 'asked')
       this.#scannedAtMs = performance.now()
     })
@@ -60,6 +65,8 @@ export class ChangeFinder {
           { signal, retries: 1 },
         )
         this.behindSinceMs ??= Date.now()
+        // The node cannot list the changes, or the inherited charts have changed, so all are
+        // compared.
         if (subjects === null || inherited !== feed?.inherited) progress.startScan('needed')
         progress.mark(subjects ?? [], true)
         progress.note('feed', { height, inherited })
@@ -75,6 +82,7 @@ export class ChangeFinder {
     const { progress } = writer
     const scan = progress.noted('scan')!
     const { kind, from } = scan
+    // The last page is done, so the scan ends.
     if (from === null) return progress.note('scan', { kind: 'sweep', sinceMs: Date.now() })
     const page = await client.callSigned('custody_subjects', from ? { from } : {}, { signal })
     for (const [name, state] of await writer.ledger.charts(page.items)) {
@@ -82,11 +90,12 @@ export class ChangeFinder {
       if (state === null) continue
       if (!writer.isIndexedAt(name, state.revision) || (await writer.changedIdentity(name)))
         progress.mark([name], false)
+      // The index cannot hold records of format 1, so it only counts them as a gap.
       if (state.originals > 0)
         progress.setGap(name, 'formatOne', await countFormatOne(client, name, signal))
     }
     if (page.next === null && kind !== 'sweep') await this.#markWithoutChart(page.items)
-    // The scan may have been started again meanwhile.
+    // The scan may have been started again meanwhile, and then keeps its new position.
     if (isDeepStrictEqual(progress.noted('scan'), scan))
       progress.note('scan', { ...scan, from: page.next })
   }

@@ -1,6 +1,10 @@
 /**
  * The custodian's calls to the network for its search index: it reads the index's state, deals
  * shares of the search keys to the nodes, and uploads segments.
+ *
+ * A segment is an encrypted piece of the index. A dealing is one split of the keys into shares, one
+ * for each voting node, and a node that has stored its share signs a receipt. A box is the share of
+ * an absent node, sealed for it and left with the others.
  */
 import { followMembers } from '../../client/actions/follow-members.ts'
 import { uploadRecord } from '../../client/actions/register-record.ts'
@@ -106,12 +110,12 @@ export class IndexLedger {
   }
 
   /**
-   * Gives fresh shares to the voters as they will be, which take effect with `deal`. An incoming
-   * node gets a box. Throws `CLIENT_HOLDERS_TOO_FEW`.
+   * Gives fresh shares to the voters, including one that a planned change will add. They take
+   * effect once the caller sends the result as a `deal`. Throws `CLIENT_HOLDERS_TOO_FEW`.
    */
   async deliver(keys: readonly bigint[], number: number): Promise<DeliveredKeys> {
     const client = this.#client
-    // A box must be sealed to the present key of a voter that may not answer.
+    // A box must be sealed to an absent voter's present key, so the members are read first.
     await followMembers(client, this.#call)
     const { threshold, voters, nodes, planned } = await findHolders(client, this.#call)
     const group = await loadGroup()

@@ -1,6 +1,10 @@
 /**
  * A SQLite file that says how far each chart is in the search index, and queues those that are due.
  * If it is lost, a scan finds all that again.
+ *
+ * `charts` has the revision up to which each chart is indexed, and `due` is the queue: to mark a
+ * chart is to queue it. `gaps` counts what the index lacks of a chart for another reason than
+ * delay. `notes` holds single values, which `Notes` lists.
  */
 import { join } from 'node:path'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
@@ -22,9 +26,12 @@ const LAYOUT = {
 }
 
 export interface Scan {
-  /** `needed`: until it ends, nobody knows what the index lacks. A `sweep` takes its time. */
+  /**
+   * While a `needed` scan runs, nobody knows what the index lacks. An `asked` scan was only
+   * requested. A `sweep` is the slow routine comparison that follows either.
+   */
   readonly kind: 'needed' | 'asked' | 'sweep'
-  /** The next page of charts. Null after the last. */
+  /** The next page of charts. Undefined before the first, and null after the last. */
   readonly from?: RpcCustodySubjects['next']
   readonly sinceMs: number
 }

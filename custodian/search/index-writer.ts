@@ -1,6 +1,12 @@
 /**
- * The steps that change an index. Each begins from the ledger's row and ends with one transaction,
- * so a crash at any point only repeats a step. The caller runs one step at a time.
+ * Carries out the steps that change the search index. Each begins from the index's row on the
+ * ledger and ends with one transaction, so a crash only repeats a step. The caller runs one step at
+ * a time.
+ *
+ * The index consists of encrypted segments. An item is a record, or the patient herself, with the
+ * terms that find it. Its weight is about the number of those terms. To deal the search keys is to
+ * split them into shares for the nodes. A gap is something that the index lacks of a chart, and
+ * that searchers are told of. In all methods, `name` is an account's id in hex.
  */
 import { join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
@@ -178,7 +184,8 @@ export class IndexWriter {
   async erase(erasures: readonly Erasure[]): Promise<void> {
     if (erasures.length > 0) this.fresh.clear()
     await this.#set.terms.erase(erasures)
-    // An erasure that is applied again may take a later version along, which must come back.
+    // An erasure that is applied again may remove a later version too, so each chart is indexed
+    // anew.
     const names = erasures.map(({ subject }) => toHex(subject))
     for (const name of names) {
       this.#erased?.add(name)
@@ -187,10 +194,15 @@ export class IndexWriter {
     this.progress.mark(names, false)
   }
 
-  /** Brings the folder and the ledger into agreement. */
+  /**
+   * Brings the folder and the ledger into agreement. The index starts again if the folder's keys
+   * are not those that were dealt. All charts are compared again if segments were rolled back or
+   * lost.
+   */
   async sync(): Promise<void> {
     await this.#set.refresh()
     const { row } = this
+    // Before protocol 5, `hasNameKey` is undefined, and patients are indexed only by their numbers.
     const patients = this.#set.state.hasNameKey === undefined ? 'numbers' : 'names'
     if (this.progress.noted('patients') !== patients) {
       this.progress.startScan('asked')
@@ -317,19 +329,27 @@ export class IndexWriter {
     await this.#segments.merge()
   }
 
-  /** The patient item, if it differs from the newest one in the index. Notes if it may lack something. */
+  /**
+   * Returns the patient's own item if it differs from the newest one in the index. If her file
+   * cannot be read and the index has nothing of her, this notes a gap.
+   */
   async changedIdentity(name: string): Promise<IndexedItem | undefined> {
     const subject = fromHex(name)
-    const held = (await this.#set.identityOf(subject))?.value
-    const identity = await this.#readIdentity(name, held !== undefined).catch((error: unknown) => {
-      if (errorCode(error) === 'CHART_ERASED') return
-      if (errorCode(error) !== 'KEY_STORE_DAMAGED') unlessDamaged(error)
-      this.#parts.logger.error({ error }, 'a damaged or lost patient file is not indexed')
-      if (held === undefined) this.progress.setGap(name, 'identity', 1)
-    })
+    const indexedDigest = (await this.#set.identityOf(subject))?.value
+    const identity = await this.#readIdentity(name, indexedDigest !== undefined).catch(
+      (error: unknown) => {
+        if (errorCode(error) === 'CHART_ERASED') return
+        if (errorCode(error) !== 'KEY_STORE_DAMAGED') unlessDamaged(error)
+        this.#parts.logger.error({ error }, 'a damaged or lost patient file is not indexed')
+        if (indexedDigest === undefined) this.progress.setGap(name, 'identity', 1)
+      },
+    )
     if (!identity) return undefined
     const terms = patientTerms(identity, this.progress.noted('patients') === 'names')
-    const isSame = held ? equalBytes(held, identityDigest(terms)) : terms.terms.length === 0
+    // If the index has nothing of her, an identity without terms changes nothing.
+    const isSame = indexedDigest
+      ? equalBytes(indexedDigest, identityDigest(terms))
+      : terms.terms.length === 0
     return isSame ? undefined : { subject, key: PATIENT_KEY, version: 0, ...terms }
   }
 
@@ -337,11 +357,12 @@ export class IndexWriter {
    * Reads her identity, restoring a lost file first. Undefined without a file, and the index then
    * keeps what it has.
    */
-  async #readIdentity(name: string, isHeld: boolean): Promise<PatientIdentity | undefined> {
+  async #readIdentity(name: string, isIndexed: boolean): Promise<PatientIdentity | undefined> {
     const { patients } = this.#parts.keys
     const subject = fromHex(name)
-    // An indexed chart without identifiers was looked at before.
-    const ifUnknown = isHeld || !this.progress.revisionOf(name)
+    // Without other evidence, assume a lost file if the index has her identity, or has never seen
+    // her chart. A chart that was indexed without an identity had no file then either.
+    const ifUnknown = isIndexed || !this.progress.revisionOf(name)
     const isInDoubt = this.progress.hasGap(name, 'identity')
     if (isInDoubt || (await mayHaveLostFile(this.#parts.keys, subject, ifUnknown))) {
       const isWhole = await restoreLostFile({ ...this.#parts, member: this.#member }, subject)
@@ -376,6 +397,9 @@ export class IndexWriter {
     return { subject, revision: head.revision, items: [...own, ...items], isPartial, seen }
   }
 
+  /**
+   * Lists the chart's current entries that the index lacks: from the cursor on, if there is one.
+   */
   async #unindexed(name: string, chart: Chart): Promise<ChartEntry[]> {
     const cursor = this.progress.revisionOf(name) ? this.#cursors.get(chart) : undefined
     // A step that fails may still have published, so the next one compares with the segments.
@@ -391,7 +415,8 @@ export class IndexWriter {
   async #countFormatOne(name: string, state: ChartState | undefined): Promise<void> {
     const { client, signal } = this.#parts
     const isKnownEmpty = this.progress.revisionOf(name) && !this.progress.hasGap(name, 'formatOne')
-    const count = !state?.originals || isKnownEmpty ? 0 : await countFormatOne(client, name, signal)
+    const mayHaveAny = state?.originals && !isKnownEmpty
+    const count = mayHaveAny ? await countFormatOne(client, name, signal) : 0
     this.progress.setGap(name, 'formatOne', count)
   }
 

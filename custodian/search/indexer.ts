@@ -4,6 +4,11 @@
  *
  * Changed charts wait in two queues. A flush indexes the urgent one, for which writers and searches
  * wait. The background task works off the other, and merges segments. `IndexWriter` does each step.
+ *
+ * To deal the keys is to split them into shares for the nodes, and a survey asks the nodes whether
+ * they still have theirs. A scan compares every chart with the index, and a sweep is a slow,
+ * routine one. A gap is what the index lacks: a `backlog` of changes, or `records` that it cannot
+ * hold. It is reported on the ledger, so that searchers know when an answer may be incomplete.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { causeOf } from '../../client/failed-call.ts'
@@ -79,7 +84,9 @@ export class Indexer {
   readonly #lock = new KeyedLock()
   readonly #finder: ChangeFinder
   readonly #progress: IndexProgress
+  /** When keys last came from an importer, and for how many records since the last flush. */
   #imports = { atMs: -Infinity, records: 0 }
+  /** The times of the dealings that count towards `DEALINGS_PER_HOUR_MAX`. */
   #dealings: number[] = []
   #flushAtMs = Infinity
   #gatherUntilMs = 0
@@ -88,8 +95,12 @@ export class Indexer {
   #flushedAsOfMs = 0
   /** Whether the folder was compared with the ledger since the start. */
   #isSynced = false
-  /** What the ledger says of the index. Undefined if that must be read again. */
+  /**
+   * The gap on the ledger: null for none, and `unsupported` before protocol 3. Undefined if it must
+   * be read again.
+   */
   #reported: IndexGap | null | 'unsupported' | undefined
+  /** Background work pauses until then, because the network lacks an upgrade. */
   #restUntilMs = 0
   #failure: string | null = null
 
@@ -147,7 +158,8 @@ export class Indexer {
    * register.
    */
   packKept(subject: Uint8Array, records: number): void {
-    // The node may not list the change: it is old, or a recovery has made it use a height again.
+    // The node may not list the change, if it is old or a recovery has made it use a height again.
+    // So the chart is queued here.
     this.#progress.markWritten(toHex(subject))
     this.#imports = { atMs: performance.now(), records: this.#imports.records + records }
     // The flush comes before searchers would be warned of a backlog.
@@ -247,6 +259,7 @@ export class Indexer {
     return Promise.race([working, sleep(waitMs, PENDING, { ref: false })])
   }
 
+  /** Indexes the writes that came before a search. Throws if the index is too far behind. */
   async #catchUp(): Promise<void> {
     const deadline = performance.now() + TIMES.searchWaitMs
     const pending = (): Error => new SteleError({ code: PENDING, message: 'the index is behind' })
@@ -288,6 +301,7 @@ export class Indexer {
     while (hasMore) hasMore = await this.#step(indexBatch)
   }
 
+  /** Flushes once writes have gathered long enough, importers are quiet, or many records wait. */
   async #flushIfDue(): Promise<void> {
     const now = performance.now()
     const isQuiet = now - this.#imports.atMs >= TIMES.quietMs
@@ -315,6 +329,9 @@ export class Indexer {
     }
   }
 
+  /**
+   * Chooses the next background work: a sweep, then merges and queued charts, then a scan's page.
+   */
   #nextWork(): (() => Promise<unknown>) | undefined {
     if (performance.now() >= this.#sweepAtMs) return () => this.#sweep()
     const isMergeDue = this.#writer.isMergeDue
@@ -333,7 +350,9 @@ export class Indexer {
     }
   }
 
-  /** A bounded look for what no change on the ledger announces. */
+  /**
+   * Looks for what no change on the ledger announces: retries unreadable records, and scans a page.
+   */
   async #sweep(): Promise<void> {
     await this.#step(() => this.#writer.sync())
     await this.#finder.follow()

@@ -1,4 +1,9 @@
-/** Decides from the voters' answers whether the shares of the search keys must be dealt again. */
+/**
+ * Decides from the voters' answers whether the shares of the search keys must be dealt again.
+ *
+ * A dealing is one split of the keys into shares. Its recipients are the nodes to which shares were
+ * sent, given as a digest, and its holders or signers are those that signed for theirs.
+ */
 import type { SearchIndex } from '../../primitives/calls/search.ts'
 import { isRepairable } from '../../primitives/custody/pack-health.ts'
 import type { RpcIndexState } from '../../primitives/rpc-types.ts'
@@ -36,10 +41,11 @@ export function judgeDealing(
   const holding = { threshold: dealing.threshold, holders, live: holders.filter(isLive) }
   const dealtTo = noted?.number === dealing.number ? noted.recipients : undefined
   const isOutdated = target !== undefined && target.recipients !== dealtTo
-  const helps: KeySurvey['helps'] = (signers, recipients) =>
-    isOutdated
-      ? recipients === target.recipients && signers.length >= releaseQuorum(voters.length)
-      : isRepairable(holding, { voters, answering: signers })
+  const helps: KeySurvey['helps'] = (signers, recipients) => {
+    if (!isOutdated) return isRepairable(holding, { voters, answering: signers })
+    // After a vote, a dealing helps if it goes to the new voters, and enough of them sign.
+    return recipients === target.recipients && signers.length >= releaseQuorum(voters.length)
+  }
   return {
     isOutdated,
     lacksNameKey: state.hasNameKey === false,

@@ -1,6 +1,8 @@
 /**
  * Chooses which segments of the search index to merge. Fewer are better, because a search evaluates
  * each of its terms once for each segment.
+ *
+ * A segment is a piece of the index, and a posting is one term of one record in it.
  */
 
 /** The weight of a segment is about its number of postings. This many always fit in a blob. */

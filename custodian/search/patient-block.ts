@@ -22,6 +22,7 @@ export const patientBlock = struct({
   subject: fixedBytes(32),
   /** At this revision of the chart, each record was current. */
   revision: u32,
+  /** The items' size in the index: about the number of their terms. */
   weight: u32,
   /** The entry key and the version of each record. */
   versions: part,

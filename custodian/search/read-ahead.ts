@@ -3,8 +3,8 @@
 const GROUP_SIZE = 32
 
 /**
- * The returned function reads a name together with those that follow it in `names`, and keeps each
- * result until it is taken. A failure belongs to the whole group.
+ * Wraps `read` so that the first call for a name also starts reading the next unread ones in
+ * `names`. Each result is kept until it is asked for. If one read fails, all of its group fail.
  */
 export function readingAhead<T>(
   names: readonly string[],

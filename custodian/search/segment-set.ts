@@ -1,4 +1,9 @@
-/** The published segments as the ledger lists them, each with its files in the custodian's folder. */
+/**
+ * The published segments as the ledger lists them, each with its files in the custodian's folder.
+ *
+ * A segment is a piece of the search index. A large one is stored in parts, and its head lists
+ * them. The custodian keeps one file of plain terms for each part, or for a segment without parts.
+ */
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import type { PartEntry } from '../../privacy/search/parts.ts'
 import { HeadStore } from './head-store.ts'
@@ -15,6 +20,7 @@ interface ListedSegment {
   readonly files: readonly (Pick<PartEntry, 'id'> & Partial<PartEntry>)[]
 }
 
+/** A segment that has all its files. It is `stale` if it still has terms of erased records. */
 export interface KeptSegment extends ListedSegment, KeptFile {}
 
 export class SegmentSet {
@@ -78,7 +84,7 @@ export class SegmentSet {
     return this.#listed[this.#position(file)]?.id
   }
 
-  /** The digest of the patient item that searches go by. */
+  /** Reads the digest of the patient's identity in the newest segment that has one. */
   async identityOf(subject: Uint8Array): Promise<BlockField | undefined> {
     return (await this.terms.held(subject, 'identity'))
       .filter(({ file }) => this.#position(file) >= 0)
@@ -96,6 +102,9 @@ export class SegmentSet {
     await this.heads.keepOnly(this.state.details?.blobs ?? [])
   }
 
+  /**
+   * Returns the position of a file's segment in the ledger's list, or -1 if it is not published.
+   */
   #position(file: Uint8Array): number {
     return this.#positions.get(toHex(file)) ?? -1
   }

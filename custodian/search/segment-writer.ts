@@ -5,6 +5,11 @@
  *
  * Each step handles about one part, and follows a `refresh` of the set. The caller runs one at a
  * time.
+ *
+ * An item is a record, or the patient herself, with the terms that find it, and a block has one
+ * patient's items in one file. Weight is about the number of terms. A segment is stale while it has
+ * terms of erased records. Before protocol 3, `state.details` is undefined, and segments have no
+ * parts.
  */
 import { LRUCache } from 'lru-cache'
 import { entriesUpTo } from '../../primitives/collections/cache-limit.ts'
@@ -57,8 +62,9 @@ type FiledBlock = PatientBlock & { readonly file: Uint8Array }
 /** A merge into parts. It keeps no records between steps, so erasures can go on meanwhile. */
 interface Draft {
   readonly id: Uint8Array
+  /** The index's revision when the merge began. */
   readonly asOf: number
-  /** Segment ids in hex. */
+  /** The ids, in hex, of the segments that are being merged. */
   readonly inputs: Set<string>
   readonly parts: Part[]
   readonly outputOf: SegmentSources['outputOf']
@@ -94,7 +100,7 @@ export class SegmentWriter {
     return this.#services.set.terms.reading(async () => this.#nextStep()?.())
   }
 
-  /** The versions that are in the index, and that the running merge has not left out. */
+  /** Names the account's record versions that are in the index, and that a running merge keeps. */
   async versionsOf(subject: Uint8Array): Promise<Set<string>> {
     const { set } = this.#services
     const draft = this.#intactDraft()
@@ -156,10 +162,13 @@ export class SegmentWriter {
     const { kept, state } = this.#services.set
     const draft = this.#intactDraft()
     const staged = state.details?.draft
+    // The ledger has parts of a merge that this process cannot continue.
     if (staged && draft === undefined) return () => this.#abandonDraft(fromHex(staged.id))
+    // The inputs of the running merge are left alone, unless an erasure has made one stale.
     const free = kept.filter(({ id, stale }) => stale || !draft?.inputs.has(toHex(id)))
     const small = planMerge(free, this.blobWeight)
-    if (small[0]?.stale && small[0].head !== undefined) return () => this.#amend(small[0]!)
+    const isStaleInParts = small[0]?.stale && small[0].head !== undefined
+    if (isStaleInParts) return () => this.#amend(small[0]!)
     if (small.length > 0) return () => this.#rewrite(small)
     if (draft !== undefined) return () => this.#extend(draft)
     if (state.details === undefined) return undefined
@@ -176,6 +185,7 @@ export class SegmentWriter {
     await this.#refreshAndDropRetired()
   }
 
+  /** Replaces these segments by one blob with those of their items that are still current. */
   async #rewrite(chosen: readonly KeptSegment[]): Promise<void> {
     const ids = chosen.map(({ id }) => id)
     const draft = this.#intactDraft()
@@ -242,6 +252,7 @@ export class SegmentWriter {
     await this.#refreshAndDropRetired()
   }
 
+  /** Publishes a finished draft in place of its inputs. */
   async #assemble({ id, asOf, inputs, parts }: Draft): Promise<void> {
     const { set, ledger } = this.#services
     if (parts.some((part) => set.terms.get(part.id) === undefined)) return this.#abandonDraft(id)
@@ -253,21 +264,24 @@ export class SegmentWriter {
     await this.#refreshAndDropRetired()
   }
 
-  /** The blocks of each patient. For a draft, only of the next patients that fill a part. */
+  /**
+   * Reads the blocks of each patient. For a draft, it reads only the next patients that fill a
+   * part.
+   */
   async #readBlocks(
     segments: readonly Pick<KeptSegment, 'files'>[],
     draft?: Draft,
   ): Promise<FiledBlock[][]> {
     const { terms } = this.#services.set
-    const isLeft = (subject: Uint8Array | undefined): boolean =>
+    const isUnmerged = (subject: Uint8Array | undefined): boolean =>
       !subject || !draft?.after || compareBytes(subject, draft.after) > 0
     async function* blocksOf({
       files,
     }: Pick<KeptSegment, 'files'>): AsyncGenerator<FiledBlock, undefined> {
-      for (const { id } of files.filter(({ last }) => isLeft(last))) {
+      for (const { id } of files.filter(({ last }) => isUnmerged(last))) {
         const blocks = await terms.blocks(id)
         if (blocks === undefined) throw fileLost()
-        for (const block of blocks) if (isLeft(block.subject)) yield { ...block, file: id }
+        for (const block of blocks) if (isUnmerged(block.subject)) yield { ...block, file: id }
       }
     }
     const patients: FiledBlock[][] = []
@@ -281,7 +295,10 @@ export class SegmentWriter {
     return patients
   }
 
-  /** The items that a search may still find. */
+  /**
+   * Selects the items that a search may still find: the newest identity, and the current versions
+   * of records. It reads a chart only if that has changed since its blocks were written.
+   */
   async #stillCurrent(patients: readonly FiledBlock[][]): Promise<PatientItems[]> {
     const { set, ledger, chartOf, pause } = this.#services
     const nameOf = (patientBlocks: readonly FiledBlock[]): string =>
@@ -304,12 +321,12 @@ export class SegmentWriter {
       const chart = isChanged(patientBlocks) ? await read(nameOf(patientBlocks)) : undefined
       // The new segment ranks above the old ones, so it must not bring back an older identity.
       const newest = await set.identityOf(subject)
+      const isCurrent = (item: IndexedItem, { file }: FiledBlock): boolean => {
+        if (isPatientItem(item)) return newest !== undefined && equalBytes(file, newest.file)
+        return chart?.isCurrent(item) ?? true
+      }
       const current = patientBlocks.flatMap((block) =>
-        decodeItems(block).filter((item) =>
-          isPatientItem(item)
-            ? newest !== undefined && equalBytes(block.file, newest.file)
-            : (chart?.isCurrent(item) ?? true),
-        ),
+        decodeItems(block).filter((item) => isCurrent(item, block)),
       )
       const items = [...new Map(current.map((item) => [versionName(item), item])).values()]
       if (items.length > 0) result.push({ subject, revision: (chart ?? state).revision, items })

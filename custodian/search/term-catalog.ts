@@ -1,6 +1,10 @@
 /**
  * A SQLite catalog that says which files of `term-store.ts` hold which patient, so that no file is
  * opened in vain. It is derived from those files, and is encrypted too.
+ *
+ * Each of those files belongs to one segment of the search index, and has one block of search terms
+ * for each of its patients. The table `files` has a row for each file. The table `held` has a row
+ * for each block that a file holds, with the patient as a keyed hash.
  */
 import { setImmediate } from 'node:timers/promises'
 import { toHex } from '../../primitives/bytes.ts'
@@ -22,10 +26,18 @@ const ROWS_AT_ONCE = 500
 export interface FileRow {
   readonly name: string
   readonly id: Uint8Array
-  /** Tells one content of the file from another. Null while its rows are not to be trusted. */
+  /**
+   * The file's random salt, which changes with every write. Null while the file's rows are not to
+   * be trusted, so that the store reads the file again.
+   */
   readonly stamp: string | null
+  /** The file's size in the search index: about the number of terms of all its items. */
   readonly weight: number
+  /** How many record versions the file has terms of. */
   readonly records: number
+  /**
+   * 1 if the published segment still has terms of erased records, and must be rewritten. Else 0.
+   */
   readonly stale: number
 }
 
@@ -49,10 +61,11 @@ export class TermCatalog {
   }
 
   /**
-   * Reads one field of the patient's block in each file that has her. After `KEY_STORE_DAMAGED`,
-   * the file has no stamp, and so is read again.
+   * Reads one field of the patient's block in each file that has her: the digest of her identity,
+   * or the list of her record versions. If a row does not decrypt, this clears its file's stamp, so
+   * that the file is read again, and throws `KEY_STORE_DAMAGED`.
    */
-  held(subject: Uint8Array, field: 'identity' | 'versions'): BlockField[] {
+  readBlockFields(subject: Uint8Array, field: 'identity' | 'versions'): BlockField[] {
     const patient = this.#cipher.mac('name', subject)
     const sql = `SELECT file, ${field} AS value FROM held WHERE patient = ? AND ${field} NOT NULL`
     return this.db.all<BlockField>(sql, patient).map(({ file, value }) => {
@@ -65,7 +78,9 @@ export class TermCatalog {
     })
   }
 
-  /** Replaces a file's rows. The stamp is set last, so an interrupted call is repeated. */
+  /**
+   * Replaces a file's rows. The stamp is set last, so after an interruption the file is read again.
+   */
   async put(
     { name, id, stamp }: Pick<FileRow, 'name' | 'id' | 'stamp'>,
     { stale, blocks }: { readonly stale: boolean; readonly blocks: readonly PatientBlock[] },

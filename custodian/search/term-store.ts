@@ -2,6 +2,10 @@
  * Keeps the plain terms of each segment or part of the search index in one encrypted file, for
  * merges and erasures. A file is written before its segment is published and destroyed after that
  * is retired, so the ledger's list says which files count.
+ *
+ * A file has one block of terms for each patient. It is stale once an erasure has removed terms
+ * that its published segment still has. The catalog (`term-catalog.ts`) says which files have which
+ * patient, and knows each file's content by its stamp, which is the file's random salt.
  */
 import { readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -80,7 +84,7 @@ export class TermStore {
 
   /** Reads one field of the patient's block in every file that has her, published or not. */
   held(subject: Uint8Array, field: 'identity' | 'versions'): Promise<BlockField[]> {
-    return this.#locked(async () => this.#catalog!.held(subject, field))
+    return this.#locked(async () => this.#catalog!.readBlockFields(subject, field))
   }
 
   get(id: Uint8Array): KeptFile | undefined {
@@ -124,7 +128,7 @@ export class TermStore {
     return this.#locked(async () => {
       this.#recent?.push(...erasures)
       const affected = erasures.flatMap((erasure) =>
-        this.#catalog!.held(erasure.subject, 'versions')
+        this.#catalog!.readBlockFields(erasure.subject, 'versions')
           .filter(({ value }) => affects(erasure, { versions: value }))
           .map(({ file }) => ({ id: file, erasure })),
       )
@@ -150,8 +154,8 @@ export class TermStore {
   }
 
   /**
-   * Brings the catalog up to date. Reads only the files that differ from the catalog, as after a
-   * kill, an upgrade or a restore.
+   * Brings the catalog up to date. It reads only the files whose stamp differs from the catalog's,
+   * as after a kill, an upgrade or a restore, and drops the rows of files that are gone.
    */
   async #reconcile(): Promise<void> {
     const unseen = new Map(this.#catalog!.files().map((row) => [row.name, row]))
@@ -231,9 +235,11 @@ export class TermStore {
 const erasedEntryKeys = ({ records }: Erasure): Set<string> =>
   new Set(records.map((record) => bytesToText(firstHalf(record))))
 
+/** Whether the erasure covers the whole chart, or a record of which this block has a version. */
 function affects(erasure: Erasure, held: Pick<PatientBlock, 'versions'>): boolean {
   if (erasure.all) return true
   const keys = erasedEntryKeys(erasure)
+  // A version's name begins with the 16 characters of its record's entry key.
   return versionNames(held).some((name) => keys.has(name.slice(0, 16)))
 }
 
@@ -249,9 +255,11 @@ function withoutErased(file: TermsFile, erasures: readonly Erasure[]): TermsFile
     if (affected.size > 0) stale = true
     blocks = blocks.flatMap((block) => {
       if (!affected.has(block)) return [block]
-      const rest = decodeItems(block).filter(
-        (item) => !erasure.all && (isPatientItem(item) || !keys.has(bytesToText(item.key))),
-      )
+      const rest = decodeItems(block).filter((item) => {
+        if (erasure.all) return false
+        // Her identity stays when only some of her records are erased.
+        return isPatientItem(item) || !keys.has(bytesToText(item.key))
+      })
       return rest.length === 0 ? [] : [encodeBlock(block.subject, block.revision, rest)]
     })
   }

@@ -35,6 +35,7 @@ export async function readAliasMemos(
   const first = entries.findIndex(({ changedAt }, at) => at >= from && changedAt > height)
   if (first < 0) return { memos: [], unread: 0, next: null }
   const end = first + MEMOS_PER_PAGE
+  // A memo is in an entry that has the gateway's tag, or in an internal `mark` entry of its own.
   const wanted = entries
     .slice(first, end)
     .filter(({ changedAt, state }) => changedAt > height && state !== 'erased')
@@ -48,6 +49,7 @@ export async function readAliasMemos(
       if (memo !== undefined) memos.push({ record, memo })
       unopened.delete(entry)
     } catch (error) {
+      // A damaged entry stays in `unopened`. Any other error is thrown again.
       unlessDamaged(error)
     }
   }

@@ -44,7 +44,7 @@ export function dispatcher(core: Handlers, parts: HandlerParts): Dispatch {
 
 /** Turns an error into the code and message that the caller gets. */
 export function refusalOf(error: unknown): Refusal {
-  // The node is down or behind. Clients of every release repeat a request after this code.
+  // The node is down or behind, so the caller gets the code after which every release tries again.
   if (error instanceof BaseError && error.retryable) {
     const message = `the custodian is waiting for the network (${error.code})`
     return { code: 'CUSTODIAN_CATCHING_UP', message }

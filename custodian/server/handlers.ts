@@ -84,7 +84,8 @@ export const HANDLERS: Handlers = {
   },
   keepRelation: ({ subject, tagKey }, { keys }) => keys.putTagKey(subject, tagKey),
   async relation({ subject }, { keys, custody }) {
-    // Writers take every other account that has a tag key for a patient's.
+    // Writers take any other account that has a tag key for a patient's, so a predecessor's is
+    // hidden.
     if (custody.isPredecessor(subject)) return { tagKey: null }
     return { tagKey: (await keys.tagKey(subject)) ?? null }
   },
@@ -141,7 +142,7 @@ export const HANDLERS: Handlers = {
       return { kind: 'kept', value: {} }
     } catch (error) {
       if (!(error instanceof SteleError)) throw error
-      // If custody has just passed, the backup will never be stored.
+      // If custody has just passed, the backup will never be stored, so the caller must not retry.
       if (custody.current.role === 'leaving') await custody.refresh()
       custody.requireKeeping()
       const code = error.code === 'CLIENT_TX_FAILED' ? String(error.details['result']) : error.code
@@ -244,13 +245,16 @@ export const HANDLERS: Handlers = {
   reachesNode: async (_, { client }) => (await checkNode(client)).ok,
 }
 
-/** Has an account indexed again, together with those that now share one of its numbers. */
+/**
+ * Has an account indexed again. If its claim came with notes, which can mark a number as shared
+ * between patients, the accounts that share such a number are updated and indexed too.
+ */
 async function identityChanged(
   subject: Uint8Array,
-  isNoted: boolean,
+  hasNotes: boolean,
   { keys, backups, indexer }: HandlerParts,
 ): Promise<void> {
-  const sharing = isNoted ? await keys.patients.spreadShared(subject) : []
+  const sharing = hasNotes ? await keys.patients.spreadShared(subject) : []
   for (const other of sharing) {
     backups.changed(other)
     indexer.identityChanged(other)
@@ -268,10 +272,10 @@ async function claim(
 ): Promise<ClaimResult> {
   const { keys, logger } = parts
   const { subject, mode } = request
-  const isNoted = 'notes' in request
-  const identity = isNoted ? { ...request.identity, notes: request.notes } : request.identity
+  const hasNotes = 'notes' in request
+  const identity = hasNotes ? { ...request.identity, notes: request.notes } : request.identity
   const result = await keys.patients.claim(subject, identity, mode)
-  if (mode !== 'check') await identityChanged(subject, isNoted, parts)
+  if (mode !== 'check') await identityChanged(subject, hasNotes, parts)
   const logged = { account: toHex(subject), fields: result.differing }
   if (mode === 'correct') logger.info(logged, 'a patient identity was corrected')
   else if (isContradiction(result)) {

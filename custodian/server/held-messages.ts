@@ -1,11 +1,19 @@
 /**
- * Opens the HL7 messages that the gateway holds for review in the institution's own chart, the
- * decisions on them, and the gateway's marks. It opens no other record.
+ * Opens three kinds of internal entry in the institution's own chart for its gateway, and no other
+ * record. The first four bytes of an entry's key say which kind it is:
+ *
+ * - `held`: an HL7 message that waits for review by staff.
+ * - `seen`: the staff's decision on such a message. All of it is in the entry's descriptor.
+ * - `mark`: a small encrypted value by which the gateway recovers from a rollback of its own data.
  */
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import { entryContent } from '../../client/packs/open-entries.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
-import { historyOf, isInternalOf } from '../../primitives/calls/charts/chart-log.ts'
+import {
+  historyOf,
+  isInternalOf,
+  type ChartEntry,
+} from '../../primitives/calls/charts/chart-log.ts'
 import {
   findEntries,
   unlessDamaged,
@@ -18,8 +26,8 @@ import {
 } from '../../custodian-api/messages/held-messages.ts'
 
 /**
- * The descriptors of messages and decisions, or the contents of messages. Leaves out what has left
- * the queue, or lacks its key or blob.
+ * Reads the descriptors of these records or, with `isContent`, their contents. Leaves out a record
+ * that the gateway may not read, or whose key or blob is missing or damaged.
  */
 export async function readHeld(
   parts: Omit<ReadParts, 'signal'>,
@@ -27,18 +35,15 @@ export async function readHeld(
 ): Promise<HeldAnswer> {
   const { client } = parts
   const signal = AbortSignal.timeout(60_000)
-  const own = client.signer().id
-  const { chart } = await followChartLog(client, own, { signal })
+  const institution = client.signer().id
+  const { chart } = await followChartLog(client, institution, { signal })
   const newest = new Set(records.flatMap((id) => historyOf(chart, id).at(-1) ?? []))
-  const entries = [...newest].filter((entry) => {
-    if (entry.state !== 'live') return false
-    if (isInternalOf('held', entry) || isInternalOf('mark', entry)) return entry.version === 1
-    return !isContent && isInternalOf('seen', entry)
-  })
-  // The log is the node's word, and could pass a patient's pack off as the queue's.
+  const entries = [...newest].filter((entry) => mayOpen(entry, { isContent }))
+  // The chart's log comes from the node without proof, and could list a patient's pack in this
+  // chart. So a pack opens only if the custodian's own keys say that it is the institution's.
   const getIntact = async (pack: Uint8Array) => {
     const keys = await parts.packs.getIntact(pack)
-    return keys && equalBytes(keys.subject, own) ? keys : undefined
+    return keys && equalBytes(keys.subject, institution) ? keys : undefined
   }
   const found: HeldAnswer = []
   for await (const { open } of findEntries({ ...parts, packs: { getIntact }, signal }, entries)) {
@@ -49,8 +54,18 @@ export async function readHeld(
         : opened.descriptor
       found.push({ record: opened.record, bytes })
     } catch (error) {
+      // A damaged entry is left out. Any other error is thrown again.
       unlessDamaged(error)
     }
   }
   return found
+}
+
+/** Whether the gateway may read this entry, which is the newest version of its record. */
+function mayOpen(entry: ChartEntry, { isContent }: Pick<HeldRequest, 'isContent'>): boolean {
+  if (entry.state !== 'live') return false
+  // A message or a mark is written once. A later version could make another record look like one,
+  // so only a first version counts.
+  if (isInternalOf('held', entry) || isInternalOf('mark', entry)) return entry.version === 1
+  return !isContent && isInternalOf('seen', entry)
 }

@@ -1,4 +1,9 @@
-/** The requests on the custodian's socket that concern identity reviews and checks. */
+/**
+ * The requests on the custodian's socket that concern identity reviews and checks.
+ *
+ * A review asks staff who a patient is. A check records which of her identifiers were looked up at
+ * other institutions, and her account is flagged as unchecked until all of them are.
+ */
 import type { Client } from '../../client/create-client.ts'
 import { decisionBytes, type SignedDecision } from '../../custodian-api/messages/reviews.ts'
 import type { Review } from '../../custodian-api/patients/identity-reviews.ts'

@@ -1,4 +1,11 @@
-/** Follows the changes of custody that concern this member, and refuses the requests that they forbid. */
+/**
+ * Follows the changes of custody that concern this member, and refuses the requests that they
+ * forbid.
+ *
+ * Custody is the keeping of a member's charts. When a member leaves, custody passes to its
+ * successor, and a succession is the time in which that restores the inherited charts
+ * (`inheritance.ts`).
+ */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Client } from '../../client/create-client.ts'
 import { catchUp } from '../../client/proven-rows.ts'
@@ -96,7 +103,8 @@ export class CustodyWatch {
   async admit(request: DoorRequest, account: Uint8Array | undefined): Promise<void> {
     const { inheritance } = this.#parts
     const isNewPatient = isAboutNewPatient(request)
-    // Custody may pass in any block. The ledger then refuses a write, but not an enrolment.
+    // During a planned departure, custody may pass in any block. The ledger then refuses a write,
+    // but not an enrolment, so custody is read again first.
     if (isNewPatient && this.current.role !== undefined) await this.refresh()
     if (isNewPatient || account !== undefined) this.requireKeeping()
     if (request.kind === 'keepKeys' && this.current.role === 'leaving') {
@@ -150,7 +158,8 @@ export class CustodyWatch {
 
   async #read(): Promise<Custody> {
     const { client, signal } = this.#parts
-    // After a start, the node may be far behind.
+    // After a start the node may be far behind, and during a departure custody may pass at any
+    // time. In both cases the read is linearizable.
     const isQuiet = this.#custody !== undefined && this.#custody.role === undefined
     const call = { timeoutMs: CALL_MS, retries: 0, signal }
     const state = remoteState(client, isQuiet ? 'rising' : 'linearizable', call)

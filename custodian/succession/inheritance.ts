@@ -8,6 +8,10 @@
  *   restore that begins later reads the erasure in the chart's log.
  *
  * No progress is stored. After a start every chart is pending again, and a whole one costs no permit.
+ *
+ * An estate (`estate.ts`) tracks one departed member's charts. A chart is whole once the folder has
+ * all its keys and labels, and damaged if something in it did not open. The nodes release the keys
+ * only to the public key that the ledger names for the succession.
  */
 import { getBlock } from '../../client/actions/get-head.ts'
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
@@ -154,6 +158,10 @@ export class Inheritance {
     }
   }
 
+  /**
+   * Tries all pending charts, at once if the situation has changed, and otherwise after a growing
+   * wait.
+   */
   async #restoreIfDue(estate: Estate): Promise<void> {
     const { erasuresApplied, logger } = this.#parts
     await erasuresApplied()
@@ -193,8 +201,8 @@ export class Inheritance {
   /** Whether the operator has accepted a loss since custody passed, and no node may still help. */
   async #isLossAccepted({ departed }: Succession): Promise<boolean> {
     const { client, keys, signal } = this.#parts
-    const mark = await readRecoveryMark(keys.directory)
-    if (mark === 'unfinished' || mark === 0n) return false
+    const acceptedHeight = await readRecoveryMark(keys.directory)
+    if (acceptedHeight === 'unfinished' || acceptedHeight === 0n) return false
     const { voters, answering, checking } = await client.callSigned(
       'custody_status',
       {},
@@ -203,7 +211,7 @@ export class Inheritance {
     if (answering.length < voters.length || checking.length > 0) return false
     const state = remoteState(client, 'final', { signal })
     const sinceMs = await state.read((reader) => reader.get(openSuccessions, departed))
-    return sinceMs !== undefined && (await blockTimeMs(client, mark, signal)) >= sinceMs
+    return sinceMs !== undefined && (await blockTimeMs(client, acceptedHeight, signal)) >= sinceMs
   }
 
   /**
@@ -256,7 +264,8 @@ export class Inheritance {
   async #end(estate: Estate): Promise<void> {
     const { client, mayAnswer, logger, signal } = this.#parts
     const { departed } = estate.succession
-    // A folder without the member's own patients may be the wrong volume, and be replaced.
+    // A folder without the member's own patients may be the wrong volume, and be replaced. The
+    // inherited keys would go with it, so the succession stays open until then.
     await mayAnswer()
     try {
       const call = { contract: 'charts', call: 'endSuccession', args: { departed } } as const

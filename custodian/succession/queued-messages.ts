@@ -28,12 +28,14 @@ function readProgress({ record }: RpcQueueHolding): QueueProgress | undefined {
 }
 
 /**
- * Judges the queue by this member's node and the others' copies. Only the gateway can tell whether
- * a record is authentic, so no other member decides alone.
+ * Whether the queue may hold messages: if enough other nodes are ahead of this member's, or if that
+ * lists a message as waiting or unfinished. Only the gateway can tell whether a node's record of
+ * progress is authentic, so no other member decides alone.
  */
 function mayHoldMessages(own: RpcQueueHolding, others: readonly RpcQueueHolding[]): boolean {
   const progress = readProgress(own)
-  // A new node knows nothing of the queue until the gateway has recovered it.
+  // A new node knows nothing of the queue until the gateway has recovered it. Every other node that
+  // has a record, or does not answer, then counts as ahead.
   const ahead = others.filter((holder) => {
     const theirs = readProgress(holder)
     if (progress === undefined) return theirs !== undefined || holder.status === 'silent'

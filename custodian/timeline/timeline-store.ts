@@ -1,6 +1,11 @@
 /**
  * Stores the timeline (`timeline.ts`) in SQLite: an inverted index from terms to record versions,
  * in order of time. All of it can be derived again from the ledger and the packs.
+ *
+ * A posting says that one version has one term. A question has clauses, each a list of terms of
+ * which a version must have one. An entry that did not open has the type `ANY`, so every question
+ * finds it. `due` queues the charts to index, and `feed` says how far the ledger's changes have
+ * been read.
  */
 import { join } from 'node:path'
 import { LRUCache } from 'lru-cache'
@@ -35,7 +40,7 @@ const LAYOUT = {
 }
 const BYTES = { time: 6, patient: 12, place: 6, term: 8, sealedMax: 1024 * 1024 } as const
 const KEY_BYTES = BYTES.time + BYTES.patient + BYTES.place
-/** The terms of every version. Only the first stays once the version is replaced. */
+/** Every version has the terms `EVER` and `NEWEST`. Only `EVER` stays once it is replaced. */
 const EVER = 'ever'
 const NEWEST = 'newest'
 /** To choose the rarest clause, so many are counted. */
@@ -63,9 +68,10 @@ export interface IndexedChart {
   readonly lastRow: string
 }
 
+/** Where a version stands in the timeline. */
 export interface Place {
   readonly timeMs: number
-  /** `placeNumberOf` its entry. */
+  /** Numbers its entry within the chart's log (`placeNumberOf`). */
   readonly number: number
 }
 
@@ -183,6 +189,7 @@ export class TimelineStore {
       for (const { record, version, facts, place, previous, next } of versions) {
         const key = versionKey(patient, place)
         const stored: StoredVersion = { ...facts, subject, record: toHex(record), version }
+        // The version may be here already, as one that did not open, so its old postings go first.
         for (const term of this.#hashTerms(this.#readVersion(key), [EVER]))
           db.run('DELETE FROM postings WHERE term = ? AND key = ?', term, key)
         db.run('REPLACE INTO versions VALUES (?, ?)', key, this.#seal(key, stored))
@@ -295,7 +302,7 @@ export class TimelineStore {
       ? [toSqlList(subjects.map((each) => this.#hashSubject(toHex(each))))]
       : []
     const seeks = (subjects?.length ?? 0) * terms.length
-    // A unary plus keeps SQLite from using an index.
+    // With too many seeks, a unary plus keeps SQLite from using the index by patient.
     const byPatient = seeks <= SEEKS_MAX ? 'INDEXED BY by_patient WHERE patient' : 'WHERE +patient'
     const sql = `SELECT key FROM postings
       ${subjects ? `${byPatient} ${IN_LIST} AND` : 'WHERE'}

@@ -5,6 +5,9 @@
  * every chart's log up to the block in the question, and it proposes an entry that does not open for
  * every type. So an old, damaged or missing file costs time, and never a version. It knows nothing
  * of consents, labels or withdrawals: the node judges those for each page.
+ *
+ * A version's facts are its types and the terms that find it (`version-facts.ts`). Its place is its
+ * time and its entry's number in the chart's log. A round indexes all charts that have changed.
  */
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
@@ -37,7 +40,7 @@ const WAIT_MS = 20_000
 const RETRY_MS = 300_000
 const AT_ONCE = { due: 256, retried: 16, charts: 8, read: 2_048, stored: 64 } as const
 const LINEARIZABLE = { consistency: 'linearizable' } as const
-/** An accepted loss that never opened is of no type. */
+/** The facts of an entry whose loss the operator has accepted. No question finds its empty type. */
 const LOST: VersionFacts = { ...UNOPENED, types: [''] }
 
 export interface TimelineParts {
@@ -73,9 +76,10 @@ export class Timeline {
   readonly #changes = new Changes()
   /** The charts with an erasure since the present batch began. What was read of them is dropped. */
   readonly #erased = new Set<string>()
+  /** The facts of entries that were opened for another purpose, until they are stored. */
   #learned = new WeakMap<ChartEntry, VersionFacts>()
   #opened: TimelineStore | undefined
-  /** The store has every version up to this block. */
+  /** The store has every version up to this block. It is -1 while that is not known of any. */
   #height = -1
   /** The round that has not begun yet. All who ask meanwhile share it. */
   #nextRound: Promise<void> | undefined
@@ -249,12 +253,15 @@ export class Timeline {
   async #indexChart(store: TimelineStore, subject: string, nowMs: number): Promise<void> {
     const { logOf, signal } = this.#parts
     const { chart, head, rows: followed, lost } = await logOf(fromHex(subject))
-    // The log advances in place, and ends with the rows of an incomplete import.
+    // The log advances in place, and may end with an incomplete import, so only the rows up to its
+    // revision are copied.
     const rows = followed.slice(0, head.revision)
     const known = store.chart(subject)
     const isSameLog = known && rowIdentity(rows[known.revision - 1]) === known.lastRow
-    // An earlier release may have applied an erasure, or the file may be an old copy.
-    const from = isSameLog && chart.lastErasure < known.revision ? known.revision : 0
+    // An earlier release may have applied an erasure, or the file may be an old copy. So the chart
+    // is indexed from its start if its log differs, or has an erasure since it was last indexed.
+    const canContinue = isSameLog && chart.lastErasure < known.revision
+    const from = canContinue ? known.revision : 0
     if (from === 0) store.drop(subject)
     const unopened = store.unopened(subject)
     const isDue = (entry: ChartEntry): boolean =>

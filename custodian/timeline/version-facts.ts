@@ -22,6 +22,7 @@ export interface VersionFacts {
   /** The resource types that it may be served as. */
   readonly types: readonly string[]
   readonly terms: readonly string[]
+  /** JSON. Null if the content is no such resource, or the outline would be too long. */
   readonly outline: string | null
   /** Its size, rounded up to a power of two. */
   readonly bytes: number
@@ -36,13 +37,16 @@ const TERMS_MAX = 1_000
 /** The facts of an entry that did not open, which is proposed for every question. */
 export const UNOPENED: VersionFacts = { types: [ANY], terms: [], outline: null, bytes: 2 ** 20 }
 
+/**
+ * Lists the terms of a date or a period: those of its first day, and `LONG` unless it ends soon.
+ */
 function dateTerms(value: unknown): string[] {
   const { start, end } = asObject(value) ?? { start: value, end: value }
   const first = asText(start)?.slice(0, 10) ?? ''
   const last = asText(end)?.slice(0, 10) ?? ''
   const firstMs = first ? Date.parse(first) : -Infinity
   if (Number.isNaN(firstMs)) return [ANY]
-  // A shorter text is a whole month or year.
+  // An end of fewer than ten characters is open, or a whole month or year, so the period is long.
   const isShort = last.length === 10 && Date.parse(last) - firstMs < SHORT_MS
   return [...termsOfDay(firstMs), ...(isShort ? [] : [LONG])]
 }
@@ -96,6 +100,7 @@ function extractFacts({ descriptor, bytes: content }: Omit<ReadEntry, 'entry'>):
   const bytes = content ? 2 ** Math.ceil(Math.log2(content.length + 1)) : LARGE_FILE_BYTES
   const plain = { types: [type], terms: [], outline: '{}', bytes }
   const fields = Object.values(WORKLISTS.get(type) ?? {})
+  // Without a type, or any sign of a FHIR import, the record may be a plain file.
   const mayBeFile = type === '' || (id ?? fullUrl ?? elements) === undefined
   if (!mayBeFile && fields.length === 0) return plain
 

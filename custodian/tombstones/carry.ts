@@ -1,6 +1,11 @@
 /**
  * Carries a patient's refusals, which are her consent directives that deny, from her erased or lost
  * accounts to a new one (ADR 0146).
+ *
+ * Those are her former accounts. A refusal names records by tags, which differ for each account, so
+ * it is restated from the tags' meanings (`restate.ts`). A copy is `exact`, or `widened` to refuse
+ * more if a meaning is lost. Its origin is a keyed hash of the old refusal, by which the ledger
+ * carries it once.
  */
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import type { Client } from '../../client/create-client.ts'
@@ -76,7 +81,8 @@ export async function carryRefusals(
     if (isOut && protocol >= OPT_OUT_PROTOCOL) await carryOptOut(client, state, patient)
     return false
   }
-  // Her new wallet names the copies by these, and a second return needs them too.
+  // Her new wallet describes the copies by their tags' meanings, and a later account needs those
+  // too, so they are stored first.
   const meanings = await saveMeanings(
     parts,
     patient,
@@ -96,8 +102,8 @@ export async function carryRefusals(
 }
 
 /**
- * Selects the former accounts whose refusals bind this one. A patient who already held this account
- * when a former one was made has made her choices here.
+ * Selects the former accounts whose refusals bind this one. All do while she has not claimed it.
+ * After that only the older ones do: if this account came first, she has made her choices here.
  */
 function selectBindingAccounts(
   reader: Reader,

@@ -1,4 +1,9 @@
-/** Reads the refusals that a patient's former accounts still hold. Her directives stay on the ledger. */
+/**
+ * Reads the refusals that a patient's former accounts still hold, so that a new account can take
+ * them over. A former account is erased or has lost its tag key, but its consent directives stay on
+ * the ledger. A refusal is a directive that denies. It is widened if it was made to refuse more,
+ * because the meaning of one of its tags was lost.
+ */
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import { compileDirective } from '../../client/directives/choices.ts'
 import { splitIncluded } from '../../client/directives/included.ts'
@@ -59,7 +64,10 @@ export const allDirectives = (reader: Reader, account: Uint8Array): ListedDirect
 export const createdHeightOf = (reader: Reader, account: Uint8Array): bigint =>
   reader.get(accounts, account)!.createdHeight
 
-/** The refusals of `formers`, and of the accounts merged with them other than `patient`. */
+/**
+ * Reads the refusals of `formers`, and of the accounts merged with them other than `patient`. It
+ * leaves out a refusal that a later account has taken over, because her choice there counts.
+ */
 export async function readFormerRefusals(
   parts: CarryParts,
   state: RemoteState,
@@ -138,13 +146,15 @@ function listRefusalsInForce(
   const listed = allDirectives(reader, account)
   const holding = listed
     .filter(({ terms }) => isRefusal(terms) && nowMs < terms.rules[0]!.until)
+    // A revoked directive still counts if the ledger keeps its limits in force.
     .filter((each) => !isEndedByHer(each) || reader.get(keptLimits, each.id) !== undefined)
     .map((each) => ({
       id: each.id,
       terms: splitIncluded(each.terms).base,
       isWidened: howCarried(reader, each) === 'widened',
     }))
-  // Taking back her permit for restricted data in emergencies also refused restricted allergies.
+  // When she took back her permit for restricted data in emergencies, that also refused restricted
+  // allergies. So this becomes an explicit refusal, unless she has given such a permit again.
   const ended = listed
     .filter((each) => isEndedByHer(each) && each.version > 1)
     .map(({ terms }) => terms)

@@ -1,4 +1,11 @@
-/** Restates a refusal of a former account under the tag key of a new one. It does no I/O. */
+/**
+ * Restates a refusal of a former account under the tag key of a new one. It does no I/O.
+ *
+ * A refusal is a tree of rules that deny, with exceptions below them. Its conditions name records
+ * by tags, which are keyed hashes. A tag can be made again under the new key only if its meaning,
+ * such as a code, is known. A condition is known if all its tags are. To widen a rule is to make it
+ * refuse more.
+ */
 import type { Meanings } from '../../client/directives/meanings.ts'
 import { canonicalCondition } from '../../client/fhir-consent/conditions.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'

@@ -1,6 +1,10 @@
 /**
  * Reads a former account's tombstone from the ledger, and adds what the ledger lacks of it. There,
  * the tombstone's blocks are sealed under the institution's key, as tags of internal entries.
+ *
+ * A tombstone is a set of short hashes, its blocks, by which an erased patient is recognized again.
+ * Her backup copies carry most of them. The rest go into a supplement, which is an entry in the own
+ * chart of a keeper: an institution that keeps or has kept her chart.
  */
 import { getChartLog, type ChartLog } from '../../client/actions/get-chart-log.ts'
 import { storeEntries } from '../../client/actions/store-entries.ts'

@@ -92,12 +92,15 @@ export class Tombstones {
   /** By the same names, the accounts whose refusals wait for the vote on a protocol. */
   readonly #awaitingVote = new Map<string, { subject: Uint8Array; formers: readonly Tombstone[] }>()
   readonly #locks = new KeyedLock()
+  /** Whether all tombstones in the folder have been queued for the index. */
   #isListed = false
   /** Why the files cannot be used, for the operator. */
   #fault: string | undefined
   /** The accounts whose damaged files the ledger cannot replace. Undefined until it has been asked. */
   #beyondRepair: readonly Uint8Array[] | undefined
-  /** The network's protocol when the waiting refusals were last tried. */
+  /**
+   * The network's protocol when the waiting refusals were last tried, or 0 before the first time.
+   */
   #protocol = 0
   #hasCarriedAll = false
 
@@ -119,10 +122,13 @@ export class Tombstones {
     return this.#locks.run('secure', () => this.#backUpToLedger())
   }
 
-  /** Why nobody can be enrolled, if the files are the cause. It looks again, in case of a repair. */
+  /**
+   * Says why nobody can be enrolled, if the files are the cause. It first reads them again for up
+   * to `waitMs`, in case the operator has repaired them.
+   */
   async fault(waitMs: number): Promise<string | undefined> {
     if (this.#isListed || waitMs === 0) return this.#fault
-    // The background task logs each failure, and /readyz has its own check of the node.
+    // The background task logs each failure, and /readyz checks the node, so one is ignored here.
     await Promise.race([
       Promise.allSettled([this.#catchUp()]),
       sleep(waitMs, undefined, { ref: false }),
@@ -130,12 +136,15 @@ export class Tombstones {
     return this.#fault
   }
 
-  /** Gives their refusals to the patients who returned before the vote on protocol 5. */
+  /**
+   * Gives their refusals to the patients who returned before the vote on protocol 5. After the vote
+   * it goes through all accounts once, and the file `carried` then shows that this is done.
+   */
   async #carryAfterVote(): Promise<void> {
     const { client, keys, mayAnswer, signal } = this.#parts
     // Before the vote, and without a tombstone, there is nothing to ask the node about.
-    if (this.#protocol > 0 && this.#protocol < CARRYING_PROTOCOL && this.#byAccount.size === 0)
-      return
+    const isBeforeVote = this.#protocol > 0 && this.#protocol < CARRYING_PROTOCOL
+    if (isBeforeVote && this.#byAccount.size === 0) return
     const { protocol = 1 } = await client.call('node_info', {}, { signal })
     await this.#catchUp()
     if (protocol > this.#protocol)
@@ -143,8 +152,8 @@ export class Tombstones {
         await this.#carry(subject, formers)
     this.#protocol = protocol
     if (protocol < CARRYING_PROTOCOL) return
-    const mark = join(keys.tombstones.directory, 'carried')
-    if (this.#byAccount.size > 0 && !exists(mark)) {
+    const doneFile = join(keys.tombstones.directory, 'carried')
+    if (this.#byAccount.size > 0 && !exists(doneFile)) {
       await mayAnswer()
       // One account that fails must not keep the others waiting.
       const failures: unknown[] = []
@@ -157,7 +166,7 @@ export class Tombstones {
           await this.#findFormersAndCarryRefusals([subject]).catch(onFailure)
       }
       if (failures.length > 0) throw failures[0]
-      await writeDurably(mark, '')
+      await writeDurably(doneFile, '')
     }
     this.#hasCarriedAll = true
   }
@@ -226,7 +235,9 @@ export class Tombstones {
     return [...new Set([...fitting.flat(), ...merged])]
   }
 
-  /** Carries refusals once, or notes that they wait for a vote. */
+  /**
+   * Copies the former accounts' refusals to this account once, or notes that they wait for a vote.
+   */
   async #carry(subject: Uint8Array, formers: readonly Tombstone[]): Promise<void> {
     if (formers.length === 0) return
     const { logger } = this.#parts

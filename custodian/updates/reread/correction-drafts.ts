@@ -1,4 +1,10 @@
-/** Turns the corrections of a rereading into labelled record versions that are ready to store. */
+/**
+ * Turns the corrections of a rereading into labelled record versions that are ready to store.
+ *
+ * A rereading converts a patient's stored messages and documents, her originals, again. A
+ * correction is a record that now comes out differently, and a draft is its next version. `made`
+ * has the records as they come out today, and `records` those that are stored, both by id.
+ */
 import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
 import { writtenBy } from '../../../institution/charts/resource-entry.ts'
 import { atLeast, keyTagsOf } from '../../../institution/charts/tagged-chart.ts'
@@ -56,6 +62,7 @@ function findCited({ records, made, corrections }: Found): {
   const newParties: Correction[] = []
   const context = new Set<Resource>()
   for (const { resource, originals } of corrections.values()) {
+    // This finds the id in each `urn:uuid:` reference.
     for (const [id] of JSON.stringify(resource).matchAll(/(?<="urn:uuid:)[^"]+/g)) {
       const cited = (records.get(id) ?? made.get(id))?.resource
       if (!cited || corrections.has(id) || context.has(cited) || typeOf(cited) === 'Patient')
@@ -68,6 +75,7 @@ function findCited({ records, made, corrections }: Found): {
   return { context, newParties }
 }
 
+/** Drafts one version, with at least its content's earlier level and with its sender's tag. */
 function draftCorrection(
   { action, resource, originals, relatedIds }: Correction,
   { former: _former, ...own }: PlannedResource,
@@ -81,17 +89,20 @@ function draftCorrection(
     (bits, { chart, entry }) => bits | chart.levelOf(entry),
     0,
   )
-  // A patient's rule may name the source, and a loss is traced to the sender.
+  // A patient's rule may name the source, and a loss is traced to the sender, so the version keeps
+  // the tag of its last original's writer.
   const { writer = IMPORTER.value, writerAccount } = sources.at(-1)!.by
   const source = writerAccount
     ? writtenBy(writerAccount)
     : ({ kind: 'source', ...IMPORTER, value: writer } as const)
-  const heirs = relatedIds.filter((id) => action === 'supersede' && made.has(id))
+  const successors = relatedIds.filter((id) => action === 'supersede' && made.has(id))
   const draft = {
     ...atLeast(own, floor),
     name: known ? `${own.resourceType}/${toHex(known.record)}` : stableName(resource, sources[0]!),
     moreTags: [...keyTagsOf(resource), REREAD, source],
-    ...(heirs.length > 0 && { madeInto: heirs.map((id) => nameOf(made.get(id)!.resource)) }),
+    ...(successors.length > 0 && {
+      madeInto: successors.map((id) => nameOf(made.get(id)!.resource)),
+    }),
     isCurrent: true,
     isChange: known !== undefined,
   }

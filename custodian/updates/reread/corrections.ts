@@ -1,4 +1,11 @@
-/** Compares a replay with the stored records, and decides which of them get a new version. */
+/**
+ * Compares a replay with the stored records, and decides which of them get a new version.
+ *
+ * An original is a stored message or document, and lists the records that were made from it. A
+ * replay converts the originals again, and `made` has the records that they give today. A record is
+ * held if it must stay as it is, for one of `LEFT_REASONS`. It is superseded if no original gives
+ * it any more.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import { deniedBy } from '../../../clinical/denials.ts'
 import { textAt, textsAt, valuesAt } from '../../../clinical/json.ts'
@@ -73,7 +80,7 @@ interface ListChange {
   readonly ids: readonly string[]
   readonly added: readonly string[]
   /** The ids on only one of the lists. */
-  readonly moved: readonly string[]
+  readonly differing: readonly string[]
 }
 
 /** Returns the corrections by record id, and all records that must stay as they are. */
@@ -98,11 +105,12 @@ function compareLists(original: Original, now: readonly string[]): ListChange {
   const before = new Set(listedRecordIds(original.resource))
   const added = [...new Set(now)].filter((id) => !before.has(id))
   const dropped = [...before].filter((id) => !now.includes(id))
-  return { original, added, moved: [...added, ...dropped], ids: [...before, ...added] }
+  return { original, added, differing: [...added, ...dropped], ids: [...before, ...added] }
 }
 
 /**
- * Adds the records that are gone, were stored under another `snapshots` setting, or span a merge.
+ * Adds three kinds of record to those that are held: one that was listed but is gone, one that was
+ * stored under another `snapshots` setting of its sender, and one that would newly span a merge.
  */
 function holdUnsafeRecords(
   messages: readonly ListChange[],
@@ -113,6 +121,7 @@ function holdUnsafeRecords(
   const held = new Map(alreadyHeld)
   for (const { original, ids, added } of messages) {
     for (const id of ids.filter((each) => !held.has(each))) {
+      // A version from a sender of snapshots has a stamp that covers all its fields.
       const versions = [stored.get(id), made.get(id)?.resource].filter(stateOf)
       const snapshots = versions.filter((each) => lastWriterStamp(each!, ALL_FIELDS))
       if (!stored.has(id) && !added.includes(id)) held.set(id, 'closed')
@@ -135,7 +144,7 @@ function holdDependentRecords(messages: readonly ListChange[], unsafe: HeldRecor
   let countBefore: number
   do {
     countBefore = heldIds.size
-    for (const { ids, original } of messages.filter(({ moved }) => moved.length > 0)) {
+    for (const { ids, original } of messages.filter(({ differing }) => differing.length > 0)) {
       const reason = [...ids, idOf(original.resource)].map((id) => reasons.get(id)).find(Boolean)
       if (reason === undefined) continue
       for (const id of ids) {
@@ -172,7 +181,11 @@ function correctRecords(
     if (isOutdatedDenial(resource, before, stored)) continue
     const from = sources.get(id) ?? []
     const codes = codesOf(id)
-    const exchanged = new Set(from.flatMap(({ ids, moved }) => (moved.includes(id) ? ids : moved)))
+    // A record that joins or leaves a message's list may have exchanged content with any other on
+    // it. One that stays may have done so only with those. Either way, the two must share a code.
+    const exchanged = new Set(
+      from.flatMap(({ ids, differing }) => (differing.includes(id) ? ids : differing)),
+    )
     const relatedIds = [...exchanged].filter(
       (other) => other !== id && codesOf(other).some((code) => codes.includes(code)),
     )
@@ -216,12 +229,16 @@ function isOutdatedDenial(
   return before ? !isActive(before) : [...stored.values()].some(isAllergy)
 }
 
+/** Adds the stored version's security labels to the new one. */
 function withLabelsOf(before: Resource | undefined, now: Resource): Resource {
   const labels = [before, now].flatMap((each) => valuesAt(each, 'meta.security'))
   const security = [...new Map(labels.map((each) => [JSON.stringify(each), each])).values()]
   return security.length > 0 ? { ...now, meta: { ...asObject(now['meta']), security } } : now
 }
 
+/**
+ * Returns the record as superseded: `entered-in-error`, or `superseded` for a DocumentReference.
+ */
 function superseded(stored: Resource): Resource {
   if (statusOf(stored) === 'entered-in-error') return stored
   const type = typeOf(stored)

@@ -1,4 +1,9 @@
-/** Converts a stored original again, with the settings that its sender had. */
+/**
+ * Converts a stored original again, with the settings that its sender had.
+ *
+ * An original is the DocumentReference that holds an HL7 v2 message or a C-CDA document as it was
+ * received.
+ */
 import type { Authorship } from '../../../client/packs/descriptor.ts'
 import { textAt, textsAt } from '../../../clinical/json.ts'
 import { resourcesOf } from '../../../institution/enrolment/claim.ts'

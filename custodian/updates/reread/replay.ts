@@ -1,4 +1,9 @@
-/** Applies a patient's originals to an empty chart in memory, and gives the result the stored ids. */
+/**
+ * Applies a patient's originals to an empty chart in memory, and gives the result the stored ids.
+ *
+ * An original is a stored message or document, and lists the records that were made from it.
+ * Replaying them shows which records today's rules would give.
+ */
 import { valuesAt } from '../../../clinical/json.ts'
 import { subjectOf, withSubject } from '../../../institution/updates/plan-resources.ts'
 import type { Conversion } from '../../../interop/conversion.ts'
@@ -29,13 +34,17 @@ export interface Replay {
 export const listedRecordIds = (original: Resource): string[] =>
   ['context.related', 'context.encounter'].flatMap((path) => citedIds(original, path))
 
-/** What shows that two records of one original are the same, strongest first. */
+/**
+ * The keys by which a replayed record is matched with a stored one of its original, strongest
+ * first.
+ */
 const LIKENESSES: readonly ((resource: Resource) => unknown)[] = [
   idOf,
   (each) => [numbersOf(each), codeOf(each), timeOf(each), valueOf(each)],
   (each) => [numbersOf(each), codeOf(each)],
   (each) => numbersOf(each)[0] ?? codeOf(each),
 ]
+/** Finds a UUID, or a `digestOf` one, in a resource's JSON. */
 const ID_OR_DIGEST = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|\b\d{16,25}\b/g
 
 /** Applies the originals in order. `stored` has the current records by id. */
@@ -50,6 +59,7 @@ export async function replay(
     const view = createView(made, index, original.accounts)
     const { resources, unchanged } = await applyUpdate(original.conversion, view)
     const bundle: unknown = JSON.parse(Buffer.from(original.conversion.bundle).toString())
+    // A conversion's last entry is the original itself.
     const originalId = valuesAt(bundle, 'entry.resource.id').at(-1)
     const replayedOriginal = [...resources, ...unchanged].find(({ id }) => id === originalId)!
     lists.set(original, listedRecordIds(replayedOriginal))
@@ -120,7 +130,8 @@ function matchStoredIds(
       }
     }
   }
-  // A further record must not have the id of one that another original has made.
+  // An unmatched record must not take the id of a stored one that an original lists, so it gets
+  // another id, derived from its own.
   const listed = new Set([...lists.values()].flat())
   const used = new Set([...lists.keys()].flatMap(({ resource }) => listedRecordIds(resource)))
   for (const id of listed)
@@ -135,7 +146,8 @@ function withStoredIds(replayed: Replay, stored: ReadonlyMap<string, Resource>):
   for (const [from, to] of matchStoredIds(replayed, stored)) {
     if (from === to) continue
     names.set(from, to)
-    // The state of a result names its report and its rival in this way.
+    // A result's state refers to its report and to a rival result by these digests of their ids, so
+    // they are renamed too.
     for (const prefix of ['', 'rival ']) names.set(digestOf(prefix + from), digestOf(prefix + to))
   }
   const rename = (name: string): string => names.get(name) ?? name

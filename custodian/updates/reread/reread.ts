@@ -1,6 +1,11 @@
 /**
  * Corrects one patient's records from her stored originals (ADR 0121). It remembers nothing, and
  * stores only against the revision that it has read, so it can be repeated and can run beside a feed.
+ *
+ * An original is a stored message or document. The originals are replayed under today's rules, and
+ * each record that comes out differently gets a draft of a new version. A record is held, and
+ * reported as left, if it must stay as it is (`LEFT_REASONS`). A draft is left out if it may not be
+ * stored.
  */
 import { hasLinks } from '../../../client/links/has-links.ts'
 import { everTagged } from '../../../institution/charts/log-index.ts'
@@ -51,7 +56,8 @@ export async function rereadPatient(job: Rereading): Promise<Reread> {
     charts.push((await openChart(run, account)).chart)
   let result = await draftPatient(job, new WorkingView(charts))
   if (!job.isPreview) await keepLevels(job, result.leftOut)
-  // An earlier run may have died before it raised the levels of what cites its versions.
+  // An earlier run may have died before it raised the levels of what cites its versions. So a chart
+  // that was reread before goes through the storing step even without changes.
   const wasReread = charts.some(
     ({ stored, scope }) => everTagged(stored.log, scope.tags.tagOf(REREAD)).length > 0,
   )
@@ -132,6 +138,7 @@ async function findOrderDependent(
   )
 }
 
+/** Removes the name of a record's parent where that parent is in another account's chart. */
 function withoutForeignNames(
   { made }: Replay,
   records: ReadonlyMap<string, RecordInChart>,
@@ -154,8 +161,8 @@ interface Comparison {
 }
 
 /**
- * Drafts the corrections that can be stored. Nothing may give way to a record that then stays out,
- * so it holds each such record back and starts again.
+ * Drafts the corrections that can be stored. A stored record must not be changed in favour of one
+ * that then cannot be stored, so this holds each such record back and starts again.
  */
 async function draftStorable(
   job: Rereading,
@@ -173,11 +180,12 @@ async function draftStorable(
       drafted.changed.filter(({ resource }) => barred.includes(idOf(resource))),
     )
     if (barred.some((id) => !held.has(id))) continue
-    // Without its link, a superseded part would stay open when the whole is erased.
-    const parts = [...corrections].filter(([, { action }]) => action === 'supersede')
-    if (parts.length === 0 || (await hasLinks(job.parts.client)))
+    // Without its link, a superseded record would stay open when its successor is erased. So
+    // records are superseded only once the network has links.
+    const superseded = [...corrections].filter(([, { action }]) => action === 'supersede')
+    if (superseded.length === 0 || (await hasLinks(job.parts.client)))
       return { corrections, held, drafted, leftOut }
-    for (const [id] of parts) excluded.set(id, 'protocol')
+    for (const [id] of superseded) excluded.set(id, 'protocol')
   }
 }
 
@@ -189,7 +197,10 @@ const isFrom = ({ conversion: { sender } }: Arrived, name: string): boolean =>
     (each) => each?.toUpperCase() === name.toUpperCase(),
   )
 
-/** The ids of the records that are closed, that repeat what is, or that may not be collected. */
+/**
+ * Lists the ids of the drafts that are erased or withdrawn, repeat such data, or may not be
+ * collected.
+ */
 async function findUnstorable(
   { parts }: Rereading,
   { changed, planned }: Drafted,

@@ -1,4 +1,8 @@
-/** Carries out an A45 that an earlier release kept only as a document. */
+/**
+ * Carries out an A45 that an earlier release kept only as a document.
+ *
+ * An HL7 ADT^A45 moves a visit from the wrong patient's account to the right one's.
+ */
 import { otherAccounts } from '../../../institution/charts/merged-charts.ts'
 import { recordNumbersOf } from '../../../institution/enrolment/claim.ts'
 import { findSources } from '../../../institution/identity/move-sources.ts'

@@ -1,4 +1,10 @@
-/** Opens a patient's records and originals, and finds the records that those do not fully explain. */
+/**
+ * Opens a patient's records and originals, and finds the records that those do not fully explain.
+ *
+ * An original is a stored message or document. It explains a version if that came from it. A record
+ * that is not fully explained is held: a rereading leaves it as it is. A message is uncharted if no
+ * record was made from it.
+ */
 import type { Authorship } from '../../../client/packs/descriptor.ts'
 import { textAt } from '../../../clinical/json.ts'
 import { everTagged } from '../../../institution/charts/log-index.ts'
@@ -76,6 +82,7 @@ interface StoredPatient {
   readonly held: Map<string, LeftReason>
 }
 
+/** Opens the patient's records and originals, and says which records must stay as they are. */
 export async function readPatient(
   parts: RereadParts,
   charts: readonly CurrentChart[],
@@ -172,7 +179,11 @@ interface Trace {
   readonly fromOtherAccounts: readonly Arrived[]
 }
 
-/** Returns a function that traces each version of a record to the original that it came with. */
+/**
+ * Returns a function that traces each version of a record to the original that it came with. A
+ * version is explained if it shares its import with an original, comes from a rereading, or was
+ * followed soon by an original in a merged account.
+ */
 function createTracer(originals: readonly Arrived[]): (record: RecordInChart) => Trace {
   const imports = groupBy(originals, (each) => importOf(arrivalOf(each)))
   const times = new Set(originals.flatMap((each) => [sentMs(each), msOf(each.conversion.recorded)]))
@@ -192,7 +203,8 @@ function createTracer(originals: readonly Arrived[]): (record: RecordInChart) =>
         return { gap: 'incomplete', fromOtherAccounts }
       fromOtherAccounts.push(next)
     }
-    // One import may have had many messages, of which one is gone.
+    // One import may have had many messages, of which one is gone. So each time at which the
+    // record's state says that it was written must be the time of an original.
     const { written = [], claims = [] } = stateOf(resource) ?? {}
     const stamps = [...written.map(([stamp]) => stamp), ...claims]
     const writtenAt = [
