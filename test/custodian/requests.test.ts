@@ -7,6 +7,11 @@ import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { CustodianLink } from '../../custodian-api/link.ts'
 import { REQUESTS } from '../../custodian-api/requests.ts'
+import { KEY_REQUESTS } from '../../custodian-api/requests/keys.ts'
+import { LABEL_REQUESTS } from '../../custodian-api/requests/labels.ts'
+import { PATIENT_REQUESTS } from '../../custodian-api/requests/patients.ts'
+import { RECORD_REQUESTS } from '../../custodian-api/requests/records.ts'
+import { STATE_REQUESTS } from '../../custodian-api/requests/state.ts'
 import { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
 import { doorAnswer, doorRequest } from '../../custodian-api/wire.ts'
 import { dispatcher } from '../../custodian/server/dispatch.ts'
@@ -156,4 +161,9 @@ t.test('a row that states no policy gets every check', async (t) => {
   t.strictSame(Object.keys(REQUESTS.rememberLabels), ['request', 'answer', 'method'])
   const steps = await stepsOf(message(doorRequest, 'rememberLabels', 0))
   t.equal(steps, 'wait notErased(subject) busy handle changed(subject)')
+})
+
+t.test("no file of the table replaces another file's request", async (t) => {
+  const parts = [KEY_REQUESTS, PATIENT_REQUESTS, LABEL_REQUESTS, RECORD_REQUESTS, STATE_REQUESTS]
+  t.strictSame(['round', ...parts.flatMap(Object.keys)], Object.keys(REQUESTS))
 })
