@@ -1,4 +1,10 @@
-/** Works through the accounts whose identifiers are not yet checked at the other institutions. */
+/**
+ * Works through the accounts whose identifiers are not yet checked at the other institutions.
+ *
+ * A check looks an account's identifiers up there. Each living patient who has one gets an identity
+ * claim, which is a notice that asks whether the account is hers. A check that cannot be completed
+ * is deferred, and stays due for the next run.
+ */
 import { checkElsewhere } from './identity-elsewhere.ts'
 
 /** The causes of a deferral that concern one account. Any other would stop the next ones too. */
@@ -7,7 +13,7 @@ const OF_ONE_ACCOUNT = new Set(['CLAIM_PENDING', 'HANDLE_INVALID', 'CLIENT_SEARC
 export interface DueChecks {
   readonly checked: number
   readonly left: number
-  /** Patients who were asked to confirm. */
+  /** How many identity claims were sent. */
   readonly claims: number
   /** Why checks were deferred, as error codes. */
   readonly causes: readonly string[]
@@ -21,6 +27,7 @@ interface DueOptions {
   readonly onProgress?: (checked: number, due: number) => void
 }
 
+/** Checks the due accounts in turn, until a general failure or the reserve of lookups stops it. */
 export async function checkDueAccounts(
   parts: Parameters<typeof checkElsewhere>[0],
   { reservedLookups = 0, onProgress }: DueOptions,
@@ -28,12 +35,12 @@ export async function checkDueAccounts(
   const due = await parts.door.reviews('unchecked', {})
   const causes = new Set<string>()
   let checked = 0
-  let claims = 0
+  let claimsSent = 0
   let stoppedBy: string | undefined
   for (const account of due) {
     const result = await checkElsewhere(parts, account)
     const { deferred, lookupsLeft = Infinity } = result
-    claims += result.claims
+    claimsSent += result.claims
     if (deferred === undefined) {
       checked++
       onProgress?.(checked, due.length)
@@ -43,5 +50,6 @@ export async function checkDueAccounts(
     }
     if (stoppedBy !== undefined || lookupsLeft < reservedLookups) break
   }
-  return { checked, left: due.length - checked, claims, causes: [...causes], stoppedBy }
+  const left = due.length - checked
+  return { checked, left, claims: claimsSent, causes: [...causes], stoppedBy }
 }

@@ -1,6 +1,10 @@
 /**
  * Looks a patient's identifiers up at the other institutions, tells the patients who have them, and
  * brings their disputes to the review queue (docs/staff/patient-identity.md).
+ *
+ * A claim here is the notice that asks such a patient whether the new account is hers. Terms are
+ * identifiers as the search index spells them. An account's check lists the terms that were looked
+ * up and the claims that were sent. A check that fails is deferred, and stays due.
  */
 import { listNotices } from '../../client/actions/family/notices.ts'
 import { sendRawTransaction } from '../../client/actions/send-transaction.ts'
@@ -41,7 +45,7 @@ export interface Lookup extends Matches {
 }
 
 export interface CheckResult {
-  /** Patients who were told. */
+  /** How many claims were sent. */
   readonly claims: number
   /** Why the check stays due, if it does. */
   readonly deferred: string | undefined
@@ -118,6 +122,7 @@ async function searchOthers(
     throw error
   }
   const deferred = await collectMatches().catch(onFailure)
+  // The index flags the entry of a patient who is recorded as dead.
   const living = handles.filter(({ flagged }) => !flagged)
   const deadAt = handles.filter(({ flagged }) => flagged).map(({ member }) => member)
   return { living, isDead: deadAt.length > 0, deferred, isRefused, deadAt, failedAt, lookupsLeft }
@@ -140,7 +145,7 @@ export async function tellPatients(
     await custodian.reviews('keepCheck', { account, check })
     return check
   }
-  let claims = 0
+  let claimsSent = 0
   let deferred = unsearched
   for (const { search, member, handle } of living) {
     const call = { contract: 'search', call: 'claim', args: { search, member, handle } } as const
@@ -155,7 +160,8 @@ export async function tellPatients(
       ...check,
       claims: [...remove(check).claims, sent],
     })
-    // First, so that a dispute finds the account even if this process dies.
+    // The claim is noted before it is sent, so that a dispute finds the account even if this
+    // process dies.
     const before = remove(await update(add))
     try {
       await sendRawTransaction(client, transaction, signal && { signal })
@@ -165,9 +171,11 @@ export async function tellPatients(
       })
       // Again, because a check that began at the same moment may have overwritten it.
       await update(add)
-      claims++
+      claimsSent++
     } catch (error) {
       if (!(error instanceof SteleError)) throw error
+      // Only a result from the ledger proves that the claim was not made, so only then is it
+      // removed.
       if (resultOf(error) !== undefined) await update(remove)
       const wasTold =
         causeOf(error) === 'CLAIM_PENDING' && before.claims.some((each) => each.member === member)
@@ -176,7 +184,7 @@ export async function tellPatients(
   }
   if (deferred === undefined && terms.length > 0)
     await update((check) => ({ ...check, terms: [...new Set([...check.terms, ...terms])] }))
-  return { claims, deferred }
+  return { claims: claimsSent, deferred }
 }
 
 export const deathElsewhere = (

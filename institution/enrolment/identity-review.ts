@@ -1,4 +1,8 @@
-/** Stops a doubtful identity until somebody has approved it in the custodian's review queue. */
+/**
+ * Stops a doubtful identity until somebody has approved it in the custodian's review queue.
+ *
+ * A doubt is what a review is about: its reason, the stated identity, and the accounts concerned.
+ */
 import { identityTerms } from '../../custodian-api/patients/patient-identity.ts'
 import type { ClaimResult } from '../../custodian-api/patients/identity-claims.ts'
 import type { Doubt, Review, ReviewReason } from '../../custodian-api/patients/identity-reviews.ts'
@@ -16,15 +20,16 @@ export const REASON_TEXT: Readonly<Record<ReviewReason, string>> = {
 }
 
 /**
- * Says why a claim needs a review, if it does. Staff's `samePerson` excuses a duplicate, but not a
- * death.
+ * Says why a stated identity needs a review, if it does. `owners` are the other accounts that have
+ * one of its identifiers. Staff's assertion that it is the same person excuses such a duplicate,
+ * but not a death.
  */
 export function reasonToStop(
   { owners, isOwnerDead }: ClaimResult,
-  samePerson: boolean,
+  isAssertedSamePerson: boolean,
 ): ReviewReason | undefined {
   if (isOwnerDead) return 'deceased'
-  return owners.length > 0 && !samePerson ? 'duplicate' : undefined
+  return owners.length > 0 && !isAssertedSamePerson ? 'duplicate' : undefined
 }
 
 /** Throws `PATIENT_MISMATCH`, with the review's id, unless the review of this doubt is approved. */
@@ -65,7 +70,10 @@ export async function findReview(
   )
 }
 
-/** After `samePerson` let a duplicate through: gives its review the account, and approves it if pending. */
+/**
+ * Closes the review of a duplicate that staff have since asserted to be the same person. It gives
+ * the review the account, and approves it if it is pending.
+ */
 export async function closeDuplicateReview(
   custodian: Pick<CustodianDoorClient, 'reviews'>,
   { about, account, identity }: Pick<Doubt, 'about' | 'account' | 'identity'>,

@@ -4,6 +4,9 @@
  * A match does not say whose identifier it has. So a shared search can only clear all its patients,
  * and after a match each is searched alone. An index that lags could clear nobody then, because the
  * nodes report it like one that they could not read. So no search is shared while an index lags.
+ *
+ * A newcomer is a patient who is being enrolled, and her terms are her identifiers. A search clears
+ * her if it finds no match. A round is one shared search.
  */
 import { Rounds } from '../../client/packs/rounds.ts'
 import type { SearchHandle } from '../../client/search/types.ts'
@@ -82,7 +85,8 @@ export class SharedSearch {
     signal: AbortSignal,
     minHeight = Infinity,
   ): Promise<Matches> {
-    // A death that the first of several searches finds must outlast a timeout in a later one.
+    // A death that the first of several searches finds must outlast a timeout in a later one. So a
+    // patient with more terms than one search takes is searched alone, as all are after a match.
     if (this.#unsharedTermsLeft > 0 || terms.length > LIMITS.bytesMax)
       return this.#search(terms, signal, false, minHeight)
     const shared = await this.#rounds
@@ -91,8 +95,10 @@ export class SharedSearch {
         if (!signal.aborted && errorCode(error) !== 'CLIENT_BUSY') throw error
       })
     if (shared && (shared.isOwn || clearsAllPatients(shared.found))) return shared.found
+    // The shared search has not cleared her, or has not run, so she is searched alone.
     const own = await this.#search(terms, signal)
-    // The death may be hers, until the members that reported it have cleared her.
+    // A death that the shared search found may be hers, until the members that reported it have
+    // cleared her.
     const isUncleared =
       own.isRefused || own.failedAt?.some((at) => shared?.found.deadAt?.includes(at))
     const mayBeDead = shared?.found.isDead === true && isUncleared === true

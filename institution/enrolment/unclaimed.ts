@@ -35,6 +35,8 @@ export async function enrolUnclaimed(
 ): Promise<Uint8Array> {
   const decided = utf8Bytes(identity.notes?.decided.join() ?? '')
   const isNamed = identity.identifiers.length + identity.sourceIds.length > 0
+  // The id comes from her details, so that a repetition finds the same account. Without a number or
+  // a source id, it is random.
   const about = isNamed ? encode(identitySchema, splitNotes(identity).identity) : randomBytes(32)
   const card = {
     id: sha256(concatBytes(utf8Bytes('stele/unclaimed/v1\0'), about, decided)),
@@ -42,6 +44,7 @@ export async function enrolUnclaimed(
     sealKey: sealPublicKey(new Uint8Array(randomBytes(32))),
     tagKey: new Uint8Array(randomBytes(32)),
   }
+  // Set if the custodian has enrolled and backed her up in one round, together with other writes.
   let height: number | undefined
   const inRound = async (enrolment: Transaction): Promise<number | undefined> => {
     height = await enrolInRound(institution, enrolment, identity)
@@ -50,7 +53,8 @@ export async function enrolUnclaimed(
   const { client } = institution
   const others = running.get(client) ?? 0
   running.set(client, others + 1)
-  // A backup that is staged early takes a round of its own. Concurrent newcomers share one instead.
+  // A backup that is staged early takes a round of its own. So it is staged only if no other
+  // enrolment runs, and concurrent newcomers share one round instead.
   const stage =
     others > 0
       ? undefined
@@ -59,7 +63,8 @@ export async function enrolUnclaimed(
     .catch(explainMissingVote)
     .finally(() => running.set(client, running.get(client)! - 1))
   await carryRefusals(institution, account)
-  // Records that came before the patient file would be nobody's after the loss of the custodian.
+  // Records that came before the patient file would be nobody's after the loss of the custodian. So
+  // if no round has backed the file up, that is done before the caller can store any.
   if (height === undefined) await retry(client, () => institution.door.backUp(account))
   return account
 }

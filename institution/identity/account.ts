@@ -36,13 +36,21 @@ export interface PatientAccount {
   readonly isNew: boolean
 }
 
-export interface AccountOptions {
-  readonly enrols: boolean
-  /**
-   * The patient's resources, if she comes from a file. Without them the caller registers her: it
-   * keeps the id of a new account, and has decided that an earlier erasure does not stand in the way.
-   */
-  readonly resources?: () => readonly JsonObject[]
+/**
+ * Whether an unknown patient is enrolled, and where she comes from. A caller that registers her
+ * keeps the id of a new account, and has decided that an earlier erasure does not stand in the way.
+ */
+export type AccountOptions =
+  | { readonly enrols: false }
+  | { readonly enrols: true; readonly from: 'registration' }
+  | FileEnrolment
+
+/** A file enrols no patient who is unidentified, or who was erased and has had no new care. */
+export interface FileEnrolment {
+  readonly enrols: true
+  readonly from: 'file'
+  /** Reads the patient's resources in the file. */
+  readonly resources: () => readonly JsonObject[]
   /** When the file began to arrive. It shows no new care of a patient who was erased since. */
   readonly receivedMs?: number | undefined
 }
@@ -55,23 +63,25 @@ export interface AccountOptions {
 export async function findOrEnrol(
   parts: Parts,
   identity: PatientIdentity,
-  { enrols, resources, receivedMs }: AccountOptions,
+  options: AccountOptions,
 ): Promise<PatientAccount | NoAccount> {
   const found = await lookUpAccount(parts, identity)
   if ('account' in found) {
     const { account } = found
     await claimIdentity(parts.door, account, withoutAccountId(identity, account), 'check')
-    // An earlier attempt may have ended just after the enrolment.
-    if (enrols) await carryRefusals(parts, account)
+    // An earlier attempt may have ended just after the enrolment, so its last step is repeated:
+    // copying her refusals from any account of hers that was erased.
+    if (options.enrols) await carryRefusals(parts, account)
     return found
   }
-  if (!enrols || found.reason === 'several') return found
-  if (resources !== undefined) {
+  if (!options.enrols || found.reason === 'several') return found
+  if (options.from === 'file') {
     if (found.reason === 'unidentified') return found
-    if (await isErasedPerson(parts, identity, resources, receivedMs))
+    if (await isErasedPerson(parts, identity, options.resources, options.receivedMs))
       return { reason: 'erased', accounts: [] }
   }
-  return { account: await enrolUnclaimed(parts, identity, false), isNew: true }
+  const allowsTakenNumbers = false
+  return { account: await enrolUnclaimed(parts, identity, allowsTakenNumbers), isNew: true }
 }
 
 /** The first step of `findOrEnrol`. The caller must compare the details before it stores anything. */
@@ -95,7 +105,7 @@ export async function registerPatient(
   parts: Parts,
   identity: PatientIdentity,
 ): Promise<PatientAccount> {
-  const found = await findOrEnrol(parts, identity, { enrols: true })
+  const found = await findOrEnrol(parts, identity, { enrols: true, from: 'registration' })
   if ('reason' in found) throw noAccountError(found)
   return found
 }

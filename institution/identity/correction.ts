@@ -6,7 +6,16 @@ import type {
 import type { Institution } from '../core/institution.ts'
 import { isUnclaimed } from '../enrolment/unclaimed.ts'
 
-/** The contradictions that the correction overrides. Undefined if the update is no correction. */
+/**
+ * Returns the fields in which a correction overrides the account's details. Undefined if the update
+ * is no correction. `claim` is the identity that the update states.
+ *
+ * - Another account's identifier, or a differing identifier or id, is never a correction.
+ * - Another name that contradicts nothing is a correction that overrides no field.
+ * - One differing field is a correction.
+ * - Several are one only if the patient has not claimed the account, and the update names it by its
+ *   account id or by an agreeing identifier.
+ */
 export async function correctedFields(
   { client, door: custodian }: Pick<Institution, 'client' | 'door'>,
   account: Uint8Array,
@@ -18,7 +27,8 @@ export async function correctedFields(
     return undefined
   if (differing.length === 0) {
     const [name] = (await custodian.identity(account)).names
-    return (claim.names[0] ?? name) === name ? undefined : differing
+    const keepsName = claim.names[0] === undefined || claim.names[0] === name
+    return keepsName ? undefined : differing
   }
   if (differing.length === 1) return differing
   // A sender may have reused its own id, and must not hand a wallet's account to another person.

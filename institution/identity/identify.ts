@@ -1,4 +1,10 @@
-/** Decides whom a message is about, from the accounts that hold its numbers. It changes nothing. */
+/**
+ * Decides whom a message is about, from the accounts that hold its numbers. It changes nothing.
+ *
+ * The claim is the identity that the message states, and `known` is what the custodian has for an
+ * account. A holder is an account that has the claim's main record number. A doubt holds the
+ * message for staff.
+ */
 import {
   compareIdentities,
   mergeIdentities,
@@ -33,6 +39,9 @@ export interface Statement {
 /** The events that introduce a person. In them, other details under a used number are no correction. */
 const ADMISSION = /^(?:A0[145]|A14|A28)$/
 
+/** The trigger events of ADT messages. */
+const ADT_EVENT = /^A\d\d$/
+
 /** Whether the message is older than the details that are known. */
 export const isLate = ({ atMs }: Statement, known: PatientIdentity): boolean =>
   atMs > 0 && atMs < notesOf(known).asOfMs
@@ -55,11 +64,12 @@ export function identify(
   statement: Statement,
   likely: readonly Candidate[],
 ): Candidate | 'new' | Doubted {
-  const { claim, leads, event } = statement
+  const { claim, leads } = statement
   const main = mainNumber(claim)
   const isDescribed = !isUnnamed(claim) && claim.birthDates.length > 0
   if (!main && claim.sourceIds.length === 0 && !isDescribed) return doubted('unidentified', likely)
-  // Registration has given this person another record number, and will send the merge.
+  // Registration has given this person another record number, and will send the merge. So she gets
+  // a new account, as does a patient whom no account matches.
   const isDuplicate = ({ identity }: Candidate): boolean =>
     leads &&
     !holds(identity, main) &&
@@ -67,28 +77,41 @@ export function identify(
     differences(identity, claim).length === 0
   if (likely.every(isDuplicate)) return 'new'
   if (likely.length > 1) return doubted('several', likely)
+  return acceptOrDoubt(statement, likely[0]!)
+}
 
-  const found = likely[0]!
+/**
+ * Compares a message with its one likely account. A differing detail is a doubt, unless
+ * registration corrects it under the patient's own record number.
+ */
+function acceptOrDoubt(statement: Statement, found: Candidate): Candidate | Doubted {
+  const { claim, leads, event } = statement
   const known = found.identity
   const fields = differences(known, claim)
   const isSameName =
     known.names.length === 0 || claim.names.length === 0 || hasSameName(known, claim)
-  const isHolder = holds(known, main)
-  if (hasOtherNumber(known, claim) && !(isHolder && isSameName && fields.length === 0))
-    return doubted('mismatch', likely, ['identifier', ...fields])
-  if (!isHolder && !isSameName && fields.length === 0) return doubted('mismatch', likely, ['name'])
-  // In an A45, other details may mean that the visit is about to be misfiled a second time.
-  const mayCorrect = leads && isHolder && /^A\d\d$/.test(event) && event !== 'A45'
+  const isHolder = holds(known, mainNumber(claim))
+  // A conflicting number is accepted only if the main number and all details agree.
+  const agreesOtherwise = isHolder && isSameName && fields.length === 0
+  if (hasOtherNumber(known, claim) && !agreesOtherwise)
+    return doubted('mismatch', [found], ['identifier', ...fields])
+  // Without the main number, a name that is only similar is not enough.
+  if (!isHolder && !isSameName && fields.length === 0) return doubted('mismatch', [found], ['name'])
+
+  // In an A45, other details may mean that the visit is about to be misfiled a second time, so it
+  // corrects nothing.
+  const mayCorrect = leads && isHolder && ADT_EVENT.test(event) && event !== 'A45'
   if (mayCorrect) {
     const getsHerName = isUnnamed(known) && !isUnnamed(claim)
     if (!ADMISSION.test(event) || getsHerName) return found
+    // A late admission may predate her naming or the correction of one detail, so it is accepted.
     if (isLate(statement, known) && (isUnnamed(claim) || fields.length < 2)) return found
     // The placeholder of a patient who has been named since is in use again.
     const isPlaceholderReused =
       statement.atMs > notesOf(known).asOfMs && isUnnamed(claim) && hasOtherBirthDate(known, claim)
-    if (isPlaceholderReused) return doubted('mismatch', likely, ['birthDate'])
+    if (isPlaceholderReused) return doubted('mismatch', [found], ['birthDate'])
   }
-  return fields.length === 0 ? found : doubted('mismatch', likely, fields)
+  return fields.length === 0 ? found : doubted('mismatch', [found], fields)
 }
 
 /** Whether it gives a name or birth date that a FHIR create would be refused for. */
@@ -117,5 +140,8 @@ export function mayBeOnePerson(one: PatientIdentity[], other: PatientIdentity[])
   const { differing } = compareIdentities(a, b)
   const fields = differences(a, b)
   if (fields.includes('birthDate') || differing.includes('name')) return false
-  return fields.length === 0 || a.names[0]![0]!.toLowerCase() === b.names[0]![0]!.toLowerCase()
+  if (fields.length === 0) return true
+  // What still differs counts as a typing error if the names begin with the same letter.
+  const initialOf = ({ names }: PatientIdentity): string => names[0]![0]!.toLowerCase()
+  return initialOf(a) === initialOf(b)
 }

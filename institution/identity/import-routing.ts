@@ -1,4 +1,9 @@
-/** Decides which account each patient of an import goes to, and checks that it is theirs. */
+/**
+ * Decides which account each patient of an import goes to, and checks that it is theirs.
+ *
+ * The result for one patient is a route: her account and its tag key. A shared resource, such as a
+ * Medication, belongs to no patient and is copied into each chart that cites it.
+ */
 import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import type { PatientIdentity, SourceId } from '../../custodian-api/patients/patient-identity.ts'
 import type { ClaimResult } from '../../custodian-api/patients/identity-claims.ts'
@@ -17,11 +22,11 @@ import { hasRecords } from '../charts/record-lookup.ts'
 import { atLeast } from '../charts/tagged-chart.ts'
 import { retry } from '../core/retry.ts'
 import { parseResource } from '../tombstones/fingerprints.ts'
-import { findOrEnrol, withoutAccountId, type AccountOptions, type NoAccount } from './account.ts'
+import { findOrEnrol, withoutAccountId, type FileEnrolment, type NoAccount } from './account.ts'
 
 type Parts = Pick<Institution, 'client' | 'door' | 'member'>
 
-export interface RoutingOptions extends Pick<AccountOptions, 'receivedMs'> {
+export interface RoutingOptions extends Pick<FileEnrolment, 'receivedMs'> {
   /** The account for everything. Without it, each patient's account is found by identifier. */
   readonly subject?: Uint8Array | undefined
   /** Accept a patient who contradicts the account. It counts only together with `subject`. */
@@ -103,6 +108,7 @@ export async function routePatients(
   // A refused export teaches no account anything and enrols nobody, so all are checked first.
   const known = await findRoutes(parts, plan, options)
   const warnings: string[] = []
+  // `confirm` accepts the details even if they contradict the account, and `add` refuses them then.
   const mode = given !== undefined && samePerson === true ? 'confirm' : 'add'
   const remember = async (subject: Uint8Array, patient: PlannedPatient): Promise<void> => {
     const identity = withoutAccountId(identityOf(patient, source.value), subject)
@@ -121,7 +127,7 @@ export async function routePatients(
     const identity = identityOf(patient, source.value)
     const resources = (): JsonObject[] => enrolment.plan.resourcesOf(patient).map(parseResource)
     const found = await lock(identity, () =>
-      findOrEnrol(parts, identity, { enrols: true, resources, receivedMs }),
+      findOrEnrol(parts, identity, { enrols: true, from: 'file', resources, receivedMs }),
     )
     if ('reason' in found) unrouted.push({ patient, ...found })
     else {
@@ -147,14 +153,12 @@ export function resourceSelector(
   hasInstitutionChart: boolean,
 ): (route: Route) => PlannedResource[] {
   if (!plan.isOfSeveral) return () => withPatientLabel(plan.allResources())
+  /** Lists the names under which a patient's resource takes this shared one into her chart. */
   const namesFor = (resource: PlannedResource): readonly string[] => {
     const { resourceType, reference, id, bytes, citedAs } = resource
-    if (
-      !hasInstitutionChart ||
-      !DIRECTORY_TYPES.has(resourceType) ||
-      isForInstitutionChart(resource)
-    )
-      return citedAs
+    const isKeptOutOfInstitutionChart =
+      hasInstitutionChart && DIRECTORY_TYPES.has(resourceType) && !isForInstitutionChart(resource)
+    if (!isKeptOutOfInstitutionChart) return citedAs
     const json = JSON.parse(new TextDecoder().decode(bytes)) as JsonObject
     const key = id === undefined ? reference : `${resourceType}/${id}`
     return [
@@ -202,7 +206,7 @@ export function identityOf(patient: PlannedPatient, source: string): PatientIden
   return toIdentity({ identifiers, names, birthDates, sourceIds, linkedIds, deceased, notes })
 }
 
-/** What the operator should know about a claim that was accepted. */
+/** Says what the operator should know about a patient's details that the custodian has accepted. */
 function warningFor(result: ClaimResult, isFirstImport: boolean): string | undefined {
   const { differing, agreeing, owners, namesakes, wasKnown } = result
   if (differing.length > 0)

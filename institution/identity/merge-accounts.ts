@@ -1,4 +1,9 @@
-/** Carries out the merge or unmerge of two accounts that a message asks for. */
+/**
+ * Carries out the merge or unmerge of two accounts that a message asks for.
+ *
+ * The patient files keep a link for each such message, with its time, by which a repeated or
+ * overtaken message is recognized. A doubt holds the message for staff.
+ */
 import {
   listMergeHistory,
   mergeAccounts,
@@ -49,9 +54,11 @@ export async function mergeOrUnmerge(
   const lastChange = history.findLast(
     (entry) => entry.change !== 'released' && [entry.from, entry.into].includes(from),
   )?.change
+  // An unmerge also withdraws a merge that was asked for and still waits.
   const isDue = isMerge ? !isMerged : isMerged || lastChange === 'asked'
   if (isDue && isMerge) {
     const newest = earlier.toSorted((a, b) => Number(a.atMs - b.atMs)).at(-1)
+    // A merge that was declined or undone is not made again, unless a message had undone it.
     const isUndone =
       lastChange === 'declined' || (lastChange === 'unmerged' && newest?.isMerge !== false)
     if (isUndone) return doubted('merge-undone', [own, other])

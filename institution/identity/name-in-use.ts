@@ -8,6 +8,7 @@ import type { Institution } from '../core/institution.ts'
 
 /** A Patient's former names and nicknames, as the index spells them. Empty if she has no other. */
 export function listUnusedNames(patient: unknown, nowMs: number): string[] {
+  /** Spells the names that are in use, which `rankName` ranks 0, or else all the others. */
   function spell(isInUse: boolean): readonly string[] {
     const name = valuesAt(patient, 'name').filter(
       (each) => (rankName(each, nowMs) === 0) === isInUse,

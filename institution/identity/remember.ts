@@ -1,4 +1,11 @@
-/** Tells the custodian what a message says that is new about a patient, if anything is. */
+/**
+ * Tells the custodian what a message says that is new about a patient, if anything is.
+ *
+ * The claim is the identity that the message states, and `known` is what the custodian has. A
+ * message `leads` if its sender is the registration system. To revive a patient is to take back a
+ * wrong report of her death. `asOfMs` is the time of the known details, and like the message's
+ * `atMs` it is 0 if there is none.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import { fold } from '../../clinical/names.ts'
 import {
@@ -42,6 +49,8 @@ export async function rememberIdentity(
   const { account, identity: known } = patient
   const changes = await findChanges(parts, patient, statement, facts, flush)
   const learnt = buildLearntIdentity(known, statement, changes)
+  // The custodian's mode `alive` takes back a death, `correct` makes the name and birth date the
+  // current ones, and `confirm` only adds to what it knows.
   if (changes.revives) await parts.door.claimIdentity(account, NO_IDENTITY, 'alive')
   if (changes.changesName || changes.changesBirthDate) {
     await parts.door.claimIdentity(account, learnt, 'correct')
@@ -65,7 +74,8 @@ async function findChanges(
   const { claim, leads, atMs } = statement
   const { readmits, isAlive = false } = facts
   const { wasRevived } = notesOf(known)
-  // A message that repeats the details costs the custodian no write, so only the chart has its time.
+  // A message that repeats the details costs the custodian no write, so only the chart has its
+  // time. That is why a change is checked against the chart too.
   const isNewest = async (field: string): Promise<boolean> => {
     if (atMs === 0 || !(await canPack(parts.client, { subject: account }))) return true
     await flush?.()
@@ -101,16 +111,15 @@ function buildLearntIdentity(
   const { claim, leads, event, atMs } = statement
   const { asOfMs } = notesOf(known)
   const isCurrent = leads && !isLate(statement, known)
-  const isNews =
-    changesName ||
-    changesBirthDate ||
-    revives ||
-    dies ||
-    (isCurrent && (event === 'A31' || asOfMs === 0n))
+  // The details get the message's time if it changes them, if it is an update of the person (A31),
+  // or if they have no time yet.
+  const hasChanges = changesName || changesBirthDate || revives || dies
+  const renewsTime = hasChanges || (isCurrent && (event === 'A31' || asOfMs === 0n))
   let learnt = withNotes(
     { ...claim, deceased: dies },
-    { asOfMs: BigInt(isNews && leads ? atMs : 0), wasRevived: revives },
+    { asOfMs: BigInt(renewsTime && leads ? atMs : 0), wasRevived: revives },
   )
+  // A birth date or name that does not take effect must not become the current one.
   if (hasOtherBirthDate(known, claim) && !changesBirthDate)
     learnt = withNotes(
       { ...learnt, birthDates: [] },
@@ -118,7 +127,8 @@ function buildLearntIdentity(
     )
   if (hasOtherName(known, claim) && !changesName)
     learnt = { ...learnt, names: mergeIdentities(known, claim).names }
-  // Another sender's "A Lima" would let every later Ana or Alba Lima pass.
+  // Another sender's "A Lima" would let every later Ana or Alba Lima pass, so only registration
+  // adds to the known names.
   if (!leads && known.names.length > 0) learnt = { ...learnt, names: [] }
   return learnt
 }

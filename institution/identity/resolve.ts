@@ -1,4 +1,11 @@
-/** Finds or enrols the patient of a message, and carries out what it says about her identity. */
+/**
+ * Finds or enrols the patient of a message, and carries out what it says about her identity.
+ *
+ * The claim is the identity that a message states for its patient, and a holder is an account that
+ * has one of its record numbers. A message `leads` if its sender is the registration system, which
+ * alone may correct and merge patients. A doubt holds the message until staff make a decision: they
+ * name the account, or say that the patient is new.
+ */
 import { getMergeStatus, mergedAccounts } from '../../client/actions/merges.ts'
 import {
   identifying,
@@ -106,10 +113,12 @@ export async function resolvePatient(
   const { statement, likely, others, otherAccounts } = evidence
   const matched = await matchAccount(parts, evidence, options)
 
+  // Until staff have decided, a forbidden merge or an unclear move of a visit holds the message.
   if (others.length > 0 && !statement.leads && !decision)
     return doubted('merge-forbidden', [...likely, ...otherAccounts])
   const moves = await findSources(parts, conversion.moves ?? [], statement.leads && mayMerge)
-  if (typeof moves === 'string' && !decision) return doubted(moves, likely)
+  const isMoveInDoubt = typeof moves === 'string'
+  if (isMoveInDoubt && !decision) return doubted(moves, likely)
 
   const { match, isTrusted } = await applyDecision(parts, evidence, matched, decision)
   const own = match === 'new' ? await enrolIfAllowed(parts, conversion, evidence, options) : match
@@ -119,6 +128,7 @@ export async function resolvePatient(
   if (isDoubt(merged)) return merged
 
   const { identity, foreignNumbers } = separateNumbers(evidence, own, decision)
+  // If the details are not trusted, the account learns only the numbers and the notes.
   const claim = isTrusted
     ? identity
     : { ...NO_IDENTITY, identifiers: identity.identifiers, notes: notesOf(identity) }
@@ -132,20 +142,23 @@ export async function resolvePatient(
   )
 
   const withFacts = { ...evidence.conversion, patient: { ...conversion.patient, leads } }
-  const resolved = typeof moves === 'string' ? withFacts : { ...withFacts, moves }
+  const resolved = isMoveInDoubt ? withFacts : { ...withFacts, moves }
   return { account: own.account, conversion: withoutNumbers(resolved, foreignNumbers), ...merged }
 }
 
+/** Reads the message's claim, and asks the custodian for the accounts that it may mean. */
 async function gatherEvidence(parts: Parts, conversion: Conversion): Promise<Evidence> {
   const { event, patient: facts } = conversion
   const sent = claimOf(conversion)
   const candidates = await parts.door.matchPatients(sent)
   const leads = isRegistration(parts.senders, conversion)
   const asSent = { claim: sent, conversion }
-  // Registration may mean to shorten a name when it announces a change of the person.
+  // A name that was cut short is completed, unless registration announces a change of the person:
+  // it may then mean the shorter name.
   const named =
     leads && facts?.announcesChange ? asSent : await withFullName(parts, asSent, candidates)
   const { claim, likely } = narrow(named.claim, candidates, leads || conversion.type === 'CDA')
+  // A `Statement` has the time 0 if the message gives no usable one.
   const atMs = Math.max(0, Date.parse(facts?.time ?? '') || 0)
   const others = await findOthers(parts, conversion)
   const digest = notesOf(sent).decided[0]!
@@ -254,7 +267,7 @@ async function applyMerges(
   }
   if (merges.some(({ isWaiting }) => isWaiting))
     warnings.push('the merge waits until the patient has agreed with both wallets')
-  // Each of an unmerge's two parts answers for its own account.
+  // An unmerge (A37) has a part for each of its two accounts, so this warns only about its own.
   if (statement.event === 'A37') {
     const { kept } = await getMergeStatus(parts.client, own.account, {
       consistency: 'linearizable',
@@ -340,6 +353,8 @@ async function chooseAccount(
   const isNamedAsOther = ({ account }: Candidate): boolean =>
     others.some((each) => equalBytes(each.account, account))
   if (event === 'A37') {
+    // An unmerge needs two accounts. It is in doubt if the other patient's account has this main
+    // number as a further one.
     const isAdded = ({ identity }: Candidate): boolean => !isAmong([mainNumber(identity)!])(main!)
     if (holders.filter(isNamedAsOther).some(isAdded)) return doubted('one-account', holders)
   } else if (others.length > 0 && holders.length === 0 && likely.every(isNamedAsOther)) {
@@ -354,14 +369,16 @@ async function chooseAccount(
   )
   if (found === 'new') return found
   if (!isDoubt(found)) {
-    // A sender must not hand a wallet's account to another person.
+    // A sender must not hand a wallet's account to another person. So if the patient has claimed
+    // her account, a change of more than one detail is a doubt.
     const fields = differences(found.identity, claim)
     const isTakeover = fields.length > 1 && !(await isUnclaimed(client, found.account))
     return isTakeover ? doubted('mismatch', [found], fields) : found
   }
   if (likely.length === 0 || main === undefined) return found
 
-  // Merged accounts are one patient, whose numbers and details a sender may mix.
+  // Merged accounts are one patient, whose numbers and details a sender may mix. So a doubt about
+  // them is tried again, against their combined identity.
   const { accounts, survivor } = await mergedAccounts(client, likely[0]!.account)
   const isMerged = ({ account }: Candidate): boolean =>
     accounts.some((each) => equalBytes(each, account))
@@ -383,12 +400,15 @@ function ownNumbers(claim: PatientIdentity, others: readonly Candidate[]): Ident
   return claim.identifiers.filter((each) => !isTaken(each))
 }
 
+/** Creates the account. If a review must approve it first, the result is the doubt `review`. */
 async function enrol(
   parts: Parts & Pick<CheckParts, 'minHeight'>,
   identity: PatientIdentity,
   likely: readonly Candidate[],
 ): Promise<Candidate | Doubted> {
   try {
+    // Numbers that other accounts have are allowed if those accounts were compared, or staff have
+    // decided.
     const isConfirmed = likely.length + notesOf(identity).decided.length > 0
     return await parts.door.patient(await enrolUnclaimed(parts, identity, isConfirmed))
   } catch (error) {

@@ -1,4 +1,9 @@
-/** Recognises a patient whose name a sender has cut short, and keeps her full name. */
+/**
+ * Recognises a patient whose name a sender has cut short, and keeps her full name.
+ *
+ * The claim is the identity that a message states. The holder is the account that has its main
+ * record number, and the first of an account's names is the present one.
+ */
 import { mergedAccounts } from '../../client/actions/merges.ts'
 import { wordsOf } from '../../clinical/names.ts'
 import { notesOf, type PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
@@ -22,6 +27,9 @@ interface Sent {
   readonly conversion: Conversion
 }
 
+const FIRST_WORD = 0
+const LAST_WORD = -1
+
 const isDay = (date: string): boolean => date.length === 'YYYY-MM-DD'.length
 
 /**
@@ -35,7 +43,8 @@ const withPresentNameOnly = (identity: PatientIdentity): PatientIdentity => ({
 
 /**
  * Reconciles the sent name with the stored one, if either is the other cut short. Changes nothing
- * unless the record number and the full birth date agree.
+ * unless the record number and the full birth date agree. If the stored name is the fuller one, it
+ * replaces the sent name. Otherwise the stored name is added to the claim.
  */
 export async function withFullName(
   parts: Parts,
@@ -47,7 +56,8 @@ export async function withFullName(
   const born = claim.birthDates.find(isDay)
   const holder = candidates.find(({ identity }) => holds(identity, mainNumber(claim)))
   if (!born || !holder || isUnnamed(claim)) return sent
-  // A department's copy may still have the date that registration has corrected.
+  // A department's copy may still have the date that registration has corrected, so former dates
+  // count.
   const dates = [
     ...holder.identity.birthDates,
     ...notesOf(holder.identity).formerBirthDates,
@@ -56,17 +66,21 @@ export async function withFullName(
 
   const { names } = holder.identity
   const fuller = names.find((each) => isShortFor(name, each))
-  // The system with the narrow field may have been the first to send her.
+  // The system with the narrow field may have been the first to send her, so the stored name may be
+  // the short one.
   const stored = fuller ?? names.slice(0, 1).find((each) => isShortFor(each, name))
   if (stored === undefined || name === names[0]) return sent
 
   const differsAt = (at: number): boolean => wordsOf(name).at(at) !== wordsOf(stored).at(at)
-  // Results often lack or add a middle name, which holds nothing and must not cost a read of the chart.
+  // Results often lack or add a middle name. That holds no message up, and must not cost a read of
+  // the chart. So such a difference is passed over, unless an ADT message could replace the fuller
+  // name.
   const mayReplace = fuller !== undefined && conversion.type === 'ADT'
-  if (!differsAt(0) && !differsAt(-1) && !mayReplace) return sent
+  if (!differsAt(FIRST_WORD) && !differsAt(LAST_WORD) && !mayReplace) return sent
 
   const details = await parts.door.contactDetails(holder.account)
-  if (differsAt(0)) {
+  // A given name that was cut may be another person's: one of the other sex, or a twin.
+  if (differsAt(FIRST_WORD)) {
     const sexes = [details?.sex, patientOf(conversion)['gender']]
     if (sexes.includes('male') && sexes.includes('female')) return sent
     if (await fitsAnother(parts, holder, fuller ? name : stored, dates)) return sent
@@ -74,7 +88,8 @@ export async function withFullName(
   if (!fuller) return { conversion, claim: { ...claim, names: [...claim.names, stored] } }
   return {
     claim: { ...claim, names },
-    // A chart that has no Patient yet is better off with the short name than with none.
+    // The short name is taken out of the Patient. But a chart that has no Patient yet, and so no
+    // details, is better off with the short name than with none.
     conversion: details ? withPatient(conversion, (patient) => delete patient['name']) : conversion,
   }
 }
@@ -91,7 +106,7 @@ async function fitsAnother(
     names: [[{ words: [words[0]!, words.at(-1)!], isInside: false }]],
     born: [dates.map((born) => ({ from: born, to: born }))],
   })
-  // A custodian of an earlier release cannot tell.
+  // A custodian of an earlier release cannot tell, so another patient is assumed.
   if (found === undefined) return true
   // A duplicate or a namesake has her full name too, so the cut hides no difference.
   const patients = await Promise.all(found.map((each) => custodian.patient(each)))
