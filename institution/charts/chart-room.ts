@@ -75,6 +75,8 @@ export async function divideImports<P extends Pack>(
   packs: readonly P[],
   kinds: readonly LabelKind[],
 ): Promise<P[][]> {
+  // Measuring encodes the labels, so it is skipped where only the number of packs divides the
+  // imports. All sizes then count as 0.
   const isMeasured = !surelyFit(packs.length) && !(await hasChartLimit(client))
   const sizes = packs.map((pack) =>
     isMeasured ? measureLabelBytes(client, pack, kinds) + spareBytesOf(pack) : 0,

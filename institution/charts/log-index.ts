@@ -1,6 +1,6 @@
 /**
- * Finds a chart's entries by tag, and the times at which its records were closed. Each index is
- * built on first use, and then reads only the log's new rows.
+ * Finds a chart's entries by tag, and the times at which its records were closed, which is to say
+ * withdrawn or erased. Each index is built on first use, and then reads only the log's new rows.
  */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import { bytesToText, equalBytes } from '../../primitives/bytes.ts'

@@ -64,22 +64,27 @@ export async function findDamagedPacks(
   onProgress: (ratio: number) => void,
 ): Promise<DamagedPack[]> {
   const found: DamagedPack[] = []
-  for (let position = {}; ;) {
+  let position: { after?: string } = {}
+  for (;;) {
+    const isFirstPage = position.after === undefined
     const params = { ...position, consistency: 'linearizable' } as const
     const ask = () => client.callSigned('custody_damage', params, { timeoutMs: 30_000 })
-    // A long scan outlasts an election, but a wrong URL should show at once.
-    const { items, next } = await ('after' in position ? retry(client, ask) : ask())
+    // The first page is not retried, so that a wrong URL shows at once. The others are, so that a
+    // long scan survives an election.
+    const { items, next }: RpcDamagedPacks = await (isFirstPage ? ask() : retry(client, ask))
     found.push(...items)
     if (next === null) return found
     position = { after: next }
-    // Pack ids are random, so they are spread evenly.
+    // Pack ids are random and come in order, so the first 32 bits of the next one tell the
+    // progress.
     onProgress(Number.parseInt(next.slice(0, 8), 16) / 2 ** 32)
   }
 }
 
 /**
- * Works out which entries of a damaged pack do not open. The nodes cannot know whether the
- * custodian still has the keys.
+ * Works out which entries of a damaged pack do not open: all if its keys are lost, and else those
+ * without ciphertext. Keys are lost only if the nodes lack shares and the custodian lacks a key
+ * too. The nodes cannot know the latter, so this asks the custodian.
  */
 export async function assessLoss(
   client: Client,
@@ -91,25 +96,39 @@ export async function assessLoss(
     ...each,
     entry: historyOf(chart, fromHex(each.record)).find(({ version }) => version === each.version)!,
   }))
-  let lacksKeys = false
-  const withoutShares = damaged.lacksShares ? all : []
-  for (const [{ pack }, list] of groupBy(withoutShares, ({ entry }) => entry.pack)) {
-    const held = new Set((await custodian.packNotes(pack)).map(({ slot }) => slot))
-    lacksKeys ||= list.some(({ entry }) => !held.has(entry.slot))
-  }
+  const logEntries = all.map(({ entry }) => entry)
+  const lacksKeys = damaged.lacksShares && (await isAnyKeyMissing(custodian, logEntries))
   const entries = all.filter(({ slot }) => lacksKeys || damaged.withoutCiphertext.includes(slot))
   return { damaged, lacksKeys, entries }
 }
 
+/** Whether the custodian lacks the key of an entry. It has a note for each key that it holds. */
+async function isAnyKeyMissing(
+  custodian: CustodianFiles,
+  entries: readonly ChartEntry[],
+): Promise<boolean> {
+  let isMissing = false
+  for (const [{ pack }, ofPack] of groupBy(entries, (entry) => entry.pack)) {
+    const slotsWithKey = new Set((await custodian.packNotes(pack)).map(({ slot }) => slot))
+    if (ofPack.some(({ slot }) => !slotsWithKey.has(slot))) isMissing = true
+  }
+  return isMissing
+}
+
 /**
  * Whether the loss of this version matters. A version that was sent again, corrected or withdrawn
- * is no longer missed. Nor is a backup copy.
+ * is no longer missed. Nor is an internal entry, such as a backup copy, unless it is a message that
+ * is held for staff.
  */
 const isMissed = (entry: ChartEntry): boolean =>
   entry.state === 'live' &&
   newestOf(entry) === entry &&
   (!isInternal(flagsOf(entry)) || isInternalOf('held', entry))
 
+/**
+ * A record is only `unreachable` while a silent node may have what it lacks, or while the packs
+ * from before its compaction are still kept.
+ */
 function lossState(damaged: DamagedPack, isAccepted: boolean): LostRecord['state'] {
   if (isAccepted) return 'accepted'
   return damaged.awaited.length > 0 || damaged.undoable ? 'unreachable' : 'lost'
@@ -160,15 +179,21 @@ export async function describeLosses(
     imported(IMPORTER.value),
   ]
   const records: LostRecord[] = []
-  const served = losses.filter(({ damaged, entries }) => !damaged.moved && entries.length > 0)
-  for (const [subject, own] of groupBy(served, ({ damaged }) => damaged.subject)) {
+  // Readers get the entries of a moved pack from a compacted one, so its damage costs no record.
+  const affectingReaders = losses.filter(
+    ({ damaged, entries }) => !damaged.moved && entries.length > 0,
+  )
+  for (const [subject, lossesOfChart] of groupBy(
+    affectingReaders,
+    ({ damaged }) => damaged.subject,
+  )) {
     const { chart, rows } = await followChartLog(client, fromHex(subject))
     const tagKey = await custodian.tagKey(chart.subject)
     const identity = tagKey && (await custodian.identity(chart.subject))
     const typeOf = createTagNamer(tagKey, types)
     const sourceOf = createTagNamer(tagKey, sources)
     const writerOf = createTagNamer(tagKey, writers)
-    for (const { damaged, entries } of own) {
+    for (const { damaged, entries } of lossesOfChart) {
       for (const { entry, accepted } of entries.filter((each) => isMissed(each.entry))) {
         records.push({
           subject,

@@ -26,6 +26,9 @@ const RESOURCE_BYTES_MAX = 16 * 1024 * 1024
 const PACKS_PER_REQUEST = 512
 const DOWNLOADS_AT_ONCE = 8
 
+/** The error codes which say that one pack or blob is damaged or missing. */
+const DAMAGE_CODE = /^(PACK_|CODEC_|SECTION_|CLIENT_CHUNK_UNAVAILABLE)/
+
 export interface ReadParts {
   readonly client: Client
   readonly packs: { getIntact(pack: Uint8Array): Promise<PackKeys | undefined> }
@@ -41,7 +44,7 @@ export interface ReadEntry {
 
 /** Rethrows, unless the error says that one pack or blob is damaged or missing. */
 export function unlessDamaged(error: unknown): undefined {
-  if (/^(PACK_|CODEC_|SECTION_|CLIENT_CHUNK_UNAVAILABLE)/.test(errorCode(error) ?? '')) return
+  if (DAMAGE_CODE.test(errorCode(error) ?? '')) return
   throw error
 }
 
@@ -90,23 +93,27 @@ export async function* findEntries(
 ): AsyncGenerator<FoundEntry> {
   const { client, packs, signal } = parts
   const lists = [...groupBy(entries, (entry) => toHex(entry.pack.pack))]
-  // Packs that follow each other are usually in the same compacted pack.
+  // Packs that follow each other are usually in the same compacted pack, so the last downloads are
+  // kept.
   const blobs = new LRUCache<string, Promise<EntryFinder | undefined>>({ max: DOWNLOADS_AT_ONCE })
+  /**
+   * Downloads one pack, and returns those of its entries in `list` that have a key and ciphertext.
+   */
   const load = async (list: readonly ChartEntry[], row: PackBlobs | null | undefined) => {
-    const held = await packs.getIntact(list[0]!.pack.pack)
-    if (!held || !row) return []
+    const packKeys = await packs.getIntact(list[0]!.pack.pack)
+    if (!packKeys || !row) return []
     const { blob } = row.compacted ?? row
     if (!blobs.has(blob)) blobs.set(blob, downloadPack(parts, row).catch(unlessDamaged))
     const find = await blobs.get(blob)
-    const { pack } = held
-    const keys = new Map(held.entries.map(({ slot, key }) => [slot, key]))
+    const { pack } = packKeys
+    const keys = new Map(packKeys.entries.map(({ slot, key }) => [slot, key]))
     return list.flatMap((entry) => {
       const { slot, version } = entry
       const key = keys.get(slot)
       const sealed = find?.(entry)
       if (key === undefined || sealed === undefined) return []
-      const place = { record: sealed.record, version, pack, slot, key }
-      const open = (): OpenedEntry => ({ ...openEntry(pack, sealed, 'body', key), ...place })
+      const location = { record: sealed.record, version, pack, slot, key }
+      const open = (): OpenedEntry => ({ ...openEntry(pack, sealed, 'body', key), ...location })
       const openDescriptor = (): Uint8Array =>
         openEntry(pack, sealed, 'descriptor', descriptorKeyOf(key)).descriptor
       return [{ entry, open, openDescriptor }]

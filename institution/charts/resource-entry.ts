@@ -1,4 +1,10 @@
-/** Turns a FHIR resource into the labels, descriptor and content of an entry in a pack. */
+/**
+ * Turns a FHIR resource into the labels, descriptor and content of an entry in a pack.
+ *
+ * The labels are the entry's level and tags, which the ledger shows. A tag stands for a meaning,
+ * such as a type or a code, and a facet is a meaning that comes from the resource's other elements.
+ * The descriptor gives a reader the type, codes and date without the content.
+ */
 import { withCanonicalCodes } from '../../client/canonical-codes.ts'
 import { encodeDescriptor, type Authorship } from '../../client/packs/descriptor.ts'
 import type { EntryInput } from '../../client/packs/plan-packs.ts'
@@ -74,7 +80,10 @@ export function typeAndCodes(resourceType: string, codes: readonly Coding[]): Ta
   ]
 }
 
-/** The labels of a stored record, with the mark if and only if it is an allergy at level R. */
+/**
+ * Returns a stored record's labels, with the tag `ALLERGY_MARK` if and only if it is an allergy at
+ * level R.
+ */
 export function withAllergyMark<T extends Pick<EntryInput, 'tags' | 'confidentiality'>>(
   labels: T,
   { tagOf }: TagDictionary,
@@ -177,7 +186,7 @@ export function withSummaryFlags<T extends EntryContent & { readonly known: Know
     (each) => RELATED_TYPES.includes(each.known.resource.resourceType) && mayBringOthers(each),
   )
   if (!related.some(({ summary }) => summary)) return entries
-  // Of two versions with one name, the first counts.
+  // Of two versions with one name, the first must count, so the list is reversed.
   const records = related.toReversed().map((entry) => {
     const { bytes, reference } = entry.known.resource
     return {

@@ -24,7 +24,10 @@ const SALT_BYTES = 16
 const KEY_BYTES = 32
 /** The length is rounded up to this, because a reader of descriptors sees it. */
 const STEP_BYTES = 512
-/** The label memo is added after the copy, and a restored custodian depends on it. */
+/**
+ * The space that the copy must leave in a descriptor. A sealed memo of the record's labels is added
+ * afterwards, and a restored custodian depends on it.
+ */
 const MEMO_ROOM_BYTES = 16 * 1024
 
 type Version = Pick<ChartEntry, 'key' | 'version'>
@@ -39,7 +42,10 @@ export function hasStayCopy(tags: TagDictionary, entry: ChartEntry): boolean {
   return tagsOf(entry).some((each) => equalBytes(each, tag))
 }
 
-/** The resource is a stay that is closed as a whole, but its stored version still has a copy. */
+/**
+ * Whether the resource is a stay that is restricted as a whole, while its stored version still has
+ * a copy.
+ */
 export const revokesStayCopy = (
   tags: TagDictionary,
   resource: FhirResource & { readonly stayCopy?: StayCopy | undefined },
@@ -67,21 +73,23 @@ function deriveCopyKey(
 export function stayCopySealer(tags: TagDictionary, random: Pick<Random, 'bytes'>) {
   const sealedTags = new Set<string>()
   return <T extends Entry>(entry: T, copy: StayCopy, stored: ChartEntry | undefined): T => {
-    const place = { key: firstHalf(entry.record), version: entry.version }
-    const earlierTag = toHex(stayCopyTag(tags, { ...place, version: place.version - 1 }))
+    const current = { key: firstHalf(entry.record), version: entry.version }
+    const earlierTag = toHex(stayCopyTag(tags, { ...current, version: entry.version - 1 }))
     const followsCopy =
       sealedTags.has(earlierTag) || (stored && tagsOf(stored).map(toHex).includes(earlierTag))
+    // A carried copy only continues that of the version before, so it is dropped if that has none.
     if (copy.isCarried && !followsCopy) return entry
 
     const plain = Buffer.from(JSON.stringify(copy))
     const padded = Buffer.alloc(Math.ceil(plain.length / STEP_BYTES) * STEP_BYTES, ' ')
     plain.copy(padded)
     const salt = random.bytes(SALT_BYTES)
-    const sealed = Buffer.concat([salt, encryptOnce(deriveCopyKey(tags, place, salt), padded)])
+    const sealed = Buffer.concat([salt, encryptOnce(deriveCopyKey(tags, current, salt), padded)])
+    // The descriptor is a JSON object, and the copy goes in as its last member.
     const member = Buffer.from(`,"stayMemo":"${sealed.toString('base64url')}"}`)
     const descriptor = concatBytes(entry.descriptor.subarray(0, -1), member)
     if (descriptor.length + MEMO_ROOM_BYTES > PACK_BYTES.descriptorMax) return entry
-    const tag = stayCopyTag(tags, place)
+    const tag = stayCopyTag(tags, current)
     sealedTags.add(toHex(tag))
     return { ...entry, descriptor, tags: [...entry.tags, tag] }
   }

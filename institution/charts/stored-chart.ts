@@ -2,6 +2,11 @@
  * An importer's view of one account's records in both formats: entries of packs, and the older
  * format 1 records, which are called originals here. It finds the record that a resource belongs
  * to.
+ *
+ * A source's name for a resource gives an entry key, which identifies the record in the chart's
+ * log. A note holds a version's digest and time of change, and the custodian keeps it with the key.
+ * A closed version was withdrawn or erased. A registrar is the account that stored a format 1
+ * version.
  */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import type { Client } from '../../client/create-client.ts'
@@ -74,7 +79,7 @@ export async function canPack(
     isRequired = false,
   }: { readonly subject?: Uint8Array; readonly isRequired?: boolean } = {},
 ): Promise<boolean> {
-  // No row is needed.
+  // Only the success of the call matters, so it asks for the rows beyond the end of the log.
   const asked = { subject: toHex(subject), from: 0xffff_ffff, consistency: 'linearizable' } as const
   try {
     await retry(client, () => client.callSigned('chart_changes', asked))
@@ -142,7 +147,11 @@ export class StoredChart {
   readonly log: ChartLog
   readonly originals: ReadonlyMap<string, Original>
   readonly parts: PackParts
+  /** This institution's account, in hex. */
   readonly #self: string
+  /**
+   * The ids of this institution's format 1 records, by their first half, which is their entry key.
+   */
   readonly #ownByKey = new Map<string, string>()
   readonly #notes = new Map<string, Promise<Map<number, Uint8Array>>>()
 
@@ -177,8 +186,9 @@ export class StoredChart {
     if (named !== undefined) return named
     const key = entryKeyOf(scope, name)
     const first = this.log.chart.histories.get(bytesToText(key))?.[0]
-    const own = first === undefined ? this.#formatOneId(scope, name) : first.original
-    return this.byId(own ?? idInChart(scope.subject, key))
+    // A record that began in format 1 keeps that id.
+    const formatOneId = first === undefined ? this.#formatOneId(scope, name) : first.original
+    return this.byId(formatOneId ?? idInChart(scope.subject, key))
   }
 
   /** The record that has this entry key, or this institution's format 1 record whose id begins so. */
@@ -239,7 +249,7 @@ export class StoredChart {
         ? equalBytes(content.value, fromHex(digest)) ||
           equalBytes(content.value, keyedDigest(scope.tags, fromHex(digest)))
         : original !== undefined && hasDigest(scope, original, content.value, digests)
-    // Closed versions are the oldest of their record.
+    // Closed versions are the oldest of their record, so all before the first live one are kept.
     const firstLive = isCurrent ? packed.findIndex(({ state }) => state === 'live') : -1
     const compared = firstLive < 0 ? packed : [...packed.slice(0, firstLive), packed.at(-1)!]
     for (const entry of compared) add(entry.state, this.#packedVersion(entry, isSame))
@@ -308,6 +318,7 @@ export class StoredChart {
     return latestVersion(found) > 0 || isIdInChart(subject, found.record) ? found : undefined
   }
 
+  /** Finds the id of this institution's format 1 record for a name, if there is one. */
   #formatOneId(scope: RecordScope, name: string): Uint8Array | undefined {
     for (let attempt = 0; this.originals.size > 0 && attempt < FORMAT_ONE_IDS; attempt++) {
       const id = recordIdOf(scope, name, attempt)
@@ -317,6 +328,7 @@ export class StoredChart {
   }
 }
 
+/** Whether a format 1 version was stored from content with one of these digests. */
 function hasDigest(
   { tags }: RecordScope,
   { record, versions }: Original,

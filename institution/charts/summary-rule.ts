@@ -3,7 +3,7 @@ import type { Confidentiality } from '../../primitives/calls/labels.ts'
 import type { TagMeaning } from '../../privacy/tags.ts'
 
 /**
- * Tags an entry whose flag today's rule has settled, so that the custodian need not open it. With a
+ * Tags an entry whose flag was set by today's rule, so that the custodian need not open it. With a
  * new value, every custodian goes through its stored records again.
  */
 export const SUMMARY_RULE: TagMeaning = { kind: 'source', system: 'urn:stele:summary', value: '3' }
@@ -29,8 +29,8 @@ export const mayBringOthers = (labels: { readonly confidentiality: Confidentiali
 export const PREGNANCY_TYPES: readonly string[] = ['Condition', 'Observation', 'Procedure']
 
 /**
- * The tag of a record that ends a pregnancy in this month, or '' if that is unknown. The tag
- * outlives the record, so that an erasure does not bring the pregnancy back.
+ * The tag of a record that ends a pregnancy in this month. `month` is empty if it is unknown. The
+ * tag outlives the record, so that an erasure does not bring the pregnancy back.
  */
 export const endsPregnancyIn = (month: string): TagMeaning => ({
   kind: 'source',

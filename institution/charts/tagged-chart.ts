@@ -1,4 +1,10 @@
-/** Finds the current records of one account by the tags in its log. It opens no record. */
+/**
+ * Finds the current records of one account by the tags in its log. It opens no record.
+ *
+ * A record is closed if it was withdrawn or erased, and keeps its tags then. A match key is a
+ * value, such as an order number, by which the update rules recognize a record. A packed level is a
+ * confidentiality and its topics as a set of bits, so `|` joins two, and 0 adds nothing.
+ */
 import { topicFacets } from '../../interop/fhir/facets.ts'
 import { parseWithDecimals } from '../../interop/fhir/decimals.ts'
 import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
@@ -21,6 +27,9 @@ import { levelOf, type StoredChart } from './stored-chart.ts'
 import { hasTag } from '../../primitives/calls/charts/record-links.ts'
 
 const AUTHOR_TYPES = ['Practitioner', 'PractitionerRole', 'Organization', 'Device', 'RelatedPerson']
+
+/** A reference as the gateway shows it: the type, and the record id in hex. */
+const REFERENCE_BY_RECORD_ID = /^(\w+)\/([\da-f]{64})$/
 
 /**
  * The tag of a match key, by which a later HL7 message finds a record. It is part of the format: if
@@ -66,7 +75,7 @@ export class TaggedChart {
 
   /** The live records that were stored as `Type/id`, or that the gateway shows so. */
   named(reference: string): ChartEntry[] {
-    const [, type, id] = /^(\w+)\/([\da-f]{64})$/.exec(reference) ?? []
+    const [, type, id] = REFERENCE_BY_RECORD_ID.exec(reference) ?? []
     const byId = id === undefined ? [] : this.stored.byId(fromHex(id)).packed.slice(-1)
     const own = byId.filter((entry) => this.has(entry, typed(type!)))
     return newest([this.tagged(instanceOf(reference)), own], 1)
@@ -105,6 +114,7 @@ export class TaggedChart {
     )
   }
 
+  /** The current versions of a type's live records, oldest first. Of Patients, only the newest. */
   ofType(type: string): ChartEntry[] {
     return newest([this.tagged(typed(type))], type === 'Patient' ? 1 : Infinity)
   }
@@ -166,7 +176,10 @@ export function newest(lists: readonly (readonly ChartEntry[])[], limit: number)
 export const jsonOf = ({ bytes }: { readonly bytes: Uint8Array }): Resource =>
   parseWithDecimals(Buffer.from(bytes).toString()) as Resource
 
-/** Raises a resource to a packed level, and through the custodian all that cites it. */
+/**
+ * Raises a resource to the packed level `floor`. If that restricts it, its `leaves` get the level
+ * under each name by which it is cited, so that the custodian raises all that cites it.
+ */
 export function atLeast<T extends PlannedResource>(given: T, floor: number): T {
   const stayCopy = given.stayCopy && isClosed(floor) ? carriedCopy(given.stayCopy) : undefined
   const resource = stayCopy ? { ...given, stayCopy } : given

@@ -1,4 +1,9 @@
-/** Decides whether an imported resource becomes a new version. The rules hold for both formats. */
+/**
+ * Decides whether an imported resource becomes a new version. The rules hold for both formats.
+ *
+ * A resource "has a place" if the stored versions cover it already. A bar is a withdrawn or erased
+ * version that keeps it out. Of two confidentiality levels, the higher is the more closed.
+ */
 import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
 import type { KnownResource } from '../../interop/fhir/record.ts'
 import { isWithinConfidentiality, type Confidentiality } from '../../primitives/calls/labels.ts'
@@ -27,18 +32,25 @@ type Resource = Pick<FhirResource, 'confidentiality' | 'changedMs'>
 
 /** The versions of each resource, oldest first. Without times, a history lists the newest first. */
 export function versionsByName(resources: readonly KnownResource[]): KnownResource[][] {
-  const timeOf = ({ resource }: KnownResource): number => resource.changedMs ?? NaN
+  // Two versions keep their order unless both have a time.
+  function byTime({ resource: a }: KnownResource, { resource: b }: KnownResource): number {
+    if (a.changedMs === undefined || b.changedMs === undefined) return 0
+    return a.changedMs - b.changedMs
+  }
   return [...groupBy(resources, ({ name }) => name).values()].map((versions) =>
-    versions.toReversed().sort((a, b) => timeOf(a) - timeOf(b) || 0),
+    versions.toReversed().sort(byTime),
   )
 }
 
 /**
- * Whether a resource needs no new version, judged by the versions that can still be opened: the
- * newest is of a later time, or has the same content and is no less closed. An earlier version with
- * the same content counts only if the export goes on to a later one (`isLast` is false), or if the
- * newest is more closed than the resource, which without a time may be an old one. Otherwise what
- * was corrected has become true again.
+ * Whether a resource needs no new version, judged by the stored versions that can still be opened.
+ * It needs none in these cases:
+ *
+ * - The newest version is of a later time. A resource without a time is never the older one.
+ * - The newest version has the same content, and is no less closed.
+ * - An earlier version has the same content and is no less closed, and the resource may be an old
+ *   one. It may be if the export goes on to a later one (`isLast` is false), or if the newest
+ *   version is more closed than it. Otherwise what was corrected has become true again.
  */
 export async function hasPlace(
   { confidentiality, changedMs = Infinity }: Resource,
@@ -49,6 +61,7 @@ export async function hasPlace(
   for (const known of own.toReversed()) {
     const isSame = await known.isSame()
     const kept = newest === undefined || isSame ? await known.findKeys() : undefined
+    // Pass over a version whose keys are lost, and an earlier one with other content.
     if (kept === undefined) continue
     if (newest === undefined && changedMs < (kept.changedMs ?? 0)) return true
     if (isSame && isWithinConfidentiality(confidentiality, known.level)) return true

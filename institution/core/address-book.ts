@@ -76,16 +76,17 @@ export class AddressBook {
    * answer, but none can bring old ones back.
    */
   async refresh(client: Client, options: SignedOptions = {}): Promise<boolean> {
-    const places: LedgerPosition[] = []
+    // The position on the ledger of each proof that `prove` has checked.
+    const positions: LedgerPosition[] = []
     const prove = async (keys: Uint8Array[]): Promise<(Uint8Array | undefined)[]> => {
       const values = new Map<string, Uint8Array | undefined>()
       const keep = (
         key: Uint8Array,
         value: Uint8Array | undefined,
-        place: LedgerPosition,
+        position: LedgerPosition,
       ): void => {
         values.set(toHex(key), value)
-        places.push(place)
+        positions.push(position)
       }
       await getStateProofs(client, keys, keep, options)
       return keys.map((key) => values.get(toHex(key)))
@@ -97,8 +98,9 @@ export class AddressBook {
       const record = row && decode(addresses.value, row).record
       return record ? [{ member: members[at]!, record }] : []
     })
-    if (places.some((place) => isBefore(place, this.#snapshot))) return false
-    const { epoch, height } = places.reduce((a, b) => (isBefore(a, b) ? b : a))
+    // A proof from before the present snapshot could bring an old address back, so nothing changes.
+    if (positions.some((position) => isBefore(position, this.#snapshot))) return false
+    const { epoch, height } = positions.reduce((a, b) => (isBefore(a, b) ? b : a))
     return this.#applySnapshot({ chain: client.chain.id, epoch, height, items })
   }
 
@@ -154,6 +156,7 @@ export class AddressBook {
     return true
   }
 
+  /** Puts what the own member announces in place of its record on the ledger. */
   #withOwn(items: Snapshot['items']): Snapshot['items'] {
     const { own, announce } = this.#options
     if (own === undefined || announce === undefined) return items

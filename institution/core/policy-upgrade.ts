@@ -17,10 +17,12 @@ import { errorCode } from '../../primitives/error.ts'
 
 interface Addition {
   readonly id: string
+  /** What the roles gain, in words for the operator. */
   readonly words: string
   readonly roles: readonly Role[]
   /** The first of these that a permit names for the scope is the comparable role. */
   readonly models: readonly Role[]
+  /** The Cedar conditions, one to a line, that limit each copied rule to the purpose. */
   readonly scope: string
 }
 
@@ -49,6 +51,7 @@ const ADDITIONS: readonly Addition[] = [
   },
 ]
 
+/** A Cedar test of the role, such as `principal.role == Role::"nurse"`. Group 1 is the operator. */
 const ROLE_TEST = /principal\s*\.\s*role\s*(==|!=|in)\s*(Role\s*::\s*"[\w-]+"|\[[^\]]*\])/g
 
 interface Network {
@@ -74,7 +77,8 @@ function copyConditions(rule: PolicyRule, model: Role, { roles, scope }: Additio
       if (!namesRole(test, model)) return test
       return operator === '!=' ? `!(${isNewRole})` : isNewRole
     })
-    // What remains tests the role in another way, as in `[…].contains(principal.role)`.
+    // What remains tests the role in another way, as in `[…].contains(principal.role)`. With the
+    // principal's own role in place of the model's, that test holds as it did for the model.
     .replaceAll(new RegExp(`Role\\s*::\\s*"${model}"`, 'g'), 'principal.role')
   const guards = [`when { ${isNewRole} }`, ...scope.split('\n')]
   return [copied, ...guards.filter((guard) => !copied.includes(guard))].join('\n')

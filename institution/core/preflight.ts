@@ -48,7 +48,10 @@ export function leavingNode(
   return members.find(({ member }) => member === change.value.member)?.node ?? undefined
 }
 
-/** Says which accepted change is in the way. From protocol 5, an urgent change overtakes one that waits. */
+/**
+ * Says which accepted change is in the way, or undefined if none is. From protocol 5, an urgent
+ * change overtakes one that only waits.
+ */
 function findEarlierChange(
   change: MembershipChange,
   membership: RpcMembership,
@@ -64,7 +67,8 @@ function findEarlierChange(
   if (!canOvertake) return reason
   if (isPlanned) return `${reason}; only an urgent change, with --now, can overtake it`
   if (plan?.stage !== 'succession') return undefined
-  // A member that has passed its charts on must leave, and so another one must stay.
+  // A member that has passed its charts on must leave. So its node cannot be replaced, and the last
+  // other voter cannot be removed.
   if (change.kind === 'replace' && change.value.member === plan.member)
     return `member ${plan.member} has passed its charts on, so remove it instead`
   const removesAnother = change.kind === 'remove' && change.value.member !== plan.member

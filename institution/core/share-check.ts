@@ -1,4 +1,10 @@
-/** Asks a node about all key shares before a vote. If it cannot tell, every member's packs count as lost. */
+/**
+ * Asks a node about all key shares before a vote. If it cannot tell, every member's packs count as
+ * lost.
+ *
+ * The vote is on a change of members, and share-effects.ts works out what that does to the shares.
+ * An answer has settled once each loss in it is certain, or accepted by the operator.
+ */
 import type { Client } from '../../client/create-client.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { CHARTS_PROTOCOL, runsProtocol } from '../../primitives/protocol.ts'

@@ -1,4 +1,11 @@
-/** Works out what a change of members does to the key shares of every member's packs. */
+/**
+ * Works out what a change of members does to the key shares of every member's packs.
+ *
+ * A pack's keys are split among nodes, its holders, and it opens while `threshold` of them have
+ * their shares. `live` lists the holders that have theirs now. The keeper is the member whose
+ * custodian can repair the pack by dealing its keys again. A box keeps an absent node's shares
+ * until it fetches them. The leaver is the member that leaves, if one does.
+ */
 import { toHex } from '../../primitives/bytes.ts'
 import type { MembershipChange } from '../../primitives/calls/membership.ts'
 import type { ChangeTerms } from '../../primitives/calls/planned-change.ts'
@@ -72,7 +79,8 @@ function whyUnrepairable(
   const isSucceeding =
     membership.successions?.some(({ successor }) => successor === keeper.member) === true ||
     group.holders.some((holder) => membership.nodes.every(({ node }) => node !== holder))
-  // A node of an earlier release reports neither successions nor which packs are inherited.
+  // A node of an earlier release reports neither successions nor which packs are inherited, so then
+  // all packs of a successor count as inherited.
   const isInherited = custody.successions
     ? group.inherited === true
     : custody.members.some(({ successor }) => successor === keeper.member)
@@ -81,6 +89,7 @@ function whyUnrepairable(
   if (keeper.recovery !== null && nowMs < keeper.recovery.until)
     return 'its custodian is still recovering its keys: first finish `stele custody recover` there, or run `stele custody cancel` if it has its keys'
   // In a small network every pack needs every node, and a custodian is not seen without its node.
+  // So there, a custodian that is not seen does not stand in the way of a replacement.
   const isOnlyWay = leaver === undefined && !canSpareHolder(custody.voters.length)
   if (keeper.custodianRunning || isOnlyWay) return undefined
   return 'its custodian is not running to repair them: first start it and its node'
@@ -185,16 +194,18 @@ export function changeEffects(
   const isAnswering = custody.answering.includes(node)
   const hasPlans = runsProtocol(membership, PLANS_PROTOCOL)
   if (change.kind === 'rotateNode' && hasPlans && isAnswering) {
-    // The node carries its shares over, but its new keys open no box that still waits for it.
+    // The node carries its shares over, but its new keys open no box that still waits for it. So
+    // only the packs whose shares it has not fetched are affected.
     const unfetched = custody.groups.filter(({ live }) => !live.includes(node))
     return discardEffects(unfetched, { node, leaver: undefined }, situation)
   }
 
   const leaver = change.kind === 'remove' ? change.value.member : undefined
-  const orphans = successor === null ? missingSuccessor(leaver, situation) : []
-  // The leader does not wait for the dealing before it replaces a node that has gone silent.
+  const successorRisks = successor === null ? missingSuccessor(leaver, situation) : []
+  // A planned change waits until the packs are dealt again, and so loses none. The exception is a
+  // node that has gone silent, which the leader replaces without waiting.
   if (isPlanned && (isAnswering || change.kind === 'remove'))
-    return { losses: [], risks: orphans, notes: absentCustodians(custody) }
+    return { losses: [], risks: successorRisks, notes: absentCustodians(custody) }
 
   const { losses, risks } = discardEffects(custody.groups, { node, leaver }, situation)
   const advice = hasPlans
@@ -203,7 +214,7 @@ export function changeEffects(
   const isAvoidable = isAnswering && losses.length + risks.length > 0
   return {
     losses,
-    risks: [...risks, ...orphans, ...unfinishedWork(custody)],
+    risks: [...risks, ...successorRisks, ...unfinishedWork(custody)],
     notes: isAvoidable ? [advice] : [],
   }
 }
@@ -212,6 +223,7 @@ export function changeEffects(
 export function waiverEffects(member: number, situation: ShareSituation): ShareEffects {
   const { node, incoming, successor, waived, member: owner } = situation.membership.plan!
   const leaver = incoming === null ? owner : undefined
+  /** Whether the waiver lets the node go before these packs are dealt again. */
   const isExposed = ({ custodian, holders }: Group): boolean => {
     if (incoming !== null && holders.includes(incoming)) return false
     if (custodian !== leaver || successor === null) return custodian === member

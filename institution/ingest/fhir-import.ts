@@ -1,4 +1,10 @@
-/** Carries out an import plan: routes its patients, applies earlier labels, and stores. */
+/**
+ * Carries out an import plan: routes its patients, applies earlier labels, and stores.
+ *
+ * A route is a patient's account. Updates are messages and C-CDA documents, which the update rules
+ * merge into the stored records. A shared resource, such as a Practitioner, belongs to no patient.
+ * To close a record is to raise its confidentiality level.
+ */
 import { resolverOf } from '../../interop/fhir/facets.ts'
 import type { ImportPlan, PlannedResource } from '../../interop/fhir/import/plan.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
@@ -17,12 +23,8 @@ import {
   type Route,
 } from '../identity/import-routing.ts'
 import type { EnrolmentLock, RoutingOptions, UnroutedPatient } from '../identity/import-routing.ts'
-import {
-  ImportRun,
-  PATIENTS_AT_ONCE,
-  type ImportCounts,
-  type RunCallbacks,
-} from '../writes/import-run.ts'
+import { ImportRun, PATIENTS_AT_ONCE } from '../writes/import-run.ts'
+import type { ImportCounts, RunCallbacks } from '../writes/run-options.ts'
 import type { Institution } from '../core/institution.ts'
 import { canPack } from '../charts/stored-chart.ts'
 import { ERASED_PERSON, isErasedPerson } from '../tombstones/consult.ts'
@@ -50,8 +52,8 @@ export interface FhirImportResult {
   /** How many packed records of earlier imports this one closed. */
   readonly relabelled: number
   /**
-   * How many resources were not stored: because their record was closed, or the institution chart
-   * took none.
+   * How many resources were not stored: because their record was withdrawn or erased, or the
+   * institution chart took none.
    */
   readonly skipped: {
     readonly withdrawn: number
@@ -81,7 +83,8 @@ export async function importFhir(
   const shared = plan.shared()
   // The update rules need packs. Without them, each message replaces what it names.
   const hasUpdates = isPacked && plan.conversions.length > 0
-  // A gateway, which names its callers, never flushes. A program does so at its end.
+  // A gateway, which names its callers in `by`, never flushes the index, so the custodian must
+  // update it unasked. A program flushes at its end.
   const indexSoon = options.flush === false && options.by !== undefined
   const run = new ImportRun(institution, { ...options, indexSoon }, resolverOf(shared))
   const job: ImportJob = { institution, run, plan, options, shared, isPacked, hasUpdates }
@@ -98,8 +101,8 @@ export async function importFhir(
     ...(await warnOfErased(job, unrouted)),
   ]
   // An input whose patients all lack an account is refused, and changes nothing.
-  if (unrouted.length < plan.patients.length || unrouted.length === 0)
-    warnings.push(...(await storeShared(job)))
+  const isRefused = unrouted.length > 0 && unrouted.length >= plan.patients.length
+  if (!isRefused) warnings.push(...(await storeShared(job)))
   if (isPacked && options.flush !== false) warnings.push(...(await flushIndex(institution.door)))
   if (run.deferred.length > 0) throw run.deferred[0]
   const { counts, stillOpen, relabelled, skipped, refused } = run
@@ -134,8 +137,8 @@ async function routeFhirPatients(job: ImportJob): ReturnType<typeof routePatient
   const hasOnlyUpdates = hasUpdates && patients.length === 0
   const hasOnlyShared =
     subject === undefined && plan.patients.length === 0 && shared.length === plan.count
-  if (hasOnlyUpdates || (isPacked && hasOnlyShared && shared.some(isForInstitutionChart)))
-    return { routes: [], unrouted: [], warnings: [] }
+  const isOnlyForInstitutionChart = isPacked && hasOnlyShared && shared.some(isForInstitutionChart)
+  if (hasOnlyUpdates || isOnlyForInstitutionChart) return { routes: [], unrouted: [], warnings: [] }
   return routePatients(
     institution,
     { patients, requireOnePatient: () => plan.requireOnePatient() },

@@ -38,9 +38,10 @@ export async function importFile(
 ): Promise<StoredRecord> {
   const { subject, tags, source } = scope
   const record = idInChart(subject, parts.client.random.bytes(16))
-  // A file has no id, so this is the tag by which the patient can share it alone.
+  // A file has no id. So a restricted one gets a tag from its record id, by which the patient can
+  // share it alone.
   const isRestricted = rest.confidentiality === 'R' || rest.confidentiality === 'V'
-  const own = isRestricted ? tags.padding(record).slice(0, 1) : []
+  const recordTag = isRestricted ? tags.padding(record).slice(0, 1) : []
   const meanings = [
     ...typeAndCodes(resourceType, codes),
     { kind: 'source', ...source } as const,
@@ -48,7 +49,7 @@ export async function importFile(
   ]
   const labels = [meanings, rest.class, rest.confidentiality]
   const fingerprints = await fileFingerprints(rest.content, labels)
-  const prints = [fingerprints.content, ...fingerprints.identifiers].map((text) =>
+  const fingerprintTags = [fingerprints.content, ...fingerprints.identifiers].map((text) =>
     fingerprintTag(fingerprintKeyOf(tags), text),
   )
   const entry: EntryInput = {
@@ -57,7 +58,7 @@ export async function importFile(
     version: 1,
     summary: false,
     internal: false,
-    tags: [...meanings.map(taggerOf(tags)), ...own, ...prints],
+    tags: [...meanings.map(taggerOf(tags)), ...recordTag, ...fingerprintTags],
     descriptor: encodeDescriptor({ resourceType, codes, confidentiality: rest.confidentiality }),
   }
   const kinds = topics
@@ -70,7 +71,7 @@ export async function importFile(
   return changeChart(parts, subject, async (chart) => {
     const [earlier] = chart.byId(entry.record).packed
     if (earlier !== undefined) {
-      // An attempt whose outcome was unknown has been committed.
+      // An attempt whose outcome was unknown has been committed, so its result is returned.
       const { transaction, height } = chart.log.rows[earlier.position]!
       return { record: entry.record, version: 1, transaction, height: Number(height) }
     }

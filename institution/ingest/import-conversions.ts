@@ -1,4 +1,9 @@
-/** Imports the messages and C-CDA documents of files in their order, many to a pack. */
+/**
+ * Imports the messages and C-CDA documents of files in their order, many to a pack.
+ *
+ * A conversion is one message or document as FHIR. A doubt is a reason why its patient's account
+ * cannot be told. `subject` is the account that the caller has named for the whole input, if any.
+ */
 import { mergedAccounts } from '../../client/actions/merges.ts'
 import type { Conversion } from '../../interop/conversion.ts'
 import { valuesAt, type JsonObject } from '../../interop/fhir/json.ts'
@@ -31,10 +36,13 @@ import { moveVisits } from '../updates/move-visits.ts'
  */
 const BATCH = { conversions: 100, bytes: 8 * 1024 * 1024 } as const
 const WAITING_BYTES_MAX = 64 * 1024 * 1024
-/** These may merge or unmerge accounts, which changes the records that a message finds. */
+/**
+ * A18, A24, A30 and A34 to A49. These may merge or unmerge accounts, which changes the records that
+ * a message finds, so the waiting batches are stored first.
+ */
 const LINKING_EVENT = /^A(?:18|24|3[04-9]|4\d)$/
 /** The doubts that skip a patient instead of ending the import: she has no account, or several. */
-const SKIPPED = ['unknown', 'unidentified', 'several', 'erased']
+const SKIPPING_DOUBTS = ['unknown', 'unidentified', 'several', 'erased']
 
 export interface ConversionOptions extends RoutingOptions {
   /** Enrols the unknown patient of a message or document. Without it, that patient is skipped. */
@@ -76,7 +84,7 @@ export async function importConversions(
       })
     } else if (patient === accepted) {
       await batches.add({ account: subject!, conversion, patient })
-    } else if (subject === undefined && SKIPPED.includes(found.doubt.reason)) {
+    } else if (subject === undefined && SKIPPING_DOUBTS.includes(found.doubt.reason)) {
       unrouted.set(patient, { patient, accounts: found.doubt.candidates.map(fromHex) })
     } else {
       throw errorOf(found.doubt)
@@ -124,7 +132,8 @@ async function checkSubject(
   const { subject, samePerson } = options
   if (subject === undefined) return undefined
   const first = plan.patientOf(plan.conversions[0]!)
-  // To the planner, a patient whose name is corrected is a second one with the same id.
+  // To the planner, a patient whose name is corrected is a second one with the same id. So only
+  // another id counts as another patient.
   if (plan.patients.some(({ reference }) => reference !== first.reference)) plan.requireOnePatient()
   const owners = await parts.door.findAccounts(recordNumbersOf(plan.conversions[0]!.read()))
   if (samePerson !== true && owners.some((each) => equalBytes(each, subject))) return undefined
@@ -135,7 +144,7 @@ async function checkSubject(
 
 /**
  * Adds the least level of each resource type. A program's own labeller cannot run in the custodian,
- * so its verdicts go there.
+ * so the levels that it gives are sent there.
  */
 function withFloors(conversion: Conversion, labeller: Labeller): SentConversion {
   if (optionsOf(labeller) !== undefined) return conversion
@@ -144,7 +153,7 @@ function withFloors(conversion: Conversion, labeller: Labeller): SentConversion 
   for (const resource of valuesAt(bundle, 'entry.resource') as JsonObject[]) {
     const type = String(resource['resourceType'])
     const level = packLevel(labeller.judge(type, resource))
-    // The original holds all of them.
+    // The original holds all of them, so its DocumentReference gets every level too.
     for (const each of [type, 'DocumentReference'])
       floors.set(each, level | (floors.get(each) ?? 0))
   }
@@ -172,6 +181,7 @@ class Batches {
     this.#warn = warn
   }
 
+  /** Queues a conversion. It stores all batches if too much waits, or before a visit is moved. */
   async add(routed: Routed): Promise<void> {
     const { client } = this.#run.parts
     const { account, conversion, patient } = routed
@@ -225,7 +235,10 @@ class Batches {
     }
   }
 
-  /** Reports what was there already, and closes it if this import labels it more strictly. */
+  /**
+   * Stores the last batches, and counts the resources that made no new version. If this import
+   * labels one of those more strictly, its record is raised to that level.
+   */
   async finish(): Promise<void> {
     await this.store()
     const run = this.#run

@@ -54,7 +54,8 @@ export async function previewChart(
 ): Promise<ChartPreview> {
   const { client } = parts
   const resolve = resolverOf(given)
-  // Inherited labels can make a new version of an unchanged record. A new record is new anyway.
+  // Inherited labels can make a new version of an unchanged record. A new record is new anyway, so
+  // the custodian is asked for those labels only if some record exists.
   const areNew = given.every((each) => latestVersion(chart.find(scope, each)) === 0)
   const isInstitutionChart = equalBytes(scope.subject, client.signer().id)
   const [allowed, resources] = isInstitutionChart
@@ -65,9 +66,9 @@ export async function previewChart(
       ])
   const plan = await planOnce(chart, scope, recognise(resources))
   const { entryOf } = entryMakerOf(parts, scope)
-  const entries = plan.versions.map((place) => ({
-    ...entryOf(place.known.resource, resolve),
-    ...place,
+  const entries = plan.versions.map((version) => ({
+    ...entryOf(version.known.resource, resolve),
+    ...version,
     note: NOTE,
   }))
   const packs = divideEntries(entries)

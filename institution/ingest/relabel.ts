@@ -1,6 +1,10 @@
 /**
  * Gives packed records the labels that an import would give them now. It works from the source's
  * files, because a stored resource lacks the labels that its sender put on the bundle.
+ *
+ * A level is explained if one of the record's topics calls for it. A closed stay is an Encounter
+ * that an ordinary consent does not open. It may have a copy for studies (charts/stay-copies.ts),
+ * which is revoked by taking its tag away.
  */
 import { resolverOf, topicFacets } from '../../interop/fhir/facets.ts'
 import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
@@ -77,8 +81,8 @@ async function matchRecords(
     const { live } = chart.compare(scope, found, resource)
     const [entry, later] = found.packed
     if (live.length === 0) continue
-    const isOnly = entry && !later && (found.original?.versions.length ?? 0) <= 1
-    if (!isOnly || !(await live.at(-1)!.isSame())) {
+    const isOnlyVersion = entry && !later && (found.original?.versions.length ?? 0) <= 1
+    if (!isOnlyVersion || !(await live.at(-1)!.isSame())) {
       different++
       continue
     }
@@ -124,11 +128,14 @@ function planLabels(
   for (const entry of chart.log.chart.entries) {
     const flags = decodeFlags(flagsOf(entry))
     if (entry.state !== 'live' || flags.internal || newestOf(entry) !== entry) continue
+    // The resource with the labels that it would get today, if the files have this record.
     const now = judged.get(entry)
     const { kinds } = entry.labels
     const record = recordIdOf(chart.log.chart, entry)
     const from = flags.confidentiality
     const to = (now ?? flags).confidentiality
+    // A matched record's topic tags are replaced with today's. Every record loses a revoked copy's
+    // tag.
     const tags = tagsOf(entry)
       .filter((tag) => !now || !topics.has(toHex(tag)))
       .filter((tag) => !revoked.has(toHex(tag)))
@@ -160,7 +167,7 @@ export async function relabelChart(
   resources: readonly PlannedResource[],
   { isPreview, withoutTopic }: RelabelOptions,
 ): Promise<RelabelResult> {
-  const memory = new EarlierLabels(scope, parts)
+  const labels = new EarlierLabels(scope, parts)
   const { outcome, stays } = await changeChart(parts, scope.subject, async (chart) => {
     const revoked = revokedCopies(chart, scope, resources)
     const { matched, different, unexplained } = await matchRecords(
@@ -170,7 +177,7 @@ export async function relabelChart(
       withoutTopic,
     )
     const citing = await withErasedLevels(chart, scope, [...matched.values()])
-    const judged = matched.size > 0 ? await memory.replace(citing, isPreview) : []
+    const judged = matched.size > 0 ? await labels.replace(citing, isPreview) : []
     const byEntry = new Map([...matched.keys()].map((entry, at) => [entry, judged[at]!]))
     const { changed, due, lackingCopy } = planLabels(chart, scope, byEntry, revoked)
     if (!isPreview) await sendLabels(parts, chart, due)
@@ -184,7 +191,7 @@ export async function relabelChart(
     await run.storePacks({ subject, tagKey }, stays)
   }
   // What cites a record whose level has risen follows it.
-  await closeEntries(parts, scope, await memory.needs(), () => {})
+  await closeEntries(parts, scope, await labels.needs(), () => {})
   await retry(parts.client, () => parts.door.backUp(scope.subject))
   return outcome
 }

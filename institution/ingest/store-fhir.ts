@@ -1,6 +1,10 @@
 /**
  * Stores FHIR input. The writer stores most of it itself, and asks the custodian for the steps that
  * read stored content: finding outdated results, merging the Patient, and passing cancellations on.
+ *
+ * A result is late if the chart has a newer version of it. A Patient `joins` the stored one if it
+ * is to be merged into it. To settle is to update the other records that a write affects. A `place`
+ * is the record, stored or not, to which a resource belongs.
  */
 import type { Naming } from '../../interop/fhir/import/names.ts'
 import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
@@ -10,7 +14,8 @@ import { AFFECTING_TYPES, mayAffectOthers } from '../../interop/updates/written.
 import { groupBy } from '../../primitives/collections/group-by.ts'
 import { withAnswers } from '../core/answers.ts'
 import type { Route } from '../identity/import-routing.ts'
-import { ImportRun, type RunOptions } from '../writes/import-run.ts'
+import { ImportRun } from '../writes/import-run.ts'
+import type { RunOptions } from '../writes/run-options.ts'
 import { Overtaken } from '../writes/chart-writes.ts'
 import type { OpenRecord } from '../writes/earlier-labels.ts'
 import type { RecordScope } from '../charts/record-lookup.ts'
@@ -30,6 +35,7 @@ export const AFFECTED_TYPES = [
 ]
 const RESULTS_PER_REQUEST = 512
 
+/** Whether a resource has a status or a time by which it could be older than its stored version. */
 function mayBeLate(resource: Resource): boolean {
   const { resourceType, status, issued } = resource
   if (stateOf(resource)?.documentMs !== undefined) return true
@@ -50,8 +56,8 @@ export async function lateAmong<T extends { place: ChartRecord; resource: Resour
     const asked = page.map(({ place: { record }, resource }) => {
       return { record, bytes: Buffer.from(JSON.stringify(resource)) }
     })
-    const verdicts = await inCustodian({ run, subject }, 'findLate', asked)
-    late.push(...page.filter((_, at) => verdicts[at]))
+    const isLate = await inCustodian({ run, subject }, 'findLate', asked)
+    late.push(...page.filter((_, at) => isLate[at]))
   }
   return late
 }
@@ -77,7 +83,10 @@ export async function importChart(
   return { stillOpen: run.stillOpen.flat() }
 }
 
-/** Stores one account's resources from FHIR files. */
+/**
+ * Stores one account's resources from FHIR files. It leaves out the late results, has the custodian
+ * merge the Patient, and stores the rest as it came.
+ */
 export async function storeExport(
   run: ImportRun,
   route: Route,
@@ -99,7 +108,8 @@ export async function storeExport(
 
   const [patient, ...others] = given.filter(({ resourceType }) => resourceType === 'Patient')
   const hasPatient = new TaggedChart(stored, scope).ofType('Patient').length > 0
-  // A history of the Patient, or patients that the file links, stay as the file has them.
+  // Only a single Patient is merged. A history of the Patient, or patients that the file links,
+  // stay as the file has them.
   if (patient !== undefined && others.length === 0 && hasPatient) {
     const isMerged = await inCustodian(
       { run, subject, sentAs: () => patient },
@@ -141,7 +151,8 @@ async function settleOthers(
     const { source, indexSoon } = options
     const { by = options.by, mayChange } = causes[0]!
     const cancels = causes.some(({ resourceType }) => resourceType !== 'AllergyIntolerance')
-    // A file lists the newest version of a record first, and that one counts.
+    // A file lists the newest version of a record first, and that one counts. The custodian takes
+    // the last of each record, so the list is reversed.
     const together = (cancels ? written : causes).map(namingOf).reverse()
     const run = new ImportRun(parts, { source, by, indexSoon })
     await inCustodian({ run, subject }, 'settle', {

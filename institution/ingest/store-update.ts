@@ -1,4 +1,26 @@
-/** Stores converted messages or documents in their patient's chart. */
+/**
+ * Stores converted messages or documents in their patient's chart. An HL7 v2 message of the feed
+ * takes this path, once its patient is known.
+ *
+ * In the gateway:
+ *
+ * 1. `storeUpdate`, or `storeUpdates` for several, calls `offerToCustodian` in this file.
+ * 2. `inCustodian` (updates/in-custodian.ts) sends the request `applyMessage`.
+ *
+ * In the custodian, which may read the stored records:
+ *
+ * 3. `serveUpdate` (updates/serve.ts) receives the request.
+ * 4. `applyMessageAfterMoves` (updates/late-messages.ts) picks the chart, since a visit may have
+ *    moved to another patient.
+ * 5. `applyMessages` (updates/apply-message.ts) takes the messages that may share one pack.
+ * 6. `storeDrafts` (updates/apply-updates.ts) opens the chart and runs steps 7 and 8. It repeats
+ *    them if another writer comes between.
+ * 7. `draftUpdate` (updates/drafts.ts) makes each message's new versions. It gets their content
+ *    from the update rules, `applyUpdate` in interop/updates/apply.ts.
+ * 8. `ImportRun.storePacks` (writes/import-run.ts) stores the versions, as for FHIR writes.
+ *
+ * `applyUpdates` is not on this path. File imports and other operations reach step 6 through it.
+ */
 import { isRetryable } from '../../client/errors.ts'
 import type { Authorship } from '../../client/packs/descriptor.ts'
 import type { Conversion } from '../../interop/conversion.ts'
@@ -48,7 +70,7 @@ export async function storeUpdate(
   conversion: Conversion,
   options: UpdateOptions,
 ): Promise<StoredUpdate> {
-  const [stored] = await storePack(parts, subject, [{ conversion, by: options.by }], options)
+  const [stored] = await offerToCustodian(parts, subject, [{ conversion, by: options.by }], options)
   return stored!
 }
 
@@ -67,14 +89,15 @@ export async function storeUpdates(
   while (outcomes.length < updates.length) {
     const offered = withinBytes(updates.slice(outcomes.length, outcomes.length + countMax))
     try {
-      const stored = await storePack(parts, subject, offered, options)
+      const stored = await offerToCustodian(parts, subject, offered, options)
       for (const value of stored) outcomes.push({ status: 'fulfilled', value })
-      // Where few messages share a pack, long offers would be encoded and decoded in vain.
+      // Where few messages share a pack, long offers would be encoded and decoded in vain. So the
+      // next offer is sized by what this pack took.
       if (countMax > 1) countMax = Math.min(OFFER_GROWTH * stored.length, OFFERED_MAX.messages)
     } catch (reason) {
       if (offered.length === 1 || isRetryable(reason))
         return [...outcomes, { status: 'rejected', reason }]
-      // Any of them may be at fault, and only that one must fail.
+      // Any of them may be at fault, and only that one must fail. So the rest go one by one.
       countMax = 1
     }
   }
@@ -91,8 +114,11 @@ function withinBytes(updates: readonly AuthoredUpdate[]): readonly AuthoredUpdat
   return updates
 }
 
-/** Stores the first update, and those after it that the custodian puts in the same pack. */
-async function storePack(
+/**
+ * Offers updates in one request. The custodian stores the first, and those after it that may share
+ * its pack. Returns an outcome for each that it has stored.
+ */
+async function offerToCustodian(
   parts: ImportRun['parts'],
   subject: Uint8Array,
   [first, ...others]: readonly AuthoredUpdate[],
@@ -110,11 +136,13 @@ async function storePack(
   const applied = await lock([toHex(subject)], () =>
     inCustodian({ run, subject, labelling }, 'applyMessage', offered),
   )
-  // Messages share a pack only if nothing can be left out, and no visit moves.
+  // Messages share a pack only if nothing can be left out and no visit moves, so these counts are
+  // 0.
   if ('together' in applied)
     return applied.together.map((each) => ({ ...each, refused: 0, closed: 0 }))
+  // Only the first message was applied, and `applied` is its warnings. It may also move visits.
   const sources = conversion.moves?.flatMap(({ account }) => account ?? []) ?? []
-  const unmoved = conversion.moves?.length
+  const moveWarnings = conversion.moves?.length
     ? await lock([subject, ...sources].map(toHex), () =>
         moveVisits({ run, subject, labelling }, conversion),
       )
@@ -123,8 +151,8 @@ async function storePack(
     stored: run.counts.stored,
     refused: run.refused,
     closed: run.skipped.withdrawn + run.skipped.erased,
-    ...(unmoved.length > 0 && { isPartlyMoved: true }),
-    warnings: [...applied, ...unmoved],
+    ...(moveWarnings.length > 0 && { isPartlyMoved: true }),
+    warnings: [...applied, ...moveWarnings],
   }
   return [stored]
 }

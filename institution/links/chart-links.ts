@@ -3,7 +3,9 @@
  * The ledger uses them to close linked records together.
  *
  * An "original" is a stored message or document, and is linked with the records made from it. Any
- * record is linked with the files and drugs that it cites.
+ * record is linked with the files and drugs that it cites. A link's target is `inside` if it is in
+ * the same input, and else `outside`. A record's key is the first half of its id. An original has
+ * the keys of its records among its tags, and a mark that says how many there are.
  */
 import { CITED_TYPES, isClinicalType } from '../../interop/fhir/originals.ts'
 import { bytesToText, equalBytes, fromHex } from '../../primitives/bytes.ts'
@@ -91,7 +93,8 @@ export class ChartLinks<Resource extends Linkable> {
     if (keys.length === 0) return tags
     const freeTags =
       ENTRY_LIMITS.tags - tags.length - ENTRY_LIMITS.perCitation * citations.length - 1
-    // If not all fit, the mark shows that. The closed ones are listed, since they decide its fate.
+    // If not all keys fit, the mark shows that. Erased and then withdrawn records are listed first,
+    // since they decide whether the original closes.
     const rank = (key: Uint8Array): number =>
       ['withdrawn', 'erased'].indexOf(histories.get(bytesToText(key))?.at(-1)!.state ?? '')
     const ranked = keys.length <= freeTags ? keys : keys.toSorted((a, b) => rank(b) - rank(a))
@@ -109,7 +112,8 @@ export class ChartLinks<Resource extends Linkable> {
     const own = this.#recordOf(resource)
     const records = [...(made?.inside ?? []).map(this.#recordOf), ...this.storedRecordsOf(resource)]
     const keys = records.filter((record) => !equalBytes(record, own)).map(firstHalf)
-    // A new status or title comes without the records, and the content still holds them.
+    // A new status or title comes without the records, and the content still holds them. So the
+    // keys of the stored version are kept.
     const entry = mayRepeat ? this.#chart.byId(own).packed.at(-1) : undefined
     if (entry?.state === 'live') {
       const chart = linkedFold(this.#chart.log.chart)
@@ -143,13 +147,15 @@ export class ChartLinks<Resource extends Linkable> {
    */
   #citationTags(resource: Resource): Uint8Array[] {
     const { inside, outside } = this.input.citedBy(resource)
-    // A converter's original lists stored records by UUID, and cites no stored file.
+    // A converter's original lists stored records by UUID and cites no stored file, so its outside
+    // names give no citation.
     const isListing = resource.madeInto !== undefined && resource.resourceType !== 'Composition'
     const storedNames = isListing ? [] : outside
     const values = storedNames.flatMap((name) => {
       const record = this.#find(name, [...CITED_TYPES])
       if (record === undefined) return [this.#hashOf(name)]
-      // This source's own file of that name may still come.
+      // If the file is another source's, this source's own file of that name may still come. So the
+      // name is cited too.
       const entry = recordIdIn(name) ? undefined : this.#chart.byId(record).packed.at(-1)
       const source = this.#tagOf({ kind: 'source', ...this.#scope.source })
       const isOfOtherSource =
@@ -167,11 +173,13 @@ export class ChartLinks<Resource extends Linkable> {
 
   /** Finds the packed record of one of the types that a name means. */
   #find(name: string, types: readonly string[]): Uint8Array | undefined {
+    // A name is `urn:uuid:ID`, which may be of any type, or else `Type/ID` or `Type?search`.
     const id = /^urn:uuid:(.+)$/.exec(name)?.[1]
     const stated = /^(\w+)[/?]/.exec(name)?.[1] ?? ''
     if (id === undefined && !types.includes(stated)) return undefined
     const { log } = this.#chart
     const hex = recordIdIn(id === undefined ? name : `Resource/${id}`)
+    // A record id ends with the first half of its account's id.
     const isInOtherAccount = (account: string): boolean =>
       hex?.endsWith(account.slice(0, 32)) === true &&
       !equalBytes(fromHex(account), log.chart.subject)
@@ -183,7 +191,7 @@ export class ChartLinks<Resource extends Linkable> {
         hasTag(entry, this.#tagOf(typeAndCodes(type, [])[0]!))
       if (byId !== undefined && isOfType(byId)) return recordIdOf(log.chart, byId)
       const tagged = everTagged(log, this.#tagOf(instanceOf(id ? `${type}/${id}` : name)))
-      // Two sources may both have a Condition/1.
+      // Two sources may both have a Condition/1, so this source's own is preferred.
       const entry =
         this.#storedResolver?.choose(tagged) ??
         tagged.findLast((each) => hasTag(each, source)) ??

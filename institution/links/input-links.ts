@@ -1,6 +1,9 @@
 /**
  * Finds the links among the resources of one input, from their content alone: which records an
  * original (a stored message or document) was made into, and which files and drugs a record cites.
+ *
+ * A name is any text by which a resource can be cited, such as `Binary/7` or `urn:uuid:…`. A drug
+ * is a Medication, and a file is a Binary.
  */
 import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
 import { referenceNames } from '../../interop/fhir/citations.ts'
@@ -37,7 +40,10 @@ export interface Targets<Resource> {
 }
 
 const NONE: Targets<never> = { inside: [], outside: [] }
+/** A reference to a file or a drug, by id or by search. */
 const CITED_NAME = /^(?:Binary|Medication)[/?]/
+/** A reference that states no type: a URN, or a bare search. */
+const UNTYPED_NAME = /^(?:urn:|\?)/
 /** In these, a reference that states no type may name a file or a drug of an earlier input. */
 const CITING_TYPE = /^(?:Communication|DiagnosticReport|DocumentReference|Media|Medication\w*)$/
 /** Whether a name lacks the qualifier that the label graph can add, as in "holding Binary/7". */
@@ -48,6 +54,7 @@ const jsonOf = ({ bytes }: Linkable): JsonObject => parseOnce(bytes)
 /** The names by which others may cite a resource. */
 export function citableNames({ resourceType, id, reference, citedAs = [] }: Linkable): string[] {
   const own = id === undefined ? [] : [`${resourceType}/${id}`]
+  // An id with the length of a UUID may be cited as a URN too.
   const urn = id?.length === 36 ? [`urn:uuid:${id.toLowerCase()}`] : []
   return [
     ...new Set([...own, ...urn, ...referenceNames(reference), ...citedAs.filter(isUnqualified)]),
@@ -91,7 +98,7 @@ export class InputLinks<Resource extends Linkable> {
       resource.cites?.filter(isUnqualified) ??
       linksOf(jsonOf(resource)).flatMap(({ target }) => referenceNames(asText(target['reference'])))
     const mayBeCited = (name: string): boolean =>
-      CITED_NAME.test(name) || (/^(?:urn:|\?)/.test(name) && CITING_TYPE.test(resourceType))
+      CITED_NAME.test(name) || (UNTYPED_NAME.test(name) && CITING_TYPE.test(resourceType))
     if (this.#cited.length === 0 && !names.some(mayBeCited)) return NONE
     const inside = [...new Set(names.flatMap((name) => this.#named(name)))]
     return {

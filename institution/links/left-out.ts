@@ -2,6 +2,9 @@
  * Keeps a resource out of a chart together with the records that it is linked with: an original (a
  * stored message or document) with any record made from it, and a file or a drug with all that cite
  * it. See docs/reference/spec/links.md.
+ *
+ * A verdict says what becomes of one resource. `closed` has those that stay out, each with the
+ * reason: withdrawn or erased.
  */
 import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
 import type { KnownResource } from '../../interop/fhir/record.ts'

@@ -14,6 +14,11 @@ import { errorCode } from '../../primitives/error.ts'
 /** The id in the placeholder of a record that is not in the chart, or cannot be told. */
 export const UNKNOWN_RECORD: Uint8Array = new Uint8Array(32)
 
+/** The quoted name of a member, in the JSON text that comes before its value. */
+const MEMBER_NAME = /".*"/
+const LEADING_COMMA = /^\s*,/
+
+/** A Reference object (`holder`) with a display, and the id of the record that it leads to. */
 export interface NamedRecord extends Pick<NamedReference, 'holder' | 'display'> {
   readonly record: Uint8Array
 }
@@ -23,6 +28,7 @@ export function narrativeEditor(
   resource: JsonObject,
   named: readonly NamedRecord[],
 ): (html: string) => string {
+  // A name that the resource also has in its own elements reveals nothing more, so it stays.
   const own = ownWords(resource)
   const foreign = named.filter(({ display }) => !hasPhrase(own, display))
   return phraseReplacer(
@@ -44,15 +50,20 @@ export function withPlaceholders(
     return Buffer.from(editText(text, resource, named))
   } catch (error) {
     if (errorCode(error) !== 'FHIR_NOT_JSON') throw error
-    // A member is repeated. The last one counts, as it does for every reader.
+    // A member is repeated, so the text is first rewritten without the repeat. The last one counts,
+    // as it does for every reader.
     return Buffer.from(editText(JSON.stringify(parseWithDecimals(text)), resource, named))
   }
 }
 
+/**
+ * Copies the JSON text, and edits only the narratives and the displays of the `named` references.
+ */
 function editText(text: string, resource: JsonObject, named: readonly NamedRecord[]): string {
   const records = new Map<unknown, Uint8Array>(named.map(({ holder, record }) => [holder, record]))
   const editNarrative = narrativeEditor(resource, named)
 
+  /** Returns the new text of `value`, which stands at `span` as the member or index `member`. */
   function edit(value: unknown, span: Span, member: string | number): string {
     if (member === 'div' && typeof value === 'string') {
       const edited = editNarrative(value)
@@ -67,14 +78,19 @@ function editText(text: string, resource: JsonObject, named: readonly NamedRecor
       // The comma, the member's name and the white space before the value.
       const before = text.slice(copied, inner.start)
       copied = inner.end
-      // The extensions of a display are its translations.
+      // The extensions of a display are its translations, so they are dropped with it.
       if (record !== undefined && name === '_display') continue
       if (record !== undefined && name === 'display') {
         const placeholder = { extension: [{ url: NAME_OF, valueString: toHex(record) }] }
-        pieces.push(before.replace(/".*"/, '"_display"') + JSON.stringify(placeholder))
+        // FHIR puts the extensions of `display` under `_display`, so the member is renamed.
+        pieces.push(before.replace(MEMBER_NAME, '"_display"') + JSON.stringify(placeholder))
       } else pieces.push(before + edit((value as JsonObject)[name], inner, name))
     }
-    return text[span.start] + pieces.join('').replace(/^\s*,/, '') + text.slice(copied, span.end)
+    // If the first member was dropped, the second must lose its comma.
+    const members = pieces.join('').replace(LEADING_COMMA, '')
+    const opening = text[span.start]
+    const closing = text.slice(copied, span.end)
+    return opening + members + closing
   }
   return edit(resource, wholeSpan(text), '')
 }

@@ -1,4 +1,9 @@
-/** Loads a bulk export of any size from files, on all cores (docs/staff/first-load.md). */
+/**
+ * Loads a bulk export of any size from files, on all cores (docs/staff/first-load.md).
+ *
+ * The files are sorted into parts, each of which is usually one patient's resources. A line is one
+ * resource.
+ */
 import { mkdir, readFile, rm } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import { extname, join } from 'node:path'
@@ -50,7 +55,7 @@ export async function firstLoad(
   }: LoadOptions,
 ): Promise<{ readonly counts: Counts; readonly warningGroups: WarningGroup[] }> {
   const { client, door: custodian, member } = institution
-  // Before the files are read, which may take an hour.
+  // Reading the files may take an hour, so check first that the node and the custodian are ready.
   await canPack(client, { isRequired: true })
   await custodian.tagKey(client.signer().id)
   const receivedMs = client.nowMs()
@@ -63,6 +68,7 @@ export async function firstLoad(
   try {
     await sortFiles(withReadProgress(files, onRead), sorted, warnings.add)
     const size = await sorted.finish()
+    // The checkpoint is named by a hash of the job, so that only the same load resumes from it.
     const job = [toHex(client.chain.id), member, settings.source, settings.labelling, size]
     const path = join(stateDirectory, `${sha256Hex(Buffer.from(JSON.stringify(job)))}.json`)
     const module = new URL(`./store-thread${extname(import.meta.filename)}`, import.meta.url)

@@ -8,7 +8,11 @@ import { awaitsRecovery } from '../core/retry.ts'
 const DELAY_MS_MAX = 100
 const OUTAGE_MS_MAX = 15 * 60_000
 
-/** The number of parts in flight: one more after a quick probe, and half after a slow one. */
+/**
+ * Sets `lanes`, the number of parts of an export that are stored at once. It adds one after a quick
+ * probe, and halves them after a slow one. A probe is a small request to the node and the
+ * custodian.
+ */
 export class Pace {
   readonly #lanesMax: number
   #bestMs = Infinity

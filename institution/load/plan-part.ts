@@ -1,4 +1,14 @@
-/** Sorts the files of a bulk export, and plans each part of it as an import of its own. */
+/**
+ * Sorts the files of a bulk export, and plans each part of it as an import of its own.
+ *
+ * A line is one resource of the export, and its `note` says where in the files it stood. A part is
+ * the lines that are stored together, usually one patient's, with all that they cite. Each line has
+ * a role in its part:
+ *
+ * - `own`: the part is there to store it.
+ * - `shared`: it is cited and about no patient, as a Medication or a Practitioner is.
+ * - `foreign`: it is cited but belongs to another part, so here it only passes on its labels.
+ */
 import { tiesOf } from '../../interop/fhir/import/export-ties.ts'
 import { screen } from '../../interop/fhir/import/imperfect.ts'
 import { readBatches, type InputFile } from '../../interop/fhir/import/input.ts'
@@ -15,6 +25,7 @@ import { SteleError } from '../../primitives/error.ts'
 import type { IndexedPart, Role } from './sort-thread.ts'
 import type { SortedExport } from './sorted-export.ts'
 
+/** A line's note: its resource type, and its position in the input. */
 export type Origin = Pick<RawResource, 'resourceType' | 'entry' | 'file' | 'line'>
 
 export interface Part extends Omit<IndexedPart, 'lines'> {
@@ -43,12 +54,16 @@ export async function sortFiles(
   }
 }
 
+/** Loads the bytes and the note of each line that the index lists for a part. */
 export const readPart = (sorted: SortedExport<Origin>, part: IndexedPart): Part => ({
   ...part,
   lines: part.lines.map((line) => ({ ...sorted.read(line), role: line.role })),
 })
 
-/** Where the part's own Patients are, or else its first line. A shared number can join strangers. */
+/**
+ * Locates a part in the input: at each of its own Patients, or else at its first own line. There
+ * can be several Patients, because a shared number can join strangers in one part.
+ */
 export function placesOf({ lines }: Part): SourcePosition[] {
   const own = lines.filter(({ role }) => role === 'own').map(({ note }) => note)
   const patients = own.filter(({ resourceType }) => resourceType === 'Patient')
@@ -72,9 +87,10 @@ export function planPart(
   const decoder = new TextDecoder()
   for (const { note, bytes, role } of lines) {
     const raw = { ...note, bytes, json: JSON.parse(decoder.decode(bytes)) as JsonObject }
-    const isElsewhere =
+    // Another part stores such a line and reports its faults, so this one gives no warning.
+    const isStoredElsewhere =
       role === 'foreign' || (role === 'shared' && PROVIDER_TYPES.has(note.resourceType))
-    const screened = screen([raw], validator, isElsewhere ? () => {} : warn)
+    const screened = screen([raw], validator, isStoredElsewhere ? () => {} : warn)
     if (role === 'foreign') planner.addForeign(screened)
     else planner.add(screened)
   }

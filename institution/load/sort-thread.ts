@@ -42,13 +42,17 @@ export interface IndexedPart {
  * resource.
  */
 const STAGES = ['directory', 'patient', 'referred', 'rest'] as const
+/** The kinds of line. Those from `shared` on are about no patient. */
 const KIND = { patient: 0, clinical: 1, shared: 2, directory: 3 } as const
 /** A number that joins more patients than this is a placeholder. */
 const HOLDERS_MAX = 32
+/** The most providers in one part for the institution chart. */
 const PROVIDER_LINES = 5000
 /** Each link of a chain of lines that name no patient may cost one pass over all such lines. */
 const ORPHAN_CHAIN_MAX = 8
+/** The most lines of other patients that one part may cite. */
 const FOREIGN_MAX = 10_000
+/** SQLITE_IOERR, SQLITE_FULL and SQLITE_CANTOPEN. */
 const SQLITE_DISK_ERRORS = [10, 13, 14]
 
 type Row = Record<'id' | 'kind' | 'chart' | 'name' | 'holders' | 'position' | 'length', bigint>
@@ -119,7 +123,14 @@ function adoptOrphans(): boolean {
 
 /**
  * Fills the table `part`. The order follows the input and not the hashes, so that a resumed load
- * finds the same parts.
+ * finds the same parts. The three statements add:
+ *
+ * 1. the providers, in pages;
+ * 2. each chart, as `patient` if it has a Patient line and else as `referred`;
+ * 3. each remaining line that no chart cites, as a part of its own.
+ *
+ * In this table, `kind` is an index into `STAGES`, `position` is the id of the part's first line,
+ * and `length` is the number of its lines.
  */
 const LIST_PARTS = `
   INSERT INTO part SELECT NULL, 0, NULL, min(id), count(*) FROM (
@@ -135,6 +146,9 @@ const LIST_PARTS = `
   INSERT INTO part SELECT NULL, 3, NULL, id, 1 FROM line
     WHERE chart IS NULL AND kind != ${KIND.directory} AND id NOT IN placed ORDER BY id`
 
+/**
+ * Lists the lines that a row of `part` stands for: a chart, a single line, or a page of providers.
+ */
 function ownLines({ kind, chart, position, length }: Row): Iterable<Row> {
   if (chart !== null) return rows('SELECT * FROM line WHERE chart = ?', chart)
   if (kind !== 0n) return rows('SELECT * FROM line WHERE id = ?', position)
@@ -208,14 +222,14 @@ const index = {
         found.set(row.id, { ...row, role })
       }
     }
-    // The iteration also visits what it adds. What no patient takes goes line by line, or it could
-    // pass for one patient's resources.
+    // The iteration also visits what it adds, so it follows chains of citations. A part of the
+    // stage `rest` follows none, or its lines could pass for one patient's resources.
     for (const { id, chart, role } of stage === 'rest' ? [] : found.values()) {
       addCited(rows(`SELECT line.* FROM ${CITED} WHERE need.line = ?`, id))
       addCited(
         rows('SELECT line.* FROM witness JOIN line ON id = other WHERE witness.line = ?', id),
       )
-      // The label of a Patient holds for all her resources.
+      // The label of a Patient holds for all her resources, so a foreign line brings its Patient.
       if (role === 'foreign')
         addCited(rows(`SELECT * FROM line WHERE chart = ? AND kind = ${KIND.patient}`, chart))
       if (isCutShort()) break

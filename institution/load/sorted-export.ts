@@ -1,4 +1,9 @@
-/** Takes the lines of an export in any order, and gives them back by patient, in bounded memory. */
+/**
+ * Takes the lines of an export in any order, and gives them back by patient, in bounded memory.
+ *
+ * A line is one resource, and a part is the lines that are stored together, usually one patient's.
+ * The lines wait in a scratch file, while the thread of sort-thread.ts indexes them.
+ */
 import { createHash } from 'node:crypto'
 import { statfsSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -32,6 +37,7 @@ export class SortedExport<Note> {
   readonly #digest = createHash('sha256')
   #pending: (Ties & Location)[] = []
   #indexing: Promise<void> | undefined
+  /** The size of the scratch file at which the free disk space is checked next. */
   #nextCheck = RESERVE_BYTES
 
   /**
@@ -83,7 +89,7 @@ export class SortedExport<Note> {
   async #flush(): Promise<void> {
     await this.#indexing
     this.#indexing = this.#index.call('add', this.#pending)
-    // The next flush awaits this call, and throws its error.
+    // The next flush awaits this call, and throws its error, so it is ignored here.
     this.#indexing.catch(() => {})
     this.#pending = []
   }

@@ -1,4 +1,10 @@
-/** Stores the parts of a sorted export, several at a time, and keeps a checkpoint to resume from. */
+/**
+ * Stores the parts of a sorted export, several at a time, and keeps a checkpoint to resume from.
+ *
+ * A part is what is stored together, usually one patient's resources, and a line is one resource.
+ * Parts come in stages, such as providers before patients. A lane stores one part at a time, and
+ * `Pace` sets the number of lanes by how fast the node and the custodian answer.
+ */
 import { isRetryable } from '../../client/errors.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { Institution } from '../core/institution.ts'
@@ -108,7 +114,8 @@ class Load {
     for (let number = this.#totals.next; number < this.#job.size.parts; number++) {
       const part = await this.#job.sorted.part(number)
       const bytes = part.lines.reduce((sum, { length }) => sum + length, 0)
-      // A stage may refer to the ones before it, and the institution chart is a single chart.
+      // A stage may refer to the ones before it, so stages do not overlap. The parts of the stage
+      // `directory` all go to the institution chart, so they run one at a time.
       const mayJoin = part.stage === inFlight.stage && part.stage !== 'directory'
       const hasCapacity = (): boolean =>
         inFlight.parts < this.#pace.lanes &&
@@ -193,6 +200,7 @@ function addCounts(a: Readonly<Counts>, b: Readonly<Counts>): Counts {
   return { ...a, ...Object.fromEntries(sums) }
 }
 
+/** Whether the node's chain still has the checkpoint's block. */
 export async function isOnChain(
   client: Parts['client'],
   { block }: Pick<Checkpoint, 'block'>,

@@ -1,4 +1,8 @@
-/** A thread of a first load: it labels the parts that it is given, enrols their patients and stores. */
+/**
+ * A thread of a first load: it labels the parts that it is given, enrols their patients and stores.
+ *
+ * A part is the share of a bulk export that is stored together, usually one patient's resources.
+ */
 import { workerData } from 'node:worker_threads'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { lowerThreadPriority, serveThread } from '../../host/thread.ts'

@@ -1,6 +1,9 @@
 /**
  * Describes an arrival: a resource that is about to be stored, with the fingerprints and dates by
  * which the tombstone rules tell a resend of closed data from new care.
+ *
+ * Closed data was withdrawn or erased. A fingerprint is a keyed hash of a resource's content, or of
+ * one of its identifiers.
  */
 import { textAt } from '../../clinical/json.ts'
 import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
@@ -31,7 +34,7 @@ export interface Arrival extends Fingerprints, Pick<FhirResource, 'codes'> {
   readonly date: string | undefined
   /** The sender's `meta.lastUpdated`. For a message, that is only when it was sent. */
   readonly updated: string
-  /** It comes from a message or document, which is stamped anew each time. */
+  /** It comes from a message or document, which gets a new time whenever it is sent. */
   readonly isConverted: boolean
   /** It comes with a visit that registration has given to this patient. */
   readonly isMoved?: boolean
@@ -88,7 +91,7 @@ export function ageRelativeTo(time: string | undefined, closedMs: number): Age {
   const fromMs = msOf(time)
   if (time === undefined || fromMs === undefined) return 'unknown'
   if (fromMs > closedMs) return 'after'
-  // Messages often give whole minutes.
+  // Messages often give whole minutes, so a time is taken to span the largest unit that divides it.
   const spanMs = SPAN_MS[time.length] ?? [60_000, 1_000, 1].find((step) => fromMs % step === 0)!
   const untilMs = fromMs + spanMs + (time.length in SPAN_MS ? WESTMOST_MS : 0)
   return untilMs > closedMs ? 'around' : 'before'

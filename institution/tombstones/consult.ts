@@ -2,6 +2,9 @@
  * Keeps withdrawn and erased data from coming back in a resend. It gathers a person's tombstones,
  * which are the fingerprints that such records leave, and consults them before a record is stored
  * or an account is made.
+ *
+ * A record is closed if it was withdrawn or erased, and a closure says which. A resource that a
+ * tombstone keeps out is barred. An arrival is an incoming resource, as rules.ts compares it.
  */
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import { splitNotes, type PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
@@ -197,6 +200,7 @@ export async function findBarred(
     if (isAccessory(resource.resourceType)) accessories.push(known)
     if (resource.resourceType === 'Device') devices.push(known)
     if (isReusable(resource.resourceType)) continue
+    // The first tombstone that bars any form of the resource decides.
     const closure = listArrivalForms(resource, binaries, binaries.length === resources.length)
       .flatMap((form) => [...tombstones.map((each) => each.bars(form, record)), former?.bars(form)])
       .find(Boolean)
@@ -259,7 +263,7 @@ function withImplants(devices: readonly KnownResource[], alreadyBarred: Barred):
   for (const device of devices.filter((each) => !barred.has(each))) {
     const json = parseResource(device.resource)
     const isImplant =
-      originOf(json) === 'document' && /^(?:in)?active$/.test(String(json['status']))
+      originOf(json) === 'document' && ['active', 'inactive'].includes(String(json['status']))
     if (!isImplant) continue
     const closure = closures.get(JSON.stringify(json['type']))
     if (closure) barred.set(device, closure)
@@ -310,11 +314,24 @@ export async function isErasedPerson(
     ({ type, json }) => type !== 'Patient' && !isAccessory(type) && !isOriginal(json),
   )
   if (care.length === 0) {
+    // With no care in the data, she returns only if her Patient or its message is dated afterwards.
     const ages = arrivals
       .filter(({ type, json }) => type === 'Patient' || isOriginal(json))
       .map(({ date, updated }) => ageRelativeTo(date ?? updated, erasedMs))
     return !ages.includes('after')
   }
+  return !showsNewCare(care, charts, erasedMs)
+}
+
+/**
+ * Whether the resources show care after the erasure. They do if the tombstones admit all of them.
+ * If some stay out, an admitted one must have a date, or be a message's visit with a number.
+ */
+function showsNewCare(
+  care: readonly Arrival[],
+  charts: readonly ErasedChart[],
+  erasedMs: number,
+): boolean {
   const admitted = care.filter(
     (each) =>
       !mayBeResent(each, erasedMs) &&
@@ -324,10 +341,11 @@ export async function isErasedPerson(
   )
   // Beside erased data, a resource without a date is no sign of new care.
   const isDated = admitted.some((each) => ageOfCare(each, erasedMs) !== 'unknown')
-  // But an ADT message often has no time of admission, and always repeats her allergies.
+  // But an ADT message often has no time of admission, and always repeats her allergies. So its
+  // visit counts without a date.
   const hasNewVisit = admitted.some(
     ({ type, isConverted, identifiers }) =>
       type === 'Encounter' && isConverted && identifiers.length > 0,
   )
-  return admitted.length < care.length && !isDated && !hasNewVisit
+  return admitted.length === care.length || isDated || hasNewVisit
 }

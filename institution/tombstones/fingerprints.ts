@@ -1,6 +1,7 @@
 /**
  * A fingerprint is a keyed hash by which a resource is recognized under another id, or from another
- * route. An entry carries its fingerprints as tags, which stay on the ledger when it is closed.
+ * route. An entry carries its fingerprints as tags, which stay on the ledger when its record
+ * is withdrawn or erased.
  *
  * What goes into them is part of the format (docs/reference/spec/packs.md#tombstones). After a
  * change, earlier erasures would no longer be recognized.
@@ -85,12 +86,13 @@ export function computeFingerprints(resource: JsonObject, codes: readonly Coding
   const json = withoutEventTime(resource)
   const type = typeOf(json)
   const date = recordDate(type, json)
-  // Senders use the control ids of their messages again.
+  // Senders use the control ids of their messages again, so an original's identifiers do not count.
   const numbers = isOriginal(json) ? [] : IDENTIFIERS.flatMap((name) => identifiersOf(json[name]))
   const identifiers = [...new Set(numbers.map(identifierKey))].slice(0, IDENTIFIERS_MAX)
   const isResult = type === 'Observation' && date !== undefined && Object.keys(json).some(isValue)
   const content = isResult ? canonicalResult(json, date) : canonicalContent(json, date, codes)
-  // Otherwise an application could keep the hospital's record out, or test for an erased one.
+  // An application's records get fingerprints of their own. Otherwise it could keep the hospital's
+  // record out, or test for an erased one.
   const application = firstApplicationOf(json)
   const kind = application === undefined ? type : `${type}@${application}`
   return {
@@ -134,13 +136,15 @@ function canonicalContent(
   date: string | undefined,
   codes: readonly Coding[],
 ): unknown {
+  const hasTimeOfDay = date?.includes('T') === true
   const needsNumbers =
-    date === undefined || (!date.includes('T') && RECURRING_TYPES.includes(typeOf(json)))
+    date === undefined || (!hasTimeOfDay && RECURRING_TYPES.includes(typeOf(json)))
+  const keepsUrls = !hasTimeOfDay
   const ignored = needsNumbers ? INCIDENTAL : [...INCIDENTAL, ...IDENTIFIERS]
   const rest = Object.entries(withClaimedNames(json)).filter(([name]) => !ignored.includes(name))
   const drug = json['medicationReference']
   return [
-    withoutLinks(Object.fromEntries(rest), !date?.includes('T')),
+    withoutLinks(Object.fromEntries(rest), keepsUrls),
     drug && (codes[0]?.code ?? textAt(drug, 'display', 'reference')),
   ]
 }

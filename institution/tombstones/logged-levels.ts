@@ -2,6 +2,9 @@
  * Reads the levels of erased records from a chart's log, by testing a cited name against their tags.
  * This covers the records that have no remnant: those that release 0.4.0 or earlier erased, and those
  * whose remnant was lost with the custodian's folder before its backup.
+ *
+ * A remnant is the level that the custodian keeps of an erased record. A packed level is a
+ * confidentiality and its topics as a set of bits, so `|` joins two, and 0 adds nothing.
  */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import { entryKeyIn, qualifierOf } from '../../custodian-api/labels/names.ts'
@@ -34,6 +37,9 @@ const NUMBERED_TYPES = [
   'ServiceRequest',
   'MedicationRequest',
 ]
+
+/** A name of the form `Type?identifier=system|value`. The type may be missing. */
+const IDENTIFIER_SEARCH = /^(\w*)\?identifier=([^|]*)\|(.*)$/s
 
 export interface ErasedEntries {
   /** The last version of each erased record above the normal level. */
@@ -69,7 +75,11 @@ export interface LogKeys {
   readonly tagOf?: Tagger
 }
 
-/** The packed level that erased records pass on under each name, or 0. */
+/**
+ * The packed level that erased records pass on under each name, or 0. A plain name passes on the
+ * record's level. A name with the qualifier `labelled` passes on only a level that its sender set,
+ * and one with any other qualifier passes on nothing.
+ */
 export function loggedLevels(log: ChartLog, keys: LogKeys, names: readonly string[]): number[] {
   const { entries, types } = erasedEntries(log, keys.tagOf)
   return names.map((name) => {
@@ -100,10 +110,10 @@ export function entriesNamed(
   types: readonly string[],
   name: string,
 ): readonly ChartEntry[] {
-  const [, type, system, value] = /^(\w*)\?identifier=([^|]*)\|(.*)$/s.exec(name) ?? []
+  const [, type, system, value] = IDENTIFIER_SEARCH.exec(name) ?? []
   if (value !== undefined) {
     if (fingerprintKey === null) return []
-    // A name drops the scheme of its system, and a fingerprint keeps it.
+    // A name drops the scheme of its system, and a fingerprint keeps it. So both are tried.
     const numbers = [system!, `http://${system}`].map((each) =>
       identifierKey({ system: each, value }),
     )

@@ -1,6 +1,11 @@
 /**
  * The rules by which closed entries keep a resource out (docs/reference/records/tombstones.md).
  * They read only the chart's log, so an undo lifts a tombstone and a recovery has nothing to restore.
+ *
+ * An entry is closed if it was withdrawn or erased, and its closure says which. An arrival is a
+ * resource that is about to be stored, and to bar it is to keep it out. A fingerprint is a tag made
+ * from a record's content or from one of its identifiers. Legacy entries have none, because they
+ * are from release 0.3.0 or earlier.
  */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import { textAt } from '../../clinical/json.ts'
@@ -71,12 +76,14 @@ export class ClosedRecords implements Tombstones {
   }
 
   bars(arrival: Arrival, record?: Uint8Array): Closure | undefined {
-    // The version rules know more about the record's own versions, and let a correction in.
+    // The version rules know more about the record's own versions, and let a correction in. So most
+    // rules here pass over those versions.
     const isOwnVersion = (entry: ChartEntry): boolean =>
       !arrival.isConverted && record !== undefined && equalBytes(this.#recordOf(entry), record)
     const appliesHere = (entry: ChartEntry): boolean =>
       !arrival.isMoved || !this.#wasMisplaced(entry)
-    const isNoNewer = (entry: ChartEntry): boolean =>
+    // A match by anything but content bars the arrival only if that is not dated after the closing.
+    const barsUnlessNewer = (entry: ChartEntry): boolean =>
       appliesHere(entry) && !isOwnVersion(entry) && !isDatedAfter(arrival, this.#closedMs(entry))
     const sameContent = this.#withFingerprint(arrival.content)
       .filter(isClosed)
@@ -90,10 +97,10 @@ export class ClosedRecords implements Tombstones {
     const found =
       sameContent.find((entry) => entry.state === 'erased' || !isOwnVersion(entry)) ??
       this.#closedCiters(arrival).find(barsItsFile) ??
-      this.#withIdentifier(arrival).find(isNoNewer) ??
-      this.#mergedFrom(arrival).find(isNoNewer) ??
-      this.#erasedVersions(arrival, record).find(isNoNewer) ??
-      this.#alikeWithoutFingerprints(arrival).find(isNoNewer)
+      this.#withIdentifier(arrival).find(barsUnlessNewer) ??
+      this.#mergedFrom(arrival).find(barsUnlessNewer) ??
+      this.#erasedVersions(arrival, record).find(barsUnlessNewer) ??
+      this.#alikeWithoutFingerprints(arrival).find(barsUnlessNewer)
     return found && this.#closureOf(found)
   }
 
@@ -112,11 +119,13 @@ export class ClosedRecords implements Tombstones {
     const tags = identityKeys(json).map((key) => this.#tagOf(keyed(`${type} ${key}`)))
     const isSame = (entry: ChartEntry): boolean => {
       if (!isOrder) return this.#isAlike(entry, arrival)
-      // A pharmacy has its own codes, and gives each drug a number beside the prescriber's.
+      // A pharmacy has its own codes, and gives each drug a number beside the prescriber's. So a
+      // prescription also matches by both numbers, whatever its code.
       const hasBothNumbers = tags.length > 1 && tags.every((tag) => hasTag(entry, tag))
       return this.#hasCode(entry, arrival) || (type === 'MedicationRequest' && hasBothNumbers)
     }
-    // An order's date is that of its last change. Any other correction shows only in its message's time.
+    // An order's date is that of its last change, and the caller compares it. Any other correction
+    // shows only in its message's time, so that is compared here.
     const isOld = (entry: ChartEntry): boolean =>
       (isOrder && date !== undefined) || ageRelativeTo(updated, this.#closedMs(entry)) !== 'after'
     return tags
@@ -138,11 +147,11 @@ export class ClosedRecords implements Tombstones {
 
   /**
    * Lists the record's own erased versions with the same code and day. A later message about an
-   * erased result, such as its final value, has a new stamp but is no new care.
+   * erased result, such as its final value, has a new `meta.lastUpdated` but is no new care.
    */
   #erasedVersions(arrival: Arrival, record: Uint8Array | undefined): ChartEntry[] {
     const own = record === undefined ? [] : historyOf(this.#log.chart, record)
-    // A moved record has another name in each chart, but keeps its id.
+    // A moved record has another name in each chart but keeps its id, so it is found by that.
     const name = instanceOf(`${arrival.type}/${arrival.json['id']}`)
     const versions = arrival.isMoved ? everTagged(this.#log, this.#tagOf(name)) : own
     return versions.filter(
@@ -175,10 +184,15 @@ export class ClosedRecords implements Tombstones {
     return files?.().some(({ content }) => this.#withFingerprint(content).length === 0) ?? false
   }
 
+  /**
+   * Lists the entries with one of the arrival's identifiers that were erased, or were another
+   * patient's.
+   */
   #withIdentifier(arrival: Arrival): ChartEntry[] {
     return arrival.identifiers.flatMap((identifier) => {
       const entries = this.#withFingerprint(identifier)
-      // All results of an order may bear its number, and documents repeat the ids of templates.
+      // All results of an order may bear its number, and documents repeat the ids of templates. So
+      // if the identifier may be shared, the code and the day must agree too.
       const mayBeShared = arrival.isConverted || !entries.map(newestOf).every(isClosed)
       return entries
         .filter(isClosed)
@@ -194,7 +208,8 @@ export class ClosedRecords implements Tombstones {
    */
   #alikeWithoutFingerprints(arrival: Arrival): ChartEntry[] {
     const { type, json, codes, date, updated, isConverted } = arrival
-    // No application wrote these, and a refusal would confirm its guess at an erased code.
+    // No application wrote these records, and a refusal would confirm its guess at an erased code.
+    // So an application's write matches none.
     if (type === 'Binary' || applicationOf(json) !== undefined) return []
     if (isOriginal(json)) return this.#alikeDocuments(arrival)
     const mayOverrule = !isConverted || (codes.length === 0 && date === undefined)
@@ -241,7 +256,8 @@ export class ClosedRecords implements Tombstones {
   }
 
   #hasCode(entry: ChartEntry, { type, codes, json }: Arrival): boolean {
-    // Release 0.3.0 stored each half of a blood pressure under its own code.
+    // Release 0.3.0 stored each half of a blood pressure under its own code, so those codes count
+    // too.
     const components = codeOf(json) === PANEL ? halvesOf(json) : []
     const all = [...codes, ...components.flatMap((component) => mainCodings(type, component))]
     const codeTags = typeAndCodes(type, all).slice(1).map(this.#tagOf)
@@ -300,10 +316,11 @@ export class ErasedChart implements Tombstones {
     const isNewer = isDatedAfter(arrival, this.erasedMs)
     const texts = [arrival.content, ...(isNewer ? [] : arrival.identifiers)]
     const key = this.#key
-    const isKnown =
+    const hasErasedFingerprint =
       key !== null &&
       texts.some((text) => everTagged(this.#log, fingerprintTag(key, text)).length > 0)
-    return isKnown || (this.#barsByAge && this.#isOld(arrival)) ? 'erased' : undefined
+    if (hasErasedFingerprint) return 'erased'
+    return this.#barsByAge && this.#isOld(arrival) ? 'erased' : undefined
   }
 
   get account(): Uint8Array {

@@ -1,5 +1,9 @@
 /**
  * Applies converted messages or documents to their patient's chart and to the institution chart.
+ *
+ * It runs in the custodian, and ingest/store-update.ts lists the whole path of a message. A draft
+ * is a record version that is not stored yet. Providers, such as doctors and wards, go to the
+ * institution chart.
  */
 import { setImmediate } from 'node:timers/promises'
 import { LRUCache } from 'lru-cache'
@@ -38,7 +42,7 @@ export async function applyMessages(
   const { run, subject } = update
   const { parts } = run
   try {
-    return await storeInPacks(update, messages)
+    return await applyInOnePack(update, messages)
   } catch (error) {
     const needsFormatOne =
       NO_PACKS.includes(errorCode(error) ?? '') && !(await canPack(parts.client, { subject }))
@@ -51,7 +55,8 @@ export async function applyMessages(
   }
 }
 
-async function storeInPacks(
+/** Drafts and stores the messages that share the first one's pack, and then their providers. */
+async function applyInOnePack(
   update: UpdateContext,
   messages: readonly Message[],
 ): Promise<AppliedMessage[]> {
@@ -64,11 +69,11 @@ async function storeInPacks(
     const { conversion, by } = messages[at]!
     // Providers are stored after a resend too, since the first delivery may have ended before that.
     const candidates = drafted?.fresh ?? (await planAsSent(update, conversion)).shared()
-    const shared = candidates
+    const providers = candidates
       .filter((each) => isForInstitutionChart(each) && !run.placed.has(each.name))
       .map((each) => (by ? { ...each, by } : each))
     const storedBefore = run.counts.stored
-    const refusal = await storeShared(run, shared)
+    const refusal = await storeProvidersUnlessRecent(run, providers)
     const inChart = drafted?.changed.filter(({ draft }) => storedNames.has(draft.name)) ?? []
     const stored = inChart.length + run.counts.stored - storedBefore
     applied.push({ stored, warnings: listWarnings(run, conversion, refusal) })
@@ -88,10 +93,11 @@ async function draftPack(
   if (!(await takesEveryDraft(view))) return drafts
   for (const { conversion, by } of following) {
     if (!isOrdinaryMessage(conversion)) break
-    // The next message must not take the last one's providers for records of this patient.
+    // The next message must not take the last one's providers for records of this patient, so the
+    // view forgets them.
     for (const { resource, draft, record } of drafts.at(-1)?.changed ?? [])
       if (record === undefined && isForInstitutionChart(draft)) view.forget(nameOf(resource))
-    // The custodian's other work must not wait for a whole batch.
+    // Yield, so that the custodian's other work does not wait for a whole batch.
     await setImmediate()
     const next = await draftUnlessResent(run, conversion, view, labeller)
     const earlier = drafts.filter((each) => each !== undefined)
@@ -106,6 +112,7 @@ function withAuthor(drafted: DraftedMessage, by: AuthoredUpdate['by']): DraftedM
   return { ...drafted, changed }
 }
 
+/** Plans a message's resources as a plain import would, without the update rules. */
 function planAsSent(
   { labeller }: UpdateContext,
   { bundle }: Conversion,
@@ -135,15 +142,15 @@ function listWarnings(run: ImportRun, conversion: Conversion, refusal?: string):
  * Stores providers in the institution chart, unless it got them lately. Returns the reason if it
  * refuses.
  */
-async function storeShared(
+async function storeProvidersUnlessRecent(
   run: ImportRun,
-  shared: readonly PlannedResource[],
+  providers: readonly PlannedResource[],
 ): Promise<string | undefined> {
   const institutionChart = toHex(run.parts.client.signer().id)
   const keyOf = ({ name }: PlannedResource): string => `${institutionChart} ${name}`
-  if (shared.every((each) => storedProviders.get(keyOf(each)) === each.digest)) return undefined
-  const refusal = await run.storeProviders(shared)
+  if (providers.every((each) => storedProviders.get(keyOf(each)) === each.digest)) return undefined
+  const refusal = await run.storeProviders(providers)
   if (refusal === undefined)
-    for (const each of shared) storedProviders.set(keyOf(each), each.digest)
+    for (const each of providers) storedProviders.set(keyOf(each), each.digest)
   return refusal
 }

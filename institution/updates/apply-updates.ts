@@ -13,6 +13,9 @@
  * Step 3 is not atomic across charts. The chart that takes the original messages must be stored
  * last, because a stored original makes the next delivery count as a resend. Step 2 runs again in
  * each attempt, so it must store nothing.
+ *
+ * `storeDrafts` runs these steps. A message of the feed reaches it from apply-message.ts, on the
+ * path that ingest/store-update.ts lists. All other inputs reach it through `applyUpdates`.
  */
 import { setImmediate } from 'node:timers/promises'
 import type { PatientFacts } from '../../interop/conversion.ts'
@@ -66,8 +69,8 @@ export async function applyConversions(
 }
 
 /**
- * Whether registration has stated this field of the Patient after `atMs`, or the source may not
- * change it.
+ * Whether a message's value for a field of the Patient must be ignored. That is so if its sender
+ * may not change the field, or if registration has stated the field after `atMs`.
  */
 export async function isOutdated(
   { run, subject }: UpdateContext,
@@ -75,15 +78,23 @@ export async function isOutdated(
 ): Promise<boolean> {
   const { chart } = await openChart(run, subject)
   const [patient] = await chart.read(chart.ofType('Patient'))
-  const leads = source.leads && !isFromNonRegistrar(patient?.resource, source)
+  const isRegistration = source.leads && !isFromNonRegistrar(patient?.resource, source)
   const isOfDeath = field === 'deceased'
+  // A cancelled discharge (`readmits` names its visit) takes back only a death in that visit.
   if (isOfDeath && source.readmits !== undefined && !diedIn(patient?.resource, source.readmits))
     return true
-  if (!leads && (!isOfDeath || source.isAlive || wasRevived(patient?.resource))) return true
+  if (!isRegistration) {
+    // Another sender may only report a death, and not once a death has been taken back.
+    const mayReportDeath = isOfDeath && !source.isAlive && !wasRevived(patient?.resource)
+    if (!mayReportDeath) return true
+  }
   return atMs < registeredMs(patient?.resource, field)
 }
 
-/** Drafts and stores each input. Returns the drafts of those that were no resends. */
+/**
+ * Drafts each input with `draftInput`, and stores all. Returns the drafts of those that were no
+ * resends. File imports, moved visits, rereadings and the effects of FHIR writes use it.
+ */
 export async function applyUpdates<Input>(
   update: UpdateContext,
   inputs: readonly Input[],
@@ -92,7 +103,7 @@ export async function applyUpdates<Input>(
   const { drafts } = await storeDrafts(update, async (view) => {
     const drafted: Drafted[] = []
     for (const input of inputs) {
-      // The custodian's other work must not wait for a whole batch.
+      // Yield, so that the custodian's other work does not wait for a whole batch.
       await setImmediate()
       const each = await draftInput(input, view, update.labeller)
       if (each !== undefined) drafted.push(each)
@@ -128,7 +139,8 @@ export function storeDrafts<Draft extends Drafted | undefined>(
     const forbidden = await findForbiddenDocuments(parts, view.receivingChart, drafted, resolve)
     const changed = drafted.flatMap((each) => each.changed)
 
-    // The originals go last, because they make a second delivery a resend.
+    // The receiving chart takes the original messages. It is sorted last, because they make a
+    // second delivery a resend.
     accounts.sort(
       (a, b) => Number(a.chart === view.receivingChart) - Number(b.chart === view.receivingChart),
     )

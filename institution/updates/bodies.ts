@@ -47,9 +47,9 @@ export function cacheBody(subject: Uint8Array, version: Version, body: Body): vo
 const OPENING_BRACE = 0x7b
 
 /**
- * Reads the JSON text of each entry, from memory or from its pack. Leaves out what is closed, what
- * is no resource, what is lost, and what has no key here. Throws `IMPORT_UPDATE_PENDING` if a pack
- * is out of reach: a merge without it would lose data.
+ * Reads the JSON text of each entry, from memory or from its pack. Leaves out what is withdrawn or
+ * erased, what is no resource, what is lost, and what has no key here. Throws
+ * `IMPORT_UPDATE_PENDING` if a pack is out of reach: a merge without it would lose data.
  */
 export async function readBodies(
   { client, packs }: BodyParts,
@@ -66,14 +66,15 @@ export async function readBodies(
   const missing = new Set<ChartEntry>()
   for (const entry of entries) {
     if (entry.state !== 'live' || isInternal(flagsOf(entry))) continue
-    // A copy in memory would make a lost record look stored.
+    // A copy in memory would make a lost record look stored, so it is dropped.
     if (isLost(entry)) cache.delete(keyOf(chart.subject, versionOf(entry)))
     const body = cache.get(keyOf(chart.subject, versionOf(entry)), { updateAgeOnGet: true })
     if (body === undefined) missing.add(entry)
     else bodies.set(entry, body)
   }
   if (packs === undefined || missing.size === 0) return bodies
-  // The log is the node's word, and could pass another patient's pack off as this one's.
+  // The log is the node's word, and could pass another patient's pack off as this one's. So only
+  // keys that the custodian keeps for this patient are used.
   const getIntact = async (pack: Uint8Array) => {
     const keys = await packs.getIntact(pack)
     return keys && equalBytes(keys.subject, chart.subject) ? keys : undefined
@@ -103,8 +104,8 @@ async function requireNoneOutOfReach(
   unread: readonly ChartEntry[],
 ): Promise<void> {
   for (const [{ pack }, list] of groupBy(unread, (entry) => entry.pack)) {
-    const held = new Set((await packs.getIntact(pack))?.entries.map(({ slot }) => slot))
-    if (list.some(({ slot }) => held.has(slot)) || (await awaitsNodes(client, pack)))
+    const slotsWithKey = new Set((await packs.getIntact(pack))?.entries.map(({ slot }) => slot))
+    if (list.some(({ slot }) => slotsWithKey.has(slot)) || (await awaitsNodes(client, pack)))
       throw updatePending('a record is out of reach')
   }
 }

@@ -1,6 +1,10 @@
 /**
  * Finds and opens the current resources of one account. It searches the tags in the chart's log,
  * which unlike the search index is never behind.
+ *
+ * An original is a stored message or document. A key tag stands for a lookup key of the update
+ * rules, such as an order number, and only versions that those rules made have any (`isMerged`). A
+ * fixed resource is one that the rules do not merge into.
  */
 import { textAt } from '../../clinical/json.ts'
 import { parseWithDecimals } from '../../interop/fhir/decimals.ts'
@@ -38,6 +42,7 @@ class LegacyKeyIndex {
   readonly byTag = new Map<string, ChartEntry[]>()
   /** The imports with a DocumentReference. No other holds a converted message or document. */
   readonly imports = new Set<string>()
+  /** How many DocumentReferences, and how many entries of the type, have been scanned. */
   readonly done = { documents: 0, entries: 0 }
 }
 
@@ -106,8 +111,9 @@ export class CurrentChart extends TaggedChart {
     const isOwn = ({ pack }: ChartEntry): boolean => equalBytes(pack.import, first.pack.import)
     const own = stored.log.chart.entries.filter((entry) => entry.state === 'live' && isOwn(entry))
     if (!own.some((entry) => stored.isLost(entry) && stored.isLost(newestOf(entry)))) return false
-    // A large message has several packs. The rules would take what survived for another's results.
-    // If the import had other messages too, their versions cannot be told apart, and must stay.
+    // A large message has several packs, and the rules would take what survived for another's
+    // results. So its surviving versions are undone too. But if the import had other messages,
+    // their versions cannot be told apart, and must stay.
     const isAlone = own.filter((entry) => this.has(entry, typed('DocumentReference'))).length === 1
     const isUndone = (entry: ChartEntry): boolean =>
       stored.isLost(entry) || (isAlone && isOwn(entry))

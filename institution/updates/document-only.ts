@@ -1,7 +1,7 @@
 /**
  * Drafts a message that is kept only as a document, because its sender lacks the scopes for its
  * records. It is judged by the records that it would have made. Otherwise fewer rights would let a
- * sender store what the patient has closed.
+ * sender store what the patient has erased, withdrawn or forbidden.
  */
 import { resourcesOf } from '../enrolment/claim.ts'
 import { findBarred } from '../tombstones/consult.ts'
@@ -31,11 +31,14 @@ export async function draftDocumentOnly(
   const patient = resources.find(isPatient)!
   const planned = planResources(resources, urnOf, urnOf(patient), labeller)
   const moved = conversion.movedFrom && { isMoved: true, movedFrom: conversion.movedFrom }
+  // The records that it would have made. Fixed resources, such as the original and its authors, are
+  // not among them.
   const records = resources.flatMap((each, at) =>
     isFixed(each) ? [] : { ...planned[at]!, ...moved, name: `${nameOf(patient)} ${nameOf(each)}` },
   )
 
-  // A code without its system shows its level only in its record.
+  // A code without its system shows its level only in its record, so the document gets at least the
+  // levels of all records. Levels are sets of bits.
   const level = records.reduce((bits, each) => bits | packLevel(each), 0)
   const floors = new Map([['DocumentReference', level]])
   const drafted = await draftUpdate({ ...conversion, floors }, view, labeller)
@@ -47,6 +50,8 @@ export async function draftDocumentOnly(
   const allowed = await collectable(run.parts, scope, records, options)
   if (closure === undefined && allowed.length >= records.length) return drafted
 
+  // A record would stay out, as forbidden or by a tombstone (`closure`). So only the Patient is
+  // kept.
   if (closure === undefined) run.refused++
   else run.skipped[closure]++
   return { ...drafted, changed: drafted.changed.filter(({ resource }) => isPatient(resource)) }

@@ -2,6 +2,11 @@
  * Turns one converted message or document into drafts, which are record versions that are ready to
  * store. The update rules give their content. This file adds each one's account, record name and
  * confidentiality level.
+ *
+ * The view holds the current records of the patient's merged accounts and the earlier drafts, which
+ * are the `known` records. The original is the DocumentReference that holds the message itself. A
+ * level is a set of bits, so `|` joins two, and 0 adds nothing. A floor is the least level that a
+ * draft gets. ingest/store-update.ts lists the whole path of a message.
  */
 import { valuesAt } from '../../interop/fhir/json.ts'
 import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
@@ -88,7 +93,8 @@ export async function draftUpdate(
   const versions = placeVersions(update.resources, sent, referenceOf(patient), view)
   const resources = versions.map(({ resource }) => resource)
 
-  // What is not stored still lends its codes, authors and labels to what cites it.
+  // What is not stored still lends its codes, authors and labels to what cites it, so it is planned
+  // too. The new versions come first, and so keep their positions in `planned`.
   const context = [patient, ...update.resources, ...update.unchanged, ...clinical]
   const all = [...groupBy([...resources, ...context], nameOf).values()].map(([first]) => first!)
   const judged = planResources(
@@ -174,7 +180,8 @@ function chooseChart(resource: Resource, sent: Sent, view: WorkingView): Current
   if (source) return source.chart
   const named = view.charts[0]!
   if (named === view.receivingChart || isPatient(resource)) return named
-  // A closed record keeps its versions out only in its own account.
+  // A withdrawn or erased record keeps its versions out only in its own account, so a version goes
+  // there if that account ever had its record.
   const earlier = named.stored.byName(named.scope, stableName(sent, resource))
   return latestVersion(earlier) > 0 ? named : view.receivingChart
 }
@@ -193,7 +200,8 @@ function draftVersion(
   const nameFindsRecord =
     !record || equalBytes(chart.stored.byName(chart.scope, name).record, record)
   const recordName = nameFindsRecord ? name : `${own.resourceType}/${toHex(record)}`
-  // The importer puts the versions of a record in the order of this time.
+  // The importer orders a record's versions by this time, so it must not be before that of the
+  // earlier draft. It is 0 if neither has a time.
   const changedMs = Math.max(own.changedMs ?? 0, before?.changedMs ?? 0)
   const draft: ResourceDraft = {
     ...atLeast(own, floor),

@@ -97,23 +97,28 @@ async function mergeImportedPatient(
   nowMs: number,
 ): Promise<ResourceDraft | 'as sent' | 'unchanged'> {
   const { stored, scope } = chart
-  const place = stored.find(scope, sent)
+  const target = stored.find(scope, sent)
   const incoming = jsonOf(sent)
   const [current] = await chart.read(chart.ofType('Patient'))
   if (current === undefined) return 'as sent'
   const numbersOf = (patient: Resource): string[] =>
     identifiersOf(patient['identifier']).map((each) => searchName('Patient', each))
-  const isOwn = equalBytes(place.record, current.record)
+  // The stored Patient may be this source's own record, or have come by another route.
+  const isSameRecord = equalBytes(target.record, current.record)
   const losesNumber = numbersOf(current.resource).some(
     (each) => !numbersOf(incoming).includes(each),
   )
   const losesElement =
-    !isOwn && Object.keys(current.resource).some((key) => !(key in incoming || key === 'meta'))
+    !isSameRecord &&
+    Object.keys(current.resource).some((key) => !(key in incoming || key === 'meta'))
+  // A Patient that the update rules made is always merged.
   const needsMerge = chart.isMerged(current.entry) || losesNumber || losesElement
-  const { live, closed } = stored.compare(scope, place, sent)
+  const { live, closed } = stored.compare(scope, target, sent)
+  // If a withdrawn or erased version keeps it out, the importer finds that too.
   if (!needsMerge || (await findBar(sent, closed, nowMs))) return 'as sent'
 
   const floor = chart.levelOf(current.entry)
+  // Levels are sets of bits, so the sent one is stricter if it adds any.
   const isStricter = (packLevel(sent) | floor) !== floor
   // A Patient that is older than the stored one, or was stored before, can only raise the level.
   const storedMs = (await live.at(-1)?.findKeys())?.changedMs ?? 0
@@ -122,7 +127,7 @@ async function mergeImportedPatient(
   for (const version of versions) if (!isOld) isOld = await version.isSame()
   const merged = isOld
     ? current.resource
-    : mergePatient(current.resource, incoming, { fhir: isOwn ? 'update' : 'create' })
+    : mergePatient(current.resource, incoming, { fhir: isSameRecord ? 'update' : 'create' })
   if (merged === current.resource && !isStricter) return 'unchanged'
 
   const { former: _former, ...raised } = atLeast(sent, floor)

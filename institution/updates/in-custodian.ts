@@ -48,6 +48,8 @@ export async function inCustodian<Name extends keyof Operations>(
     const { serveUpdate } = await import('./serve.ts')
     return decodeMessage(await serveUpdate(parts, subject, request))
   }
+  // The labeller's options can be large, so their digest is sent first. The options follow only if
+  // the custodian does not know it.
   if (!digests.has(labelling)) digests.set(labelling, sha256Hex(encodeMessage(labelling)))
   const first = await ask(digests.get(labelling)!)
   const response = (first === UNKNOWN_LABELLER ? await ask(labelling) : first) as UpdateResponse

@@ -1,6 +1,9 @@
 /**
  * Routes each message to its chart. That is the chart of the patient whom it names, unless an A45
  * has moved its visit to another patient. A late message then follows the visit.
+ *
+ * It is split for that into two parts, one about the person and one about the visit, each with an
+ * excerpt of the original message. ingest/store-update.ts lists the whole path of a message.
  */
 import { everTagged } from '../charts/log-index.ts'
 import { otherAccounts } from '../charts/merged-charts.ts'
@@ -27,6 +30,7 @@ import {
 } from './move-notes.ts'
 
 const FOLLOWED = 'its visit was moved to another patient, in whose chart it is stored'
+/** The types that bear the number of an order or a document. */
 const NUMBERED_TYPES = [
   'ServiceRequest',
   'MedicationRequest',
@@ -34,6 +38,7 @@ const NUMBERED_TYPES = [
   'DocumentReference',
 ]
 
+/** Whether any visit of this patient was moved to another account. */
 const hasMoves = async ({ run, subject }: UpdateContext): Promise<boolean> =>
   (await readMoves(run.parts, [subject])).some(({ to }) => to !== toHex(subject))
 
@@ -95,7 +100,8 @@ async function forEachPart(
     const original = sent.at(-1)!
     const patient = sent.find((each) => typeOf(each) === 'Patient')!
     const personal = sent.filter(isOfPerson)
-    if (personal.length > 0 || conversion.patient?.leads) {
+    const isFromRegistration = conversion.patient?.leads
+    if (personal.length > 0 || isFromRegistration) {
       const bundle = encodeBundle([patient, ...personal, makeExcerpt(original, 'person', personal)])
       await apply(update, { ...conversion, bundle })
     }
@@ -162,7 +168,10 @@ async function wasOrderMoved(
   return orders.flatMap(visitsNamedIn).some((each) => isSameVisit(each, visit))
 }
 
-/** Whether the chart had such an order, and all of it is closed. Its tags still tell. */
+/**
+ * Whether the chart had such an order, and all of it is withdrawn or erased. Its tags outlast that,
+ * so they are searched.
+ */
 function hasClosedOrder({ stored, scope }: CurrentChart, numbers: ReadonlySet<string>): boolean {
   const entries = [...numbers]
     .flatMap((number) => NUMBERED_TYPES.map((type) => keyed(`${type} message ${number}`)))

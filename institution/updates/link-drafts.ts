@@ -1,6 +1,8 @@
 /**
  * Links each draft with the records whose content it repeats, as an original message repeats its
  * results. An erasure of those records then reaches the draft's record too.
+ *
+ * A draft is a record version that is not stored yet. Its links are the names in `madeInto`.
  */
 import { textAt } from '../../clinical/json.ts'
 import type { PlannedResource } from '../../interop/fhir/import/plan.ts'

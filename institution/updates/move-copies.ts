@@ -1,4 +1,9 @@
-/** Drafts the records of a visit for their new chart. They keep their ids, which corrections find. */
+/**
+ * Drafts the records of a visit for their new chart. They keep their ids, which corrections find.
+ *
+ * A counterpart is a record of the new chart that is the same fact as a moved one. A result's
+ * `group` is the digest of its report's id.
+ */
 import { textAt } from '../../clinical/json.ts'
 import { latestVersion } from '../charts/stored-chart.ts'
 import { atLeast, keyTagsOf } from '../charts/tagged-chart.ts'
@@ -18,6 +23,9 @@ import { planResources } from './plan-resources.ts'
 import { nameOf, type WorkingView } from './working-view.ts'
 import { visitsNamedIn, type RecordInChart, type VisitRecords } from './visit-records.ts'
 
+/** The version digit of a version 5 UUID, which is its 15th character. */
+const UUID_VERSION_5 = /(?<=^.{14})5/
+
 /** What to store for each record that moves, and the moved records that its content repeats. */
 export type Copies = ReadonlyMap<
   RecordInChart,
@@ -36,7 +44,7 @@ const copyName = ({ record, resource }: RecordInChart): string =>
  * account, so it is replaced by a version 4 UUID, which cannot pass for a converter's.
  */
 export const copyId = ({ record, resource }: Pick<RecordInChart, 'record' | 'resource'>): string =>
-  originOf(resource) ? idOf(resource) : uuidOf(toHex(record)).replace(/(?<=^.{14})5/, '4')
+  originOf(resource) ? idOf(resource) : uuidOf(toHex(record)).replace(UUID_VERSION_5, '4')
 
 /** How the moved records are called in the new chart. */
 interface Renaming {
@@ -90,6 +98,7 @@ export async function draftCopies(
     const resource = resources[at]!
     const counterpart = view.known.get(nameOf(resource))
     const { former: _former, ...own } = planned[at]!
+    // A copy is no less restricted than its source or its counterpart. Levels are bit sets.
     const floor =
       source.chart.levelOf(source.entry) |
       (counterpart ? counterpart.chart.levelOf(counterpart.entry!) : 0)
@@ -136,6 +145,7 @@ async function matchCounterparts(
   return { ids, groups, patient }
 }
 
+/** Makes the copy of a record, with the id, references and group that it has in the new chart. */
 function rewrite(
   source: RecordInChart,
   { visit, copies }: MovedVisit,
@@ -203,6 +213,8 @@ async function findCounterpart(
 function mergeCopy(counterpart: Resource | undefined, copy: Resource): Resource {
   if (counterpart === undefined || isFixed(copy)) return copy
   const { written, facts, claims = [] } = inferState(copy)
+  // A stamp says which message wrote a field, and when. The copy takes that of its value, or else
+  // of its status, or else its first.
   const stamp =
     lastWriterStamp(copy, 'value') ?? lastWriterStamp(copy, 'status') ?? written?.[0]?.[0] ?? {}
   const hints = facts ? { facts: facts as Record<string, boolean> } : {}

@@ -1,4 +1,8 @@
-/** Divides a stored HL7 v2 message into what it says of the person and what it says of the visit. */
+/**
+ * Divides a stored HL7 v2 message into what it says of the person and what it says of the visit.
+ *
+ * Each of the two is an excerpt. An original is the DocumentReference that holds the message.
+ */
 import { textAt } from '../../clinical/json.ts'
 import { valuesAt } from '../../interop/fhir/json.ts'
 import { DOCUMENT_ONLY, isDocumentOnly } from '../../interop/fhir/originals.ts'
@@ -6,9 +10,14 @@ import { typeOf } from '../../interop/updates/elements.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { uuidOf } from '../../interop/uuid.ts'
 
+/**
+ * The segments about the person: her details, kin, merges, guarantor, insurance, disabilities and
+ * allergies, and the local Z segments for some of these.
+ */
 const OF_PERSON = /^(?:PID|PD1|PDA|NK1|MRG|GT1|IN[123]|DB1|AL1|IA[MR]|Z(?:P[DI]|IN|GT))/
-/** These say more about the segment before them. */
+/** These say more about the segment before them, and so go to its side. */
 const CONTINUES = /^(?:NTE|ROL|PRT|ADD|Z)/
+/** Both excerpts keep these segments. Framing bytes or a byte order mark may precede the first. */
 const ENVELOPE = /^\W*(?:MSH|EVN|ARV)/
 const MOVED_TAG = {
   system: 'urn:stele:moved',
@@ -37,6 +46,7 @@ const readSegments = (original: Resource): string[] =>
 /** The number in each PV1-19, for a message that made no record with a visit. */
 export function visitNumbersIn(original: Resource): string[] {
   const [header = '', ...segments] = readSegments(original)
+  // The two characters after "MSH" are the separators of fields and of components.
   const [field = '|', component = '^'] = header.slice(header.indexOf('MSH') + 'MSH'.length)
   return segments
     .filter((segment) => segment.startsWith('PV1'))
@@ -56,7 +66,8 @@ export function makeExcerpt(
   let isPersonal = false
   for (const segment of readSegments(original)) {
     isPersonal = OF_PERSON.test(segment) || (isPersonal && CONTINUES.test(segment))
-    if (ENVELOPE.test(segment) || isPersonal === (side === 'person')) kept.push(segment)
+    const sideOfSegment = isPersonal ? 'person' : 'visit'
+    if (ENVELOPE.test(segment) || sideOfSegment === side) kept.push(segment)
     else dropped.push(segment)
   }
   // The visit keeps the message's clinical codes, apart from those that only the person's side has.

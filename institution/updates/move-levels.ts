@@ -1,6 +1,9 @@
 /**
  * Takes a visit's confidentiality level along in a move, even if the visit itself was erased or
  * never collected.
+ *
+ * The custodian remembers verdicts, each of which is a level under a name. A record that cites the
+ * name inherits the level.
  */
 import { verdictUnder } from '../../custodian-api/labels/items.ts'
 import { hashName } from '../../custodian-api/labels/names.ts'
@@ -21,7 +24,7 @@ function namesFor(identifier: unknown): string[] {
 
 /**
  * Copies the level that the custodian remembers for a visit to the new account. The next write to
- * `to` closes the records there that cite the visit.
+ * `to` raises the records there that cite the visit.
  */
 export async function moveVisitLevel(
   run: ImportRun,
@@ -32,7 +35,8 @@ export async function moveVisitLevel(
   const { client, door: custodian } = run.parts
   const names = namesFor(visit)
   const newNames = namesFor(newNumber)
-  // A preview tells what a resource would inherit if it cited one name.
+  // A preview tells what a resource would inherit. So one probe for each name, which cites only
+  // that name, reveals the name's level.
   const resources = names.map((name) => ({
     source: '',
     name,

@@ -48,7 +48,7 @@ export function visitName(identifier: unknown): string {
 
 /**
  * Compares two results of `visitName`. Departments leave the authority out, so within one chart
- * only two stated ones can differ.
+ * only two stated ones can differ. A name without an authority is a prefix of the name with one.
  */
 export const isSameVisit = (a: string, b: string): boolean => a.startsWith(b) || b.startsWith(a)
 
@@ -102,6 +102,8 @@ export async function findVisitDestination(
   subject: Uint8Array,
   visit: string,
 ): Promise<Uint8Array | undefined> {
+  // The accounts on the way so far. A move to one of them ends the search, so that it cannot
+  // circle.
   const passed = new Set<string>()
   let destination: Uint8Array | undefined
   for (;;) {

@@ -67,7 +67,7 @@ export function moveVisit(update: UpdateContext, move: Move): Promise<string[]> 
       const isNew = await noteMoves(parts, account, notes)
       if (isNew && visit.members.size === 0) warnings.add(WARNINGS.empty)
     }
-    // A newer A45 may have sent the visit on, or back.
+    // A newer A45 may have sent the visit on, or back, so the notes decide where it goes.
     const destination = await findVisitDestination(parts, update.subject, visitName(move.visit))
     if (destination === undefined) return []
 
@@ -104,8 +104,10 @@ async function readAll(
 }
 
 /**
- * Decides what to copy. It leaves out what repeats a record that is closed, or that stays with the
- * wrong patient. `leftBehind` has the warnings about the latter.
+ * Decides what to copy. A message or document repeats the records that were made from it. It is
+ * left out if one of those is withdrawn or erased, or stays with the wrong patient. But if all that
+ * stays is about the person, as an allergy is, a message is copied as an excerpt without it.
+ * `leftBehind` has the warnings about what stays.
  */
 function planCopies(
   visit: VisitRecords,
@@ -116,7 +118,8 @@ function planCopies(
   const copies = new Map<RecordInChart, { resource: Resource; repeats: RecordInChart[] }>()
   const byEntry = new Map(all.map((each) => [each.entry, each]))
   const charts = new Map(all.map(({ chart }) => [chart, linkedFold(chart.stored.log.chart)]))
-  // The iteration also visits what it adds.
+  // The iteration also visits what it adds, so the files, drugs and doctors that are cited come
+  // too.
   const sources = new Set(visit.members)
   for (const source of sources) {
     const { resource, entry } = source
@@ -169,7 +172,8 @@ async function withdraw(
   const stillCited = new Set(
     all.flatMap((each) => (visit.members.has(each) ? [] : visit.supportingRecords(each))),
   )
-  // A drug closes with its last citer, and withdrawing it would keep it from a new prescription.
+  // A drug closes with its last citer, and withdrawing it would keep it from a new prescription. So
+  // of the supporting records only files are withdrawn, and only those that nothing else cites.
   const files = [...visit.members]
     .flatMap((each) => visit.supportingRecords(each))
     .filter((each) => typeOf(each.resource) === 'Binary' && !stillCited.has(each))

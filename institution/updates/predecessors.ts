@@ -29,11 +29,13 @@ const KNOWN_BY_NUMBER = ['Encounter', 'DocumentReference', 'Appointment']
 /** The types that recur under one number or code. */
 const KNOWN_BY_DAY = ['Observation', 'DiagnosticReport', 'Immunization']
 
+/** The numbers of the order that a message's report answers. Other resources have none. */
 const orderKeys = (resource: Resource): string[] =>
   typeOf(resource) === 'DiagnosticReport' && originOf(resource) === 'message'
     ? numberKeys(resource)
     : []
 
+/** Whether the resource's code is part of its identity, because no number identifies it alone. */
 const needsCode = (resource: Resource): boolean =>
   !KNOWN_BY_NUMBER.includes(typeOf(resource)) || numberKeys(resource).length === 0
 
@@ -51,7 +53,9 @@ function identityCodes(resource: Resource, { codes }: PlannedResource): PlannedR
 const hash = (...parts: string[]): string => termOfKey(JSON.stringify(parts))
 
 /**
- * Hashes the names of a resource (`own`), and those of the records that it may follow (`sought`).
+ * Hashes the names of a resource (`own`), and those of the records that it may follow (`sought`). A
+ * name is made of the type, a match key, the code, and the day or the part of a document. What the
+ * type does not need is left empty.
  */
 function hashIdentities(
   resource: Resource,
@@ -70,7 +74,8 @@ function hashIdentities(
     ...orderKeys(resource).map((key) => hash('ServiceRequest', key, code, '')),
   ]
   if (type !== 'MedicationRequest') return { own, sought }
-  // A pharmacy answers a prescription under its own code for the drug.
+  // A pharmacy answers a prescription under its own code for the drug. So a prescription is also
+  // named by its numbers alone, and the answer, which has a filler number, seeks those.
   const numbers = keys.map((key) => hash(type, key))
   return hasFillerNumber(resource)
     ? { own, sought: [...sought, ...numbers] }
@@ -83,7 +88,8 @@ export function withPredecessors(
   resources: readonly Resource[],
 ): PlannedResource[] {
   const identities = planned.map((each) => hashIdentities(resources[each.entry]!, each))
-  // Vendors give many entries one id, which then identifies none of them.
+  // Vendors give many entries one id, which then identifies none of them. So only unique names
+  // count.
   const uses = Map.groupBy(
     identities.flatMap(({ own }) => [...new Set(own)]),
     (name) => name,
@@ -109,7 +115,7 @@ export function levelOfClosed(
   const date = recordDate(type, identityForm(resource))
   const code = needsCode(resource) ? typeAndCodes(type, codes).slice(1, 2) : []
   const day = date && KNOWN_BY_DAY.includes(type) ? dateFacets(date).slice(0, 1) : []
-  // The ids in a document are too often a template's.
+  // The ids in a document are too often a template's, so only a message's keys are searched.
   const keys = originOf(resource) === 'message' ? identityKeys(resource) : []
   const searches = [
     [instanceOf(`${type}/${idOf(resource)}`), ...code, ...day],

@@ -1,4 +1,7 @@
-/** A message that a chart has already stores nothing, but its sender is told what is closed of it. */
+/**
+ * Drafts a message unless the chart has it already. Such a resend stores nothing, but its sender is
+ * told how many of its records were withdrawn or erased since.
+ */
 import type { Labeller } from '../../interop/labels/labeller.ts'
 import { newestOf } from '../../primitives/calls/charts/chart-log.ts'
 import type { ImportRun } from '../writes/import-run.ts'

@@ -1,4 +1,9 @@
-/** Carries what was written in FHIR over to the other records of the chart, such as a cancellation. */
+/**
+ * Carries what was written in FHIR over to the other records of the chart, such as a cancellation.
+ *
+ * This is called settling. The written resources are the causes, and the versions that the update
+ * rules derive from them are the effects.
+ */
 import type { Naming } from '../../interop/fhir/import/names.ts'
 import { forSentText, type Labeller } from '../../interop/labels/labeller.ts'
 import type { Resource } from '../../interop/updates/view.ts'

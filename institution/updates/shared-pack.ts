@@ -1,6 +1,9 @@
 /**
  * Decides which consecutive messages of one patient may share a pack. They may if the chart, its
  * history and each sender's answer are then the same as after storing them one by one.
+ *
+ * A draft is a record version that a message has made and that is not stored yet. An original is
+ * the stored message itself. store-update.ts lists the whole path of a message.
  */
 import { textAt } from '../../clinical/json.ts'
 import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
@@ -54,22 +57,33 @@ export function mayJoin(earlier: readonly DraftedMessage[], next: DraftedMessage
   const all = [...earlier, next]
   if (all.reduce((sum, { changed }) => sum + changed.length, 0) > VERSIONS_MAX) return false
   if (isRestricted(next)) return false
-  return earlier.every((each) => {
-    // An original stands for the versions that its records have in its pack.
-    if (changesRecordOf(next, each)) return false
-    const laterByMs = sentTimeMs(next.original) - sentTimeMs(each.original)
-    return laterByMs > 0 || (laterByMs === 0 && !changesRecordOf(each, next))
-  })
+  return earlier.every((each) => mayFollowInPack(each, next))
+}
+
+/** Whether the history stays the same if `next` is stored in one pack with an earlier message. */
+function mayFollowInPack(earlier: DraftedMessage, next: DraftedMessage): boolean {
+  // An original is linked with the versions that its records have in its pack. So `next` must not
+  // change those records, or the earlier original would be linked with what it never said.
+  if (changesRecordOf(next, earlier)) return false
+  // A rereading orders a pack's originals by the time of sending, so that must be their order here.
+  // Equal times give no order, which is safe only if `next` does not build on the earlier message.
+  const laterByMs = sentTimeMs(next.original) - sentTimeMs(earlier.original)
+  if (laterByMs === 0) return !changesRecordOf(earlier, next)
+  return laterByMs > 0
 }
 
 /** Whether one message makes a version of a record that the other changes or repeats. */
 function changesRecordOf(one: Drafted, other: Drafted): boolean {
-  // Every message repeats the Patient, and no original is linked with it.
+  // Every message repeats the Patient, and no original is linked with it, so that repeat is
+  // ignored.
   const repeated = other.planned.filter(({ resourceType }) => resourceType !== 'Patient')
   const others: PlannedResource[] = [...repeated, ...other.changed.map(({ draft }) => draft)]
   const names = new Set(others.map(({ resourceType, id }) => `${resourceType}/${id}`))
-  return one.changed.some(
-    ({ resource, draft, record }) =>
-      names.has(nameOf(resource)) && (record !== undefined || !isForInstitutionChart(draft)),
-  )
+  return one.changed.some(({ resource, draft, record }) => {
+    if (!names.has(nameOf(resource))) return false
+    // A provider without a record in this chart goes to the institution chart, so it does not
+    // count.
+    const goesToInstitutionChart = record === undefined && isForInstitutionChart(draft)
+    return !goesToInstitutionChart
+  })
 }

@@ -1,4 +1,14 @@
-/** Finds all that belongs to one visit among a patient's current records. */
+/**
+ * Finds all that belongs to one visit among a patient's current records.
+ *
+ * An original is a stored message or document, and lists the records that were made from it. These
+ * belong to the visit:
+ *
+ * 1. its Encounters, and the records that cite it;
+ * 2. the records without a visit that only its messages list;
+ * 3. the records without a visit that are tied to a member, as a result is to its order;
+ * 4. its originals, and any original that lists a member.
+ */
 import { textAt } from '../../clinical/json.ts'
 import { isWrittenByClinician } from '../../clinical/order-marks.ts'
 import { applicationOf, isFromPatientsApplication } from '../../clinical/origin.ts'
@@ -24,9 +34,12 @@ const VISIT_PATHS = ['encounter', 'context', 'context.encounter']
 const TIES =
   /^(?:basedOn|request|result|hasMember|specimen|derivedFrom|presentedForm|relatesTo|target)$/
 
+/** An order number of the placer or the filler, as `numbersOf` spells it. */
+const ORDER_NUMBER = /^(?:PLAC|FILL)/
+
 /** The numbers of the orders and documents that a record is, or is a part of. */
 export const orderNumbersOf = (resource: Resource): string[] => [
-  ...numbersOf(resource).filter((number) => /^(?:PLAC|FILL)/.test(number)),
+  ...numbersOf(resource).filter((number) => ORDER_NUMBER.test(number)),
   ...['masterIdentifier', 'basedOn.identifier', 'request.identifier', 'relatesTo.target.identifier']
     .flatMap((path) => valuesAt(resource, path))
     .map(numberOf),
@@ -68,7 +81,8 @@ export class VisitRecords {
     )
     this.names = [visit, ...visits.flatMap(({ resource }) => visitsNamedIn(resource))]
 
-    // What a patient wrote herself is about her, whichever visit it cites. A clinician can mistake the chart.
+    // What a patient wrote herself is about her, whichever visit it cites, so it never moves. A
+    // clinician can mistake the chart, so what a clinician wrote does.
     const movable = all.filter(
       ({ resource }) => isWrittenByClinician(resource) || !isFromPatientsApplication(resource),
     )
@@ -172,6 +186,10 @@ export class VisitRecords {
     return [...visitsNamedIn(resource), ...cited]
   }
 
+  /**
+   * Whether an original is of this visit. A message goes by the visits of its stored records, and
+   * only without any by the visit numbers in its text.
+   */
   #isOwnOriginal(original: RecordInChart): boolean {
     if (!isMessage(original.resource)) return this.isOwn(original.resource)
     const charted = this.listedBy(original).flatMap((each) =>

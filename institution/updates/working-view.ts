@@ -25,6 +25,7 @@ export class WorkingView implements ChartView {
   readonly receivingChart: CurrentChart
   /** All that the rules have seen or made, by `Type/id`. */
   readonly known = new Map<string, KnownRecord>()
+  /** The key in `known` of each entry that was opened. */
   readonly #names = new Map<ChartEntry, string>()
   /** The names of the changed resources, by type and by key, in the order of their last change. */
   readonly #changed = new Map<string, Set<string>>()
@@ -120,9 +121,12 @@ export class WorkingView implements ChartView {
     for (const chart of charts) {
       const entries = await select(chart)
       for (const found of await chart.read(entries.filter((each) => !this.#names.has(each)))) {
-        const isOthers = chart !== this.charts[0] && found.resource['resourceType'] === 'Patient'
-        if (isOthers || this.#names.has(found.entry)) continue
-        // Two sources may use one id.
+        // Only the first chart's Patient counts.
+        const isOtherPatient =
+          chart !== this.charts[0] && found.resource['resourceType'] === 'Patient'
+        if (isOtherPatient || this.#names.has(found.entry)) continue
+        // Two sources may use one id, so a resource whose id is taken or missing gets its record
+        // id.
         const hasName = 'id' in found.resource && !this.known.has(nameOf(found.resource))
         const resource = hasName ? found.resource : { ...found.resource, id: toHex(found.record) }
         this.#names.set(found.entry, nameOf(resource))

@@ -63,8 +63,10 @@ export class Outdated extends Overtaken {
 }
 
 /**
- * The retry loop of every write. It repeats `attempt` after each error of the given kind. When it
- * gives up, it throws that error's cause, or else `IMPORT_UPDATE_PENDING`.
+ * The retry loop of every write. It repeats `attempt` after each error of the given kind. After
+ * `Outdated`, it goes on until the chart's log has not grown for a while. After any other
+ * `Overtaken`, it goes on a fixed number of times. When it gives up, it throws that error's cause,
+ * or else `IMPORT_UPDATE_PENDING`.
  */
 export async function untilStored<T>(
   client: Client,
@@ -80,7 +82,8 @@ export async function untilStored<T>(
     } catch (error) {
       if (!(error instanceof kind)) throw error
       if (error instanceof Outdated) {
-        // A failure with a cause has spent its time on retries. A slow batch has had none yet.
+        // A failure with a cause has spent its time on retries, so its wait counts from the start
+        // of the attempt. A slow batch has had no retry yet, so its wait counts from now.
         const atMs = error.cause === undefined ? client.nowMs() : startMs
         if (error.rows > progress.rows) progress = { rows: error.rows, atMs }
         if (client.nowMs() < progress.atMs + IMPORT_DEFAULTS.patienceMs) continue
@@ -138,7 +141,7 @@ async function prepareRetry(parts: PackParts, chart: StoredChart, error: unknown
   const { client } = parts
   const { subject } = chart.log.chart
   const result = resultOf(error)
-  // Waiting would only add to an overload.
+  // Waiting would only add to an overload, so `CLIENT_BUSY` is thrown like a lasting error.
   if (errorCode(error) === 'CLIENT_BUSY' || !(isRetryable(error) || OUTDATED.has(result)))
     throw error
   if (result === 'CHART_FULL') {
@@ -203,6 +206,8 @@ export async function appendEntries<Entry extends EntryInput>(
   for (const plan of await divideImports(client, packs, kinds)) {
     const entries = plan.flat()
     const id = importId?.(entries, revision) ?? client.random.bytes(16)
+    // An interrupted attempt may have put the first packs on the ledger, and those are not sent
+    // again.
     const pending = done === 0 ? await pendingPacks(chart, id) : 0
     const sent = await storeEntries(
       client,

@@ -1,4 +1,9 @@
-/** Raises the labels of packed records to what later imports have shown to be needed. */
+/**
+ * Raises the labels of packed records to what later imports have shown to be needed.
+ *
+ * To close a record here is to raise its confidentiality and add its topics. A need is the level
+ * that one record must get, and the record is open while it is below that.
+ */
 import { divideLabels, packLabelsOf, type EntryLabels } from '../../client/packs/plan-packs.ts'
 import { topicFacets } from '../../interop/fhir/facets.ts'
 import { highest } from '../../interop/labels/verdict.ts'
@@ -29,17 +34,22 @@ export function planClosing(
   for (const { source, name, keys, confidentiality: needed, sensitivities } of needs) {
     const inSource = { ...scope, source: { ...scope.source, value: source } }
     const named = chart.byName(inSource, name)
-    const others = latestVersion(named) > 0 ? [] : keys.flatMap((key) => chart.byKey(key) ?? [])
-    const { record, original, packed } = others[0] ?? named
+    // If the name leads to no record, release 0.1.0 may have stored it under another key.
+    const underOtherKeys =
+      latestVersion(named) > 0 ? [] : keys.flatMap((key) => chart.byKey(key) ?? [])
+    const { record, original, packed } = underOtherKeys[0] ?? named
     const entry = packed.at(-1)
-    if ((entry?.state ?? original?.state ?? 'live') !== 'live') continue
+    const state = entry?.state ?? original?.state
+    const isWithdrawnOrErased = state !== undefined && state !== 'live'
+    if (isWithdrawnOrErased) continue
     if (entry === undefined) {
       // The record is in format 1, which cannot be relabelled, or is not stored at all.
       const confidentiality = original?.versions[original.current - 1]!.confidentiality ?? null
       if (confidentiality !== null && isWithinConfidentiality(needed, confidentiality)) continue
-      const place = { subject: scope.subject, resource: name, source }
       open.set(toHex(record), {
-        ...place,
+        subject: scope.subject,
+        resource: name,
+        source,
         record: original?.record ?? null,
         confidentiality,
         needed,
@@ -57,7 +67,7 @@ export function planClosing(
       .filter((tag) => !current.tags.some((each) => equalBytes(each, tag)))
     const confidentiality = highest(current.confidentiality, needed)
     if (missing.length === 0 && confidentiality === current.confidentiality) continue
-    // The custodian decides again whether it may open as current.
+    // The custodian decides again whether the record may open as current, so that mark is removed.
     const tags = [...withoutCurrentMark(current.tags), ...missing]
     raised.set(toHex(record), { ...current, confidentiality, tags })
   }

@@ -143,12 +143,14 @@ export async function collectable(
   const rules = await collectionRule(parts, scope.subject)
   if (rules.length === 0) return resources
   const resolve = resolverAmong(resources, outer)
-  // A resource takes on the topic of what it cites, also in an earlier import.
+  // A resource takes on the topic of what it cites, also in an earlier import. So the rules are
+  // tested on the labels that it would be stored with.
   const others = format === 2 ? await otherAccounts(parts, scope.subject) : []
   const chart = format === 2 ? await readStoredChart(parts, scope.subject) : undefined
   const citing = chart ? await withErasedLevels(chart, scope, resources) : resources
   const final = await new EarlierLabels(scope, parts, others).preview(citing)
-  const verdicts = rules.map(async ({ owner, isRefused }) => {
+  // For each rule, a list that says of each resource whether the rule forbids it.
+  const refusalsByRule = rules.map(async ({ owner, isRefused }) => {
     const tagOf = await taggerFor(parts, scope, owner)
     const labelling = { source: scope.source, tagOf, resolve }
     return final.map((resource) => {
@@ -159,7 +161,7 @@ export async function collectable(
       return isRefused({ class: coarse, confidentiality, tags }, ['type'])
     })
   })
-  const refused = await Promise.all(verdicts)
+  const refused = await Promise.all(refusalsByRule)
   const forbidden = new Set(resources.filter((_, at) => refused.some((each) => each[at])))
   const following = new InputLinks(resources).following(forbidden)
   return resources.filter((each) => !forbidden.has(each) && !following.has(each))

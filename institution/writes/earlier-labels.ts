@@ -19,6 +19,16 @@
  *
  * No resource is returned below its planned level. Of these methods, only `replace` makes the
  * custodian forget a level.
+ *
+ * Terms:
+ *
+ * - A level is a confidentiality with its topics. It is closed if an ordinary consent does not open
+ *   it, and a record is open if its level is lower than it should be.
+ * - A verdict is the level of one name that others can cite. A resource `leaves` its verdicts.
+ * - A memo is a sealed copy of a resource's labels in its own descriptor.
+ * - A remnant is what the custodian keeps of a resource that is not stored: its level and hashed
+ *   names. Levels pass through it as they would through the resource.
+ * - A record is settled once the custodian has been told that it was raised.
  */
 import type { PackKeys } from '../../client/packs/deal-keys.ts'
 import type { EntryInput } from '../../client/packs/plan-packs.ts'
@@ -101,6 +111,7 @@ export class EarlierLabels {
   readonly #withMemo = new Set<object>()
   /** Those of `#withMemo` that are committed. */
   readonly #packed = new Set<object>()
+  /** Names that every resource cites beside its own citations. See `markResources`. */
   #marks: readonly string[] = []
   /**
    * The resources are assumed to inherit nothing, and their labels are sent with the pack's keys.
@@ -150,6 +161,9 @@ export class EarlierLabels {
     throw new Outdated()
   }
 
+  /**
+   * Raises `resources` by the custodian's answer, and keys the sent labels by the raised copies.
+   */
   #inherit(added: LabelsAdded): void {
     const told = this.resources.map((each) => this.#sentLabels.get(each)!)
     noteAnswer(this.#scope.subject, this.resources, added)
@@ -249,6 +263,7 @@ export class EarlierLabels {
     return { open, isBackedUp }
   }
 
+  /** Builds what the custodian is to remember of a resource: its names, citations and verdicts. */
   #toLabels(planned: PlannedResource): RememberedLabels {
     const { name, former, citedAs, cites, leaves, alsoCitedAs = [], alsoCites = [] } = planned
     const level = packLevel(planned)
@@ -268,7 +283,8 @@ export class EarlierLabels {
     const id = recordIdIn(name)
     if (id === undefined) return [derived()]
     const record = fromHex(id)
-    // Any other id is that of a format 1 record, or the sender's own.
+    // An id from outside this chart is that of a format 1 record, or the sender's own. In the
+    // second case the key comes from the name, so both are listed.
     return [firstHalf(record), ...(isIdInChart(this.#scope.subject, record) ? [] : [derived()])]
   }
 
@@ -361,6 +377,7 @@ export class EarlierLabels {
   }
 }
 
+/** Whether a resource has a level to pass on, or cites more than its patient and so may get one. */
 const mayPassLevel = ({ leaves, cites }: PlannedResource): boolean =>
   leaves.length > 0 || cites.some((name) => name !== PATIENT_LABEL)
 

@@ -1,4 +1,9 @@
-/** Brings the levels that tombstones hold into a write, so that `EarlierLabels` passes them on. */
+/**
+ * Brings the levels that tombstones hold into a write, so that `EarlierLabels` passes them on.
+ *
+ * A tombstone is what an erased record leaves behind. A verdict is a confidentiality level under a
+ * name, and passes to whatever cites that name. A resource lists its verdicts in `leaves`.
+ */
 import { hashName } from '../../custodian-api/labels/names.ts'
 import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
 import { unpackLevel } from '../../interop/fhir/import/spread.ts'

@@ -1,6 +1,11 @@
 /**
  * Stores the accounts of one import, and counts what its report says. FHIR writes, bundles, imports
  * and messages all go through `storePacks`, which has their steps in order.
+ *
+ * A record's level is its confidentiality and topics, and it inherits the level of what it cites.
+ * To close a record is to raise its level, and one whose level is too low is still open. A need is
+ * the level to which a record must be raised. Only in a plan of versions does `closed` mean
+ * withdrawn or erased. earlier-labels.ts explains memos and remnants.
  */
 import type { Resolver } from '../../interop/fhir/facets.ts'
 import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
@@ -33,6 +38,9 @@ import { planEntries, type PackImportOptions, type VersionPlan } from './pack-im
 import { likelyInheritNothing } from './plain-citations.ts'
 import { importResources } from './record-import.ts'
 import { noteRefused, refusedFinder } from './refused-names.ts'
+import type { ImportCounts, ImportProgress, RunOptions } from './run-options.ts'
+
+export type { ImportProgress }
 
 export const PATIENTS_AT_ONCE = 4
 /**
@@ -44,63 +52,6 @@ const OF_ONE_ACCOUNT: ReadonlySet<string | undefined> = new Set([
   'IMPORT_CHART_ERASED',
   'IMPORT_RESOURCE_TOO_LARGE',
 ])
-
-/** What became of an import. A resource that goes to several charts counts in each. */
-export interface ImportCounts {
-  /** Patients who got an account. */
-  readonly enrolled: number
-  /** New record versions. The next three are among them. */
-  readonly stored: number
-  /** Those that follow an earlier version of their record. */
-  readonly newVersions: number
-  readonly inDirectory: number
-  /** Those that an ordinary consent does not open. */
-  readonly closed: number
-  readonly alreadyStored: number
-}
-
-/** How far an import has come, over all its accounts. */
-export interface ImportProgress {
-  /** The resources of the accounts that it has begun. */
-  readonly offered: number
-  /** New versions in the packs that were sent. They count as stored once they are visible. */
-  readonly sent: number
-  readonly stored: number
-}
-
-export interface RunCallbacks extends Pick<PackImportOptions, 'by'> {
-  /**
-   * Called with each account's resources at their final levels, before they are stored. For those
-   * that the update rules make, which are final only then, it is called afterwards. Callbacks get
-   * those as they were sent, or else without content: merged content stays in the custodian.
-   */
-  readonly onAccount?: (subject: Uint8Array, resources: readonly PlannedResource[]) => void
-  /** Called for each new record version, once it is committed and visible. */
-  readonly onStored?: (
-    subject: Uint8Array,
-    resource: PlannedResource,
-    stored: StoredRecord,
-    all: ImportProgress,
-  ) => void
-  /** Called after each pack, with how many of the account's new versions have been sent. */
-  readonly onProgress?: (
-    subject: Uint8Array,
-    sent: number,
-    total: number,
-    all: ImportProgress,
-  ) => void
-}
-
-export interface RunOptions extends RunCallbacks, Pick<RecordScope, 'source'> {
-  /** The custodian is to update the search index without being asked again. */
-  readonly indexSoon: boolean
-  /**
-   * Lets a write with nothing left to raise return before its labels are finished, and gets the
-   * error if finishing fails. The chart's next write or backup makes up for that. Only a
-   * long-running process may give it.
-   */
-  readonly onLateFailure?: (error: unknown) => void
-}
 
 type Parts = Pick<Institution, 'client' | 'door' | 'member'> & Partial<Pick<Institution, 'senders'>>
 type ChartKeys = Readonly<Record<'subject' | 'tagKey', Uint8Array>>
@@ -129,12 +80,18 @@ function without<T>(all: readonly T[], some: readonly T[]): T[] {
 export class ImportRun {
   /** The records that need a higher level, and could not be raised. */
   readonly stillOpen: OpenRecord[][] = []
+  /**
+   * Counts the resources that stayed out: as withdrawn, as erased, or refused by the institution
+   * chart.
+   */
   readonly skipped = { withdrawn: 0, erased: 0, directory: 0 }
   /** The names of resources without a patient that went into a patient's account. */
   readonly placed = new Set<string>()
   /** The errors that `defer` has put off. */
   readonly deferred: unknown[] = []
+  /** How many earlier records were raised to a higher level. */
   relabelled = 0
+  /** How many resources were left out, because the patient forbids their collection. */
   refused = 0
   readonly parts: Parts
   readonly options: RunOptions
@@ -296,6 +253,7 @@ export class ImportRun {
     // 5. Close the earlier records that cite what is closed now, and back up what no memo holds.
     const erased = closed.filter(({ state }) => state === 'erased').map(({ resource }) => resource)
     await this.#closeStoredVersions(scope, [...forbiddenNeeds, ...needs])
+    // If nothing is left to raise, the caller need not wait for the labels to be finished.
     if (labels.isSettled)
       void this.#raiseEarlierRecords(scope, labels).catch(this.options.onLateFailure)
     else this.stillOpen.push(await this.#finishLabels(scope, labels, erased as PlannedResource[]))
@@ -333,7 +291,8 @@ export class ImportRun {
     const needs = await labels.leaveOut(await withErasedLevels(chart, scope, resources))
     const refused = without(resources, await this.#allowed(scope, resources, 2))
     await noteRefused(this.parts, scope.subject, refused)
-    // A remnant without a level closes nothing yet, and is backed up in the background.
+    // A remnant without a level closes nothing yet and is backed up in the background, so only
+    // needs call for work now.
     if (needs.length > 0) {
       await this.#closeStoredVersions(scope, needs)
       await this.closeCiters(route)
@@ -423,10 +382,10 @@ export class ImportRun {
     const { subject } = scope
     const stored = await readStoredChart(this.parts, subject)
     const { chart, rows } = stored.log
-    // A tombstone also keeps out what would have become a new record.
+    // A tombstone also keeps out what would have become a new record, so those ids are added.
     const unused = resources
       .map((each) => stored.find(scope, each))
-      .filter((place) => latestVersion(place) === 0)
+      .filter((found) => latestVersion(found) === 0)
     const records = rows
       .flatMap(({ change }) => (change.kind === 'erasure' ? change.value.records : []))
       .concat(unused.map(({ record }) => record))

@@ -66,12 +66,13 @@ export async function keptInstitutionTagKey(
   const read = (): Promise<Uint8Array | undefined> => retry(client, () => custodian.tagKey(subject))
   const kept = await read()
   if (kept !== undefined) return kept
-  // A second key would store every resource again, and block the recovery of the first.
+  // A second key would store every resource again, and block the recovery of the first. So a chart
+  // that has records gets no new key.
   if ((await readStoredChart(parts, subject)).log.head.revision > 0) return read()
   const fresh = firstInstitutionTagKey(client.signer())
   await retry(client, () => custodian.keepRelation(subject, fresh)).catch(
     async (error: unknown) => {
-      // Another import may have been faster.
+      // Another import may have been faster, so this fails only if there is still no key.
       if ((await read()) === undefined) throw error
     },
   )

@@ -27,6 +27,8 @@ export const awaitsRecord = (reference: string): TagMeaning => ({
   value: `awaits ${localName(reference)}`,
 })
 
+/** The end of a reference that names a record by its id on the ledger. */
+const RECORD_ID = /\/([\da-f]{64})$/
 const UUID = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i
 
 /** The resource that holds a reference. */
@@ -55,15 +57,20 @@ export class NamedTargets {
   constructor(log: ChartLog, tags: TagDictionary) {
     this.#log = log
     this.#tags = tags
-    // A wallet's dictionary must not remember the types that are merely tried.
+    // A wallet's dictionary must not remember the types that are merely tried, so `add` only
+    // derives here.
     this.#tagOf = taggerOf({ ...tags, add: (meaning) => tags.tagOf(meaning) })
   }
 
-  /** Returns one certain record, or else all that the reference may mean. */
+  /**
+   * Returns one certain record, or else all that the reference may mean. A record id or a UUID is
+   * unique everywhere. Any other name is certain only among the citer's own writer's records, and
+   * only if the reference points to no other server.
+   */
   find(named: NamedReference, { writer, fullUrl = '' }: Citer): StoredTarget[] {
     const { reference } = named
     const name = localName(reference)
-    const id = /\/([\da-f]{64})$/.exec(name)?.[1]
+    const id = RECORD_ID.exec(name)?.[1]
     const byId = id === undefined ? undefined : historyOf(this.#log.chart, fromHex(id)).at(-1)
     if (byId !== undefined) return this.#describe([byId], true)
 
@@ -73,12 +80,12 @@ export class NamedTargets {
       .flatMap((each) => everTagged(this.#log, this.#tagOf(instanceOf(each))))
       .filter((entry) => types.some((type) => hasTag(entry, this.#typeTag(type))))
     if (byName.length === 0) return this.#findByIdentifier(named, types)
-    const own = byName.filter((entry) => hasTag(entry, this.#tagOf(writer)))
-    if (own.length === 0) return this.#describe(byName, UUID.test(name))
+    const ofSameWriter = byName.filter((entry) => hasTag(entry, this.#tagOf(writer)))
+    if (ofSameWriter.length === 0) return this.#describe(byName, UUID.test(name))
     const isOwnServer =
       !reference.startsWith('http') ||
       (fullUrl.startsWith('http') && !areTwoServers(reference, fullUrl))
-    return this.#describe(own, isOwnServer || UUID.test(name))
+    return this.#describe(ofSameWriter, isOwnServer || UUID.test(name))
   }
 
   #findByIdentifier({ identifier }: NamedReference, types: readonly string[]): StoredTarget[] {

@@ -1,4 +1,11 @@
-/** Works out which FHIR resources of one account become new versions, and makes their entries. */
+/**
+ * Works out which FHIR resources of one account become new versions, and makes their entries.
+ *
+ * `planVersions` gives each resource a verdict: `new`, `not needed` if the chart covers it already,
+ * or `withdrawn` or `erased` if such a closed record keeps it out. `planEntries` then builds a pack
+ * entry for each new version. A `KnownResource` is a resource with its record name and the digest
+ * of its content.
+ */
 import type { Authorship } from '../../client/packs/descriptor.ts'
 import type { EntryInput } from '../../client/packs/plan-packs.ts'
 import { fingerprintKeyOf } from '../../custodian-api/patients/tombstone-blocks.ts'
@@ -177,6 +184,7 @@ interface JudgingParts {
   readonly barred: Awaited<ReturnType<typeof findBarred>>
 }
 
+/** The source's time of change, if it gives one, but no later than now. */
 const clampChangedMs = ({ changedMs }: FhirResource, nowMs: number): number | undefined =>
   changedMs && Math.min(changedMs, nowMs)
 
@@ -191,7 +199,8 @@ async function judgeVersions(
     const { resource } = known
     const { onlyAfter = latestVersion(found), isChange }: WrittenResource = resource
     if (onlyAfter !== latestVersion(found)) {
-      // The next version may be this one, from an attempt whose response was lost.
+      // The next version may be this one, from an attempt whose response was lost. Any other means
+      // that another writer came first.
       if (!(await isStored(chart, scope, known, onlyAfter + 1))) throw new Overtaken()
       judged.push({ known, found, verdict: 'not needed' })
       continue
@@ -211,13 +220,14 @@ async function judgeVersions(
       ...timeOf(clampChangedMs(resource, nowMs)),
     }
     // Revoking a stay's copy for studies makes a new version of the same content, as a higher level does.
-    const closesStay =
+    const revokesStay =
       revokesStayCopy(scope.tags, resource, found.packed.at(-1)) &&
       (await stored.live.at(-1)?.isSame())
     const isLast = at === versions.length - 1
-    const isCovered = !isChange && !closesStay && (await hasPlace(current, compared, isLast))
-    const bar = isCovered ? undefined : await findBar(resource, stored.closed, nowMs)
-    const closedState = bar?.state ?? barred.get(known)
+    const isCovered = !isChange && !revokesStay && (await hasPlace(current, compared, isLast))
+    // A closed version of its own record may keep it out, and so may another record's tombstone.
+    const ownClosed = isCovered ? undefined : await findBar(resource, stored.closed, nowMs)
+    const closedState = ownClosed?.state ?? barred.get(known)
     judged.push({ known, found, verdict: closedState ?? (isCovered ? 'not needed' : 'new') })
   }
   return judged
@@ -242,7 +252,8 @@ function numberVersions(
     const changedMs = clampChangedMs(known.resource, nowMs)
     rounds[round].push({ known, record, version, continues, changedMs })
   }
-  // An original stands for the versions that its records have by then, so it follows them.
+  // An original message or document stands for the versions that its records have by then, so it is
+  // sorted after them.
   const rank = ({ known }: NewVersion): number => (links.input.made.has(known.resource) ? 1 : 0)
   return rounds.flatMap((round) => round.sort((a, b) => rank(a) - rank(b)))
 }
@@ -356,8 +367,8 @@ async function buildEntries(
   const { parts } = chart
   const { tagOf, entryOf } = entryMakerOf(parts, scope)
   const withStayCopy = stayCopySealer(scope.tags, parts.client.random)
-  const unlinked = plan.versions.map(({ changedMs, ...place }) => {
-    const { resource, digest } = place.known
+  const unlinked = plan.versions.map(({ changedMs, ...version }) => {
+    const { resource, digest } = version.known
     const { content, marks = [] } = withoutDisplays.get(resource) ?? {}
     const value = content ? keyedDigest(scope.tags, fromHex(digest)) : fromHex(digest)
     const note = encodeNote({
@@ -365,15 +376,17 @@ async function buildEntries(
       changedMs: changedMs === undefined ? null : BigInt(Math.trunc(changedMs)),
     })
     const entry = entryOf(resource, resolve, by)
-    const stored = chart.byId(place.record)
-    const tags = withFirstTags(entry.tags, stored, place.known, tagOf)
-    // Without an id, this is the tag by which the patient can share it alone.
-    const own = (resource.id ?? fullUrlOf(resource)) ? [] : scope.tags.padding(place.record)
+    const stored = chart.byId(version.record)
+    const tags = withFirstTags(entry.tags, stored, version.known, tagOf)
+    // A resource without an id gets a tag from its record id, by which a patient can share it
+    // alone.
+    const hasId = Boolean(resource.id ?? fullUrlOf(resource))
+    const recordTag = hasId ? [] : scope.tags.padding(version.record).slice(0, 1)
     const plain = {
       ...entry,
       content: content ?? entry.content,
-      tags: [...tags, ...own.slice(0, 1), ...new Set(marks.map(tagOf))],
-      ...place,
+      tags: [...tags, ...recordTag, ...new Set(marks.map(tagOf))],
+      ...version,
       note,
     }
     const { stayCopy }: Partial<PlannedResource> = resource
@@ -384,7 +397,8 @@ async function buildEntries(
     ...entry,
     tags: plan.links.withTags(entry.known.resource, entry.tags),
   }))
-  // An earlier protocol would not index the links. The custodian adds them after the vote.
+  // An earlier protocol would not index the links, so they are left off there. The custodian adds
+  // them after the vote.
   const hasLinks = linked.some(({ tags }, at) => tags !== unlinked[at]!.tags)
   const entries = hasLinks && (await hasProtocol(parts.client, LINKS_PROTOCOL)) ? linked : unlinked
   return withSummaryFlags(entries)
@@ -405,7 +419,7 @@ function withFirstTags(
   const before = new Set(withoutCurrentMark(tagsOf(first)).map(toHex))
   const names = [own, ...(otherNames?.[own] ?? [])]
   if (names.some((each) => before.has(toHex(tagOf(instanceOf(each)))))) return tags
-  // The tag of the summary's rule held for the first version only.
+  // The tag of the summary's rule held for the first version only, so it is not carried on.
   before.delete(toHex(tagOf(SUMMARY_RULE)))
   return [...new Set([...tags.map(toHex), ...before])].map(fromHex)
 }

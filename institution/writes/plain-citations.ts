@@ -31,6 +31,7 @@ const byAccount = new LRUCache<string, ReadonlySet<string>>({
 export const inheritsNothing = ({ inherited, named }: LabelsAdded): boolean =>
   inherited.length === 0 && named.length === 0
 
+/** Whether the write is small, and none of its resources has a level to pass on (`leaves`). */
 const areFewAndOpen = (resources: readonly Citing[]): boolean =>
   resources.length <= RESOURCES_MAX && resources.every(({ leaves }) => leaves.length === 0)
 
@@ -48,7 +49,10 @@ export function likelyInheritNothing(subject: Uint8Array, resources: readonly Ci
   return resources.flatMap(othersCitedBy).every((name) => names.has(name))
 }
 
-/** Learns from the custodian's answer for a write. */
+/**
+ * Learns from the custodian's answer for a write. If the write was small and unlabelled and
+ * inherited nothing, its cited names are remembered. Otherwise the account's names are forgotten.
+ */
 export function noteAnswer(
   subject: Uint8Array,
   resources: readonly Citing[],

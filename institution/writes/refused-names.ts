@@ -1,7 +1,10 @@
 /**
- * Tells whether a reference to a missing record names something that the patient forbids collecting.
- * A refused record leaves a verdict under the hash of each of its names, with the qualifier `refused`.
- * No resource cites those, so they change no level.
+ * Tells whether a reference to a missing record names something that the patient forbids
+ * collecting. The reference's display must then go, since it would reveal that record.
+ *
+ * The custodian remembers verdicts, each of which is a level under a name. A refused record leaves
+ * one under the hash of each of its names, with the qualifier `refused`. No resource cites those,
+ * so they change no level. A limit is one of the patient's rules against collection.
  */
 import { hashName, QUALIFIER } from '../../custodian-api/labels/names.ts'
 import type { RememberedVerdict } from '../../custodian-api/patients/patient-file.ts'
@@ -78,6 +81,7 @@ async function findNoted(
   subject: Uint8Array,
   missing: readonly NamedReference[],
 ): Promise<NamedReference[]> {
+  // Each probe is named by its position in `missing`, by which the answer leads back to it.
   const resources = missing.map(({ reference, identifier, type }, at) => {
     const byIdentifier = identifier ? [identifierName(type, identifier)] : []
     const cites = asRefused([localName(reference), ...referenceNames(reference), ...byIdentifier])
@@ -103,6 +107,7 @@ export function refusedFinder(parts: Parts, chart: LimitedChart): FindRefused {
       const tagOf = await taggerFor(parts, chart, owner)
       for (const named of missing) {
         const { type, reference, display: text } = named
+        // The display is judged as if it were the text of a diagnosis, to find its topics.
         const { confidentiality, sensitivities } = labeller.judge('Condition', { code: { text } })
         const meanings = type ? [...typeAndCodes(type, [])] : []
         if (reference) meanings.push(instanceOf(localName(reference)))
