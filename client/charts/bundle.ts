@@ -16,7 +16,12 @@ export const CHART_URLS = {
 } as const
 
 const FHIR_ID = /^[A-Za-z0-9.-]{1,255}$/
+const RESOURCE_TYPE = /^[A-Z][A-Za-z]+$/
+/** The bytes of space, tab, line feed and carriage return. */
+const JSON_WHITE_SPACE = [0x20, 0x09, 0x0a, 0x0d]
+/** A URL that may be a `fullUrl`. */
 const ABSOLUTE = /^(?:urn:(?:uuid|oid):|https?:\/\/)\S+$/
+/** An absolute reference in JSON text. Group 1 is its URL. */
 const REFERENCE = /"reference"\s*:\s*"((?:urn:uuid:|https?:)[^"\s]{1,2048})"/g
 
 export interface ParsedResource {
@@ -29,13 +34,13 @@ export interface ParsedResource {
  * cannot be spliced into a Bundle.
  */
 export function parseResource(bytes: Uint8Array): ParsedResource | undefined {
-  const first = bytes.find((byte) => ![0x20, 0x09, 0x0a, 0x0d].includes(byte))
+  const first = bytes.find((byte) => !JSON_WHITE_SPACE.includes(byte))
   if (first !== '{'.charCodeAt(0)) return undefined
   try {
     const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes)
     const json = JSON.parse(text) as ParsedResource['json']
     const type: unknown = json.resourceType
-    return typeof type === 'string' && /^[A-Z][A-Za-z]+$/.test(type) ? { text, json } : undefined
+    return typeof type === 'string' && RESOURCE_TYPE.test(type) ? { text, json } : undefined
   } catch (error) {
     // The decoder throws a TypeError for bytes that are not UTF-8.
     if (error instanceof SyntaxError || error instanceof TypeError) return undefined
@@ -63,6 +68,8 @@ export function chartBundle(chart: {
  */
 export function* bundlePieces(chart: Parameters<typeof chartBundle>[0]): Generator<Uint8Array> {
   const { resources, missing = [], failed = [], caution } = chart
+  // The first pass collects the absolute URLs by which the resources cite each other. The second
+  // writes each resource under a `fullUrl` that those references find.
   const cited = new Map<string, string>()
   const items = resources.map((resource) => {
     const { bytes } = resource
@@ -72,7 +79,7 @@ export function* bundlePieces(chart: Parameters<typeof chartBundle>[0]): Generat
     const parsed = parseResource(bytes)
     if (parsed === undefined) return { resource, isFhir: false }
     for (const { key, url } of findAbsoluteReferences(resource, parsed.text)) {
-      // A substring would keep the resource's whole text in memory.
+      // A substring would keep the resource's whole text in memory, so both are copied.
       if (cited.get(key) !== url) cited.set(structuredClone(key), structuredClone(url))
     }
     const { resourceType: type, id } = parsed.json
@@ -89,7 +96,7 @@ export function* bundlePieces(chart: Parameters<typeof chartBundle>[0]): Generat
     ...(tag.length > 0 && { meta: { tag } }),
     type: 'collection',
   })
-  // FHIR allows no empty list.
+  // FHIR allows no empty list, so an empty chart has no `entry`.
   if (items.length === 0) return yield utf8Bytes(`${head}\n`)
   yield utf8Bytes(`${head.slice(0, -1)},"entry":[`)
   const taken = new Set<string>()
@@ -113,7 +120,9 @@ function* findAbsoluteReferences(
   const account = toHex(subject)
   for (const [, written] of text.matchAll(REFERENCE)) {
     const url = written!.replaceAll('\\/', '/').replace(/\/_history\/[^/]*$/, '')
-    const name = url.startsWith('urn:') ? url.slice(9) : url.split('/').slice(-2).join('/')
+    const name = url.startsWith('urn:')
+      ? url.slice('urn:uuid:'.length)
+      : url.split('/').slice(-2).join('/')
     yield { key: `${account} ${name}`, url }
   }
 }

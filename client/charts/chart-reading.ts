@@ -76,6 +76,7 @@ export class ChartReading {
     this.#sourceOf = sourceFinder(client, this.#signed)
   }
 
+  /** Yields each page, with the missing records, faults and requests since the one before. */
   async *pages(): AsyncGenerator<ChartContents> {
     const { action, part = action === 'query' ? 'descriptor' : 'body' } = this.#input
     const pages = isNarrowed(this.#input) ? this.#readFiltered(part) : this.#readAll(part)
@@ -126,7 +127,7 @@ export class ChartReading {
     const records = asked.filter(({ format }) => format === 2).map(({ record }) => record)
     for (let at = 0; at < records.length; at += PAGE_LIMITS.entriesMax) {
       const batch = records.slice(at, at + PAGE_LIMITS.entriesMax)
-      // A record may have been corrected since its descriptor was read.
+      // A record may have been corrected since its descriptor was read, so it is filtered again.
       for await (const page of this.#readPacked({ part, records: batch })) yield divertReports(page)
     }
     const older = asked.flatMap(({ record }) => this.#older!.get(toHex(record)) ?? [])
@@ -153,7 +154,8 @@ export class ChartReading {
           yield resources.splice(0)
           bytesBefore = this.#bytes
         }
-        // A record that was repacked during the reading is in both lists.
+        // A record that was repacked during the reading is in both lists, so its older copy is
+        // dropped.
         if (this.#older!.size > 0) this.#older!.delete(toHex(entry.record))
         const resource = await this.#loadResource(entry)
         if (resource !== undefined) resources.push(resource)
@@ -194,7 +196,8 @@ export class ChartReading {
         this.#requests.push(request)
         const isFirstPermit = decision.decision === 'permit' && !this.#older
         this.#fetching = isFirstPermit ? this.#fetchOlderAndSource(request) : undefined
-        // It runs during the deposit, and `#open` throws its failure.
+        // The fetch runs while the page is being opened. `#open` throws its failure, so it is
+        // ignored here.
         this.#fetching?.catch(() => {})
       },
       open: (decided) => this.#open(decided),
@@ -239,8 +242,8 @@ export class ChartReading {
   async #loadResource(entry: OpenedEntry): Promise<ChartResource | undefined> {
     const { record, version, body } = entry
     const { subject } = this.#input
-    const place = { subject, record, format: 2, source: this.#source! } as const
-    const described = { ...place, version, descriptor: parseDescriptor(entry.descriptor) }
+    const location = { subject, record, format: 2, source: this.#source! } as const
+    const described = { ...location, version, descriptor: parseDescriptor(entry.descriptor) }
     this.#names?.set(toHex(record), nameInDescriptor(described.descriptor))
     if (body === undefined) return { ...described, section: 0 }
     const { content } = body
@@ -254,7 +257,7 @@ export class ChartReading {
       return { ...described, section: 1, bytes }
     } catch (error) {
       if (this.#signed.signal?.aborted === true || !(error instanceof SteleError)) throw error
-      this.#missing.push({ ...place, code: error.code })
+      this.#missing.push({ ...location, code: error.code })
       return undefined
     }
   }

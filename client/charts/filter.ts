@@ -19,7 +19,9 @@ interface Described {
   readonly descriptor: Descriptor
 }
 
+/** The year, month and day at the start of a FHIR date or time, as far as it has them. */
 const DATE = /^\d{4}(?:-\d{2}(?:-\d{2})?)?/
+const TIME_WITHOUT_ZONE = /T[\d:.]+$/
 
 export const isNarrowed = ({ types, codes, since, latest }: ChartFilter): boolean =>
   types !== undefined || codes !== undefined || since !== undefined || latest === true
@@ -35,8 +37,9 @@ export function checkFilter({ types, codes, since }: ChartFilter): void {
 }
 
 export function isDate(text: string): boolean {
-  const time = DATE.exec(text)?.[0] === text ? Date.parse(text) : Number.NaN
-  // `Date` moves a day that does not exist into the next month.
+  if (DATE.exec(text)?.[0] !== text) return false
+  const time = Date.parse(text)
+  // `Date` moves a day that does not exist into the next month, so the result must read the same.
   return !Number.isNaN(time) && new Date(time).toISOString().startsWith(text)
 }
 
@@ -68,8 +71,8 @@ export function reportsFor<T extends Described>(wanted: readonly T[], all: reado
 
 /** The clinical time in ms. An undated resource is older than all others. */
 export function timeOf({ date = '' }: Descriptor): number {
-  // Without a zone, `Date` would use that of the reader's machine.
-  const time = Date.parse(/T[\d:.]+$/.test(date) ? `${date}Z` : date)
+  // Without a zone, `Date` would use that of the reader's machine, so UTC is stated.
+  const time = Date.parse(TIME_WITHOUT_ZONE.test(date) ? `${date}Z` : date)
   return DATE.test(date) && !Number.isNaN(time) ? time : Number.MIN_SAFE_INTEGER
 }
 

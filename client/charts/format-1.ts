@@ -44,7 +44,8 @@ export async function listOlderRecords(
       ...(after !== null && { after }),
     }
     const { items, next, atSecondStep } = await client.callSigned('chart_records', params, signed)
-    // A node of an earlier release does not say, so there may be some.
+    // A node of an earlier release does not say whether any records wait for the second step of an
+    // emergency access, so some are assumed.
     if (atSecondStep !== false) onSecondStep?.()
     for (const item of items) records.push({ ...item, record: bytesOf('record', item.record, 32) })
     if (next === null) return records
@@ -81,11 +82,12 @@ export async function readOlderRecords(
 
   const readMember = async (member: number, list: readonly OlderRecord[]): Promise<void> => {
     const source = await sourceOf(member)
+    // The error code, once this institution's custodian has failed to release a key.
     let outage: string | undefined
     const read = async ({ record, version, sections }: OlderRecord): Promise<void> => {
-      const place = { subject, record, format: 1, source } as const
+      const location = { subject, record, format: 1, source } as const
       if (outage !== undefined) {
-        missing.push({ ...place, code: outage })
+        missing.push({ ...location, code: outage })
         return
       }
       const asked = { subject, record, version, sections, action, purpose, details, auditors }
@@ -93,7 +95,7 @@ export async function readOlderRecords(
         (error: unknown) => {
           if (signal?.aborted === true || !(error instanceof SteleError)) throw error
           if (error.code === 'CLIENT_KEY_NOT_RELEASED') outage = error.code
-          missing.push({ ...place, code: error.code })
+          missing.push({ ...location, code: error.code })
         },
       )
       done++
@@ -102,10 +104,10 @@ export async function readOlderRecords(
       const described = got.sections.find(({ section }) => section === 0)
       const descriptor = described ? parseDescriptor(described.plaintext) : { codes: [] }
       const bodies = got.sections.filter(({ section }) => section > 0)
-      if (bodies.length === 0) resources.push({ ...place, version, section: 0, descriptor })
+      if (bodies.length === 0) resources.push({ ...location, version, section: 0, descriptor })
       for (const { section, plaintext: bytes } of bodies) {
         spend(bytes.length)
-        resources.push({ ...place, version, section, descriptor, bytes })
+        resources.push({ ...location, version, section, descriptor, bytes })
       }
     }
     await read(list[0]!)

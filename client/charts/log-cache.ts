@@ -1,4 +1,10 @@
-/** Keeps the logs of the charts that a client works on, and fetches only their new rows. */
+/**
+ * Keeps the logs of the charts that a client works on, and fetches only their new rows.
+ *
+ * A row is one change of a chart, and the fold is the state that the rows add up to. The revision
+ * counts the rows that are in force. Any rows after those belong to an import that is still
+ * pending.
+ */
 import { bytesToText } from '../../primitives/bytes.ts'
 import { startFold } from '../../primitives/calls/charts/chart-log.ts'
 import type { ChartFold } from '../../primitives/calls/charts/chart-log.ts'
@@ -42,6 +48,7 @@ class FollowedLog {
    * a write does not wait for a background read.
    */
   update(fetch: (from: number) => Promise<FetchedRows>): Promise<ChartLog> {
+    // The last known row is fetched again, to check that the node's log still has it.
     const from = this.#revision - 1
     const asksEarly = from >= 0 && this.#callers > 0 && this.#callers < CONCURRENT_FETCHES_MAX
     const early = asksEarly ? fetch(from) : undefined
@@ -88,6 +95,7 @@ class FollowedLog {
     const rows = this.#rows
     rows.length = this.#revision
     for (const row of added) rows.push(row)
+    // If the fold cannot take the new rows, as after an undo, it is built again from all.
     if (!this.#fold.add(added.slice(0, inForce))) {
       this.#fold = startFold(this.#subject, compactEntry)
       this.#fold.add(rows.slice(0, head.revision))

@@ -1,4 +1,9 @@
-/** Recognises the consents that one grant left at several accounts. The ledger does not link them. */
+/**
+ * Recognises the consents that one grant left at several accounts. The ledger does not link them.
+ *
+ * A relation is a wallet's keys and account for one institution. A consent's `requires` lists
+ * groups of tags, which stand for types or codes and differ in each account.
+ */
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import type { ConsentTerms } from '../../primitives/calls/index.ts'
 import { RESOURCE_TYPES } from '../../primitives/terminology/resource-types.ts'

@@ -32,7 +32,7 @@ export class CiphertextCollection {
     try {
       await this.#fetch(client, signed, true)
     } catch (error) {
-      // An older node does not know `partial`.
+      // An older node does not know `partial`, so it is asked again without.
       if (errorCode(error) !== 'RPC_PARAMS_INVALID') throw error
       return this.#fetch(client, signed, false)
     }
@@ -55,6 +55,10 @@ export class CiphertextCollection {
     return new SteleError({ code: 'VAULT_NOT_FOUND', message, retryable: true, cause })
   }
 
+  /**
+   * Requests the packs from the first lacking one on, and keeps those that verify. With `partial`,
+   * a node sends an empty one for a pack that it cannot serve, in place of an error.
+   */
   async #fetch(client: Client, signed: SignedOptions, partial: boolean): Promise<void> {
     const { opened, part } = this.#permit
     const asked = { request: toHex(opened.request), ...(partial && { partial }) }
@@ -89,7 +93,7 @@ async function fetchPacks(
       throw invalidResponse('packs', 'must be base64')
     })
   } catch (error) {
-    // An older node knows only hex.
+    // An older node knows only hex, so it is asked again without `encoding`.
     if (errorCode(error) !== 'RPC_PARAMS_INVALID' || params.partial) throw error
     const { packs } = await client.callSigned('chart_entries', params, signed)
     return packs.map((hex) => bytesOf('packs', hex))

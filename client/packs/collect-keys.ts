@@ -89,11 +89,13 @@ export class ShareCollection {
   async collect(client: Client, signed: SignedOptions): Promise<void> {
     const request = toHex(this.#permit.opened.request)
     this.#unsigned.clear()
-    // The node stops at the first answers that seem enough. If one is wrong, it asks the others.
-    for (let asked = -1; this.lacking.length > 0;) {
+    // The node stops at the first answers that seem enough. If one is wrong, it is asked again
+    // without the holders that have answered, until a request brings no new answer.
+    let answeredBefore: number | undefined
+    while (this.lacking.length > 0) {
       const without = [...new Set([...this.#done, ...this.#unsigned])]
-      if (without.length === asked || without.length > HOLDERS_MAX) break
-      asked = without.length
+      if (without.length === answeredBefore || without.length > HOLDERS_MAX) break
+      answeredBefore = without.length
       await this.#recordResponse(
         client,
         await client.callSigned('chart_shares', { request, without }, signed),
@@ -120,6 +122,10 @@ export class ShareCollection {
     )
   }
 
+  /**
+   * How many shares give a pack's keys. It is 1 until the dealings are known, so that all packs
+   * lack some.
+   */
   #needed(pack: number): number {
     return this.#dealings[pack]?.threshold ?? 1
   }

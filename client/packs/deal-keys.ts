@@ -89,6 +89,7 @@ export function areHoldersOutdated(
 export async function findHolders(client: Client, signed: SignedOptions = {}): Promise<Holders> {
   const told = await atOwnNode(client, (node) => node.callSigned('chart_holders', {}, signed))
   let holders = verifiedHolders(client, told)
+  // A key that does not verify, or another number of voters, may mean a change of members.
   if (
     holders.nodes.length < told.items.length ||
     client.chain.members.voters.length !== told.voters
@@ -256,9 +257,11 @@ export async function completeDealing(
     const box = await sealBox(client.chain.id, voter, set, client.random)
     const kept = await send(toBase64(encode(boxOffer, { pack, dealing, box })))
     if (kept === undefined) return []
+    // An absent voter has signed no receipt, so its signature is all zeros.
     if (kept.keepers.length >= threshold)
       return [{ node: voter.node, root: rootsOf(set).root, signature: new Uint8Array(64) }]
-    // The voter may have been replaced, or have a new key. The next attempt must know that.
+    // The voter may have been replaced, or have a new key. So the member set is refreshed for
+    // the next attempt.
     await followMembers(client, signed)
     throw tooFew(kept.keepers.length, threshold, kept.refusals)
   })

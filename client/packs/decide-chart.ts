@@ -21,6 +21,7 @@ import { invalidCall } from './invalid.ts'
 import { explainMissingVote, resultOf } from '../failed-call.ts'
 import { nextVolume, type OnAccounts } from './next-volume.ts'
 
+/** The cursor at the beginning of a volume. Its empty pack id means that nothing was read yet. */
 const START = { pack: new Uint8Array(0), slot: 0 }
 /** Stands in if no volume has a permitted entry. The request opens nothing, but is still audited. */
 const NO_VOLUME = new Uint8Array(32)
@@ -52,7 +53,8 @@ async function firstVolume(
  */
 async function afterVolume(...asked: Parameters<typeof nextVolume>): Promise<ChartCursor | null> {
   const volume = await nextVolume(...asked)
-  // If the reader's right has ended, the ledger must say so. The reading is not complete.
+  // Without a volume, the reader's right may have ended. The reading is not complete then, so it
+  // gets another page, on which the ledger must say so.
   return volume === null ? null : { ...START, ...(volume && { volume }) }
 }
 
@@ -74,7 +76,7 @@ function buildRequest(
     part = action === 'query' ? 'descriptor' : 'body',
     readerKeys = createSealKeyPair(client.random),
   } = input
-  // On the ledger an empty list selects everything.
+  // On the ledger an empty list selects everything, so an empty list of the caller's is refused.
   for (const path of ['classes', 'records'] as const) {
     if (input[path]?.length === 0) throw invalidCall(path, 'must not be empty')
   }
@@ -136,6 +138,7 @@ export async function decideChart(
   const last = opened.more ? opened.packs.at(-1) : undefined
   const deposit = (): Promise<void> =>
     depositDetails(client, decision, receipt, salt, input, options)
+  // The next page goes on after this page's last entry, or else starts the next volume.
   let next: ChartCursor | null = null
   if (last !== undefined)
     next = { pack: last.pack, slot: last.slots.at(-1)!, ...(volume && { volume }) }

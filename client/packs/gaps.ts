@@ -4,6 +4,9 @@
  * - Each pack is always tried. An accepted loss only ends the waiting, and changes the error code.
  * - A caller that did not ask for a `partial` result gets an error, never a part.
  * - Gaps are named from the permit, so they tell nothing of the records that it withheld.
+ *
+ * A gap is a permitted entry that did not open. A loss is accepted once its institution has given
+ * the entry up.
  */
 import { toHex } from '../../primitives/bytes.ts'
 import type { OpenedEvent } from '../../primitives/calls/charts/chart-requests.ts'
@@ -37,6 +40,7 @@ export interface MissingEntry {
 interface Collection {
   /** The positions in the permit of the packs that are not complete. */
   readonly lacking: readonly number[]
+  /** Whether another attempt could complete one of those packs. */
   readonly mayGrow: boolean
   collect(client: Client, signed: SignedOptions): Promise<void>
 }
@@ -91,7 +95,8 @@ export class Gaps {
         } catch (error) {
           if (this.#signed.signal?.aborted === true || !(error instanceof SteleError)) throw error
           errors.push(error)
-          // A frozen holder delays every node's answer. A second opinion must then be enough.
+          // A frozen holder delays every node's answer. So once the time is up, a reader that can
+          // do without some packs stops after the second node.
           if (this.#isPartial && turn > 0 && isPackFault(error) && isLate(error)) break
         }
       }

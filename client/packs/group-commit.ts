@@ -3,6 +3,10 @@
  * a transaction. Before protocol 4, and for large imports, `stage` and `commit` share only requests.
  * All three handle only the good case: a write that they leave unfinished goes on alone, and gets
  * its own retries and its own error.
+ *
+ * A dealing splits a pack's keys among the voters, who are then its holders. To stage a pack is to
+ * deliver those shares and its ciphertext, before the transaction. A box keeps the shares of an
+ * absent voter. A round is one batch of concurrent calls, and each call is an item of it.
  */
 import { toBase64, toHex } from '../../primitives/bytes.ts'
 import { ROUND_ITEMS_MAX, signersOf } from '../../primitives/calls/charts/charts.ts'
@@ -123,7 +127,9 @@ export class GroupCommit {
   )
   /** Kept only while every voter is among them. */
   #holders: Holders | undefined
+  /** Until this time, the node is taken not to know `chart_stage` and `chart_commit`. */
   #oldUntilMs = 0
+  /** Until this time, the node or the network is taken not to have protocol 4. */
   #noRoundsUntilMs = 0
 
   constructor(client: Client, signed: SignedOptions) {
@@ -153,11 +159,11 @@ export class GroupCommit {
     { voters, planned }: Holders,
     attempt: <T>(step: () => Promise<T>) => Promise<T>,
   ): Promise<Registered | undefined> {
-    const named = voters.length + (planned?.incoming ? 1 : 0)
-    const share = shareOfRound(registration, named, LIMITS.bytesMax)
-    if (share > 1 || this.#client.nowMs() < this.#noRoundsUntilMs) return undefined
+    const holderCount = voters.length + (planned?.incoming ? 1 : 0)
+    const fractionOfRound = shareOfRound(registration, holderCount, LIMITS.bytesMax)
+    if (fractionOfRound > 1 || this.#client.nowMs() < this.#noRoundsUntilMs) return undefined
     const { signal } = registration
-    const bytes = Math.ceil(share * LIMITS.bytesMax)
+    const bytes = Math.ceil(fractionOfRound * LIMITS.bytesMax)
     const position = await attempt(() => this.#registering.join(registration, bytes, signal))
     if (position === undefined) return undefined
     const signed = { ...this.#signed, ...(signal && { signal }) }
@@ -256,6 +262,8 @@ export class GroupCommit {
     // A receipt covers every item, so the rest is staged again if one drops out.
     for (let items = all; items.length > 0;) {
       const { args, refused } = await this.#stageRound(items, signal)
+      // A staged round goes on with the items whose keys are kept, and a failed one with those that
+      // were not at fault.
       const left = args ? await withKeysKept(items) : items.filter((_, i) => !refused.includes(i))
       if (left.length < items.length) {
         items = left

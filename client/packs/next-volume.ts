@@ -1,4 +1,8 @@
-/** Asks a node which volume of a chart to request next. */
+/**
+ * Asks a node which volume of a chart to request next.
+ *
+ * A volume is a range of a large chart that one decision reads.
+ */
 import { toHex } from '../../primitives/bytes.ts'
 import { chartRequest, type ChartRequest } from '../../primitives/calls/charts/chart-requests.ts'
 import { encode } from '../../primitives/codec.ts'
@@ -21,14 +25,15 @@ export async function nextVolume(
   onAccounts?: OnAccounts,
 ): Promise<Uint8Array | null | undefined> {
   const request = toHex(encode(chartRequest, asked))
-  // A node that has the decision's block has all that was committed before the reading began.
+  // A node that has the decision's block has all that was committed before the reading began, so
+  // the answer must come from that height or a later one.
   const fresh = previous && { minHeight: previous.decidedAt }
   for (let after = previous && toHex(previous.volume); ;) {
     const params: { request: string; after?: string } = { request, ...(after && { after }) }
     const { status, volume, merged } = await client
       .callSigned('volume_next', { ...params, ...fresh }, signed)
       .catch((error: unknown) => {
-        // An older node does not know `minHeight`.
+        // An older node does not know `minHeight`, so it is asked again without.
         if (errorCode(error) !== 'RPC_PARAMS_INVALID') throw error
         return client.callSigned('volume_next', params, signed)
       })
@@ -36,6 +41,7 @@ export async function nextVolume(
     if (status === 'undivided') return undefined
     if (volume === null) return null
     if (status === 'found') return bytesOf('volume', volume, 32)
+    // The node has found none up to this volume, so the search goes on after it.
     after = volume
   }
 }

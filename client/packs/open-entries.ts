@@ -60,6 +60,7 @@ export async function openEntries(
     throw error
   })
   const entries = opened.packs.flatMap(({ pack, slots }, p) => {
+    // A pack whose keys or ciphertext are lacking gives no entries. `gaps` has noted it already.
     const served = (keys[p] && ciphertext.packs[p]) ?? []
     try {
       return served.map((entry, i): OpenedEntry => {

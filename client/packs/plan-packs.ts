@@ -1,4 +1,8 @@
-/** Divides the entries of an import into packs, and writes their labels as the ledger holds them. */
+/**
+ * Divides the entries of an import into packs, and writes their labels as the ledger holds them.
+ *
+ * An entry is one version of a record. Its labels are its flags, such as its level, and its tags.
+ */
 import { bytesToText, compareBytes } from '../../primitives/bytes.ts'
 import { CHART_LIMITS } from '../../primitives/calls/charts/charts.ts'
 import { TAG_BYTES, TAGS_PER_SECTION } from '../../primitives/calls/labels.ts'

@@ -31,12 +31,15 @@ interface PageSteps<Page> {
   readonly atOnce?: number
   readonly pagesMax?: number | undefined
   /**
-   * Decides a page a second time if one of its entries closed before the release. The new decision
-   * may end at another entry, so pages are then opened one at a time.
+   * Decides a page a second time if one of its entries was closed before the release of its keys.
+   * The new decision may end at another entry, so pages are then opened one at a time.
    */
   readonly repeatsClosed?: boolean
 }
 
+/**
+ * Yields what `open` makes of each page. Throws `CLIENT_CHART_TOO_LARGE` after `pagesMax` pages.
+ */
 export async function* readPages<Page>(
   client: Client,
   input: Omit<ChartRequestInput, 'after'>,
@@ -50,7 +53,7 @@ export async function* readPages<Page>(
     const { decided, deposit } = await decide(client, asked, options, steps.onAccounts)
     steps.onDecided?.(decided)
     const page = deposit().then(() => steps.open(decided))
-    // A failure is thrown when the page's turn comes.
+    // A failure is thrown when the page's turn comes, so it is ignored here.
     page.catch(() => {})
     inFlight.push(page)
     return decided.next
@@ -59,8 +62,7 @@ export async function* readPages<Page>(
     let after: ChartDecision['next'] = null
     for (let count = 0; count < pagesMax; count++) {
       let next = await start(after)
-      const mustRepeat =
-        steps.repeatsClosed && (await inFlight.at(-1)!.then(() => false, wasClosed))
+      const mustRepeat = steps.repeatsClosed && (await failsAsClosed(inFlight.at(-1)!))
       if (mustRepeat) {
         void inFlight.pop()
         next = await start(after)
@@ -76,6 +78,9 @@ export async function* readPages<Page>(
     await Promise.allSettled(inFlight)
   }
 }
+
+const failsAsClosed = (page: Promise<unknown>): Promise<boolean> =>
+  page.then(() => false, wasClosed)
 
 /** Whether an entry was closed between the decision and the release. A new decision leaves it out. */
 export function wasClosed(error: unknown): boolean {

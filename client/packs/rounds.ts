@@ -1,6 +1,9 @@
 /**
  * Batches concurrent requests. A round is one batch: a lone item is sent at once, and the items
  * that arrive while it is under way share the next round.
+ *
+ * With `gatherMs`, the queue also gathers: after a round of several items has ended, it waits
+ * briefly for their callers to come back with new ones.
  */
 import { clientError } from '../errors.ts'
 
@@ -40,7 +43,10 @@ export class Rounds<T, R> {
   #running = 0
   /** The round for which the queue waits. */
   #awaited: object | undefined
-  /** Once that round has ended, the number of items that the queue waits for. */
+  /**
+   * Once that round has ended, the number of items that the queue gathers. Infinity while it
+   * gathers none.
+   */
   #expected = Infinity
 
   constructor(limits: RoundLimits, send: Send<T, R>) {
@@ -100,6 +106,9 @@ export class Rounds<T, R> {
     }
   }
 
+  /**
+   * Sends one round and answers its callers. Then it lets the next round start, or gathers for it.
+   */
   async #run(round: readonly Ticket<T, R>[]): Promise<void> {
     const abandoned = new AbortController()
     let callers = round.length
@@ -129,7 +138,8 @@ export class Rounds<T, R> {
     } finally {
       clearTimeout(timer)
       this.#running--
-      if (gatherMs > 0 && this.#awaited === round && round.length > 1 && this.#queue.size > 0) {
+      const isUnderLoad = round.length > 1 && this.#queue.size > 0
+      if (gatherMs > 0 && this.#awaited === round && isUnderLoad) {
         // The last caller is not awaited. It queues behind the next round, which shows that the
         // load goes on. Otherwise the first caller to come back would look lone, and leave alone.
         this.#expected = this.#queue.size + round.length - 1

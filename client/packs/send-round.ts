@@ -5,7 +5,8 @@
  *    verifies the one receipt that each holder returns.
  * 2. `commitRound` sends the transaction, and reads each item's result.
  *
- * An item that a round leaves out has changed nothing on the ledger.
+ * An item is one pack, and a newcomer is a patient whose account its item also creates. A holder is
+ * a node that gets key shares. An item that a round leaves out has changed nothing on the ledger.
  */
 import { toBase64, toHex } from '../../primitives/bytes.ts'
 import type { chartsEvents } from '../../primitives/calls/charts/charts.ts'
@@ -74,6 +75,7 @@ export function shareOfRound(
   const shareBytes = voters * (REQUEST_BYTES.set + REQUEST_BYTES.entry * keys.length)
   const fixed = (bytes: { item: number; newcomer: number }): number =>
     bytes.item + (item.newcomer ? bytes.newcomer : 0)
+  // The request is in base64, which takes 4 characters for 3 bytes.
   return Math.max(
     (fixed(ARGUMENT_BYTES) + root * voters + labelBytes) / room,
     (4 * (fixed(REQUEST_BYTES) + blob.length + shareBytes)) / (3 * requestMax),
@@ -147,12 +149,14 @@ export async function stageRound(
     return { holder: { node, keepsBlobs, roots, signature }, isSigned }
   })
   const signers = checked.filter(({ isSigned }) => isSigned).map(({ holder }) => holder)
+  // The round fails if the voters have changed, too few have signed, or any receipt is invalid.
   if (
     areHoldersOutdated(to, response) ||
     signers.length < Math.max(threshold, response.receipts.length)
   )
     return { refused: response.refused }
-  // Holders keep a box only for an account that exists.
+  // Holders keep a box of an absent voter's shares only for an account that exists. So while a
+  // voter is absent, newcomers cannot be in a round.
   const newcomers = items.flatMap((item, at) => (item.newcomer ? at : []))
   if (signers.length < dealt.length && newcomers.length > 0) return { refused: newcomers }
 
@@ -196,7 +200,7 @@ export async function commitRound(
   const response = await atOwnNode(client, (node) =>
     node.callSigned('chart_commit', params, { ...signed, retries: 0 }),
   ).catch((error: unknown) => {
-    // Any other node takes the transaction too.
+    // Any other node takes the transaction too, so it is sent in the ordinary way below.
     if (!(error instanceof SteleError)) throw error
   })
   if (response?.round !== undefined) {
