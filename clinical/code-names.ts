@@ -60,7 +60,9 @@ const NAMES = {
 }
 
 /** Looks up a code's name. An ICD-10 code that is not listed takes the name of its category. */
-export const codeName = (system: string, code: string): string | undefined =>
-  /\/icd-10(?:-[acg]m)?$/.test(system)
-    ? (lookUp(ICD_10, code.replace('.', '')) ?? lookUp(ICD_10, code.slice(0, 3)))
-    : lookUp(lookUp(NAMES, system) ?? {}, code)
+export function codeName(system: string, code: string): string | undefined {
+  const isIcd10 = /\/icd-10(?:-[acg]m)?$/.test(system)
+  if (!isIcd10) return lookUp(lookUp(NAMES, system) ?? {}, code)
+  const category = code.slice(0, 3)
+  return lookUp(ICD_10, code.replace('.', '')) ?? lookUp(ICD_10, category)
+}

@@ -19,5 +19,6 @@ export function rankContact(contact: Json): number {
   return rank < 0 ? RANKS.length : rank
 }
 
+/** Whether a contact is one to call: an emergency contact, next of kin, or in no administrative role. */
 export const isPersonalContact = (contact: Json): boolean =>
   rankContact(contact) < RANKS.length || !hasRole(contact, ADMINISTRATIVE)

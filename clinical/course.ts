@@ -15,10 +15,11 @@ import { codesOf, conceptWords, DAY_MS, hasPassed, instantOf, valueWords } from 
 import { text } from './words/words.ts'
 
 const SNOMED = { 55561003: 'active', 73425007: 'inactive', 413322009: 'resolved' }
+/** The statuses that win if a concept has several codes. */
 const DECISIVE = /^(?:entered-in-error|refuted|not-\w+|cancelled|(?:in)?active|resolved|remission)$/
 /** R4 has no element for a prescription's period of use, so national profiles add one. */
 const PERIOD = /(?:effectiveDosePeriod|PeriodOfUse|TimeInterval\.Period)$/i
-const TYPE = /PrescriptionType/
+const PRESCRIPTION_TYPE = /PrescriptionType/
 const DAYS = { d: 1, day: 1, days: 1, wk: 7, week: 7, weeks: 7, mo: 30 }
 /** An end that is only implied counts after this long, because of late starts and refills. */
 const SUPPLY_MS = 366 * DAY_MS
@@ -51,7 +52,10 @@ export function lastDayOf(json: Json): string {
   const ends = boundsOf(json, 'end')
   const periods = valuesAt(json, 'extension').filter((each) => PERIOD.test(textAt(each, 'url')))
   const end = textAt(json, 'effectivePeriod.end') || textAt(periods, 'valuePeriod.end')
-  return end || (ends[0] ? ends.at(-1)! : '')
+  if (end !== '') return end
+  // A dosage without an end sorts first.
+  const hasOpenStep = ends.length === 0 || ends[0] === ''
+  return hasOpenStep ? '' : ends.at(-1)!
 }
 
 /** Converts a Duration in days, weeks or months to days. Any other value gives NaN. */
@@ -83,23 +87,30 @@ function areInterleaved(dosages: readonly Json[]): boolean {
 export function courseDays(json: Json): number {
   const dosages = dosagesOf(json)
   const isOneStep = areInterleaved(dosages)
-  const steps = new Map<unknown, number>()
+  const daysByStep = new Map<unknown, number>()
   for (const dosage of dosages) {
+    // Without a number, a dosage is a step by itself, and so serves as its own key.
     const step = dosage['sequence'] ?? (isOneStep ? 'all' : dosage)
-    steps.set(step, Math.max(steps.get(step) ?? 0, dosageDays(dosage)))
+    daysByStep.set(step, Math.max(daysByStep.get(step) ?? 0, dosageDays(dosage)))
   }
-  return [...steps.values()].reduce((sum, days) => sum + days, 0)
+  return [...daysByStep.values()].reduce((sum, days) => sum + days, 0)
 }
 
 /** Counts the first supply and its refills. NaN means no limit, as for a British repeat prescription. */
 export function countFills(json: Json): number {
-  const types = valuesAt(json, 'extension').filter((each) => TYPE.test(textAt(each, 'url')))
+  const types = valuesAt(json, 'extension').filter((each) =>
+    PRESCRIPTION_TYPE.test(textAt(each, 'url')),
+  )
   const kinds = [json['courseOfTherapyType'], ...valuesAt(types, 'valueCodeableConcept')]
   const said = kinds.flatMap((each) => [...codesOf(each), conceptWords(each)]).join()
   if (/continuous|seasonal|repeat/i.test(said)) return NaN
   return 1 + (Number(valuesAt(json, 'dispenseRequest.numberOfRepeatsAllowed')[0]) || 0)
 }
 
+/**
+ * Finds the day on which a medicine ended. A stated last day counts as soon as it has passed. The
+ * expiry of the prescription, or the end of the course with its refills, counts a year later.
+ */
 function medicineEnd(json: Json, nowMs: number): string | undefined {
   const last = lastDayOf(json)
   if (last) return hasPassed(last, nowMs) ? last : undefined
@@ -121,6 +132,10 @@ export function endOf(json: Json, nowMs: number): string | undefined {
   return type === 'Condition' ? conditionEnd(json, nowMs) : undefined
 }
 
+/**
+ * Finds when a condition abated, as `endOf` returns it. A date counts unless it lies ahead or before
+ * the onset. An age, a text or a bare "abated" counts only if the status is not active.
+ */
 function conditionEnd(json: Json, nowMs: number): string | undefined {
   // A condition that has come back keeps the abatement of its last episode.
   if (/^(?:recurrence|relapse)$/.test(statusOf(json['clinicalStatus']))) return undefined
@@ -133,5 +148,8 @@ function conditionEnd(json: Json, nowMs: number): string | undefined {
   if (statusOf(json['clinicalStatus']) === 'active') return undefined
   const age = valueWords(json['abatementAge'] ?? json['abatementRange'])
   if (age) return text.atAge(age.replace(/ a$/, ''))
-  return textOf(json['abatementString']) || (json['abatementBoolean'] === true ? '' : undefined)
+  const written = textOf(json['abatementString'])
+  if (written !== '') return written
+  const endedAtUnknownTime = json['abatementBoolean'] === true
+  return endedAtUnknownTime ? '' : undefined
 }

@@ -13,9 +13,10 @@ export function diedBeforeBirth(patient: unknown): boolean {
   const died = textAt(patient, 'deceasedDateTime')
   const born = textAt(patient, 'birthDate')
   if (died === '' || isFillerDate(died)) return false
-  return died.length > 10
-    ? Date.parse(died) + DAY_MS < Date.parse(born)
-    : died < born.slice(0, died.length)
+  const hasTime = died.length > 10
+  if (hasTime) return Date.parse(died) + DAY_MS < Date.parse(born)
+  // A year or a month is compared with as much of the birth date.
+  return died < born.slice(0, died.length)
 }
 
 /** The date of death, or '' for a death without a date. Undefined if no possible death is recorded. */

@@ -3,7 +3,10 @@ import type { RecordFacts } from './facts.ts'
 import { textsAt } from './json.ts'
 import { codesOf, folded } from './values.ts'
 
-/** Patterns of denials, by what they deny. They match whole texts: "NKDA except latex" is an allergy. */
+/**
+ * Patterns of denials, by what they deny. They match whole texts: "NKDA except latex" is an allergy.
+ * `any` denies every entry of its list. `nothing` says only that there is no information.
+ */
 const DENIALS = Object.entries({
   medication:
     /^(?:409137002|nk[dm]a|(?:nkda )?(?:no|nil) (?:known )?(?:drug|medication|medicine) allerg(?:y|ies))$/,
@@ -24,14 +27,19 @@ const DENIALS = Object.entries({
 const NO_DRUG =
   /^(?:allergy to )?(?:food|(?:pea|tree )?nut|egg|(?:cow'?s )?milk(?: protein)?|wheat|soya?|sesame|cat|dog|(?:house )?dust(?: mite)?|(?:bee|wasp)(?: venom| sting)?|(?:shell)?fish|seafood|pollen|latex|environmental)s?(?: allergy)?$/i
 
+/** The codes that can be a denial: numbers, as in SNOMED CT, and those like `no-known-…` or `NKDA`. */
+const DENIAL_CODE = /^(?:\d|no-|nk)/i
+/** Dots, and an abbreviation that repeats the words, as in "No known allergies (NKA)". */
+const IGNORED = /\(nk\w?a\)|\./gi
+
 /** What a statement such as "no known drug allergy" denies. Undefined for any other record. */
 export function deniedBy({
   concept,
   title,
 }: Pick<RecordFacts, 'concept' | 'title'>): string | undefined {
   if (/\b(?:except|but|other than|apart)\b/i.test(title)) return undefined
-  const texts = [...codesOf(concept).filter((code) => /^(?:\d|no-|nk)/i.test(code)), title]
-  const plain = texts.map((each) => folded(each.replaceAll(/\(nk\w?a\)|\./gi, '')))
+  const texts = [...codesOf(concept).filter((code) => DENIAL_CODE.test(code)), title]
+  const plain = texts.map((each) => folded(each.replaceAll(IGNORED, '')))
   return DENIALS.find(([, pattern]) => plain.some((each) => pattern.test(each)))?.[0]
 }
 
@@ -40,7 +48,8 @@ export function contradicts(
   denied: string,
   { json, title }: Pick<RecordFacts, 'json' | 'title'>,
 ): boolean {
-  if (denied === 'any' || denied === 'nothing') return denied === 'any'
+  if (denied === 'any') return true
+  if (denied === 'nothing') return false
   if (denied === 'latex') return /latex/i.test(title)
   const categories = textsAt(json, 'category').map((each) => each.replace('biologic', 'medication'))
   if (denied === 'medication' && categories.length === 0) return !NO_DRUG.test(title)

@@ -21,6 +21,7 @@ const ANSWER_WORDS: ReadonlySet<string> = new Set(
 )
 const ANSWERS = ['valueString', 'valueCodeableConcept.text', 'valueCodeableConcept.coding.display']
 
+/** Whether an Observation asks about a directive, and names no decision in any code, answer or note. */
 export function saysOnlyWhetherDirectiveExists(json: Json): boolean {
   if (json['resourceType'] !== 'Observation' || 'component' in json) return false
   const texts = (paths: string[]): string[] => paths.flatMap((path) => textsAt(json, path))

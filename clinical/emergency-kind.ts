@@ -71,13 +71,14 @@ function observationKind(json: Json): EmergencyKind | undefined {
   return isAny(terms, PREGNANCY_STATUS, DUE_DATE, PREGNANT) ? 'pregnancy' : undefined
 }
 
+/** Whether a Consent is an advance directive, or refuses resuscitation or a transfusion. */
 function isDirective(consent: Json): boolean {
   const concepts = ['scope', 'category', 'provision.code'].flatMap((at) => valuesAt(consent, at))
   const terms = extractTerms(concepts, consent['policyRule'])
   const codes = textsAt(concepts, 'coding.code')
   const isRefusal =
     textAt(consent, 'provision.type') === 'deny' && isAny(terms, RESUSCITATION, TRANSFUSION)
-  // A consent to share records may name the directives among them.
+  // A consent to share records may name the directives among them, so only the code `dnr` counts.
   if (codes.includes('patient-privacy') || codes.includes('research')) return codes.includes('dnr')
   return codes.some((code) => DIRECTIVE_CODE.test(code)) || isCodeStatus(terms) || isRefusal
 }
@@ -85,19 +86,39 @@ function isDirective(consent: Json): boolean {
 /** What a care plan decides about resuscitation, each in the shape of an activity's detail. */
 export function plannedDirectives(plan: Json): Json[] {
   if (plan['resourceType'] !== 'CarePlan') return []
-  const texts = ['title', 'description'].flatMap((key) => textAt(plan, key).split(/\. |\n/))
-  const own = [...valuesAt(plan, 'category'), ...texts.map((text) => ({ text }))]
-  return [
-    ...own.map((code): Json => ({ code })),
+  const sentences = ['title', 'description'].flatMap((key) => textAt(plan, key).split(/\. |\n/))
+  const planConcepts = [...valuesAt(plan, 'category'), ...sentences.map((text) => ({ text }))]
+  const details = [
+    ...planConcepts.map((code): Json => ({ code })),
     ...valuesAt(plan, 'activity.detail').map(objectOf),
   ]
+  return details
     .filter((each) => !/cancelled|stopped|error/.test(textAt(each, 'status')))
     .map(({ description, code = { text: description }, doNotPerform }) => ({ code, doNotPerform }))
-    .filter(({ code, doNotPerform }) => {
-      const terms = extractTerms(code)
-      const isRefusal = doNotPerform === true && isAbout(RESUSCITATION, terms)
-      return (isRefusal || isAny(terms, LIMITED_CODE, FULL_CODE)) && !isAbout(MENTION, terms)
-    })
+    .filter(decidesResuscitation)
+}
+
+/** Whether a care plan's activity refuses resuscitation or states a code status, beyond a mention. */
+function decidesResuscitation({ code, doNotPerform }: Json): boolean {
+  const terms = extractTerms(code)
+  const isRefusal = doNotPerform === true && isAbout(RESUSCITATION, terms)
+  const isDecision = isRefusal || isAny(terms, LIMITED_CODE, FULL_CODE)
+  return isDecision && !isAbout(MENTION, terms)
+}
+
+/** Whether a ServiceRequest forbids resuscitation, or orders a code status. */
+function isCodeStatusOrder(request: Json): boolean {
+  const terms = extractTerms(request['code'], request['category'])
+  if (request['doNotPerform'] === true && isAbout(RESUSCITATION, terms)) return true
+  return isCodeStatus(terms) && !isAbout(MENTION, terms)
+}
+
+/** A patient's device may have only a trade name, so it counts unless it is known to be equipment. */
+function mayBeImplant(device: Json): boolean {
+  const terms = deviceTerms(device)
+  if (isImplant(terms)) return true
+  const namesPatient = 'patient' in device || 'subject' in device
+  return namesPatient && !isEquipment(terms)
 }
 
 /**
@@ -122,20 +143,11 @@ export function emergencyKindOf(json: Json): EmergencyKind | undefined {
       return plannedDirectives(json).length > 0 ? 'code-status' : undefined
     case 'Consent':
       return isDirective(json) ? 'code-status' : undefined
-    case 'ServiceRequest': {
-      const terms = extractTerms(json['code'], json['category'])
-      const isRefusal = json['doNotPerform'] === true && isAbout(RESUSCITATION, terms)
-      return isRefusal || (isCodeStatus(terms) && !isAbout(MENTION, terms))
-        ? 'code-status'
-        : undefined
-    }
+    case 'ServiceRequest':
+      return isCodeStatusOrder(json) ? 'code-status' : undefined
     case 'Device':
-    case 'DeviceUseStatement': {
-      // A patient's device that has only a trade name may be an implant.
-      const terms = deviceTerms(json)
-      const namesPatient = 'patient' in json || 'subject' in json
-      return isImplant(terms) || (namesPatient && !isEquipment(terms)) ? 'implant' : undefined
-    }
+    case 'DeviceUseStatement':
+      return mayBeImplant(json) ? 'implant' : undefined
     default:
       return undefined
   }

@@ -45,24 +45,28 @@ const isOfCulture = (json: Json): boolean =>
 const isBloodGroup = (json: Json): boolean =>
   json['resourceType'] === 'Observation' && Object.keys(bloodGroup(json)).length > 0
 
-/**
- * Whether a resource belongs in the emergency summary by itself, whatever refers to it. A condition
- * without a clinical status counts as active unless it has ended.
- */
+/** The codes of a status element. Before R4 a status was a plain code, so both forms are read. */
+const statusCodes = (json: Json, name: string): unknown[] => [
+  json[name],
+  ...valuesAt(json, `${name}.coding.code`),
+]
+
+const isUntrue = (json: Json): boolean =>
+  [json['status'], ...statusCodes(json, 'verificationStatus')].some((code) => UNTRUE.has(code))
+
+/** Whether a Condition is over by its clinical status or, if it has none, by an abatement. */
+function isPastCondition(json: Json): boolean {
+  if (json['clinicalStatus'] === undefined)
+    return Object.keys(json).some((name) => name.startsWith('abatement'))
+  return statusCodes(json, 'clinicalStatus').some((code) => PAST_CONDITION.has(code))
+}
+
+/** Whether a resource belongs in the emergency summary by itself, whatever refers to it. */
 export function isInSummary(json: Json): boolean {
   if (isFromPatientsApplication(json) || isAdministrativeAlert(json)) return false
-  // Before R4 a status was a plain code.
-  const codes = (name: string): unknown[] => [json[name], ...valuesAt(json, `${name}.coding.code`)]
-  if ([json['status'], ...codes('verificationStatus')].some((code) => UNTRUE.has(code)))
-    return false
+  if (isUntrue(json)) return false
   if (ALWAYS.test(textAt(json, 'resourceType'))) return true
-  if (json['resourceType'] === 'Condition') {
-    const hasEnded =
-      json['clinicalStatus'] === undefined
-        ? Object.keys(json).some((name) => name.startsWith('abatement'))
-        : codes('clinicalStatus').some((code) => PAST_CONDITION.has(code))
-    if (!hasEnded) return true
-  }
+  if (json['resourceType'] === 'Condition' && !isPastCondition(json)) return true
   if (json['resourceType'] === 'RelatedPerson')
     return 'telecom' in json && json['active'] !== false && isPersonalContact(json)
   return isBloodGroup(json) || isOfCulture(json) || summaryKindOf(json) !== undefined
@@ -92,6 +96,7 @@ export function summaryRecords<T extends Resource>(records: readonly T[]): Set<T
     return (target) => byTarget.get(target)?.map(({ from }) => from) ?? []
   }
 
+  /** The members of a culture, the panels above it, and the specimens and sources that they cite. */
   function partsOfCulture(record: T): T[] {
     const isMixed = MIXED_PANEL.test(nameOf(record.json))
     const below = isMixed ? [] : [...cited(record, MEMBER_PATHS), ...derivedFrom(record)]
@@ -108,8 +113,13 @@ export function summaryRecords<T extends Resource>(records: readonly T[]): Set<T
 
   /** All reports and panels above a result, if one of them is cancelled or entered in error. */
   function withdrawingReports(record: T): T[] {
-    const above = new Set(parentsOf(record))
-    for (const each of above) for (const parent of parentsOf(each)) above.add(parent)
+    const above = new Set<T>()
+    let level = parentsOf(record)
+    while (level.length > 0) {
+      const unseen = [...new Set(level)].filter((each) => !above.has(each))
+      for (const each of unseen) above.add(each)
+      level = unseen.flatMap(parentsOf)
+    }
     // A valid report that lists the result too keeps it in force, so all of them must be seen.
     return [...above].some(({ json }) => isVoid(json)) ? [...above] : []
   }

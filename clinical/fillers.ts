@@ -9,6 +9,7 @@ const VAGUE_CODES = `unk unknown oth other (?:lab)?misc(?:ellaneous|lab)? none n
   261665006 74964007 416098002 419199007 414285001 419511003
   64572001 410942007 105590001 418038007 420134006 609328004 59037007 62014003
   196411000000103 196421000000109 196461000000101 196471000000108`.replaceAll(/\s+/g, '|')
+/** Matches `system|code` for a null flavor, an ATC code shorter than a drug's, or one of the above. */
 const VAGUE = new RegExp(String.raw`NullFlavor|data-absent|atc\|.{0,6}$|\|(?:${VAGUE_CODES})$`, 'i')
 
 export const isFiller = (system: string, code: string): boolean => VAGUE.test(`${system}|${code}`)

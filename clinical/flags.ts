@@ -26,18 +26,22 @@ export interface Flag {
 }
 
 const STATUSES = ['verificationStatus', 'status', 'clinicalStatus', 'lifecycleStatus', 'docStatus']
+/** The statuses that go without saying, and get no flag. */
 const USUAL = /^(?:final|finished|current|confirmed|available)$/
 const NEGATING = /^(?:entered-in-error|refuted|not-done|not-taken|cancelled|revoked|declined)$/
+/** The statuses, and below them the interpretations, that are shown without a warning. */
 const CALM = /^(?:active|completed|in-progress|resolved|inactive|amended|corrected)$/
 const CALM_RESULT = /^(?:N|NEG|ND|NR|S|normal|negative|susceptible|sensitive)$/i
 
 export const statusWords = (code: string): string => lookUp(text.statuses, code) ?? humanize(code)
 
+/** Flags one status element. `completed` gets a flag only on a course, such as a prescription. */
 function statusFlags(value: unknown, isCourse: boolean): Flag[] {
   if (value === undefined) return []
   const codes = codesOf(value).map((code) => code.toLowerCase())
   const code = codes.find((each) => NEGATING.test(each)) ?? codes[0] ?? conceptWords(value)
-  if (code === '' || USUAL.test(code) || (code === 'completed' && !isCourse)) return []
+  if (code === '' || USUAL.test(code)) return []
+  if (code === 'completed' && !isCourse) return []
   // A code of another system, such as SNOMED, has its meaning in its display.
   const words = /^\d/.test(code) ? conceptOrCode(value) : statusWords(code)
   const flag = { code: statusOf(value), isStatus: true, words } as const
@@ -48,28 +52,36 @@ function statusFlags(value: unknown, isCourse: boolean): Flag[] {
 export function interpretationWords(value: unknown): string {
   const [code = ''] = codesOf(value)
   // A sender's R may be "reactive", so only the harmless letter is spelled out.
-  const own = code === 'S' && !conceptWords(value) ? text.results.verdicts.S : conceptOrCode(value)
-  return lookUp(text.interpretations, code) ?? own
+  const isBareS = code === 'S' && !conceptWords(value)
+  const written = isBareS ? text.results.verdicts.S : conceptOrCode(value)
+  return lookUp(text.interpretations, code) ?? written
 }
 
-/** The laboratory's own marks, and ours where the value lies outside the range that it gave. */
-function resultFlags(part: Json, name: string, convert: Convert | undefined): Flag[] {
-  const position = compareWithRange(part, convert)
-  const marks = listOf(part['interpretation']).map((each) => ({
+/**
+ * Flags a result or one of its components with the laboratory's interpretations. If none of them
+ * warns and the value lies outside the laboratory's range, a flag of ours comes first.
+ * `componentName` is '' for the result itself.
+ */
+function resultFlags(part: Json, componentName: string, convert: Convert | undefined): Flag[] {
+  const outOfRange = compareWithRange(part, convert)
+  const interpretations = listOf(part['interpretation']).map((each) => ({
     words: interpretationWords(each),
     isCalm: CALM_RESULT.test(codesOf(each)[0] ?? conceptWords(each)),
   }))
-  if (position && marks.every(({ isCalm }) => isCalm))
-    marks.unshift({ words: text[position], isCalm: false })
-  const repeats = (words: string): boolean =>
-    !part['valueQuantity'] && words.toLowerCase() === resultWords(part).toLowerCase()
-  return marks
-    .filter(({ words, isCalm }) => words && !(isCalm && (name || repeats(words))))
-    .map(({ words, isCalm }) => ({
-      code: isCalm ? 'normal' : 'abnormal',
-      words: joined([name, repeats(words) ? text.interpretations.A : words], ': '),
-      tone: isCalm ? 'info' : 'warning',
-    }))
+  if (outOfRange && interpretations.every(({ isCalm }) => isCalm))
+    interpretations.unshift({ words: text[outOfRange], isCalm: false })
+
+  return interpretations.flatMap(({ words, isCalm }): Flag[] => {
+    if (!words) return []
+    const repeatsValue =
+      !part['valueQuantity'] && words.toLowerCase() === resultWords(part).toLowerCase()
+    if (isCalm) {
+      const isWorthShowing = componentName === '' && !repeatsValue
+      return isWorthShowing ? [{ code: 'normal', words, tone: 'info' }] : []
+    }
+    const shown = repeatsValue ? text.interpretations.A : words
+    return [warning('abnormal', joined([componentName, shown], ': '))]
+  })
 }
 
 /** German diagnoses carry their certainty in an extension of the code, where A means excluded. */
@@ -162,8 +174,9 @@ export function collectFlags(
     flags.push(...resultFlags(part, part === json ? '' : conceptOrCode(part['code']), convert))
   if (flags.length < 2) return flags
   const distinct = [...new Map(flags.map((flag) => [flag.words, flag])).values()]
-  // "Active" beside "Ruled out" would read as a contradiction.
-  return distinct.some(({ negates }) => negates)
-    ? distinct.filter(({ code, tone }) => tone !== 'info' || /^(?:completed|resolved)$/.test(code))
-    : distinct
+  if (!distinct.some(({ negates }) => negates)) return distinct
+  // "Active" beside "Ruled out" would read as a contradiction, so a negated record loses such flags.
+  return distinct.filter(
+    ({ code, tone }) => tone !== 'info' || /^(?:completed|resolved)$/.test(code),
+  )
 }

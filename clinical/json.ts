@@ -50,7 +50,11 @@ export function textAt(value: unknown, ...paths: readonly string[]): string {
 }
 
 export const distinct = (texts: readonly string[]): string[] => [...new Set(texts)].filter(Boolean)
-export const compare = <T>(a: T, b: T): number => (a < b ? -1 : a > b ? 1 : 0)
+
+export function compare<T>(a: T, b: T): number {
+  if (a < b) return -1
+  return a > b ? 1 : 0
+}
 
 /** Looks up an own property only, since a key from a record could be `constructor`. */
 export const lookUp = <T>(table: Readonly<Record<string, T>>, key: string): T | undefined =>
@@ -75,7 +79,8 @@ export function utf8Of(bytes: Uint8Array): string | undefined {
 /** Parses a FHIR resource in JSON, or returns undefined for any other content. */
 export function resourceOf(bytes: Uint8Array | undefined): Json | undefined {
   if (bytes === undefined) return undefined
-  if (bytes[0] !== 0x7b && !/^\s*\{/.test(LENIENT.decode(bytes.subarray(0, 256)))) return undefined
+  const opensWithBrace = bytes[0] === 0x7b || /^\s*\{/.test(LENIENT.decode(bytes.subarray(0, 256)))
+  if (!opensWithBrace) return undefined
   try {
     const json: unknown = JSON.parse(utf8Of(bytes) ?? '')
     return isObject(json) && textOf(json['resourceType']) !== '' ? json : undefined

@@ -46,6 +46,7 @@ export function isLastingDevice(terms: Terms): boolean {
  */
 export function summaryKindOf(json: Json): EmergencyKind | undefined {
   const kind = emergencyKindOf(json)
+  // Only an operation, or a record that is in no list, can turn out to be an implant.
   if (kind !== undefined && kind !== 'operation') return kind
   if (!/^(?:Condition|Procedure|Device|DeviceUseStatement)$/.test(textAt(json, 'resourceType')))
     return kind

@@ -21,6 +21,7 @@ export interface Entry {
 
 /** A report or a panel. */
 interface Parent {
+  /** The keys under which references can find it. */
   readonly names: readonly string[]
   /** If it was cancelled or entered in error: the time up to which it withdraws its results. */
   readonly voidUntil: number | undefined
@@ -31,8 +32,9 @@ function referenceKeys(reference: unknown): string[] {
   const { reference: written, identifier } = objectOf(reference)
   const url = textOf(written).replace(/\/_history\/[^/]*$/, '')
   const { system, value } = objectOf(identifier)
-  const token = /\?identifier=([^&]+)$/.exec(url)?.[1]
-  return [url, token ?? (textOf(value) && `${textOf(system)}|${textOf(value)}`)].filter(Boolean)
+  const searched = /\?identifier=([^&]+)$/.exec(url)?.[1]
+  const stated = textOf(value) === '' ? '' : `${textOf(system)}|${textOf(value)}`
+  return [url, searched ?? stated].filter(Boolean)
 }
 
 const withinAccount = ({ account, source }: Entry, names: readonly string[]): string[] =>
@@ -42,7 +44,7 @@ const withinAccount = ({ account, source }: Entry, names: readonly string[]): st
 function targetKeys(entry: Entry): string[] {
   const { json, fullUrl = '' } = entry
   const id = textOf(json?.['id'])
-  // An application may give its record the identifier of another.
+  // An application may give its record the identifier of another, so its identifiers do not count.
   const identifiers = applicationOf(json) === undefined ? valuesAt(json, 'identifier') : []
   return withinAccount(entry, [
     fullUrl,
@@ -55,6 +57,7 @@ function targetKeys(entry: Entry): string[] {
 
 const issuedOf = (json: unknown): string => textAt(json, 'issued', 'meta.lastUpdated')
 
+/** A cancelled report withdraws the results issued up to then, and one entered in error all of them. */
 function voidUntil(json: Json | undefined): number | undefined {
   const status = statusOf(json?.['status'])
   if (status === 'cancelled' && issuedOf(json)) return instantOf(issuedOf(json))
@@ -75,21 +78,31 @@ export class Links<T extends Entry> {
   /** Only the entries that `isTarget` accepts stay in memory. Of two with one name, the first counts. */
   constructor(entries: Iterable<T>, isTarget: (entry: T) => boolean = () => true) {
     for (const entry of entries) {
-      const { json } = entry
-      for (const name of isTarget(entry) ? targetKeys(entry) : [])
-        if (!this.#targets.has(name)) this.#targets.set(name, entry)
-      const members = listOf(json?.['result'] ?? json?.['hasMember'])
-      if (members.length === 0) continue
-      const parent = { names: targetKeys(entry), voidUntil: voidUntil(json) }
-      this.#hasVoid ||= parent.voidUntil !== undefined
-      const keys = members
-        .flatMap(referenceKeys)
-        .map((key) => (key[0] === '#' ? entry.record + key : key))
-      for (const name of withinAccount(entry, keys)) {
-        const parents = this.#parents.get(name) ?? []
-        parents.push(parent)
-        this.#parents.set(name, parents)
-      }
+      if (isTarget(entry)) this.#addTarget(entry)
+      this.#addAsParent(entry)
+    }
+  }
+
+  #addTarget(entry: T): void {
+    for (const name of targetKeys(entry))
+      if (!this.#targets.has(name)) this.#targets.set(name, entry)
+  }
+
+  /** Notes a report or a panel as a parent of each result that it lists. */
+  #addAsParent(entry: T): void {
+    const { json } = entry
+    const members = listOf(json?.['result'] ?? json?.['hasMember'])
+    if (members.length === 0) return
+    const parent = { names: targetKeys(entry), voidUntil: voidUntil(json) }
+    this.#hasVoid ||= parent.voidUntil !== undefined
+    // A contained result is known as `record#id`.
+    const keys = members
+      .flatMap(referenceKeys)
+      .map((key) => (key[0] === '#' ? entry.record + key : key))
+    for (const name of withinAccount(entry, keys)) {
+      const parents = this.#parents.get(name) ?? []
+      parents.push(parent)
+      this.#parents.set(name, parents)
     }
   }
 
@@ -106,22 +119,31 @@ export class Links<T extends Entry> {
   }
 
   /**
-   * Whether a result's report or panel was withdrawn. A result that a valid report also lists still
-   * holds.
+   * Whether a result's report or panel was withdrawn. The result still holds if any chain of valid
+   * panels leads from it up to a valid report.
    */
   isWithdrawn(entry: Entry): boolean {
     if (!this.#hasVoid) return false
     const issued = instantOf(issuedOf(entry.json))
-    const above = (names: readonly string[]): Parent[] =>
+    const parentsOf = (names: readonly string[]): Parent[] =>
       names.flatMap((name) => this.#parents.get(name) ?? [])
-    const parents = new Set(above(targetKeys(entry)))
-    let isVoid = false
-    for (const { names, voidUntil: until } of parents) {
-      if (until !== undefined && issued <= until) isVoid = true
-      else if (above(names).length === 0) return false
-      else for (const each of above(names)) parents.add(each)
+    const toVisit = parentsOf(targetKeys(entry))
+    const visited = new Set<Parent>()
+    let hasVoidParent = false
+    while (toVisit.length > 0) {
+      const parent = toVisit.pop()!
+      if (visited.has(parent)) continue
+      visited.add(parent)
+      if (parent.voidUntil !== undefined && issued <= parent.voidUntil) {
+        hasVoidParent = true
+        continue
+      }
+      const above = parentsOf(parent.names)
+      const isValidAtTop = above.length === 0
+      if (isValidAtTop) return false
+      for (const each of above) toVisit.push(each)
     }
-    return isVoid
+    return hasVoidParent
   }
 }
 

@@ -22,11 +22,19 @@ const NO_DRUG: CitedDrug = { drug: undefined, concept: undefined, name: '', stre
  */
 function writtenName(concept: unknown, medication?: Json): string {
   const all = [...valuesAt(concept, 'coding'), ...valuesAt(medication, 'identifier')]
+  const isWords = (code: string): boolean => /^\p{L}{2,} \p{L}/u.test(code)
   const named = all.find(
-    (each) =>
-      /name$/i.test(textAt(each, 'system')) || /^\p{L}{2,} \p{L}/u.test(textAt(each, 'code')),
+    (each) => /name$/i.test(textAt(each, 'system')) || isWords(textAt(each, 'code')),
   )
   return conceptWords(concept) || textAt(named, 'code', 'value').replaceAll(/\s+/g, ' ')
+}
+
+/** Puts a strength into words. Epic writes a tablet's as "850 MG per 850 MG", which is said once. */
+function strengthWords(strength: unknown): string {
+  const { numerator, denominator } = objectOf(strength)
+  const amount = valueWords(numerator)
+  if (amount !== '' && amount === valueWords(denominator)) return amount
+  return valueWords(strength).replace(/:1$/, '')
 }
 
 /**
@@ -42,22 +50,19 @@ export function ingredientWords(
     const cited = itemReference ? find?.(itemReference) : undefined
     const concept = item ?? cited?.['code']
     const name = writtenName(concept, cited) || conceptWords(itemReference) || codeWords(concept)
-    // Epic writes a tablet's strength as "850 MG per 850 MG".
-    const [amount, per] = ['numerator', 'denominator'].map((key) =>
-      valueWords(objectOf(strength)[key]),
-    )
-    const size = amount && amount === per ? amount : valueWords(strength).replace(/:1$/, '')
-    return name && joined([name, size])
+    return name === '' ? '' : joined([name, strengthWords(strength)])
   })
-  // A mixture must not pass for the part of it that has a name.
-  return words.some(Boolean) ? words.map((each) => each || text.dosage.unnamedPart).join(' + ') : ''
+  if (words.every((each) => each === '')) return ''
+  // A mixture must not pass for the part of it that has a name, so the unnamed parts are shown.
+  return words.map((each) => each || text.dosage.unnamedPart).join(' + ')
 }
 
 /** Names a bare code after the Medication that has this code as its identifier. */
 function nameOfCode(concept: unknown, find: (reference: unknown) => Json | undefined): string {
   const { system, code: value } = objectOf(valuesAt(concept, 'coding')[0])
-  const drug =
-    system && !/^0*$/.test(String(value)) ? find({ identifier: { system, value } }) : undefined
+  const isAllZeros = /^0*$/.test(String(value))
+  if (!system || isAllZeros) return ''
+  const drug = find({ identifier: { system, value } })
   return writtenName(drug?.['code'], drug)
 }
 
@@ -74,16 +79,22 @@ export function citedDrug(entry: Entry, links: Links<Entry>): CitedDrug {
   return { drug, concept, name, strength: lacksStrength ? ingredientWords(drug, find) : '' }
 }
 
+/** What RxNorm puts before a name: the FDA's application number, and an inhaler's count of puffs. */
+const RXNORM_PREFIX = /^(?:A?NDA\d+ )?(?:\d+ ACTUAT )?/
+/** A word in a pharmacy's mixed capitals, such as "predniSONE". */
+const TALL_MAN_WORD = /\b(?=\w*[a-z])(?=\w*[A-Z]{2})[A-Za-z]{6,}\b/g
+const BRAND_IN_BRACKETS = /\[([^[\]]*)\]/
+
 /** A name without RxNorm's shorthand and a pharmacy's capitals. Every strength stays. */
 export function plainDrugName(name: string): string {
   const productWords = { ...UNITS, ...text.dosage.productWords }
   const terms = new RegExp(String.raw`\b(?:${Object.keys(productWords).join('|')})\b`, 'gi')
   const plain = name
-    .replace(/^(?:A?NDA\d+ )?(?:\d+ ACTUAT )?/, '')
-    // The volume of a syringe and the hours of a patch are part of the dose.
+    .replace(RXNORM_PREFIX, '')
+    // The volume of a syringe and the hours of a patch are part of the dose, so they move to the end.
     .replace(/^([\d.]+ (?:ML|HR)) (.*)/, '$2, $1')
     .replaceAll(terms, (term) => lookUp(productWords, term.toLowerCase()) ?? term)
-    .replaceAll(/\b(?=\w*[a-z])(?=\w*[A-Z]{2})[A-Za-z]{6,}\b/g, (word) => word.toLowerCase())
-    .replace(/\[([^[\]]*)\]/, '($1)')
+    .replaceAll(TALL_MAN_WORD, (word) => word.toLowerCase())
+    .replace(BRAND_IN_BRACKETS, '($1)')
   return plain.charAt(0).toUpperCase() + plain.slice(1)
 }

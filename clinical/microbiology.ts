@@ -2,6 +2,10 @@
 import { listOf, objectOf, textAt, textsAt, type Json } from './json.ts'
 import { codesOf, conceptWords, resultWords } from './values.ts'
 
+/**
+ * A verdict is a category of susceptibility: resistant, non-susceptible, susceptible depending on the
+ * dose, intermediate or susceptible. Each stands with its spellings.
+ */
 const VERDICTS = [
   ['R', /^(?:R|RES|SYN-R|30714006|r[eé]sist[ae]nte?\b.*)$/i],
   ['NS', /^(?:NS|no[nt][- ]?susceptible)$/i],
@@ -13,6 +17,9 @@ export type Verdict = (typeof VERDICTS)[number][0]
 /** A value may be a whole report or a gene sequence, and the search for units is quadratic. */
 const VERDICT_LENGTH_MAX = 200
 
+/** A concentration such as ">=32", a unit such as "mg/L", or a bracket. */
+const CONCENTRATION = /[<>=≤≥]*\s*\d[\d./]*|\S*g\/m?l|[()]/gi
+
 const anyOf = (stems: string): RegExp => new RegExp(stems.replaceAll(/\s+/g, '|'), 'i')
 
 export const ANTIMICROBIAL = anyOf(String.raw`cill?in \bce(?:f|ph) penem m[yi]cin oxacin c[yi]clin
@@ -22,12 +29,14 @@ export const MICROBE = anyOf(String.raw`cocc(?:us|i)\b bacill bacter\b bacterium
   [a-z]{4}ella\b \bcoli\b \bstaph \bstrep(?!tom) aureus aeruginosa pneumoniae faec(?:ium|alis) proteus
   serratia providencia ha?emophilus neisseria listeria clostridi candida\b aspergillus yeast
   \bMRSA\b \bVRE\b \bspp?\b species gram.(?:posi|nega)`)
+/** The words by which a test's name says that it is one of susceptibility. */
 export const TESTED = /suscept|antibiogra|sensitivities|\bMIC\b/i
 /** Tests in which R means "reactive", or in which the patient is the one resistant or susceptible. */
 const OF_PATIENT = anyOf(String.raw`\bA[bg]\b antibod antigen \bIg[GMA] immun \bRPR reagin \bHIV
   hepatitis \bHB[sc] rubella measles varicella protein insulin aspirin clopidogrel warfarin cancer`)
 const CULTURE =
   /(?<!agri)cultures?\b|\bcult\b|cultivo|kultur\b|\berreger\b|\bcx\b|organism|isolate\b|(?:bacteria|fungus).+identified/i
+/** The words of a line that only accompanies a culture, such as "Culture status". */
 const BESIDE_CULTURE = /count|comment|status|source|site|specimen type|stain|indicated|reflex|date/i
 const CULTURE_CODES = new Set(
   `600-7 606-4 611-4 624-7 625-4 626-2 630-4 634-6 635-3 580-1 6462-6 6463-4 11475-1 17928-3 17934-1
@@ -43,7 +52,7 @@ const namesOf = ({ code }: Json): string =>
  */
 export function verdictIn(value: unknown): Verdict | undefined {
   const start = conceptWords(value).replaceAll(/\s+/g, ' ').slice(0, VERDICT_LENGTH_MAX)
-  const words = start.replaceAll(/[<>=≤≥]*\s*\d[\d./]*|\S*g\/m?l|[()]/gi, '')
+  const words = start.replaceAll(CONCENTRATION, '')
   const spellings = [words.trim(), ...codesOf(value)]
   return VERDICTS.find(([, pattern]) => spellings.some((each) => pattern.test(each)))?.[0]
 }
@@ -60,14 +69,20 @@ export const readVerdict = ({
 export function isSusceptibility(json: Json): boolean {
   const name = namesOf(json)
   const verdict = readVerdict(json)
-  if (!verdict && !TESTED.test(name)) return false
-  if (MICROBE.test(resultWords(json)) && isCulture(json)) return false
+  const isNamedAsSuch = TESTED.test(name)
+  if (!verdict && !isNamedAsSuch) return false
+  const reportsOrganism = MICROBE.test(resultWords(json)) && isCulture(json)
+  if (reportsOrganism) return false
+
+  // The test's name decides, if it can.
   if (ANTIMICROBIAL.test(name)) return true
   if (OF_PATIENT.test(name)) return false
-  if (TESTED.test(name)) return verdict !== undefined || 'valueQuantity' in json
-  // A bare letter may be a side or a marital status, and "intermediate" a risk.
-  const isPlain = 'interpretation' in json || /resist|suscept/i.test(resultWords(json))
-  return isPlain && verdict !== 'I'
+  if (isNamedAsSuch) return verdict !== undefined || 'valueQuantity' in json
+
+  // Only the verdict is left. A bare letter may be a side or a marital status, and "intermediate" a
+  // risk, so neither counts.
+  const isExplicit = 'interpretation' in json || /resist|suscept/i.test(resultWords(json))
+  return isExplicit && verdict !== 'I'
 }
 
 /** Some senders put the organism in the place of the test. */

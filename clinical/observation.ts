@@ -10,37 +10,47 @@ const DIASTOLIC = '8462-4'
 const nameOf = ({ code }: Json): string => conceptWords(code) || codeWords(code)
 const isStated = (words: string): boolean => words !== '' && !words.startsWith(text.noResult(''))
 
-/** Puts the components into words, with a blood pressure as "120/80". Returns '' if none has a value. */
+const isExactNumber = (quantity: Json): boolean =>
+  typeof quantity['value'] === 'number' && !quantity['comparator']
+
+/** Writes a blood pressure as "120/80 mmHg", if both components are exact numbers in one unit. */
+function findPressure(components: readonly Json[]): { words: string; parts: Json[] } | undefined {
+  const withCode = (code: string): Json | undefined =>
+    components.find((part) => codesOf(part['code']).includes(code))
+  const systolicPart = withCode(SYSTOLIC)
+  const diastolicPart = withCode(DIASTOLIC)
+  if (systolicPart === undefined || diastolicPart === undefined) return undefined
+  const systolic = objectOf(systolicPart['valueQuantity'])
+  const diastolic = objectOf(diastolicPart['valueQuantity'])
+  if (!isExactNumber(systolic) || !isExactNumber(diastolic)) return undefined
+  if (unitWords(systolic) !== unitWords(diastolic)) return undefined
+  const words = `${numberWords(systolic['value'])}/${quantityWords(diastolic)}`
+  return { words, parts: [systolicPart, diastolicPart] }
+}
+
+/** Puts the components into words, with a blood pressure first. Returns '' if none has a value. */
 export function componentWords(json: Json): string {
   const parts = listOf(json['component']).map(objectOf)
   if (!parts.some((part) => isStated(resultWords(part)))) return ''
-  const pressureParts = [SYSTOLIC, DIASTOLIC].map((code) =>
-    parts.find((part) => codesOf(part['code']).includes(code)),
-  )
-  const [systolic, diastolic] = pressureParts.map((part) => objectOf(part?.['valueQuantity'])) as [
-    Json,
-    Json,
-  ]
-  const isPlain = (each: Json): boolean => typeof each['value'] === 'number' && !each['comparator']
-  const isPressure =
-    isPlain(systolic) && isPlain(diastolic) && unitWords(systolic) === unitWords(diastolic)
-  const pressure = isPressure ? `${numberWords(systolic['value'])}/${quantityWords(diastolic)}` : ''
+  const pressure = findPressure(parts)
   const lines = parts
-    .filter((part) => !(isPressure && pressureParts.includes(part)))
-    .map((part) =>
-      joined([nameOf(part) === nameOf(json) ? '' : nameOf(part), resultWords(part)], ': '),
-    )
-  return joined([pressure, ...lines], '; ')
+    .filter((part) => !pressure?.parts.includes(part))
+    .map((part) => {
+      const repeatsName = nameOf(part) === nameOf(json)
+      return joined([repeatsName ? '' : nameOf(part), resultWords(part)], ': ')
+    })
+  return joined([pressure?.words ?? '', ...lines], '; ')
 }
 
 /** The value with its components, or else why there is none. */
 export function observationWords(json: Json): string {
-  const own = resultWords(json)
-  const parts = componentWords(json)
-  if (parts === '') return own || resultWords(objectOf(listOf(json['component'])[0]))
+  const value = resultWords(json)
+  const components = componentWords(json)
+  if (components === '') return value || resultWords(objectOf(listOf(json['component'])[0]))
+  if (value === components) return components
   // "No result" stays beside the components, or the oxygen given could pass for a saturation.
   // A blood pressure is the exception: its components are its value.
   const isPressure = codesOf(valuesAt(json, 'component.code')).includes(SYSTOLIC)
-  if (own === parts || (isPressure && !isStated(own))) return parts
-  return joined([own, parts], '; ')
+  if (isPressure && !isStated(value)) return components
+  return joined([value, components], '; ')
 }

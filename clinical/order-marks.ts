@@ -1,4 +1,4 @@
-/** The marks by which a record names its writer, and an order shows that it is unconfirmed (ADR 0150). */
+/** The tags by which a record names its writer, and an order shows that it is unconfirmed (ADR 0150). */
 import { listOf, objectOf, textAt, valuesAt, type Json } from './json.ts'
 import { applicationOf } from './origin.ts'
 
@@ -77,6 +77,7 @@ export function withClaimedNames(json: Json): Json {
     restored = {
       ...rest,
       ...(others.length > 0 && { extension: others }),
+      // Of these elements, only `performer` is a list.
       [element]: element === 'performer' ? claimed : claimed[0],
     }
   }

@@ -6,6 +6,7 @@ import type { PatientLine } from './summary/types.ts'
 import { dateWords, DAY_MS, nameWords, personName, rankName, writtenMs } from './values.ts'
 import { text } from './words/words.ts'
 
+/** Lists each of a Patient's names as words, given names first. "Vale, Ana" is turned round. */
 function namesOf(json: unknown): string[][] {
   const names = valuesAt(json, 'name').map((name) => {
     const parts = joined([...textsAt(name, 'given'), ...textsAt(name, 'family')])
@@ -20,12 +21,16 @@ function namesOf(json: unknown): string[][] {
  */
 function isShortFor(short: readonly string[], long: readonly string[]): boolean {
   if (short.length < 2 || short[0] !== long[0]) return false
-  let next = 0
-  return short.every((word, at) => {
+  // Each word must be found in the long name, in the same order.
+  let from = 0
+  for (const [at, word] of short.entries()) {
     const isInitial = word.length === 1 && at < short.length - 1
-    next = long.findIndex((each, i) => i >= next && (isInitial ? each[0] : each) === word) + 1
-    return next > 0
-  })
+    const matches = (other: string): boolean => (isInitial ? other[0] : other) === word
+    const found = long.slice(from).findIndex(matches)
+    if (found < 0) return false
+    from += found + 1
+  }
+  return true
 }
 
 /**
@@ -38,9 +43,11 @@ export const DIFFERS = {
     const theirs = namesOf(b)
     const born = textAt(a, 'birthDate')
     const isSameDay = born.length === 10 && born === textAt(b, 'birthDate')
-    const agree = (x: string[], y: string[]): boolean =>
-      x.toSorted().join() === y.toSorted().join() ||
-      (isSameDay && (isShortFor(x, y) || isShortFor(y, x)))
+    // The same words agree in any order. A short form agrees only if the day of birth does too.
+    function agree(x: string[], y: string[]): boolean {
+      if (x.toSorted().join() === y.toSorted().join()) return true
+      return isSameDay && (isShortFor(x, y) || isShortFor(y, x))
+    }
     if (ours.length === 0 || theirs.length === 0) return false
     return !ours.some((x) => theirs.some((y) => agree(x, y)))
   },
@@ -71,15 +78,19 @@ export function detailsDiffer(people: readonly unknown[]): boolean {
   return details.some((all) => all.some((a) => all.some((b) => disagree(a, b))))
 }
 
+/** The age in years from two years on, in months from two months on, and in days before that. */
 function ageWords(birthDate: string, atMs: number): string {
   const born = new Date(writtenMs(birthDate))
   const at = new Date(atMs)
-  if (birthDate.length < 10 || !(born <= at)) return ''
+  const isBornByThen = born <= at
+  if (birthDate.length < 10 || !isBornByThen) return ''
   const monthOf = (day: Date): number => 12 * day.getUTCFullYear() + day.getUTCMonth()
-  const months = monthOf(at) - monthOf(born) - Number(at.getUTCDate() < born.getUTCDate())
+  const isLastMonthIncomplete = at.getUTCDate() < born.getUTCDate()
+  const months = monthOf(at) - monthOf(born) - (isLastMonthIncomplete ? 1 : 0)
   const { age } = text.summary
   if (months >= 24) return age(Math.floor(months / 12), 'year')
-  return months >= 2 ? age(months, 'month') : age(Math.floor((atMs - +born) / DAY_MS), 'day')
+  if (months >= 2) return age(months, 'month')
+  return age(Math.floor((atMs - born.getTime()) / DAY_MS), 'day')
 }
 
 export const sexWords = (sex: string): string =>

@@ -20,7 +20,7 @@ export function standingOf(
   one: RecordFacts,
   nowMs: number,
 ): 'current' | 'denial' | 'note' | 'past' {
-  const { json = {}, ms, flags } = one
+  const { json = {}, flags } = one
   const status = statusOf(json['clinicalStatus'] ?? json['status'])
   const type = json['resourceType']
   if (flags.some(({ code }) => OVER.test(code))) return 'past'
@@ -29,11 +29,21 @@ export function standingOf(
   if (hasFlag(one, 'do-not-perform')) return status === 'completed' ? 'past' : 'note'
   if (type === 'MedicationAdministration' && status === 'in-progress') return 'current'
   if (type === 'MedicationAdministration' || type === 'MedicationDispense')
-    return Math.abs(nowMs - ms) < RECENT_MS && !isSpentDose(one, nowMs) ? 'note' : 'past'
-  // Release 0.3.0 stored the open prescriptions of a C-CDA as completed plans.
-  if (status === 'completed' && hasFlag(one, 'plan') && startOf(json)) return 'note'
-  // Some systems call every entry of a medication list completed, meaning the entry.
-  if (status === 'completed')
-    return type === 'MedicationStatement' || instantOf(lastDayOf(json)) > nowMs ? 'note' : 'past'
+    return isRecentSupply(one, nowMs) ? 'note' : 'past'
+  if (status === 'completed') return mayGoOnThoughCompleted(one, nowMs) ? 'note' : 'past'
   return hasFlag(one, 'draft', 'intended', 'proposal') ? 'note' : 'current'
+}
+
+/** Whether a dose or a dispense lies within 90 days of now, and is not a hospital dose that is spent. */
+const isRecentSupply = (one: RecordFacts, nowMs: number): boolean =>
+  Math.abs(nowMs - one.ms) < RECENT_MS && !isSpentDose(one, nowMs)
+
+/** Whether a record's status `completed` may not mean that the medicine is over. */
+function mayGoOnThoughCompleted(one: RecordFacts, nowMs: number): boolean {
+  const { json = {} } = one
+  // Release 0.3.0 stored the open prescriptions of a C-CDA as completed plans.
+  if (hasFlag(one, 'plan') && startOf(json)) return true
+  // Some systems call every entry of a medication list completed, meaning the entry.
+  if (json['resourceType'] === 'MedicationStatement') return true
+  return instantOf(lastDayOf(json)) > nowMs
 }

@@ -17,6 +17,7 @@ const NUMBER = {
 } as const
 /** Made on first use, because the first format of a process loads the locale data. */
 let numberFormat: Intl.NumberFormat | undefined
+/** Captures the year, the month and the day with their hyphens, `hh:mm`, the seconds and the zone. */
 const DATE = /^(\d{4})(-\d\d)?(-\d\d)?(?:[T ](\d\d:\d\d)(:\d\d(?:\.\d+)?)?(Z|[+-]\d\d:?\d\d)?)?$/
 export const DAY_MS = 86_400_000
 
@@ -50,7 +51,8 @@ export function writtenMs(date: string): number {
 
 /** Converts a date to ms for sorting. A time without a zone is UTC, and a non-date is -Infinity. */
 export function instantOf(date: string): number {
-  const ms = DATE.exec(date)?.[6] ? Date.parse(date) : writtenMs(date)
+  const zone = DATE.exec(date)?.[6]
+  const ms = zone ? Date.parse(date) : writtenMs(date)
   return Number.isNaN(ms) ? -Infinity : ms
 }
 
@@ -60,8 +62,10 @@ export function instantOf(date: string): number {
  */
 export function hasPassed(date: string, nowMs: number): boolean {
   if (instantOf(date) === -Infinity) return false
-  if (date.length > 10) return instantOf(date) < nowMs
-  return date < new Date(nowMs - DAY_MS / 2).toISOString().slice(0, date.length)
+  const hasTime = date.length > 10
+  if (hasTime) return instantOf(date) < nowMs
+  const nowInLastZone = new Date(nowMs - DAY_MS / 2).toISOString()
+  return date < nowInLastZone.slice(0, date.length)
 }
 
 export function dayWords(ms: number): string {
@@ -100,10 +104,9 @@ export function dateWords(
   const [, year, month, day, time, , zone] = DATE.exec(date) ?? []
   const ms = writtenMs(date)
   if (month === undefined || Number.isNaN(ms)) return date
-  // `month` and `day` were captured with their hyphens, so they parse as negative numbers.
-  if (day === undefined) return `${text.months[-Number(month) - 1]} ${year}`
-  // A day such as 30 February would be shown as another one.
-  if (new Date(ms).getUTCDate() !== -Number(day)) return date
+  if (day === undefined) return `${text.months[Number(month.slice(1)) - 1]} ${year}`
+  // A day such as 30 February would be shown as another one, so it stays as written.
+  if (new Date(ms).getUTCDate() !== Number(day.slice(1))) return date
   if (!withTime || time === undefined) return dayWords(ms)
   const zoneWords = zone ? ` UTC${zone.replace(/^(?:Z|.00:?00)$/, '')}` : ''
   return `${dayWords(ms)}, ${time}${zoneWords}`
@@ -140,7 +143,8 @@ export function codeWords(concept: unknown): string {
   })
   const best = all.find((each) => each.name) ?? all.find((each) => each.code)
   const { uri = '', code = '', name } = best ?? {}
-  if (/^[a-z-]*$/.test(code)) return humanize(code)
+  const readsAsWords = /^[a-z-]*$/.test(code)
+  if (readsAsWords) return humanize(code)
   // C-CDA's placeholder for an observation whose value says it all.
   if (code === 'ASSERTION') return text.results.finding
   const short = /\/(icd-[\w-]+|ndc|cvx|cpt)$/.exec(uri)?.[1]?.toUpperCase()
@@ -148,6 +152,7 @@ export function codeWords(concept: unknown): string {
   return name ? `${name} (${words})` : words
 }
 
+/** A quantity's unit as a reader expects it, such as "× 10^9/L" for UCUM's `10*9/L`. */
 export function unitWords(quantity: unknown): string {
   const { unit, code } = objectOf(quantity)
   const written = textOf(unit) || textOf(code)
@@ -168,7 +173,11 @@ export function quantityWords(quantity: unknown): string {
 export function rangeWords(range: unknown): string {
   const [low, high] = ['low', 'high'].map((end) => quantityWords(objectOf(range)[end]))
   const unit = ` ${unitWords(objectOf(range)['high'])}`
-  if (low && high) return text.between(low.endsWith(unit) ? low.slice(0, -unit.length) : low, high)
+  if (low && high) {
+    // A unit that both ends share is written once.
+    const from = low.endsWith(unit) ? low.slice(0, -unit.length) : low
+    return text.between(from, high)
+  }
   if (low) return text.atLeast(low)
   return high ? text.atMost(high) : ''
 }
@@ -232,8 +241,9 @@ export function valueWords(value: unknown): string {
   if (typeof value === 'boolean') return value ? text.yes : text.no
   if (typeof value === 'string') return dateWords(value.trim(), { withTime: true })
   if (!isObject(value)) return numberWords(value)
-  const own = Object.keys(value).filter((key) => !/^(?:id|extension|_.*)$/.test(key))
-  return KEYED.find(({ keys }) => own.every((key) => keys.has(key)))?.words(value) ?? ''
+  const elements = Object.keys(value).filter((key) => !/^(?:id|extension|_.*)$/.test(key))
+  const shape = KEYED.find(({ keys }) => elements.every((key) => keys.has(key)))
+  return shape?.words(value) ?? ''
 }
 
 /** A code such as "masked" or "unknown" in the place of a value. */

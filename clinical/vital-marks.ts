@@ -1,4 +1,7 @@
-/** Marks vital signs far outside the usual for the patient's age, if the sender has not judged them. */
+/**
+ * Marks vital signs far outside the usual for the patient's age, if the sender has not judged them.
+ * A mark is a warning flag that names the limit and its source.
+ */
 import { isOfPregnancy } from './current/pregnancy-ends.ts'
 import type { RecordFacts } from './facts.ts'
 import type { Flag } from './flags.ts'
@@ -13,7 +16,7 @@ import { text } from './words/words.ts'
 
 interface Unit {
   readonly name: string
-  /** The ways to write the unit, without signs and spaces. */
+  /** The ways to write the unit, without signs and spaces. An empty choice accepts a bare number. */
   readonly spellings: RegExp
   /** The plausible values. Outside them the unit is wrong, as in 36.5 °F, or 0 means "not measured". */
   readonly possible: readonly [above: number, most: number]
@@ -122,7 +125,9 @@ function findReached(
       ({ spellings, possible: [above, most] }) =>
         value > above && value <= most && spellings.test(spelling),
     )
-    if (unit === undefined || comparator.startsWith(limit.side === 'low' ? '>' : '<')) return []
+    // A value such as "> 30" does not show that a low limit is reached, nor "< 200" a high one.
+    const pointsAway = comparator.startsWith(limit.side === 'low' ? '>' : '<')
+    if (unit === undefined || pointsAway) return []
     const exact = unit.convert?.(limit.value) ?? limit.value
     const converted = { ...limit, value: Math.round(exact * 100) / 100, unit: unit.name }
     return isBeyond(value, converted) ? [converted] : []
@@ -150,6 +155,12 @@ function findBirthMs(records: readonly Pick<RecordFacts, 'json'>[]): number {
   return writtenMs(birthDates.at(-1) ?? '')
 }
 
+/** Whether a measurement lies within 44 weeks of a record of pregnancy, or either has no date. */
+function mayBeDuring(measurement: RecordFacts, pregnancy: RecordFacts): boolean {
+  if (!pregnancy.date || !measurement.date) return true
+  return Math.abs(measurement.ms - pregnancy.ms) <= NEAR_PREGNANCY_MS
+}
+
 /** Adds the marks to one patient's measurements, except to those that the sender has marked. */
 export function withVitalMarks(records: readonly RecordFacts[]): RecordFacts[] {
   const bornMs = findBirthMs(records)
@@ -157,14 +168,13 @@ export function withVitalMarks(records: readonly RecordFacts[]): RecordFacts[] {
     (each) => each.json && isOfPregnancy(each) && saysPregnant(each),
   )
   return records.map((record) => {
-    const mayBePregnant = pregnancies.some(
-      ({ date, ms }) => !date || !record.date || Math.abs(record.ms - ms) <= NEAR_PREGNANCY_MS,
-    )
+    const mayBePregnant = pregnancies.some((pregnancy) => mayBeDuring(record, pregnancy))
     const byAge = limitsAtAge(bornMs, record.ms)
     return withMarks(record, mayBePregnant ? [...byAge, ...PREGNANCY_LIMITS] : byAge)
   })
 }
 
+/** Marks an Observation and its components, unless it is judged, negated or about someone else. */
 function withMarks(record: RecordFacts, limits: readonly VitalLimit[]): RecordFacts {
   const { json, flags } = record
   if (json?.['resourceType'] !== 'Observation' || listOf(json['interpretation']).length > 0)

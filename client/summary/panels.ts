@@ -4,7 +4,12 @@ import { compare, joined } from '../../clinical/json.ts'
 import { coveredRecords } from '../../clinical/summary/cultures.ts'
 import { ResultTree } from '../../clinical/summary/family.ts'
 import { findIsolates } from '../../clinical/summary/isolates.ts'
-import { holds, measureInUnitOf, describeRange, valueAs } from '../../clinical/summary/results.ts'
+import {
+  hasValidValue,
+  measureInUnitOf,
+  describeRange,
+  valueAs,
+} from '../../clinical/summary/results.ts'
 import { isResultLine, groupByTest, type Group, type Row } from '../../clinical/summary/rows.ts'
 import { quantityOf, type Convert } from '../../clinical/units/quantities.ts'
 import { numberWords, unitWords } from '../../clinical/values.ts'
@@ -50,7 +55,7 @@ export function seriesOf(items: readonly Item[]): Row<Item>[] {
   )
   const own = results
     .filter((each) => each.json!['resourceType'] === 'Observation' && !grown.has(each))
-    .filter((each) => holds(each) && !hasFlag(each, 'other-subject', 'modified'))
+    .filter((each) => hasValidValue(each) && !hasFlag(each, 'other-subject', 'modified'))
   return groupByTest(own.filter(isResultLine), family)
 }
 

@@ -42,12 +42,14 @@ const FINISHED_STAY = { status: 'finished', class: { code: 'IMP' }, period: { en
 const lacksVisit = ({ json = {}, visit }: RecordFacts): boolean =>
   visit === undefined && ('encounter' in json || 'context' in json)
 
+/** Whether a medicine is current, and would be so whatever an unreadable Medication or visit said. */
 function isCurrentMedicine(one: RecordFacts, history: ChartHistory, nowMs: number): boolean {
   const { json = {}, title, flags, drug } = one
   if (standingOf(one, nowMs) !== 'current' || isStaleCourse(json, title, nowMs)) return false
-  if ('medicationReference' in json && drug === undefined && history.hasGap('Medication'))
-    return false
-  if (!lacksVisit(one) || !history.hasGap('Encounter')) return true
+  const lacksDrug = 'medicationReference' in json && drug === undefined
+  if (lacksDrug && history.hasGap('Medication')) return false
+  const mayHaveLostVisit = lacksVisit(one) && history.hasGap('Encounter')
+  if (!mayHaveLostVisit) return true
   return inferEnding(json, title, FINISHED_STAY, flags, nowMs).ended === undefined
 }
 
@@ -71,6 +73,49 @@ export function namesComplication(json: Json): boolean {
   )
 }
 
+const isUndated = ({ ms }: RecordFacts): boolean => ms === -Infinity
+
+/** The earliest time that a record may speak of. If undated, that is 44 weeks before it was stored. */
+const earliestMs = (one: RecordFacts, history: ChartHistory): number =>
+  isUndated(one) ? history.storedMs(one.record) - PREGNANCY_MS : one.ms
+
+/** When a record's pregnancy runs out. An undated record counts from when it was stored. */
+const expiryMs = (one: RecordFacts, history: ChartHistory): number =>
+  runsOutMs(isUndated(one) ? { ...one, ms: history.storedMs(one.record) } : one)
+
+/** Whether a record takes its time from a visit, which may be one that can no longer be read. */
+function mayDependOnLostVisit(one: RecordFacts, history: ChartHistory): boolean {
+  const dependsOnVisit = isVisitDiagnosis(one) || isUndated(one)
+  return dependsOnVisit && one.visit === undefined && history.hasGap('Encounter')
+}
+
+/** Whether `end`, such as a delivery, may have ended the pregnancy that `one` states. */
+function isEndedBy(
+  one: RecordFacts,
+  end: RecordFacts,
+  history: ChartHistory,
+  nowMs: number,
+): boolean {
+  const isSameVisit = one.visit !== undefined && one.visit === end.visit
+  if (isVisitDiagnosis(one) && isDatedEvent(end) && isSameVisit) return true
+
+  // An earlier birth or loss is often written into her history when a pregnancy is first recorded.
+  // So an end that may be such history counts only if it is strictly later.
+  const mayBeHistory = !isDatedEvent(end) && isLapsed(end)
+  const isEndTimeUnknown = lastEndMs(end) === -Infinity || mayDependOnLostVisit(end, history)
+  if (isEndTimeUnknown) {
+    const endStoredMs = history.storedMs(end.record)
+    if (mayBeHistory) return endStoredMs > history.storedMs(one.record)
+    return endStoredMs >= earliestMs(one, history)
+  }
+
+  const liesAhead = end.ms > nowMs + DAY_MS
+  if (liesAhead) return false
+  // A date without a time may mean any hour of its day, so any other end gets a day's margin.
+  const marginMs = mayBeHistory ? 0 : DAY_MS
+  return lastEndMs(end) + marginMs > earliestMs(one, history)
+}
+
 /**
  * Finds the records of a pregnancy that is still going on, with its complications. It is stricter
  * than the summary, which can show a doubtful end beside the pregnancy. Break-glass does not open
@@ -81,49 +126,25 @@ function findPregnancy(
   history: ChartHistory,
   nowMs: number,
 ): RecordFacts[] {
-  const storedMs = ({ record }: RecordFacts): number => history.storedMs(record)
-  const isUndated = ({ ms }: RecordFacts): boolean => ms === -Infinity
-  const earliestMs = (one: RecordFacts): number =>
-    isUndated(one) ? storedMs(one) - PREGNANCY_MS : one.ms
-  const expiryMs = (one: RecordFacts): number =>
-    runsOutMs(isUndated(one) ? { ...one, ms: storedMs(one) } : one)
-  const mayHaveLostVisit = (one: RecordFacts): boolean =>
-    (isVisitDiagnosis(one) || isUndated(one)) &&
-    one.visit === undefined &&
-    history.hasGap('Encounter')
   const stated = records.filter(isOfPregnancy)
   const ends = stated.filter(endsPregnancy)
-
-  function isEndedBy(one: RecordFacts, end: RecordFacts): boolean {
-    if (
-      isVisitDiagnosis(one) &&
-      isDatedEvent(end) &&
-      one.visit !== undefined &&
-      one.visit === end.visit
-    )
-      return true
-    // An earlier birth or loss is often written into her history when a pregnancy is first recorded.
-    const mayBeHistory = !isDatedEvent(end) && isLapsed(end)
-    if (lastEndMs(end) === -Infinity || mayHaveLostVisit(end))
-      return mayBeHistory ? storedMs(end) > storedMs(one) : storedMs(end) >= earliestMs(one)
-    if (end.ms > nowMs + DAY_MS) return false
-    // A date without a time may mean any hour of its day.
-    return lastEndMs(end) + (mayBeHistory ? 0 : DAY_MS) > earliestMs(one)
-  }
-
-  const isEnded = (one: RecordFacts): boolean => ends.some((end) => isEndedBy(one, end))
+  const isEnded = (one: RecordFacts): boolean =>
+    ends.some((end) => isEndedBy(one, end, history, nowMs))
+  const hasRunOut = (one: RecordFacts): boolean => expiryMs(one, history) < nowMs
   const overdue = stated.filter(
-    (each) => boundsPregnancy(each) && expiryMs(each) < nowMs && !isEnded(each),
+    (each) => boundsPregnancy(each) && hasRunOut(each) && !isEnded(each),
   )
+  // A record that gives no week or due date runs out with the pregnancy during which it was written.
+  const isOfOverduePregnancy = (one: RecordFacts): boolean =>
+    !datesPregnancy(one) &&
+    overdue.some((each) => earliestMs(one, history) <= expiryMs(each, history))
 
   function goesOn(one: RecordFacts): boolean {
-    if (isLapsed(one) || expiryMs(one) < nowMs || isEnded(one)) return false
-    if (!datesPregnancy(one) && overdue.some((each) => earliestMs(one) <= expiryMs(each)))
-      return false
-    if (mayHaveLostVisit(one)) return false
-    // A report can withdraw a test.
+    if (isLapsed(one) || hasRunOut(one) || isEnded(one)) return false
+    if (isOfOverduePregnancy(one) || mayDependOnLostVisit(one, history)) return false
+    // A report that cannot be read may have withdrawn a test, so the test does not count.
     if (isType(one, 'Observation') && history.hasGap('DiagnosticReport')) return false
-    return !history.mayHaveEndedSince(earliestMs(one))
+    return !history.mayHaveEndedSince(earliestMs(one, history))
   }
 
   const running = stated.filter((each) => saysPregnant(each) === true && goesOn(each))

@@ -34,16 +34,20 @@ export const lastEndMs = (each: RecordFacts): number => Math.max(endMs(each), la
 
 export const monthOf = (ms: number): string => new Date(ms).toISOString().slice(0, 7)
 
+const UNKNOWN_MONTH = ''
+const monthIfKnown = (ms: number): string => (ms === -Infinity ? UNKNOWN_MONTH : monthOf(ms))
+
 /**
  * Finds the month, as `YYYY-MM`, in which a resource ends a pregnancy or lets it run out. Returns
- * '' if the resource alone does not say when, and undefined if it ends none.
+ * `UNKNOWN_MONTH` if the resource alone does not say when, and undefined if it ends none.
  */
 export function findEndMonth(json: Json): string | undefined {
   if (emergencyKindOf(json) !== 'pregnancy') return undefined
   const one = read({ json, source: '', record: '' }, new Links([]), { nowMs: END_OF_TIME_MS })
-  const isEnd = endsPregnancy(one)
-  if (!isOfPregnancy(one) || (!isEnd && !boundsPregnancy(one))) return undefined
-  const ms = isEnd ? lastEndMs(one) : runsOutMs(one)
-  const isVague = isEnd && (isVisitDiagnosis(one) || one.date.length < 10)
-  return isVague || ms === -Infinity ? '' : monthOf(ms)
+  if (!isOfPregnancy(one)) return undefined
+  if (endsPregnancy(one)) {
+    const statesItsDay = !isVisitDiagnosis(one) && one.date.length >= 10
+    return statesItsDay ? monthIfKnown(lastEndMs(one)) : UNKNOWN_MONTH
+  }
+  return boundsPregnancy(one) ? monthIfKnown(runsOutMs(one)) : undefined
 }

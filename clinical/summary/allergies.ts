@@ -15,46 +15,80 @@ const RULES: Rules = { group: groupSameConcept, disputes }
 const GRAVE =
   /ana(?:ph|f)[yi]la|angio.?o?edema|stevens.johnson|epidermal necrolysis|\b(?:39579001|41291007)\b/i
 
-/** Each sign with the worst severity that was recorded for it, or with none. */
-function gradedSigns(all: readonly unknown[]): { sign: string; grade: string }[] {
+/** A sign of a reaction, such as a rash, with its severity as one of `RISKS`. */
+interface GradedSign {
+  readonly sign: string
+  readonly grade: string
+}
+
+const worstOf = (grades: readonly string[]): string =>
+  RISKS.find((risk) => grades.includes(risk)) ?? 'unknown'
+
+/** Lists each sign once, with the worst severity that was recorded for it. */
+function gradedSigns(all: readonly unknown[]): GradedSign[] {
   const signs = valuesAt(all, 'reaction').flatMap((reaction) =>
     describeReactions({ reaction }).map((sign) => ({ sign, grade: textAt(reaction, 'severity') })),
   )
   return [...groupBy(signs, ({ sign }) => folded(sign)).values()].map((same) => ({
     sign: same[0]!.sign,
-    grade: RISKS.find((risk) => same.some(({ grade }) => grade === risk)) ?? 'unknown',
+    grade: worstOf(same.map(({ grade }) => grade)),
   }))
 }
 
+const allHaveGrade = (graded: readonly GradedSign[], grade: string): boolean =>
+  graded.every((each) => each.grade === grade)
+
 const gradeWords = (grade: string): string => lookUp(words.severities, grade) ?? ''
+
+/** The severities of all reactions. An allergy on the problem list has one for the whole. */
+function statedSeverities(all: readonly unknown[]): string[] {
+  const overall = valuesAt(all, 'severity').map((each) => folded(conceptWords(each)))
+  return [...textsAt(all, 'reaction.severity'), ...overall]
+}
+
+/** The worst of all severities and criticalities, or `grave` if anaphylaxis or the like is named. */
+function findRisk(records: readonly RecordFacts[], graded: readonly GradedSign[]): string {
+  const all = records.map(({ json }) => json)
+  const titles = records.map(({ title }) => title)
+  const signs = graded.map(({ sign }) => sign)
+  const codes = textsAt(all, 'reaction.manifestation.coding.code')
+  if (GRAVE.test([titles, signs, codes].join())) return 'grave'
+  const severities = statedSeverities(all)
+  // Beside a sign with a severity, one without counts as `unknown`, which ranks above mild.
+  const signGrades = allHaveGrade(graded, worstOf(severities))
+    ? []
+    : graded.map(({ grade }) => grade)
+  return worstOf([...severities, ...textsAt(all, 'criticality'), ...signGrades])
+}
+
+/**
+ * Puts the signs and their severity into words. If all signs have the worst severity, it is said
+ * once for the whole. Otherwise each sign is shown with its own.
+ */
+function describeSigns(
+  graded: readonly GradedSign[],
+  worst: string,
+): { signs: string[]; overall: string } {
+  if (allHaveGrade(graded, worst))
+    return { signs: graded.map(({ sign }) => sign), overall: gradeWords(worst) }
+  const signs = graded.map(({ sign, grade }) =>
+    gradeWords(grade) ? `${sign} (${gradeWords(grade).toLowerCase()})` : sign,
+  )
+  const isWorstShown = graded.some(({ grade }) => grade === worst)
+  return { signs, overall: isWorstShown || worst === 'mild' ? '' : gradeWords(worst) }
+}
 
 /** Builds an allergy's line. Its risk is the worst that any source has recorded. */
 function buildAllergyLine(item: CurrentItem): Allergy {
   const all = item.current.map(({ json }) => json)
   const graded = gradedSigns(all)
   const reactions = graded.map(({ sign }) => sign)
-  const codes = textsAt(all, 'reaction.manifestation.coding.code')
-  const signs = [item.current.map(({ title }) => title), reactions, codes]
-  // An allergy on the problem list has one severity for the whole.
-  const overall = valuesAt(all, 'severity').map((each) => folded(conceptWords(each)))
-  const severities = [...textsAt(all, 'reaction.severity'), ...overall]
-  const worst = RISKS.find((each) => severities.includes(each)) ?? 'unknown'
-  // If the reactions differ in severity, each is shown with its own.
-  const isMixed = graded.some(({ grade }) => grade !== worst)
-  const grades = [...severities, ...textsAt(all, 'criticality')]
-  if (isMixed) grades.push(...graded.map(({ grade }) => grade))
-  if (GRAVE.test(signs.join())) grades.push('grave')
-  const risk = RISKS.find((each) => grades.includes(each)) ?? 'unknown'
-  const shown = graded.map(({ sign, grade }) =>
-    isMixed && gradeWords(grade) ? `${sign} (${gradeWords(grade).toLowerCase()})` : sign,
-  )
-  const omitsOverallSeverity =
-    isMixed && (worst === 'mild' || graded.some(({ grade }) => grade === worst))
+  const { signs, overall } = describeSigns(graded, worstOf(statedSeverities(all)))
   const type = all.every((json) => json!['type'] === 'intolerance') ? words.intolerance : ''
-  const more = [omitsOverallSeverity ? '' : gradeWords(worst), type, ...notesOf(item.current)]
-  const fact = buildItemLine(item, shown.join(', '), more)
-  const remarks = [...shown.filter((each) => !reactions.includes(each)), ...fact.remarks]
-  return { ...fact, remarks, risk, reactions }
+  const fact = buildItemLine(item, signs.join(', '), [overall, type, ...notesOf(item.current)])
+  const signsWithSeverity = signs.filter((each) => !reactions.includes(each))
+  const remarks = [...signsWithSeverity, ...fact.remarks]
+  return { ...fact, remarks, risk: findRisk(item.current, graded), reactions }
 }
 
 export function summarizeAllergies(records: readonly RecordFacts[], nowMs: number): SummaryPart {

@@ -2,7 +2,7 @@
 import { groupBy } from '../../primitives/collections/group-by.ts'
 import { plannedDirectives } from '../emergency-kind.ts'
 import { hasFlag, type RecordFacts } from '../facts.ts'
-import { distinct, joined, textAt, textsAt, valuesAt } from '../json.ts'
+import { distinct, joined, textAt, textsAt, valuesAt, type Json } from '../json.ts'
 import { DIRECTIVE, FULL_CODE, LIMITED_CODE, RESUSCITATION } from '../terminology/conditions.ts'
 import { isAbout, extractTerms } from '../terminology/topics.ts'
 import { codeWords, conceptWords, folded } from '../values.ts'
@@ -20,6 +20,7 @@ interface Directive extends RecordFacts {
 
 const words = text.lists
 const CONTENTS = ['code', 'orderDetail', 'provision.code', 'provision.provision.code']
+/** The words by which a text takes a limit back, such as "DNR revoked" or "no DNR order". */
 const RESCINDED =
   /\b(?:revoked|rescinded|reversed|cancell?ed|discontinued)\b|^not? dn(?:a?r|acpr)(?: order)?(?: in place)?$/i
 
@@ -37,15 +38,50 @@ function decisionWords(concept: unknown): string {
   return conceptWords(concept) || (decision ? words.decisions[decision] : '')
 }
 
-/** The treatments that a record forbids. Senders also put "deny" or "do not perform" on a DNR itself. */
+/** The treatments that a record forbids. */
 function refusedBy(record: RecordFacts): unknown[] {
   const { json } = record
-  const rules = [...valuesAt(json, 'provision'), ...valuesAt(json, 'provision.provision')]
-  const denied = rules.filter((rule) => textAt(rule, 'type') === 'deny')
-  denied.push(...plannedDirectives(json!).filter((each) => each['doNotPerform']))
-  const named = valuesAt(hasFlag(record, 'do-not-perform') ? json : denied, 'code')
-  const implied = denied[0] && !named[0] ? valuesAt(json, 'category').filter(isResuscitation) : []
+  const provisions = [...valuesAt(json, 'provision'), ...valuesAt(json, 'provision.provision')]
+  const denials = [
+    ...provisions.filter((provision) => textAt(provision, 'type') === 'deny'),
+    ...plannedDirectives(json!).filter((each) => each['doNotPerform']),
+  ]
+  const named = valuesAt(hasFlag(record, 'do-not-perform') ? json : denials, 'code')
+  // A denial that names nothing refuses resuscitation, if that is the record's category.
+  const deniesUnnamed = denials.length > 0 && !named[0]
+  const implied = deniesUnnamed ? valuesAt(json, 'category').filter(isResuscitation) : []
+  // Senders also put "deny" or "do not perform" on a DNR itself, which does not forbid the DNR.
   return [...named, ...implied].filter((each) => decisionIn(each) !== 'limited')
+}
+
+/** The concepts that a record states and does not refuse: its kind of directive, then its contents. */
+function statedConcepts(json: Json, refused: readonly unknown[]): unknown[] {
+  const allowedConceptsAt = (paths: string[]): unknown[] =>
+    paths.flatMap((path) => valuesAt(json, path)).filter((each) => !refused.includes(each))
+  const kinds = allowedConceptsAt(['category', 'policyRule'])
+  const kind =
+    kinds.find(decisionIn) ?? kinds.find((each) => isAbout(DIRECTIVE, extractTerms(each)))
+  const planned = plannedDirectives(json).filter(
+    (each) => !each['doNotPerform'] || decisionIn(each['code']) === 'limited',
+  )
+  return [kind, ...allowedConceptsAt(CONTENTS), ...valuesAt(planned, 'code')]
+}
+
+const answerOf = (json: Json): unknown => json['valueCodeableConcept'] ?? json['valueString']
+
+/**
+ * Finds what a record decides. A refusal of resuscitation comes first, then the answer, then the last
+ * concept that decides anything. The answer "no", as in "DNR: no", turns that decision round.
+ */
+function findDecision(
+  json: Json,
+  concepts: readonly unknown[],
+  refused: readonly unknown[],
+): Directive['decision'] {
+  if (refused.some(isResuscitation)) return 'limited'
+  const stated = [answerOf(json), ...concepts.toReversed()].map(decisionIn).find(Boolean)
+  if (stated === undefined || !isDenied(json)) return stated
+  return stated === 'full' ? 'limited' : 'full'
 }
 
 /**
@@ -55,29 +91,17 @@ function refusedBy(record: RecordFacts): unknown[] {
 function readDirective(record: RecordFacts): Directive {
   const { json = {}, value } = record
   const refused = refusedBy(record)
-  const allowedConceptsAt = (paths: string[]): unknown[] =>
-    paths.flatMap((path) => valuesAt(json, path)).filter((each) => !refused.includes(each))
-  const kinds = allowedConceptsAt(['category', 'policyRule'])
-  const kind =
-    kinds.find(decisionIn) ?? kinds.find((each) => isAbout(DIRECTIVE, extractTerms(each)))
-  const planned = plannedDirectives(json).filter(
-    (each) => !each['doNotPerform'] || decisionIn(each['code']) === 'limited',
-  )
-  const concepts = [kind, ...allowedConceptsAt(CONTENTS), ...valuesAt(planned, 'code')]
-  const answer = json['valueCodeableConcept'] ?? json['valueString']
+  const concepts = statedConcepts(json, refused)
   const refusals = refused.map((each) => words.refused(conceptWords(each) || codeWords(each)))
   const parts = distinct([
     ...concepts.map(decisionWords),
-    decisionWords(answer) || value,
+    decisionWords(answerOf(json)) || value,
     ...refusals,
   ])
   const [name = words.directive, ...details] = firstOfEach(parts, folded)
   const title = joined([name, details.join(', ')], ': ')
-  const said = [answer, ...concepts.toReversed()].map(decisionIn).find(Boolean)
-  const opposite = said && (said === 'full' ? 'limited' : 'full')
-  const meant = isDenied(json) ? opposite : said
-  const decision = refused.some(isResuscitation) ? 'limited' : meant
-  // Beside "Do not resuscitate", "Do not do this" would read as its opposite.
+  const decision = findDecision(json, concepts, refused)
+  // Beside "Do not resuscitate", "Do not do this" would read as its opposite, so that flag goes.
   const flags = record.flags.filter(({ code }) => code !== 'do-not-perform')
   return { ...record, kind: 'other', title, value: '', flags, decision }
 }
@@ -88,13 +112,14 @@ const isOver = (each: RecordFacts): boolean => isLapsed(each) || isVoid(each)
 function disagrees(other: Directive, one: Directive): boolean {
   if (!one.decision || !other.decision) return false
   if (!isOver(other)) return other.decision !== one.decision
-  // The date of a revoked order is not that of its revocation. A hospital revokes what it renews.
+  // The date of a revoked order is not that of its revocation, so an older one counts too. But a
+  // hospital revokes what it renews, so its own older order does not.
   const isRenewed = other.source === one.source && statedMs(other) < statedMs(one)
   return other.decision === one.decision && !isRenewed
 }
 
-function directiveState(directive: Directive): 'past' | 'over' | 'draft' | 'current' {
-  if (hasFlag(directive, 'entered-in-error', 'withdrawn')) return 'past'
+function directiveState(directive: Directive): 'retracted' | 'over' | 'draft' | 'current' {
+  if (hasFlag(directive, 'entered-in-error', 'withdrawn')) return 'retracted'
   if (isOver(directive)) return 'over'
   return hasFlag(directive, 'draft', 'proposed', 'proposal') ? 'draft' : 'current'
 }
@@ -102,7 +127,7 @@ function directiveState(directive: Directive): 'past' | 'over' | 'draft' | 'curr
 /** Lists the directives in force, with at most one conflict. Ended ones and drafts become notes. */
 export function summarizeCodeStatus(records: readonly RecordFacts[]): SummaryPart {
   const byState = groupBy(records.map(readDirective), directiveState)
-  const { past = [], over = [], draft = [], current = [] } = Object.fromEntries(byState)
+  const { retracted = [], over = [], draft = [], current = [] } = Object.fromEntries(byState)
   // An unconfirmed order gets its own line, so that it lends no date or note to a confirmed one.
   const byTitle = (all: Directive[]): Directive[][] => [
     ...groupBy(
@@ -115,12 +140,14 @@ export function summarizeCodeStatus(records: readonly RecordFacts[]): SummaryPar
   for (const all of byTitle(current)) {
     const against = [...current, ...over].filter((each) => disagrees(each, all[0]!))
     const sides = firstOfEach(against, ({ source, title }) => source + title)
-    if (sides[0] && conflicts.length === 0) conflicts.push(buildConflict('status', all[0]!, sides))
-    const disputed = sides[0] ? text.summary.disputed : ''
+    const isDisputed = sides.length > 0
+    if (isDisputed && conflicts.length === 0)
+      conflicts.push(buildConflict('status', all[0]!, sides))
+    const disputed = isDisputed ? text.summary.disputed : ''
     codeStatus.push(plainLine(all, whenStated(all[0]!), ...notesOf(all), disputed))
   }
   const notes = [...byTitle(over), ...byTitle(draft)].map((all) =>
     buildFact({ ...all[0]!, title: words.notInForce(all[0]!.title) }, all),
   )
-  return { codeStatus, conflicts, notes, past: past.map(recordLine) }
+  return { codeStatus, conflicts, notes, past: retracted.map(recordLine) }
 }

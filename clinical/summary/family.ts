@@ -27,12 +27,15 @@ export class ResultTree {
     target: (from: RecordFacts, reference: unknown) => Json | undefined,
   ) {
     this.#target = target
+    // Many charts have no references among their results, so the index is built on first use.
     let links: Links<RecordFacts> | undefined
     const cited = (from: RecordFacts, references: unknown): RecordFacts[] =>
       listOf(references).flatMap((each) => {
         const url = textAt(each, 'reference')
         links ??= new Links(results)
-        return links.find(from, url[0] === '#' ? { reference: from.record + url } : each) ?? []
+        // A contained result is known as `record#id`.
+        const reference = url[0] === '#' ? { reference: from.record + url } : each
+        return links.find(from, reference) ?? []
       })
     for (const each of results) {
       const { derivedFrom, focus, hasMember, result } = each.json!
@@ -54,6 +57,7 @@ export class ResultTree {
   /** The record, and then all that are above it, nearest first. */
   lineage(child: RecordFacts): RecordFacts[] {
     const found = new Set([child])
+    // A Set's loop also visits what is added during it, which makes this a breadth-first search.
     for (const each of found)
       for (const parent of this.parents(each)) if (found.size <= ANCESTORS_MAX) found.add(parent)
     return [...found]

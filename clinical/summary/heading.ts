@@ -24,6 +24,11 @@ import type { Line } from './types.ts'
 const isInUse = (json: Json, nowMs: number): boolean =>
   json['active'] !== false && json['use'] !== 'old' && !hasPassed(textAt(json, 'period.end'), nowMs)
 
+function roleWords(relationship: unknown): string {
+  const [code = ''] = codesOf(relationship)
+  return conceptWords(relationship) || (lookUp(text.lists.relations, code) ?? '')
+}
+
 /** Writes a contact as "Luis Vale (Spouse) 555 0100", or '' if it has neither a name nor a number. */
 function contactWords(contact: Json, nowMs: number): string {
   const phones = valuesAt(contact, 'telecom')
@@ -32,10 +37,8 @@ function contactWords(contact: Json, nowMs: number): string {
     .sort((a, b) => compare(Number(a['rank'] ?? Infinity), Number(b['rank'] ?? Infinity)))
   const numbers = distinct(textsAt(phones, 'value')).join(' / ')
   const name = personName(contact, nowMs) || textAt(contact, 'organization.display')
-  if (name + numbers === '') return ''
-  const roles = valuesAt(contact, 'relationship').map(
-    (each) => conceptWords(each) || (lookUp(text.lists.relations, codesOf(each)[0] ?? '') ?? ''),
-  )
+  if (name === '' && numbers === '') return ''
+  const roles = valuesAt(contact, 'relationship').map(roleWords)
   const remarks = distinct([...roles, numbers ? '' : text.lists.noPhone]).join(', ')
   return joined([name, remarks && `(${remarks})`, numbers])
 }

@@ -28,11 +28,13 @@ function isRemoval({ json }: RecordFacts): boolean {
 export const isUpkeep = ({ concept }: RecordFacts): boolean =>
   isAbout(UPKEEP, extractTerms(concept))
 
+/** The Device that a record is or cites. Of a procedure's devices, the implanted one comes first. */
 function findDevice(record: RecordFacts, links: Links<Entry>): Json | undefined {
   if (isType(record, 'Device')) return record.json
   const focal = valuesAt(record.json, 'focalDevice')
-  const put = focal.find((each) => textAt(each, 'action.coding.code') === 'implanted') ?? focal[0]
-  return links.target(record, record.json!['device'] ?? valuesAt(put, 'manipulated')[0])
+  const implanted = focal.find((each) => textAt(each, 'action.coding.code') === 'implanted')
+  const [manipulated] = valuesAt(implanted ?? focal[0], 'manipulated')
+  return links.target(record, record.json!['device'] ?? manipulated)
 }
 
 /** Names an unnamed record after its Device, and marks it as ended if that Device is gone. */
@@ -40,8 +42,9 @@ function withDevice(record: RecordFacts, device: Json = {}): RecordFacts {
   const { json, type } = record
   const concept = record.concept ?? device['type']
   const name = ownTitle(device) || textAt(json, 'device.display') || codeWords(concept)
-  const title = record.title === type ? name || text.unnamed(typeWords('Device')) : record.title
-  // An implant whose status nobody knows is in place.
+  const isUnnamed = record.title === type
+  const title = isUnnamed ? name || text.unnamed(typeWords('Device')) : record.title
+  // An implant whose status nobody knows counts as in place, so that status is not shown.
   const flags = record.flags.filter(({ code }) => code !== 'unknown')
   const named = { ...record, concept, title, flags }
   const isGone = device !== json && /^(?:inactive|entered-in-error)$/.test(textAt(device, 'status'))
@@ -96,7 +99,8 @@ function selectImplantRecords(
 
 /** Marks a record as ended if one of the removals took its implant out. */
 function withRemoval(record: ImplantRecord, removals: readonly ImplantRecord[]): ImplantRecord {
-  // A record that is kept up to date ends only by a removal of its very Device.
+  // A removal of the very Device ends any record. A later removal of the same kind of implant ends
+  // only a dated event, and never a record that is kept up to date.
   const isEvent = (isType(record, 'Procedure') || isVisitDiagnosis(record)) && record.ms > -Infinity
   const removal = removals.find((each) => {
     if (each.device && record.device) return each.device === record.device
@@ -106,9 +110,10 @@ function withRemoval(record: ImplantRecord, removals: readonly ImplantRecord[]):
   return removal && !isRemoval(record) ? markEnded(record, removal.date) : record
 }
 
+/** Builds an implant's line. A record of upkeep, such as a check, names it only if no other does. */
 function buildImplantLine(item: CurrentItem): Fact {
   const named = item.current.filter((each) => !isUpkeep(each))
-  const current: readonly ImplantRecord[] = named[0] ? named : item.current
+  const current: readonly ImplantRecord[] = named.length > 0 ? named : item.current
   const lead = current.find(({ device }) => device) ?? current[0]!
   const models = distinct(current.flatMap(({ device }) => modelWords(device)))
   const isSure = current.some(
@@ -125,9 +130,12 @@ function buildImplantLine(item: CurrentItem): Fact {
   return buildItemLine({ ...item, lead, current }, '', remarks)
 }
 
+const isInPlace = (record: RecordFacts): boolean =>
+  !isVoid(record) && !isLapsed(record) && !isRemoval(record)
+
 const RULES: Rules = {
   group: (records) => [...groupBy(records, implantKey).values()],
-  standing: (each) => (isVoid(each) || isLapsed(each) || isRemoval(each) ? 'past' : 'current'),
+  standing: (each) => (isInPlace(each) ? 'current' : 'past'),
   disputes,
 }
 

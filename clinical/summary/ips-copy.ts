@@ -35,8 +35,10 @@ export function cleaned(value: unknown, depth = 0): unknown {
   const extension = listOf(value['extension']).filter((one) => EXTENSIONS.test(textAt(one, 'url')))
   const kept = Object.entries({ ...value, extension }).flatMap(([key, each]) => {
     if (DROPPED.test(key)) return []
-    const inner = cleaned(each, depth + 1) ?? (key.endsWith('Reference') ? UNKNOWN : undefined)
-    return inner === undefined ? [] : [[key, inner]]
+    const inner = cleaned(each, depth + 1)
+    if (inner !== undefined) return [[key, inner]]
+    // An element such as `valueReference` stays as unknown, even if nothing of it is left.
+    return key.endsWith('Reference') ? [[key, UNKNOWN]] : []
   })
   return kept.length > 0 ? Object.fromEntries(kept) : undefined
 }

@@ -27,15 +27,19 @@ const LINKS = [
 export function ipsPatient(line: PatientLine, people: readonly unknown[]): Json {
   const { name, sex, birthDate, numbers, deathDate } = line
   const ids = valuesAt(people, 'identifier').filter((id) => numbers.includes(textAt(id, 'value')))
-  const written = valuesAt(people, 'name').find((one) => isObject(one) && nameWords(one) === name)
+  const storedName = valuesAt(people, 'name').find(
+    (one) => isObject(one) && nameWords(one) === name,
+  )
+  const copiedName = name === '' ? undefined : cleaned(storedName)
+  const diedOnUnknownDay = deathDate === ''
   return {
     resourceType: 'Patient',
     identifier: cleaned(firstOfEach(ids, (id) => `${textAt(id, 'system')}|${textAt(id, 'value')}`)),
-    name: [(name && cleaned(written)) || { text: name || text.summary.nobody }],
+    name: [copiedName ?? { text: name || text.summary.nobody }],
     gender: /^(?:male|female|other)$/.test(sex) ? sex : 'unknown',
     ...(birthDate ? { birthDate } : { _birthDate: UNKNOWN }),
     ...(deathDate && { deceasedDateTime: deathDate }),
-    ...(deathDate === '' && { deceasedBoolean: true }),
+    ...(diedOnUnknownDay && { deceasedBoolean: true }),
   }
 }
 
@@ -51,24 +55,26 @@ interface BundleWriter {
   cite(json: Json | undefined): Json | undefined
 }
 
+/** The elements that only a medicine has: its drug, and the contained parts of a mixture. */
 function medicineParts(record: RecordFacts, shown: Json, { links, add }: BundleWriter): Json {
   const { json = {}, title } = record
+  // The name may come from an identifier or another record, which the bundle lacks. So a concept
+  // that does not give the name gets it as its text.
+  function withName(concept: unknown): unknown {
+    const givesName = conceptWords(concept) !== '' || title === codeWords(concept)
+    return givesName ? cleaned(concept) : { ...objectOf(cleaned(concept)), text: title }
+  }
   const drug = links.target(record, json['medicationReference'])
-  // The name may come from an identifier or another record, which the bundle lacks.
-  const worded = (concept: unknown): unknown =>
-    conceptWords(concept) || title === codeWords(concept)
-      ? cleaned(concept)
-      : { ...objectOf(cleaned(concept)), text: title }
-  const named = drug && { ...copyShownElements(drug), code: worded(drug['code']) }
-  const own = shown['medicationCodeableConcept']
+  const copiedDrug = drug && { ...copyShownElements(drug), code: withName(drug['code']) }
+  const inlineDrug = shown['medicationCodeableConcept']
   const parts = listOf(json['supportingInformation'])
     .map((each) => objectOf(containedIn(json, each)))
     .filter(({ ingredient }) => ingredient)
     .map((each, at) => ({ ...copyShownElements(each), id: `part-${at}` }))
   return {
-    ...(named && !own
-      ? { medicationReference: { ...add(named), display: title } }
-      : { medicationCodeableConcept: worded(own) }),
+    ...(copiedDrug && !inlineDrug
+      ? { medicationReference: { ...add(copiedDrug), display: title } }
+      : { medicationCodeableConcept: withName(inlineDrug) }),
     ...('reportedReference' in json && { reportedBoolean: true }),
     ...(json['resourceType'] === 'MedicationRequest' && { intent: shown['intent'] ?? 'order' }),
     ...(parts.length > 0 && {
@@ -105,9 +111,9 @@ export function ipsCited(json: Json, subject: Json): Json | undefined {
   if (resourceType === 'Specimen') return { ...common, subject, type: type ?? UNKNOWN, collection }
   if (resourceType !== 'Encounter') return undefined
   const visit = { ...common, subject, status, period, class: cleaned(json['class']) ?? UNKNOWN }
-  // Only whether it has these decides when its orders end.
-  const marks = ['hospitalization', 'partOf'].filter((key) => key in json)
-  return { ...visit, ...Object.fromEntries(marks.map((key) => [key, UNKNOWN])) }
+  // When its orders end depends only on whether it has these elements, so their content is left out.
+  const present = ['hospitalization', 'partOf'].filter((key) => key in json)
+  return { ...visit, ...Object.fromEntries(present.map((key) => [key, UNKNOWN])) }
 }
 
 /** Builds the DeviceUseStatement through which the IPS lists a Device. */
@@ -120,45 +126,87 @@ export const ipsUse = (record: RecordFacts, device: Json, subject: Json): Json =
   device,
 })
 
-/** The references that the summary follows, as far as their targets are in the bundle. */
-function rewriteReferences(record: RecordFacts, { links, cite, organisms }: BundleWriter): Json {
-  const { json = {}, kind, visit, date } = record
-  const toBundleReference = (reference: unknown): Json | undefined => {
-    // The results that a report contains are records of their own here.
-    const inner = { reference: record.record + textAt(reference, 'reference') }
-    return cite(links.find(record, inner)?.json ?? links.target(record, reference))
+/** Points a reference at its target in the bundle. Undefined if the bundle does not take the target. */
+function toBundleReference(
+  record: RecordFacts,
+  reference: unknown,
+  { links, cite }: BundleWriter,
+): Json | undefined {
+  // The results that a report contains are records of their own here, known as `record#id`.
+  const asContained = { reference: record.record + textAt(reference, 'reference') }
+  return cite(links.find(record, asContained)?.json ?? links.target(record, reference))
+}
+
+/** As `toBundleReference`, but it keeps the display, even if the target is not in the bundle. */
+function toNamedReference(
+  record: RecordFacts,
+  reference: unknown,
+  writer: BundleWriter,
+): Json | undefined {
+  const named = {
+    ...objectOf(cleaned({ display: textAt(reference, 'display') })),
+    ...toBundleReference(record, reference, writer),
   }
-  const named = (reference: unknown): Json | undefined => {
-    const both = {
-      ...objectOf(cleaned({ display: textAt(reference, 'display') })),
-      ...toBundleReference(reference),
-    }
-    return Object.keys(both).length > 0 ? both : undefined
-  }
-  const found: Record<string, unknown> = {}
+  return Object.keys(named).length > 0 ? named : undefined
+}
+
+/** Rewrites the elements in `LINKS`. Each stays a list or a single reference, as it was. */
+function rewriteLinks(record: RecordFacts, writer: BundleWriter): Json {
+  const { json = {} } = record
+  const elements: Record<string, unknown> = {}
   for (const key of LINKS) {
-    const rewrite = key === 'specimen' ? named : toBundleReference
-    const kept = listOf(json[key]).flatMap((each) => rewrite(each) ?? [])
-    if (kept[0]) found[key] = Array.isArray(json[key]) ? kept : kept[0]
+    const rewrite = key === 'specimen' ? toNamedReference : toBundleReference
+    const kept = listOf(json[key]).flatMap((each) => rewrite(record, each, writer) ?? [])
+    if (kept.length > 0) elements[key] = Array.isArray(json[key]) ? kept : kept[0]
   }
-  // Order numbers are dropped, so a susceptibility cites its organism, or says that it cannot.
-  if (!found['derivedFrom'] && isType(record, 'Observation') && isSusceptibility(json)) {
-    const display = textAt(json, 'derivedFrom.display') || text.results.noOrganism
-    const organism = cite(organisms.get(json))
-    if (organism || 'derivedFrom' in json) found['derivedFrom'] = [organism ?? { display }]
-  }
-  if (isType(record, 'DeviceUseStatement')) found['device'] = named(json['device']) ?? UNKNOWN
+  return elements
+}
+
+/** Order numbers are dropped, so a susceptibility cites its organism, or says that it cannot. */
+function citeOrganism(record: RecordFacts, { cite, organisms }: BundleWriter): Json {
+  const { json = {} } = record
+  if (!isType(record, 'Observation') || !isSusceptibility(json)) return {}
+  const organism = cite(organisms.get(json))
+  if (organism) return { derivedFrom: [organism] }
+  if (!('derivedFrom' in json)) return {}
+  const display = textAt(json, 'derivedFrom.display') || text.results.noOrganism
+  return { derivedFrom: [{ display }] }
+}
+
+/** Cites the Device of a statement of use, and the devices that a procedure worked on. */
+function citeDevices(record: RecordFacts, writer: BundleWriter): Json {
+  const { json = {} } = record
+  const elements: Record<string, unknown> = {}
+  if (isType(record, 'DeviceUseStatement'))
+    elements['device'] = toNamedReference(record, json['device'], writer) ?? UNKNOWN
   const focal = valuesAt(json, 'focalDevice').map(objectOf)
-  if (focal[0])
-    found['focalDevice'] = focal.map(({ action, manipulated }) => ({
+  if (focal.length > 0)
+    elements['focalDevice'] = focal.map(({ action, manipulated }) => ({
       action: cleaned(action),
-      manipulated: toBundleReference(manipulated) ?? UNKNOWN,
+      manipulated: toBundleReference(record, manipulated, writer) ?? UNKNOWN,
     }))
+  return elements
+}
+
+/** Cites a record's visit, but only if its line in the summary may depend on that visit. */
+function citeVisit(record: RecordFacts, { cite }: BundleWriter): Json {
+  const { json = {}, kind, visit, date } = record
   const key = 'context' in json ? 'context' : 'encounter'
+  const hasVisit = visit !== undefined || key in json
   const dependsOnVisit =
     isVisitDiagnosis(record) || kind === 'medicines' || kind === 'procedures' || !date
-  if (dependsOnVisit && (visit || key in json)) found[key] = cite(visit) ?? UNKNOWN
-  return found
+  return hasVisit && dependsOnVisit ? { [key]: cite(visit) ?? UNKNOWN } : {}
+}
+
+/** The references that the summary follows, as far as their targets are in the bundle. */
+function rewriteReferences(record: RecordFacts, writer: BundleWriter): Json {
+  const links = rewriteLinks(record, writer)
+  return {
+    ...links,
+    ...(!('derivedFrom' in links) && citeOrganism(record, writer)),
+    ...citeDevices(record, writer),
+    ...citeVisit(record, writer),
+  }
 }
 
 const allergyStatus = (system: string, code: string): Json => ({
@@ -197,20 +245,21 @@ function copyProvision(provision: unknown, depth = 0): unknown {
  * Converts one record to its IPS resource. What the IPS requires and the record lacks is given as
  * unknown.
  */
-export function ipsResource(record: RecordFacts, target: BundleWriter): Json {
+export function ipsResource(record: RecordFacts, writer: BundleWriter): Json {
   const { json = {}, kind, title, concept } = record
-  const { patient } = target
+  const { patient } = writer
   const shown = copyShownElements(json)
-  const own = { meta: buildMeta(record), ...rewriteReferences(record, target) }
+  const rewritten = { meta: buildMeta(record), ...rewriteReferences(record, writer) }
   const code = shown['code'] ?? cleaned(concept) ?? { text: title }
   const note = cleaned(listOf(json['note']).map((each) => ({ text: textAt(each, 'text') })))
   if (kind === 'allergies') {
     const allergy = isType(record, 'Condition') ? asAllergy(record, shown) : shown
-    const active = allergyStatus('clinical', 'active')
-    const { status, clinicalStatus = status ? undefined : active } = allergy
-    return { ...allergy, ...own, clinicalStatus, code, note, patient }
+    // An allergy with no status of either kind is given as active.
+    const assumed = allergy['status'] ? undefined : allergyStatus('clinical', 'active')
+    const clinicalStatus = allergy['clinicalStatus'] ?? assumed
+    return { ...allergy, ...rewritten, clinicalStatus, code, note, patient }
   }
-  const common = { ...shown, ...own, subject: patient }
+  const common = { ...shown, ...rewritten, subject: patient }
   const unknownIfUndated = (element: string): Json =>
     Object.keys(shown).some((key) => key.startsWith(element))
       ? {}
@@ -235,27 +284,35 @@ export function ipsResource(record: RecordFacts, target: BundleWriter): Json {
     case 'DeviceUseStatement':
       return { status: 'active', ...common, ...unknownIfUndated('timing') }
     case 'Device':
-      return { ...shown, ...own, patient }
+      return { ...shown, ...rewritten, patient }
     case 'Immunization':
       return {
         status: 'completed',
         vaccineCode: code,
         ...shown,
-        ...own,
+        ...rewritten,
         patient,
         ...unknownIfUndated('occurrence'),
       }
     case 'Consent': {
       const required = { scope: UNKNOWN, category: [UNKNOWN], policyRule: UNKNOWN }
-      return { ...required, ...shown, ...own, patient, provision: copyProvision(json['provision']) }
+      return {
+        ...required,
+        ...shown,
+        ...rewritten,
+        patient,
+        provision: copyProvision(json['provision']),
+      }
     }
   }
+  // What is left is a medicine or a result.
+  const hasEffectiveTime = !/Request|Dispense/.test(textAt(json, 'resourceType'))
   return {
     ...common,
     status: shown['status'] ?? 'unknown',
-    ...(!/Request|Dispense/.test(textAt(json, 'resourceType')) && unknownIfUndated('effective')),
-    ...(kind === 'medicines' ? medicineParts(record, shown, target) : { code }),
+    ...(hasEffectiveTime && unknownIfUndated('effective')),
+    ...(kind === 'medicines' ? medicineParts(record, shown, writer) : { code }),
     note,
-    ...(hasFlag(record, 'other-subject') && { focus: describeFocus(record, target.links) }),
+    ...(hasFlag(record, 'other-subject') && { focus: describeFocus(record, writer.links) }),
   }
 }

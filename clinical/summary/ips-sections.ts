@@ -100,11 +100,13 @@ export function buildSections(
   const lines = sectionTexts(summary, cautions)
   return (Object.keys(CODES) as Section[]).flatMap((name): Json[] => {
     const entry = cited(name)
-    const otherwise = entry[0] ? text.lists.seeAlerts : text.ips.empty
-    const shown = narrative(lines[name][0] ? lines[name] : [otherwise])
+    const hasEntries = entry.length > 0
+    const hasLines = Boolean(lines[name][0])
+    const placeholder = hasEntries ? text.lists.seeAlerts : text.ips.empty
+    const shown = narrative(hasLines ? lines[name] : [placeholder])
     const section = { title: titles[name], code: loinc(CODES[name]), text: shown }
-    if (entry[0]) return [{ ...section, entry }]
+    if (hasEntries) return [{ ...section, entry }]
     if (REQUIRED.includes(name)) return [{ ...section, emptyReason: UNAVAILABLE }]
-    return lines[name][0] ? [section] : []
+    return hasLines ? [section] : []
   })
 }

@@ -10,11 +10,11 @@ import { Links, type Entry } from '../links.ts'
 import { groupByProduct } from './same-medicines.ts'
 import { groupSameConcept } from './same.ts'
 import { isSusceptibility } from '../microbiology.ts'
-import { holds } from './results.ts'
+import { hasValidValue } from './results.ts'
 import { standingOf } from '../standing.ts'
 import { isType } from './stated.ts'
 import { readAll, buildSummary } from './summarize.ts'
-import type { Fact, Source, Summary } from './types.ts'
+import type { Fact, Result, Source, Summary } from './types.ts'
 import { codeWords, instantOf } from '../values.ts'
 import { text as chartWords } from '../words/words.ts'
 
@@ -52,33 +52,50 @@ function indexRecords(readings: readonly RecordFacts[]): FindRecords {
     })
 }
 
+const spellingKey = (record: RecordFacts): string => `${displayName(record)} ${codeKeys(record)}`
+
+/** A key that the renewals of one prescription share, since they differ only in their dates. */
+function renewalKey(record: RecordFacts): string {
+  const notes = textsAt(record.json, 'note.text')
+  return [record.source, record.type, spellingKey(record), toSource(record).text, notes].join()
+}
+
+/** Selects a line's records that are disputed or not past. Of a medicine's renewals, one is enough. */
+function selectForLine(
+  kind: Fact['kind'],
+  all: readonly RecordFacts[],
+  disputed: ReadonlySet<RecordFacts>,
+  nowMs: number,
+): RecordFacts[] {
+  const isMedicine = kind === 'medicines'
+  const relevant = all.filter((each) => disputed.has(each) || standingOf(each, nowMs) !== 'past')
+  const selected = isMedicine ? firstOfEach(relevant, renewalKey) : relevant
+  const groups = isMedicine ? groupByProduct(relevant) : groupSameConcept(relevant)
+  if (groups.length <= 1) return selected
+  // An old record may be all that shows two names to mean one thing, so each spelling gets a record.
+  return [...selected, ...firstOfEach([...relevant, ...all], spellingKey)]
+}
+
+/** Selects a test's valid results back to the one before the latest, and those without a date. */
+function selectForResult({ records, earlier }: Result, findRecords: FindRecords): RecordFacts[] {
+  const sinceMs = instantOf(earlier[0]?.date ?? '')
+  return findRecords(records).filter(
+    (one) => hasValidValue(one) && (one.ms >= sinceMs || one.ms === -Infinity),
+  )
+}
+
 /** The records that the current lines and the conflicts rest on. */
 function selectEvidence(
   summary: Summary,
   findRecords: FindRecords,
   nowMs: number,
 ): Set<RecordFacts> {
-  const spelling = (each: RecordFacts): string => `${displayName(each)} ${codeKeys(each)}`
-  const { allergies, medicines, problems, notes, results, conflicts } = summary
+  const { allergies, medicines, problems, alerts, notes, results, conflicts } = summary
   const disputed = new Set(conflicts.flatMap(({ records }) => findRecords(records)))
-  const renewal = (one: RecordFacts): string =>
-    [one.source, one.type, spelling(one), toSource(one).text, textsAt(one.json, 'note.text')].join()
-  const listed = [...allergies, ...medicines, ...problems, ...summary.alerts, ...notes].flatMap(
-    (fact) => {
-      const all = findRecords(fact.records)
-      const live = all.filter((each) => disputed.has(each) || standingOf(each, nowMs) !== 'past')
-      // An old record may be all that shows two names to mean one thing.
-      const groups = fact.kind === 'medicines' ? groupByProduct(live) : groupSameConcept(live)
-      const bridges = groups.length > 1 ? firstOfEach([...live, ...all], spelling) : []
-      return [...(fact.kind === 'medicines' ? firstOfEach(live, renewal) : live), ...bridges]
-    },
+  const listed = [...allergies, ...medicines, ...problems, ...alerts, ...notes].flatMap(
+    ({ kind, records }) => selectForLine(kind, findRecords(records), disputed, nowMs),
   )
-  const latest = results.flatMap(({ records, earlier }) => {
-    const sinceMs = instantOf(earlier[0]?.date ?? '')
-    return findRecords(records).filter(
-      (one) => holds(one) && (one.ms >= sinceMs || one.ms === -Infinity),
-    )
-  })
+  const latest = results.flatMap((result) => selectForResult(result, findRecords))
   const whole = [...WHOLE_LISTS.flatMap((list) => summary[list]), ...notes.filter(isOther)]
     .flatMap(({ records }) => findRecords(records))
     .filter((each) => !hasFlag(each, 'entered-in-error'))
@@ -88,10 +105,14 @@ function selectEvidence(
 /** Maps each record of a culture to the Observation that names its organism. */
 function mapOrganisms({ cultures }: Summary, findRecords: FindRecords): Map<Json, Json> {
   const organisms = new Map<Json, Json>()
-  for (const { records } of cultures)
-    for (const [lead, ...rest] of groupBy(findRecords(records), ({ source }) => source).values())
-      if (isType(lead!, 'Observation') && !isSusceptibility(lead!.json!))
-        for (const each of rest) organisms.set(each.json!, lead!.json!)
+  for (const { records } of cultures) {
+    const bySource = groupBy(findRecords(records), ({ source }) => source)
+    for (const [first, ...rest] of bySource.values()) {
+      const namesOrganism = isType(first!, 'Observation') && !isSusceptibility(first!.json!)
+      if (!namesOrganism) continue
+      for (const each of rest) organisms.set(each.json!, first!.json!)
+    }
+  }
   return organisms
 }
 
@@ -121,6 +142,7 @@ export function ipsOf(records: readonly Entry[], options: IpsOptions): Json {
   // Ascending, because a summary orders the records of one instant by their ids.
   const idOf = (at: number): string => uuid.slice(0, -6) + String(at).padStart(6, '0')
   const resources: Json[] = []
+  /** Puts a resource into the bundle, and returns the reference to it. */
   const add = (resource: Json): Json => {
     resources.push(resource)
     return { reference: `urn:uuid:${idOf(resources.length - 1)}` }
@@ -130,7 +152,7 @@ export function ipsOf(records: readonly Entry[], options: IpsOptions): Json {
   )
   const patient = add(ipsPatient(summary.patient, people))
 
-  // Records cite each other, so each gets its place before any is written.
+  // Records cite each other, so each gets its position and id before any is written.
   const chosen = readings.flatMap((reading) => {
     const section = evidence.has(reading) ? chooseSection(reading, history.has(reading)) : undefined
     if (section === undefined) return []
@@ -138,13 +160,15 @@ export function ipsOf(records: readonly Entry[], options: IpsOptions): Json {
     const reference = add({})
     return [{ reading, section, at, reference }]
   })
-  const placed = new Map(chosen.map(({ reading, reference }) => [reading.json, reference]))
+  const references = new Map(chosen.map(({ reading, reference }) => [reading.json, reference]))
+  /** Returns the reference to a record. A visit, specimen or device is added when it is first cited. */
   function cite(json: Json | undefined): Json | undefined {
-    const cited = json && !placed.has(json) ? ipsCited(json, patient) : undefined
-    if (cited) placed.set(json, add(cited))
-    return placed.get(json)
+    if (json === undefined || references.has(json)) return references.get(json)
+    const copy = ipsCited(json, patient)
+    if (copy) references.set(json, add(copy))
+    return references.get(json)
   }
-  const target = {
+  const writer = {
     links: new Links(readings),
     patient,
     organisms: mapOrganisms(summary, findRecords),
@@ -158,10 +182,10 @@ export function ipsOf(records: readonly Entry[], options: IpsOptions): Json {
   )
   for (const { reading, section, at } of chosen) {
     // A dose that has only a code is named after its order.
-    const isBare = section === 'medicines' && reading.title === codeWords(reading.concept)
-    const title = isBare ? names.get(reading) || reading.title : reading.title
+    const hasOnlyCode = section === 'medicines' && reading.title === codeWords(reading.concept)
+    const lineName = hasOnlyCode ? names.get(reading) : undefined
     const kind = section === 'allergies' ? section : reading.kind
-    resources[at] = ipsResource({ ...reading, title, kind }, target)
+    resources[at] = ipsResource({ ...reading, title: lineName || reading.title, kind }, writer)
   }
 
   const sections = buildSections(summary, options.cautions ?? [], (name) =>
@@ -201,9 +225,9 @@ export function ipsOf(records: readonly Entry[], options: IpsOptions): Json {
 /** The records of any Bundle, for `summarize`. Those of `ipsOf` keep their own sources. */
 export function bundleEntries(bundle: Json, source: string): Entry[] {
   return valuesAt(bundle, 'entry').map((each, at) => {
-    const own = textAt(each, 'resource.meta.source')
+    const uri = textAt(each, 'resource.meta.source')
     // Unlike `decodeURIComponent`, this does not throw on a broken escape.
-    const name = own.startsWith(SOURCE) ? new URLSearchParams(`s=${own}`).get('s') : null
+    const name = uri.startsWith(SOURCE) ? new URLSearchParams(`s=${uri}`).get('s') : null
     return {
       json: objectOf(objectOf(each)['resource']),
       source: name ? name.slice(SOURCE.length) : source,

@@ -29,6 +29,7 @@ export function codeKeys(record: RecordFacts): string[] {
 /** A record's name, with its body site, or the substances that only an allergy's reactions name. */
 export function displayName(record: RecordFacts): string {
   const { title, type, json, kind } = record
+  // A record without a name has its type as its title.
   if (title === type) return text.unnamed(type)
   const more = valuesAt(json, kind === 'allergies' ? 'reaction.substance' : 'bodySite')
   const parts = more.map(conceptOrCode).filter((each) => !folded(title).includes(folded(each)))
@@ -39,9 +40,13 @@ export function displayName(record: RecordFacts): string {
  * Normalizes a name for comparison. It keeps the signs that tell "HER2+" from "HER2-", and
  * "Neutrophils %" from their count.
  */
-export const nameKey = (name: string): string =>
-  folded(name.replaceAll(/(?<=\d)(?=\p{L})/gu, ' ')) + (name.match(/[+%#]|-(?!\w)/g) ?? []).join('')
+export function nameKey(name: string): string {
+  const withSpacedUnits = name.replaceAll(/(?<=\d)(?=\p{L})/gu, ' ')
+  const signs = name.match(/[+%#]|-(?!\w)/g) ?? []
+  return folded(withSpacedUnits) + signs.join('')
+}
 
+/** Keeps the first item of each key, in their order. */
 export const firstOfEach = <T>(all: readonly T[], keyOf: (each: T) => string): T[] =>
   [...groupBy(all, keyOf).values()].map(([first]) => first!)
 

@@ -24,8 +24,9 @@ interface ListedRecord extends RecordFacts {
 function chooseList(record: RecordFacts): ListedRecord['list'] {
   if (record.kind === 'allergies') return 'allergy'
   const kind = summaryKindOf(record.json!)
-  // That an anaphylaxis is over does not say that the allergy is.
-  return kind === 'allergy' && isLapsed(record) && isGrave(record) ? 'past-illness' : kind
+  // That an anaphylaxis is over does not say that the allergy is, so it is not a past allergy.
+  const isPastGraveReaction = kind === 'allergy' && isLapsed(record) && isGrave(record)
+  return isPastGraveReaction ? 'past-illness' : kind
 }
 
 /** Whether a record goes on the problem list. One such as an infected pacemaker is in two lists. */
@@ -33,13 +34,16 @@ function isProblem(each: ListedRecord): boolean {
   const { kind, list } = each
   if (kind !== 'conditions' || list === 'allergy' || list === 'code-status') return false
   if (list === 'pregnancy') return !isPregnancyOnly(each)
-  return list !== 'operation' || !isVisitDiagnosis(each)
+  if (list === 'operation') return !isVisitDiagnosis(each)
+  return true
 }
 
-const isOperated = (each: ListedRecord): boolean =>
-  each.list === 'operation' ||
-  (isType(each, 'Procedure') &&
-    (each.list === 'implant' ? !isUpkeep(each) : isOperation(each.json!)))
+/** Whether a record goes on the list of operations, as a Procedure of another list may too. */
+function isOperated(each: ListedRecord): boolean {
+  if (each.list === 'operation') return true
+  if (!isType(each, 'Procedure')) return false
+  return each.list === 'implant' ? !isUpkeep(each) : isOperation(each.json!)
+}
 
 function summarizeAlerts(records: readonly RecordFacts[], nowMs: number): SummaryPart {
   const { items, rest } = reconcile(records, nowMs, { group: groupSameConcept, disputes })
@@ -56,7 +60,8 @@ export function summarizeLists(
   const sorted = records
     .flatMap((each): ListedRecord[] => {
       const list = chooseList(each)
-      return list || each.kind === 'conditions' ? [{ ...withDateAndEnd(each, nowMs), list }] : []
+      if (list === undefined && each.kind !== 'conditions') return []
+      return [{ ...withDateAndEnd(each, nowMs), list }]
     })
     .sort((a, b) => compare(b.ms, a.ms))
   const byList = groupBy(sorted, ({ list }) => list)

@@ -24,7 +24,10 @@ const isSupply = ({ json, flags }: RecordFacts): boolean =>
   /^Medication(?:Dispense|Administration)$/.test(textAt(json, 'resourceType')) &&
   !flags.some(({ negates }) => negates)
 
-/** The first record, marked if no current record or supply of the medicine has a date in the last two years. */
+/**
+ * Returns the record that gives a medicine its line. It is flagged as old if no current record or
+ * supply of the medicine has a date in the last two years.
+ */
 export function markIfOld({ lead, current, all }: CurrentItem, nowMs: number): RecordFacts {
   if (hasFlag(lead, 'due-to-end', 'expired', 'earlier-list')) return lead
   const dates = [...current, ...all.filter(isSupply)].flatMap(({ json = {}, date }) => [
@@ -64,7 +67,7 @@ export function withBothNames(one: RecordFacts): RecordFacts {
   )
 }
 
-/** A medicine whose code and text disagree is named by its code, and its text becomes a mark. */
+/** A medicine whose code and text disagree is named by its code, and its text becomes a warning. */
 export function withCodedName(one: RecordFacts): RecordFacts {
   const { concept, title } = one
   const name = otherCodedName(one)
@@ -81,6 +84,7 @@ export function withCodedName(one: RecordFacts): RecordFacts {
   })
 }
 
+/** Reports a conflict for each current record whose code and text name different drugs. */
 export const nameConflicts = ({ current }: CurrentItem): Conflict[] =>
   current
     .filter((each) => hasFlag(each, 'other-name'))

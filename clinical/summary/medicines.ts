@@ -1,4 +1,7 @@
-/** The list of current medicines. docs/reference/clinical/medicines.md has the rules. */
+/**
+ * The list of current medicines. docs/reference/clinical/medicines.md has the rules.
+ * A medicine's `lead` is the current record that gives its line the name, the dosage and the flags.
+ */
 import { groupBy } from '../../primitives/collections/group-by.ts'
 import { dosagesOf, lastDayOf, startOf } from '../course.ts'
 import { dosageKey } from '../dosage.ts'
@@ -37,24 +40,36 @@ const notesOf = ({ json }: RecordFacts): string[] => textsAt(json, 'note.text')
 const noteWords = (one: RecordFacts): string[] =>
   notesOf(one).map(text.dosage.written).map(words.note)
 
+/** A ward stops all its orders in the end, which says nothing about what is taken at home. */
+function isWardStopOfHomeMedicine(stopped: RecordFacts, current: RecordFacts): boolean {
+  if (wardUse(current.json!, current.title, current.visit) !== 'no') return false
+  const use = wardUse(stopped.json!, stopped.title, stopped.visit)
+  if (use === 'yes') return true
+  const hasUnreadVisit = !stopped.visit && 'encounter' in stopped.json!
+  const mayBeOfWard = use === 'maybe' || hasUnreadVisit
+  // What she takes at home is listed at a visit, as statements without a status.
+  const isFromHomeList =
+    isStatement(current) && hasFlag(current, 'unknown') && 'context' in current.json!
+  return mayBeOfWard && isFromHomeList
+}
+
 /** Whether a record that stops a drug speaks against `lead`, which has it as current. */
 export function disputesMedicine(other: RecordFacts, lead: RecordFacts, nowMs: number): boolean {
   if (hasFlag(other, 'entered-in-error', 'do-not-perform')) return false
   const reasons = valuesAt(other.json, 'statusReason').map(conceptOrCode)
   const isStopped = hasFlag(other, 'stopped', 'discontinued', 'not-taken')
-  // A record's date is that of the prescription. The stop may have come at any time since.
-  if ([...reasons, ...(isStopped ? notesOf(other) : [])].some((each) => HARM.test(each)))
-    return true
+  // A record's date is that of the prescription, and the stop may have come at any time since. So a
+  // stop for harm counts whatever its date.
+  const explanations = isStopped ? [...reasons, ...notesOf(other)] : reasons
+  if (explanations.some((each) => HARM.test(each))) return true
   if (!isStopped) return false
-  if (reasons.some((each) => !ROUTINE.test(each)))
-    return other.source !== lead.source || !lastDayOf(other.json!) || disputes(other, lead, nowMs)
-  // A ward stops all its orders in the end, which says nothing about what is taken at home.
-  const use = wardUse(other.json!, other.title, other.visit)
-  const leadUse = wardUse(lead.json!, lead.title, lead.visit)
-  const mayBeWard = use === 'maybe' || (!other.visit && 'encounter' in other.json!)
-  const isHomeList = isStatement(lead) && hasFlag(lead, 'unknown') && 'context' in lead.json!
-  if (leadUse === 'no' && (use === 'yes' || (mayBeWard && isHomeList))) return false
-  return disputes(other, lead, nowMs)
+
+  if (reasons.some((each) => !ROUTINE.test(each))) {
+    // So does a stop for another special reason, unless the same source says on which day it came.
+    const isDatedBySameSource = other.source === lead.source && lastDayOf(other.json!) !== ''
+    return isDatedBySameSource ? disputes(other, lead, nowMs) : true
+  }
+  return !isWardStopOfHomeMedicine(other, lead) && disputes(other, lead, nowMs)
 }
 
 /** Marks what a source listed at one visit, without a status, if it took a new list at a later one. */
@@ -65,8 +80,10 @@ function markEarlierLists(records: readonly RecordFacts[]): RecordFacts[] {
   const listed = records.filter(isListed).sort((a, b) => compare(statedMs(b), statedMs(a)))
   const bySource = groupBy(listed, ({ source }) => source)
   return records.map((one) => {
-    const last = isListed(one) ? bySource.get(one.source)![0]! : one
-    if (visitOf(last) === visitOf(one) || statedMs(last) - statedMs(one) < DAY_MS) return one
+    if (!isListed(one)) return one
+    const last = bySource.get(one.source)![0]!
+    const isSameList = visitOf(last) === visitOf(one) || statedMs(last) - statedMs(one) < DAY_MS
+    if (isSameList) return one
     const said = text.dosage.earlierList(dateWords(textAt(last.json, 'dateAsserted') || last.date))
     return { ...one, flags: [...one.flags, { code: 'earlier-list', words: said, tone: 'warning' }] }
   })
@@ -77,14 +94,18 @@ function withName(one: RecordFacts, orders: Links<RecordFacts>): RecordFacts {
   const { concept, title, json = {} } = one
   if (textAt(concept, 'text')) return one
   const displays = textsAt(concept, 'coding.display')
-  if (displays.length > 1 && ingredientsIn(title).length === 0)
-    return { ...one, title: displays.find((each) => drugNamed(each)) ?? title }
-  if (displays.length > 0 || title !== codeWords(concept)) return one
+  const mayNameClass = displays.length > 1 && ingredientsIn(title).length === 0
+  if (mayNameClass) return { ...one, title: displays.find((each) => drugNamed(each)) ?? title }
+  const hasOnlyCode = displays.length === 0 && title === codeWords(concept)
+  if (!hasOnlyCode) return one
+
   const order = orders.find(one, json['request'] ?? valuesAt(json, 'authorizingPrescription')[0])
-  if (order && order.title !== order.type && rxNormCodings(concept).length === 0)
-    return { ...one, title: order.title }
-  const isBare = title.startsWith(text.code('RxNorm', ''))
-  return { ...one, title: (isBare && drugOf(concept, title)?.ingredients.join(' / ')) || title }
+  const isOrderNamed = order !== undefined && order.title !== order.type
+  if (isOrderNamed && rxNormCodings(concept).length === 0) return { ...one, title: order.title }
+
+  const isBareRxNorm = title.startsWith(text.code('RxNorm', ''))
+  const drug = isBareRxNorm ? drugOf(concept, title) : undefined
+  return { ...one, title: drug?.ingredients.join(' / ') || title }
 }
 
 /** Appends the notes to the dosage of a record that is not current. A current line has them as remarks. */
@@ -103,29 +124,43 @@ function withoutEarlierLists(item: CurrentItem): CurrentItem {
   return { ...item, current, lead: isFromEarlierList(item.lead) ? current[0]! : item.lead }
 }
 
+/** The first current record of each dosage. They are compared in English, whatever the reader's language. */
+function distinctDosages({ lead, current }: CurrentItem): RecordFacts[] {
+  const dosed = [lead, ...current].filter(({ value }) => value)
+  return inEnglish(() => firstOfEach(dosed, ({ json }) => dosageKey(describeValue(json!))))
+}
+
+/**
+ * Reports dosages that come from different sources or days. Orders of one day and source, such as a
+ * regular dose and one when needed, belong together.
+ */
+function dosageConflicts(lead: RecordFacts, doses: readonly RecordFacts[]): Conflict[] {
+  if (isFromEarlierList(lead) || distinct(doses.map(sourceAndDate)).length <= 1) return []
+  return [buildConflict('dosage', doses[0]!, doses.slice(1))]
+}
+
+/** Puts each strength into words. One that only another record states is given with its source. */
+function strengthRemarks({ lead, current }: CurrentItem): string[] {
+  return firstOfEach([lead, ...current], ({ strength = '' }) => strength).map((each) => {
+    if (!each.strength) return ''
+    return each === lead ? each.strength : words.also(`${each.strength} ${sourceAndDate(each)}`)
+  })
+}
+
 /** Builds a current medicine's line, and the conflicts among its dosages and names. */
 function summarizeMedicine(item: CurrentItem, nowMs: number): SummaryPart {
   const { lead, current } = item
-  const dosed = [lead, ...current].filter(({ value }) => value)
-  const doses = inEnglish(() => firstOfEach(dosed, ({ json }) => dosageKey(describeValue(json!))))
-  // Orders of one day and place, such as a regular dose and one when needed, belong together.
-  const differ = !isFromEarlierList(lead) && distinct(doses.map(sourceAndDate)).length > 1
-  const conflicts = differ ? [buildConflict('dosage', doses[0]!, doses.slice(1))] : []
+  const doses = distinctDosages(item)
+  const conflicts = [...dosageConflicts(lead, doses), ...nameConflicts(item)]
   const date = lead.date || startOf(lead.json!)
   const last = lastDayOf(lead.json!)
-  const strengths = firstOfEach([lead, ...current], ({ strength = '' }) => strength).map((each) =>
-    each === lead
-      ? each.strength
-      : each.strength && words.also(`${each.strength} ${sourceAndDate(each)}`),
-  )
   const unconfirmed = current.filter((each) => hasFlag(each, 'unconfirmed-order'))
   const others = [...new Set([...doses, ...unconfirmed])].filter((each) => each !== lead)
-  conflicts.push(...nameConflicts(item))
   const marked = markIfOld(item, nowMs)
   const isNamed = current.some(({ title, concept }) => title !== codeWords(concept))
   const shown = { ...item, lead: isNamed ? marked : withoutSystemUrl(marked) }
   const fact = buildItemLine(shown, lead.value || text.dosage.none, [
-    ...strengths.map((each) => each ?? ''),
+    ...strengthRemarks(item),
     ...valuesAt(lead.json, 'statusReason').map(conceptOrCode),
     date && words.dated(dateWords(date)),
     last && text.upTo(dateWords(last)),
@@ -143,6 +178,7 @@ function findDuplicateProducts(
   productOf: ReadonlyMap<RecordFacts | undefined, Product<RecordFacts>>,
 ): Conflict[] {
   const taken = medicines.filter(({ lead }) => !isFromEarlierList(lead))
+  // A product takes the key of a recognised drug that it may be the same as, if there is one.
   const drugKey = ({ all }: CurrentItem): unknown => {
     const { alike, related } = productOf.get(all[0])!
     const known = alike.find((each) => productOf.has(each) && drugOf(each.concept, each.title))

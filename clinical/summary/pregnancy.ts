@@ -9,6 +9,7 @@ import { buildConflict, buildFact, toSource } from './lines.ts'
 import { markEnded, isAffirmed, isDenied, isLapsed, isType, isVoid } from './stated.ts'
 import { isVisitDiagnosis, plainLine, whenStated } from './stated.ts'
 import type { SummaryPart } from './parts.ts'
+import type { Fact } from './types.ts'
 
 const WEEK_MS = 7 * DAY_MS
 const TERM_WEEKS = 40
@@ -16,10 +17,13 @@ const OVERDUE_MS = 4 * WEEK_MS
 /** The days to add to a date of this length: a bare year or month may mean its last day. */
 const VAGUE_DAYS: Readonly<Record<number, number>> = { 4: 365, 7: 30 }
 
+/** The due date that a record gives, or -Infinity if it gives none. */
 const dueMs = ({ json, concept }: RecordFacts): number =>
   isAbout(DUE_DATE, extractTerms(concept))
     ? instantOf(textAt(json, 'valueDateTime', 'valueDate', 'valueString'))
     : -Infinity
+
+const givesDueDate = (record: RecordFacts): boolean => dueMs(record) > -Infinity
 
 /** Whether a record says that the patient is pregnant. Undefined for an answer such as "unknown". */
 export function saysPregnant(record: RecordFacts): boolean | undefined {
@@ -28,15 +32,17 @@ export function saysPregnant(record: RecordFacts): boolean | undefined {
   const terms = extractTerms(isAnswered ? (json['valueCodeableConcept'] ?? value) : concept)
   if (isDenied(json) || isAbout(PREGNANCY_END, terms)) return false
   const isSaid = isAbout(PREGNANT, terms) || isAbout(IN_PREGNANCY, terms)
-  return isSaid || isAffirmed(json) || dueMs(record) > -Infinity ? true : undefined
+  if (isSaid || isAffirmed(json) || givesDueDate(record)) return true
+  return undefined
 }
 
+/** The week of a title such as "Pregnancy, 20 weeks", or 0 if it gives none. */
 const weeksIn = ({ title }: RecordFacts): number =>
   Number(/^(?:pregnancy,? )?(\d\d?) weeks/i.exec(title)?.[1] ?? 0)
 
 /** Whether it says how far the pregnancy has come. */
 export const datesPregnancy = (record: RecordFacts): boolean =>
-  dueMs(record) > -Infinity || weeksIn(record) > 0
+  givesDueDate(record) || weeksIn(record) > 0
 
 /** The last moment that its date may mean. */
 export const latestMs = ({ ms, date }: RecordFacts): number =>
@@ -44,8 +50,9 @@ export const latestMs = ({ ms, date }: RecordFacts): number =>
 
 /** When the pregnancy passes 44 weeks at the latest. -Infinity for a record without a date. */
 export function runsOutMs(record: RecordFacts): number {
-  if (dueMs(record) > -Infinity) return dueMs(record) + OVERDUE_MS
-  return latestMs(record) + Math.max(0, TERM_WEEKS - weeksIn(record)) * WEEK_MS + OVERDUE_MS
+  if (givesDueDate(record)) return dueMs(record) + OVERDUE_MS
+  const weeksToTerm = Math.max(0, TERM_WEEKS - weeksIn(record))
+  return latestMs(record) + weeksToTerm * WEEK_MS + OVERDUE_MS
 }
 
 const hasRunOut = (record: RecordFacts, nowMs: number): boolean =>
@@ -57,8 +64,8 @@ export const isPregnancyOnly = (each: RecordFacts): boolean =>
 
 /** The time of a record that ends a pregnancy: its date, or its abatement or discharge if later. */
 export function endMs(each: RecordFacts): number {
-  const left = isVisitDiagnosis(each) ? textAt(each.visit, 'period.end') : ''
-  return Math.max(each.ms, instantOf(textAt(each.json, 'abatementDateTime') || left))
+  const discharge = isVisitDiagnosis(each) ? textAt(each.visit, 'period.end') : ''
+  return Math.max(each.ms, instantOf(textAt(each.json, 'abatementDateTime') || discharge))
 }
 
 /**
@@ -81,8 +88,17 @@ function findEnd(
     if (isType(end, 'Observation') && !isType(record, 'Observation')) return false
     const isOneVisit =
       isVisitDiagnosis(record) && record.visit !== undefined && record.visit === end.visit
-    return isOneVisit || (record.ms > -Infinity && endMs(end) >= record.ms && end.ms <= nowMs)
+    if (isOneVisit) return true
+    const isDated = record.ms > -Infinity
+    const hasHappened = end.ms <= nowMs
+    return isDated && hasHappened && endMs(end) >= record.ms
   })
+}
+
+/** Builds the line of a diagnosis that is no longer current. It says "Ended" if its status does not. */
+function pastLine(record: RecordFacts): Fact {
+  const showsItsEnd = isLapsed(record) || isVoid(record)
+  return buildFact(showsItsEnd ? record : markEnded(record, ''), [record])
 }
 
 /** Builds the line of a current pregnancy, and a note if one has ended before it would have run out. */
@@ -100,7 +116,7 @@ export function summarizePregnancy(records: readonly RecordFacts[], nowMs: numbe
   const current = running.filter((each) => !endOf(each))
   const past = records
     .filter((each) => isPregnancyOnly(each) && !current.includes(each))
-    .map((each) => buildFact(isLapsed(each) || isVoid(each) ? each : markEnded(each, ''), [each]))
+    .map(pastLine)
   const part = { ...describeCurrent(current, against), past }
   const end = running.map(endOf).find(Boolean)
   if (end === undefined) return part
@@ -119,7 +135,7 @@ function describeCurrent(
   const denial = against.find((each) => endMs(each) >= current[0]!.ms)
   const conflicts = denial ? [buildConflict('status', current[0]!, [denial])] : []
   const said = ({ title, value }: RecordFacts): string => joined([title, value], ': ')
-  const due = current.find((each) => dueMs(each) > -Infinity)
+  const due = current.find(givesDueDate)
   const line = plainLine(
     [{ ...lead, title: said(lead) }, ...current.filter(isPregnancyOnly)],
     whenStated(lead) || text.summary.undated,

@@ -17,7 +17,11 @@ import { mergeParts, type SummaryPart } from './parts.ts'
 import type { Fact } from './types.ts'
 
 const words = text.summary
+/** The illnesses that lead the diagnoses of past visits, in order. Three more ranks follow them. */
 const RANKS = [ORGAN_FAILURE, GRAVE_ILLNESS, CHRONIC_ILLNESS]
+const REPEATED_RANK = RANKS.length
+const ORDINARY_RANK = RANKS.length + 1
+const CIRCUMSTANCE_RANK = RANKS.length + 2
 const OFTEN_REWORDED = /heart failure|diabetes|kidney disease|hepatitis [bc]|leuka?emia|coronary/
 /** How long a visit or a stay is taken to last, since many senders never say that it has ended. */
 const VISIT_MS = 30 * DAY_MS
@@ -30,6 +34,7 @@ function statesTopic(topic: Topic, { concept }: RecordFacts): boolean {
 
 export const isGrave = (record: RecordFacts): boolean => statesTopic(GRAVE_ILLNESS, record)
 
+/** Whether a diagnosis's visit has ended, by its status or its end, or because it began long ago. */
 function isVisitOver({ visit, ms }: RecordFacts, nowMs: number): boolean {
   if (/^(?:finished|cancelled)$/.test(textAt(visit, 'status'))) return true
   if (hasPassed(textAt(visit, 'period.end'), nowMs)) return true
@@ -41,11 +46,13 @@ function isVisitOver({ visit, ms }: RecordFacts, nowMs: number): boolean {
 
 /** Classifies a diagnosis. That of a past visit is a note: it can back a problem, but never makes one. */
 const standing: typeof standingOf = (each, nowMs) => {
-  const own = standingOf(each, nowMs)
-  return own === 'current' && isVisitDiagnosis(each) && isVisitOver(each, nowMs) ? 'note' : own
+  const usual = standingOf(each, nowMs)
+  const isOfPastVisit = usual === 'current' && isVisitDiagnosis(each) && isVisitOver(each, nowMs)
+  return isOfPastVisit ? 'note' : usual
 }
 
 interface VisitDiagnosis {
+  /** The newest record, which gives the line its name. */
   readonly lead: RecordFacts
   readonly fact: Fact
 }
@@ -60,10 +67,10 @@ function sortByImportance(diagnoses: readonly VisitDiagnosis[]): Fact[] {
     const rank = RANKS.findIndex((topic) => statesTopic(topic, lead))
     if (rank < 0) {
       const isCircumstance = isAbout(CIRCUMSTANCE, extractTerms(lead.concept))
-      return { fact, rank: RANKS.length + (isCircumstance ? 2 : 1) }
+      return { fact, rank: isCircumstance ? CIRCUMSTANCE_RANK : ORDINARY_RANK }
     }
     const illness = `${rank} ${OFTEN_REWORDED.exec(lead.title.toLowerCase())?.[0] ?? lead.title}`
-    if (seen.has(illness)) return { fact, rank: RANKS.length }
+    if (seen.has(illness)) return { fact, rank: REPEATED_RANK }
     seen.add(illness)
     return { fact, rank }
   })
@@ -91,12 +98,15 @@ function isOtherEpisode(past: RecordFacts, lead: RecordFacts): boolean {
   const onset = onsetOf(lead)
   const end = textAt(past.json, 'abatementDateTime', 'abatementPeriod.end').slice(0, 10)
   if (end !== '') return end < onset && disagree(end, onset)
-  // Two hospitals often give one episode different onsets.
+  // Two hospitals often give one episode different onsets, so only those of one source are compared.
   return past.source === lead.source && disagree(onsetOf(past), onset)
 }
 
-const disputesProblem: typeof disputes = (other, lead, nowMs) =>
-  disputes(other, lead, nowMs) && (hasFlag(other, 'refuted') || !isOtherEpisode(other, lead))
+/** A refutation disputes a problem in any episode. An end disputes only the episode that it ends. */
+function disputesProblem(other: RecordFacts, lead: RecordFacts, nowMs: number): boolean {
+  if (!disputes(other, lead, nowMs)) return false
+  return hasFlag(other, 'refuted') || !isOtherEpisode(other, lead)
+}
 
 function buildProblemLine(item: CurrentItem): Fact {
   const onsets = item.current.map(({ json }) => textAt(json, 'onsetDateTime', 'onsetPeriod.start'))
@@ -116,29 +126,44 @@ const isSocial = ({ name, codes }: Fact): boolean =>
   SOCIAL.test(name) ||
   codes.some(({ system, code }) => /icd-10/i.test(system) && /^Z(?:5[5-9]|6[0-5])/.test(code))
 
+/** Where the records of one illness go. */
+interface SortedIllness {
+  /** The records that are reconciled as a problem, current or past. */
+  readonly forProblemList: RecordFacts[]
+  readonly pastIllness?: Fact
+  readonly visitDiagnosis?: VisitDiagnosis
+}
+
+/**
+ * Sorts the records of one illness. If none is current, those of past visits get a line of their
+ * own, and a grave illness that is over is listed as a past illness.
+ */
+function sortIllness(all: RecordFacts[], nowMs: number): SortedIllness {
+  const byStanding = Object.fromEntries(groupBy(all, (each) => standing(each, nowMs)))
+  const { current, note: codedAtVisits, past = [] } = byStanding
+  if (current) return { forProblemList: all }
+  if (!codedAtVisits) {
+    const ended = past.filter((each) => !isVoid(each))
+    if (!ended.some(isGrave)) return { forProblemList: all }
+    return { forProblemList: all, pastIllness: plainLine(ended, whenStated(ended[0]!)) }
+  }
+
+  const forProblemList = all.filter((each) => !codedAtVisits.includes(each))
+  const lead = codedAtVisits[0]!
+  const against = past.find((each) => disputesProblem(each, lead, nowMs))
+  const fact = buildVisitDiagnosisLine(codedAtVisits, against)
+  const hasSinceEnded = against !== undefined && !hasFlag(against, 'refuted')
+  const isOver = statesTopic(HISTORY, lead) || hasSinceEnded
+  if (isOver && isGrave(lead)) return { forProblemList, pastIllness: fact }
+  return { forProblemList, visitDiagnosis: { lead, fact } }
+}
+
 /** Divides the Conditions into current problems, grave past illnesses and diagnoses of past visits. */
 export function summarizeProblems(records: readonly RecordFacts[], nowMs: number): SummaryPart {
-  const listed: RecordFacts[][] = []
-  const pastIllnesses: Fact[] = []
-  const ofVisits: VisitDiagnosis[] = []
-  for (const all of groupSameConcept(records)) {
-    const byStanding = Object.fromEntries(groupBy(all, (each) => standing(each, nowMs)))
-    const { current, note: codedAtVisits, past = [] } = byStanding
-    const over = past.filter((each) => !isVoid(each))
-    if (current || !codedAtVisits) {
-      listed.push(all)
-      if (!current && over.some(isGrave)) pastIllnesses.push(plainLine(over, whenStated(over[0]!)))
-      continue
-    }
-    const lead = codedAtVisits[0]!
-    const against = past.find((each) => disputesProblem(each, lead, nowMs))
-    const fact = buildVisitDiagnosisLine(codedAtVisits, against)
-    const isOver = statesTopic(HISTORY, lead) || (against && !hasFlag(against, 'refuted'))
-    if (isOver && isGrave(lead)) pastIllnesses.push(fact)
-    else ofVisits.push({ lead, fact })
-    const others = all.filter((each) => !codedAtVisits.includes(each))
-    if (others.length > 0) listed.push(others)
-  }
+  const illnesses = groupSameConcept(records).map((all) => sortIllness(all, nowMs))
+  const pastIllnesses = illnesses.flatMap(({ pastIllness }) => pastIllness ?? [])
+  const ofVisits = illnesses.flatMap(({ visitDiagnosis }) => visitDiagnosis ?? [])
+  const listed = illnesses.map((each) => each.forProblemList).filter((all) => all.length > 0)
   const rules = { group: () => listed, disputes: disputesProblem, standing }
   const { items, rest } = reconcile(records, nowMs, rules)
   const problems = items

@@ -47,10 +47,12 @@ export function disputes(other: RecordFacts, lead: RecordFacts, nowMs: number): 
   if (hasFlag(other, 'entered-in-error', 'cancelled', 'do-not-perform')) return false
   if (hasFlag(other, 'refuted') || other.kind === 'allergies') return true
   if (other.kind === 'medicines' && !hasFlag(other, 'stopped', 'not-taken')) return false
-  // A hospital stops an order when it renews it.
+  // A hospital stops an order when it renews it, so its own stop counts only if it is the newer.
   if (other.source === lead.source) return statedMs(other) > statedMs(lead)
-  const ms = Math.max(statedMs(other), instantOf(endOf(other.json!, nowMs) ?? ''))
-  return ms >= statedMs(lead) || ms === -Infinity
+  // Another source's record counts unless it is known to be older, and to have ended earlier.
+  const latestMs = Math.max(statedMs(other), instantOf(endOf(other.json!, nowMs) ?? ''))
+  const isUndated = latestMs === -Infinity
+  return isUndated || latestMs >= statedMs(lead)
 }
 
 /** Builds the line of a statement such as "no known allergies", and a conflict if an item refutes it. */
@@ -71,6 +73,7 @@ function summarizeDenial(all: RecordFacts[], items: readonly CurrentItem[]): Sum
 
 const isProhibition = (record: RecordFacts): boolean => hasFlag(record, 'do-not-perform')
 
+/** Whether a record is in force today without a doubt, which makes it the best one to lead a line. */
 const isCertain = (record: RecordFacts): boolean =>
   !hasFlag(record, 'starts', 'unknown', 'due-to-end', 'of-stay', 'unconfirmed-order')
 
@@ -84,10 +87,21 @@ function findContradictions(
   const related = groupBy(rules.related?.(all) ?? all, (each) => standing(each, nowMs))
   const prohibitions = (related.get('note') ?? []).filter(isProhibition)
   const against = (related.get('past') ?? []).filter((each) => rules.disputes(each, lead, nowMs))
-  const held = current.filter((each) => hasFlag(each, 'on-hold') !== hasFlag(lead, 'on-hold'))
-  return firstOfEach([...prohibitions, ...against, ...held], ({ source, json }) =>
+  const differOnPause = current.filter(
+    (each) => hasFlag(each, 'on-hold') !== hasFlag(lead, 'on-hold'),
+  )
+  return firstOfEach([...prohibitions, ...against, ...differOnPause], ({ source, json }) =>
     JSON.stringify([source, json?.['statusReason'], json?.['note']]),
   )
+}
+
+/** Builds the line of a group with no current record: a note or a past item, as its newest record is. */
+function summarizeNotCurrent(all: RecordFacts[], notes: readonly RecordFacts[]): SummaryPart {
+  const newest = all.find((each) => !hasFlag(each, 'entered-in-error')) ?? all[0]!
+  // A denial gets its line from `summarizeDenial`.
+  if (deniedBy(newest)) return {}
+  const lines = [buildFact(newest, all)]
+  return notes.includes(newest) ? { notes: lines } : { past: lines }
 }
 
 /**
@@ -108,14 +122,9 @@ export function reconcile(
     const { current = [], denial = [], note = [] } = Object.fromEntries(byStanding)
     const lead = current.find(isCertain) ?? current[0]
     const prohibition = note.find(isProhibition)
-    const newest = all.find((each) => !hasFlag(each, 'entered-in-error')) ?? all[0]!
     denials.push(...groupBy(denial, ({ source }) => source).values())
-    if (prohibition) {
-      parts.push({ prohibitions: [buildFact(prohibition, all)] })
-    } else if (!lead && !deniedBy(newest)) {
-      const lines = [buildFact(newest, all)]
-      parts.push(note.includes(newest) ? { notes: lines } : { past: lines })
-    }
+    if (prohibition) parts.push({ prohibitions: [buildFact(prohibition, all)] })
+    else if (!lead) parts.push(summarizeNotCurrent(all, note))
     if (!lead) continue
     const against = findContradictions({ lead, current, all }, nowMs, rules)
     const isDisputed = against.length > 0
@@ -137,12 +146,13 @@ export function buildItemLine(
 ): Fact {
   const named = [lead, ...current].filter(({ title, concept }) => title !== codeWords(concept))
   const [name = displayName(lead), ...aliases] = firstOfEach(named.map(displayName), nameKey)
-  // One source's doubt does not weaken what another has confirmed.
+  // One source's doubt does not weaken what another has confirmed. So, except for a medicine, a flag
+  // is shown only if all current records have it. A danger is shown if any has it.
   const isShared = (code: string): boolean =>
     lead.kind === 'medicines' || current.every((each) => hasFlag(each, code))
   const dangers = current.flatMap((each) => each.flags).filter(({ tone }) => tone === 'danger')
-  const own = lead.flags.filter(({ code }) => code !== 'active' && isShared(code))
-  const flags = firstOfEach([...dangers, ...own], (flag) => flag.words)
+  const shared = lead.flags.filter(({ code }) => code !== 'active' && isShared(code))
+  const flags = firstOfEach([...dangers, ...shared], (flag) => flag.words)
   const also = [aliases[0] ? words.aliases(aliases) : '', isDisputed ? words.disputed : '']
   const line = joined([joined([name, value], ': '), flagWords(flags), ...more, ...also], '; ')
   return { ...buildFact(lead, all, line), name, flags, remarks: distinct([...more, ...also]) }

@@ -1,4 +1,7 @@
-/** The latest result of each test, with its range and trend. */
+/**
+ * The latest result of each test, with its range and trend. A test's `lead` is its latest valid
+ * result, which gives the line its value and unit.
+ */
 import { groupBy } from '../../primitives/collections/group-by.ts'
 import { bloodGroup } from '../blood-group.ts'
 import type { ReadOptions } from '../flags.ts'
@@ -55,7 +58,7 @@ interface Context {
 const NO_VALUE =
   /^(?:cancell?ed|pending|tnp|qns|(?:test )?not (?:done|performed))\.?(?:$|;)|^test cancell?ed\b/i
 /** Whether a result has a value, and was not cancelled or withdrawn. */
-export const holds = (each: RecordFacts): boolean =>
+export const hasValidValue = (each: RecordFacts): boolean =>
   each.value !== '' &&
   !NO_VALUE.test(each.value) &&
   !/^cancell?ed$/i.test(each.title) &&
@@ -78,36 +81,57 @@ const mayBeLatest = ({ ms, date }: RecordFacts, newest: RecordFacts): boolean =>
 function isSameMeasurement(one: RecordFacts, lead: RecordFacts, family: ResultTree): boolean {
   if (hasFlag(one, 'possible-duplicate')) return true
   // Two values of one day may be two samples, and a final value is no rival of an early one.
-  if (one.ms !== lead.ms || one.date.length <= 10 || rankOf(one) !== rankOf(lead)) return false
-  const terms = codeTokens(one.concept)
-  if (terms[0] && !codeTokens(lead.concept).some((term) => terms.includes(term))) return false
-  // A number without its unit may be the same height in inches.
-  const own = one.json!['valueQuantity']
-  const its = lead.json!['valueQuantity']
-  if (own && its && !unitKey(own) !== !unitKey(its)) return false
-  if (one.source !== lead.source) return true
-  const a = family.specimen(one)?.json
-  const b = family.specimen(lead)?.json
-  if (a && b && a !== b) return false
-  // One report may repeat a code for the lines of a text, or for each organism's count.
+  const isSameInstant = one.ms === lead.ms && one.date.length > 10
+  if (!isSameInstant || rankOf(one) !== rankOf(lead)) return false
+  if (hasOtherCodes(one, lead) || lacksUnitOnOneSide(one, lead)) return false
+  return one.source !== lead.source || !isToldApartBySource(one, lead, family)
+}
+
+/** Whether a record has codes, and shares none of them with `lead`. */
+function hasOtherCodes(one: RecordFacts, lead: RecordFacts): boolean {
+  const codes = codeTokens(one.concept)
+  return Boolean(codes[0]) && !codeTokens(lead.concept).some((code) => codes.includes(code))
+}
+
+/** Whether only one of two numbers has a unit. The other may be the same height in inches. */
+function lacksUnitOnOneSide(one: RecordFacts, lead: RecordFacts): boolean {
+  const a = one.json!['valueQuantity']
+  const b = lead.json!['valueQuantity']
+  if (!a || !b) return false
+  return Boolean(unitKey(a)) !== Boolean(unitKey(b))
+}
+
+/** Whether one source shows two results of one instant to be two, by their specimens or their report. */
+function isToldApartBySource(one: RecordFacts, lead: RecordFacts, family: ResultTree): boolean {
+  const specimen = family.specimen(one)?.json
+  const leadSpecimen = family.specimen(lead)?.json
+  if (specimen && leadSpecimen && specimen !== leadSpecimen) return true
   const report = family.parents(one).find((each) => family.parents(lead).includes(each))
-  return !report || ('valueQuantity' in one.json! && !isCulture(report.json!))
+  if (report === undefined) return false
+  // One report may repeat a code for the lines of a text, or for each organism's count.
+  const isNumber = 'valueQuantity' in one.json!
+  return !isNumber || isCulture(report.json!)
 }
 
 /** Compares two values. Returns null if a comparator, as in "< 20", leaves the direction open. */
 function findTrend(now: Measure | null, before: Measure | null = null): Result['trend'] {
   if (now === null || before === null) return null
-  const a = now.comparator[0]
-  const b = before.comparator[0]
-  if (numberWords(now.value) === numberWords(before.value)) return a || b ? null : 'unchanged'
-  if (now.value > before.value) return a === '<' || b === '>' ? null : 'rising'
-  return a === '>' || b === '<' ? null : 'falling'
+  if (numberWords(now.value) === numberWords(before.value)) {
+    const areExact = now.comparator === '' && before.comparator === ''
+    return areExact ? 'unchanged' : null
+  }
+  const isRising = now.value > before.value
+  const [lower, higher] = isRising ? [before, now] : [now, before]
+  const mayOverlap = lower.comparator.startsWith('>') || higher.comparator.startsWith('<')
+  if (mayOverlap) return null
+  return isRising ? 'rising' : 'falling'
 }
 
 /** The start of the laboratory's comment, such as "haemolysed". */
 function commentOf({ json }: RecordFacts): string {
   const whole = textsAt(json, 'note.text').join(' ').replaceAll(/\s+/g, ' ')
-  return whole && `“${whole.slice(0, COMMENT_MAX)}${whole.length > COMMENT_MAX ? '…' : ''}”`
+  if (whole === '') return ''
+  return whole.length > COMMENT_MAX ? `“${whole.slice(0, COMMENT_MAX)}…”` : `“${whole}”`
 }
 
 /** A result's number in the unit of `lead`. */
@@ -145,8 +169,9 @@ export function describeRange({ json }: RecordFacts): string {
 function isRounded(each: RecordFacts, lead: RecordFacts, convert?: Convert): boolean {
   const a = measureInUnitOf(each, lead, convert)
   const b = measureInUnitOf(lead, lead, convert)
-  if (!a || !b || a.comparator || b.comparator || unitKey(quantityOf(each.json!)) === b.unit)
-    return false
+  if (!a || !b || a.comparator || b.comparator) return false
+  const isSameUnit = unitKey(quantityOf(each.json!)) === b.unit
+  if (isSameUnit) return false
   return a.value.toPrecision(CONVERTED_DIGITS) === b.value.toPrecision(CONVERTED_DIGITS)
 }
 
@@ -157,10 +182,24 @@ function reportInvalidEntry(entry: RecordFacts, title: string): SummaryPart {
   return isVoid(entry) ? { past: lines } : { notes: lines }
 }
 
+/** Says that a test has a newer entry than its value, and why that entry has none. */
+function newerEntryRemark(entry: RecordFacts): string {
+  const negations = flagWords(entry.flags.filter(({ negates }) => negates))
+  return words.newer(whenWords(entry), negations || entry.value || words.noValue)
+}
+
+/** Names what grew at or after `lead`, so that "No growth" does not pass for the latest word. */
+function growthRemark(row: Row, lead: RecordFacts, grown: Context['grown']): string {
+  const growth = row.all.find((each) => grown.get(each)?.length && each.ms >= lead.ms)
+  return growth ? text.results.grew(whenWords(growth), grown.get(growth)!) : ''
+}
+
 /** Builds the line of one test from its latest valid result. */
 function summarizeTest(row: Row, { family, convert, grown, disputed }: Context): SummaryPart {
   const all = row.all.filter((each) => !grown.has(each))
-  const valid = all.filter(holds).sort((a, b) => compare(b.ms, a.ms) || rankOf(b) - rankOf(a))
+  const valid = all
+    .filter(hasValidValue)
+    .sort((a, b) => compare(b.ms, a.ms) || rankOf(b) - rankOf(a))
   const [lead] = valid
   const [newestEntry] = all
   if (newestEntry === undefined) return {}
@@ -181,6 +220,7 @@ function summarizeTest(row: Row, { family, convert, grown, disputed }: Context):
   )
   const conflicts = conflicting.length > 0 ? [buildConflict('value', lead, conflicting)] : []
 
+  // Of the earlier results, only the first of each instant counts.
   const older = valid.filter((each, at) => !mayBeLatest(each, lead) && each.ms < valid[at - 1]!.ms)
   const earlier = older.slice(0, EARLIER_MAX).map((one) => ({ ...toSource(one), text: shown(one) }))
   const quantity = measure(lead)
@@ -188,17 +228,11 @@ function summarizeTest(row: Row, { family, convert, grown, disputed }: Context):
   const trend = others.length > 0 ? null : findTrend(quantity, older[0] && measure(older[0]))
   const range = describeRange(lead)
 
-  // "No growth" must not pass for the latest word on a culture.
-  const growth = row.all.find((each) => grown.get(each)?.length && each.ms >= lead.ms)
-  const why =
-    flagWords(newestEntry.flags.filter(({ negates }) => negates)) ||
-    newestEntry.value ||
-    words.noValue
   const remarks = distinct([
     commentOf(lead),
     ...others.map((each) => words.also(`${toSource(each).text} ${sourceAndDate(each)}`)),
-    isNewestInvalid ? words.newer(whenWords(newestEntry), why) : '',
-    growth ? text.results.grew(whenWords(growth), grown.get(growth)!) : '',
+    isNewestInvalid ? newerEntryRemark(newestEntry) : '',
+    growthRemark(row, lead, grown),
     disputed.includes(lead) ? words.disputed : '',
   ])
   const parts = [
@@ -228,20 +262,21 @@ function summarizeTest(row: Row, { family, convert, grown, disputed }: Context):
 export const isBloodGroup = ({ json }: RecordFacts): boolean =>
   Object.keys(bloodGroup(json!)).length > 0
 
+/** Selects the valid blood groups that are the patient's own, and not her baby's or a donor's. */
 export const ownBloodGroups = (results: readonly RecordFacts[]): RecordFacts[] =>
-  results.filter((each) => isBloodGroup(each) && holds(each) && !otherSubjectWords(each))
+  results.filter((each) => isBloodGroup(each) && hasValidValue(each) && !otherSubjectWords(each))
 
 /**
  * Finds the blood groups that contradict each other. A blood group does not change, so a later one
  * never just replaces an earlier one.
  */
 export function disputedGroups(results: readonly RecordFacts[]): RecordFacts[] {
-  const own = ownBloodGroups(results)
-  const groups = own.map(({ json }) => bloodGroup(json!))
-  const parts = (['abo', 'rh'] as const).filter(
+  const tests = ownBloodGroups(results)
+  const groups = tests.map(({ json }) => bloodGroup(json!))
+  const disputedParts = (['abo', 'rh'] as const).filter(
     (part) => distinct(textsAt(groups, part)).length > 1,
   )
-  return own.filter((_, at) => parts.some((part) => groups[at]![part]))
+  return tests.filter((_, at) => disputedParts.some((part) => groups[at]![part]))
 }
 
 /**
@@ -252,15 +287,14 @@ function sortResults(unsorted: readonly Result[]): Result[] {
   const times = new Map(unsorted.map((each) => [each, instantOf(each.date)]))
   const results = unsorted.toSorted((a, b) => compare(times.get(b), times.get(a)))
   const sinceMs = (times.get(results[0]!) ?? 0) - RECENT_MS
-  const newest = groupBy(results, ({ name }) => nameKey(name))
-  const leading = new Set(
-    [...newest.values()].flatMap((same) =>
-      same.filter(
-        (each) => each.isAbnormal && times.get(each)! >= Math.max(sinceMs, times.get(same[0]!)!),
-      ),
-    ),
+  const byName = groupBy(results, ({ name }) => nameKey(name))
+  const urgent = new Set(
+    [...byName.values()].flatMap((same) => {
+      const fromMs = Math.max(sinceMs, times.get(same[0]!)!)
+      return same.filter((each) => each.isAbnormal && times.get(each)! >= fromMs)
+    }),
   )
-  return results.sort((a, b) => Number(leading.has(b)) - Number(leading.has(a)))
+  return results.sort((a, b) => Number(urgent.has(b)) - Number(urgent.has(a)))
 }
 
 /** The sets of records that give one measurement different values, however long ago it was. */
@@ -276,18 +310,22 @@ export function findConflictingResults(
   )
   // Not by `issued`: a laboratory issues the results of several samples at once.
   const isCompared = (each: RecordFacts): boolean =>
-    holds(each) &&
+    hasValidValue(each) &&
     !grown.has(each) &&
     !isBloodGroup(each) &&
     textAt(each.json, 'effectiveDateTime', 'effectiveInstant', 'effectivePeriod.start') !== ''
-  const differs = (each: RecordFacts, lead: RecordFacts): boolean =>
-    !measureInUnitOf(each, lead, convert) === !measureInUnitOf(lead, lead, convert) &&
-    !isRounded(each, lead, convert) &&
-    valueAs(each, lead, convert).toLowerCase() !== valueAs(lead, lead, convert).toLowerCase() &&
-    (each.date.length <= 10 || isSameMeasurement(each, lead, family))
+  function differs(each: RecordFacts, lead: RecordFacts): boolean {
+    const hasNumber = (one: RecordFacts): boolean => measureInUnitOf(one, lead, convert) !== null
+    const shown = (one: RecordFacts): string => valueAs(one, lead, convert).toLowerCase()
+    if (hasNumber(each) !== hasNumber(lead)) return false
+    if (isRounded(each, lead, convert) || shown(each) === shown(lead)) return false
+    const hasOnlyDay = each.date.length <= 10
+    return hasOnlyDay || isSameMeasurement(each, lead, family)
+  }
   return groupByTest(results, family)
     .flatMap(({ all }) => [...groupBy(all.filter(isCompared), ({ ms }) => ms).values()])
     .filter((same) => {
+      // All are compared with one record of each rank and unit.
       const leads = firstOfEach(same, (each) => rankOf(each) + unitKey(quantityOf(each.json!)))
       return leads.some((lead) => same.some((each) => each !== lead && differs(each, lead)))
     })

@@ -12,11 +12,13 @@ import { drugNamed } from '../terminology/drugs.ts'
 import { codeWords, folded, foldedWords } from '../values.ts'
 import { codeKeys, nameKey, displayName } from './lines.ts'
 
+/** The only code systems whose codes may prove that two names mean one thing. */
 const EXACT = /snomed|rxnorm/
 const ALLERGY_TO =
   /^(?:(?:personal )?history of |h\/o:? )?al+erg\w+ (?:status )?(?:to|a(?: la|l)?) | allergy$/i
 /** Names that differ in these are two things, whatever their code. */
 const QUALIFIERS = /\d+|\b(?:left|right|no|not)\b/g
+const PLURAL_S = /(?<=\w{2}[^su])s$/
 const STEM_LENGTH = 5
 
 const isNameless = ({ title, type, concept }: RecordFacts): boolean =>
@@ -30,25 +32,25 @@ function normalizedName(record: RecordFacts): string {
   return isFillerName(key) ? '' : key
 }
 
+/** Reduces an allergy's name to a known drug's ingredients, or else to the allergen in the singular. */
 function allergenKey(name: string): string {
   const allergen = name.replace(ALLERGY_TO, '')
-  return (
-    drugNamed(allergen)?.ingredients.join() ?? nameKey(allergen).replace(/(?<=\w{2}[^su])s$/, '')
-  )
+  const drug = drugNamed(allergen)
+  return drug ? drug.ingredients.join() : nameKey(allergen).replace(PLURAL_S, '')
 }
 
 /** Whether the code that these records share shows their different names to mean one thing. */
 function codeProvesSame(key: string, named: readonly RecordFacts[]): boolean {
   const [system = '', code = ''] = key.split(/[| ]/)
-  const known = EXACT.test(system) ? codeName(system, code) : undefined
-  if (known === undefined) return false
+  const nameOfCode = EXACT.test(system) ? codeName(system, code) : undefined
+  if (nameOfCode === undefined) return false
   const qualifiers = named.map(({ title }) => folded(title).match(QUALIFIERS)?.join() ?? '')
   if (distinct(qualifiers).length > 1) return false
   // A source that gives one code to two names uses it for a class, or as a filler.
   const bySource = [...groupBy(named, ({ source }) => source).values()]
   if (bySource.some((own) => distinct(own.map(normalizedName)).length > 1)) return false
   // An illness has many names, such as "HTN". Any other name must resemble that of its code.
-  const stem = folded(known.replace(ALLERGY_TO, '')).slice(0, STEM_LENGTH)
+  const stem = folded(nameOfCode.replace(ALLERGY_TO, '')).slice(0, STEM_LENGTH)
   return named.every(
     ({ kind, title }) =>
       kind === 'conditions' || foldedWords(title).some((word) => word.startsWith(stem)),
@@ -81,8 +83,9 @@ export function groupSameConcept<T extends RecordFacts>(records: readonly T[]): 
   for (const { key, named } of byCode) if (codeProvesSame(key, named)) join(named)
   // A record without a name joins once, so that its two codes never tie two names together.
   for (const { named, nameless } of byCode) {
-    const free = nameless.filter((one) => isNameless(rootOf(one)))
-    join(new Set(named.map(rootOf)).size === 1 ? [...named, ...free] : free)
+    const unjoined = nameless.filter((one) => isNameless(rootOf(one)))
+    const hasOneMeaning = new Set(named.map(rootOf)).size === 1
+    join(hasOneMeaning ? [...named, ...unjoined] : unjoined)
   }
   return [...groupBy(records, rootOf).values()]
 }

@@ -22,6 +22,7 @@ function answersOf(json: Json): string[] {
   return [...codesOf(answer), conceptWords(answer), String(json['valueBoolean'])]
 }
 
+/** Whether an Observation's answer is "no" or "negative". `isAffirmed` is the same for "yes". */
 export const isDenied = (json: Json): boolean => answersOf(json).some((each) => NO.test(each))
 export const isAffirmed = (json: Json): boolean => answersOf(json).some((each) => YES.test(each))
 
@@ -39,20 +40,24 @@ export const isLapsed = (each: RecordFacts): boolean =>
 
 /** Whether a record is a diagnosis that was coded for one visit, and that nobody keeps up to date. */
 export function isVisitDiagnosis({ json = {} }: RecordFacts): boolean {
-  if (json['resourceType'] !== 'Condition' || codesOf(json['clinicalStatus'])[0]) return false
+  if (json['resourceType'] !== 'Condition') return false
+  const hasClinicalStatus =
+    codesOf(json['clinicalStatus'])[0] || conceptWords(json['clinicalStatus'])
+  if (hasClinicalStatus) return false
   const categories = textsAt(json, 'category.coding.code')
-  if (conceptWords(json['clinicalStatus']) || categories.includes('problem-list-item')) return false
-  return categories.includes('encounter-diagnosis') || (!categories[0] && 'encounter' in json)
+  if (categories.length === 0) return 'encounter' in json
+  return categories.includes('encounter-diagnosis') && !categories.includes('problem-list-item')
 }
 
 /** Gives a record the date of its visit if it has none, and marks it if its period is over. */
 export function withDateAndEnd(record: RecordFacts, nowMs: number): RecordFacts {
   const { json, visit } = record
   const date = record.date || textAt(visit, 'period.start', 'period.end')
-  const path = Object.entries(ENDS).find(([type]) => isType(record, type))?.[1]
-  const end = path ? textAt(json, path) : ''
   const dated = { ...record, date, ms: instantOf(date) }
-  const isOver = hasPassed(end, nowMs) || (path && textAt(json, 'status') === 'completed')
+  const endPath = Object.entries(ENDS).find(([type]) => isType(record, type))?.[1]
+  if (endPath === undefined) return dated
+  const end = textAt(json, endPath)
+  const isOver = hasPassed(end, nowMs) || textAt(json, 'status') === 'completed'
   return isOver ? markEnded(dated, end) : dated
 }
 

@@ -22,10 +22,14 @@ import type { Conflict, Line, PatientLine, Summary } from './types.ts'
 const TYPES = /^(?:AllergyIntolerance|Condition|Medication\w+|Observation|DiagnosticReport)$/
 
 const typeOf = ({ json }: Entry): string => textAt(json, 'resourceType')
-export const isSummarized = (entry: Entry): boolean =>
-  isCited(entry) ||
-  (TYPES.test(typeOf(entry)) && !isDeviceData(entry) && !isFromPatientsApplication(entry.json)) ||
-  summaryKindOf(entry.json ?? {}) !== undefined
+
+/** Whether the summary reads a record. It leaves out the data of watches and of patients' applications. */
+export function isSummarized(entry: Entry): boolean {
+  if (isCited(entry)) return true
+  const isClinical =
+    TYPES.test(typeOf(entry)) && !isDeviceData(entry) && !isFromPatientsApplication(entry.json)
+  return isClinical || summaryKindOf(entry.json ?? {}) !== undefined
+}
 
 /** Returns a record and, if it is a report, each of its contained Observations as a record. */
 export function withContained(entry: Entry): Entry[] {
@@ -96,14 +100,16 @@ function summarizePatient(
   }
 
   const conflicts: Conflict[] = []
-  const differ = Object.values(DIFFERS).some((test) =>
+  const identitiesDiffer = Object.values(DIFFERS).some((test) =>
     people.some((a) => people.some((b) => test(a, b))),
   )
-  const isAlive = valuesAt(people, 'deceasedBoolean').includes(false)
-  // The death may be recorded in a merged duplicate.
-  if (differ || detailsDiffer(people) || (isAlive && patient.deathDate !== null)) {
+  // The death may be recorded in a merged duplicate, which is not among `people`.
+  const isAliveAndDead =
+    valuesAt(people, 'deceasedBoolean').includes(false) && patient.deathDate !== null
+  if (identitiesDiffer || detailsDiffer(people) || isAliveAndDead) {
     const sides = patients.map((each) => ({ ...each, title: patientOf([each.json], nowMs).text }))
-    conflicts.push(buildConflict(differ ? 'identity' : 'details', sides[0]!, sides.slice(1)))
+    const kind = identitiesDiffer ? 'identity' : 'details'
+    conflicts.push(buildConflict(kind, sides[0]!, sides.slice(1)))
   }
   for (const each of patients.filter(({ json }) => diedBeforeBirth(json))) {
     const died = text.summary.died(dateWords(textAt(each.json, 'deceasedDateTime')))

@@ -20,6 +20,7 @@ export interface Drug {
 /** What one name of the table stands for. */
 interface Meaning {
   readonly ingredients: readonly string[]
+  /** The words of a form that the name implies, which the table gives in brackets after it. */
   readonly implied: readonly string[]
 }
 
@@ -36,6 +37,7 @@ interface Index {
 const RXNORM = 'http://www.nlm.nih.gov/research/umls/rxnorm'
 const PHRASE_WORDS_MAX = 3
 const NAME_LENGTH_MAX = 400
+/** A strength such as "5 mg" or "U-100", and other parts of a name that are no ingredient. */
 const STRENGTH =
   /\d[\d.,]*[ -]?(?:%|(?:m?c?g|[uµμ]g|(?:micro|milli)?grams?|gm|ml|l|meq|mmol|units?|unt|iu|ui|h|hrs?|hours?)\b)|\bu-?[1-5]00\b|\bNDA\d+|\bextra strength|\b(?:cfc|sugar|preservative).free/gi
 /** Such as "20/12.5 mg" or "70-30", but not "5 mg/5 mL". */
@@ -46,40 +48,51 @@ const wordsOf = (name: string): string[] =>
   foldedWords(name.replaceAll(/[+&]/g, ' and ').replaceAll(/\d+/g, ' $& '))
 
 /** One spelling for English, international and Spanish names: "phenytoin" and "fenitoína". */
-const spelling = (word: string): string =>
-  word.length < 5
-    ? word
-    : word
-        .replaceAll('ph', 'f')
-        .replaceAll(/(?<=[ct])h|^e(?=s[pt])/g, '')
-        .replaceAll('y', 'i')
-        .replaceAll(/([a-z])\1/g, '$1')
-        .replace(/(?:um|[aeo])$/, '')
-        .replace(/ur$/, 'id')
+function spelling(word: string): string {
+  if (word.length < 5) return word
+  return (
+    word
+      .replaceAll('ph', 'f')
+      // The h of "ch" and "th", and the e that Spanish puts before "sp" and "st".
+      .replaceAll(/(?<=[ct])h|^e(?=s[pt])/g, '')
+      .replaceAll('y', 'i')
+      // Doubled letters.
+      .replaceAll(/([a-z])\1/g, '$1')
+      // The endings, so that "cloruro" and "chloride" both become "clorid".
+      .replace(/(?:um|[aeo])$/, '')
+      .replace(/ur$/, 'id')
+  )
+}
 
-/** Parses one entry of `DRUG_TABLE`, and indexes its names and its code. */
+/**
+ * Parses one entry of `DRUG_TABLE`, and indexes its names and its code. An entry has the form
+ * `ingredient + ingredient code: other name, Brand (form)`.
+ */
 function addEntry(index: Index, entry: string, usualForm: string): void {
   const [head = '', others] = entry.split(': ')
-  const [, own = '', code] = /^(.*?)(?: (\d+))?$/.exec(head)!
-  const ingredients = own.split(' + ')
+  const [, mainName = '', code] = /^(.*?)(?: (\d+))?$/.exec(head)!
+  const ingredients = mainName.split(' + ')
   const names: string[] = []
-  for (const written of [own, ...(others?.split(', ') ?? [])]) {
+  for (const written of [mainName, ...(others?.split(', ') ?? [])]) {
     const [name = '', form = ''] = written.split(' (')
     if (name.includes('+')) continue
     const meaning = { ingredients, implied: wordsOf(form) }
     const words = wordsOf(name)
     names.push(name)
-    if (/^[A-Z]/.test(name)) index.brands.set(words.join(' '), meaning)
-    else {
-      const spelt = words.map(spelling)
-      index.generics.set(spelt.join(' '), meaning)
-      // Spanish turns two words round: "ácido fólico", "cloruro de potasio".
-      for (const between of spelt.length === 2 ? [' ', ' de '] : [])
-        index.generics.set(spelt.toReversed().join(between), meaning)
+    const isBrand = /^[A-Z]/.test(name)
+    if (isBrand) {
+      index.brands.set(words.join(' '), meaning)
+      continue
     }
+    const spelt = words.map(spelling)
+    index.generics.set(spelt.join(' '), meaning)
+    if (spelt.length !== 2) continue
+    // Spanish turns two words round: "ácido fólico", "cloruro de potasio".
+    for (const between of [' ', ' de '])
+      index.generics.set(spelt.toReversed().join(between), meaning)
   }
-  if (code) index.byCode.set(code, own)
-  if (ingredients.length === 1) index.ingredients.set(own, { names, usualForm })
+  if (code) index.byCode.set(code, mainName)
+  if (ingredients.length === 1) index.ingredients.set(mainName, { names, usualForm })
 }
 
 let parsed: Index | undefined
@@ -156,9 +169,29 @@ function findSite(ingredients: readonly string[], form: string): string {
   const roles = foldedWords(form).map(roleOf)
   if (roles.includes('patch'))
     return ingredients.some((each) => LOCAL_PATCHES.includes(each)) ? 'skin' : ''
-  const usual = ingredients.map((each) => drugIndex().ingredients.get(each)?.usualForm)
-  const site = siteIn(form) || (SYSTEMIC.test(form) ? '' : siteIn(usual.join(' ')))
-  return site || (roles.includes('drops') && !/\b(?:oral|po)\b/i.test(form) ? 'drops' : '')
+  const statedSite = siteIn(form)
+  if (statedSite !== '') return statedSite
+  if (!SYSTEMIC.test(form)) {
+    const usualForms = ingredients.map((each) => drugIndex().ingredients.get(each)?.usualForm)
+    const usualSite = siteIn(usualForms.join(' '))
+    if (usualSite !== '') return usualSite
+  }
+  // Drops that name no site and are not oral count as a site of their own.
+  const isOral = /\b(?:oral|po)\b/i.test(form)
+  return roles.includes('drops') && !isOral ? 'drops' : ''
+}
+
+/** Whether a part of a name, such as "magnesium" in "aspirin/magnesium", is only a metal or a salt. */
+function hasMineralPart(name: string): boolean {
+  const parts = name.split(/[/+&-]| (?:and|with|in) /i).map(scan)
+  const isMineral = (word: string): boolean => /metal|salt/.test(roleOf(word))
+  return parts.some((part) => part.ingredients.length === 0 && part.others.some(isMineral))
+}
+
+/** A name in brackets repeats the drug, so one part, inside or outside, must have all ingredients. */
+function doBracketsDisagree(name: string, ingredients: readonly string[]): boolean {
+  const parts = name.split(/[()[\]]/).map(ingredientsIn)
+  return parts.every(({ length }) => length < ingredients.length)
 }
 
 /** Whether a name holds more than the ingredients that were found in it. */
@@ -170,23 +203,13 @@ function mayHaveOtherIngredients(
   const isInsulin = ingredients.every((each) => each.startsWith('insulin'))
   const roles = others.filter((word) => !(isInsulin && word === 'insulin')).map(roleOf)
   if (roles.includes('unknown')) return true
-  if (ingredients.length === 1 && (roles.includes('joining') || TWO_STRENGTHS.test(name)))
-    return true
+  const announcesSecond =
+    ingredients.length === 1 && (roles.includes('joining') || TWO_STRENGTHS.test(name))
+  if (announcesSecond) return true
   // Calcium is a salt in "atorvastatin calcium", and an ingredient in "calcium/vitamin D3".
-  if (
-    roles.includes('metal') &&
-    /calciferol|ascorbic|pyridoxine|calcium|magnesium/.test(ingredients.join())
-  )
-    return true
-  const parts = name.split(/[/+&-]| (?:and|with|in) /i).map(scan)
-  const isMineral = (word: string): boolean => /metal|salt/.test(roleOf(word))
-  if (parts.some((part) => part.ingredients.length === 0 && part.others.some(isMineral)))
-    return true
-  // A name in brackets repeats the drug. If it names another, one of the two is not what it seems.
-  return name
-    .split(/[()[\]]/)
-    .map(ingredientsIn)
-    .every(({ length }) => length < ingredients.length)
+  const isSupplement = /calciferol|ascorbic|pyridoxine|calcium|magnesium/.test(ingredients.join())
+  if (isSupplement && roles.includes('metal')) return true
+  return hasMineralPart(name) || doBracketsDisagree(name, ingredients)
 }
 
 /**
@@ -197,7 +220,8 @@ export function drugNamed(name: string, route = ''): Drug | undefined {
   if (name.length > NAME_LENGTH_MAX) return undefined
   // RxNorm names every ingredient and then a brand in square brackets, which need not be known.
   const [, generic, brand = ''] = /^(.+)\[([^[\]]+)\]$/.exec(name) ?? []
-  if (generic && ingredientsIn(brand).length === 0 && !/\b(?:with|plus|mix)\b|\+/i.test(brand))
+  const hintsAtMixture = /\b(?:with|plus|mix)\b|\+/i.test(brand)
+  if (generic && ingredientsIn(brand).length === 0 && !hintsAtMixture)
     return drugNamed(generic, route)
   const { ingredients, others } = scan(name)
   if (ingredients.length === 0 || mayHaveOtherIngredients(name, ingredients, others))
@@ -224,10 +248,13 @@ export function drugOf(concept: unknown, name: string, route = ''): Drug | undef
   const codings = rxNormCodings(concept)
   if (named || codings.length === 0) return named
   const mentioned = conceptWords(concept) ? ingredientsIn(name) : []
+  // A display with a number in it has a strength, and so names a whole product.
   const product = codings.map(conceptWords).find((display) => /\d/.test(display))
   const coded = codings.map((each) => drugIndex().byCode.get(textAt(each, 'code')))
-  // The code of acetaminophen does not say that "Tylenol PM" has nothing else in it.
-  if (!product && (mentioned.length > 0 || coded.includes(undefined))) return undefined
+  // The code of acetaminophen does not say that "Tylenol PM" has nothing else in it. So the codes of
+  // ingredients count only if all are known, and the name mentions no ingredient.
+  const doCodesSuffice = mentioned.length === 0 && !coded.includes(undefined)
+  if (!product && !doCodesSuffice) return undefined
   const drug = drugNamed(product ?? coded.join(' / '), `${name} ${route}`)
   return mentioned.every((each) => drug?.ingredients.includes(each)) ? drug : undefined
 }

@@ -26,6 +26,10 @@ export const LOINC_PREFIX = 'http://loinc.org|'
 const SNOMED_HBA1C = /^http:\/\/snomed\.info\/sct\|(?:43396009|1003671000000109|999791000000106)$/
 const HBA1C = '4548-4'
 
+/**
+ * Parses `TEST_TABLE`. A line with `#` names a panel, and one with `>` says what the tests below it
+ * measure. Any other line is a test. The third field is a panel's category, or a test's codes.
+ */
 export function parseTests(): Test[] {
   const tests: Test[] = []
   let heading = {} as Pick<Test, 'panel' | 'category' | 'about'>

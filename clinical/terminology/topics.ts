@@ -51,18 +51,22 @@ export function extractTerms(...values: unknown[]): Terms {
   return [...names, ...codes]
 }
 
+/** Compiles a list of patterns, to match whole words, a whole code or the start of a code. */
+function compile(list: string, field: keyof Topic): RegExp {
+  const any = `(?:${list.split(/,\s+/).join('|')})`
+  if (field === 'names' || field === 'unless') return new RegExp(`\\b${any}\\b`)
+  if (field === 'snomed' || field === 'loinc') return new RegExp(`^${any}$`)
+  return new RegExp(`^${any}`)
+}
+
 function matches(topic: Topic, field: keyof Topic, term: string): boolean {
   const list = topic[field]
   if (list === undefined) return false
-  if (!PATTERNS.has(list)) {
-    const any = `(?:${list.split(/,\s+/).join('|')})`
-    const end = field === 'snomed' || field === 'loinc' ? '$' : ''
-    const isWords = field === 'names' || field === 'unless'
-    PATTERNS.set(list, new RegExp(isWords ? `\\b${any}\\b` : `^${any}${end}`))
-  }
+  if (!PATTERNS.has(list)) PATTERNS.set(list, compile(list, field))
   return PATTERNS.get(list)!.test(term)
 }
 
+/** Whether any name or code matches the topic, and no name matches its `unless`. */
 export const isAbout = (topic: Topic, terms: Terms): boolean =>
   terms.some(({ field, term }) => matches(topic, field, term)) &&
   !terms.some(({ field, term }) => field === 'names' && matches(topic, 'unless', term))

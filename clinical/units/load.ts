@@ -11,21 +11,25 @@ const PLAIN = new RegExp(`^/?${TERM}(?:[./]${TERM}){0,3}$`)
  * equivalent for a mole, and ignores annotations, such as that of a body surface or of D-dimer's
  * two scales.
  */
-const MARKS = /mol|eq|osm|\[IU\]|1\.73|FEU|DDU|[HL]PF|log/gi
+const MUST_AGREE = /mol|eq|osm|\[IU\]|1\.73|FEU|DDU|[HL]PF|log/gi
+/** An amount of substance at the start of a unit: its prefix, and `mol` or `eq`. */
 const AMOUNT = /^([munpf]?)(mol|eq)\b/
 /** The master equation between the NGSP's per cent and the IFCC's mmol/mol. */
 const NGSP = { slope: 0.09148, intercept: 2.152 }
 const REMEMBERED_MAX = 10_000
 
-const marksOf = (unit: string): string => String(unit.toLowerCase().match(MARKS))
+const partsThatMustAgree = (unit: string): string => String(unit.toLowerCase().match(MUST_AGREE))
 
-/** Annotations to ignore: they say only that something is counted, or are compared as `MARKS`. */
+/** Annotations to ignore: they say only that something is counted, or are in `MUST_AGREE`. */
 const PLAIN_ANNOTATION = /^(?:cell|count|beat|breath|score|ratio|calc|173.*|)$/
+
+/** What does not change an annotation's meaning: signs, a plural's s, the 10 of log10, and "total". */
+const ANNOTATION_NOISE = /[^a-z\d]|s$|(?<=log)10|^(?:of.)?total/g
 
 /** What a unit says in braces, such as `creat` for `mg/g{Creatinine}`. */
 const annotationsOf = (unit: string): string =>
   [...unit.toLowerCase().matchAll(/\{([^{}]*)\}/g)]
-    .map(([, words]) => words!.replaceAll(/[^a-z\d]|s$|(?<=log)10|^(?:of.)?total/g, ''))
+    .map(([, words]) => words!.replaceAll(ANNOTATION_NOISE, ''))
     .map((words) => words.replace(/^cre?(?:a|at|atinine)?$/, 'creat').replace(/^hgb$/, 'hb'))
     .filter((words) => !PLAIN_ANNOTATION.test(words))
     .join()
@@ -39,11 +43,12 @@ function commonForm(written: string, test: Test | undefined): { unit: string; fa
   const code = ucumCode(written, test) ?? written
   const unit = test?.scale === 'units' ? code.replace('[IU]', 'U') : code
   const amount = AMOUNT.exec(unit)?.[2]
+  if (amount === undefined) return { unit, factor: 1 }
   const moles = amount === 'eq' ? 1 / (test?.charge ?? NaN) : 1
-  if (!amount || Number.isNaN(moles)) return { unit, factor: 1 }
-  return test?.gramsPerMole
-    ? { unit: unit.replace(AMOUNT, '$1g'), factor: moles * test.gramsPerMole }
-    : { unit: unit.replace(AMOUNT, '$1mol'), factor: moles }
+  const isChargeUnknown = Number.isNaN(moles)
+  if (isChargeUnknown) return { unit, factor: 1 }
+  if (!test?.gramsPerMole) return { unit: unit.replace(AMOUNT, '$1mol'), factor: moles }
+  return { unit: unit.replace(AMOUNT, '$1g'), factor: moles * test.gramsPerMole }
 }
 
 /** Rewrites a unit for the library, which converts nothing with [IU], even if only prefixes differ. */
@@ -57,6 +62,7 @@ const forLibrary = (unit: string): string =>
 export async function loadUnits(): Promise<Convert> {
   const ucum = (await import('@lhncbc/ucum-lhc')).default.UcumLhcUtils.getInstance()
 
+  /** Converts a value of a test. Returns NaN if the units do not surely measure the same thing. */
   function convert(value: number, from: string, to: string, test: Test | undefined): number {
     const { unit: source, factor: sourceFactor } = commonForm(from, test)
     const { unit: target, factor: targetFactor } = commonForm(to, test)
@@ -68,7 +74,8 @@ export async function loadUnits(): Promise<Convert> {
       if (libraryFrom === '%' && libraryTo === 'mmol/mol')
         return (value - NGSP.intercept) / NGSP.slope
     }
-    if (marksOf(source) !== marksOf(target) || doAnnotationsDiffer(source, target)) return NaN
+    if (partsThatMustAgree(source) !== partsThatMustAgree(target)) return NaN
+    if (doAnnotationsDiffer(source, target)) return NaN
     const scaled = (value * sourceFactor) / targetFactor
     if (libraryFrom === libraryTo) return scaled
     // A logarithm does not grow in proportion to its volume.

@@ -16,24 +16,24 @@ const AMBIGUOUS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 
 /** Applied in turn to the whole unit, without its spaces. */
 const REWRITES: readonly (readonly [RegExp, string])[] = [
-  [/\(s\)/gi, ''],
+  [/\(s\)/gi, ''], // unit(s)
   [/int(?:l|ernational)?[._]?units?/i, 'IU'],
-  [/(?<=l)\(?(FEU|DDU)\)?$/i, '{$1}'],
-  [/[µμΜ]|\bmc(?=g|l|mol|i?u)|\bmicro/gi, 'u'],
+  [/(?<=l)\(?(FEU|DDU)\)?$/i, '{$1}'], // mg/L FEU
+  [/[µμΜ]|\bmc(?=g|l|mol|i?u)|\bmicro/gi, 'u'], // µg, mcg, microgram
   [/^mval\b/i, 'meq'],
-  [/^MDC_DIM_/, ''],
-  [/^([munp]mol(?=l$)|meq(?=l$)|m?g(?=dl$)|ml(?=min$))/i, '$1/'],
-  [/^([munp])M$/, '$1mol/L'],
-  [/^[x×*]?10(?:[*^Ex+]|\*\*)(\d\d?)(?:cells)?(?=\/)/i, '10*$1'],
-  [/^[x×*]?10\((\d\d?)\)/i, '10*$1'],
-  [/(?<=m)[*^](?=[23])/gi, ''],
+  [/^MDC_DIM_/, ''], // The prefix of a medical device's units
+  [/^([munp]mol(?=l$)|meq(?=l$)|m?g(?=dl$)|ml(?=min$))/i, '$1/'], // A lost slash: mgdl
+  [/^([munp])M$/, '$1mol/L'], // mM
+  [/^[x×*]?10(?:[*^Ex+]|\*\*)(\d\d?)(?:cells)?(?=\/)/i, '10*$1'], // x10E9/L
+  [/^[x×*]?10\((\d\d?)\)/i, '10*$1'], // x10(9)/L
+  [/(?<=m)[*^](?=[23])/gi, ''], // m^2
   [/\/(?:mm3|cu\.?mm|cmm)$/i, '/uL'],
   [/^(?:k|tsd|th|thou|thous|thousands?|x1000)(?=\/ul$)/i, '10*3'],
   [/^(?:m|mill?|mio|millions?)(?=\/ul$)/i, '10*6'],
-  [/^(?:cells|#|beats|breaths|br|insp|1)(?=\/)/i, ''],
+  [/^(?:cells|#|beats|breaths|br|insp|1)(?=\/)/i, ''], // What is counted: beats/min
   [/^giga(?:\/l|\.l-1)$/i, '10*9/L'],
   [/^tera(?:\/l|\.l-1)$/i, '10*12/L'],
-  [/^(m?g)m?%$/i, '$1/dL'],
+  [/^(m?g)m?%$/i, '$1/dL'], // mg%
   [/^%oftotal.*/i, '%'],
 ]
 
@@ -89,5 +89,6 @@ export function ucumCode(written: string, test?: Pick<Test, 'scale'>): string | 
   const plain = REWRITES.reduce((unit, rule) => unit.replace(...rule), compact)
   const code = plain.split('/').map(termCode).join('/')
   // "109/L" has lost its superscript, and the K of "K/L" is no kelvin.
-  return isUcum(code) && !/^(?:10[1-9]\d?|K)\//.test(code) ? code : undefined
+  const isMisread = /^(?:10[1-9]\d?|K)\//.test(code)
+  return isUcum(code) && !isMisread ? code : undefined
 }

@@ -19,12 +19,15 @@ export const dosage = {
       45890007 transdermal, TP topical, 6064005 topical, IH inhaled, 447694001 inhaled`),
   times,
   some,
+  /** Writes a schedule, such as "every 8 hours" or "twice a day". `n` is '' if it is not stated. */
   every(n: string, period: string, unit: string): string {
     if (period !== '1') {
       const interval = `every ${some(period, unit)}`
-      return /^1?$/.test(n) ? interval : `${times(n)} ${interval}`
+      return n === '' || n === '1' ? interval : `${times(n)} ${interval}`
     }
-    return n === '' ? `per ${unit}` : `${times(n)} ${unit === 'hour' ? 'an' : 'a'} ${unit}`
+    if (n === '') return `per ${unit}`
+    const article = unit === 'hour' ? 'an' : 'a'
+    return `${times(n)} ${article} ${unit}`
   },
   /** The prescriber's own words, to which a language can add a warning. */
   written: (words: string): string => words,

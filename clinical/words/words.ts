@@ -209,12 +209,12 @@ const ENGLISH = copy()
 
 /** Runs `read` in English, for a result that must not depend on the language. It must be synchronous. */
 export function inEnglish<T>(read: () => T): T {
-  const own = copy()
+  const current = copy()
   setChartWords(ENGLISH)
   try {
     return read()
   } finally {
-    setChartWords(own)
+    setChartWords(current)
   }
 }
 

@@ -7,7 +7,7 @@ import { citedDrug } from '../../../clinical/medication.ts'
 import { isFromPatientsApplication } from '../../../clinical/origin.ts'
 import { patientOf } from '../../../clinical/patient.ts'
 import { deathOf } from '../../../clinical/death.ts'
-import { holds, rankOf } from '../../../clinical/summary/results.ts'
+import { hasValidValue, rankOf } from '../../../clinical/summary/results.ts'
 import { quantityOf } from '../../../clinical/units/quantities.ts'
 import { withContained } from '../../../clinical/summary/summarize.ts'
 import { conceptOrCode, conceptWords } from '../../../clinical/values.ts'
@@ -281,7 +281,7 @@ function resultsOf(fact: Fact, reading: RecordFacts): Fact[] {
     const isOwn = !isFamily && !isFamilyHistory(part['code'])
     const answers = isOwn ? termsOf(codingsAt(part, 'valueCodeableConcept.coding')) : []
     const hasValue = Object.keys(part).some((key) => /^(?:value[A-Z]|dataAbsentReason)/.test(key))
-    const isMissing = part === json ? !holds(reading) : 'dataAbsentReason' in part
+    const isMissing = part === json ? !hasValidValue(reading) : 'dataAbsentReason' in part
     // A code alone may be a finding, but it is no result, and no older value may take its place.
     const isBare = !hasValue && !('component' in part || 'hasMember' in part)
     // A finding that is denied is not the patient's. A LOINC code names only the question.
