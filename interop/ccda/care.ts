@@ -27,7 +27,7 @@ import {
 } from './scope.ts'
 import { HL7 } from './systems.ts'
 import { TEMPLATE } from './templates.ts'
-import { authoredAt, mapPeriod, timeChoice } from './time.ts'
+import { authoredAt, mapPeriod, timeChoice, type Period } from './time.ts'
 import { all, attribute, first, textOf, type Element } from './xml.ts'
 
 const PAUSED = { held: 'on-hold', suspended: 'on-hold' }
@@ -52,6 +52,8 @@ const ENCOUNTER_CLASS = /^(?:AMB|EMER|FLD|HH|IMP|ACUTE|NONAC|OBSENC|PRENC|SS|VR)
 /** The FDA's root for unique device identifiers. */
 const UDI = '2.16.840.1.113883.3.3719'
 const MEDICAL_EQUIPMENT = '46264-8'
+/** The name of a procedure that takes a device out, and puts none in. */
+const REMOVAL = /^(?:remov|explant)(?!.*(?:replac|insert))/i
 
 function readCode(scope: Scope, element: Element): Concept | undefined {
   return conceptOrText(scope, first(element, 'code'), first(element, 'text'))
@@ -95,6 +97,19 @@ export function serviceRequest(scope: Scope, element: Element): Fields | undefin
   })
 }
 
+/**
+ * Decides a visit's status. If it states none, it is finished once it has an end. For an Encounter
+ * Activity, unlike the header's visit, a start is enough.
+ */
+function encounterStatus(scope: Scope, element: Element, period: Period): string {
+  if (isNegated(element)) return 'cancelled'
+  const stated = statusIn(scope, element, isEvent(element) ? ENCOUNTER_STATUSES : {})
+  if (stated !== undefined) return stated
+  if (period.end !== undefined) return 'finished'
+  const isActivity = element.name === 'encounter'
+  return isActivity && period.start ? 'finished' : 'unknown'
+}
+
 /** Maps an Encounter Activity, or the header's `encompassingEncounter`, to an Encounter. */
 export function encounter(scope: Scope, element: Element): Fields | undefined {
   const type = readCode(scope, element)
@@ -102,12 +117,9 @@ export function encounter(scope: Scope, element: Element): Fields | undefined {
   if (isEmpty([type, period, identifiers(element)])) return undefined
   const isBare = isEmpty(period) && statementsIn(element).length === 0
   if (isBare && isCarePlaceholder(type)) return undefined
-  const kind = type?.coding?.find(
+  const classCoding = type?.coding?.find(
     ({ system, code }) => system === `${HL7}v3-ActCode` && ENCOUNTER_CLASS.test(code),
   )
-  const isActivity = element.name === 'encounter'
-  const implied = period.end !== undefined || (isActivity && period.start) ? 'finished' : 'unknown'
-  const stated = statusIn(scope, element, isEvent(element) ? ENCOUNTER_STATUSES : {})
   const people = ['performer', 'responsibleParty', 'encounterParticipant'].flatMap((role) =>
     all(element, `${role}/assignedEntity`),
   )
@@ -121,8 +133,8 @@ export function encounter(scope: Scope, element: Element): Fields | undefined {
     first(element, 'dischargeDispositionCode') ?? first(element, 'sdtc:dischargeDispositionCode')
   return resource(scope, 'Encounter', {
     identifier: identifiers(element),
-    status: isNegated(element) ? 'cancelled' : (stated ?? implied),
-    class: kind ?? { system: `${HL7}v3-NullFlavor`, code: 'UNK' },
+    status: encounterStatus(scope, element, period),
+    class: classCoding ?? { system: `${HL7}v3-NullFlavor`, code: 'UNK' },
     type: [type],
     subject: scope.patient,
     participant: people.map((role) => ({ individual: addPractitioner(scope, role) })),
@@ -133,15 +145,24 @@ export function encounter(scope: Scope, element: Element): Fields | undefined {
   })
 }
 
+/** Turns a goal's `value[x]` into the `detail[x]` of its target. A time or an empty value gives none. */
+function targetDetail(value: Fields): Fields | undefined {
+  const entry = Object.entries(value).find(
+    ([name, each]) => !/DateTime|Period/.test(name) && !isEmpty(each),
+  )
+  if (entry === undefined) return undefined
+  const [name, detail] = entry
+  return { [name.replace('value', 'detail')]: detail }
+}
+
+/** Maps a goal. It is described by its text, or else by what it measures, or else by its value. */
 export function goal(scope: Scope, element: Element): Fields | undefined {
   if (isNegated(element)) return undefined
   const measure = concept(scope, first(element, 'code'))
   const text = scope.narrative.text(first(element, 'text'))
   const value = mapValue(scope, first(element, 'value'))
   const { start, end } = mapPeriod(scope, first(element, 'effectiveTime'))
-  const detail = Object.entries(value)
-    .filter(([name, each]) => !/DateTime|Period/.test(name) && !isEmpty(each))
-    .map(([name, each]) => ({ measure, [name.replace('value', 'detail')]: each }))[0]
+  const detail = targetDetail(value)
   const described = text ?? value['valueString']
   const description = described
     ? { ...measure, text: described }
@@ -153,7 +174,7 @@ export function goal(scope: Scope, element: Element): Fields | undefined {
     description,
     subject: scope.patient,
     startDate: start?.slice(0, 10),
-    target: [{ ...(measure && detail), dueDate: end?.slice(0, 10) }],
+    target: [{ ...(measure && detail && { measure, ...detail }), dueDate: end?.slice(0, 10) }],
     note: consumeNotes(scope, element),
   })
 }
@@ -172,11 +193,10 @@ export function device(scope: Scope, supply: Element): Fields | undefined {
  * that put it in, or took it out.
  */
 export function mapImplants(scope: Scope, element: Element): Fields[] {
-  const isDone = /^(?:completed|active|)$/.test(statusOf(element) ?? '')
+  const status = statusOf(element)
+  const isDone = status === undefined || status === 'completed' || status === 'active'
   if (scope.section !== MEDICAL_EQUIPMENT || !isDone) return []
-  const isRemoval = /^(?:remov|explant)(?!.*(?:replac|insert))/i.test(
-    readCode(scope, element)?.text ?? '',
-  )
+  const isRemoval = REMOVAL.test(readCode(scope, element)?.text ?? '')
   return devicesIn(element)
     .map((role) => buildDevice(scope, element, role))
     .filter(({ type, udiCarrier }) => !isEmpty([type, udiCarrier]))

@@ -53,9 +53,11 @@ export function convertCcda(
     labelsOfEveryEntry(document),
   )
   const person = mapPatient(header, patientRole(document))
-  // Without an identifier, two documents with equal demographics may be of two people.
-  const salt = isEmpty(person['identifier']) ? sha256Hex(bytes) : ''
-  if (salt !== '') output.warn('the patient has no identifier')
+  // Without an identifier, two documents with equal demographics may be of two people. So such a
+  // patient's id depends on the document too.
+  const lacksIdentifier = isEmpty(person['identifier'])
+  if (lacksIdentifier) output.warn('the patient has no identifier')
+  const salt = lacksIdentifier ? sha256Hex(bytes) : ''
   const scope = { ...header, patient: output.addOnce(person, salt) }
   const recorded = dateTime(scope, first(document, 'effectiveTime'))
   output.addOnce(documentReference(scope, document, bytes, recorded))
@@ -75,9 +77,11 @@ function labelsOfEveryEntry(document: Element): Element[] {
     ...all(document, 'component/*/confidentialityCode'),
   ]
   const sections = descendants(document).filter(({ name }) => name === 'section')
-  const parts = sections.flatMap((each) => all(each, 'confidentialityCode'))
-  const codes = new Set(parts.map((each) => each.attributes['code']))
-  return header.filter(({ attributes: { code = '' } }) => !(/^[RV]$/.test(code) && codes.has(code)))
+  const sectionLabels = sections.flatMap((each) => all(each, 'confidentialityCode'))
+  const sectionCodes = new Set(sectionLabels.map((each) => each.attributes['code']))
+  const isRestrictionOfSection = ({ attributes: { code } }: Element): boolean =>
+    (code === 'R' || code === 'V') && sectionCodes.has(code)
+  return header.filter((label) => !isRestrictionOfSection(label))
 }
 
 function readOrigin(document: Element): Origin {

@@ -32,13 +32,14 @@ interface DrugName {
  */
 const FIT = { none: 0, partly: 1, well: 2, exactly: 3 }
 const NAME_LENGTH_MAX = 200
+const NUMBER_BEFORE_UNIT = /(?<![\d.])[\d.]+(?= ?(?:mc?g|g\b|%|meq|uni?t))/gi
 const NAMES_MAX = 4
 /** Every entry is compared with every row, up to this many pairs. */
 const PAIRS_MAX = 250_000
 
 function parseName(written: string): DrugName {
   const name = written.slice(0, NAME_LENGTH_MAX)
-  const strengths = name.match(/(?<![\d.])[\d.]+(?= ?(?:mc?g|g\b|%|meq|uni?t))/gi) ?? []
+  const strengths = name.match(NUMBER_BEFORE_UNIT) ?? []
   return {
     whole: folded(name),
     words: withoutStrength(name).match(/\p{L}{3,}/gu) ?? [],
@@ -47,6 +48,7 @@ function parseName(written: string): DrugName {
   }
 }
 
+/** Rates, as a `FIT`, how well an entry's name agrees with the name that a row shows. */
 function compareNames(coded: DrugName, shown: DrugName): number {
   if (coded.whole !== '' && coded.whole === shown.whole) return FIT.exactly
   const sharesIngredient = coded.ingredients.some((each) => shown.ingredients.includes(each))
@@ -104,35 +106,56 @@ export function matchRows<Row extends { readonly name: string }>(
   const shown = new Map(rows.map((row) => [row, parseName(row.name)]))
   const rated = entries.map((entry) => rateRows(entry, shown))
   const confirmedRows = new Set(rated.flatMap(({ confirmed }) => confirmed))
-  const free = rows.filter((row) => !confirmedRows.has(row))
-  // How well a row fits any entry that has no confirmed row elsewhere.
+  const freeRows = rows.filter((row) => !confirmedRows.has(row))
   const bestFitByRow = new Map<Row, number>()
   for (const { confirmed, fit } of rated)
     for (const row of confirmed.length > 0 ? confirmed : rows)
       bestFitByRow.set(row, Math.max(bestFitByRow.get(row) ?? FIT.none, fit(row)))
+  return rated.map((entry) => matchEntry(entry, { shown, freeRows, bestFitByRow }))
+}
 
-  return rated.map(({ isNamed, cited, fit, confirmed }) => {
-    const bestFree = bestRows(free, fit)
-    const fitsAnotherEntry = (row: Row): boolean => (bestFitByRow.get(row) ?? FIT.none) > fit(row)
-    const isOtherDrug = (row: Row): boolean =>
-      fitsAnotherEntry(row) || (fit(row) === FIT.none && beginsWithDrug(shown.get(row)!))
-    function isForeign(row: Row): boolean {
-      if (confirmed.length > 0 && fit(row) === FIT.none) return isOtherDrug(row)
-      const [best] = confirmed.length > 0 ? confirmed : bestFree
-      const hasBetterRow = best !== undefined && fit(best) > fit(row)
-      if (fit(row) >= FIT.well) return fitsAnotherEntry(row) && hasBetterRow
-      return fitsAnotherEntry(row) || hasBetterRow
-    }
-    const foreign = isNamed ? cited.filter(isForeign) : []
-    const trusted = bestRows(
-      cited.filter((row) => !foreign.includes(row)),
-      fit,
-    )
-    // If the cited row may be its own after all, the entry gets the dose of neither row.
-    const isRedirected = trusted.length === 0 && foreign.some(isOtherDrug)
-    const own = isRedirected ? bestFree.filter((row) => !fitsAnotherEntry(row)) : trusted
-    return { own: own.length === 1 ? own[0] : undefined, foreign }
-  })
+/** What is known of the table's rows once all entries are rated. */
+interface RatedTable<Row> {
+  readonly shown: ReadonlyMap<Row, DrugName>
+  /** The rows that no entry has confirmed. */
+  readonly freeRows: readonly Row[]
+  /** How well each row fits any entry that has no confirmed row elsewhere. */
+  readonly bestFitByRow: ReadonlyMap<Row, number>
+}
+
+/** Decides which of an entry's cited rows are another drug's, and which row is its own. */
+function matchEntry<Row>(
+  { isNamed, cited, fit, confirmed }: RatedEntry<Row>,
+  { shown, freeRows, bestFitByRow }: RatedTable<Row>,
+): RowMatch<Row> {
+  const bestFree = bestRows(freeRows, fit)
+  const hasConfirmedRow = confirmed.length > 0
+  const [bestRow] = hasConfirmedRow ? confirmed : bestFree
+  const fitsAnotherEntry = (row: Row): boolean => (bestFitByRow.get(row) ?? FIT.none) > fit(row)
+
+  /** Whether a row is surely another drug's: it fits another entry better, or names another drug. */
+  function isOtherDrug(row: Row): boolean {
+    if (fitsAnotherEntry(row)) return true
+    return fit(row) === FIT.none && beginsWithDrug(shown.get(row)!)
+  }
+
+  function isForeign(row: Row): boolean {
+    // A row that names no drug may continue the confirmed one.
+    if (hasConfirmedRow && fit(row) === FIT.none) return isOtherDrug(row)
+    // Against a row that fits well it takes both doubts, and against any other one is enough.
+    const hasBetterRow = bestRow !== undefined && fit(bestRow) > fit(row)
+    if (fit(row) >= FIT.well) return fitsAnotherEntry(row) && hasBetterRow
+    return fitsAnotherEntry(row) || hasBetterRow
+  }
+
+  const foreign = isNamed ? cited.filter(isForeign) : []
+  const notForeign = cited.filter((row) => !foreign.includes(row))
+  const trusted = bestRows(notForeign, fit)
+  // An entry moves to a free row only if a cited one is surely another drug's. If that may be its
+  // own after all, the entry gets the dose of neither row.
+  const isRedirected = trusted.length === 0 && foreign.some(isOtherDrug)
+  const candidates = isRedirected ? bestFree.filter((row) => !fitsAnotherEntry(row)) : trusted
+  return { own: candidates.length === 1 ? candidates[0] : undefined, foreign }
 }
 
 /** The rows that fit best, if any fits at all. */

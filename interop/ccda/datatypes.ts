@@ -35,9 +35,11 @@ export function codingsOf(element: Element | undefined): Coding[] {
   if (element === undefined) return []
   return [element, ...all(element, 'translation')].flatMap(({ attributes }) => {
     const { code, codeSystem, displayName, nullFlavor } = attributes
-    if (code === undefined || (nullFlavor !== undefined && nullFlavor !== 'OTH')) return []
+    // OTH says that the code is outside the expected value set, so that code still counts.
+    const isNull = nullFlavor !== undefined && nullFlavor !== 'OTH'
+    if (code === undefined || isNull) return []
     const system = systemOf(codeSystem)
-    // A validator compares the display of HL7's codes with its own.
+    // A validator compares the display of HL7's codes with its own, so the sender's is left out.
     const display = system?.startsWith(HL7) ? undefined : displayName
     return [{ system, code: code.replace(/\s+/g, ' '), display }]
   })
@@ -47,16 +49,16 @@ export function codingsOf(element: Element | undefined): Coding[] {
 export function concept(scope: Scope, element: Element | undefined): Concept | undefined {
   if (element === undefined) return undefined
   const coding = codingsOf(element)
+  // The sender's settings may map its own codes to standard ones, which are added.
   for (const { attributes } of [element, ...all(element, 'translation')]) {
     const { code = '', codeSystem = '' } = attributes
-    const to = mappedCode(
-      scope.sender,
-      code,
-      codeSystem,
-      systemOf(codeSystem) !== urnOf(codeSystem),
+    const isKnownSystem = systemOf(codeSystem) !== urnOf(codeSystem)
+    const mapped = mappedCode(scope.sender, code, codeSystem, isKnownSystem)
+    if (!mapped) continue
+    const isListed = coding.some(
+      (each) => each.system === mapped.system && each.code === mapped.code,
     )
-    if (to && !coding.some((each) => each.system === to.system && each.code === to.code))
-      coding.push(to)
+    if (!isListed) coding.push(mapped)
   }
   const name =
     scope.narrative.text(first(element, 'originalText')) ?? element.attributes['displayName']
@@ -84,9 +86,8 @@ export function qualified(
   const qualifiers = (element ? descendants(element) : []).flatMap((each) => {
     const value = each.name === 'qualifier' ? wordsOf(first(each, 'value')) : undefined
     if (value === undefined) return []
-    const role = /^(?:left|right|bilateral)$/i.test(value)
-      ? undefined
-      : wordsOf(first(each, 'name'))
+    const isSide = /^(?:left|right|bilateral)$/i.test(value)
+    const role = isSide ? undefined : wordsOf(first(each, 'name'))
     return role === undefined ? value : `${role}: ${value}`
   })
   const list = [...new Set(qualifiers)].join(', ')
@@ -124,43 +125,65 @@ export function consumeValues(scope: Scope, element: Element, ...templates: stri
 }
 
 export function identifiers(element: Element | undefined): Fields[] {
-  return all(element, 'id').flatMap(({ attributes: { root, extension, nullFlavor } }): Fields[] => {
-    // With a nullFlavor, the root names the issuer of an identifier that is not known.
-    if (nullFlavor !== undefined && (extension === undefined || root !== undefined)) return []
-    const system = systemOf(root)
-    const urn = urnOf(root)
-    if (system === undefined) return [{ value: [root, extension].filter(Boolean).join(':') }]
-    if (extension !== undefined) return [{ system, value: extension }]
-    return system === urn ? [{ system: 'urn:ietf:rfc:3986', value: urn }] : []
-  })
+  return all(element, 'id')
+    .map(identifier)
+    .filter((each) => each !== undefined)
 }
 
-/** Converts a physical quantity. A unit that is not UCUM stays as text. CDA gives it in a translation. */
+/** Converts an `id` to an Identifier. Its `root` names the issuer, or is the whole identifier. */
+function identifier({ attributes: { root, extension, nullFlavor } }: Element): Fields | undefined {
+  // With a nullFlavor, the root names the issuer of an identifier that is not known. So only an
+  // extension without a root is kept.
+  const isBareExtension = extension !== undefined && root === undefined
+  if (nullFlavor !== undefined && !isBareExtension) return undefined
+  const system = systemOf(root)
+  if (system === undefined) return { value: [root, extension].filter(Boolean).join(':') }
+  if (extension !== undefined) return { system, value: extension }
+  // The root of a known system, such as that of social security numbers, identifies nobody.
+  const isKnownSystem = system !== urnOf(root)
+  return isKnownSystem ? undefined : { system: 'urn:ietf:rfc:3986', value: system }
+}
+
+/**
+ * Whether a quantity is to be read from its translation, where CDA gives a unit that is not UCUM.
+ * The quantity itself then has no number, or the same number without a unit.
+ */
+function isInTranslation(element: Element, translation: Element | undefined): boolean {
+  const { value, unit = '1' } = element.attributes
+  if (!value) return true
+  const repeatsValue = translation?.attributes['value'] === value
+  return unit === '1' && repeatsValue && first(translation, 'originalText') !== undefined
+}
+
+/** Converts a physical quantity. A unit that is not UCUM stays as text. */
 export function quantity(scope: Scope, element: Element | undefined): Fields | undefined {
+  if (element === undefined) return undefined
   const translation = first(element, 'translation')
-  const { value: own, unit: ownUnit = '1' } = element?.attributes ?? {}
-  const isUnitTranslated =
-    ownUnit === '1' &&
-    translation?.attributes['value'] === own &&
-    first(translation, 'originalText')
-  const source = own && !isUnitTranslated ? element : translation
+  const isTranslated = isInTranslation(element, translation)
+  const source = isTranslated ? translation : element
   const written = source?.attributes['value']
+  if (source === undefined || written === undefined) return undefined
   const value = decimal(written)
   if (value === undefined) {
-    if (written !== undefined) scope.output.warn('a quantity is not a number')
+    scope.output.warn('a quantity is not a number')
     return undefined
   }
-  if (source !== element) {
-    const { displayName, code } = source!.attributes
-    const unit = scope.narrative.text(first(source, 'originalText')) ?? displayName ?? code
-    const mapped = mappedUnit(scope.sender, unit)
-    return { value, unit, system: mapped && UCUM, code: mapped }
-  }
-  const unit = source!.attributes['unit']
-  const code =
-    mappedUnit(scope.sender, unit) ??
-    (unit === undefined || isUcum(unit) ? unit : vitalSignUnit(unit))
-  return { value, unit: unit === '1' ? undefined : unit, system: code && UCUM, code }
+  return { value, ...(isTranslated ? translatedUnit(scope, source) : statedUnit(scope, source)) }
+}
+
+/** The unit of a translation. It has a UCUM code only if the sender's settings give one. */
+function translatedUnit(scope: Scope, translation: Element): Fields {
+  const { displayName, code } = translation.attributes
+  const unit = scope.narrative.text(first(translation, 'originalText')) ?? displayName ?? code
+  const mapped = mappedUnit(scope.sender, unit)
+  return { unit, system: mapped && UCUM, code: mapped }
+}
+
+/** The unit in a quantity's own attribute. UCUM's `1` means no unit, and is not shown. */
+function statedUnit(scope: Scope, { attributes: { unit } }: Element): Fields {
+  const asUcum = unit === undefined || isUcum(unit) ? unit : vitalSignUnit(unit)
+  const code = mappedUnit(scope.sender, unit) ?? asUcum
+  return { unit: unit === '1' ? undefined : unit, system: code && UCUM, code }
 }
 
 export function bounds(scope: Scope, element: Element | undefined): Fields {
@@ -174,6 +197,7 @@ export function bounds(scope: Scope, element: Element | undefined): Fields {
 export function range(scope: Scope, element: Element | undefined): Fields | undefined {
   const { low, high } = bounds(scope, element) as Record<string, Fields | undefined>
   if (low === undefined || high === undefined) return { low, high }
+  // A value is raw JSON that keeps its digits, so its number is read from its text.
   const [from, to] = [low, high].map(({ value }) => Number(JSON.stringify(value)))
   if (low['unit'] === high['unit'] && from! <= to!) return { low, high }
   scope.output.warn('a range is reversed or has two units, and is left out')

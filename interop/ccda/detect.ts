@@ -4,6 +4,7 @@ import { encodingOf } from '../fhir/import/text.ts'
 /** Whether the first element in these bytes is a `ClinicalDocument`. */
 export function looksLikeCcda(head: Uint8Array): boolean {
   const text = new TextDecoder(encodingOf(head)).decode(head)
+  // The XML declaration, processing instructions and comments before it are skipped.
   const prolog = /\s*(?:<\?[^]*?\?>|<!--[^]*?-->)/y
   let start = 0
   while (prolog.test(text)) start = prolog.lastIndex

@@ -71,25 +71,32 @@ const OBSERVED_STATUSES = {
 const MEDICATION_LISTS = ['10160-0', '10183-2', '75311-1']
 const TIMING_EVENT = /^(?:HS|WAKE|[AP]?C[MDV]?)$/
 
-/** A scope in which the entry's references to another drug's row lead to its own row, or nowhere. */
+/**
+ * Returns a scope in which an entry's references to another drug's row of the section's table lead to
+ * the same cell of its own row, or nowhere.
+ */
 function withOwnRow(scope: Scope, activity: Element): Scope {
   const { table, narrative } = scope
-  const { own, foreign = [] } = table?.matchOf(activity) ?? {}
-  if (foreign.length === 0) return scope
+  const { own: ownRow, foreign: foreignRows = [] } = table?.matchOf(activity) ?? {}
+  if (foreignRows.length === 0) return scope
   scope.output.warn("an entry refers to another drug's row of the table, which is ignored")
-  const names = all(activity, 'consumable/manufacturedProduct/*/code/originalText')
+  const nameElements = all(activity, 'consumable/manufacturedProduct/*/code/originalText')
+
   function text(element: Element | undefined): string | undefined {
     const cited = table!.cellOf(element)
-    if (!cited || !foreign.includes(cited.row) || textOf(element)) return narrative.text(element)
-    if (names.includes(element!)) return codedNames(activity)[0]
+    const readsForeignRow = cited && foreignRows.includes(cited.row) && !textOf(element)
+    if (!readsForeignRow) return narrative.text(element)
+    if (nameElements.includes(element!)) return codedNames(activity)[0]
     const { row, column } = cited
-    if (column !== undefined && own?.headings[column] !== row.headings[column]) return undefined
-    const words = column === undefined ? own?.cells.join(' ') : own?.cells[column]
+    const isOtherColumn = column !== undefined && ownRow?.headings[column] !== row.headings[column]
+    if (isOtherColumn) return undefined
+    const words = column === undefined ? ownRow?.cells.join(' ') : ownRow?.cells[column]
     return narrative.text({ ...element!, content: [words ?? ''] })
   }
   return { ...scope, narrative: { text } }
 }
 
+/** Finds a medicine's row of the table. If it cites another drug's row, only the match by name counts. */
 function findRow(
   { table }: Scope,
   activity: Element,
@@ -135,36 +142,68 @@ function observedStatus(scope: Scope, activity: Element): string | undefined {
   return observed
 }
 
+/** The day on which an entry's course ends, as YYYYMMDD or less. A filler date counts as none. */
+function endDayOf(activity: Element): string | undefined {
+  const day = attribute(findCourseTime(activity), 'high', 'value')?.slice(0, 8)
+  return day === undefined || isFillerDate(day) ? undefined : day
+}
+
+/** Whether an entry's course ended before the day of the document. */
+function hasEnded(scope: Scope, activity: Element): boolean {
+  const end = endDayOf(activity)
+  return end !== undefined && end < (scope.day ?? '').slice(0, end.length)
+}
+
+/** Whether neither the entry nor its row gives an end, and it is not a dose at a single time. */
+function isOpenEnded(activity: Element, row: Row | undefined): boolean {
+  if (endDayOf(activity) !== undefined || row?.hasEnd) return false
+  const isSingleDose = isEvent(activity) && findCourseTime(activity)?.attributes['value']
+  return !isSingleDose
+}
+
 /**
- * Decides a medicine's status from its entry, its status observation and its row of the table. Many
- * systems write `completed` for every medicine, and its real status elsewhere or nowhere.
+ * Decides a medicine's status. Many systems write `completed` in every entry, and the real status
+ * elsewhere or nowhere. So a status observation, or else the row of the table, can overrule an entry
+ * that says completed, active or nothing.
  */
 function currentStatus(scope: Scope, activity: Element, row: Row | undefined): string {
   const statuses = isEvent(activity) ? STATEMENT_STATUSES : REQUEST_STATUSES
-  const stated = statusIn(scope, activity, statuses) ?? 'unknown'
+  const entryStatus = statusIn(scope, activity, statuses) ?? 'unknown'
   const tableStatus = lookUp(OBSERVED_STATUSES, row?.status)
-  // To some systems, `new` is a medicine that was newly prescribed.
-  if (/^(?:draft|intended)$/.test(stated) && tableStatus === 'active' && isInMedicationList(scope))
-    return tableStatus
-  if (!['completed', 'active', 'unknown'].includes(stated)) return stated
-  const course = findCourseTime(activity)
-  const high = attribute(course, 'high', 'value')?.slice(0, 8)
-  const end = high && isFillerDate(high) ? undefined : high
+  // To some systems, `new` is a medicine that was newly prescribed, so an active row overrules it.
+  const isNew = entryStatus === 'draft' || entryStatus === 'intended'
+  if (isNew && tableStatus === 'active' && isInMedicationList(scope)) return 'active'
+  if (!['completed', 'active', 'unknown'].includes(entryStatus)) return entryStatus
+
   const observed = observedStatus(scope, activity)
-  // "Ordered" beside an end that only the table has is the order's status, not the course's.
-  if (observed === undefined && end === undefined && row?.hasEnd && row.status === 'ordered')
-    return stated
-  const real = observed ?? tableStatus
-  if (real === undefined) {
-    const isOpen =
-      end === undefined && !row?.hasEnd && !(isEvent(activity) && course?.attributes['value'])
-    return stated === 'completed' && isOpen && isInMedicationList(scope) ? 'unknown' : stated
+  if (observed !== undefined) {
+    const isCalledActive = tableStatus === 'active'
+    return overrule(entryStatus, observed, { isCalledActive, isOver: hasEnded(scope, activity) })
   }
-  const isOver = end !== undefined && end < (scope.day ?? '').slice(0, end.length)
-  if (real === 'active' || real === 'on-hold') return isOver ? stated : real
-  // If the entry and the table disagree, the medicine stays in sight with its doubt.
-  const isDisputed = (observed === undefined ? stated : tableStatus) === 'active'
-  return isDisputed && !isOver ? 'unknown' : real
+  if (tableStatus !== undefined) {
+    // "Ordered" beside an end that only the table has is the order's status, not the course's.
+    const hasEndOnlyInTable = row?.hasEnd && endDayOf(activity) === undefined
+    if (hasEndOnlyInTable && row.status === 'ordered') return entryStatus
+    const isCalledActive = entryStatus === 'active'
+    return overrule(entryStatus, tableStatus, { isCalledActive, isOver: hasEnded(scope, activity) })
+  }
+  const mayStillBeTaken = isInMedicationList(scope) && isOpenEnded(activity, row)
+  return entryStatus === 'completed' && mayStillBeTaken ? 'unknown' : entryStatus
+}
+
+/**
+ * Replaces an entry's status with one that was found elsewhere. That cannot revive a course whose
+ * end has passed (`isOver`). Nor can it end a running course that another part of the document calls
+ * active: such a medicine stays in sight, as `unknown`.
+ */
+function overrule(
+  entryStatus: string,
+  foundStatus: string,
+  { isCalledActive, isOver }: { isCalledActive: boolean; isOver: boolean },
+): string {
+  const goesOn = foundStatus === 'active' || foundStatus === 'on-hold'
+  if (goesOn) return isOver ? entryStatus : foundStatus
+  return isCalledActive && !isOver ? 'unknown' : foundStatus
 }
 
 /**
@@ -176,11 +215,11 @@ function findInstructions(
   activity: Element,
   row: Row | undefined,
 ): string | undefined {
-  const own = first(activity, 'text')
-  const text = scope.narrative.text(own)
+  const element = first(activity, 'text')
+  const text = scope.narrative.text(element)
   if (text === undefined || row === undefined) return text ?? row?.instructions
   const drug = nameOf(readProduct(scope, activity) ?? {}) ?? ''
-  const isOwnInstruction = textOf(own) !== undefined && text !== drug
+  const isOwnInstruction = textOf(element) !== undefined && text !== drug
   return isOwnInstruction ? text : instructionsIn(row, text, drug)
 }
 
@@ -194,22 +233,25 @@ function mapFrequency(scope: Scope, activity: Element): Fields {
   if (value === undefined) return { when }
   const high = first(period, 'high')?.attributes
   const isValid = decimal(value) && Number(value) > 0 && /^(?:s|min|h|d|wk|mo|a)$/.test(unit)
-  if (!isValid || (high?.['value'] !== undefined && high['unit'] !== unit)) {
+  const hasTwoUnits = high?.['value'] !== undefined && high['unit'] !== unit
+  if (!isValid || hasTwoUnits) {
     scope.output.warn('the frequency of a medication is not valid, and is left out')
     return { when }
   }
   // With institutionSpecified, "every 8 hours" stands for "three times a day".
-  const isPerDay = all(activity, 'effectiveTime').some(
+  const isInstitutionSpecified = all(activity, 'effectiveTime').some(
     ({ attributes }) => attributes['institutionSpecified'] === 'true',
   )
   const frequency = 24 / Number(value)
-  if (isPerDay && unit === 'h' && !high && Number.isInteger(frequency) && frequency <= 24) {
+  const dividesDay = unit === 'h' && !high && Number.isInteger(frequency) && frequency <= 24
+  if (isInstitutionSpecified && dividesDay) {
     return { frequency, period: 1, periodUnit: 'd', when }
   }
   const periodMax = decimal(high?.['value'])
   return { frequency: 1, period: decimal(value), periodMax, periodUnit: unit, when }
 }
 
+/** Builds a medicine's Dosage. `bounds` has a prescription's `event` and `boundsPeriod`. */
 function mapDosage(
   scope: Scope,
   activity: Element,
@@ -225,6 +267,7 @@ function mapDosage(
   const dose = amountChoice(scope, 'dose', first(activity, 'doseQuantity'))
   const form = concept(scope, first(activity, 'administrationUnitCode'))
   const count = dose['doseQuantity'] as Fields | undefined
+  // A dose without a unit counts the product's form, such as tablets.
   if (count && form && count['unit'] === undefined) {
     dose['doseQuantity'] = { value: count['value'], unit: nameOf(form) }
   }

@@ -10,11 +10,13 @@ export const UNKNOWN = {
 
 /** For each resource type, a function that returns the elements to add. */
 const GAPS: Readonly<Record<string, (resource: Json) => Json>> = {
-  DiagnosticReport: ({ issued, status }) =>
-    issued || !/^(?:preliminary|final)$/.test(String(status)) ? {} : { _issued: UNKNOWN },
+  DiagnosticReport({ issued, status }) {
+    const needsIssued = status === 'preliminary' || status === 'final'
+    return needsIssued && !issued ? { _issued: UNKNOWN } : {}
+  },
   Encounter: ({ type }) => (type ? {} : { type: [UNKNOWN] }),
   MedicationRequest: ({ requester, intent }) =>
-    requester || intent !== 'order' ? {} : { requester: UNKNOWN },
+    intent === 'order' && !requester ? { requester: UNKNOWN } : {},
   Observation: ({ category }) => (category ? {} : { category: [UNKNOWN] }),
   Organization: () => ({ _active: UNKNOWN }),
   Practitioner: ({ identifier }) =>

@@ -53,6 +53,7 @@ const ABSENT_REASONS = {
   NINF: 'negative-infinity',
   PINF: 'positive-infinity',
 }
+const IMAGING_TEMPLATES = [TEMPLATE.imagingText, TEMPLATE.imagingCode, TEMPLATE.imagingMeasurement]
 const SECTION_CATEGORIES = { '8716-3': 'vital-signs', '29762-2': 'social-history' }
 
 /** FHIR requires one LOINC code for each vital sign, beside any more specific one. */
@@ -86,7 +87,8 @@ const findVitalSign = (code: Concept | undefined): VitalSign | undefined =>
 export function mapValue(scope: Scope, value: Element | undefined): Fields {
   if (value === undefined) return {}
   const { 'xsi:type': type = '', value: written, code } = value.attributes
-  if (/^C[DEOVS]$/.test(type) || code !== undefined) {
+  const isCoded = /^C[DEOVS]$/.test(type) || code !== undefined
+  if (isCoded) {
     const coded = concept(scope, value)
     if (coded !== undefined || written === undefined) return { valueCodeableConcept: coded }
   }
@@ -102,6 +104,7 @@ export function mapValue(scope: Scope, value: Element | undefined): Fields {
   const { low, high } = bounds(scope, value)
   if (low && high) return { valueRange: range(scope, value) }
   if (low || high) {
+    // An interval with one end becomes a quantity with a comparator, such as "< 5".
     const isStrict = attribute(value, low ? 'low' : 'high', 'inclusive') === 'false'
     const comparator = (low ? '>' : '<') + (isStrict ? '' : '=')
     return { valueQuantity: { ...((low ?? high) as Fields), comparator } }
@@ -133,6 +136,7 @@ function mapReferenceRange(scope: Scope, element: Element): Fields {
   return { ...limits, type: hasCode(meaning, 'N') ? undefined : meaning, text }
 }
 
+/** Chooses FHIR's category of an observation: by its template or code, or else by its section. */
 function chooseCategory(
   scope: Scope,
   observation: Element,
@@ -141,21 +145,12 @@ function chooseCategory(
 ): string | undefined {
   if (hasTemplate(observation, TEMPLATE.vitalSign)) return 'vital-signs'
   if (findVitalSign(code)) return 'vital-signs'
-  if (
-    hasTemplate(
-      observation,
-      TEMPLATE.imagingText,
-      TEMPLATE.imagingCode,
-      TEMPLATE.imagingMeasurement,
-    )
-  )
-    return 'imaging'
+  if (hasTemplate(observation, ...IMAGING_TEMPLATES)) return 'imaging'
   if (hasTemplate(observation, TEMPLATE.assessmentScale, TEMPLATE.assessmentScaleItem))
     return 'survey'
   if (hasTemplate(observation, TEMPLATE.procedureObservation)) return 'procedure'
-  if (!hasTemplate(observation, TEMPLATE.result) && scope.section !== SECTION.results) {
-    return lookUp(SECTION_CATEGORIES, scope.section)
-  }
+  const isResult = hasTemplate(observation, TEMPLATE.result) || scope.section === SECTION.results
+  if (!isResult) return lookUp(SECTION_CATEGORIES, scope.section)
   return isImaging ? 'imaging' : 'laboratory'
 }
 
@@ -190,12 +185,17 @@ function mapSpecimen(scope: Scope, statement: Element): Fields {
   return { display: named && nameOf(named) }
 }
 
+/**
+ * Maps an observation. One with neither a code nor a value is left out, as is a negated one without
+ * a coded value.
+ */
 export function observation(scope: Scope, element: Element): Fields | undefined {
   let code = conceptOrText(scope, first(element, 'code'), first(element, 'text'))
   let result = mapResult(scope, element)
   if (code === undefined && 'dataAbsentReason' in result) return undefined
   if (isNegated(element)) {
-    // FHIR cannot negate a value. Without its code, no search takes it for a finding.
+    // FHIR cannot negate a value. So it becomes a text without its code, which no search takes for a
+    // finding.
     const denied = result['valueCodeableConcept'] as Concept | undefined
     if (denied === undefined) return undefined
     result = { valueCodeableConcept: { text: `Not found: ${nameOf(denied)}` } }
@@ -245,45 +245,78 @@ function withUnitCode(result: Fields): Fields {
   return { valueQuantity: { ...amount, unit, system: UCUM, code, extension } }
 }
 
-/** Merges each systolic and diastolic Observation of the same time into one, as FHIR requires. */
+/** The systolic or the diastolic Observation of a blood pressure. */
+interface PressureHalf {
+  /** Its position among the panel's components: 0 for systolic, and 1 for diastolic. */
+  readonly index: number
+  /** The fields in which both halves of one measurement agree. */
+  readonly shared: Fields
+  /** The lists to which both halves contribute. */
+  readonly lists: Fields
+  readonly component: Fields
+}
+
+function readPressureHalf(fields: Fields): PressureHalf | undefined {
+  const index = [SYSTOLIC, DIASTOLIC].findIndex((code) => hasCode(fields['code'] as Concept, code))
+  if (fields['resourceType'] !== 'Observation' || index < 0) return undefined
+  const { meta, identifier, status, subject, performer, note, bodySite, method, ...rest } = fields
+  const {
+    resourceType: _type,
+    category: _,
+    effectiveDateTime,
+    effectivePeriod,
+    ...component
+  } = rest
+  const shared = { meta, status, subject, effectiveDateTime, effectivePeriod, bodySite, method }
+  return { index, shared, lists: { identifier, performer, note }, component }
+}
+
+/** Builds a blood pressure from one half or both. A half that is missing is given as unknown. */
+function buildPressurePanel(halves: readonly PressureHalf[]): Fields {
+  const merged = (name: string): unknown[] => {
+    const items = halves.flatMap(({ lists }) => lists[name])
+    return [...new Map(items.map((item) => [JSON.stringify(item), item])).values()]
+  }
+  const component = [SYSTOLIC, DIASTOLIC].map((code, at) => {
+    const half = halves.find(({ index }) => index === at)
+    return half?.component ?? { code: loinc(code), ...absent() }
+  })
+  return {
+    resourceType: 'Observation',
+    ...halves[0]!.shared,
+    category: [hl7Concept('observation-category', 'vital-signs')],
+    code: { ...loinc('85354-9'), text: 'Blood pressure' },
+    component,
+    identifier: merged('identifier'),
+    performer: merged('performer'),
+    note: merged('note'),
+  }
+}
+
+/**
+ * Merges each systolic and diastolic Observation of the same time into one, as FHIR requires. The
+ * panel takes the place of its first half.
+ */
 export function joinBloodPressures(resources: readonly Fields[]): Fields[] {
   const joined: Fields[] = []
-  // The panels that still lack a component, by that component's position and their shared fields.
-  const waiting = new Map<string, Fields[]>()
+  // The halves that still lack their partner, by their shared fields and their index.
+  const waiting = new Map<string, { half: PressureHalf; position: number }[]>()
   for (const each of resources) {
-    const isObservation = each['resourceType'] === 'Observation'
-    const componentIndex = [SYSTOLIC, DIASTOLIC].findIndex((code) =>
-      hasCode(each['code'] as Concept, code),
-    )
-    if (!isObservation || componentIndex < 0) {
+    const half = readPressureHalf(each)
+    if (half === undefined) {
       joined.push(each)
       continue
     }
-    const { meta, identifier, status, subject, performer, note, bodySite, method, ...rest } = each
-    const { resourceType, category: _, effectiveDateTime, effectivePeriod, ...component } = rest
-    const shared = { meta, status, subject, effectiveDateTime, effectivePeriod, bodySite, method }
-    const digest = sha256Hex(Buffer.from(JSON.stringify(shared)))
-    const keyOf = (missing: number): string => `${missing}${digest}`
-    let panel = waiting.get(keyOf(componentIndex))?.shift()
-    if (panel === undefined) {
-      panel = {
-        resourceType,
-        ...shared,
-        category: [hl7Concept('observation-category', 'vital-signs')],
-        code: { ...loinc('85354-9'), text: 'Blood pressure' },
-        component: [SYSTOLIC, DIASTOLIC].map((code) => ({ code: loinc(code), ...absent() })),
-      }
-      joined.push(panel)
-      const otherKey = keyOf(1 - componentIndex)
-      if (!waiting.has(otherKey)) waiting.set(otherKey, [])
-      waiting.get(otherKey)!.push(panel)
+    const digest = sha256Hex(Buffer.from(JSON.stringify(half.shared)))
+    const partner = waiting.get(`${digest} ${1 - half.index}`)?.shift()
+    if (partner !== undefined) {
+      joined[partner.position] = buildPressurePanel([partner.half, half])
+      continue
     }
-    const components = panel['component'] as Fields[]
-    components[componentIndex] = component
-    for (const [name, items] of Object.entries({ identifier, performer, note })) {
-      const both = [panel[name] ?? [], items].flat()
-      panel[name] = [...new Map(both.map((item) => [JSON.stringify(item), item])).values()]
-    }
+    const key = `${digest} ${half.index}`
+    if (!waiting.has(key)) waiting.set(key, [])
+    waiting.get(key)!.push({ half, position: joined.length })
+    joined.push(buildPressurePanel([half]))
   }
   return joined
 }

@@ -17,9 +17,12 @@ const { rawJSON, isRawJSON } = JSON as unknown as {
   isRawJSON: (value: unknown) => boolean
 }
 
+/** Captures a minus, the whole part, the fraction and the exponent. It accepts "+5", ".5" and "5.". */
+const DECIMAL = /^(?:\+|(-))?(?=\.?\d)(\d{0,40})(?:\.(\d{0,40}))?([eE][+-]?\d{1,2})?$/
+
 /** A JSON number that keeps its digits, as in 13.50. Undefined if the text is not a number. */
 export function decimal(text = ''): object | undefined {
-  const match = /^(?:\+|(-))?(?=\.?\d)(\d{0,40})(?:\.(\d{0,40}))?([eE][+-]?\d{1,2})?$/.exec(text)
+  const match = DECIMAL.exec(text)
   if (match === null) return undefined
   const [, sign = '', whole = '', fraction, exponent = ''] = match
   const digits = whole.replace(/^0+/, '') || '0'
@@ -87,6 +90,7 @@ function increment(counts: Map<string, number>, key: string): number {
 /** A version 8 UUID (RFC 9562) from the SHA-256 of the text. */
 function uuidOf(text: string): string {
   const hex = sha256Hex(Buffer.from(text))
+  // The two digits that become 8 are the version and the variant.
   return hex.replace(/^(.{8})(.{4}).(.{3}).(.{3})(.{12}).*/, '$1-$2-8$3-8$4-$5')
 }
 

@@ -51,8 +51,8 @@ function telecoms(role: Element | undefined): Fields[] {
   return all(role, 'telecom').flatMap(({ attributes: { value = '', use } }) => {
     const scheme = /^([a-z]+):/i.exec(value)?.[1]?.toLowerCase()
     const system = lookUp(SCHEMES, scheme) ?? 'other'
-    const isWhole = system === 'url' || system === 'other'
-    const address = isWhole ? value : value.slice(scheme!.length + 1).trim()
+    const keepsScheme = system === 'url' || system === 'other'
+    const address = keepsScheme ? value : value.slice(scheme!.length + 1).trim()
     return address === '' ? [] : { system, value: address, use: lookUp(TELECOM_USES, use) }
   })
 }
@@ -115,6 +115,7 @@ export function mapPatient(scope: Scope, role: Element): Fields {
 export function addOrganization(scope: Scope, element: Element | undefined): Reference | undefined {
   const fields = { identifier: identifiers(element), name: textOf(first(element, 'name')) }
   if (isEmpty(fields)) return undefined
+  // FHIR forbids the use `home` for an organization.
   const notHome = (each: Fields): Fields =>
     each['use'] === 'home' ? { ...each, use: undefined } : each
   const telecom = telecoms(element).map(notHome)

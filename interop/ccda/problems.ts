@@ -56,6 +56,15 @@ const KINDS: Readonly<Record<string, { readonly type?: string; readonly category
   418471000: { category: 'food' },
 }
 
+/** Problem, disease, clinical finding and "no current problems". Negated, they deny every problem. */
+const ANY_PROBLEM_CODES = ['55607006', '64572001', '404684003', '160245001']
+/** "Substance" and "drug or medicament", which stand for any substance. */
+const ANY_SUBSTANCE_CODES = ['105590001', '410942007']
+/** The kinds of allergy, beside those in `KINDS`, that name no allergen. */
+const GENERAL_KIND_CODES = ['418038007', '420134006', '106190000']
+/** "No known allergy", and the same for drugs, food and the environment. */
+const NO_ALLERGY_CODES = ['716186003', '409137002', '429625007', '428607008', '160244002']
+
 const snomed = (code: string, display: string): Concept => ({
   coding: [{ system: SNOMED, code, display }],
   text: display,
@@ -97,7 +106,7 @@ function impliedStatus(scope: Scope, observation: Element): string | undefined {
     TEMPLATE.ccdProblemAct,
   )
   const concern = isConcern ? lookUp(CONCERN_STATUSES, scope.parent?.status) : undefined
-  // Many systems write an unknown end for every open problem.
+  // Many systems write an unknown end for every open problem, so it counts only in a closed concern.
   return nullFlavor === 'UNK' && concern === 'inactive' ? 'resolved' : concern
 }
 
@@ -109,7 +118,8 @@ function clinicalStatus(
   observed: string | undefined,
 ): string | undefined {
   const status = observed ?? impliedStatus(scope, observation)
-  if (status !== undefined && status !== 'inactive' && status !== 'resolved') return status
+  const isEndedOrUnknown = status === undefined || status === 'inactive' || status === 'resolved'
+  if (!isEndedOrUnknown) return status
   const row = scope.table?.rowOf(observation, value && nameOf(value))
   return row?.status === 'active' ? 'active' : status
 }
@@ -128,11 +138,9 @@ export function condition(scope: Scope, observation: Element): Fields | undefine
   const value = conceptOrText(scope, first(observation, 'value'), first(observation, 'text'))
   const isAbsent = isNegated(observation)
   if (value === undefined || isPlaceholder(value)) return undefined
-  const isNone =
-    isAbsent &&
-    (hasCode(value, '55607006', '64572001', '404684003', '160245001') ||
-      SAYS_NONE.test(value.text ?? ''))
-  const isRefuted = isAbsent && !isNone
+  const meansAnyProblem = hasCode(value, ...ANY_PROBLEM_CODES) || SAYS_NONE.test(value.text ?? '')
+  const deniesAll = isAbsent && meansAnyProblem
+  const isRefuted = isAbsent && !meansAnyProblem
   const isError = isNullified(scope, observation)
   const { start, end } = mapPeriod(scope, first(observation, 'effectiveTime'))
   const isListed =
@@ -148,7 +156,7 @@ export function condition(scope: Scope, observation: Element): Fields | undefine
   const category = isListed ? 'problem-list-item' : 'encounter-diagnosis'
   const { clinical, verification } = statusCodes(status, { isError, isRefuted })
   const mapCode = (): Concept => {
-    if (isNone) return NO_PROBLEM
+    if (deniesAll) return NO_PROBLEM
     return isRefuted ? refuted(scope, value, 'Does not have', first(observation, 'value')) : value
   }
   return resource(scope, 'Condition', {
@@ -167,9 +175,14 @@ export function condition(scope: Scope, observation: Element): Fields | undefine
   })
 }
 
+const reactionsIn = (observation: Element): Element[] =>
+  statementsIn(observation).filter((each) =>
+    hasTemplate(each, TEMPLATE.reaction, TEMPLATE.ccdReaction),
+  )
+
 /**
  * Reads an allergy's substance. Many documents point the substance's original text at the narrative
- * of a reaction.
+ * of a reaction, so such a text gives way to the name of the code.
  */
 function readSubstance(
   scope: Scope,
@@ -179,12 +192,10 @@ function readSubstance(
   const named = conceptOrText(scope, first(entity, 'code'), first(entity, 'name'))
   if (named === undefined || SAYS_NONE.test(named.text ?? '')) return named
   const { text, coding = [] } = named
-  const reactions = statementsIn(observation)
-    .filter((each) => hasTemplate(each, TEMPLATE.reaction, TEMPLATE.ccdReaction))
-    .flatMap((each) => [
-      attribute(each, 'value', 'displayName'),
-      ...['text', 'value/originalText'].map((path) => scope.narrative.text(first(each, path))),
-    ])
+  const reactions = reactionsIn(observation).flatMap((each) => [
+    attribute(each, 'value', 'displayName'),
+    ...['text', 'value/originalText'].map((path) => scope.narrative.text(first(each, path))),
+  ])
   const isReaction =
     /^#?reaction/i.test(attribute(entity, 'code/originalText/reference', 'value') ?? '') ||
     reactions.some((reaction) => reaction?.toLowerCase() === text?.toLowerCase())
@@ -203,78 +214,104 @@ function deniedCategory(text: string): string | undefined {
   return /food|nkfa/i.test(text) ? 'food' : undefined
 }
 
-/** Maps an Allergy Observation. A negated one is refuted, or says that there are no allergies. */
-export function allergy(scope: Scope, observation: Element): Fields | undefined {
+/** What an Allergy Observation says it is about. */
+interface AllergyFacts {
+  /** The observation's value, which usually says only what kind of allergy it is. */
+  readonly kind: Concept | undefined
+  readonly type: string | undefined
+  readonly category: string | undefined
+  /** Undefined if no particular substance is named. */
+  readonly allergen: Concept | undefined
+  /** The text of the substance, or of the observation if it names none. It may be ''. */
+  readonly text: string
+}
+
+const SUBSTANCE = 'participant/participantRole/playingEntity'
+
+function readAllergy(scope: Scope, observation: Element): AllergyFacts {
   const kind = concept(scope, first(observation, 'value'))
   const { type, category } = codeIn(KINDS, kind ? [kind] : []) ?? {}
-  const entity = first(observation, 'participant/participantRole/playingEntity')
-  const named = readSubstance(scope, observation, entity)
-  // "Substance" and "drug or medicament" stand for any substance.
-  const substance = hasCode(named, '105590001', '410942007') ? undefined : named
-  const text = (substance ? substance.text : scope.narrative.text(first(observation, 'text'))) ?? ''
-  const saysNone = SAYS_NONE.test(text)
+  const substance = readSubstance(scope, observation, first(observation, SUBSTANCE))
+  if (substance !== undefined && !hasCode(substance, ...ANY_SUBSTANCE_CODES))
+    return { kind, type, category, allergen: substance, text: substance.text ?? '' }
   // Without a substance, the value may name the allergy itself, such as "allergy to peanut".
-  const isGeneral = type || category || hasCode(kind, '418038007', '420134006', '106190000')
-  const value = substance ?? (isGeneral ? undefined : kind)
-  const isAbsent = isNegated(observation)
-  const hasNoAllergyCode = hasCode(
-    value,
-    '716186003',
-    '409137002',
-    '429625007',
-    '428607008',
-    '160244002',
-  )
-  const isNone = saysNone || hasNoAllergyCode || (isAbsent && value === undefined)
-  const hasReaction = statementsIn(observation).some(
-    (each) =>
-      hasTemplate(each, TEMPLATE.reaction, TEMPLATE.ccdReaction) &&
-      conceptOrText(scope, first(each, 'value')),
-  )
-  // Some systems fill a section without information with an allergy to nothing.
-  if (!isNone && value === undefined && text === '' && !hasReaction) return undefined
-  const isRefuted = isAbsent && !isNone
-  const isError = isNullified(scope, observation)
-  const mapCode = (): Concept | undefined => {
-    if (hasNoAllergyCode) return value
-    if (isNone) {
-      const denied = saysNone ? deniedCategory(text) : undefined
-      return lookUp(NO_ALLERGY_BY_CATEGORY, denied ?? category) ?? NO_ALLERGY
-    }
-    if (isRefuted) return refuted(scope, value!, 'Not allergic to', first(entity, 'code'))
-    return value ?? (text === '' ? kind : { ...kind, text })
+  const isGeneral = type || category || hasCode(kind, ...GENERAL_KIND_CODES)
+  const text = scope.narrative.text(first(observation, 'text')) ?? ''
+  return { kind, type, category, allergen: isGeneral ? undefined : kind, text }
+}
+
+/** Whether an entry states an allergy, refutes one, or denies all allergies or all of one category. */
+type Assertion = 'allergic' | 'refuted' | 'no known allergy'
+
+function assertionOf(observation: Element, { allergen, text }: AllergyFacts): Assertion {
+  if (SAYS_NONE.test(text) || hasCode(allergen, ...NO_ALLERGY_CODES)) return 'no known allergy'
+  if (!isNegated(observation)) return 'allergic'
+  return allergen === undefined ? 'no known allergy' : 'refuted'
+}
+
+/** Builds the `code` of an AllergyIntolerance, so that it reads correctly without the status. */
+function allergyCode(
+  scope: Scope,
+  observation: Element,
+  { kind, category, allergen, text }: AllergyFacts,
+  assertion: Assertion,
+): Concept | undefined {
+  if (assertion === 'allergic') return allergen ?? (text === '' ? kind : { ...kind, text })
+  if (assertion === 'refuted') {
+    const code = first(first(observation, SUBSTANCE), 'code')
+    return refuted(scope, allergen!, 'Not allergic to', code)
   }
+  if (hasCode(allergen, ...NO_ALLERGY_CODES)) return allergen
+  const denied = SAYS_NONE.test(text) ? deniedCategory(text) : undefined
+  return lookUp(NO_ALLERGY_BY_CATEGORY, denied ?? category) ?? NO_ALLERGY
+}
+
+/** Maps an Allergy Observation. A negated one is refuted, or says that there are no allergies. */
+export function allergy(scope: Scope, observation: Element): Fields | undefined {
+  const facts = readAllergy(scope, observation)
+  const { type, category, allergen, text } = facts
+  const assertion = assertionOf(observation, facts)
+  const hasReaction = reactionsIn(observation).some((each) =>
+    conceptOrText(scope, first(each, 'value')),
+  )
+  // Some systems fill a section without information with an allergy to nothing, which is left out.
+  const saysNothing = allergen === undefined && text === '' && !hasReaction
+  if (assertion === 'allergic' && saysNothing) return undefined
+  const isRefuted = assertion === 'refuted'
+  const isError = isNullified(scope, observation)
   const observed = codeIn(
     STATUSES,
     consumeValues(scope, observation, TEMPLATE.allergyStatus, TEMPLATE.ccdAlertStatus),
   )
-  const status = clinicalStatus(scope, observation, value, observed) ?? 'active'
+  const status = clinicalStatus(scope, observation, allergen, observed) ?? 'active'
   const { clinical, verification } = statusCodes(status, { isError, isRefuted })
   return resource(scope, 'AllergyIntolerance', {
     identifier: identifiers(observation),
     clinicalStatus: hl7Concept('allergyintolerance-clinical', clinical),
     verificationStatus: hl7Concept('allergyintolerance-verification', verification),
-    ...(!isNone && { type, category: [category] }),
-    code: mapCode(),
+    ...(assertion !== 'no known allergy' && { type, category: [category] }),
+    code: allergyCode(scope, observation, facts, assertion),
     patient: scope.patient,
     recordedDate: authoredAt(scope, observation),
     note: consumeNotes(scope, observation),
-    ...(!isNone && !isRefuted && allergyDetails(scope, observation)),
+    ...(assertion === 'allergic' && allergyDetails(scope, observation)),
   })
 }
 
+/** Reads a nested Severity Observation. FHIR has no code for "fatal" and the like, so those become text. */
+function consumeSeverity(scope: Scope, element: Element): Fields | undefined {
+  const values = consumeValues(scope, element, TEMPLATE.severity, TEMPLATE.ccdSeverity)
+  const severity = codeIn(SEVERITIES, values)
+  if (severity) return { severity }
+  return values[0] && { description: `Severity: ${nameOf(values[0])}` }
+}
+
+/** Maps the criticality, onset and reactions. A reaction without a severity takes the allergy's. */
 function allergyDetails(scope: Scope, observation: Element): Fields {
-  const readSeverity = (element: Element): Fields | undefined => {
-    const values = consumeValues(scope, element, TEMPLATE.severity, TEMPLATE.ccdSeverity)
-    const severity = codeIn(SEVERITIES, values)
-    if (severity) return { severity }
-    // FHIR has no code for "mild to moderate" or "fatal".
-    return values[0] && { description: `Severity: ${nameOf(values[0])}` }
-  }
   // The allergy's own severity counts as mapped only if a reaction needs it, so it is read late.
   let overall: Fields | undefined
   const overallSeverity = (): Fields => {
-    overall ??= readSeverity(observation) ?? {}
+    overall ??= consumeSeverity(scope, observation) ?? {}
     return overall
   }
   return {
@@ -282,7 +319,7 @@ function allergyDetails(scope: Scope, observation: Element): Fields {
     onsetDateTime: mapPeriod(scope, first(observation, 'effectiveTime')).start,
     reaction: consume(scope, observation, TEMPLATE.reaction, TEMPLATE.ccdReaction).map(
       (reaction) => {
-        const { severity, description } = readSeverity(reaction) ?? overallSeverity()
+        const { severity, description } = consumeSeverity(scope, reaction) ?? overallSeverity()
         return {
           manifestation: [
             conceptOrText(scope, first(reaction, 'value'), first(reaction, 'text')) ?? UNKNOWN,

@@ -66,11 +66,10 @@ export class Narrative {
   /** The element's own text, or else that of the narrative it refers to. */
   text(element: Element | undefined): string | undefined {
     if (element?.attributes['representation'] === 'B64') return undefined
-    const target = this.#byId.get(attribute(element, 'reference', 'value')?.replace(/^#/, '') ?? '')
-    if (target !== undefined && !this.#texts.has(target)) {
-      this.#texts.set(target, textOf(target, this.#output.spend))
-    }
-    const text = textOf(element) ?? (target && this.#texts.get(target))
+    const id = attribute(element, 'reference', 'value')?.replace(/^#/, '') ?? ''
+    const target = this.#byId.get(id)
+    const referred = target && this.#textOfTarget(target)
+    const text = textOf(element) ?? referred
     if (text === undefined) return undefined
     this.#length += text.length
     checkLimit('textLengthMax', this.#length)
@@ -78,26 +77,36 @@ export class Narrative {
     this.#output.warn('a text is too long for FHIR, and is whole only in the original')
     return `${text.slice(0, STRING_LENGTH_MAX).toWellFormed()}…`
   }
+
+  /** Many entries may refer to one part of the narrative, so each part is read once. */
+  #textOfTarget(target: Element): string | undefined {
+    if (!this.#texts.has(target)) this.#texts.set(target, textOf(target, this.#output.spend))
+    return this.#texts.get(target)
+  }
 }
 
+/** HL7's levels of confidentiality, from unrestricted to very restricted. */
 const LEVELS = ['U', 'L', 'M', 'N', 'R', 'V']
 const LABEL_COUNT_MAX = 32
+const LABEL_LENGTH_MAX = 64
 
 /** Adds confidentiality codes. Only the strictest level stays; other labels all stay. */
 export function withLabels(scope: Scope, codes: readonly Element[]): Scope {
   const others = new Map<string, Label>()
-  let level = -1
+  const levels = new Set<string>()
   const added = codes.flatMap(({ attributes: { code, codeSystem } }) =>
     code === undefined ? [] : [{ system: systemOf(codeSystem), code: code.replace(/\s+/g, ' ') }],
   )
   for (const label of [...scope.labels, ...added]) {
-    const rank = LEVELS.indexOf(label.code.toUpperCase())
-    if (rank >= 0) level = Math.max(level, rank)
-    // Every resource repeats the labels, so an excess closes the data and is not copied.
-    else if (others.size >= LABEL_COUNT_MAX || label.code.length > 64) level = LEVELS.length - 1
+    const code = label.code.toUpperCase()
+    // Every resource repeats the labels, so an excess is not copied. It makes the data very restricted.
+    const isExcess = others.size >= LABEL_COUNT_MAX || label.code.length > LABEL_LENGTH_MAX
+    if (LEVELS.includes(code)) levels.add(code)
+    else if (isExcess) levels.add('V')
     else others.set(`${label.system}|${label.code}`, label)
   }
-  const strictest = level < 0 ? [] : [{ system: `${HL7}v3-Confidentiality`, code: LEVELS[level]! }]
+  const level = LEVELS.findLast((each) => levels.has(each))
+  const strictest = level === undefined ? [] : [{ system: `${HL7}v3-Confidentiality`, code: level }]
   return { ...scope, labels: [...strictest, ...others.values()] }
 }
 

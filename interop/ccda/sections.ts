@@ -70,63 +70,60 @@ const OBSERVATIONS_BY_SECTION: Readonly<Record<string, Mapping>> = {
   [SECTION.allergies]: allergy,
 }
 const FAMILY_HISTORY = '10157-6'
+/** The moods that are mapped, beside a goal: an event, and the ways to intend, request or propose one. */
+const MAPPED_MOOD = /^(?:EVN|INT|RQO|PRP|PRMS|ARQ|APT)$/
+const FAMILY_ORGANIZERS = [TEMPLATE.familyHistoryOrganizer, TEMPLATE.ccdFamilyHistoryOrganizer]
+const PROCEDURES = [TEMPLATE.procedureAct, TEMPLATE.procedureObservation, TEMPLATE.imagingProcedure]
+const CONCERN_SUBJECTS = [
+  TEMPLATE.problem,
+  TEMPLATE.allergy,
+  TEMPLATE.ccdProblem,
+  TEMPLATE.ccdAlert,
+]
 
 /** Picks the mapping of a statement. Returns undefined for one that stays only in the original. */
 function chooseMapping(scope: Scope, statement: Element): Mapping | undefined {
   const is = (...templates: string[]): boolean => hasTemplate(statement, ...templates)
   const { name, attributes } = statement
-  if (is(TEMPLATE.familyHistoryOrganizer, TEMPLATE.ccdFamilyHistoryOrganizer)) return familyHistory
-  // The statement is about a relative, a donor or a fetus.
+  if (is(...FAMILY_ORGANIZERS)) return familyHistory
+  // Any other statement about a relative, a donor or a fetus is left out.
   if (first(statement, 'subject') || scope.section === FAMILY_HISTORY) return undefined
   if (templatesOf(statement).some((each) => lookUp(UNMAPPED, each))) return undefined
   if (attributes['moodCode'] === 'GOL') return goal
-  if (!/^(?:EVN|INT|RQO|PRP|PRMS|ARQ|APT)$/.test(attributes['moodCode'] ?? 'EVN')) return undefined
+  if (!MAPPED_MOOD.test(attributes['moodCode'] ?? 'EVN')) return undefined
   if (name === 'substanceAdministration') {
-    return is(TEMPLATE.immunization) || scope.section === SECTION.immunizations
-      ? immunization
-      : medication
+    const isVaccine = is(TEMPLATE.immunization) || scope.section === SECTION.immunizations
+    return isVaccine ? immunization : medication
   }
   if (name === 'supply') return isEvent(statement) ? device : undefined
   if (!isEvent(statement)) return serviceRequest
   if (name === 'encounter') return encounter
-  if (
-    name === 'procedure' ||
-    is(TEMPLATE.procedureAct, TEMPLATE.procedureObservation, TEMPLATE.imagingProcedure)
-  )
-    return procedure
-  if (name !== 'observation') return undefined
+  if (name === 'procedure' || is(...PROCEDURES)) return procedure
+  return name === 'observation' ? chooseObservationMapping(scope, statement) : undefined
+}
+
+/** Picks the mapping of an observation by its template, or by its section if it has none. */
+function chooseObservationMapping(scope: Scope, statement: Element): Mapping | undefined {
+  const is = (...templates: string[]): boolean => hasTemplate(statement, ...templates)
   if (is(TEMPLATE.allergy, TEMPLATE.substanceOrDeviceAllergy, TEMPLATE.ccdAlert)) return allergy
   if (is(TEMPLATE.problem, TEMPLATE.ccdProblem)) return condition
   if (templatesOf(statement).length > 0) return observation
-  // Inside another observation, it qualifies that one, as a unit or a method does.
+  // Inside another observation, it qualifies that one, as a unit or a method does, so it is left out.
   if (scope.parent !== undefined && !scope.parent.isGroup) return undefined
   return lookUp(OBSERVATIONS_BY_SECTION, scope.section) ?? observation
 }
 
 /** Whether a statement only holds other statements, as an organizer or a concern act does. */
 function isGroup(statement: Element): boolean {
-  if (statement.name === 'organizer')
-    return !hasTemplate(
-      statement,
-      TEMPLATE.familyHistoryOrganizer,
-      TEMPLATE.ccdFamilyHistoryOrganizer,
-    )
+  if (statement.name === 'organizer') return !hasTemplate(statement, ...FAMILY_ORGANIZERS)
   if (statement.name !== 'act') return false
+  if (templatesOf(statement).length > 0) return hasTemplate(statement, ...WRAPPERS)
+  // Without a template, a concern is known by its code, or by the problem or allergy in it.
+  if (attribute(statement, 'code', 'code') === 'CONC') return true
   const holdsProblem = all(statement, 'entryRelationship')
     .filter(({ attributes }) => attributes['typeCode'] === 'SUBJ')
-    .some((each) =>
-      hasTemplate(
-        first(each, 'observation'),
-        TEMPLATE.problem,
-        TEMPLATE.allergy,
-        TEMPLATE.ccdProblem,
-        TEMPLATE.ccdAlert,
-      ),
-    )
-  const isBareConcern =
-    templatesOf(statement).length === 0 &&
-    (attribute(statement, 'code', 'code') === 'CONC' || (holdsProblem && isEvent(statement)))
-  return isBareConcern || hasTemplate(statement, ...WRAPPERS)
+    .some((each) => hasTemplate(first(each, 'observation'), ...CONCERN_SUBJECTS))
+  return holdsProblem && isEvent(statement)
 }
 
 function asParent(statement: Element): Parent {
@@ -148,6 +145,7 @@ function sectionName(code = ''): string {
   return /^\d{1,6}(?:-\d)?$/.test(code) ? `section ${code}` : 'section without a standard code'
 }
 
+/** Reports a statement that gets no resource, by its template's name or else its OID and section. */
 function skip(scope: Scope, statement: Element): void {
   const templates = templatesOf(statement)
   const known = templates.map((each) => lookUp(UNMAPPED, each)).find(Boolean)
@@ -167,6 +165,7 @@ const resultsIn = (reports: readonly Fields[]): Reference[] => [
   ...new Set(reports.flatMap((each) => (each['result'] ?? []) as Reference[])),
 ]
 
+/** Adds the resources of sections to the output, and collects the references to them in `added`. */
 class Walker {
   readonly added: Reference[] = []
 
@@ -205,7 +204,8 @@ class Walker {
       skip(scope, statement)
       return []
     }
-    // What lies in a relative's history, a plan or a denial is not a fact about the patient.
+    // What lies in a relative's history, a plan or a denial is not a fact about the patient, so
+    // the statements nested in it get no resources.
     const isFact = isEvent(statement) && !isNegated(statement) && !isNullified(scope, statement)
     if (mapping === familyHistory || !isFact) {
       for (const each of statementsIn(statement)) if (!scope.used.has(each)) skip(scope, each)
@@ -249,6 +249,7 @@ class Walker {
     return [...others, report(scope, group, results)]
   }
 
+  /** Maps the nested statements, except those already used and those whose relationship is negated. */
   #mapNested(scope: Scope, parent: Element): Fields[] {
     const denied = new Set(
       all(parent, 'entryRelationship')

@@ -35,18 +35,24 @@ const BARE_STATUS = /^(?:active|inactive|discontinued|not.taking)$/i
 /** The largest table that is searched by name, since that reads every row for every entry. */
 const SEARCHED_ROWS_MAX = 300
 
+/** A text's words with a space around each, so that a search in it finds only whole words. */
 const spaced = (text: string): string => ` ${wordsOf(text).join(' ')} `
 
-/** The instructions for an entry whose `text` may be only its name, or its whole row. */
+/**
+ * Chooses an entry's instructions. Its `text` stays, unless that is only the drug's name or the start
+ * of its row. The instructions are then in the row's columns.
+ */
 export function instructionsIn(row: Row, text: string, drug: string): string {
   const { words, name, headings, instructions } = row
   if (instructions === undefined) return text
   if (spaced(text) === spaced(drug)) return instructions
-  const isName = spaced(name).startsWith(spaced(text))
-  if (!isName && !words.startsWith(spaced(text))) return text
-  if (headings.some((each) => SIG_COLUMN.test(each))) return instructions
-  // Without such a column, the text may have a part of the dosage that the known columns lack.
-  return isName ? distinct([text, instructions]).join(', ') : text
+  const isRowName = spaced(name).startsWith(spaced(text))
+  const isRowStart = words.startsWith(spaced(text))
+  if (!isRowName && !isRowStart) return text
+  const hasDirectionsColumn = headings.some((each) => SIG_COLUMN.test(each))
+  if (hasDirectionsColumn) return instructions
+  // Without one, the text may have a part of the dosage that the known columns lack, so it is kept.
+  return isRowName ? distinct([text, instructions]).join(', ') : text
 }
 
 const idIn = (reference = ''): string => reference.replace(/^#/, '')
@@ -65,11 +71,12 @@ export function codedNames(activity: Element): string[] {
   return distinct(names).filter((name) => /\p{L}/u.test(name) && !EMPTY_CELL.test(name))
 }
 
+/** Reads a row by its headings. If those give no status or name, it is sought in all the cells. */
 function readRow(cells: readonly string[], headings: readonly string[]): Row {
-  const allUnder = (heading: RegExp): string[] =>
-    cells.length === headings.length
-      ? cells.filter((_, at) => headings[at] && heading.test(headings[at]))
-      : []
+  function allUnder(heading: RegExp): string[] {
+    if (cells.length !== headings.length) return []
+    return cells.filter((_, at) => headings[at] && heading.test(headings[at]))
+  }
   const under = (heading: RegExp): string | undefined => allUnder(heading)[0]
   const whole = cells.join(' ')
   const status =
@@ -116,10 +123,12 @@ export class Table {
     const [firstWord] = wordsOf(name)
     if (firstWord === undefined) return undefined
     const cited = this.#citedBy(entry)
-    const isSearched = cited.length === 0 && this.#rows.length <= SEARCHED_ROWS_MAX
-    const wanted = isSearched ? spaced(name) : ` ${firstWord} `
-    const rows = isSearched ? this.#rows : cited
-    const found = rows.filter(({ words }) => words.includes(wanted))
+    const searchesAll = cited.length === 0 && this.#rows.length <= SEARCHED_ROWS_MAX
+    const containing = (rows: readonly Row[], wanted: string): Row[] =>
+      rows.filter(({ words }) => words.includes(wanted))
+    const found = searchesAll
+      ? containing(this.#rows, spaced(name))
+      : containing(cited, ` ${firstWord} `)
     return found.length === 1 ? found[0] : undefined
   }
 

@@ -5,6 +5,7 @@ import type { Fields } from './output.ts'
 import type { Scope } from './scope.ts'
 import { first, type Element } from './xml.ts'
 
+/** `YYYYMMDDhhmmss.fff+zzzz`, which may end after any part. Each part is captured, the zone eighth. */
 const TIMESTAMP =
   /^(\d{4})(?:(\d\d)(?:(\d\d)(?:(\d\d)(?:(\d\d)(?:(\d\d)(\.\d{1,9})?)?)?)?)?)?(Z|[+-]\d\d(?::?\d\d)?)?$/
 
@@ -13,6 +14,7 @@ export interface Period {
   readonly end?: string | undefined
 }
 
+/** A timestamp's zone as FHIR writes it. Undefined if it has none, or one beyond ±14:00. */
 export function zoneOf(timestamp = ''): string | undefined {
   const zone = TIMESTAMP.exec(timestamp)?.[8]
   if (zone === undefined || zone === 'Z') return zone
@@ -27,12 +29,13 @@ export function zoneOf(timestamp = ''): string | undefined {
 export function dateTime(scope: Scope, element: Element | undefined): string | undefined {
   const value = element?.attributes['value']
   if (value === undefined) return undefined
-  const [, year, month, day, hour, minute = '00', second = '00', fraction = '', written] =
+  const [, year, month, day, hour, minute = '00', second = '00', fraction = '', writtenZone] =
     TIMESTAMP.exec(value) ?? []
   const full = `${year}-${month ?? '01'}-${day ?? '01'}T${hour ?? '00'}:${minute}:${second}`
   const ownZone = zoneOf(value)
   const isReal = year !== '0000' && new Date(`${full}Z`).toJSON()?.startsWith(full)
-  if (!isReal || (written !== undefined && ownZone === undefined)) {
+  const hasInvalidZone = writtenZone !== undefined && ownZone === undefined
+  if (!isReal || hasInvalidZone) {
     scope.output.warn('a date or time is not valid, and is left out')
     return undefined
   }
@@ -66,12 +69,15 @@ export function mapPeriod(scope: Scope, element: Element | undefined): Period {
   if (start === undefined || end === undefined) return { start, end }
   // FHIR cannot order a day and a time within it, so both take the lower precision.
   const length = Math.min(start.length, end.length)
-  const [from, to] = length > 10 ? [start, end] : [start.slice(0, length), end.slice(0, length)]
-  if (Date.parse(from) <= Date.parse(to)) {
-    return from === to ? { start: from, end: to } : { start, end }
+  const bothHaveTime = length > 10
+  const [from, to] = bothHaveTime ? [start, end] : [start.slice(0, length), end.slice(0, length)]
+  const isInOrder = Date.parse(from) <= Date.parse(to)
+  if (!isInOrder) {
+    scope.output.warn('an interval ends before it starts, so its end is left out')
+    return { start }
   }
-  scope.output.warn('an interval ends before it starts, so its end is left out')
-  return { start }
+  // Ends that differ even at the lower precision can be ordered, and so keep their own.
+  return from === to ? { start: from, end: to } : { start, end }
 }
 
 /** `<name>DateTime` for a single time, `<name>Period` for an interval. */
